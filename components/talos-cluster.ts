@@ -14,7 +14,7 @@ import { machinesOf } from "../machines/infrastructures.ts";
 import { type BootstrapRequest, bootstrapProgram, joinProgram, revertsKey } from "../operations/bootstrap-request.ts";
 import { DeployedStack } from "../operations/deployed-stack.ts";
 import { controlPlanesOf } from "../operations/health.ts";
-import { whenKnown } from "../operations/hooks.ts";
+import { whenKnown, whenRegistered } from "../operations/hooks.ts";
 import { messageOf } from "../operations/message.ts";
 import { type NodeHooks, nodeHooks } from "../operations/node-hooks.ts";
 import { rejectUnlessDestroyed } from "../operations/rejection.ts";
@@ -174,13 +174,17 @@ export class TalosCluster extends pulumi.ComponentResource {
     const { machines, configured } = this;
     const waves = rolloutWaves(facts.nodes, config.rollout.workersAtOnce);
     const predecessors = rolloutPredecessors(waves, deployed);
+    // All machines are created and changed before the first node is configured, so that a node only leaves the cluster
+    // for one reason at a time. `dependsOn` requires a resource, and every node already depends on the secrets.
+    const afterMachines = whenRegistered([...machines.values()]).then(() => secrets);
     for (const node of waves.flat()) {
       const vm = machines.get(node.name);
       const before = predecessors.get(node.name)?.flatMap((name) => configured.get(name) ?? []) ?? [];
-      // All machines are created and changed before the first node is configured, so that a node only leaves the
-      // cluster for one reason at a time.
-      const after = before.length > 0 ? before : [...machines.values()];
-      const nodes = [...(vm ? [vm] : []), ...after];
+      // The state records this order only for the first nodes of a rollout. With all new workers, its size would be
+      // quadratic.
+      const isNewWorker = node.role === "worker" && !predecessors.has(node.name);
+      const after = before.length > 0 || isNewWorker ? before : [...machines.values()];
+      const nodes = [afterMachines, ...(vm ? [vm] : []), ...after];
       const dependsOn = cilium ? cilium.then((resources) => [...nodes, ...resources]) : nodes;
       const apply = new ConfigurationApply(
         node.name,

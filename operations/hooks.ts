@@ -25,6 +25,12 @@ export function whenKnown<T>(output: pulumi.Output<T>): Promise<T> {
   });
 }
 
+/** Waits for resources and fails with them like `dependsOn`, but adds no dependencies to the state. */
+export async function whenRegistered(resources: pulumi.Resource[]): Promise<void> {
+  // The types of the SDK do not include this method.
+  await Promise.all(resources.map(({ urn }) => (urn as unknown as { promise(): Promise<string> }).promise()));
+}
+
 /** Returns a function for hooks that returns the value of an output; at preview undefined if there is none yet. */
 export function valueForHook<T>(output: pulumi.Output<T>): () => Promise<T | undefined> {
   if (!pulumi.runtime.isDryRun()) return () => whenKnown(output);

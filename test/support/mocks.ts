@@ -37,11 +37,13 @@ export interface MockedRun<T> {
   resources: Registered[];
 }
 
+interface MockedResult {
+  id?: string;
+  state?: Record<string, unknown>;
+}
+
 /** Additional outputs of a mocked resource. */
-export type MockedOutputs = Record<
-  string,
-  (inputs: Record<string, unknown>) => { id?: string; state?: Record<string, unknown> }
->;
+export type MockedOutputs = Record<string, (inputs: Record<string, unknown>) => MockedResult | Promise<MockedResult>>;
 
 /**
  * Runs a program with mocks and waits until all resources are registered.
@@ -57,8 +59,8 @@ export async function runMocked<T>(
   functions: Record<string, (inputs: Record<string, unknown>) => Record<string, unknown>> = {},
   preview = false,
 ): Promise<MockedRun<T>> {
-  const newResource = (args: pulumi.runtime.MockResourceArgs) => {
-    const answer = outputs[args.type]?.(args.inputs) ?? {};
+  const newResource = async (args: pulumi.runtime.MockResourceArgs) => {
+    const answer = (await outputs[args.type]?.(args.inputs)) ?? {};
     return { id: answer.id ?? `${args.name}-id`, state: { ...args.inputs, ...answer.state } };
   };
   const call = ({ token, inputs }: pulumi.runtime.MockCallArgs) => functions[token]?.(inputs) ?? inputs;

@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
+import { setTimeout as sleep } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
 import { TalosCluster } from "../../../components/talos-cluster.ts";
 import type { Deployed } from "../../../facts/facts.ts";
 import { deployedIn } from "../../../stacks/deployed.ts";
-import { type Registered, resolved, runMocked } from "../../support/mocks.ts";
+import { type MockedOutputs, type Registered, resolved, runMocked } from "../../support/mocks.ts";
 import { clusterConfig, clusterFacts, home, shared } from "../machines/fixtures.ts";
 
 const types = {
@@ -29,7 +30,7 @@ class Anchor extends pulumi.CustomResource {
 /** Creates a cluster with mocks. With `deployed`, it is a preview. */
 async function mocked(
   value: Record<string, unknown> = {},
-  options: { firewall?: boolean; name?: string; deployed?: Deployed } = {},
+  options: { firewall?: boolean; name?: string; deployed?: Deployed; outputs?: MockedOutputs } = {},
 ) {
   const config = options.name === "home" ? { ...home, release: "candidate" } : clusterConfig(value);
   const facts = clusterFacts(config, options.name ?? "sol");
@@ -61,6 +62,7 @@ async function mocked(
         state: { machineSecrets: { cluster: "machine-secret" }, clientConfiguration: { clientKey: "client-secret" } },
       }),
       [types.kubeconfig]: () => ({ state: { kubeconfigRaw: "kubeconfig-secret" } }),
+      ...options.outputs,
     },
     "sol",
     {
@@ -117,11 +119,30 @@ describe("TalosCluster", () => {
     assert.equal(await resolved(result.kubeconfig), "current kubeconfig");
   });
 
-  it("configures new nodes together, after all VMs", async () => {
+  it("configures new nodes together, and records all VMs as dependencies of control planes only", async () => {
     const { of } = await usualCluster();
     const names = of(types.vm).map(({ name }) => name);
     // Both a VM and its configuration have the node's name; "sol-secrets" comes from the inputs.
-    for (const { dependsOn } of of(types.apply)) assert.deepEqual(dependsOn, ["sol-secrets", ...names]);
+    for (const { name, dependsOn } of of(types.apply)) {
+      assert.deepEqual(dependsOn, ["sol-secrets", ...(name.startsWith("solcp") ? names : [name])]);
+    }
+  });
+
+  it("configures no node before the slowest VM exists", async () => {
+    const order: string[] = [];
+    const outputs: MockedOutputs = {
+      async [types.vm]({ name }) {
+        if (name === "solwk03") await sleep(50);
+        order.push("VM");
+        return {};
+      },
+      [types.apply]() {
+        order.push("configuration");
+        return {};
+      },
+    };
+    await mocked({}, { outputs });
+    assert.deepEqual(order, [...Array(6).fill("VM"), ...Array(6).fill("configuration")]);
   });
 
   it("checks every change of a running node with the gate, removes nodes in order, and applies the configuration with the VM", async () => {
