@@ -87,8 +87,10 @@ export function secretValue(value: unknown): unknown {
 export function withoutNotes<T>(value: T, isKept: (item: unknown) => boolean = () => true): T {
   if (Array.isArray(value)) return value.map((item) => withoutNotes(item, isKept)) as T;
   if (!isRecord(value)) return value;
-  const kept = Object.entries(value).filter(
-    ([key, item]) => (item ?? undefined) !== undefined && !key.startsWith("__") && isKept(item),
-  );
-  return Object.fromEntries(kept.map(([key, item]) => [key, withoutNotes(item, isKept)])) as T;
+  const kept: Properties = {};
+  for (const key of Object.keys(value)) {
+    const item = value[key] ?? undefined;
+    if (item !== undefined && !key.startsWith("__") && isKept(item)) kept[key] = withoutNotes(item, isKept);
+  }
+  return kept as T;
 }

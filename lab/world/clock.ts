@@ -118,7 +118,6 @@ export class Clock {
     const due = this.sleepers.filter((sleeper) => sleeper.atMs <= atMs);
     for (const sleeper of due) this.sleepers.splice(this.sleepers.indexOf(sleeper), 1);
     for (const sleeper of due) sleeper.wake();
-    this.changed();
   }
 }
 

@@ -51,7 +51,7 @@ export function openStore(folder: string) {
   };
   const close = (): void => {
     if (closed) return;
-    // Counters change without a call of `changed`.
+    // Counters and the time change without a call of `changed`.
     changed();
     closed = true;
     process.removeListener("exit", close);
