@@ -25,7 +25,17 @@ export function omitSourcePositions(): void {
   sdk.debuggablePromise = (promise) => {
     const { leakCandidates } = getStore();
     leakCandidates.add(promise);
-    return promise.finally(() => leakCandidates.delete(promise));
+    // `finally` would create three promises instead of one, and a VM has hundreds of them.
+    return promise.then(
+      (value) => {
+        leakCandidates.delete(promise);
+        return value;
+      },
+      (error) => {
+        leakCandidates.delete(promise);
+        throw error;
+      },
+    );
   };
 }
 

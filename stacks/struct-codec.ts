@@ -14,6 +14,7 @@ interface Struct {
 interface Reader {
   nextField(): boolean;
   readBytes(): Uint8Array;
+  readString(): string;
 }
 
 interface Writer {
@@ -33,10 +34,15 @@ const require = createRequire(import.meta.url);
 const requireAsSdk = createRequire(require.resolve("@pulumi/pulumi/package.json"));
 let replaced = false;
 
-/** Replaces the codec of the SDK's library for the type `google.protobuf.Struct`. */
+/** Replaces the codec of the SDK's library for the type `google.protobuf.Struct`, and its decoder for text. */
 export function replaceStructCodec(): void {
   if (replaced) return;
   replaced = true;
+  const { BinaryReader } = requireAsSdk("google-protobuf") as { BinaryReader: { prototype: Reader } };
+  // Events of the engine contain all properties as JSON.
+  BinaryReader.prototype.readString = function () {
+    return asBuffer(this.readBytes()).toString();
+  };
   const { Struct } = requireAsSdk("google-protobuf/google/protobuf/struct_pb.js") as { Struct: StructType };
   /** Encoded entries of messages. Many received messages are never read. */
   const encoded = new WeakMap<Struct, Uint8Array[]>();
@@ -68,6 +74,10 @@ export function replaceStructCodec(): void {
   };
 }
 
+function asBuffer({ buffer, byteOffset, length }: Uint8Array): Buffer {
+  return Buffer.from(buffer, byteOffset, length);
+}
+
 /** Sorts the keys like the library, because the engine sends them in random order. */
 function objectOf(entries: [string, unknown][]): Record<string, unknown> {
   return Object.fromEntries(entries.sort(([a], [b]) => (a < b ? -1 : 1)));
@@ -75,7 +85,7 @@ function objectOf(entries: [string, unknown][]): Record<string, unknown> {
 
 /** Decodes a property with its name. */
 function decodeEntry(encoded: Uint8Array): [string, unknown] {
-  const bytes = Buffer.from(encoded.buffer, encoded.byteOffset, encoded.length);
+  const bytes = asBuffer(encoded);
   let at = 0;
 
   function integer(): number {

@@ -3,7 +3,7 @@ import { createRequire } from "node:module";
 import fc from "fast-check";
 import { replaceStructCodec } from "../../../stacks/struct-codec.ts";
 
-const { Struct } = createRequire(import.meta.url)("google-protobuf/google/protobuf/struct_pb.js");
+const { Struct, Value } = createRequire(import.meta.url)("google-protobuf/google/protobuf/struct_pb.js");
 
 it("properties are encoded and decoded like in the SDK, in the same order", () => {
   // The SDK loses properties with the name `__proto__`.
@@ -24,6 +24,13 @@ it("properties are encoded and decoded like in the SDK, in the same order", () =
     const sent = Struct.fromJavaScript(properties).serializeBinary();
     assert.deepEqual(Struct.deserializeBinary(sent).toJavaScript(), decoded);
     assert.equal(sent.length, bytes.length);
+  }
+});
+
+it("text outside properties is decoded as the SDK has encoded it", () => {
+  replaceStructCodec();
+  for (const text of ["", "urn:pulumi:luna", "\ufeffä€😀\0".repeat(3000)]) {
+    assert.equal(Value.deserializeBinary(new Value().setStringValue(text).serializeBinary()).getStringValue(), text);
   }
 });
 
