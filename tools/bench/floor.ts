@@ -1,15 +1,15 @@
 import { spawnSync } from "node:child_process";
+import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { median } from "./numbers.ts";
 
 /** Average size of the inputs of a node's resources. */
 const bytesEach = 5000;
 
 /**
- * Returns the median duration of a preview without changes, with resources that do nothing, in milliseconds. Each
- * preview has its own process, as for the program.
+ * Returns the duration of a preview without changes, with resources that do nothing, in milliseconds. The preview has
+ * its own process, as for the program. The first call for a folder deploys the resources.
  */
-export function measureFloorMs(folder: string, resources: number, runs: number): number {
+export function measureFloorMs(folder: string, resources: number): number {
   const run = (verb: string) => {
     const program = join(import.meta.dirname, "floor-program.ts");
     const args = ["--disable-warning=ExperimentalWarning", program, verb, folder, String(resources), String(bytesEach)];
@@ -17,6 +17,6 @@ export function measureFloorMs(folder: string, resources: number, runs: number):
     if (result.status !== 0) throw new Error(`the bare program failed: ${result.stderr}`);
     return Number(result.stdout);
   };
-  run("up");
-  return median(Array.from({ length: runs }, () => run("preview")));
+  if (!existsSync(folder)) run("up");
+  return run("preview");
 }

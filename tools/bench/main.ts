@@ -3,10 +3,8 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
-import { measureFloorMs } from "./floor.ts";
 import { type Measurement, measure } from "./measure.ts";
 import { resultText, writePage } from "./page.ts";
-import type { Results } from "./report.ts";
 import { measureStartUp } from "./startup.ts";
 
 const help = `Measures the program in the lab.
@@ -17,9 +15,9 @@ Usage
 Options
   --quick               6 nodes and 3 clusters, one run each; writes no page
   --nodes <list>        sizes of one cluster (default 6,30,120)
-  --clusters <list>     numbers of clusters (default 1,10,100)
+  --clusters <list>     numbers of clusters (default 1,3,100)
   --cluster-nodes <n>   nodes of each of these clusters (default 6)
-  --runs <n>            number of runs; the result is the median (default 3)
+  --runs <n>            number of runs; the result is the median (default 5)
   --keep                keeps the folder with stack files, state and lab data
   --no-page             does not write docs/benchmarks.md
   --help                show this text`;
@@ -28,9 +26,9 @@ const { values } = parseArgs({
   options: {
     quick: { type: "boolean" },
     nodes: { type: "string", default: "6,30,120" },
-    clusters: { type: "string", default: "1,10,100" },
+    clusters: { type: "string", default: "1,3,100" },
     "cluster-nodes": { type: "string", default: "6" },
-    runs: { type: "string", default: "3" },
+    runs: { type: "string", default: "5" },
     keep: { type: "boolean" },
     "no-page": { type: "boolean" },
     help: { type: "boolean", short: "h" },
@@ -50,7 +48,6 @@ async function run(): Promise<void> {
   const runs = quick ? 1 : number(values.runs);
   const clusterNodes = number(values["cluster-nodes"]);
   const folder = mkdtempSync(join(tmpdir(), "orrery-bench-"));
-  const floor: Results["floor"] = [];
   const nodes: Measurement[] = [];
   const clusters: Measurement[] = [];
   try {
@@ -58,16 +55,12 @@ async function run(): Promise<void> {
     const startUp = measureStartUp(quick ? 3 : 15);
     // Results are kept even if a later size fails.
     const keep = () => {
-      const results = { startUp, floor, nodes, clusters };
+      const results = { startUp, nodes, clusters };
       if (!quick && !values["no-page"]) writePage(resolve(import.meta.dirname, "../../docs/benchmarks.md"), results);
       return results;
     };
     for (const count of quick ? [6] : list(values.nodes)) {
-      const measured = await one(folder, { clusters: 1, nodes: count }, runs);
-      nodes.push(measured);
-      const { resources } = measured;
-      print(`bare engine: ${resources} resources`);
-      floor.push({ x: resources, y: measureFloorMs(join(folder, `floor-${resources}`), resources, runs) });
+      nodes.push(await one(folder, { clusters: 1, nodes: count }, runs));
       keep();
     }
     for (const count of quick ? [3] : list(values.clusters)) {

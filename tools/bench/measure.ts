@@ -1,4 +1,5 @@
 import { clearLastUps, counters, type FleetRun, runFleet, stateBytes } from "./fleet-run.ts";
+import { measureFloorMs } from "./floor.ts";
 import { median } from "./numbers.ts";
 import { type Scenario, writeScenario } from "./scenario.ts";
 import { measureUpgrade, type UpgradeTime } from "./upgrade.ts";
@@ -12,6 +13,8 @@ export interface Measurement {
   upWithRetry: Cost;
   /** `preview` of one cluster without changes, by the engine. */
   preview: Cost;
+  /** Median duration of the bare engine's preview, with the same number of resources. */
+  floorMs: number;
   /** `preview` of all stacks that have not changed since their last `up`. */
   skipped: Cost;
   stateBytes: number;
@@ -43,14 +46,14 @@ export async function measure(
   folder: string,
   size: { clusters: number; nodes: number },
   runs: number,
-  tell: (what: string) => void,
+  report: (what: string) => void,
 ): Promise<Measurement> {
   const scenario = writeScenario(folder, size.clusters, size.nodes);
   const stack = scenario.stacks[0] ?? "";
   const repeat = async (verb: string, stacks: string[], times = runs, withEngine = true): Promise<Cost> => {
     const all: FleetRun[] = [];
     for (let run = 0; run < times; run += 1) {
-      tell(`${verb} ${stacks.join(" ") || "everything"}, run ${run + 1} of ${times}`);
+      report(`${verb} ${stacks.join(" ") || "everything"}, run ${run + 1} of ${times}`);
       if (withEngine) clearLastUps(scenario);
       all.push(await runFleet(scenario, verb, stacks));
     }
@@ -58,19 +61,20 @@ export async function measure(
   };
   const up = await repeat("up", [], 1);
   const skipped = await repeat("preview", [], runs, false);
-  const preview = await repeat("preview", [stack]);
+  const { preview, floorMs } = await comparePreviews(scenario, stack, runs, report);
   const upWithRetry = await repeat("up", [stack]);
   const bytes = stateBytes(scenario, stack);
   const resources = preview.unchangedResources;
   const downloads = downloadsOf(scenario);
   const isUpgraded = size.clusters === 1 && size.nodes <= 30;
-  if (isUpgraded) tell(`upgrade ${stack}`);
+  if (isUpgraded) report(`upgrade ${stack}`);
   return {
     clusters: size.clusters,
     nodesPerCluster: size.nodes,
     up,
     upWithRetry,
     preview,
+    floorMs,
     skipped,
     stateBytes: bytes,
     stateBytesPerNode: bytes / size.nodes,
@@ -79,6 +83,19 @@ export async function measure(
     images: scenario.images,
     ...(isUpgraded ? { upgrade: await measureUpgrade(scenario, stack) } : {}),
   };
+}
+
+/** Measures the program and the bare engine alternately, so that other load affects them equally. */
+async function comparePreviews(scenario: Scenario, stack: string, runs: number, report: (what: string) => void) {
+  const previews: FleetRun[] = [];
+  const floorsMs: number[] = [];
+  clearLastUps(scenario);
+  for (let run = 0; run < runs; run += 1) {
+    report(`preview ${stack} and the bare engine, run ${run + 1} of ${runs}`);
+    previews.push(await runFleet(scenario, "preview", [stack]));
+    floorsMs.push(measureFloorMs(`${scenario.folder}-floor`, costOf(previews, stack).unchangedResources));
+  }
+  return { preview: costOf(previews, stack), floorMs: median(floorsMs) };
 }
 
 function costOf(runs: FleetRun[], stack: string): Cost {

@@ -12,8 +12,6 @@ export interface Line {
 
 export interface Results {
   startUp: StartUp;
-  /** Preview of plain resources without the program, in milliseconds by number of resources. */
-  floor: { x: number; y: number }[];
   /** A single cluster with a growing number of nodes. */
   nodes: Measurement[];
   /** A growing number of clusters of the same size. */
@@ -22,7 +20,7 @@ export interface Results {
 
 const mostToolCalls = 40;
 
-export function linesOf({ startUp, floor, nodes, clusters }: Results): Line[] {
+export function linesOf({ startUp, nodes, clusters }: Results): Line[] {
   const lines: Line[] = [];
   const [smallest] = nodes;
   const add = (what: string, bar: string, measured: string, holds: boolean) =>
@@ -35,7 +33,7 @@ export function linesOf({ startUp, floor, nodes, clusters }: Results): Line[] {
   }
   const perResource = slope(nodes.map((at) => ({ x: at.resources, y: at.preview.stackMs })));
   if (Number.isFinite(perResource)) {
-    const limit = 1.5 * slope(floor);
+    const limit = 1.5 * slope(nodes.map((at) => ({ x: at.resources, y: at.floorMs })));
     const bar = `${limit.toFixed(1)} ms: 1.5 times the bare engine`;
     add("preview, each additional resource", bar, `${perResource.toFixed(1)} ms`, perResource <= limit);
     add("growth of preview with nodes", "linear or better", ...growth(nodes, (at) => at.nodesPerCluster));
