@@ -1,8 +1,8 @@
-/** Labels that Kubernetes does not allow a worker to set on itself. */
+/** Labels and taints that a node cannot set on itself. */
 import type { ClusterConfig } from "../../config/index.ts";
 import { joinPath, type Problem, pathOf } from "../../config/problems.ts";
 import type { Member } from "./node-members.ts";
-import { settingsPlaces } from "./node-settings.ts";
+import { settingsLayers, settingsPlaces } from "./node-settings.ts";
 
 /**
  * Labels in Kubernetes' own domains that a kubelet can set. Source: `kubeletLabels` and `kubeletLabelNamespaces` in
@@ -36,5 +36,27 @@ export function restrictedLabels(path: string, labels: object = {}): Problem[] {
         ? "remove it: the kubelet sets it"
         : `use another domain, or set it as an administrator: kubectl label node <name> ${key}=<value>`;
       return { path: joinPath(path, pathOf([key])), message, hint };
+    });
+}
+
+/** Reports taints that a control plane would lose, because `machine.nodeTaints` has one entry per key. */
+export function taintProblems(config: ClusterConfig, members: readonly Member[]): Problem[] {
+  return members
+    .filter(({ role }) => role === "controlplane")
+    .flatMap((member) => {
+      const layers = settingsLayers(config, member);
+      if (member.metal) layers.push({ path: `metal[${config.metal.indexOf(member.metal)}]`, settings: member.metal });
+      const { path, settings } = layers.findLast((layer) => layer.settings.taints) ?? {};
+      const keys = settings?.taints?.map(({ key }) => key) ?? [];
+      return keys.flatMap((key, index) =>
+        keys.indexOf(key) === index
+          ? []
+          : {
+              path: `${path}.taints[${index}].key`,
+              value: key,
+              message: "is used twice, but Talos sets one taint per key on a control plane",
+              hint: "remove one of the taints, or use another key",
+            },
+      );
     });
 }

@@ -9,7 +9,7 @@ import { sysctlProblems } from "../config/reserved-settings.ts";
 import { talosProblems } from "../config/talos-validation.ts";
 import { addressProblems, planNodeAddresses, smallSubnetProblems } from "./node-addresses.ts";
 import { sharedDeviceProblems } from "./node-devices.ts";
-import { restrictedLabelProblems } from "./node-labels.ts";
+import { restrictedLabelProblems, taintProblems } from "./node-labels.ts";
 import { inRange, type Member, planMembers } from "./node-members.ts";
 import {
   controlPlaneHosts,
@@ -146,6 +146,7 @@ function settingsProblems(config: ClusterConfig, shared: SharedConfig, members: 
     ...places.flatMap(({ path, settings }) => sysctlProblems(`${path}.sysctls`, settings.sysctls)),
     ...restrictedLabelProblems(config, members),
     ...uniqueByPath(members.filter(({ metal }) => !metal).flatMap((member) => sizeProblems(config, member))),
+    ...uniqueByPath(taintProblems(config, members)),
     ...wrongPatches,
     // Talos would report the same problems again.
     ...(talos && wrongPatches.length === 0 ? talosProblems(config, members, talos) : []),

@@ -272,6 +272,27 @@ describe("manifests in patches", () => {
   }
 });
 
+describe("two taints with the same key", () => {
+  const taints = ["NoSchedule", "NoExecute"].map((effect) => ({ key: "dedicated", effect }));
+
+  it("are refused once for all control planes", () => {
+    assert.deepEqual(problems({ nodes: { taints } }), [
+      'nodes.taints[1].key: is used twice, but Talos sets one taint per key on a control plane (found "dedicated"; remove one of the taints, or use another key)',
+    ]);
+  });
+
+  it("are refused for a bare-metal control plane", () => {
+    const metal = [{ name: "solbm01", role: "controlplane", suffix: 13, installDisk: "/dev/sda", taints }];
+    assert.deepEqual(problems({ controlPlanes: { count: 2 }, metal }), [
+      'metal[0].taints[1].key: is used twice, but Talos sets one taint per key on a control plane (found "dedicated"; remove one of the taints, or use another key)',
+    ]);
+  });
+
+  it("are accepted if only workers get them", () => {
+    assert.deepEqual(problems({ nodes: { taints }, controlPlanes: { taints: [] } }), []);
+  });
+});
+
 describe("settings that Kubernetes rejects", () => {
   const cases: [value: Record<string, unknown>, says: string[]][] = [
     [
