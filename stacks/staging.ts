@@ -78,12 +78,7 @@ export function waitingFor(
 ): string | undefined {
   if (!release) return `cluster ${after} is not deployed`;
   if (!isSameRelease(release, next)) return `cluster ${after} does not run the new release yet`;
-  return soakTimeLeft(after, soak, release.since, nowMs);
-}
-
-/** Returns how long a cluster must still run its release; undefined if it has run it for long enough. */
-export function soakTimeLeft(after: string, soak: string, date: string | undefined, nowMs: number): string | undefined {
-  const since = Date.parse(date ?? "");
+  const since = Date.parse(release.since ?? "");
   const leftMs =
     (Number.isNaN(since) ? nowMs : since) + Number.parseInt(soak, 10) * (unitsMs[soak.slice(-1)] ?? 0) - nowMs;
   if (leftMs <= 0) return undefined;

@@ -2,7 +2,7 @@ import { minorOf } from "../../config/compatibility.ts";
 import { clusterKey, sharedKey, stackFileName } from "../../config/load.ts";
 import type { Release } from "../../config/shared.ts";
 import { sharedStack } from "../../stacks/names.ts";
-import { soakTimeLeft } from "../../stacks/staging.ts";
+import { waitingFor } from "../../stacks/staging.ts";
 import { type FleetRequest, fleetCommand, type UpgradeRequest, UsageError } from "../arguments.ts";
 import { foldersOf, projectFolder } from "../folders.ts";
 import type { FleetOutcome, StackOutcome } from "../outcome.ts";
@@ -70,16 +70,14 @@ export async function runUpgrade(
 export function predecessorProblem(
   after: string,
   soak: string,
-  target: Pick<Release, "talos" | "kubernetes">,
+  target: Release,
   summary: StackOutcome["summary"],
 ): string | undefined {
   const { release, nodes = [] } = summary?.kind === "cluster" ? summary : {};
-  const isUpgraded = release?.talos === target.talos && release.kubernetes === target.kubernetes;
   const unready = nodes.filter(({ state }) => state !== "ready").map(({ name, state }) => `${name} (${state})`);
-  const reason = isUpgraded
-    ? (soakTimeLeft(after, soak, release.since, Date.now()) ??
-      (unready.length > 0 ? `nodes of cluster ${after} are not ready: ${unready.join(", ")}` : undefined))
-    : `cluster ${after} does not run the new release yet`;
+  const reason =
+    waitingFor(after, soak, target, release, Date.now()) ??
+    (unready.length > 0 ? `nodes of cluster ${after} are not ready: ${unready.join(", ")}` : undefined);
   return reason && `${reason}; remove \`after\` from the stack file to upgrade now`;
 }
 

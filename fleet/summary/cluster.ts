@@ -21,7 +21,8 @@ const clusterOutputs = z.object({
   owner: z.string().default(""),
   contacts: z.array(z.string()).default([]),
   endpoint: z.string(),
-  release: z.object({
+  // Other settings, such as extensions, also distinguish releases.
+  release: z.looseObject({
     name: z.string(),
     talos: z.string(),
     kubernetes: z.string(),
