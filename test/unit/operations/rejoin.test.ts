@@ -153,7 +153,7 @@ describe("nodes outside their cluster", () => {
   it("cancels its calls after the preview", async () => {
     tools.answer(plane.address, "etcd members", noResponse);
     const started = performance.now();
-    assert.deepEqual(await rejoin().preview(AbortSignal.timeout(500)), []);
+    assert.deepEqual(await rejoin().preview(AbortSignal.timeout(100)), []);
     assert.ok(performance.now() - started < 8_000, "10 seconds is the limit of the call itself");
   });
 
