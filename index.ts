@@ -1,10 +1,10 @@
 import { enableCompileCache } from "node:module";
 
-// Keeps compiled code between runs, which halves the time that the program's modules take to load. It only counts for
-// what is imported afterwards.
+// Keeps compiled code between runs, which halves the time that the program's modules take to load. The cache applies
+// only to later imports.
 enableCompileCache();
 
-/** What the Pulumi CLI runs: the program of the current stack. */
+/** Entry point for the Pulumi CLI. Runs the program of the current stack. */
 export default async () => {
   const { program } = await import("./stacks/index.ts");
   return program({ folder: import.meta.dirname, env: process.env });

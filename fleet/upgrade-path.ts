@@ -24,7 +24,7 @@ export function upgradePath(from: ReleaseVersions, to: ReleaseVersions): Release
     steps.push(next);
     current = next;
   }
-  // Patches of the same minor versions need no step between.
+  // A patch upgrade needs no intermediate step.
   return steps.length > 0 ? steps : [to];
 }
 
@@ -42,7 +42,10 @@ function nextStep(current: ReleaseVersions, to: ReleaseVersions): ReleaseVersion
   return undefined;
 }
 
-/** The version of the next minor, or the wanted one if it has the same minor; undefined if there is nothing to upgrade. */
+/**
+ * Returns the requested version if it is at most one minor version ahead, otherwise the latest patch of the next minor
+ * version. Returns undefined if there is nothing to upgrade.
+ */
 function following(part: (typeof parts)[number], current: string, wanted: string): string | undefined {
   const [now = 0, goal = 0] = [current, wanted].map(minorNumber);
   if (now === goal) return wanted === current ? undefined : wanted;
@@ -50,7 +53,7 @@ function following(part: (typeof parts)[number], current: string, wanted: string
   return now + 1 === goal ? wanted : latestPatch(part, `1.${now + 1}`);
 }
 
-/** The Cilium version that runs stays as long as it is tested with Kubernetes. */
+/** Keeps the running Cilium until Kubernetes reaches its target minor version, or one that Cilium is untested with. */
 function ciliumFor(kubernetes: string, current: ReleaseVersions, to: ReleaseVersions): string {
   const isLast = minorOf(kubernetes) === minorOf(to.kubernetes);
   if (!isLast && isCiliumTestedWith(current.cilium, kubernetes) !== false) return current.cilium;

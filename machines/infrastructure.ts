@@ -1,5 +1,6 @@
 /**
- * Infrastructures for machines. Each one has a folder here, and is used for own clusters and for those of Cluster API.
+ * Interfaces of infrastructures. Each infrastructure has a folder here, and provides machines for cluster stacks, for
+ * Cluster API, or for both.
  */
 import type * as pulumi from "@pulumi/pulumi";
 import type { DownstreamConfig, Release, SharedConfig } from "../config/index.ts";

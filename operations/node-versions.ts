@@ -52,7 +52,7 @@ export function sameVersions(a: ConfiguredVersions, b: ConfiguredVersions): bool
 
 /**
  * Returns whether a node runs the system that an installer writes. Without a schematic, compares the configuration,
- * which names the installer of the last successful `up`. If that has another Talos version than the node, an
+ * which names the installer of the last successful `up`. If its Talos version differs from the node's, an
  * interrupted upgrade has installed the new one.
  */
 export function runsSystem(running: RunningVersions, talos: string, wanted: ConfiguredVersions): boolean {

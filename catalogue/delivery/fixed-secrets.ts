@@ -4,8 +4,8 @@ import { refusalHook, valueForHook, whenKnown } from "../../operations/hooks.ts"
 import { type Kubectl, readObject, withKubectl } from "../../operations/kubectl.ts";
 
 /**
- * Creates a hook for new and changed Secrets. It rejects other encryption keys, because existing data could no longer be
- * decrypted. The old key may only exist in the cluster.
+ * Creates a hook for new and changed Secrets. It rejects a changed encryption key, because existing data could no
+ * longer be decrypted. The cluster may hold the only copy of the old key.
  */
 export function fixedSecretsHook(
   name: string,
@@ -18,7 +18,7 @@ export function fixedSecretsHook(
     const secret = secrets.find((each) => each.name === metadata.name && each.namespace === metadata.namespace);
     if (!secret?.encrypts) return undefined;
     const { configKey, encrypts, namespace, keys } = secret;
-    // Another tool can have created the Secret: `existingSecrets`.
+    // Another tool may have created the Secret; see `existingSecrets`.
     const config = oldInputs ? undefined : await configuration();
     const read = (kubectl: Kubectl) => readObject(kubectl, "secret", secret.name, "--namespace", namespace);
     const live = config && (await withKubectl(config, `cannot read the Secret ${namespace}/${secret.name}`, read));

@@ -10,7 +10,7 @@ import { externalProblems } from "./external.ts";
 /** Prefix lengths of each node's pod ranges, which are the defaults of the controller manager. */
 const podPrefixLength = { ipv6: 64, ipv4: 24 } as const;
 
-/** Number of the Kubernetes API's address in the node subnets. */
+/** Host number of the Kubernetes API's virtual IP in the node subnets. */
 const vipNumber = 10;
 
 /** Plans a cluster's addresses. Paths of problems are relative to `orrery:cluster`. */

@@ -93,7 +93,7 @@ export class Work {
   }
 
   /**
-   * Changes of the last operation that had any. Resources that are removed from the state first are planned as
+   * Changes of the last operation with resources. Resources that are removed from the state first are planned as
    * deletions in a preview, but are not deleted.
    */
   get changes(): Change[] {

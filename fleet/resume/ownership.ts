@@ -11,8 +11,8 @@ export function differenceOf(expected: DeploymentResource, found: DeploymentReso
 }
 
 /**
- * Returns whether a value has all expected properties and no others, except for defaults of the provider. Lists can be
- * incomplete.
+ * Returns whether a value matches all expected properties; other properties are ignored. A list of objects can be
+ * incomplete, but must not contain unexpected items.
  */
 function hasOnly(given: unknown, found: unknown): boolean {
   if (Array.isArray(given) || Array.isArray(found)) return hasOnlyItems(asList(given), asList(found));

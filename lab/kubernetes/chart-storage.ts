@@ -3,8 +3,8 @@
  *
  * Source: github.com/minio/minio, helm/minio/templates: statefulset.yaml (`export`, or `export-<drive>`), pvc.yaml (part
  * of the chart when there is one server); github.com/openbao/openbao-helm, templates/_helpers.tpl (`data`);
- * github.com/prometheus-operator/ prometheus-operator, pkg/prometheus/server/statefulset.go (`<StatefulSet>-db`);
- * kubernetes.io/docs/concepts/workloads/controllers/ statefulset: claims are named `<template>-<pod>` and remain when
+ * github.com/prometheus-operator/prometheus-operator, pkg/prometheus/server/statefulset.go (`<StatefulSet>-db`);
+ * kubernetes.io/docs/concepts/workloads/controllers/statefulset: claims are named `<template>-<pod>` and remain when
  * the StatefulSet is deleted.
  */
 import type { Values } from "../../catalogue/addon.ts";

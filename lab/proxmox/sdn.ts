@@ -13,7 +13,7 @@ const routes: Record<SdnObject["kind"], string> = {
   subnet: "/cluster/sdn/vnets/{vnet}/subnets",
 };
 
-/** Kind of the object that another one belongs to. Its configuration has the ID under this name. */
+/** Parent of each kind. The child's configuration stores the parent's ID under this key. */
 const parents: Partial<Record<SdnObject["kind"], SdnObject["kind"]>> = {
   subnet: "vnet",
   vnet: "zone",

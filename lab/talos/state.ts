@@ -2,7 +2,7 @@ import type { MachineHardware, RunningNode } from "./interface.ts";
 
 export type MachinePhase = "off" | "booting" | "maintenance" | "installing" | "rebooting" | "running";
 
-/** Facts of a machine configuration. They are not secret, because the state file contains them. */
+/** Facts of a machine configuration. They must not include secrets, because the state file stores them. */
 export interface ConfigurationFacts extends Pick<RunningNode, "role" | "kubeletVersion" | "labels" | "taints"> {
   /** SHA-256 of the configuration's text, which is the name of its file. */
   hash: string;
@@ -70,7 +70,7 @@ export interface Machine {
   etcdStopped?: boolean;
   /**
    * The API server of a control plane: its configuration and boot, and when it is ready. A server with the previous
-   * configuration runs until then.
+   * configuration runs until `stopsAtMs`.
    */
   apiServer?: { version: string; boots: number; before?: string; stopsAtMs: number; readyAtMs: number };
   /** Whether its network is interrupted. @default false */

@@ -19,7 +19,7 @@ export interface Machine {
   name: string;
   cluster: string;
   controlPlane: boolean;
-  /** Whether its node is ready and is not being deleted. */
+  /** Whether the machine is ready and is not being deleted. */
   ready: boolean;
   deleting: boolean;
   phase: string;

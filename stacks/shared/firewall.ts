@@ -8,9 +8,8 @@ import { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { resourceHook, whenKnown } from "../../operations/hooks.ts";
 
 /**
- * Enables the firewall of the data center, which also enables the firewall of every host. If it is disabled here, it is
- * not changed, because other VMs may need it. Traffic between hosts and from administrators is allowed first, so that a
- * policy that drops packets does not block it.
+ * Enables the firewall of the data center, which also enables the firewall of every host. Never disables it, because
+ * other VMs may need it. Allows traffic between hosts and from administrators before it sets the input policy.
  */
 export function clusterFirewall(config: SharedConfig, opts: pulumi.CustomResourceOptions): void {
   // The provider does not reset the options when it deletes them. Without the rules and the IP set that are deleted next,

@@ -21,7 +21,7 @@ export interface Definition extends Pick<ResourceType, "create" | "read" | "upda
   kept?: string[];
   /** True if the old object is deleted before the new one is created. @default false */
   deleteBeforeReplace?: boolean;
-  /** Inputs that differ from the object although they were not changed. */
+  /** Returns the inputs with a permanent diff: they differ from the object even if they are unchanged. */
   endless?(news: Properties, context: CallContext, outputs: Properties): string[];
 }
 
@@ -64,8 +64,8 @@ export function hasValue(value: unknown): boolean {
 }
 
 /**
- * Returns the top-level names with different values. For Terraform, a missing value is the same as false, zero and an empty
- * text.
+ * Returns the top-level names with different values. Terraform treats a missing value as false, zero or an empty
+ * string.
  */
 export function changedInputs(olds: Properties, news: Properties): string[] {
   return changedKeys(withoutNotes(olds, Boolean), withoutNotes(news, Boolean));

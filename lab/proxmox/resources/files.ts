@@ -82,7 +82,7 @@ async function look(
   });
 }
 
-/** Uploads an ISO file of this machine. */
+/** Defines the resource that uploads a local ISO file. */
 function uploadResource(dataCenter: DataCenter): [string, ResourceType] {
   return define({
     token: "proxmoxve:index/fileLegacy:FileLegacy",
