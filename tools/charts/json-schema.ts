@@ -62,6 +62,8 @@ export function propertySchema(schema: Bag | undefined, root: Bag | undefined, k
 
 /** Keywords that contain data instead of schemas. */
 const data = new Set(["default", "enum", "const", "example", "examples"]);
+/** Keywords that contain schemas by name. A name can also be a keyword. */
+const named = new Set(["properties", "patternProperties", "definitions", "$defs", "dependencies", "dependentSchemas"]);
 
 /**
  * Converts a schema of any draft to a current one. References to other documents are ignored: they are not downloaded,
@@ -71,12 +73,13 @@ export function readable(schema: unknown): unknown {
   if (Array.isArray(schema)) return schema.map(readable);
   if (!isBag(schema)) return schema;
   const { id, $id, $schema, $ref, exclusiveMinimum, exclusiveMaximum, ...rest } = schema;
-  const plain = Object.entries(rest).map(([key, value]) => [key, data.has(key) ? value : readable(value)]);
+  const plain = Object.entries(rest).map(([key, value]) => {
+    if (!named.has(key) || !isBag(value)) return [key, data.has(key) ? value : readable(value)];
+    return [key, Object.fromEntries(Object.entries(value).map(([name, inner]) => [name, readable(inner)]))];
+  });
   return {
     ...Object.fromEntries(plain),
-    // A property can have the name of one of these keywords; its value is then an object.
-    ...Object.fromEntries(Object.entries({ id, $id, $schema }).filter(([, value]) => isBag(value))),
-    ...(isBag($ref) || (typeof $ref === "string" && $ref.startsWith("#")) ? { $ref } : {}),
+    ...(typeof $ref === "string" && $ref.startsWith("#") ? { $ref } : {}),
     ...bound("exclusiveMinimum", exclusiveMinimum, rest.minimum),
     ...bound("exclusiveMaximum", exclusiveMaximum, rest.maximum),
   };

@@ -72,3 +72,13 @@ describe("a chart's schema", () => {
     });
   }
 });
+
+describe("a chart's value with the name of a keyword", () => {
+  for (const name of ["id", "default", "enum", "properties"]) {
+    it(`is validated like others: ${name}`, () => {
+      const properties = { [name]: { ...schema.properties.ratio, ...schema.properties.other } };
+      assert.deepEqual(schemaProblems({ [name]: 0 }, { properties }), []);
+      assert.equal(schemaProblems({ [name]: 1 }, { properties }).length, 1);
+    });
+  }
+});
