@@ -24,7 +24,7 @@ import { rolloutPredecessors, rolloutWaves } from "../operations/rollout.ts";
 export interface TalosClusterArgs extends MachineContext {
   /** Installers of bare-metal machines by node name. @default that of the release */
   metalInstallers?: Record<string, pulumi.Input<string>>;
-  /** Resources that must exist before VMs are created. */
+  /** Resources that must exist before VMs are created and bare-metal machines are configured. */
   network: pulumi.Resource[];
   /** Requirements of add-ons for the machines. @default none */
   requirements?: readonly MachineRequirement[];
@@ -166,7 +166,7 @@ export class TalosCluster extends pulumi.ComponentResource {
   }
 
   private configureNodes(
-    { facts, config, deployed, cilium }: TalosClusterArgs,
+    { facts, config, deployed, cilium, network }: TalosClusterArgs,
     secrets: Secrets,
     configurations: Map<string, pulumi.Output<string>>,
     hooks: pulumi.ResourceHookBinding,
@@ -184,7 +184,7 @@ export class TalosCluster extends pulumi.ComponentResource {
       // quadratic.
       const isNewWorker = node.role === "worker" && !predecessors.has(node.name);
       const after = before.length > 0 || isNewWorker ? before : [...machines.values()];
-      const nodes = [afterMachines, ...(vm ? [vm] : []), ...after];
+      const nodes = [afterMachines, ...(vm ? [vm] : network), ...after];
       const dependsOn = cilium ? cilium.then((resources) => [...nodes, ...resources]) : nodes;
       const apply = new ConfigurationApply(
         node.name,

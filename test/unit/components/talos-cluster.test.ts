@@ -128,6 +128,11 @@ describe("TalosCluster", () => {
     }
   });
 
+  it("records the network as a dependency of bare-metal nodes, so that they are reset before it is deleted", async () => {
+    const { of } = await mocked({}, { name: "home" });
+    assert.deepEqual(named(of(types.apply), "k8s-6").dependsOn, ["home-secrets", "network"]);
+  });
+
   it("configures no node before the slowest VM exists", async () => {
     const order: string[] = [];
     const outputs: MockedOutputs = {
