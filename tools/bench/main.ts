@@ -15,7 +15,7 @@ Usage
 Options
   --quick               6 nodes and 3 clusters, one run each; writes no page
   --nodes <list>        sizes of one cluster (default 6,30,120)
-  --clusters <list>     numbers of clusters (default 1,3,100)
+  --clusters <list>     numbers of clusters (default 1,3,10,100)
   --cluster-nodes <n>   nodes of each of these clusters (default 6)
   --runs <n>            number of runs; the result is the median (default 5)
   --keep                keeps the folder with stack files, state and lab data
@@ -26,7 +26,7 @@ const { values } = parseArgs({
   options: {
     quick: { type: "boolean" },
     nodes: { type: "string", default: "6,30,120" },
-    clusters: { type: "string", default: "1,3,100" },
+    clusters: { type: "string", default: "1,3,10,100" },
     "cluster-nodes": { type: "string", default: "6" },
     runs: { type: "string", default: "5" },
     keep: { type: "boolean" },
