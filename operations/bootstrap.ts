@@ -1,6 +1,6 @@
 /** Bootstraps the cluster's etcd once, and waits until Kubernetes is available. */
-import { withPrivateFolder } from "../machines/talosctl/private-folder.ts";
-import { requireTools } from "../machines/talosctl/required-tools.ts";
+import { withPrivateFolder } from "../machines/tools/private-folder.ts";
+import { requireTools } from "../machines/tools/required-tools.ts";
 import type { BootstrapRequest } from "./bootstrap-request.ts";
 import { queryControlPlanes } from "./health.ts";
 import { kubectlFor } from "./kubectl.ts";

@@ -1,5 +1,5 @@
-import { type PrivateFolder, withPrivateFolder } from "../machines/talosctl/private-folder.ts";
-import { requireTools } from "../machines/talosctl/required-tools.ts";
+import { type PrivateFolder, withPrivateFolder } from "../machines/tools/private-folder.ts";
+import { requireTools } from "../machines/tools/required-tools.ts";
 import { bootstrapState } from "./bootstrap.ts";
 import { controlPlanesOf, type GateNode, queryControlPlanes } from "./health.ts";
 import { kubectlFor } from "./kubectl.ts";

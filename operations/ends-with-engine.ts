@@ -1,7 +1,7 @@
 import { setMaxListeners } from "node:events";
 import type { Client } from "@grpc/grpc-js";
 import * as pulumi from "@pulumi/pulumi";
-import { stoppedBy } from "../machines/talosctl/run-tool.ts";
+import { stoppedBy } from "../machines/tools/run-tool.ts";
 
 /** State of a connection that was lost or closed: `connectivityState` of @grpc/grpc-js from `TRANSIENT_FAILURE`. */
 const lost = 3;

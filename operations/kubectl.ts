@@ -1,5 +1,5 @@
-import { type PrivateFolder, withPrivateFolder } from "../machines/talosctl/private-folder.ts";
-import { run, ToolError } from "../machines/talosctl/run-tool.ts";
+import { type PrivateFolder, withPrivateFolder } from "../machines/tools/private-folder.ts";
+import { run, ToolError } from "../machines/tools/run-tool.ts";
 import { messageOf } from "./message.ts";
 
 /**

@@ -1,4 +1,4 @@
-import { ToolError } from "../machines/talosctl/run-tool.ts";
+import { ToolError } from "../machines/tools/run-tool.ts";
 import type { Kubectl } from "./kubectl.ts";
 
 export interface KubernetesNode {

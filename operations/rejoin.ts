@@ -6,7 +6,7 @@
  */
 
 import { RunError } from "@pulumi/pulumi";
-import { requireTools } from "../machines/talosctl/required-tools.ts";
+import { requireTools } from "../machines/tools/required-tools.ts";
 import {
   type Absence,
   type Created,

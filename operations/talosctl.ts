@@ -4,8 +4,8 @@
  */
 
 import { minorNumber } from "../config/compatibility.ts";
-import { talosctlProgram } from "../machines/talosctl/required-tools.ts";
-import { type RunOptions, reasonOf, run, ToolError, type ToolResult } from "../machines/talosctl/run-tool.ts";
+import { talosctlProgram } from "../machines/tools/required-tools.ts";
+import { type RunOptions, reasonOf, run, ToolError, type ToolResult } from "../machines/tools/run-tool.ts";
 
 export interface NodeAddress {
   name: string;

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { throwIfStopped } from "../machines/talosctl/run-tool.ts";
+import { throwIfStopped } from "../machines/tools/run-tool.ts";
 import { messageOf } from "./message.ts";
 
 /** Seconds between the first polls. Most of what is polled is ready soon. */

@@ -4,7 +4,7 @@ import { compareVersions } from "../config/compatibility.ts";
 import { ConfigError, clusterKey, locate, problemIf, stackFileName } from "../config/index.ts";
 import type { Deployed, NodePlan, Versions } from "../facts/facts.ts";
 import type { UnfinishedVm } from "../machines/proxmox/leftovers.ts";
-import { ToolError } from "../machines/talosctl/run-tool.ts";
+import { ToolError } from "../machines/tools/run-tool.ts";
 import { ClusterTools } from "../operations/cluster-tools.ts";
 import { messageOf } from "../operations/message.ts";
 import { versionsIn } from "../operations/node-versions.ts";

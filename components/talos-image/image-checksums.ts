@@ -5,7 +5,7 @@ import type { Release } from "../../config/index.ts";
 import { imagePrefix, imagesFolder, readChecksums, recordChecksum } from "../../facts/checksums.ts";
 import { hashOf, type Route, Unavailable } from "../../facts/download.ts";
 import { digestOf } from "../../facts/registry.ts";
-import { reasonOf, run, ToolError } from "../../machines/talosctl/run-tool.ts";
+import { reasonOf, run, ToolError } from "../../machines/tools/run-tool.ts";
 import { imagerImage, publishedInstaller, withoutDigest } from "./image-names.ts";
 
 /** The Image Factory builds an image when it is requested for the first time, which takes minutes. */

@@ -1,4 +1,4 @@
-import { run, type ToolResult } from "../../machines/talosctl/run-tool.ts";
+import { run, type ToolResult } from "../../machines/tools/run-tool.ts";
 import { realTalosctl } from "../tools/offline.js";
 
 /** Runs a real `talosctl`. Secrets must be in files, never in arguments. */

@@ -20,8 +20,8 @@ import { minorOf } from "../../config/compatibility.ts";
 import { type Problem, pathOf } from "../../config/problems.ts";
 import { redacted } from "../../config/secret-text.ts";
 import { suggestion } from "../../config/suggest.ts";
-import { talosctlPath } from "../talosctl/required-tools.ts";
-import { reasonOf, toolEnvironment } from "../talosctl/run-tool.ts";
+import { talosctlPath } from "../tools/required-tools.ts";
+import { reasonOf, toolEnvironment } from "../tools/run-tool.ts";
 import { machineKeysAt } from "./machine-keys.ts";
 
 /** The path is empty if the message contains none. */

@@ -17,7 +17,7 @@ import type { AddressInfo } from "node:net";
 import os from "node:os";
 import path from "node:path";
 import { afterEach, beforeEach, describe, it } from "mocha";
-import { talosctlPath } from "../../../machines/talosctl/required-tools.ts";
+import { talosctlPath } from "../../../machines/tools/required-tools.ts";
 import { dependenciesTask } from "../../../tools/setup/dependencies.js";
 import { buildFromModule } from "../../../tools/setup/go.js";
 import { exampleFolder, frrFolder, pinnedPulumi, projectFolder, toolModule } from "../../../tools/setup/places.js";

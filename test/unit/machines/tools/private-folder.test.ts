@@ -5,11 +5,11 @@ import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { withPrivateFolder } from "../../../../machines/talosctl/private-folder.ts";
+import { withPrivateFolder } from "../../../../machines/tools/private-folder.ts";
 import { nodeFlags } from "../../../../tools/node-flags.js";
 
 const flags = [...nodeFlags, "--input-type=module", "--eval"];
-const source = pathToFileURL(join(import.meta.dirname, "../../../../machines/talosctl/private-folder.ts")).href;
+const source = pathToFileURL(join(import.meta.dirname, "../../../../machines/tools/private-folder.ts")).href;
 
 /** A program that uses credentials in two private folders until it is stopped. */
 const program = `

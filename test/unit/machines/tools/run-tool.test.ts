@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { run } from "../../../../machines/talosctl/run-tool.ts";
+import { run } from "../../../../machines/tools/run-tool.ts";
 
 describe("tools", () => {
   const withheld = ["PULUMI_CONFIG_PASSPHRASE", "PROXMOX_VE_API_TOKEN", "VAULT_SERVER_TOKEN", "ORRERY_KUBECONFIG"];
