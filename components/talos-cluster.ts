@@ -7,6 +7,7 @@ import { getConfigurationOutput as getMachineConfiguration } from "@pulumiverse/
 import { Secrets } from "@pulumiverse/talos/machine/secrets.js";
 import { sha256 } from "../facts/checksums.ts";
 import type { MachineRequirement, NodePlan } from "../facts/facts.ts";
+import { messageOf } from "../facts/message.ts";
 import { resolveTexts, type SecretKeys } from "../facts/secret-references.ts";
 import { clusterPatches } from "../machines/config/patches.ts";
 import type { MachineContext } from "../machines/infrastructure.ts";
@@ -15,7 +16,6 @@ import { type BootstrapRequest, bootstrapProgram, joinProgram, revertsKey } from
 import { DeployedStack } from "../operations/deployed-stack.ts";
 import { controlPlanesOf } from "../operations/health.ts";
 import { whenKnown, whenRegistered } from "../operations/hooks.ts";
-import { messageOf } from "../operations/message.ts";
 import { type NodeHooks, nodeHooks } from "../operations/node-hooks.ts";
 import { rejectUnlessDestroyed } from "../operations/rejection.ts";
 import { keepSecrets, machineGuard } from "../operations/replacement-hooks.ts";

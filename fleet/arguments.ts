@@ -1,5 +1,5 @@
 import { parseArgs } from "node:util";
-import { messageOf } from "../operations/message.ts";
+import { messageOf } from "../facts/message.ts";
 
 interface EngineRequest {
   lab: boolean;

@@ -1,9 +1,10 @@
 /** Finds planned nodes that are outside their cluster although their machines run, and the remedy for each. */
+
+import { tryUntil, waitUntil } from "../machines/wait.ts";
 import type { Tools } from "./cluster-tools.ts";
 import { controlPlanesOf, type GateNode, queryControlPlanes, waitsForNetwork } from "./health.ts";
 import type { KubernetesNode } from "./kubernetes-nodes.ts";
 import type { EtcdMember, Talosctl } from "./talosctl.ts";
-import { tryUntil, waitUntil } from "./wait.ts";
 
 const etcdTimeoutSeconds = 10;
 

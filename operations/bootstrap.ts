@@ -1,13 +1,14 @@
 /** Bootstraps the cluster's etcd once, and waits until Kubernetes is available. */
+
+import { messageOf } from "../facts/message.ts";
 import { withPrivateFolder } from "../machines/tools/private-folder.ts";
 import { requireTools } from "../machines/tools/required-tools.ts";
+import { tryUntil, waitUntil } from "../machines/wait.ts";
 import type { BootstrapRequest } from "./bootstrap-request.ts";
 import { queryControlPlanes } from "./health.ts";
 import { kubectlFor } from "./kubectl.ts";
 import { KubernetesNodes } from "./kubernetes-nodes.ts";
-import { messageOf } from "./message.ts";
 import { type NodeAddress, Talosctl } from "./talosctl.ts";
-import { tryUntil, waitUntil } from "./wait.ts";
 
 type EtcdState = "has-cluster" | "empty" | "not-ready";
 

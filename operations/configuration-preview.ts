@@ -5,11 +5,11 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { valueAt } from "../config/schema-tree.ts";
+import { messageOf } from "../facts/message.ts";
 import { Operation, type OperationOptions } from "./cluster-tools.ts";
 import { changedPathsOf, mainDocumentOf } from "./configuration-diff.ts";
 import { configurationProblem } from "./configuration-problem.ts";
 import type { GateNode } from "./health.ts";
-import { messageOf } from "./message.ts";
 import { sameVersions, versionsIn } from "./node-versions.ts";
 
 export interface ConfigurationPreviewOptions extends Pick<OperationOptions, "cluster" | "machineConfiguration"> {

@@ -7,12 +7,13 @@
  * (`Read`, `Update`); github.com/sergelogvinov/proxmox-csi-plugin, v0.19.1: pkg/csi/driver.go and utils.go
  * (`attachVolume`).
  */
+
+import { messageOf } from "../facts/message.ts";
+import { requireWithin, tryUntil } from "../machines/wait.ts";
 import { Operation, type OperationOptions } from "./cluster-tools.ts";
 import { cordonFor, waitUntilDetached } from "./drain.ts";
 import type { KubernetesNodes } from "./kubernetes-nodes.ts";
 import { Lock } from "./lock.ts";
-import { messageOf } from "./message.ts";
-import { requireWithin, tryUntil } from "./wait.ts";
 
 const driver = "csi.proxmox.sinextra.dev";
 

@@ -1,7 +1,7 @@
+import { messageOf } from "../facts/message.ts";
+import { waitUntil } from "../machines/wait.ts";
 import type { OperationOptions } from "./cluster-tools.ts";
 import type { KubernetesNode, KubernetesNodes } from "./kubernetes-nodes.ts";
-import { messageOf } from "./message.ts";
-import { waitUntil } from "./wait.ts";
 
 /**
  * Cordons a node while `work` runs. If it fails, the node is restored to its previous state.

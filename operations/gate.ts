@@ -3,6 +3,8 @@
  * decides whether the next change can start. If the state of the cluster is unknown, it rejects the change.
  */
 
+import { messageOf } from "../facts/message.ts";
+import { requireWithin, waitUntil } from "../machines/wait.ts";
 import { Operation, type OperationOptions, type Tools } from "./cluster-tools.ts";
 import { configurationProblem, linkProblem } from "./configuration-problem.ts";
 import { cordonFor } from "./drain.ts";
@@ -18,10 +20,8 @@ import {
 } from "./health.ts";
 import type { KubernetesNode, KubernetesNodes } from "./kubernetes-nodes.ts";
 import { Lock } from "./lock.ts";
-import { messageOf } from "./message.ts";
 import { sameVersions, versionsIn } from "./node-versions.ts";
 import type { MachineStatus } from "./talosctl.ts";
-import { requireWithin, waitUntil } from "./wait.ts";
 
 export interface GateOptions extends OperationOptions {
   /** Restores absent nodes first, because the cluster may not tolerate another one. */

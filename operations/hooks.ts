@@ -1,8 +1,8 @@
 /** Common parts of resource hooks: log messages, previews and waiting for values. */
 import { AsyncResource } from "node:async_hooks";
 import * as pulumi from "@pulumi/pulumi";
+import { effectPrefix, messageOf } from "../facts/message.ts";
 import { endsWithEngine } from "./ends-with-engine.ts";
-import { effectPrefix, messageOf } from "./message.ts";
 
 /** Logs a message for the user. @param about another resource that the message is about */
 export type HookLog = (message: string, about?: pulumi.Resource) => void;

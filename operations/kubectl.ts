@@ -1,6 +1,6 @@
+import { messageOf } from "../facts/message.ts";
 import { type PrivateFolder, withPrivateFolder } from "../machines/tools/private-folder.ts";
 import { run, ToolError } from "../machines/tools/run-tool.ts";
-import { messageOf } from "./message.ts";
 
 /**
  * Flag of every command that changes an object of another tool.

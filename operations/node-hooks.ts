@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
 import type { DeployedNode, NodePlan, UpgradeTimes, Versions } from "../facts/facts.ts";
+import { messageOf } from "../facts/message.ts";
 import type { MachineContext } from "../machines/infrastructure.ts";
 import { ProxmoxApi } from "../machines/proxmox/api.ts";
 import type { Absence, Created } from "./absence.ts";
@@ -11,7 +12,6 @@ import { endsWithEngine } from "./ends-with-engine.ts";
 import type { Gate } from "./gate.ts";
 import type { GateNode } from "./health.ts";
 import { hookLog, previewHook, refusalHook, resourceHook, whenKnown } from "./hooks.ts";
-import { messageOf } from "./message.ts";
 import { rolloutWaves } from "./rollout.ts";
 import { revertedUpgrade } from "./upgrade-order.ts";
 import { vmHooks } from "./vm-hooks.ts";

@@ -6,7 +6,9 @@
  */
 
 import { RunError } from "@pulumi/pulumi";
+import { messageOf } from "../facts/message.ts";
 import { requireTools } from "../machines/tools/required-tools.ts";
+import { requireWithin, tryUntil } from "../machines/wait.ts";
 import {
   type Absence,
   type Created,
@@ -18,9 +20,7 @@ import {
 } from "./absence.ts";
 import { ClusterTools, Operation, type OperationOptions, type Tools } from "./cluster-tools.ts";
 import { controlPlanesOf, type GateNode, nodeReasons } from "./health.ts";
-import { messageOf } from "./message.ts";
 import { versionsIn, withRunningKubernetes } from "./node-versions.ts";
-import { requireWithin, tryUntil } from "./wait.ts";
 
 interface RejoinOptions extends Omit<OperationOptions, "drainTimeoutSeconds" | "requireReady"> {
   created: Created;

@@ -4,15 +4,16 @@
  * Source: github.com/siderolabs/talos, v1.11.5: cmd/talosctl/cmd/talos/etcd.go (`leave` on the node itself,
  * `remove-member` on another one with the ID); etcd.io/docs: more than half of the remaining members must be healthy.
  */
+
+import { messageOf } from "../facts/message.ts";
+import { requireWithin, tryUntil } from "../machines/wait.ts";
 import { bootstrapState } from "./bootstrap.ts";
 import { ClusterTools, Operation, type OperationOptions, type Tools } from "./cluster-tools.ts";
 import { uncordonAfter, waitUntilDetached } from "./drain.ts";
 import { type GateNode, memberStates, readEtcdHealth } from "./health.ts";
 import { Lock } from "./lock.ts";
-import { messageOf } from "./message.ts";
 import { localClaims } from "./persistent-volumes.ts";
 import type { EtcdMember, NodeAddress, Talosctl } from "./talosctl.ts";
-import { requireWithin, tryUntil } from "./wait.ts";
 
 /** The cluster contains only planned nodes. */
 export type RemovalOptions = Omit<OperationOptions, "machineConfiguration">;

@@ -7,17 +7,17 @@
  */
 import { compareVersions, minorOf } from "../config/compatibility.ts";
 import type { UpgradeTimes } from "../facts/facts.ts";
+import { messageOf, upgradePrefix } from "../facts/message.ts";
+import { tryUntil } from "../machines/wait.ts";
 import { Operation, type OperationOptions, type Tools } from "./cluster-tools.ts";
 import type { Gate } from "./gate.ts";
 import { controlPlanesOf, type GateNode } from "./health.ts";
-import { messageOf, upgradePrefix } from "./message.ts";
 import { type ConfiguredVersions, type RunningVersions, runsSystem, versionsIn } from "./node-versions.ts";
 import { removedApis } from "./removed-apis.ts";
 import { describeReboots } from "./rollout.ts";
 import { type SnapshotOptions, saveSnapshot } from "./snapshot.ts";
 import { type ClusterVersions, isCiliumFirst, type UpgradeStep, upgradeOrder } from "./upgrade-order.ts";
 import { describeDuration } from "./upgrade-times.ts";
-import { tryUntil } from "./wait.ts";
 
 interface UpgradeOptions extends Omit<OperationOptions, "drainTimeoutSeconds" | "requireReady"> {
   release: { name: string; kubernetes: string; cilium: string };

@@ -3,7 +3,7 @@ import { getNodesLegacy } from "@muhlba91/pulumi-proxmoxve/getNodesLegacy.js";
 import { getVmsLegacy } from "@muhlba91/pulumi-proxmoxve/getVmsLegacy.js";
 import * as pulumi from "@pulumi/pulumi";
 import type { Deployed } from "../facts/facts.ts";
-import { messageOf } from "../operations/message.ts";
+import { messageOf } from "../facts/message.ts";
 import { type Guest, vmsOf } from "./vm-id-conflicts.ts";
 
 /**

@@ -3,13 +3,13 @@
 import { compareVersions } from "../config/compatibility.ts";
 import { ConfigError, clusterKey, locate, problemIf, stackFileName } from "../config/index.ts";
 import type { Deployed, NodePlan, Versions } from "../facts/facts.ts";
+import { messageOf } from "../facts/message.ts";
 import type { UnfinishedVm } from "../machines/proxmox/leftovers.ts";
 import { ToolError } from "../machines/tools/run-tool.ts";
+import { waitUntil } from "../machines/wait.ts";
 import { ClusterTools } from "../operations/cluster-tools.ts";
-import { messageOf } from "../operations/message.ts";
 import { versionsIn } from "../operations/node-versions.ts";
 import type { Talosctl } from "../operations/talosctl.ts";
-import { waitUntil } from "../operations/wait.ts";
 import type { ClusterPlan } from "./plan.ts";
 import { type Guest, unknownVms, wrongBackendHint } from "./vm-id-conflicts.ts";
 

@@ -4,8 +4,8 @@ import { RunError } from "@pulumi/pulumi";
 import { minorOf } from "../config/compatibility.ts";
 import { type ClusterConfig, type Release, releaseSchema } from "../config/index.ts";
 import type { Deployed, PublishedImage, SharedFacts, Versions } from "../facts/facts.ts";
+import { messageOf } from "../facts/message.ts";
 import { ClusterTools } from "../operations/cluster-tools.ts";
-import { messageOf } from "../operations/message.ts";
 
 /** Units of durations such as `90m`, `24h` and `7d`. */
 const unitsMs: Record<string, number> = { m: 60_000, h: 3_600_000, d: 86_400_000 };

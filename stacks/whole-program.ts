@@ -1,5 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
-import { messageOf } from "../operations/message.ts";
+import { messageOf } from "../facts/message.ts";
 import { lostEngine } from "./names.ts";
 import { currentRun, type RunStore } from "./run-store.ts";
 

@@ -3,8 +3,9 @@
  * Source: github.com/projectsveltos/addon-controller, v1.13.0: api/v1beta1/clustersummary_types.go,
  * lib/clusterops/clustersummary.go (its name), controllers/clustersummary_controller.go.
  */
+
+import { pause, waitUntil } from "../../machines/wait.ts";
 import { readObject, watch, withKubectl } from "../../operations/kubectl.ts";
-import { waitUntil } from "../../operations/wait.ts";
 import { managementName, managementNamespace } from "./sveltos-cluster.ts";
 
 interface ClusterSummary {
@@ -37,10 +38,11 @@ export async function waitForProfile(
   const place = [clusterSummaries, name, "--namespace", managementNamespace];
   await withKubectl(kubeconfig, `ClusterProfile ${profile}`, async (kubectl) => {
     const read = async () => stateOf((await readObject(kubectl, ...place)) ?? {}, chart);
-    // Two polls in a row must find the chart deployed, because the status can be out of date.
+    // Two polls in a row, at least a second apart, must find the chart deployed, because the status can be out of date.
     const wanted = isNew ? 1 : 2;
     let seen = 0;
     const poll = async () => {
+      if (seen > 0) await pause(1);
       let state = await read();
       if (state === hasStarted) {
         // The next read shows the result.

@@ -4,10 +4,10 @@ import type { DeliveryHooksArgs } from "../../catalogue/delivery/delivery-hooks.
 import { enginesWithGit, gitReaders } from "../../catalogue/delivery/git-readers.ts";
 import { deletionProblem } from "../../catalogue/delivery/left-in-git.ts";
 import { describeLoss, partialDeletionHint } from "../../catalogue/lost-volumes.ts";
+import { messageOf } from "../../facts/message.ts";
 import { deleteCluster, namespaceProblem } from "../../operations/downstream/delete-cluster.ts";
 import { hookLog, valueForHook, whenKnown } from "../../operations/hooks.ts";
 import { withKubectl } from "../../operations/kubectl.ts";
-import { messageOf } from "../../operations/message.ts";
 import { readVolumes } from "../../operations/persistent-volumes.ts";
 import type { DownstreamObjects } from "./cluster-plan.ts";
 import { platformApiVersion } from "./crossplane/definition.ts";

@@ -6,9 +6,9 @@
  */
 import type * as pulumi from "@pulumi/pulumi";
 import type { KubernetesObject } from "../../facts/facts.ts";
+import { waitUntil } from "../../machines/wait.ts";
 import { hookLog, resourceHook, whenKnown } from "../../operations/hooks.ts";
 import { listObjects, patchObject, withKubectl } from "../../operations/kubectl.ts";
-import { waitUntil } from "../../operations/wait.ts";
 import type { ClusterDeletion, DeletionArgs } from "./cluster-deletion.ts";
 import type { DownstreamObjects } from "./cluster-plan.ts";
 import { platformGroup } from "./crossplane/definition.ts";

@@ -1,4 +1,4 @@
-import { effectPrefix, upgradePrefix } from "../../operations/message.ts";
+import { effectPrefix, upgradePrefix } from "../../facts/message.ts";
 import type { EngineEvent } from "../engine.ts";
 import type { DeploymentResource } from "../resume/identities.ts";
 import { nameOf, typeOf } from "./urn.ts";

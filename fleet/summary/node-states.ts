@@ -1,5 +1,5 @@
+import { waitUntil } from "../../machines/wait.ts";
 import { type KubernetesNode, KubernetesNodes } from "../../operations/kubernetes-nodes.ts";
-import { waitUntil } from "../../operations/wait.ts";
 import { quickKubectl } from "./ask-cluster.ts";
 
 /** Reads the state of a cluster's nodes, by name; undefined if it does not answer. */

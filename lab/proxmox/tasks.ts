@@ -1,4 +1,4 @@
-import { messageOf } from "../../operations/message.ts";
+import { messageOf } from "../../facts/message.ts";
 import type { World } from "../world/world.ts";
 
 const workersPerHost = 3;

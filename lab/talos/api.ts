@@ -1,6 +1,6 @@
 import { sha256 } from "../../facts/checksums.ts";
+import { messageOf } from "../../facts/message.ts";
 import { changedPathsOf, documentsOf } from "../../operations/configuration-diff.ts";
-import { messageOf } from "../../operations/message.ts";
 import type { World } from "../world/world.ts";
 import { changesThatReboot, factsOf } from "./configuration.ts";
 import { type Contents, writeSecret } from "./contents.ts";

@@ -1,4 +1,4 @@
-import { messageOf } from "../../operations/message.ts";
+import { messageOf } from "../../facts/message.ts";
 import { openClusters } from "../clusters.ts";
 import { openStore } from "../world/store.ts";
 import { World } from "../world/world.ts";

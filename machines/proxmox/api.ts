@@ -1,8 +1,8 @@
 /** Requests to Proxmox VE that its Pulumi provider does not offer, with the provider's settings from the environment. */
 import { request as plainRequest } from "node:http";
 import { request as secureRequest } from "node:https";
-import { setTimeout as sleep } from "node:timers/promises";
 import { useSystemNetwork } from "../../facts/system-network.ts";
+import { waitUntil } from "../wait.ts";
 
 interface ProxmoxServer {
   /** `https://pve01.example.net:8006`; the environment variable PROXMOX_VE_ENDPOINT takes precedence. */
@@ -13,8 +13,7 @@ interface ProxmoxServer {
 type Headers = Record<string, string>;
 type Method = "GET" | "POST" | "PUT" | "DELETE";
 
-const pollMs = 1000;
-const taskTimeoutMs = 120_000;
+const taskTimeoutSeconds = 120;
 
 /** Client for the REST API. Source: pve.proxmox.com/wiki/Proxmox_VE_API. */
 export class ProxmoxApi {
@@ -36,15 +35,13 @@ export class ProxmoxApi {
     const task = await this.call<string>(method, path, parameters);
     const [, host = ""] = task.split(":");
     const place = `/nodes/${host}/tasks/${encodeURIComponent(task)}/status`;
-    for (const end = Date.now() + taskTimeoutMs; Date.now() < end; await sleep(pollMs)) {
+    const [problem] = await waitUntil(async () => {
       const { status, exitstatus = "" } = await this.call<{ status: string; exitstatus?: string }>("GET", place);
-      if (status !== "stopped") continue;
-      if (exitstatus === "OK" || exitstatus.startsWith("WARNINGS")) return;
+      if (status !== "stopped") return [`the task on ${host} has not ended after ${taskTimeoutSeconds} seconds`];
+      if (exitstatus === "OK" || exitstatus.startsWith("WARNINGS")) return [];
       throw new Error(`Proxmox VE: ${method} ${path}: ${exitstatus}`);
-    }
-    throw new Error(
-      `Proxmox VE: ${method} ${path}: the task on ${host} has not ended after ${taskTimeoutMs / 1000} seconds`,
-    );
+    }, taskTimeoutSeconds);
+    if (problem) throw new Error(`Proxmox VE: ${method} ${path}: ${problem}`);
   }
 
   private async authenticate(): Promise<Headers> {

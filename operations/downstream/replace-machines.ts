@@ -6,8 +6,9 @@
  * siderolabs/cluster-api-control-plane-provider-talos, v0.5.12: controllers/etcd.go (the other members remove one whose
  * machine no longer exists), controllers/taloscontrolplane_controller.go (does not support health checks).
  */
+
+import { waitUntil } from "../../machines/wait.ts";
 import { type Kubectl, watch, watchSeconds } from "../kubectl.ts";
-import { waitUntil } from "../wait.ts";
 import { describeMachines, type Machine, machinesOf, resourceTypes } from "./machines.ts";
 import type { ReplaceRequest } from "./replace-request.ts";
 

@@ -2,11 +2,12 @@
  * The program that the `replace` command of a downstream cluster runs. It can run any number of times. The state of the
  * cluster contains this path: do not move the file, because that would change the resource.
  */
+
+import { messageOf } from "../../../facts/message.ts";
 import { replaceMachines } from "../../../operations/downstream/replace-machines.ts";
 import type { ReplaceRequest } from "../../../operations/downstream/replace-request.ts";
 import { endWithParent } from "../../../operations/end-with-parent.ts";
 import { withKubectl } from "../../../operations/kubectl.ts";
-import { messageOf } from "../../../operations/message.ts";
 
 // Secrets are in the environment, because other users can read the arguments of a process.
 const request = JSON.parse(process.env.ORRERY_REPLACE ?? "{}") as ReplaceRequest;

@@ -2,10 +2,11 @@
  * The program that the `bootstrap` command of a cluster runs. It can run any number of times. The state of every
  * cluster contains this path: do not move the file, because that would change the resource.
  */
+
+import { messageOf } from "../../../facts/message.ts";
 import { bootstrap } from "../../../operations/bootstrap.ts";
 import type { BootstrapRequest } from "../../../operations/bootstrap-request.ts";
 import { endWithParent } from "../../../operations/end-with-parent.ts";
-import { messageOf } from "../../../operations/message.ts";
 
 // Secrets are in the environment, because other users can read the arguments of a process.
 const request = JSON.parse(process.env.ORRERY_BOOTSTRAP ?? "{}") as BootstrapRequest;

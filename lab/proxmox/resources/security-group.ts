@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { messageOf } from "../../../operations/message.ts";
+import { messageOf } from "../../../facts/message.ts";
 import { PartialFailure, type ResourceType } from "../../protocol/provider.ts";
 import { type Properties, withoutNotes } from "../../protocol/values.ts";
 import { withSome } from "../../schema/check.ts";

@@ -1,4 +1,4 @@
-import { messageOf } from "../../../operations/message.ts";
+import { messageOf } from "../../../facts/message.ts";
 import { type CallContext, PartialFailure, type ResourceState, type ResourceType } from "../../protocol/provider.ts";
 import { type Properties, withoutNotes } from "../../protocol/values.ts";
 import { pluggedDisks } from "../csi-volumes.ts";

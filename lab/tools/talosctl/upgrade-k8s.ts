@@ -1,5 +1,5 @@
 import { compareVersions, kubernetesRange, minorNumber, minorOf } from "../../../config/compatibility.ts";
-import { messageOf } from "../../../operations/message.ts";
+import { messageOf } from "../../../facts/message.ts";
 import { addressesOf, talosVersionOf } from "../../talos/machines.ts";
 import type { TalosLab } from "../../talos/open.ts";
 import type { Machine } from "../../talos/state.ts";

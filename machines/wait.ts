@@ -1,15 +1,19 @@
-import { setTimeout as sleep } from "node:timers/promises";
-import { throwIfStopped } from "../machines/tools/run-tool.ts";
-import { messageOf } from "./message.ts";
+import { messageOf } from "../facts/message.ts";
+import { throwIfStopped } from "./tools/run-tool.ts";
 
 /** Seconds between the first polls. Most of what is polled is ready soon. */
-const firstIntervals = [1, 1, 1, 2, 2, 3];
+const firstIntervals = [0.25, 0.25, 0.5, 0.5, 1, 1, 1, 2, 2, 3];
 const usualInterval = 5;
 
 /** Returns the fixed time between two polls, which the lab sets for its virtual time. */
 function fixedIntervalMs(): number | undefined {
   const value = Number(process.env.ORRERY_POLL_INTERVAL_MS);
   return Number.isFinite(value) && value > 0 ? value : undefined;
+}
+
+/** Waits between two polls. */
+export function pause(seconds: number): Promise<void> {
+  return new Promise((resolve) => setTimeout(resolve, fixedIntervalMs() ?? seconds * 1000));
 }
 
 /**
@@ -25,14 +29,13 @@ export async function waitUntil(
   timeoutSeconds: number,
   pollSeconds = usualInterval,
 ): Promise<string[]> {
-  const fixedMs = fixedIntervalMs();
-  const polls = fixedMs === undefined ? Number.POSITIVE_INFINITY : Math.ceil(timeoutSeconds / pollSeconds);
+  const polls = fixedIntervalMs() === undefined ? Number.POSITIVE_INFINITY : Math.ceil(timeoutSeconds / pollSeconds);
   const deadline = Date.now() + timeoutSeconds * 1000;
   for (let done = 1; ; done += 1) {
     const missing = await poll();
     if (missing.length === 0 || done >= polls || Date.now() >= deadline) return missing;
     throwIfStopped();
-    await sleep(fixedMs ?? (firstIntervals[done - 1] ?? usualInterval) * 1000);
+    await pause(firstIntervals[done - 1] ?? usualInterval);
   }
 }
 
