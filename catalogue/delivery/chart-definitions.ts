@@ -5,7 +5,7 @@
 import { readFileSync } from "node:fs";
 import { parseAllDocuments } from "yaml";
 import { groupOf } from "../../facts/facts.ts";
-import { fieldManager, withKubectl } from "../../operations/kubectl.ts";
+import { applyDefinitions } from "../../operations/addons/definitions.ts";
 import type { Addon } from "../addon.ts";
 import { filesIn } from "../charts/archive.ts";
 
@@ -29,18 +29,5 @@ export async function updateDefinitions(
   const items = filesIn(readFileSync(archive), /^[^/]+\/(charts\/[^/]+\/)*crds\/.*\.ya?ml$/)
     .flatMap((text) => parseAllDocuments(text).map((document) => document.toJS() as Definition | null))
     .filter((object) => object?.kind === "CustomResourceDefinition" && groups.has(object.spec?.group ?? ""));
-  if (items.length === 0) return;
-  await withKubectl(kubeconfig, `cannot update the definitions of add-on ${name}`, async (kubectl, write) => {
-    const file = await write("definitions.json", JSON.stringify({ apiVersion: "v1", kind: "List", items }));
-    await kubectl("apply", "--server-side", "--force-conflicts", fieldManager, "--filename", file);
-  });
-}
-
-/** Returns the API groups of all custom resources in the cluster. */
-export async function definedGroups(kubeconfig: string): Promise<ReadonlySet<string>> {
-  const names = await withKubectl(kubeconfig, "cannot list the definitions of custom resources", (kubectl) =>
-    kubectl("get", "customresourcedefinitions", "--output", "name"),
-  );
-  // `customresourcedefinition.apiextensions.k8s.io/backends.gateway.envoyproxy.io`
-  return new Set(names.split("\n").map((name) => name.replace(/^.*\/[^.]*\./, "").trim()));
+  if (items.length > 0) await applyDefinitions(name, items, kubeconfig);
 }

@@ -6,19 +6,16 @@
 import { join } from "node:path";
 import type * as pulumi from "@pulumi/pulumi";
 import { groupOf } from "../../facts/facts.ts";
-import type { DeployedStack } from "../../operations/deployed-stack.ts";
-import { readOnce, resourceHook, whenKnown } from "../../operations/hooks.ts";
-import { listType, patchObject, withKubectl } from "../../operations/kubectl.ts";
-import { namespaceHooks } from "../../operations/live-namespaces.ts";
-import type { AddonPlan, ClusterFacts, Delivery } from "../addon.ts";
-import { catalogue } from "../addons/index.ts";
-import { namespacesOf } from "../namespaces.ts";
-import { cascade } from "./argocd.ts";
-import { restartUsers } from "./changed-secrets.ts";
-import { definedGroups, updateDefinitions } from "./chart-definitions.ts";
-import { keepHook } from "./deletion-hook.ts";
-import { fixedSecretsHook } from "./fixed-secrets.ts";
-import { fluxNamespaceName, helmReleases } from "./flux.ts";
+import { restartUsers } from "../../operations/addons/changed-secrets.ts";
+import { definedGroups } from "../../operations/addons/definitions.ts";
+import {
+  addFinalizer,
+  type ObjectPlace,
+  removeFinalizers,
+  suspendRelease,
+  withdrawProfile,
+} from "../../operations/addons/engines.ts";
+import { fixedSecretsHook } from "../../operations/addons/fixed-secrets.ts";
 import {
   endInterrupted,
   placeOfRelease,
@@ -27,13 +24,23 @@ import {
   removeRecords,
   restoreRecords,
   revertProtection,
-} from "./helm-records.ts";
+} from "../../operations/addons/helm-records.ts";
+import { type ProfileChart, waitForProfile } from "../../operations/addons/sveltos-wait.ts";
+import type { DeployedStack } from "../../operations/deployed-stack.ts";
+import { readOnce, resourceHook, whenKnown } from "../../operations/hooks.ts";
+import { namespaceHooks } from "../../operations/live-namespaces.ts";
+import type { AddonPlan, ClusterFacts, Delivery } from "../addon.ts";
+import { catalogue } from "../addons/index.ts";
+import { namespacesOf } from "../namespaces.ts";
+import { cascade } from "./argocd.ts";
+import { updateDefinitions } from "./chart-definitions.ts";
+import { keepHook } from "./deletion-hook.ts";
+import { fluxNamespaceName } from "./flux.ts";
 import { gitHooks } from "./left-in-git.ts";
 import { releaseIn } from "./release-inputs.ts";
 import { fixedClaimsHook, quorumHook } from "./stateful-sets.ts";
 import { removeChangedClasses, usedPoolsHook } from "./storage-classes.ts";
-import { clusterProfiles } from "./sveltos.ts";
-import { type ProfileChart, waitForProfile } from "./sveltos-wait.ts";
+import { managementReference } from "./sveltos-cluster.ts";
 
 /** Deliveries that use Helm's release records. */
 const keepsRecords: readonly Delivery[] = ["flux", "sveltos"];
@@ -138,13 +145,11 @@ export function deliveryHooks(name: string, args: DeliveryHooksArgs): DeliveryHo
   const git = gitHooks(name, platform);
   const keep = keepHook(`${name}-keep-for-git`, platform);
   const leaveArgo = hook("removal", async ({ oldInputs }, config) => {
-    const { metadata } = oldInputs as { metadata: ApplicationPlace };
+    const { metadata } = oldInputs as { metadata: ObjectPlace };
     const delivery = deliveryOf(metadata.name);
     if (delivery === "argocd") return;
     // An add-on that moves can still have the finalizer from another user, or from when Git managed it alone.
-    const finalizers = delivery === undefined ? await withCascade(metadata, config) : null;
-    const application = { type: "applications.argoproj.io", name: metadata.name, namespace: metadata.namespace };
-    await patchObject(config, application, { metadata: { finalizers } });
+    await (delivery === undefined ? addFinalizer(metadata, cascade, config) : removeFinalizers(metadata, config));
   });
 
   const leaveFlux = hook("leave-flux", async ({ oldInputs }, config) => {
@@ -161,17 +166,13 @@ export function deliveryHooks(name: string, args: DeliveryHooksArgs): DeliveryHo
     const { metadata, spec } = newInputs as ProfileInputs;
     const addon = byName.get(metadata.name);
     if (!addon?.awaited) return;
-    const { timeoutSeconds } = addon;
-    await waitForProfile(config, metadata.name, spec.helmCharts[0], { timeoutSeconds, isNew: oldInputs === undefined });
+    const options = { timeoutSeconds: addon.timeoutSeconds, isNew: oldInputs === undefined };
+    await waitForProfile(config, managementReference, metadata.name, spec.helmCharts[0], options);
   });
   const leaveSveltos = hook("leave-sveltos", async ({ oldInputs }, config) => {
     const { metadata, spec } = oldInputs as ProfileInputs;
     const delivery = deliveryOf(metadata.name);
-    if (delivery === undefined) {
-      const profile = { type: clusterProfiles, name: metadata.name };
-      await patchObject(config, profile, { spec: { stopMatchingBehavior: "WithdrawPolicies" } });
-      return;
-    }
+    if (delivery === undefined) return withdrawProfile(metadata.name, config);
     const [{ releaseName, releaseNamespace }] = spec.helmCharts;
     if (delivery !== "argocd") return;
     await removeRecords({ kubeconfig: config, namespace: releaseNamespace, name: releaseName });
@@ -233,25 +234,6 @@ interface ProfileInputs {
   spec: { helmCharts: [ProfileChart & { releaseName: string; releaseNamespace: string }] };
 }
 
-interface ApplicationPlace {
-  name: string;
-  namespace: string;
-}
-
-/**
- * Returns an Application's finalizers with `cascade`. Argo CD adds others for a chart's jobs that run at its removal.
- */
-async function withCascade(application: ApplicationPlace, kubeconfig: string): Promise<string[]> {
-  const { name, namespace } = application;
-  const applications = await withKubectl(kubeconfig, `cannot read the Application ${name}`, (kubectl) =>
-    listType<{ metadata: ApplicationPlace & { finalizers?: string[] } }>(kubectl, "applications.argoproj.io"),
-  );
-  const live = applications.find(({ metadata }) => metadata.name === name && metadata.namespace === namespace);
-  return [...new Set([...(live?.metadata.finalizers ?? []), cascade])];
-}
-
-/** Suspends a HelmRelease, so that deleting it does not uninstall the chart, or resumes it. */
-async function suspend(name: string, kubeconfig: string, suspended = true): Promise<void> {
-  const release = { type: helmReleases, name, namespace: fluxNamespaceName };
-  await patchObject(kubeconfig, release, { spec: { suspend: suspended || null } });
+function suspend(name: string, kubeconfig: string, suspended = true): Promise<void> {
+  return suspendRelease({ name, namespace: fluxNamespaceName }, kubeconfig, suspended);
 }

@@ -11,8 +11,6 @@ import { type DeliveredAddon, type DeliveredChart, isOci, partOf } from "./deliv
 /** Namespace of Flux and its objects, so that a `dependsOn` needs no namespace. */
 export const fluxNamespaceName = "flux-system";
 
-export const helmReleases = "helmreleases.helm.toolkit.fluxcd.io";
-
 /** Interval at which Flux corrects changes in the cluster. */
 const interval = "30m";
 

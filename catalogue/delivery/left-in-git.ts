@@ -3,22 +3,23 @@
  * deletes, and overwrite those of another delivery. Therefore nothing is moved or deleted while Git still contains it.
  */
 import type * as pulumi from "@pulumi/pulumi";
-import { readOnce, refusalHook } from "../../operations/hooks.ts";
-import { listType, withKubectl } from "../../operations/kubectl.ts";
-import type { AddonPlan, Delivery, KubernetesObject } from "../addon.ts";
-import { namespacesOf } from "../namespaces.ts";
-import type { PlatformHookArgs } from "./deletion-hook.ts";
-import { fluxNamespaceName, helmReleases } from "./flux.ts";
-import { deletesDelivered, objectId, ownedByGit } from "./from-git.ts";
+import { engineTypes } from "../../operations/addons/engines.ts";
 import {
   engineNames,
   enginesWithGit,
   type GitReader,
   gitReaders,
+  liveObjects,
   type ObjectIdentity,
   placeOf,
   readerWith,
-} from "./git-readers.ts";
+} from "../../operations/addons/git-readers.ts";
+import { readOnce, refusalHook } from "../../operations/hooks.ts";
+import type { AddonPlan, Delivery } from "../addon.ts";
+import { namespacesOf } from "../namespaces.ts";
+import type { PlatformHookArgs } from "./deletion-hook.ts";
+import { fluxNamespaceName } from "./flux.ts";
+import { deletesDelivered, objectId, ownedByGit } from "./from-git.ts";
 import { releaseIn } from "./release-inputs.ts";
 import { repositoryFolders } from "./repository-folders.ts";
 
@@ -85,10 +86,8 @@ async function removedEnginesProblem(
   kubeconfig: string,
 ): Promise<string | undefined> {
   const readers = await gitReaders(kubeconfig, engines);
-  const objects = await withKubectl(kubeconfig, "cannot read which add-ons only Git manages", async (kubectl) => [
-    ...(await listType<KubernetesObject>(kubectl, "applications.argoproj.io")),
-    ...(await listType<KubernetesObject>(kubectl, helmReleases)),
-  ]);
+  const types = [engineTypes.argocd, engineTypes.flux];
+  const objects = await liveObjects(kubeconfig, "cannot read which add-ons only Git manages", types);
   const lost = objects.filter((object) => deletesDelivered(object) && readerWith(object, readers));
   if (lost.length === 0) return undefined;
   const names = lost.map(({ metadata }) => metadata.name).sort();

@@ -1,7 +1,7 @@
 import type * as pulumi from "@pulumi/pulumi";
 import { valueAt } from "../../config/schema-tree.ts";
+import { type Claim, readClaims, readStatefulSet, statefulSetNames } from "../../operations/addons/storage.ts";
 import { refusalHook, valueForHook } from "../../operations/hooks.ts";
-import { listObjects, readObject, withKubectl } from "../../operations/kubectl.ts";
 import { catalogue } from "../addons/index.ts";
 import { partialDeletionHint } from "../lost-volumes.ts";
 import { pauseStep, releaseIn } from "./release-inputs.ts";
@@ -25,29 +25,23 @@ export function fixedClaimsHook(name: string, kubeconfig: pulumi.Output<string>)
     const config = await configuration();
     if (config === undefined) return undefined;
     const namespace = addon.namespace.name;
-    return withKubectl(config, `cannot read the volumes of add-on ${addon.name}`, async (kubectl) => {
-      const sets = (addon.workloads?.(after.values ?? {}) ?? []).filter(({ kind }) => kind === "StatefulSet");
-      if (sets.length === 0) {
-        const all = await listObjects<Claim>(kubectl, "persistentvolumeclaims", "--namespace", namespace);
-        const isClass = /storageClass/.test(path);
-        const claims = all.filter((claim) => (isClass ? keepsClass(claim, wanted) : keepsSize(claim, size, wanted)));
-        if (claims.length === 0) return undefined;
-        const reason = isClass
-          ? `existing volumes keep their class; ${partialDeletionHint}`
-          : "existing volumes keep their size; enlarge them with kubectl first";
-        return `${change}: ${reason}: ${claims.map(({ metadata }) => metadata.name).join(", ")} in the namespace ${namespace}`;
-      }
-      const found = await kubectl("get", "statefulsets", "--namespace", namespace, "--output", "name");
-      const set = sets.find((each) => found.split("\n").includes(`statefulset.apps/${each.name}`));
-      if (!set) return undefined;
-      return `${change}: Kubernetes does not change the claims of a StatefulSet; to enlarge volumes, enlarge each claim with kubectl, ${pauseStep(newInputs)}run \`kubectl delete statefulset ${set.name} --namespace ${namespace} --cascade=orphan\`, then run \`up\` again`;
-    });
+    const purpose = `cannot read the volumes of add-on ${addon.name}`;
+    const sets = (addon.workloads?.(after.values ?? {}) ?? []).filter(({ kind }) => kind === "StatefulSet");
+    if (sets.length === 0) {
+      const all = await readClaims(config, purpose, namespace);
+      const isClass = /storageClass/.test(path);
+      const claims = all.filter((claim) => (isClass ? keepsClass(claim, wanted) : keepsSize(claim, size, wanted)));
+      if (claims.length === 0) return undefined;
+      const reason = isClass
+        ? `existing volumes keep their class; ${partialDeletionHint}`
+        : "existing volumes keep their size; enlarge them with kubectl first";
+      return `${change}: ${reason}: ${claims.map(({ metadata }) => metadata.name).join(", ")} in the namespace ${namespace}`;
+    }
+    const found = await statefulSetNames(config, purpose, namespace);
+    const set = sets.find((each) => found.includes(each.name));
+    if (!set) return undefined;
+    return `${change}: Kubernetes does not change the claims of a StatefulSet; to enlarge volumes, enlarge each claim with kubectl, ${pauseStep(newInputs)}run \`kubectl delete statefulset ${set.name} --namespace ${namespace} --cascade=orphan\`, then run \`up\` again`;
   });
-}
-
-interface Claim {
-  metadata: { name: string; annotations?: Record<string, string> };
-  spec: { storageClassName?: string; resources?: { requests?: { storage?: string } } };
 }
 
 /** Returns whether a claim is part of a chart, by the annotations of Helm and Argo CD. */
@@ -80,11 +74,10 @@ export function quorumHook(name: string, kubeconfig: pulumi.Output<string>): pul
     if (!servers || !wanted || wanted >= servers) return undefined;
     const config = await configuration();
     if (config === undefined) return undefined;
-    const place = [addon.name, "--namespace", addon.namespace.name];
-    const set = await withKubectl(config, `cannot read the number of servers of add-on ${addon.name}`, (kubectl) =>
-      readObject<{ spec?: { replicas?: number } }>(kubectl, "statefulset", ...place),
-    );
+    const namespace = addon.namespace.name;
+    const purpose = `cannot read the number of servers of add-on ${addon.name}`;
+    const set = await readStatefulSet(config, purpose, namespace, addon.name);
     if (!set || (set.spec?.replicas ?? servers) <= wanted) return undefined;
-    return `cannot change ${value} of add-on ${addon.name} from ${servers} to ${wanted}: the remaining servers would wait for the votes of the others; ${pauseStep(newInputs)}remove each of the others with \`${removal}\`, run \`kubectl scale statefulset ${place.join(" ")} --replicas=${wanted}\`, then run \`up\` again`;
+    return `cannot change ${value} of add-on ${addon.name} from ${servers} to ${wanted}: the remaining servers would wait for the votes of the others; ${pauseStep(newInputs)}remove each of the others with \`${removal}\`, run \`kubectl scale statefulset ${addon.name} --namespace ${namespace} --replicas=${wanted}\`, then run \`up\` again`;
   });
 }

@@ -1,6 +1,6 @@
 import type * as pulumi from "@pulumi/pulumi";
+import { deleteStorageClasses } from "../../operations/addons/storage.ts";
 import { refusalHook, valueForHook } from "../../operations/hooks.ts";
-import { withKubectl } from "../../operations/kubectl.ts";
 import { readVolumes } from "../../operations/persistent-volumes.ts";
 import { catalogue } from "../addons/index.ts";
 import { classChanges } from "../chart-classes.ts";
@@ -20,10 +20,7 @@ export async function removeChangedClasses(
   kubeconfig: string,
 ): Promise<void> {
   const { changed } = classChanges(before, after);
-  if (changed.length === 0) return;
-  await withKubectl(kubeconfig, `cannot change the storage classes of add-on ${addon}`, (kubectl) =>
-    kubectl("delete", "storageclasses", ...changed, "--ignore-not-found"),
-  );
+  if (changed.length > 0) await deleteStorageClasses(addon, changed, kubeconfig);
 }
 
 /**

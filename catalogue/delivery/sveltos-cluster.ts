@@ -6,7 +6,7 @@
  */
 import type { ClusterFacts, KubernetesObject } from "../addon.ts";
 
-export const managementName = "mgmt";
+const managementName = "mgmt";
 export const managementNamespace = "mgmt";
 
 /** Annotations with facts about the cluster for templates, because a SveltosCluster has no fields for them. */

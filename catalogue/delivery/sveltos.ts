@@ -14,8 +14,6 @@ import { templateText } from "./sveltos-templates.ts";
 
 const engineNamespace = "projectsveltos";
 
-export const clusterProfiles = "clusterprofiles.config.projectsveltos.io";
-
 /** Returns the set of labels that this cluster has, or the first one, or a label with the add-on's name. */
 export function selectorOf(addon: Addon, labels: Readonly<Record<string, string>>): Record<string, string> {
   const sets = addon.selectedBy ?? [];

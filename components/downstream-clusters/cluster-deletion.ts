@@ -1,10 +1,10 @@
 /** Deletes downstream clusters before Pulumi deletes their objects. */
 import * as pulumi from "@pulumi/pulumi";
 import type { DeliveryHooksArgs } from "../../catalogue/delivery/delivery-hooks.ts";
-import { enginesWithGit, gitReaders } from "../../catalogue/delivery/git-readers.ts";
 import { deletionProblem } from "../../catalogue/delivery/left-in-git.ts";
 import { describeLoss, partialDeletionHint } from "../../catalogue/lost-volumes.ts";
 import { messageOf } from "../../facts/message.ts";
+import { enginesWithGit, gitReaders } from "../../operations/addons/git-readers.ts";
 import { deleteCluster, namespaceProblem } from "../../operations/downstream/delete-cluster.ts";
 import { hookLog, valueForHook, whenKnown } from "../../operations/hooks.ts";
 import { withKubectl } from "../../operations/kubectl.ts";

@@ -3,14 +3,14 @@
  * from Git, or changes objects that define machines.
  */
 import type * as pulumi from "@pulumi/pulumi";
+import { clusterLabel } from "../../facts/downstream-names.ts";
+import type { KubernetesObject } from "../../facts/facts.ts";
 import {
   endInterrupted,
   placeOfRelease,
   type ReleasePlace,
   removeRecords,
-} from "../../catalogue/delivery/helm-records.ts";
-import { clusterLabel } from "../../facts/downstream-names.ts";
-import type { KubernetesObject } from "../../facts/facts.ts";
+} from "../../operations/addons/helm-records.ts";
 import { hookLog, refusalHook, resourceHook, whenKnown } from "../../operations/hooks.ts";
 import { namespaceHooks } from "../../operations/live-namespaces.ts";
 import { clusterDeletion, type DeletionArgs } from "./cluster-deletion.ts";

@@ -4,6 +4,7 @@
  */
 import type * as pulumi from "@pulumi/pulumi";
 import type { AddonPlan } from "../../catalogue/addon.ts";
+import { groupOf, type KubernetesObject } from "../../facts/facts.ts";
 import {
   engineNames,
   enginesWithGit,
@@ -11,12 +12,11 @@ import {
   gitReaders,
   idOfObject,
   isPruneDisabled,
+  liveObjects,
   placeOf,
   unpruned,
-} from "../../catalogue/delivery/git-readers.ts";
-import { groupOf, type KubernetesObject } from "../../facts/facts.ts";
+} from "../../operations/addons/git-readers.ts";
 import { readOnce, refusalHook } from "../../operations/hooks.ts";
-import { listType, withKubectl } from "../../operations/kubectl.ts";
 
 /**
  * Creates the hook that runs before Pulumi creates one of the objects. A preview only warns. The hook checks all
@@ -47,11 +47,7 @@ async function problemIn(
   const isPrunable = (object: KubernetesObject) => readers.some(({ prunable }) => prunable.has(idOfObject(object)));
   const kinds = new Set(objects.filter(isPrunable).map(typeOf));
   if (kinds.size === 0) return undefined;
-  const live = await withKubectl(kubeconfig, "cannot determine what Git would delete", async (kubectl) => {
-    const found: KubernetesObject[] = [];
-    for (const kind of kinds) found.push(...(await listType<KubernetesObject>(kubectl, kind)));
-    return found;
-  });
+  const live = await liveObjects(kubeconfig, "cannot determine what Git would delete", kinds);
   return takeBackProblem(name, objects, readers, live);
 }
 

@@ -4,8 +4,8 @@ import type { AddonPlan, KubernetesObject } from "../../../../catalogue/addon.ts
 import { planAddons } from "../../../../catalogue/addon-plan.ts";
 import { type DeliveryHooks, deliveryHooks } from "../../../../catalogue/delivery/delivery-hooks.ts";
 import { engineObjectsOf } from "../../../../catalogue/delivery/engine-objects.ts";
-import { enginesWithGit, readersIn, readerWith } from "../../../../catalogue/delivery/git-readers.ts";
 import { deletionProblem, installProblem } from "../../../../catalogue/delivery/left-in-git.ts";
+import { enginesWithGit, readersIn, readerWith } from "../../../../operations/addons/git-readers.ts";
 import { DeployedStack } from "../../../../operations/deployed-stack.ts";
 import { fakeKubectl } from "../../../support/kubectl.ts";
 import { runMocked } from "../../../support/mocks.ts";

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
-import { waitForProfile } from "../../../../catalogue/delivery/sveltos-wait.ts";
+import { managementReference } from "../../../../catalogue/delivery/sveltos-cluster.ts";
+import { waitForProfile } from "../../../../operations/addons/sveltos-wait.ts";
 import { fakeKubectl } from "../../../support/kubectl.ts";
 
 describe("waiting for a Sveltos profile", () => {
@@ -25,7 +26,7 @@ describe("waiting for a Sveltos profile", () => {
     status: { dependencies: "All dependencies deployed", featureSummaries: [{ featureID: "Helm", status, ...more }] },
   });
   const wait = (timeoutSeconds = 60, isNew = false) =>
-    waitForProfile("canary", "portal", chart, { timeoutSeconds, isNew });
+    waitForProfile("canary", managementReference, "portal", chart, { timeoutSeconds, isNew });
 
   it("polls the management cluster until the chart was deployed in two consecutive responses", async () => {
     answers(undefined, summary("Provisioning"), undefined, summary("Provisioned"), summary("Provisioned"));

@@ -2,14 +2,14 @@ import assert from "node:assert/strict";
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { readRecord, recordOf } from "../../../../lab/kubernetes/helm-record.ts";
+import type { KubernetesObject } from "../../../../lab/talos/interface.ts";
 import {
   endInterrupted,
   protectFromUninstall,
   removeRecords,
   restoreRecords,
-} from "../../../../catalogue/delivery/helm-records.ts";
-import { readRecord, recordOf } from "../../../../lab/kubernetes/helm-record.ts";
-import type { KubernetesObject } from "../../../../lab/talos/interface.ts";
+} from "../../../../operations/addons/helm-records.ts";
 import { patchObject } from "../../../../operations/kubectl.ts";
 import { fakeKubectl, fileOf } from "../../../support/kubectl.ts";
 

@@ -5,8 +5,7 @@
  */
 
 import { pause, waitUntil } from "../../machines/wait.ts";
-import { readObject, watch, withKubectl } from "../../operations/kubectl.ts";
-import { managementName, managementNamespace } from "./sveltos-cluster.ts";
+import { readObject, watch, withKubectl } from "../kubectl.ts";
 
 interface ClusterSummary {
   spec?: { clusterProfileSpec?: { helmCharts?: ProfileChart[] } };
@@ -23,19 +22,21 @@ export interface ProfileChart {
 }
 
 /**
- * Waits until Sveltos has deployed a profile's chart in the management cluster.
+ * Waits until Sveltos has deployed a profile's chart in a cluster.
+ * @param cluster its `SveltosCluster`
  * @param chart as in the profile; the status of earlier versions is ignored
  * @param isNew true if the profile did not exist before, so its status cannot be outdated
  * @throws Error with the status from Sveltos if it fails or times out
  */
 export async function waitForProfile(
   kubeconfig: string,
+  cluster: { name: string; namespace: string },
   profile: string,
   chart: ProfileChart,
   { timeoutSeconds, isNew }: { timeoutSeconds: number; isNew: boolean },
 ): Promise<void> {
-  const name = `${profile}-sveltos-${managementName}`;
-  const place = [clusterSummaries, name, "--namespace", managementNamespace];
+  const name = `${profile}-sveltos-${cluster.name}`;
+  const place = [clusterSummaries, name, "--namespace", cluster.namespace];
   await withKubectl(kubeconfig, `ClusterProfile ${profile}`, async (kubectl) => {
     const read = async () => stateOf((await readObject(kubectl, ...place)) ?? {}, chart);
     // Two polls in a row, at least a second apart, must find the chart deployed, because the status can be out of date.

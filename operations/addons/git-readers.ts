@@ -8,9 +8,9 @@
  * from the object in the cluster, not from Git, whether it can be pruned: argoproj/gitops-engine,
  * pkg/sync/sync_context.go (`pruneObject`); kustomize-controller, as above.
  */
-import { groupOf } from "../../facts/facts.ts";
-import { listType, withKubectl } from "../../operations/kubectl.ts";
-import type { AddonPlan, KubernetesObject } from "../addon.ts";
+import { groupOf, type KubernetesObject } from "../../facts/facts.ts";
+import { listType, withKubectl } from "../kubectl.ts";
+import { engineTypes } from "./engines.ts";
 
 export interface GitReader {
   engine: "argocd" | "flux";
@@ -25,10 +25,7 @@ export interface GitReader {
 export type ObjectIdentity = Pick<KubernetesObject, "apiVersion" | "kind" | "metadata">;
 
 /** Resource types that report what an engine applies from Git. */
-const types = {
-  argocd: "applications.argoproj.io",
-  flux: "kustomizations.kustomize.toolkit.fluxcd.io",
-} as const;
+const types = { argocd: engineTypes.argocd, flux: "kustomizations.kustomize.toolkit.fluxcd.io" } as const;
 
 export const engineNames = { argocd: "Argo CD", flux: "Flux" } as const;
 
@@ -44,7 +41,7 @@ export function isPruneDisabled(engine: GitReader["engine"], { metadata }: Objec
   return options.includes(value);
 }
 
-export function enginesWithGit(addons: readonly AddonPlan[]): GitReader["engine"][] {
+export function enginesWithGit(addons: readonly { provides: readonly string[] }[]): GitReader["engine"][] {
   return (["argocd", "flux"] as const).filter((engine) =>
     addons.some(({ provides }) => provides.includes(`delivery:${engine}`)),
   );
@@ -115,4 +112,13 @@ export function placeOf({ metadata: { name, namespace } }: ObjectIdentity): stri
 
 function idOf({ group = "", kind, name, namespace = "" }: Resource): string {
   return `${namespace}_${name}_${group}_${kind}`;
+}
+
+/** Returns the live objects of some types, to compare them with those in Git. @param purpose begins an error message */
+export function liveObjects(kubeconfig: string, purpose: string, types: Iterable<string>): Promise<KubernetesObject[]> {
+  return withKubectl(kubeconfig, purpose, async (kubectl) => {
+    const found: KubernetesObject[] = [];
+    for (const type of types) found.push(...(await listType<KubernetesObject>(kubectl, type)));
+    return found;
+  });
 }

@@ -1,0 +1,18 @@
+/** Definitions of custom resources in a running cluster. */
+import { fieldManager, withKubectl } from "../kubectl.ts";
+
+export async function applyDefinitions(addon: string, items: readonly unknown[], kubeconfig: string): Promise<void> {
+  await withKubectl(kubeconfig, `cannot update the definitions of add-on ${addon}`, async (kubectl, write) => {
+    const file = await write("definitions.json", JSON.stringify({ apiVersion: "v1", kind: "List", items }));
+    await kubectl("apply", "--server-side", "--force-conflicts", fieldManager, "--filename", file);
+  });
+}
+
+/** Returns the API groups of all custom resources in the cluster. */
+export async function definedGroups(kubeconfig: string): Promise<ReadonlySet<string>> {
+  const names = await withKubectl(kubeconfig, "cannot list the definitions of custom resources", (kubectl) =>
+    kubectl("get", "customresourcedefinitions", "--output", "name"),
+  );
+  // `customresourcedefinition.apiextensions.k8s.io/backends.gateway.envoyproxy.io`
+  return new Set(names.split("\n").map((name) => name.replace(/^.*\/[^.]*\./, "").trim()));
+}

@@ -1,0 +1,43 @@
+/** Changes the objects by which Argo CD, Flux and Sveltos install an add-on, before Pulumi deletes them. */
+import { listType, patchObject, withKubectl } from "../kubectl.ts";
+
+/** Resource types of these objects. */
+export const engineTypes = {
+  argocd: "applications.argoproj.io",
+  flux: "helmreleases.helm.toolkit.fluxcd.io",
+  sveltos: "clusterprofiles.config.projectsveltos.io",
+} as const;
+
+export interface ObjectPlace {
+  name: string;
+  namespace: string;
+}
+
+/**
+ * Adds a finalizer to an Application and keeps the others, which Argo CD adds for a chart's jobs that run at its removal.
+ */
+export async function addFinalizer(application: ObjectPlace, finalizer: string, kubeconfig: string): Promise<void> {
+  const { name, namespace } = application;
+  const applications = await withKubectl(kubeconfig, `cannot read the Application ${name}`, (kubectl) =>
+    listType<{ metadata: ObjectPlace & { finalizers?: string[] } }>(kubectl, engineTypes.argocd),
+  );
+  const live = applications.find(({ metadata }) => metadata.name === name && metadata.namespace === namespace);
+  const finalizers = [...new Set([...(live?.metadata.finalizers ?? []), finalizer])];
+  await patchObject(kubeconfig, { type: engineTypes.argocd, name, namespace }, { metadata: { finalizers } });
+}
+
+/** Removes all finalizers of an Application, so that deleting it keeps its resources. */
+export async function removeFinalizers({ name, namespace }: ObjectPlace, kubeconfig: string): Promise<void> {
+  await patchObject(kubeconfig, { type: engineTypes.argocd, name, namespace }, { metadata: { finalizers: null } });
+}
+
+/** Suspends a HelmRelease, so that deleting it does not uninstall the chart, or resumes it. */
+export async function suspendRelease(release: ObjectPlace, kubeconfig: string, suspended: boolean): Promise<void> {
+  await patchObject(kubeconfig, { type: engineTypes.flux, ...release }, { spec: { suspend: suspended || null } });
+}
+
+/** Makes Sveltos uninstall the chart when its ClusterProfile is deleted. */
+export async function withdrawProfile(name: string, kubeconfig: string): Promise<void> {
+  const change = { spec: { stopMatchingBehavior: "WithdrawPolicies" } };
+  await patchObject(kubeconfig, { type: engineTypes.sveltos, name }, change);
+}
