@@ -4,6 +4,9 @@ import type { KubernetesObject } from "./facts.ts";
 /** Label that Cluster API requires on all objects of a cluster. */
 export const clusterLabel = "cluster.x-k8s.io/cluster-name";
 
+/** API group of `TenantCluster` and `PlatformService`. */
+export const platformGroup = "platform.orrery";
+
 /**
  * Adds a hash of the content to a template's name. Cluster API does not allow changes to templates: it replaces
  * machines when their owner refers to a template with another name. The hash is computed from JSON with sorted keys, so

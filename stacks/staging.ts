@@ -5,12 +5,10 @@ import { minorOf } from "../config/compatibility.ts";
 import { type ClusterConfig, type Release, releaseSchema } from "../config/index.ts";
 import type { Deployed, PublishedImage, SharedFacts, Versions } from "../facts/facts.ts";
 import { messageOf } from "../facts/message.ts";
-import { ClusterTools } from "../operations/cluster-tools.ts";
+import { healthProblem } from "../operations/deployed-nodes.ts";
 
 /** Units of durations such as `90m`, `24h` and `7d`. */
 const unitsMs: Record<string, number> = { m: 60_000, h: 3_600_000, d: 86_400_000 };
-
-const healthTimeoutMs = 15_000;
 
 /**
  * Decides whether a cluster keeps its release, because the cluster in its setting `after` has not run the new one for
@@ -94,20 +92,4 @@ export function isSameRelease(record: Deployed["release"], release: Release): bo
 
 function releaseOf({ name: _, since: _since, published: _published, ...release }: NonNullable<Deployed["release"]>) {
   return release;
-}
-
-async function healthProblem(name: string, { release, nodes, talosconfig }: Deployed): Promise<string | undefined> {
-  const members = [...nodes].flatMap(([node, { address, role = "controlplane" }]) =>
-    address === undefined ? [] : [{ name: node, address, role }],
-  );
-  const cluster = { name, talos: release?.talos ?? "", nodes: members, talosconfig: async () => talosconfig?.() ?? "" };
-  try {
-    const tools = new ClusterTools(cluster, AbortSignal.timeout(healthTimeoutMs));
-    const unready = await tools.use(async ({ kubectl }) =>
-      (await (await kubectl()).nodes()).filter(({ ready }) => !ready).map((node) => node.name),
-    );
-    return unready.length === 0 ? undefined : `nodes of cluster ${name} are not ready: ${unready.join(", ")}`;
-  } catch (error) {
-    return `cluster ${name} is not available: ${messageOf(error)}`;
-  }
 }

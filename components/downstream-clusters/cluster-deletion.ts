@@ -5,9 +5,8 @@ import { deletionProblem } from "../../catalogue/delivery/left-in-git.ts";
 import { describeLoss, partialDeletionHint } from "../../catalogue/lost-volumes.ts";
 import { messageOf } from "../../facts/message.ts";
 import { enginesWithGit, gitReaders } from "../../operations/addons/git-readers.ts";
-import { deleteCluster, namespaceProblem } from "../../operations/downstream/delete-cluster.ts";
+import { clusterRemoval } from "../../operations/downstream/delete-cluster.ts";
 import { hookLog, valueForHook, whenKnown } from "../../operations/hooks.ts";
-import { withKubectl } from "../../operations/kubectl.ts";
 import { readVolumes } from "../../operations/persistent-volumes.ts";
 import type { DownstreamObjects } from "./cluster-plan.ts";
 import { platformApiVersion } from "./crossplane/definition.ts";
@@ -53,7 +52,7 @@ export function clusterDeletion(name: string, { downstream, addons, kubeconfig, 
         const config = await whenKnown(kubeconfig);
         const problem = await recreationProblem(cluster, config, type !== undefined);
         if (problem !== undefined) throw new Error(problem);
-        await withKubectl(config, `cluster ${cluster} was not deleted`, (kubectl) => deleteCluster(kubectl, what));
+        await clusterRemoval(config, `cluster ${cluster} was not deleted`).deleteCluster(what);
       } catch (error) {
         const { message } = error as Error;
         // Without the management cluster, the machines cannot be deleted automatically.
@@ -70,7 +69,7 @@ export function clusterDeletion(name: string, { downstream, addons, kubeconfig, 
       if (config === undefined || (isPreview && deleting.has(cluster))) return undefined;
       const subject = `nothing in the namespace ${cluster} was deleted`;
       try {
-        const problem = await withKubectl(config, subject, (kubectl) => namespaceProblem(kubectl, cluster));
+        const problem = await clusterRemoval(config, subject).namespaceProblem(cluster);
         if (problem !== undefined) return `${subject}: ${problem}`;
         const isRemoved = !downstream?.clusters.some((planned) => planned.name === cluster);
         return isRemoved && !deployed.isDestroyed ? await volumeLoss(cluster, config) : undefined;

@@ -5,20 +5,17 @@
  * cluster is migrated or deleted.
  */
 import type * as pulumi from "@pulumi/pulumi";
-import type { KubernetesObject } from "../../facts/facts.ts";
-import { waitUntil } from "../../machines/wait.ts";
+import { fieldManagers, releaseFields } from "../../operations/downstream/field-managers.ts";
+import {
+  deleteDefinition,
+  deleteTenant,
+  setKeep,
+  tenantType,
+  waitUntilReleased,
+} from "../../operations/downstream/tenant-clusters.ts";
 import { hookLog, resourceHook, whenKnown } from "../../operations/hooks.ts";
-import { listObjects, patchObject, withKubectl } from "../../operations/kubectl.ts";
 import type { ClusterDeletion, DeletionArgs } from "./cluster-deletion.ts";
 import type { DownstreamObjects } from "./cluster-plan.ts";
-import { platformGroup } from "./crossplane/definition.ts";
-import { fieldManagers, releaseFields } from "./fields.ts";
-
-/** Waits until an object without dependents is deleted. */
-const deletionFlags = ["--ignore-not-found", "--cascade=foreground", "--timeout=50s"];
-
-/** Timeout for Crossplane to give up a cluster, in seconds. */
-const releaseSeconds = 300;
 
 export type ClusterHooks = Record<"cluster" | "tenant" | "definition", pulumi.ResourceHookBinding>;
 
@@ -56,26 +53,12 @@ export function clusterHooks(name: string, args: Args): ClusterHooks {
     if (newForm === "deleted") return deletion.deleteMachines(cluster, urn, tenantType);
     if (!(await setKeep(cluster, true, config))) return;
     await waitUntilReleased(cluster, config);
-    // Keeps the cluster.
-    await withKubectl(config, `the TenantCluster ${cluster} was not deleted`, (kubectl) =>
-      kubectl("delete", tenantType, cluster, "--namespace", cluster, ...deletionFlags),
-    );
+    await deleteTenant(cluster, config);
     await releaseFields(cluster, { from: fieldManagers.crossplane, to: fieldManagers.pulumi }, config);
   });
   const leaveDefinition = hook("leave-definition", async (definition, config) => {
     if (planned.interfaces.some(({ metadata }) => metadata.name === definition) && planned.delivery === "git") return;
-    await withKubectl(config, `the definition ${definition} was not deleted`, async (kubectl) => {
-      const objects = await listObjects<KubernetesObject>(kubectl, definition, "--all-namespaces");
-      // Crossplane would delete them with their definition.
-      if (objects.length > 0) {
-        const names = objects.map(({ metadata }) => `${metadata.namespace}/${metadata.name}`).sort();
-        throw new Error(
-          `${names.join(", ")} would also be deleted; delete them first, or set downstream.crossplane to true`,
-        );
-      }
-      const type = "compositeresourcedefinitions.apiextensions.crossplane.io";
-      await kubectl("delete", type, definition, ...deletionFlags);
-    });
+    await deleteDefinition(definition, config);
   });
   const warn = (form: Form) => warnOfMachines(`${name}-${form}-goes`, form, args);
 
@@ -114,32 +97,3 @@ function warnOfMachines(name: string, form: Form, args: Args): pulumi.ResourceHo
     { onDryRun: true },
   );
 }
-
-/** Sets whether Crossplane only observes the objects of a `TenantCluster`. Returns false if it does not exist. */
-function setKeep(cluster: string, wanted: boolean, kubeconfig: string): Promise<boolean> {
-  return patchObject(kubeconfig, { type: tenantType, name: cluster, namespace: cluster }, { spec: { keep: wanted } });
-}
-
-interface Wrapper {
-  metadata: { name: string; labels?: Record<string, string> };
-  spec: { managementPolicies?: string[] };
-}
-
-/** Waits until Crossplane only observes the objects of a `TenantCluster`. @throws Error after a timeout */
-async function waitUntilReleased(cluster: string, kubeconfig: string): Promise<void> {
-  await withKubectl(kubeconfig, `TenantCluster ${cluster}`, async (kubectl) => {
-    const managed = await waitUntil(async () => {
-      const objects = await listObjects<Wrapper>(kubectl, wrappers, "--namespace", cluster);
-      return objects
-        .filter(({ metadata }) => metadata.labels?.["crossplane.io/composite"] === cluster)
-        .filter(({ spec }) => spec.managementPolicies?.join() !== "Observe")
-        .map(({ metadata }) => metadata.name);
-    }, releaseSeconds);
-    if (managed.length === 0) return;
-    throw new Error(`Crossplane still manages the cluster after ${releaseSeconds} seconds; nothing was deleted`);
-  });
-}
-
-const wrappers = "objects.kubernetes.m.crossplane.io";
-
-const tenantType = `tenantclusters.${platformGroup}`;

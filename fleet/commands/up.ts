@@ -1,5 +1,6 @@
 import { existsSync } from "node:fs";
 import { ConfigError } from "../../config/problems.ts";
+import { waitForNodes } from "../../operations/node-states.ts";
 import { deployedIn } from "../../stacks/deployed.ts";
 import { lostVm, sharedStack } from "../../stacks/names.ts";
 import { type ClusterPlan, checkCluster } from "../../stacks/plan.ts";
@@ -14,7 +15,6 @@ import { removeTornSidecars } from "../resume/sidecars.ts";
 import { summaryOf } from "../summary/cluster.ts";
 import { clusterFiles, hasClusterFiles, writeClusterFiles } from "../summary/cluster-files.ts";
 import { machineWarnings, readFolderWarnings } from "../summary/downstream-warnings.ts";
-import { waitForNodes } from "../summary/node-states.ts";
 import type { Work } from "./context.ts";
 import { previewStack } from "./preview.ts";
 

@@ -1,12 +1,12 @@
 import { existsSync } from "node:fs";
 import { z } from "zod";
 import type { Versions } from "../../facts/facts.ts";
+import { readNodeStates } from "../../operations/node-states.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import type { StackOutputs } from "../engine.ts";
 import type { Folders } from "../folders.ts";
 import { clusterFiles } from "./cluster-files.ts";
 import { readDownstreamStates } from "./downstream-states.ts";
-import { readNodeStates } from "./node-states.ts";
 
 const node = z.object({
   name: z.string(),

@@ -4,7 +4,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { parse } from "yaml";
 import { z } from "zod";
 import type { ClusterFacts, VmPlan } from "../../facts/facts.ts";
-import { queryCluster } from "./ask-cluster.ts";
+import { queryCluster } from "../../operations/query-cluster.ts";
 
 /** Certificates are reported this long before they expire. */
 const noticeDays = 60;
@@ -27,7 +27,7 @@ export async function readDifferences(
   files: { kubeconfig: string; talosconfig: string },
 ): Promise<string[]> {
   if (!existsSync(files.kubeconfig)) return [];
-  const nodes = await queryCluster(files.kubeconfig, "get", "nodes", "-o", "json");
+  const nodes = await queryCluster(files.kubeconfig, "nodes");
   const expiring = Object.entries(files).flatMap(([name, path]) => expiryNotice(name, path, Date.now()));
   return [...(nodes === undefined ? [] : differences(nodes, facts)), ...expiring];
 }

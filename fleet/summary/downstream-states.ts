@@ -1,12 +1,12 @@
 import { describeMachines, type Machine, parseMachines, resourceTypes } from "../../operations/downstream/machines.ts";
-import { queryCluster } from "./ask-cluster.ts";
+import { queryCluster } from "../../operations/query-cluster.ts";
 
 /** Reads the status of the machines of downstream clusters from a management cluster, as text by cluster. */
 export async function readDownstreamStates(
   kubeconfig: string,
   clusters: readonly string[],
 ): Promise<Map<string, string> | undefined> {
-  const text = await queryCluster(kubeconfig, "get", resourceTypes.machine, "--all-namespaces", "--output", "json");
+  const text = await queryCluster(kubeconfig, resourceTypes.machine, "--all-namespaces");
   if (text === undefined) return undefined;
   const machines = parseMachines(text);
   return new Map(clusters.map((name) => [name, stateOf(machines.filter(({ cluster }) => cluster === name))]));

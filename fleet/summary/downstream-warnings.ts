@@ -3,7 +3,7 @@
  * Source: github.com/argoproj/argo-cd, v3.2.3: pkg/apis/application/v1alpha1/types.go (`status.conditions`; a
  * ComparisonError prevents it from reading the folder).
  */
-import { queryCluster } from "./ask-cluster.ts";
+import { queryCluster } from "../../operations/query-cluster.ts";
 import type { ClusterSummary } from "./cluster.ts";
 import { noMachines } from "./downstream-states.ts";
 
@@ -59,7 +59,6 @@ export async function readFolderWarnings(
   paths: readonly string[],
 ): Promise<string[]> {
   if (paths.length === 0) return [];
-  const type = "applications.argoproj.io";
-  const text = await queryCluster(kubeconfig, "get", type, "--namespace", "argocd", "--output", "json");
+  const text = await queryCluster(kubeconfig, "applications.argoproj.io", "--namespace", "argocd");
   return text === undefined ? [] : folderWarnings(management, text, paths);
 }

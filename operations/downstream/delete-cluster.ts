@@ -2,7 +2,7 @@
  * Deletes a `Cluster`, or the `TenantCluster` that created it, waits until Cluster API has deleted all of its machines,
  * and reports the progress. The provider would also wait, but without any messages.
  */
-import { type Kubectl, watch, watchSeconds } from "../kubectl.ts";
+import { type Kubectl, watch, watchSeconds, withKubectl } from "../kubectl.ts";
 import { describeMachines, machinesOf, resourceTypes } from "./machines.ts";
 
 interface DeletionOptions {
@@ -11,6 +11,15 @@ interface DeletionOptions {
   type?: string;
   timeoutSeconds: number;
   report: (message: string) => void;
+}
+
+/** Returns the functions below for a management cluster. @param purpose begins their error messages */
+export function clusterRemoval(kubeconfig: string, purpose: string) {
+  return {
+    deleteCluster: (options: DeletionOptions) =>
+      withKubectl(kubeconfig, purpose, (kubectl) => deleteCluster(kubectl, options)),
+    namespaceProblem: (name: string) => withKubectl(kubeconfig, purpose, (kubectl) => namespaceProblem(kubectl, name)),
+  };
 }
 
 /**

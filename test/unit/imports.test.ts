@@ -21,6 +21,17 @@ describe("imports", () => {
     });
   }
 
+  it("of the clients for kubectl and talosctl are only in operations, which acts on running clusters", () => {
+    const clients =
+      /from "[./]+\/operations\/(kubectl|talosctl|cluster-tools|kubernetes-nodes)\.ts"|\bquickKubectl\b|\("kubectl",/;
+    // Pulumi runs the files in `lifecycle` as programs. They cannot move, because states contain their paths.
+    const files = globSync("{stacks,components,catalogue,fleet}/**/*.ts", { cwd: root, exclude: ["**/lifecycle/*"] });
+    assert.deepEqual(
+      files.filter((file) => clients.test(readFileSync(resolve(root, file), "utf8"))),
+      [],
+    );
+  });
+
   it("do not load the Pulumi SDK until an engine starts, so that unchanged stacks are skipped immediately", () => {
     const code = `
       await import("./fleet/run.ts");

@@ -4,9 +4,9 @@
  * cluster/crds/apiextensions.crossplane.io_compositeresourcedefinitions.yaml (version v2: resources are namespaced by
  * default).
  */
+import { platformGroup } from "../../../facts/downstream-names.ts";
 import type { KubernetesObject } from "../../../facts/facts.ts";
 
-export const platformGroup = "platform.orrery";
 const version = "v1alpha1";
 
 export const platformApiVersion = `${platformGroup}/${version}`;

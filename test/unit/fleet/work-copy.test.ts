@@ -20,7 +20,6 @@ import { foldersOf } from "../../../fleet/folders.ts";
 import { isStale, locksOf } from "../../../fleet/resume/locks.ts";
 import { removeTornSidecars } from "../../../fleet/resume/sidecars.ts";
 import { clusterFiles, writeClusterFiles } from "../../../fleet/summary/cluster-files.ts";
-import { stateOf } from "../../../fleet/summary/node-states.ts";
 import {
   configKeys,
   copyStackFiles,
@@ -29,6 +28,7 @@ import {
   withoutSecrets,
 } from "../../../fleet/work-copy.ts";
 import { KubernetesNodes } from "../../../operations/kubernetes-nodes.ts";
+import { stateOf } from "../../../operations/node-states.ts";
 
 describe("fleet/work-copy", () => {
   const source = "config:\n  orrery:cluster:\n    id: 102 # luna\n";

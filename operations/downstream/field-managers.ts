@@ -8,8 +8,8 @@
  * github.com/pulumi/pulumi-kubernetes: provider/pkg/provider (those of Pulumi begin with `pulumi-kubernetes`).
  */
 
-import { resourceTypes } from "../../operations/downstream/machines.ts";
-import { listObjects, withKubectl } from "../../operations/kubectl.ts";
+import { listObjects, withKubectl } from "../kubectl.ts";
+import { resourceTypes } from "./machines.ts";
 
 /** Prefixes of the field managers' names. */
 export const fieldManagers = { pulumi: "pulumi-kubernetes", crossplane: "provider-kubernetes/" } as const;

@@ -1,6 +1,6 @@
-import { waitUntil } from "../../machines/wait.ts";
-import { type KubernetesNode, KubernetesNodes } from "../../operations/kubernetes-nodes.ts";
-import { quickKubectl } from "./ask-cluster.ts";
+import { waitUntil } from "../machines/wait.ts";
+import { type KubernetesNode, KubernetesNodes } from "./kubernetes-nodes.ts";
+import { quickKubectl } from "./query-cluster.ts";
 
 /** Reads the state of a cluster's nodes, by name; undefined if it does not answer. */
 export async function readNodeStates(kubeconfig: string): Promise<Map<string, string> | undefined> {
