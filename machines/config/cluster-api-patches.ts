@@ -1,14 +1,14 @@
 /**
  * Patches for machines that Cluster API creates. Its providers set addresses, names and ranges.
- * Cluster API replaces machines whose configuration changes, even if only the text of a patch differs. A new setting
- * must therefore not change the patches of clusters that do not use it.
  * Source: github.com/siderolabs/talos-cloud-controller-manager, v1.12.0: docs/install.md.
  */
 import type { DownstreamCluster } from "../../facts/downstream-cluster.ts";
+import { sorted } from "../../facts/downstream-names.ts";
 import type { NodePlan } from "../../facts/facts.ts";
 import type { ClusterApiMachines } from "../infrastructure.ts";
-import { registriesPatch } from "./cluster-network.ts";
+import { commonPatches } from "./common.ts";
 import { patchTexts, requiredPatches } from "./patches.ts";
+import { installPatch } from "./system.ts";
 import type { MachinePatch, Patch } from "./types.ts";
 
 const cloudControllerManager =
@@ -21,12 +21,19 @@ export function clusterApiPatches(
   role: NodePlan["role"],
   machines: ClusterApiMachines,
 ): string[] {
-  const registries = registriesPatch(cluster.registryMirrors);
+  const { base, optional } = commonPatches({
+    ...cluster,
+    resolver: { nameservers: cluster.dnsServers },
+    // Talos' cloud controller manager approves serving certificates. Otherwise, the add-on that approves them sets this
+    // flag: without an approved certificate, a kubelet cannot show logs.
+    kubelet: machines.selfManaged ? { extraArgs: { "rotate-server-certificates": "true" } } : {},
+  });
+  const external = machines.selfManaged ? [{ cluster: { externalCloudProvider: { enabled: true } } }] : [];
   return [
     ...patchTexts([
-      commonPatch(cluster, machines),
+      joined([installPatch(machines, cluster.installer), ...base, ...external]),
       ...(role === "controlplane" ? controlPlanePatches(cluster, machines) : []),
-      ...(registries ? [registries] : []),
+      ...optional,
     ]),
     ...specificPatches(cluster, role),
   ];
@@ -41,27 +48,10 @@ export function specificPatches({ config, requirements }: DownstreamCluster, rol
   return patchTexts([...renewed, ...requiredPatches(requirements, { role }), ...patches]);
 }
 
-/** Sets the installer and the servers of the site, and disables the CNI and kube-proxy, which Cilium replaces. */
-function commonPatch(cluster: DownstreamCluster, { installDisk, selfManaged }: ClusterApiMachines): MachinePatch {
-  const { installer, addresses, dnsServers, ntpServers } = cluster;
-  return {
-    machine: {
-      install: { disk: installDisk, image: installer },
-      kubelet: {
-        // Talos' cloud controller manager approves serving certificates. Otherwise, the add-on that approves them sets
-        // this flag: without an approved certificate, a kubelet cannot show logs.
-        ...(selfManaged ? { extraArgs: { "rotate-server-certificates": "true" } } : {}),
-        nodeIP: { validSubnets: addresses.nodeSubnets.map(({ cidr }) => cidr) },
-      },
-      network: { nameservers: dnsServers },
-      time: { servers: ntpServers },
-    },
-    cluster: {
-      network: { cni: { name: "none" } },
-      proxy: { disabled: true },
-      ...(selfManaged ? { externalCloudProvider: { enabled: true } } : {}),
-    },
-  };
+/** Joins patches of different sections. Existing machines have them as one text, with the keys in this order. */
+function joined(patches: MachinePatch[]): MachinePatch {
+  const section = (key: keyof MachinePatch) => Object.assign({}, ...patches.map((patch) => patch[key]));
+  return { machine: sorted(section("machine")), cluster: section("cluster") };
 }
 
 function controlPlanePatches({ config, addresses }: DownstreamCluster, machines: ClusterApiMachines): MachinePatch[] {

@@ -1,20 +1,8 @@
-/** The kubelet, and the labels, annotations and taints of its node. */
+/** Labels, annotations and taints that the kubelet sets on its node. */
 import { sorted } from "../../facts/downstream-names.ts";
 import type { ClusterFacts, NodePlan } from "../../facts/facts.ts";
 import type { MachineDescription } from "../infrastructure.ts";
-import type { MachinePatch, PatchContext } from "./types.ts";
-
-/** Enables parallel image pulls, and restricts the node's addresses to the node ranges, without loopbacks. */
-export function kubeletPatch({ facts }: PatchContext): MachinePatch {
-  return {
-    machine: {
-      kubelet: {
-        extraConfig: { maxParallelImagePulls: 5, serializeImagePulls: false },
-        nodeIP: { validSubnets: facts.addresses.nodeSubnets.map(({ cidr }) => cidr) },
-      },
-    },
-  };
-}
+import type { MachinePatch } from "./types.ts";
 
 /**
  * Sets labels, annotations and taints of a node.

@@ -1,4 +1,4 @@
-/** Addresses, host name, name servers and time servers of a node. */
+/** Addresses, host name and name servers of a node. */
 import { minorNumber } from "../../config/compatibility.ts";
 import { additionalMacAddress, addressInRange } from "../../facts/addressing.ts";
 import type { ClusterFacts, DeployedNode, NodePlan } from "../../facts/facts.ts";
@@ -74,21 +74,16 @@ export function hostnamePatch(
 }
 
 /**
- * Sets name servers, search domains and time servers: those of the cluster, or of the shared stack file. Shared name
+ * Returns name servers and search domains: those of the cluster, or of the shared stack file. Shared name
  * servers of another address family would time out.
  */
-export function servicesPatch({ facts, config, shared }: PatchContext): MachinePatch {
+export function resolverOf({ facts, config, shared }: PatchContext) {
   const searchDomains = config.machine.searchDomains ?? shared.dns.searchDomains;
   const families = facts.addresses.nodeSubnets.map(({ family }) => family);
   const reachable = shared.dns.servers.filter((address) => families.includes(familyOf(address)));
   return {
-    machine: {
-      network: {
-        nameservers: config.machine.dnsServers ?? (reachable.length > 0 ? reachable : shared.dns.servers),
-        // By default, Talos uses the node's own domain as a search domain.
-        ...(searchDomains.length > 0 ? { searchDomains } : { disableSearchDomain: true }),
-      },
-      time: { servers: config.machine.ntpServers ?? shared.ntpServers },
-    },
+    nameservers: config.machine.dnsServers ?? (reachable.length > 0 ? reachable : shared.dns.servers),
+    // By default, Talos uses the node's own domain as a search domain.
+    ...(searchDomains.length > 0 ? { searchDomains } : { disableSearchDomain: true }),
   };
 }

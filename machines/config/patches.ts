@@ -3,19 +3,19 @@ import { stringify } from "yaml";
 import type { MachineRequirement, NodePlan } from "../../facts/facts.ts";
 import { machinesOf } from "../infrastructures.ts";
 import { bgpDocument } from "./bgp.ts";
-import { clusterNetworkPatch, registriesPatch } from "./cluster-network.ts";
+import { commonPatches } from "./common.ts";
 import { apiServerPatch, certificatesPatch, etcdPatch, managersPatch, schedulingPatch } from "./control-plane.ts";
 import { encryptionPatches, userVolumePatches } from "./disk-volumes.ts";
-import { kubeletPatch, nodeObjectPatch } from "./kubelet.ts";
-import { hostnamePatch, interfacesPatch, servicesPatch } from "./network.ts";
+import { nodeObjectPatch } from "./kubelet.ts";
+import { hostnamePatch, interfacesPatch, resolverOf } from "./network.ts";
 import { containerdPatch, featuresPatch, installPatch, sysctlsPatch, watchdogPatch } from "./system.ts";
 import type { Patch, PatchContext } from "./types.ts";
 
 /** Returns a function for the patches of a node, as YAML. Common patches are only formatted once. */
 export function clusterPatches(context: PatchContext): (node: NodePlan, installer: string) => string[] {
   const common = {
-    controlplane: patchTexts([...commonPatches(context), ...controlPlanePatches(context)]),
-    worker: patchTexts(commonPatches(context)),
+    controlplane: patchTexts([...clusterWidePatches(context), ...controlPlanePatches(context)]),
+    worker: patchTexts(clusterWidePatches(context)),
   };
   const free = {
     controlplane: patchTexts([...context.config.machine.patches, ...context.config.machine.controlPlanePatches]),
@@ -30,19 +30,20 @@ export function clusterPatches(context: PatchContext): (node: NodePlan, installe
   ];
 }
 
-function commonPatches(context: PatchContext): Patch[] {
-  const { shared, config } = context;
+function clusterWidePatches(context: PatchContext): Patch[] {
+  const { facts, shared, config } = context;
   const { machine } = config;
-  return present([
-    sysctlsPatch(context.facts),
-    featuresPatch(),
-    containerdPatch(),
-    servicesPatch(context),
-    kubeletPatch(context),
-    clusterNetworkPatch(context),
-    registriesPatch({ ...shared.registryMirrors, ...machine.registryMirrors }, machine.registryCredentials),
-    ...encryptionPatches(context),
-  ]);
+  const { podSubnets, serviceSubnets } = facts.addresses;
+  const { base, optional } = commonPatches({
+    addresses: facts.addresses,
+    ranges: { podSubnets, serviceSubnets },
+    resolver: resolverOf(context),
+    ntpServers: machine.ntpServers ?? shared.ntpServers,
+    kubelet: { extraConfig: { maxParallelImagePulls: 5, serializeImagePulls: false } },
+    registryMirrors: { ...shared.registryMirrors, ...machine.registryMirrors },
+    registryCredentials: machine.registryCredentials,
+  });
+  return [sysctlsPatch(facts), featuresPatch(), containerdPatch(), ...base, ...optional, ...encryptionPatches(context)];
 }
 
 export function controlPlanePatches(context: PatchContext): Patch[] {

@@ -57,7 +57,10 @@ export function featuresPatch(): MachinePatch {
 }
 
 /** Sets installer and disk. The image is always set, because the generated default does not contain extensions. */
-export function installPatch({ installDisk: disk }: MachineDescription, installer: string): MachinePatch {
+export function installPatch(
+  { installDisk: disk }: Pick<MachineDescription, "installDisk">,
+  installer: string,
+): MachinePatch {
   if (typeof disk === "string") return { machine: { install: { image: installer, disk } } };
   return { machine: { install: { image: installer, diskSelector: disk } } };
 }

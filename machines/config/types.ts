@@ -55,6 +55,8 @@ export interface MachinePatch {
   };
 }
 
+export type MachineSection = NonNullable<MachinePatch["machine"]>;
+
 /** An interface by name or selector, with static addresses. */
 export interface NetworkInterface {
   interface?: string;

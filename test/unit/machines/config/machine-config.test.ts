@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { parse } from "yaml";
 import type { DeployedNode } from "../../../../facts/facts.ts";
 import { apiServerPatch } from "../../../../machines/config/control-plane.ts";
-import { interfacesPatch, servicesPatch } from "../../../../machines/config/network.ts";
+import { interfacesPatch, resolverOf } from "../../../../machines/config/network.ts";
 import { clusterConfig, clusterFacts, home, shared } from "../fixtures.ts";
 import { patchesOf } from "./node-patches.ts";
 
@@ -61,7 +61,7 @@ describe("machine configuration", () => {
     const nameservers = (changes: object, servers = shared.dns.servers) => {
       const config = { ...home, machine: { ...machine, ...changes } };
       const context = { facts, config, shared: { ...shared, dns: { servers, searchDomains: [] } }, requirements: [] };
-      return servicesPatch(context).machine?.network?.nameservers;
+      return resolverOf(context).nameservers;
     };
     assert.deepEqual(nameservers({}), ["1.1.1.1"]);
     assert.deepEqual(nameservers({}, ["fd00::53"]), ["fd00::53"]);

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { registriesPatch } from "../../../../machines/config/cluster-network.ts";
+import { registriesPatch } from "../../../../machines/config/common.ts";
 
 describe("mirrors of registries", () => {
   const mirrorOf = (...endpoints: string[]) =>

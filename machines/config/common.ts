@@ -1,0 +1,67 @@
+/** Patches for every Talos machine, in own and in downstream clusters. */
+import type { ClusterConfig, SharedConfig } from "../../config/index.ts";
+import type { AddressPlan } from "../../facts/facts.ts";
+import type { MachinePatch, MachineSection } from "./types.ts";
+
+interface CommonSettings {
+  addresses: AddressPlan;
+  /** Pod and service ranges. @default those that Cluster API sets */
+  ranges?: Pick<AddressPlan, "podSubnets" | "serviceSubnets">;
+  resolver: MachineSection["network"];
+  ntpServers: string[];
+  kubelet: MachineSection["kubelet"];
+  registryMirrors: SharedConfig["registryMirrors"];
+  registryCredentials?: ClusterConfig["machine"]["registryCredentials"];
+}
+
+/**
+ * Add a new setting to `optional`, and return undefined for clusters that do not use it: Cluster API replaces machines
+ * whose configuration changes, even if only the text of a patch differs.
+ */
+export function commonPatches(settings: CommonSettings): { base: MachinePatch[]; optional: MachinePatch[] } {
+  const { addresses, ranges, resolver, ntpServers, kubelet, registryMirrors, registryCredentials } = settings;
+  return {
+    base: [
+      { machine: { network: resolver, time: { servers: ntpServers } } },
+      // A loopback must not become the address of a node.
+      { machine: { kubelet: { ...kubelet, nodeIP: { validSubnets: addresses.nodeSubnets.map(({ cidr }) => cidr) } } } },
+      // Cilium replaces the CNI and kube-proxy.
+      { cluster: { network: { cni: { name: "none" }, ...ranges }, proxy: { disabled: true } } },
+    ],
+    optional: [registriesPatch(registryMirrors, registryCredentials)].filter((patch) => patch !== undefined),
+  };
+}
+
+export function registriesPatch(
+  mirrors: SharedConfig["registryMirrors"],
+  credentials: ClusterConfig["machine"]["registryCredentials"] = {},
+): MachinePatch | undefined {
+  const names = Object.keys(mirrors).sort();
+  const registries = Object.keys(credentials).sort();
+  if (names.length + registries.length === 0) return undefined;
+  return {
+    machine: {
+      registries: {
+        ...(names.length > 0
+          ? { mirrors: Object.fromEntries(names.map((name) => [name, mirrorOf(mirrors[name] ?? [])])) }
+          : {}),
+        ...(registries.length > 0
+          ? { config: Object.fromEntries(registries.map((name) => [name, { auth: { ...credentials[name] } }])) }
+          : {}),
+      },
+    },
+  };
+}
+
+/**
+ * Containerd adds `/v2` to the URL of a mirror. In that of a registry with several mirrors, such as Harbor, it is
+ * followed by a path: `https://harbor.example.net/v2/docker-hub`.
+ * Source: github.com/containerd/containerd, docs/hosts.md: `override_path`, which Talos sets for all mirrors of a registry.
+ */
+function mirrorOf(endpoints: string[]): { endpoints: string[]; overridePath?: boolean } {
+  if (!endpoints.some((url) => url.includes("/v2/"))) return { endpoints };
+  return {
+    endpoints: endpoints.map((url) => (url.includes("/v2") ? url : `${url.replace(/\/$/, "")}/v2`)),
+    overridePath: true,
+  };
+}
