@@ -1,15 +1,13 @@
 /** Devices of the hosts that are passed through to VMs with resource mappings. */
 import { type ClusterConfig, type SharedConfig, unknownName } from "../../config/index.ts";
 import type { Problem } from "../../config/problems.ts";
-import type { NodePlan } from "../../facts/facts.ts";
-import { settingsLayers, settingsPath } from "./node-settings.ts";
+import { type NodeIdentity, settingsLayers, settingsPath } from "./node-settings.ts";
 
 type Proxmox = SharedConfig["proxmox"];
-type Node = Pick<NodePlan, "name" | "role" | "pool">;
 
 /** A virtual node and its host. */
 export interface Placed {
-  member: Node;
+  member: NodeIdentity;
   host: string;
 }
 
@@ -22,7 +20,7 @@ export interface Device {
 const lists = { pciDevices: "PCI", usbDevices: "USB" } as const;
 const mappings = { PCI: "pciMappings", USB: "usbMappings" } as const;
 
-export function devicesOf(config: ClusterConfig, node: Node): Device[] {
+export function devicesOf(config: ClusterConfig, node: NodeIdentity): Device[] {
   const gpu = config.overrides[node.name]?.gpu;
   const layers = settingsLayers(config, node);
   return [

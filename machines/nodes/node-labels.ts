@@ -44,9 +44,7 @@ export function taintProblems(config: ClusterConfig, members: readonly Member[])
   return members
     .filter(({ role }) => role === "controlplane")
     .flatMap((member) => {
-      const layers = settingsLayers(config, member);
-      if (member.metal) layers.push({ path: `metal[${config.metal.indexOf(member.metal)}]`, settings: member.metal });
-      const { path, settings } = layers.findLast((layer) => layer.settings.taints) ?? {};
+      const { path, settings } = settingsLayers(config, member).findLast((layer) => layer.settings.taints) ?? {};
       const keys = settings?.taints?.map(({ key }) => key) ?? [];
       return keys.flatMap((key, index) =>
         keys.indexOf(key) === index

@@ -65,7 +65,7 @@ export function planNodes(
 function planNode(member: Member, config: ClusterConfig, shared: SharedConfig, plan: AddressPlan, preferred?: string) {
   const { name, role, pool, suffix, metal } = member;
   const override = config.overrides[name];
-  const settings = mergeSettings(...settingsLayers(config, member).map((layer) => layer.settings), metal ?? {});
+  const settings = mergeSettings(...settingsLayers(config, member).map((layer) => layer.settings));
   const given = metal ? metal.addresses : override?.addresses;
   const { addresses, problems } = planNodeAddresses(plan, suffix, given, addressPath(member));
   const placement = metal ? { host: undefined, problems: [] } : placeNode(member, config, shared.proxmox, preferred);

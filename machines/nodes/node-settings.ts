@@ -29,10 +29,13 @@ interface SettingsLayer {
   settings: NodeSettings;
 }
 
-/** Returns the places of a virtual node's settings, from general to specific: all nodes, its pool, the node. */
+/** A planned node, or a member that is about to be planned. */
+export type NodeIdentity = Pick<NodePlan, "name" | "role" | "pool" | "suffix"> & { metal?: object };
+
+/** Returns the places of a node's settings, from general to specific: all nodes, its pool, the node, its machine. */
 export function settingsLayers(
   config: ClusterConfig,
-  { name, role, pool }: Pick<NodePlan, "name" | "role" | "pool">,
+  { name, role, pool, suffix, metal }: NodeIdentity,
 ): SettingsLayer[] {
   const ofPool =
     role === "controlplane"
@@ -42,6 +45,9 @@ export function settingsLayers(
     { path: "nodes", settings: config.nodes },
     ofPool,
     { path: `overrides.${name}`, settings: config.overrides[name] ?? {} },
+    ...config.metal.flatMap((settings, index) =>
+      metal && settings.suffix === suffix ? { path: `metal[${index}]`, settings } : [],
+    ),
   ];
 }
 
@@ -101,17 +107,13 @@ export function sizesOf(settings: NodeSettings, role: Role) {
 }
 
 /** Returns the path of the most specific value of a setting, or that of the node's pool. */
-export function settingsPath(
-  config: ClusterConfig,
-  node: Pick<NodePlan, "name" | "role" | "pool">,
-  key: keyof NodeSettings,
-): string {
+export function settingsPath(config: ClusterConfig, node: NodeIdentity, key: keyof NodeSettings): string {
   const layers = settingsLayers(config, node);
   const layer = layers.findLast(({ settings }) => settings[key] !== undefined) ?? layers[1];
   return `${layer?.path}.${key}`;
 }
 
-export function sizeProblems(config: ClusterConfig, node: Pick<NodePlan, "name" | "role" | "pool">): Problem[] {
+export function sizeProblems(config: ClusterConfig, node: NodeIdentity): Problem[] {
   const roleName = node.role === "controlplane" ? "a control plane" : "a worker";
   const settings = mergeSettings(...settingsLayers(config, node).map((layer) => layer.settings));
   return (["cores", "memoryMiB", "diskGiB"] as const).flatMap((key): Problem | [] => {
