@@ -59,6 +59,10 @@ const scaledWorkers = z.strictObject({
   max: z.number().int().min(1),
 });
 
+/** Infrastructures of downstream clusters. Each has its settings in `downstream.<name>`. */
+export const infrastructures = ["proxmox", "harvester"] as const;
+export type Infrastructure = (typeof infrastructures)[number];
+
 const writeAs = z.enum(["cluster-api", "tenant-cluster"]);
 
 const downstreamAddons = z.record(z.string(), z.union([z.boolean(), addonSettings])).default({});
@@ -69,7 +73,7 @@ const downstreamCluster = z.strictObject({
   /** API used to create the cluster. @default `downstream.writeAs` */
   writeAs: writeAs.optional(),
   /** Infrastructure of its machines. @default proxmox */
-  infrastructure: z.enum(["proxmox", "harvester"]).default("proxmox"),
+  infrastructure: z.enum(infrastructures).default("proxmox"),
   /** Name of a release in `orrery:shared`. @default the management cluster's */
   release: z.string().optional(),
   /** Number of control planes. @default 1 */

@@ -1,3 +1,4 @@
+import type { Infrastructure } from "../config/downstream.ts";
 import type { DownstreamClusterConfig, DownstreamConfig, Release, SharedConfig } from "../config/index.ts";
 import type { AddressPlan, MachineRequirement } from "./facts.ts";
 
@@ -35,5 +36,5 @@ export interface DownstreamCluster {
   /** Requirements of its add-ons for the machine configuration. */
   requirements: readonly MachineRequirement[];
   /** Settings that all downstream clusters share. */
-  downstream: Pick<DownstreamConfig, "network" | "proxmox" | "harvester">;
+  downstream: Pick<DownstreamConfig, "network" | Infrastructure>;
 }

@@ -1,5 +1,5 @@
-/** All infrastructures. To add one, add its folder, its settings in `config/`, and a line here. */
-import type { DownstreamClusterConfig } from "../config/index.ts";
+/** All infrastructures. docs/how-it-fits-together.md lists the steps to add one. */
+import type { Infrastructure } from "../config/downstream.ts";
 import type { NodePlan } from "../facts/facts.ts";
 import { harvester } from "./harvester/cluster-api.ts";
 import type { ClusterApiMachines, OwnMachines } from "./infrastructure.ts";
@@ -10,7 +10,7 @@ export function machinesOf(node: NodePlan): OwnMachines {
   return node.metal ? metal : proxmox.own;
 }
 
-export const clusterApiMachines: Record<DownstreamClusterConfig["infrastructure"], ClusterApiMachines> = {
+export const clusterApiMachines: Record<Infrastructure, ClusterApiMachines> = {
   proxmox: proxmox.clusterApi,
   harvester,
 };

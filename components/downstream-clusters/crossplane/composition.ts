@@ -4,7 +4,9 @@
  * Source: github.com/crossplane-contrib/function-go-templating, v0.12.2: function_maps.go (`include`, `fromYaml`);
  * github.com/Masterminds/sprig v3.3.0.
  */
+
 import { stringify } from "yaml";
+import { type Infrastructure, infrastructures } from "../../../config/downstream.ts";
 import type { DownstreamCluster } from "../../../facts/downstream-cluster.ts";
 import { sorted } from "../../../facts/downstream-names.ts";
 import type { KubernetesObject } from "../../../facts/facts.ts";
@@ -30,7 +32,7 @@ export function tenantClusterComposition(
   releases: Readonly<Record<string, Pick<DownstreamCluster, "release" | "installer" | "templateTags">>>,
   blocks: Readonly<Record<number, Block>>,
 ): KubernetesObject {
-  const kinds = (["proxmox", "harvester"] as const).filter((kind) => base.downstream[kind]);
+  const kinds = infrastructures.filter((kind) => base.downstream[kind]);
   const parts = kinds.map((kind) => ({ kind, ...documents(base, kind) }));
   const branches = parts.map(({ kind, body }) => `{{- if eq $c.spec.infrastructure "${kind}" }}\n${body}{{- end }}\n`);
   // Go only accepts definitions at the top level.
@@ -83,10 +85,7 @@ function preamble(...[base, releases, blocks]: Parameters<typeof tenantClusterCo
 }
 
 /** Returns the documents of a cluster on one infrastructure, and the definitions that they use. */
-function documents(
-  base: DownstreamCluster,
-  infrastructure: "proxmox" | "harvester",
-): { definitions: string; body: string } {
+function documents(base: DownstreamCluster, infrastructure: Infrastructure): { definitions: string; body: string } {
   const plan = planDownstreamCluster(withPlaceholders(base, infrastructure, placeholders.workers));
   const scaled = planDownstreamCluster(withPlaceholders(base, infrastructure, placeholders.scaled));
   const objects = [plan.cluster, ...plan.steps.flat()];

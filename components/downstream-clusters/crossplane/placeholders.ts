@@ -1,4 +1,5 @@
 /** Placeholders: unique values that are replaced in the planner's output with the expressions that they represent. */
+import type { Infrastructure } from "../../../config/downstream.ts";
 import type { DownstreamCluster } from "../../../facts/downstream-cluster.ts";
 import { vmIdRange } from "../../../machines/proxmox/cluster-api.ts";
 
@@ -31,7 +32,7 @@ export const placeholders = {
 /** Returns a cluster with placeholders for all values that differ between clusters. */
 export function withPlaceholders(
   base: DownstreamCluster,
-  infrastructure: "proxmox" | "harvester",
+  infrastructure: Infrastructure,
   workers: number | { min: number; max: number },
 ): DownstreamCluster {
   const { harvester } = base.downstream;

@@ -2,6 +2,7 @@
  * A downstream cluster as a resource of the platform: the stack file defines it, and the composition creates its
  * objects.
  */
+import { infrastructures } from "../../../config/downstream.ts";
 import { sha256 } from "../../../facts/checksums.ts";
 import type { DownstreamCluster } from "../../../facts/downstream-cluster.ts";
 import { sorted } from "../../../facts/downstream-names.ts";
@@ -58,7 +59,7 @@ export function tenantClusterDefinition(releases: readonly string[], usual: stri
     required: ["id"],
     properties: {
       id: { ...integer("Number of the cluster. Its addresses are derived from it.", 1, undefined, 14), ...fixed },
-      infrastructure: { type: "string", enum: ["proxmox", "harvester"], default: "proxmox", ...fixed },
+      infrastructure: { type: "string", enum: [...infrastructures], default: "proxmox", ...fixed },
       release: { type: "string", enum: [...releases], default: usual },
       controlPlanes: { type: "integer", enum: [1, 3, 5], default: 1 },
       workers: {
