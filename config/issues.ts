@@ -3,7 +3,7 @@ import type { z } from "zod";
 import { describeCharacter } from "./characters.ts";
 import { booleanHint, typeHint } from "./hints.ts";
 import { keyHint } from "./key-hints.ts";
-import type { Written } from "./numbers.ts";
+import type { Written } from "./number-problems.ts";
 import { type Problem, pathOf } from "./problems.ts";
 import { boundsOf, definitionOf, knownKeys, optionsWithKey, schemasAt, valueAt } from "./schema-tree.ts";
 import { either, suggestion } from "./suggest.ts";

@@ -30,7 +30,7 @@ async function main(argv: string[]): Promise<number> {
 async function perform(request: Exclude<CommandRequest, RenderRequest>): Promise<number> {
   // Imported on demand, so that help and errors are shown immediately.
   const { plainDisplay, terminalDisplay } = await import("./progress/display.ts");
-  const { renderOutcome } = await import("./summary/render.ts");
+  const { renderOutcome } = await import("./summary/outcome-text.ts");
   const terminal = process.stdout.isTTY && process.stdout.columns > 0 && !request.json;
   const log = request.json ? process.stderr : process.stdout;
   const screen = { notice: "", columns: () => process.stdout.columns };

@@ -1,8 +1,8 @@
 import type { Verb } from "./arguments.ts";
 import type { Failure } from "./failure.ts";
 import type { Change } from "./progress/tracker.ts";
-import type { ClusterSummary, SharedSummary } from "./summary/cluster.ts";
 import type { Move } from "./summary/moves.ts";
+import type { ClusterSummary, SharedSummary } from "./summary/stack-summary.ts";
 
 export interface StackOutcome {
   stack: string;

@@ -1,14 +1,14 @@
 import { delimiter, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { openChartRepositories } from "./charts/repositories.ts";
-import { openClusters } from "./clusters.ts";
 import { openCommand } from "./command/index.ts";
+import type { Site } from "./initial-site.ts";
 import { realKubectl } from "./kubernetes/real-cluster.ts";
+import { openClusters } from "./open-clusters.ts";
 import { serveProvider } from "./protocol/serve.ts";
 import { endpoint, openProxmox } from "./proxmox/open.ts";
 import { openRest } from "./proxmox/rest.ts";
 import { createPulumiHome } from "./pulumi-home.ts";
-import type { Site } from "./site.ts";
 import type { TalosLab } from "./talos/open.ts";
 import { openLabTools } from "./tools/register.ts";
 import { openTransit, secretsProvider } from "./vault/transit.ts";
@@ -17,7 +17,7 @@ import type { FaultRule } from "./world/faults.ts";
 import { openStore, type Store } from "./world/store.ts";
 import { World } from "./world/world.ts";
 
-export { type Site, siteOf } from "./site.ts";
+export { type Site, siteOf } from "./initial-site.ts";
 
 const toolsFolder = fileURLToPath(new URL("./bin", import.meta.url));
 

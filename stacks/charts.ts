@@ -1,6 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import { type Chart, chartsFolder } from "../catalogue/charts/archive.ts";
-import { ChartStore } from "../catalogue/charts/store.ts";
+import { ChartStore } from "../catalogue/charts/chart-store.ts";
 import { autoscalerChart } from "../components/downstream-clusters/autoscaler.ts";
 import { Unavailable } from "../facts/download.ts";
 import type { ClusterPlan } from "./plan.ts";

@@ -19,7 +19,7 @@ import {
   problemOfUsers,
   refuseForeignVms,
   refuseLostResources,
-} from "./shared/clusters.ts";
+} from "./shared/dependent-clusters.ts";
 import { shared } from "./shared.ts";
 
 /**

@@ -1,6 +1,6 @@
 import type * as pulumi from "@pulumi/pulumi";
 import { valueAt } from "../../config/schema-tree.ts";
-import { type Claim, readClaims, readStatefulSet, statefulSetNames } from "../../operations/addons/storage.ts";
+import { type Claim, readClaims, readStatefulSet, statefulSetNames } from "../../operations/addons/volumes.ts";
 import { refusalHook, valueForHook } from "../../operations/hooks.ts";
 import { catalogue } from "../addons/index.ts";
 import { partialDeletionHint } from "../lost-volumes.ts";

@@ -1,5 +1,5 @@
 import type * as pulumi from "@pulumi/pulumi";
-import { deleteStorageClasses } from "../../operations/addons/storage.ts";
+import { deleteStorageClasses } from "../../operations/addons/volumes.ts";
 import { refusalHook, valueForHook } from "../../operations/hooks.ts";
 import { readVolumes } from "../../operations/persistent-volumes.ts";
 import { catalogue } from "../addons/index.ts";

@@ -1,8 +1,8 @@
 import { sharedStack } from "../../stacks/names.ts";
 import { fleetCommand } from "../arguments.ts";
-import { summaryOf } from "../summary/cluster.ts";
 import { clusterFiles, writeClusterFiles } from "../summary/cluster-files.ts";
 import { readDifferences } from "../summary/differences.ts";
+import { summaryOf } from "../summary/stack-summary.ts";
 import { unusedImageNotices } from "../summary/unused-images.ts";
 import type { Work } from "./context.ts";
 

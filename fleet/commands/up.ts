@@ -12,9 +12,9 @@ import { leftToGit } from "../resume/git-managed.ts";
 import { plainOutputs } from "../resume/repair.ts";
 import { settle, settleFailed } from "../resume/settle.ts";
 import { removeTornSidecars } from "../resume/sidecars.ts";
-import { summaryOf } from "../summary/cluster.ts";
 import { clusterFiles, hasClusterFiles, writeClusterFiles } from "../summary/cluster-files.ts";
 import { machineWarnings, readFolderWarnings } from "../summary/downstream-warnings.ts";
+import { summaryOf } from "../summary/stack-summary.ts";
 import type { Work } from "./context.ts";
 import { previewStack } from "./preview.ts";
 

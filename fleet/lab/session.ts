@@ -15,7 +15,7 @@ export async function openLabSession(
 ) {
   // Imported on demand, because runs on real hosts do not need it.
   const { openLab } = await import("../../lab/lab.ts");
-  const { siteOf } = await import("../../lab/site.ts");
+  const { siteOf } = await import("../../lab/initial-site.ts");
   const lab = await openLab({
     folder: folders.root,
     site: siteOf(files),

@@ -4,8 +4,8 @@
  * ComparisonError prevents it from reading the folder).
  */
 import { queryCluster } from "../../operations/query-cluster.ts";
-import type { ClusterSummary } from "./cluster.ts";
 import { noMachines } from "./downstream-states.ts";
+import type { ClusterSummary } from "./stack-summary.ts";
 
 interface ApplicationObject {
   metadata: { name: string };

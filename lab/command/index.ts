@@ -2,12 +2,12 @@ import { randomBytes } from "node:crypto";
 import { delimiter } from "node:path";
 import { fileURLToPath } from "node:url";
 import { z } from "zod";
+import { changedKeys, isRecord, type Properties, unknown } from "../protocol/properties.ts";
 import type { CallContext, LabProvider, ResourceType } from "../protocol/provider.ts";
-import { changedKeys, isRecord, type Properties, unknown } from "../protocol/values.ts";
-import { checkInputs, failuresOf, unsupported } from "../schema/check.ts";
+import { checkInputs, failuresOf, unsupported } from "../schema/check-inputs.ts";
 import { routersOf } from "../vyos/tool.ts";
 import type { World } from "../world/world.ts";
-import { type CommandRunner, commandRunner } from "./run.ts";
+import { type CommandRunner, commandRunner } from "./runner.ts";
 
 /** Inputs of the real provider that the program does not use. */
 const others = ["archivePaths", "assetPaths", "dir", "interpreter", "logging"];

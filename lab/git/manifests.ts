@@ -1,5 +1,5 @@
 import { parseAllDocuments } from "yaml";
-import { isRecord } from "../protocol/values.ts";
+import { isRecord } from "../protocol/properties.ts";
 import type { KubernetesObject } from "../talos/interface.ts";
 
 /** A file without valid manifests; the message contains its path. */

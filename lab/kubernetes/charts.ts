@@ -5,7 +5,7 @@ import { readArchive } from "../../catalogue/charts/archive.ts";
 import { valueKeysOf } from "../../catalogue/charts/value-keys.ts";
 import { autoscalerChart } from "../../components/downstream-clusters/autoscaler.ts";
 import { suggestion } from "../../config/suggest.ts";
-import { isRecord } from "../protocol/values.ts";
+import { isRecord } from "../protocol/properties.ts";
 
 /** Data that the lab's Helm needs of a chart. */
 type ChartSource = Pick<Addon, "chart" | "namespace" | "workloads" | "definitions" | "definitionsFrom" | "valueKeys">;

@@ -5,7 +5,7 @@ import type { KubernetesObject } from "../talos/interface.ts";
 import type { ClusterApi } from "./api.ts";
 import { findChart } from "./charts.ts";
 import { argocd } from "./engines/argocd.ts";
-import type { Engine, Order } from "./engines/engine.ts";
+import type { Engine, Order } from "./engines/delivery-engine.ts";
 import { flux } from "./engines/flux.ts";
 import { sveltos } from "./engines/sveltos.ts";
 import { notFound } from "./errors.ts";

@@ -6,7 +6,7 @@
  * docs/guides/ownership-deletion-policy.md.
  */
 import { isDeepStrictEqual } from "node:util";
-import { recordsIn } from "../protocol/values.ts";
+import { recordsIn } from "../protocol/properties.ts";
 import type { KubernetesObject, Yaml } from "../talos/interface.ts";
 import { type ClusterApi, withoutSecrets } from "./api.ts";
 import { condition } from "./fields.ts";

@@ -1,6 +1,6 @@
 import { gunzipSync, gzipSync } from "node:zlib";
-import { isRecord } from "../protocol/values.ts";
-import { decode, encode } from "../talos/credentials.ts";
+import { isRecord } from "../protocol/properties.ts";
+import { decode, encode } from "../talos/client-credentials.ts";
 import type { KubernetesObject } from "../talos/interface.ts";
 
 /** A revision of a release in Helm's format. */

@@ -1,8 +1,8 @@
 import { isDeepStrictEqual } from "node:util";
 import { z } from "zod";
+import { changedKeys, isRecord, type Properties, secretValue } from "../protocol/properties.ts";
 import { type CallContext, PartialFailure, type ResourceType } from "../protocol/provider.ts";
-import { changedKeys, isRecord, type Properties, secretValue } from "../protocol/values.ts";
-import { failuresOf } from "../schema/check.ts";
+import { failuresOf } from "../schema/check-inputs.ts";
 import type { KubernetesObject } from "../talos/interface.ts";
 import type { World } from "../world/world.ts";
 import { type Connect, encodedData, reachable } from "./api.ts";

@@ -1,8 +1,8 @@
 import type { Repositories } from "../git/repositories.ts";
+import type { Properties } from "../protocol/properties.ts";
 import type { CallContext, CheckFailure, LabProvider } from "../protocol/provider.ts";
-import type { Properties } from "../protocol/values.ts";
-import { unsupported } from "../schema/check.ts";
-import { decode } from "../talos/credentials.ts";
+import { unsupported } from "../schema/check-inputs.ts";
+import { decode } from "../talos/client-credentials.ts";
 import type { ClusterMachines } from "../talos/interface.ts";
 import { partsOf } from "../talos/kubeconfig.ts";
 import type { World } from "../world/world.ts";

@@ -1,7 +1,7 @@
 import { z } from "zod";
+import { changedKeys, containsUnknown, isRecord, type Properties, unknown } from "../protocol/properties.ts";
 import { type CallContext, PartialFailure, type ResourceState, type ResourceType } from "../protocol/provider.ts";
-import { changedKeys, containsUnknown, isRecord, type Properties, unknown } from "../protocol/values.ts";
-import { checkInputs, failuresOf, unsupported } from "../schema/check.ts";
+import { checkInputs, failuresOf, unsupported } from "../schema/check-inputs.ts";
 import { type Connect, reachable } from "./api.ts";
 import { readChart, unknownValues } from "./charts.ts";
 import {

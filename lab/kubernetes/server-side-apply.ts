@@ -1,4 +1,4 @@
-import { isRecord } from "../protocol/values.ts";
+import { isRecord } from "../protocol/properties.ts";
 import type { KubernetesObject } from "../talos/interface.ts";
 
 /**

@@ -1,4 +1,4 @@
-import type { Properties } from "./values.ts";
+import type { Properties } from "./properties.ts";
 
 /** An invalid input, with the property's path and the reason. */
 export interface CheckFailure {

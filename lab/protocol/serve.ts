@@ -4,6 +4,7 @@ import { withoutUndefined } from "../../catalogue/merge.ts";
 import { messageOf } from "../../facts/message.ts";
 import type { LabCall } from "../world/faults.ts";
 import type { World } from "../world/world.ts";
+import { type Properties, unknown, unwrap, wrapSecrets } from "./properties.ts";
 import {
   type CallContext,
   type CheckFailure,
@@ -11,7 +12,6 @@ import {
   PartialFailure,
   type ResourceType,
 } from "./provider.ts";
-import { type Properties, unknown, unwrap, wrapSecrets } from "./values.ts";
 
 const require = createRequire(import.meta.url);
 const messages = require("@pulumi/pulumi/proto/provider_pb.js");

@@ -7,7 +7,7 @@
  */
 import { isDeepStrictEqual } from "node:util";
 import type { Hypervisor } from "../kubernetes/cluster-api/hypervisor.ts";
-import { isRecord, type Properties } from "../protocol/values.ts";
+import { isRecord, type Properties } from "../protocol/properties.ts";
 import type { DataCenter } from "./datacenter.ts";
 import type { VmState } from "./state.ts";
 import { runningMemoryMiB } from "./vm-config.ts";

@@ -1,6 +1,6 @@
 /** Volumes that a CSI plugin attaches to running VMs. Their names contain the ID of a VM that does not exist. */
 import type { DiskHost } from "../kubernetes/attachments.ts";
-import type { Properties } from "../protocol/values.ts";
+import type { Properties } from "../protocol/properties.ts";
 import type { DataCenter } from "./datacenter.ts";
 import { fileKey, type VmState } from "./state.ts";
 

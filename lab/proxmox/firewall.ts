@@ -1,4 +1,4 @@
-import type { Properties } from "../protocol/values.ts";
+import type { Properties } from "../protocol/properties.ts";
 import type { DataCenter } from "./datacenter.ts";
 import { ProxmoxError } from "./errors.ts";
 import type { FirewallScope } from "./state.ts";

@@ -1,5 +1,5 @@
 import type { ProviderFunction } from "../protocol/provider.ts";
-import { checkInputs, unsupported } from "../schema/check.ts";
+import { checkInputs, unsupported } from "../schema/check-inputs.ts";
 import type { DataCenter } from "./datacenter.ts";
 
 export function guestFunctions(dataCenter: DataCenter): Record<string, ProviderFunction> {

@@ -1,7 +1,7 @@
+import type { Site } from "../initial-site.ts";
+import { isUnknown, type Properties } from "../protocol/properties.ts";
 import type { CheckFailure, LabProvider } from "../protocol/provider.ts";
-import { isUnknown, type Properties } from "../protocol/values.ts";
-import { loadSchema } from "../schema/check.ts";
-import type { Site } from "../site.ts";
+import { loadSchema } from "../schema/check-inputs.ts";
 import type { MachinePower } from "../talos/interface.ts";
 import type { DataCenter } from "./datacenter.ts";
 import { guestFunctions } from "./guests.ts";

@@ -1,4 +1,4 @@
-import type { Properties } from "../protocol/values.ts";
+import type { Properties } from "../protocol/properties.ts";
 import type { MachineHardware } from "../talos/interface.ts";
 import { pluggedDisks } from "./csi-volumes.ts";
 import type { DataCenter } from "./datacenter.ts";

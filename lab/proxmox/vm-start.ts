@@ -1,4 +1,4 @@
-import type { Properties } from "../protocol/values.ts";
+import type { Properties } from "../protocol/properties.ts";
 import type { DataCenter } from "./datacenter.ts";
 import { bridgesOf, hasBridge } from "./sdn.ts";
 import type { VmState } from "./state.ts";

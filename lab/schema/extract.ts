@@ -6,7 +6,7 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import ts from "typescript";
-import { loadSchema, type Table } from "./check.ts";
+import { loadSchema, type Table } from "./check-inputs.ts";
 
 /** Packages whose inputs the lab checks. To support another resource, add its token to the package's file. */
 export const packages = ["proxmoxve", "talos", "kubernetes", "command"];

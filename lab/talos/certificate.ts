@@ -1,5 +1,5 @@
 import { generateKeyPairSync, randomBytes, sign } from "node:crypto";
-import { privateKeyOf } from "./credentials.ts";
+import { privateKeyOf } from "./client-credentials.ts";
 
 const validityMs = 365 * 24 * 3_600_000;
 

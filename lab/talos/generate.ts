@@ -1,9 +1,9 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse, stringify } from "yaml";
-import { isRecord } from "../protocol/values.ts";
+import { isRecord } from "../protocol/properties.ts";
+import type { ClientCredentials } from "./client-credentials.ts";
 import { type Contents, writeSecret } from "./contents.ts";
-import type { ClientCredentials } from "./credentials.ts";
 import type { Yaml } from "./interface.ts";
 import { runTalosctl } from "./real-talosctl.ts";
 

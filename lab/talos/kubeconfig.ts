@@ -1,6 +1,6 @@
 import { documentsOf } from "../../operations/configuration-diff.ts";
 import { issueAdminCertificate } from "./certificate.ts";
-import { type ClientCredentials, decode, encode } from "./credentials.ts";
+import { type ClientCredentials, decode, encode } from "./client-credentials.ts";
 import type { Yaml } from "./interface.ts";
 
 /** Returns a kubeconfig for the administrator of a cluster, from a control plane's machine configuration. */

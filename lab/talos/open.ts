@@ -3,13 +3,13 @@ import type { Clusters } from "../kubernetes/clusters.ts";
 import type { World } from "../world/world.ts";
 import { openTalosApi, type TalosApi } from "./api.ts";
 import { type ApiServers, openApiServers } from "./api-servers.ts";
+import { issuedBy } from "./client-credentials.ts";
 import { openContents } from "./contents.ts";
-import { issuedBy } from "./credentials.ts";
 import { openEtcd } from "./etcd.ts";
 import type { ClusterMachines, MachinePower, RunningNode } from "./interface.ts";
 import { addressesOf, type Machines, openMachines, talosVersionOf } from "./machines.ts";
+import { openReadiness } from "./node-readiness.ts";
 import { talosProvider } from "./provider.ts";
-import { openReadiness } from "./readiness.ts";
 import { emptyTalosPart } from "./state.ts";
 
 export type TalosLab = ReturnType<typeof openTalos>;

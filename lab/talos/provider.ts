@@ -1,12 +1,12 @@
 import { z } from "zod";
 import type { LabProvider, ProviderFunction } from "../protocol/provider.ts";
-import { checkInputs, failuresOf } from "../schema/check.ts";
+import { checkInputs, failuresOf } from "../schema/check-inputs.ts";
 import type { TalosApi } from "./api.ts";
 import { type ConfigurationInputs, generateConfiguration, talosconfigOf } from "./generate.ts";
 import { configurationApplyResource } from "./resources/configuration-apply.ts";
 import { kubeconfigResource } from "./resources/kubeconfig.ts";
+import { secretsResource } from "./resources/machine-secrets.ts";
 import { schematicResource } from "./resources/schematic.ts";
-import { secretsResource } from "./resources/secrets.ts";
 
 /** The lab's Talos provider, with the resource types and functions that the program uses. It uses the lab's machines. */
 export function talosProvider(api: TalosApi): LabProvider {

@@ -1,5 +1,5 @@
 import { messageOf } from "../../facts/message.ts";
-import { openClusters } from "../clusters.ts";
+import { openClusters } from "../open-clusters.ts";
 import { openStore } from "../world/store.ts";
 import { World } from "../world/world.ts";
 import { openLabTools } from "./register.ts";

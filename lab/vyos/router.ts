@@ -1,8 +1,8 @@
 import { isDeepStrictEqual } from "node:util";
 import { messageOf } from "../../facts/message.ts";
 import type { World } from "../world/world.ts";
+import { deletePath, linesOf, PathError, setPath, type Tree, treeAt } from "./config-tree.ts";
 import { schemaOf, type VyosVersion } from "./schema.ts";
-import { deletePath, linesOf, PathError, setPath, type Tree, treeAt } from "./tree.ts";
 import { commitParts } from "./verify.ts";
 
 declare module "../world/state.ts" {

@@ -4,7 +4,7 @@
  * `interface-definitions/`.
  */
 import { contains, parseRange } from "../../facts/ranges.ts";
-import { type Tree, treeAt } from "./tree.ts";
+import { type Tree, treeAt } from "./config-tree.ts";
 
 /** Parts in the order of their commit. Each is committed as a whole, or not at all if `verify` returns a problem. */
 export const commitParts: { path: string[]; verify(candidate: Tree): string | undefined }[] = [

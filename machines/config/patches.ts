@@ -7,7 +7,7 @@ import { commonPatches } from "./common.ts";
 import { apiServerPatch, certificatesPatch, etcdPatch, managersPatch, schedulingPatch } from "./control-plane.ts";
 import { encryptionPatches, userVolumePatches } from "./disk-volumes.ts";
 import { nodeObjectPatch } from "./kubelet.ts";
-import { hostnamePatch, interfacesPatch, resolverOf } from "./network.ts";
+import { hostnamePatch, interfacesPatch, resolverOf } from "./node-network.ts";
 import { containerdPatch, featuresPatch, installPatch, sysctlsPatch, watchdogPatch } from "./system.ts";
 import type { Patch, PatchContext } from "./types.ts";
 

@@ -8,13 +8,13 @@ import { applyCommand, removeCommand, routerScript } from "../../components/netw
 import type { VyosPlan } from "../../components/network/router-vyos.ts";
 import { downstreamSchema } from "../../config/downstream.ts";
 import { openCommand } from "../../lab/command/index.ts";
+import type { Properties } from "../../lab/protocol/properties.ts";
 import type { ResourceType } from "../../lab/protocol/provider.ts";
-import type { Properties } from "../../lab/protocol/values.ts";
 import { openTools, type ToolServer } from "../../lab/tools/server.ts";
+import { linesOf } from "../../lab/vyos/config-tree.ts";
 import { factoryRouter, type RouterState, showCommands } from "../../lab/vyos/router.ts";
 import { schemaOf } from "../../lab/vyos/schema.ts";
 import { routersOf, vyosTool } from "../../lab/vyos/tool.ts";
-import { linesOf } from "../../lab/vyos/tree.ts";
 import { emptyWorld } from "../../lab/world/store.ts";
 import { World } from "../../lab/world/world.ts";
 import { testCluster, testShared } from "../support/site.ts";

@@ -5,16 +5,16 @@ import { parseArgs } from "node:util";
 import type { Chart } from "../../catalogue/addon.ts";
 import { catalogue } from "../../catalogue/addons/index.ts";
 import { Unavailable } from "../../facts/download.ts";
+import { fetchDefinitions, fetchOpenApi, readDefinitions, readOpenApi } from "./api/api-sources.ts";
 import { checkObjects, type ObjectSet } from "./api/check-objects.ts";
 import { definitionUrls } from "./api/definition-sources.ts";
 import type { OpenApi } from "./api/openapi.ts";
-import { fetchDefinitions, fetchOpenApi, readDefinitions, readOpenApi } from "./api/sources.ts";
 import type { Bag, ChartFiles } from "./chart-files.ts";
 import { checkChart, topLevelKeys } from "./check.ts";
-import { named, otherClusters, plannedClusters, variedDownstream } from "./clusters.ts";
 import { downstreamObjects, entryObjects } from "./own-objects.ts";
 import { casesOf, entriesOf, type PlannedChart, plannedCharts } from "./planned.ts";
 import { type Counts, chartText, objectsText, unavailableText } from "./report.ts";
+import { named, otherClusters, plannedClusters, variedDownstream } from "./sample-clusters.ts";
 import { ChartFolder, fetchChart } from "./sources.ts";
 
 const help = `Checks the values of the catalogue against the charts, and all objects against the Kubernetes API.

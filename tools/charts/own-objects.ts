@@ -5,8 +5,8 @@ import type { ClusterPlan } from "../../stacks/plan.ts";
 import type { ObjectSet } from "./api/check-objects.ts";
 import { readManifests } from "./api/manifests.ts";
 import type { Bag } from "./chart-files.ts";
-import type { NamedCluster } from "./clusters.ts";
 import { type Case, planOf } from "./planned.ts";
+import type { NamedCluster } from "./sample-clusters.ts";
 
 const engines: readonly Delivery[] = ["argocd", "flux", "sveltos"];
 

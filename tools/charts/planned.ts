@@ -7,7 +7,7 @@ import { valueKeysOf } from "../../catalogue/charts/value-keys.ts";
 import { autoscalerChart } from "../../components/downstream-clusters/autoscaler.ts";
 import type { Release } from "../../config/index.ts";
 import type { ClusterPlan } from "../../stacks/plan.ts";
-import { firstsOf, type NamedCluster } from "./clusters.ts";
+import { firstsOf, type NamedCluster } from "./sample-clusters.ts";
 import { variations } from "./variations.ts";
 
 /** The chart of an add-on, with the values to check. */

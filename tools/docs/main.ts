@@ -1,8 +1,8 @@
 /** Writes the generated pages: `npm run docs`. */
 import { writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { addonsPage } from "./addons.ts";
-import { configurationPage } from "./configuration.ts";
+import { addonsPage } from "./addons-page.ts";
+import { configurationPage } from "./configuration-page.ts";
 
 const root = resolve(import.meta.dirname, "../..");
 writeFileSync(join(root, "docs/configuration.md"), configurationPage(root));

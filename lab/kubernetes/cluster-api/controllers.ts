@@ -27,8 +27,8 @@ import {
   scale,
   vmRuns,
 } from "./machines.ts";
+import { showCluster, showGroup, showMachines } from "./object-status.ts";
 import { installProviders } from "./operator.ts";
-import { showCluster, showGroup, showMachines } from "./status.ts";
 
 const group = "cluster.x-k8s.io";
 

@@ -3,7 +3,7 @@ import type { KubernetesObject } from "../../talos/interface.ts";
 import { type ClusterApi, definedBy } from "../api.ts";
 import { condition } from "../fields.ts";
 import { compose } from "./composites.ts";
-import { applyObjects } from "./objects.ts";
+import { applyObjects } from "./provider-kubernetes.ts";
 
 const controller = "Deployment.apps/crossplane-system/crossplane";
 

@@ -8,7 +8,7 @@ import { annotated } from "../../../facts/annotated.ts";
 import type { KubernetesObject } from "../../talos/interface.ts";
 import { destinationOf, onDeleteOf, trackingId } from "../gitops/application.ts";
 import { annotationOf } from "../gitops/tree.ts";
-import { type Engine, type Order, releaseOf } from "./engine.ts";
+import { type Engine, type Order, releaseOf } from "./delivery-engine.ts";
 
 /** Time without progress after which a Deployment is degraded. */
 const progressDeadlineSeconds = 600;

@@ -11,7 +11,7 @@ import { timestamp } from "../../world/clock.ts";
 import type { ClusterApi } from "../api.ts";
 import { helmOwner, newestRevision, type ReleaseInputs, writeRevision } from "../helm.ts";
 import type { Problem } from "../state.ts";
-import { type Engine, type Order, releaseOf } from "./engine.ts";
+import { type Engine, type Order, releaseOf } from "./delivery-engine.ts";
 
 const sourceApi = "source.toolkit.fluxcd.io/v1";
 const releaseApi = "helm.toolkit.fluxcd.io/v2";

@@ -8,14 +8,14 @@ import { parse } from "yaml";
 import { parseDocuments } from "../../../operations/configuration-diff.ts";
 import { releasedManifests } from "../../charts/manifests.ts";
 import { manifestsIn } from "../../git/manifests.ts";
-import { recordsIn } from "../../protocol/values.ts";
+import { recordsIn } from "../../protocol/properties.ts";
 import { parseDuration } from "../../talos/duration.ts";
 import type { KubernetesObject, Yaml } from "../../talos/interface.ts";
 import type { ClusterApi } from "../api.ts";
 import { assertNoForeignObjects, helmOwner, newestRevision, type ReleaseInputs, writeRevision } from "../helm.ts";
 import { selects } from "../label-selector.ts";
 import type { Problem } from "../state.ts";
-import type { Engine, Order } from "./engine.ts";
+import type { Engine, Order } from "./delivery-engine.ts";
 import { instantiate } from "./template.ts";
 
 const configApi = "config.projectsveltos.io/v1beta1";

@@ -3,7 +3,7 @@
  * Source: pkg.go.dev/text/template; github.com/Masterminds/sprig v3 (dig, dict, splitList); Sveltos sets
  * `missingkey=error`.
  */
-import { isRecord } from "../../protocol/values.ts";
+import { isRecord } from "../../protocol/properties.ts";
 
 const action = /\{\{(-?)\s*(.*?)\s*(-?)\}\}/s;
 const token = /\s*(?:"((?:[^"\\]|\\.)*)"|(\d+)|(\$\w+)|((?:\.\w+)+)|([a-zA-Z]\w*)|([()]))/y;

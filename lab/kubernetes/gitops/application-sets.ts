@@ -6,7 +6,7 @@
  * applicationset/controllers/applicationset_controller.go (conditions).
  */
 import type { Repositories } from "../../git/repositories.ts";
-import { isRecord } from "../../protocol/values.ts";
+import { isRecord } from "../../protocol/properties.ts";
 import type { KubernetesObject, Yaml } from "../../talos/interface.ts";
 import type { ClusterApi } from "../api.ts";
 import { instantiate } from "../engines/template.ts";

@@ -1,7 +1,7 @@
 import { z } from "zod";
+import { changedKeys, isRecord, type Properties, withoutNotes } from "../../protocol/properties.ts";
 import type { CallContext, CheckFailure, ResourceType } from "../../protocol/provider.ts";
-import { changedKeys, isRecord, type Properties, withoutNotes } from "../../protocol/values.ts";
-import { checkInputs, failuresOf } from "../../schema/check.ts";
+import { checkInputs, failuresOf } from "../../schema/check-inputs.ts";
 
 /** Defines a resource type of the provider. */
 export interface Definition extends Pick<ResourceType, "create" | "read" | "update" | "delete"> {

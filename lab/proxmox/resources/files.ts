@@ -1,9 +1,9 @@
 import { statSync } from "node:fs";
 import { basename } from "node:path";
 import { z } from "zod";
+import { type Properties, withoutNotes } from "../../protocol/properties.ts";
 import type { ResourceType } from "../../protocol/provider.ts";
-import { type Properties, withoutNotes } from "../../protocol/values.ts";
-import { withSome } from "../../schema/check.ts";
+import { withSome } from "../../schema/check-inputs.ts";
 import type { DataCenter } from "../datacenter.ts";
 import type { FileState } from "../state.ts";
 import { addFile, deleteFile, findFile, volumeId } from "../storage.ts";

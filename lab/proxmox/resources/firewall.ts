@@ -1,9 +1,9 @@
 import { isDeepStrictEqual } from "node:util";
 import { crc32 } from "node:zlib";
 import { z } from "zod";
+import { type Properties, withoutNotes } from "../../protocol/properties.ts";
 import type { ResourceType } from "../../protocol/provider.ts";
-import { type Properties, withoutNotes } from "../../protocol/values.ts";
-import { unsupported, withSome } from "../../schema/check.ts";
+import { unsupported, withSome } from "../../schema/check-inputs.ts";
 import type { DataCenter } from "../datacenter.ts";
 import { isMissing, ProxmoxError } from "../errors.ts";
 import { prune, type RuleList, replaceRules, routeOf, scopeOf } from "../firewall.ts";

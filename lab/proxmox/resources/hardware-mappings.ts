@@ -1,7 +1,7 @@
 import { z } from "zod";
+import type { Properties } from "../../protocol/properties.ts";
 import type { ResourceType } from "../../protocol/provider.ts";
-import type { Properties } from "../../protocol/values.ts";
-import { withSome } from "../../schema/check.ts";
+import { withSome } from "../../schema/check-inputs.ts";
 import type { DataCenter } from "../datacenter.ts";
 import { storedObject } from "./stored-object.ts";
 

@@ -1,8 +1,8 @@
 import { z } from "zod";
 import { contains, parseRange } from "../../../facts/ranges.ts";
+import { isUnknown, type Properties, withoutNotes } from "../../protocol/properties.ts";
 import type { CheckFailure, ResourceType } from "../../protocol/provider.ts";
-import { isUnknown, type Properties, withoutNotes } from "../../protocol/values.ts";
-import { withSome } from "../../schema/check.ts";
+import { withSome } from "../../schema/check-inputs.ts";
 import type { DataCenter } from "../datacenter.ts";
 import { applySdn, createSdn, deleteSdn, readSdn, sdnId, updateSdn } from "../sdn.ts";
 import type { SdnObject } from "../state.ts";

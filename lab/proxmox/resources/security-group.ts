@@ -1,8 +1,8 @@
 import { z } from "zod";
 import { messageOf } from "../../../facts/message.ts";
+import { type Properties, withoutNotes } from "../../protocol/properties.ts";
 import { PartialFailure, type ResourceType } from "../../protocol/provider.ts";
-import { type Properties, withoutNotes } from "../../protocol/values.ts";
-import { withSome } from "../../schema/check.ts";
+import { withSome } from "../../schema/check-inputs.ts";
 import type { DataCenter } from "../datacenter.ts";
 import { ProxmoxError } from "../errors.ts";
 import { type RuleList, replaceRules } from "../firewall.ts";

@@ -1,5 +1,5 @@
+import { type Properties, withoutNotes } from "../../protocol/properties.ts";
 import type { ResourceType } from "../../protocol/provider.ts";
-import { type Properties, withoutNotes } from "../../protocol/values.ts";
 import type { DataCenter } from "../datacenter.ts";
 import { ProxmoxError } from "../errors.ts";
 import { type Definition, define } from "./define.ts";

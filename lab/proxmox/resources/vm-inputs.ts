@@ -1,8 +1,8 @@
 import { z } from "zod";
 import { contains, parseRange } from "../../../facts/ranges.ts";
+import { isUnknown, type Properties } from "../../protocol/properties.ts";
 import type { CheckFailure } from "../../protocol/provider.ts";
-import { isUnknown, type Properties } from "../../protocol/values.ts";
-import { unsupported, withSome } from "../../schema/check.ts";
+import { unsupported, withSome } from "../../schema/check-inputs.ts";
 
 /**
  * Defaults from the provider's schema. False, zero and empty ones are not added to the inputs, and `rombar` has none,

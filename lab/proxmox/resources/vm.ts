@@ -1,6 +1,6 @@
 import { messageOf } from "../../../facts/message.ts";
+import { type Properties, withoutNotes } from "../../protocol/properties.ts";
 import { type CallContext, PartialFailure, type ResourceState, type ResourceType } from "../../protocol/provider.ts";
-import { type Properties, withoutNotes } from "../../protocol/values.ts";
 import { pluggedDisks } from "../csi-volumes.ts";
 import { ProxmoxError } from "../errors.ts";
 import type { VmState } from "../state.ts";

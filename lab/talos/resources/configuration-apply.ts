@@ -1,8 +1,8 @@
 import { z } from "zod";
 import { sha256 } from "../../../facts/checksums.ts";
+import { changedKeys, isUnknown, type Properties, unknown } from "../../protocol/properties.ts";
 import type { ResourceType } from "../../protocol/provider.ts";
-import { changedKeys, isUnknown, type Properties, unknown } from "../../protocol/values.ts";
-import { checkInputs, failuresOf, unsupported } from "../../schema/check.ts";
+import { checkInputs, failuresOf, unsupported } from "../../schema/check-inputs.ts";
 import type { TalosApi } from "../api.ts";
 import { retry } from "../retry.ts";
 

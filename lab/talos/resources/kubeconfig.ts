@@ -1,8 +1,8 @@
+import { changedKeys, type Properties, secretValue, unknown } from "../../protocol/properties.ts";
 import type { ResourceType } from "../../protocol/provider.ts";
-import { changedKeys, type Properties, secretValue, unknown } from "../../protocol/values.ts";
-import { checkInputs, unsupported } from "../../schema/check.ts";
+import { checkInputs, unsupported } from "../../schema/check-inputs.ts";
 import type { TalosApi } from "../api.ts";
-import { expiresSoon } from "../credentials.ts";
+import { expiresSoon } from "../client-credentials.ts";
 import { partsOf } from "../kubeconfig.ts";
 import { retry } from "../retry.ts";
 

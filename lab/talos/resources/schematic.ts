@@ -1,9 +1,9 @@
 import { parse, stringify } from "yaml";
 import { z } from "zod";
 import { sha256 } from "../../../facts/checksums.ts";
+import { changedKeys, isUnknown, type Properties } from "../../protocol/properties.ts";
 import type { ResourceType } from "../../protocol/provider.ts";
-import { changedKeys, isUnknown, type Properties } from "../../protocol/values.ts";
-import { checkInputs, failuresOf } from "../../schema/check.ts";
+import { checkInputs, failuresOf } from "../../schema/check-inputs.ts";
 import type { TalosApi } from "../api.ts";
 
 const token = "talos:imageFactory/schematic:Schematic";

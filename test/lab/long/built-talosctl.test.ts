@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import path from "node:path";
 import { type handleServerStreamingCall, Server, ServerCredentials } from "@grpc/grpc-js";
 import { after, before, describe, it } from "mocha";
-import { privateKeyOf } from "../../../lab/talos/credentials.ts";
+import { privateKeyOf } from "../../../lab/talos/client-credentials.ts";
 import { talosconfigOf } from "../../../lab/talos/generate.ts";
 import { runTalosctl } from "../../../lab/talos/real-talosctl.ts";
 import { exampleFolder, frrFolder, toolModule, toolsFolder } from "../../../tools/setup/places.js";

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { addonsPage } from "../../../tools/docs/addons.ts";
-import { configurationKeys, configurationPage } from "../../../tools/docs/configuration.ts";
+import { addonsPage } from "../../../tools/docs/addons-page.ts";
+import { configurationKeys, configurationPage } from "../../../tools/docs/configuration-page.ts";
 
 const root = resolve(import.meta.dirname, "../../..");
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { releaseSchema } from "../../../config/index.ts";
 import { predecessorProblem } from "../../../fleet/commands/upgrade.ts";
-import { clusterSummary } from "../../../fleet/summary/cluster.ts";
+import { clusterSummary } from "../../../fleet/summary/stack-summary.ts";
 
 describe("the cluster that gets a release first", () => {
   const target = releaseSchema.parse({

@@ -1,8 +1,8 @@
 /** Validates objects against the Kubernetes API of the clusters that they are for. */
 import type { Bag } from "../chart-files.ts";
+import { ApiServer, type KnownDefinition } from "./api-server.ts";
 import { definitionsOf } from "./definitions.ts";
 import type { OpenApi } from "./openapi.ts";
-import { ApiServer, type KnownDefinition } from "./server.ts";
 
 export interface ObjectSet {
   /** Name of the add-on, or another owner of the objects. */

@@ -4,8 +4,8 @@ import os from "node:os";
 import path from "node:path";
 import { afterEach, beforeEach, describe, it } from "mocha";
 import { openCommand } from "../../../../lab/command/index.ts";
+import { unknown } from "../../../../lab/protocol/properties.ts";
 import type { ResourceType } from "../../../../lab/protocol/provider.ts";
-import { unknown } from "../../../../lab/protocol/values.ts";
 import { World } from "../../../../lab/world/world.ts";
 
 const context = {

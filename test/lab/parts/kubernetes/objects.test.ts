@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { releaseToken } from "../../../../lab/kubernetes/release.ts";
-import { unwrap } from "../../../../lab/protocol/values.ts";
+import { unwrap } from "../../../../lab/protocol/properties.ts";
 import { openRig, type Rig } from "./rig.ts";
 
 const pool = {

@@ -1,8 +1,8 @@
+import type { Site } from "../../../../lab/initial-site.ts";
+import type { Properties } from "../../../../lab/protocol/properties.ts";
 import { type CallContext, PartialFailure, type ResourceState } from "../../../../lab/protocol/provider.ts";
-import type { Properties } from "../../../../lab/protocol/values.ts";
 import { DataCenter } from "../../../../lab/proxmox/datacenter.ts";
 import { openProxmox, type Proxmox } from "../../../../lab/proxmox/open.ts";
-import type { Site } from "../../../../lab/site.ts";
 import type { MachineHardware } from "../../../../lab/talos/interface.ts";
 import type { FaultRule } from "../../../../lab/world/faults.ts";
 import { emptyWorld } from "../../../../lab/world/store.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { Properties } from "../../../../lab/protocol/values.ts";
+import type { Properties } from "../../../../lab/protocol/properties.ts";
 import { runningMemoryMiB } from "../../../../lab/proxmox/vm-config.ts";
 import {
   ignoreSpeed,

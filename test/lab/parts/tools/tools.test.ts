@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { delimiter, join, resolve } from "node:path";
 import { sha256 } from "../../../../facts/checksums.ts";
 import type { Clusters } from "../../../../lab/kubernetes/clusters.ts";
-import type { ClientCredentials } from "../../../../lab/talos/credentials.ts";
+import type { ClientCredentials } from "../../../../lab/talos/client-credentials.ts";
 import { talosconfigOf } from "../../../../lab/talos/generate.ts";
 import type { FieldChange, KubernetesObject } from "../../../../lab/talos/interface.ts";
 import { listen } from "../../../../lab/tools/listen.ts";

@@ -5,8 +5,8 @@ import { linkLocalAddress } from "../../../../components/network/bgp.ts";
 import { routerConfiguration, vyosPlan } from "../../../../components/network/router.ts";
 import { macAddress, nodeAsn } from "../../../../facts/addressing.ts";
 import type { NodePlan } from "../../../../facts/facts.ts";
+import { linesOf, setPath, type Tree } from "../../../../lab/vyos/config-tree.ts";
 import { schemaOf } from "../../../../lab/vyos/schema.ts";
-import { linesOf, setPath, type Tree } from "../../../../lab/vyos/tree.ts";
 import { commitParts } from "../../../../lab/vyos/verify.ts";
 import { externalNetwork, testCluster, testShared } from "../../../support/site.ts";
 

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { parse } from "yaml";
 import type { DeployedNode } from "../../../../facts/facts.ts";
 import { apiServerPatch } from "../../../../machines/config/control-plane.ts";
-import { interfacesPatch, resolverOf } from "../../../../machines/config/network.ts";
+import { interfacesPatch, resolverOf } from "../../../../machines/config/node-network.ts";
 import { clusterConfig, clusterFacts, home, shared } from "../fixtures.ts";
 import { patchesOf } from "./node-patches.ts";
 

@@ -6,9 +6,9 @@ import { before, describe, it } from "mocha";
 import { parse, stringify } from "yaml";
 import type { ClusterPlan } from "../../../../stacks/plan.ts";
 import type { ObjectSet } from "../../../../tools/charts/api/check-objects.ts";
-import { named, otherClusters, plannedClusters, variedDownstream } from "../../../../tools/charts/clusters.ts";
 import { downstreamObjects, entryObjects } from "../../../../tools/charts/own-objects.ts";
 import { casesOf, entriesOf, type PlannedChart, plannedCharts } from "../../../../tools/charts/planned.ts";
+import { named, otherClusters, plannedClusters, variedDownstream } from "../../../../tools/charts/sample-clusters.ts";
 import { fleet } from "../../../support/fleet.ts";
 
 const kindsOf = (sets: ObjectSet[]) =>

@@ -3,8 +3,8 @@ import { before, describe, it } from "mocha";
 import type { z } from "zod";
 import type { Addon } from "../../../../catalogue/addon.ts";
 import { definitionOf } from "../../../../config/schema-tree.ts";
-import { plannedClusters } from "../../../../tools/charts/clusters.ts";
 import { type Case, casesOf, entriesOf } from "../../../../tools/charts/planned.ts";
+import { plannedClusters } from "../../../../tools/charts/sample-clusters.ts";
 import { variations } from "../../../../tools/charts/variations.ts";
 import { fleet } from "../../../support/fleet.ts";
 

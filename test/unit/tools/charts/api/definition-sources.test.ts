@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { describe, it } from "mocha";
 import type { ObjectSet } from "../../../../../tools/charts/api/check-objects.ts";
 import { definitionUrls } from "../../../../../tools/charts/api/definition-sources.ts";
-import { plannedClusters } from "../../../../../tools/charts/clusters.ts";
 import { entryObjects } from "../../../../../tools/charts/own-objects.ts";
 import { casesOf, entriesOf } from "../../../../../tools/charts/planned.ts";
+import { plannedClusters } from "../../../../../tools/charts/sample-clusters.ts";
 import { fleet } from "../../../../support/fleet.ts";
 
 describe("definitions that no chart renders", () => {

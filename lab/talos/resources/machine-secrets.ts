@@ -1,10 +1,10 @@
 import { z } from "zod";
 import { compareVersions } from "../../../config/compatibility.ts";
+import { changedKeys, isRecord, type Properties, secretValue } from "../../protocol/properties.ts";
 import type { ResourceType } from "../../protocol/provider.ts";
-import { changedKeys, isRecord, type Properties, secretValue } from "../../protocol/values.ts";
-import { checkInputs, failuresOf } from "../../schema/check.ts";
+import { checkInputs, failuresOf } from "../../schema/check-inputs.ts";
 import type { TalosApi } from "../api.ts";
-import { type ClientCredentials, expiresSoon } from "../credentials.ts";
+import { type ClientCredentials, expiresSoon } from "../client-credentials.ts";
 import { generateCredentials, generateSecrets, type MachineSecrets } from "../generate.ts";
 
 const token = "talos:machine/secrets:Secrets";

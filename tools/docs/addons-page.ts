@@ -5,7 +5,7 @@ import { readStackFiles } from "../../config/load.ts";
 import type { ClusterFacts } from "../../facts/facts.ts";
 import { planCluster } from "../../stacks/plan.ts";
 import { readComments } from "./comments.ts";
-import { settingsText } from "./configuration.ts";
+import { settingsText } from "./configuration-page.ts";
 
 /** Returns the page `docs/add-ons.md`, generated from the catalogue. */
 export function addonsPage(root: string): string {

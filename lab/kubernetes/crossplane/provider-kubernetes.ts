@@ -7,7 +7,7 @@
  */
 import { isDeepStrictEqual } from "node:util";
 import { groupOf } from "../../../facts/facts.ts";
-import { recordsIn } from "../../protocol/values.ts";
+import { recordsIn } from "../../protocol/properties.ts";
 import type { KubernetesObject, Yaml } from "../../talos/interface.ts";
 import type { ClusterApi } from "../api.ts";
 import { condition } from "../fields.ts";

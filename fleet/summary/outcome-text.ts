@@ -3,9 +3,9 @@ import { renderFailure } from "../failure.ts";
 import { countChanges, describeChanges, type FleetOutcome, type StackOutcome } from "../outcome.ts";
 import { duration } from "../progress/format.ts";
 import { nameOf, resourceOf, typeOf } from "../progress/urn.ts";
-import type { ClusterSummary, SharedSummary } from "./cluster.ts";
 import { renderMoves } from "./moves.ts";
 import { nextSteps, shortPath } from "./next-steps.ts";
+import type { ClusterSummary, SharedSummary } from "./stack-summary.ts";
 
 export function renderOutcome(outcome: FleetOutcome, folder: string): string {
   const parts = outcome.stacks.map((stack) => renderStack(outcome, stack, folder));

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
-import { emptyOutcome, type FleetOutcome, type StackOutcome } from "../../../fleet/outcome.ts";
-import { clusterSummary, sharedSummary } from "../../../fleet/summary/cluster.ts";
-import { stateOf } from "../../../fleet/summary/downstream-states.ts";
-import { downstreamMovesOf, movesOf } from "../../../fleet/summary/moves.ts";
-import { renderOutcome } from "../../../fleet/summary/render.ts";
-import { parseMachines } from "../../../operations/downstream/machines.ts";
+import { emptyOutcome, type FleetOutcome, type StackOutcome } from "../../../../fleet/outcome.ts";
+import { stateOf } from "../../../../fleet/summary/downstream-states.ts";
+import { downstreamMovesOf, movesOf } from "../../../../fleet/summary/moves.ts";
+import { renderOutcome } from "../../../../fleet/summary/outcome-text.ts";
+import { clusterSummary, sharedSummary } from "../../../../fleet/summary/stack-summary.ts";
+import { parseMachines } from "../../../../operations/downstream/machines.ts";
 
 const outputs = {
   purpose: "staging",

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { afterEach, beforeEach, describe, it } from "mocha";
 import { type Chart, packChart, readArchive } from "../../../../catalogue/charts/archive.ts";
-import { ChartStore } from "../../../../catalogue/charts/store.ts";
+import { ChartStore } from "../../../../catalogue/charts/chart-store.ts";
 import { file, replyTo, restoreNetwork } from "./server.ts";
 
 const app: Chart = { repository: "https://charts.example.net/stable", name: "app", version: "v1.2.0" };

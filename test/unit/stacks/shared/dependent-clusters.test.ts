@@ -6,9 +6,9 @@ import {
   problemOfUsers,
   refuseForeignVms,
   refuseLostResources,
-} from "../../../stacks/shared/clusters.ts";
-import { runMocked } from "../../support/mocks.ts";
-import { testCluster, testShared } from "../../support/site.ts";
+} from "../../../../stacks/shared/dependent-clusters.ts";
+import { runMocked } from "../../../support/mocks.ts";
+import { testCluster, testShared } from "../../../support/site.ts";
 
 const vm = (vmId: number, name: string, ...tags: string[]) => ({
   vmId,

@@ -3,8 +3,8 @@ import { z } from "zod";
 import { problemsOf } from "../../config/issues.ts";
 import { describe } from "../../config/problems.ts";
 import { valueAt } from "../../config/schema-tree.ts";
+import { isUnknown, type Properties, signatureKey, withoutNotes } from "../protocol/properties.ts";
 import type { CheckFailure } from "../protocol/provider.ts";
-import { isUnknown, type Properties, signatureKey, withoutNotes } from "../protocol/values.ts";
 
 /**
  * Properties of one object: name to type expression. An expression is `string`, `number`, `boolean`, `any`, `asset`,

@@ -8,7 +8,7 @@ import {
   fetchOpenApi,
   readDefinitions,
   readOpenApi,
-} from "../../../../../tools/charts/api/sources.ts";
+} from "../../../../../tools/charts/api/api-sources.ts";
 import { openApi } from "./open-api.ts";
 
 describe("API descriptions of Kubernetes", () => {

@@ -1,7 +1,7 @@
 import type { z } from "zod";
 import { clusterSchema, sharedSchema } from "../../config/index.ts";
 import { type Commented, readComments } from "./comments.ts";
-import { type Row, type Section, sectionsOf } from "./schema.ts";
+import { type Row, type Section, sectionsOf } from "./schema-sections.ts";
 
 /** Returns the page `docs/configuration.md`, generated from the schemas and their comments. */
 export function configurationPage(root: string): string {

@@ -1,5 +1,5 @@
 import { type ChildProcess, spawn } from "node:child_process";
-import type { Properties } from "../protocol/values.ts";
+import type { Properties } from "../protocol/properties.ts";
 
 export type CommandRunner = ReturnType<typeof commandRunner>;
 
