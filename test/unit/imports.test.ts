@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { globSync, readFileSync } from "node:fs";
-import { resolve } from "node:path";
+import { dirname, join, resolve, sep } from "node:path";
 import { nodeFlags } from "../../tools/node-flags.js";
 
 /** A folder can only import from later ones. */
@@ -13,8 +13,10 @@ describe("imports", () => {
     it(`of ${folder} only point in one direction`, () => {
       const allowed = folders.slice(position);
       const wrong = globSync(`${folder}/**/*.ts`, { cwd: root }).flatMap((file) => {
-        const imports = readFileSync(resolve(root, file), "utf8").matchAll(/from "(?:\.\.\/)+(\w+)\//g);
-        const others = [...imports].map(([, name = ""]) => name).filter((name) => isTopLevel(name));
+        const imports = readFileSync(resolve(root, file), "utf8").matchAll(/from "(\.\.\/[^"]+)"/g);
+        const others = [...imports]
+          .map(([, path = ""]) => join(dirname(file), path).split(sep)[0] ?? "")
+          .filter(isTopLevel);
         return others.filter((name) => !allowed.includes(name)).map((name) => `${file} imports from ${name}`);
       });
       assert.deepEqual(wrong, []);
