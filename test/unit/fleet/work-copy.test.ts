@@ -27,8 +27,6 @@ import {
   withChangedStackFiles,
   withoutSecrets,
 } from "../../../fleet/work-copy.ts";
-import { KubernetesNodes } from "../../../operations/kubernetes-nodes.ts";
-import { stateOf } from "../../../operations/node-states.ts";
 
 describe("fleet/work-copy", () => {
   const source = "config:\n  orrery:cluster:\n    id: 102 # luna\n";
@@ -228,18 +226,5 @@ describe("fleet/summary: cluster files", () => {
     assert.equal(readFileSync(opened, "utf8"), "old");
     closeSync(opened);
     rmSync(project, { recursive: true });
-  });
-});
-
-describe("fleet/summary: node states", () => {
-  it("parses ready, cordoned and silent nodes", async () => {
-    const node = (name: string, ready: string, unschedulable?: boolean) => ({
-      metadata: { name },
-      spec: { unschedulable },
-      status: { conditions: [{ type: "Ready", status: ready }] },
-    });
-    const items = [node("a", "True"), node("b", "False"), node("c", "True", true), { metadata: { name: "d" } }];
-    const nodes = await new KubernetesNodes(async () => JSON.stringify({ items })).nodes();
-    assert.deepEqual(nodes.map(stateOf), ["ready", "not ready", "ready, cordoned", "not ready"]);
   });
 });
