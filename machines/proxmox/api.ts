@@ -1,6 +1,4 @@
 /** Requests to Proxmox VE that its Pulumi provider does not offer, with the provider's settings from the environment. */
-import { request as plainRequest } from "node:http";
-import { request as secureRequest } from "node:https";
 import { useSystemNetwork } from "../../facts/system-network.ts";
 import { waitUntil } from "../wait.ts";
 
@@ -59,7 +57,9 @@ export class ProxmoxApi {
     const { PROXMOX_VE_ENDPOINT, PROXMOX_VE_INSECURE, ORRERY_PROXMOX_MIRROR } = process.env;
     const endpoint = ORRERY_PROXMOX_MIRROR || PROXMOX_VE_ENDPOINT || this.server.endpoint || "";
     const url = new URL(`${endpoint.replace(/\/$/, "")}/api2/json${path}`);
-    const request = url.protocol === "http:" ? plainRequest : secureRequest;
+    // `import` would evaluate all exports of the module, including another HTTP client.
+    const { request } =
+      url.protocol === "http:" ? process.getBuiltinModule("node:http") : process.getBuiltinModule("node:https");
     // The provider also trusts the system's authorities, which usually include that of the hosts.
     if (url.protocol === "https:") useSystemNetwork();
     const options = {
