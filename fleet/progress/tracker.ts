@@ -125,7 +125,9 @@ export class Tracker {
     if (step.type === "pulumi:pulumi:Stack") {
       this.outputsDiffer = JSON.stringify(step.old?.outputs ?? {}) !== JSON.stringify(step.new?.outputs ?? {});
     }
-    if (!isCustom(step)) return;
+    // New settings of a provider must reach the state, because refreshes and deletions read them there.
+    const isProviderUpdate = step.op === "update" && step.type.startsWith("pulumi:providers:");
+    if (!isCustom(step) && !isProviderUpdate) return;
     this.seen.add(step.urn);
     this.running.delete(step.urn);
     this.finished.add(step.urn);

@@ -52,6 +52,12 @@ describe("fleet/progress", () => {
     );
   });
 
+  it("counts new settings of a provider as a change", () => {
+    const provider = "urn:pulumi:luna::orrery::pulumi:providers:proxmoxve::proxmox";
+    assert.equal(track([end(provider, "same")]).unchanged, true);
+    assert.equal(track([end(provider, "update")]).unchanged, false);
+  });
+
   it("shows messages of components first, and none of providers", () => {
     const component = "urn:pulumi:sol::orrery::orrery:index:DownstreamClusters::sol";
     const { view } = track([
