@@ -25,15 +25,32 @@ const programFiles = [
   "{config,stacks,components,catalogue,machines,operations,facts,sdks}/**/*.{ts,js,json}",
 ];
 
+/** Computed at the start, because the files can change while the loaded program runs. */
+const programHash = sha256(
+  globSync(programFiles, { cwd: root })
+    .sort()
+    .map((file) => `${file}\n${textOf(join(root, file))}`)
+    .join("\n"),
+);
+
 /** Returns whether a plan of the stack would show no changes; false if that is uncertain. */
 export async function isUpToDate(work: Work, stack: EngineStack): Promise<boolean> {
   const { request, skipUpToDate } = work.context;
-  if (!skipUpToDate || request.refresh) return false;
-  // A delayed release becomes due without any change of the files.
-  if (work.context.selection.files.clusters[work.stack]?.after !== undefined) return false;
+  if (!skipUpToDate || request.refresh || hasOtherInputs(work, stack)) return false;
   const [day, fingerprint] = (await stack.tag(tag))?.split(" ") ?? [];
   const age = today() - Number(day);
   return age >= 0 && age < validDays && fingerprint === (await fingerprintOf(work, stack.opened));
+}
+
+/** Returns whether the plan depends on more than the fingerprint. */
+function hasOtherInputs({ context, stack: name }: Work, stack: EngineStack): boolean {
+  const { shared, clusters } = context.selection.files;
+  // Former images are deleted as soon as no VM of any cluster uses them.
+  if (name === sharedStack) return shared.retiredImages === "remove";
+  // A delayed release becomes due without any change of the files.
+  const isDelayed = clusters[name]?.after !== undefined;
+  // An `up` can succeed and leave an upgrade unfinished, if a node does not answer.
+  return isDelayed || stack.deployed.upgradingTo !== undefined || context.hasSharedChanges === true;
 }
 
 export async function recordUp(work: Work, stack: EngineStack): Promise<void> {
@@ -53,13 +70,16 @@ function today(): number {
 async function fingerprintOf({ context, stack: name }: Work, state: ExportedState): Promise<string> {
   const { engine, folders, request, selection } = context;
   const parts = [
-    programHash(),
+    programHash,
+    // The project file can set the configuration of all stacks.
+    textOf(join(folders.work, "Pulumi.yaml")),
     // Secrets are only in the file.
     selection.texts[name],
     selection.plans[name] ?? selection.files.shared,
     [chartsFolder, imagesFolder].map((folder) => textOf(join(folders.project, folder, "SHA256SUMS"))),
     name !== sharedStack && (await engine.sharedOutputs()),
     request.lab ? [] : credentialScope(),
+    providerVariables(),
     state.deployment,
   ];
   return sha256(JSON.stringify(parts));
@@ -73,16 +93,11 @@ function credentialScope(): string[] {
   return [PROXMOX_VE_ENDPOINT, PROXMOX_VE_USERNAME, PROXMOX_VE_API_TOKEN.split("=")[0] ?? ""];
 }
 
-let program: string | undefined;
-
-function programHash(): string {
-  program ??= sha256(
-    globSync(programFiles, { cwd: root })
-      .sort()
-      .map((file) => `${file}\n${textOf(join(root, file))}`)
-      .join("\n"),
-  );
-  return program;
+/** Returns the variables that the SDK of the Kubernetes provider adds to its inputs. */
+function providerVariables(): [string, string | undefined][] {
+  return Object.entries(process.env)
+    .filter(([name]) => name.startsWith("PULUMI_K8S_"))
+    .sort();
 }
 
 function textOf(file: string): string {

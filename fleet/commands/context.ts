@@ -42,6 +42,8 @@ export interface Context extends Omit<RunOptions, "display"> {
   display: Display;
   /** Folder of the backend's files, if it uses files. */
   stateFolder?: string;
+  /** True after a preview of `shared` with changes. The previews of clusters then use its planned outputs. */
+  hasSharedChanges?: boolean;
 }
 
 export class Work {

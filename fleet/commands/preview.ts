@@ -28,6 +28,7 @@ export async function preview(work: Work): Promise<void> {
   if (plan) outcome.leftToGit = managedByGitIn(stack.opened, plan);
   outcome.result = !work.tracker.unchanged || outcome.leftToGit.length > 0 ? "planned" : "unchanged";
   outcome.unchangedResources = work.tracker.unchangedResources;
+  if (work.stack === sharedStack) work.context.hasSharedChanges = outcome.result === "planned";
 }
 
 /** Plans a stack. Plans it again if the program lost the connection to its engine, because nothing was changed. */

@@ -3,7 +3,6 @@ import { cpSync, existsSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { readStackFiles } from "../../config/load.ts";
 import { ConfigError } from "../../config/problems.ts";
-import type { StackOutcome } from "../../fleet/outcome.ts";
 import type { WorldState } from "../../lab/world/state.ts";
 import { planCluster } from "../../stacks/plan.ts";
 import { hooksEnded } from "../lab/support/kill-engine.ts";
@@ -33,12 +32,13 @@ export interface Result {
 
 /** A small cluster with data, which can be reset within milliseconds. */
 export class DaysCluster {
-  private readonly site = new TestSite(["shared", stack], "frr");
+  readonly site = new TestSite(["shared", stack], "frr");
 
   /** Creates the cluster. */
   async prepare(): Promise<void> {
     this.configure();
-    await this.site.succeed(`up ${stack}`);
+    const { ok, stacks } = await this.site.run(`up ${stack}`, silent, { skipUpToDate: true, previewFirst: false });
+    if (!ok) throw new Error(JSON.stringify(stacks.map(({ failure }) => failure)));
     this.site.changeWorld(bindClaim);
     this.copy(this.site.folder, this.beginning);
   }
@@ -64,6 +64,7 @@ export class DaysCluster {
   /** Restores the prepared cluster. */
   restore(): void {
     rmSync(this.hiddenState, { recursive: true, force: true });
+    rmSync(join(this.site.folder, "Pulumi.terra.yaml"), { force: true });
     this.copy(this.beginning, this.site.folder);
   }
 
@@ -132,12 +133,6 @@ export class DaysCluster {
       if (!(error instanceof ConfigError)) throw error;
       return { nodes: {}, allowDataLoss: [], problems: error.message };
     }
-  }
-
-  /** Runs `fleet up` and `fleet preview` with the default options: they skip a cluster without changes. */
-  async skipping(verb: "up" | "preview"): Promise<StackOutcome | undefined> {
-    const { stacks } = await this.site.run(`${verb} ${stack} --only`, silent, { skipUpToDate: true });
-    return stacks[0];
   }
 
   /** Runs a command for the cluster's stack. */

@@ -150,9 +150,6 @@ const command: fc.Arbitrary<Step> = fc.oneof(
   },
 );
 
-/** Edits of the cluster's stack file. */
-export const clusterEdits: fc.Arbitrary<Edit> = edits({ ...changes, ...mistakes });
-
 /** Days with one to six steps: changes, and commands that apply them. */
 export const days: fc.Arbitrary<Step[]> = fc
   .array(fc.tuple(fc.array(change, { minLength: 1, maxLength: 2 }), fc.array(command, { maxLength: 1 })), {

@@ -4,7 +4,8 @@ import { DaysCluster } from "../days/cluster.ts";
 import { playDay } from "../days/day.ts";
 import { found } from "../days/found.ts";
 import { dayOf } from "../days/search.ts";
-import { clusterEdits, textOf } from "../days/steps.ts";
+import { type Event, eventSequences, playEvents } from "../days/skips.ts";
+import { textOf } from "../days/steps.ts";
 
 /** Seed of the days; `npm run days` plays more. */
 const seed = 1;
@@ -21,20 +22,24 @@ describe("random days of a running cluster in the lab", () => {
     });
   }
 
-  it("are skipped by the fleet program only if nothing has changed", async () => {
-    cluster.restore();
-    assert.equal((await cluster.skipping("up"))?.upToDate, undefined, "no record of an up exists yet");
-    const { files } = cluster;
-    for (const edit of fc.sample(clusterEdits, { seed, numRuns: 6 })) {
-      cluster.edit(edit);
-      if (cluster.plan().problems === undefined && (await cluster.skipping("preview"))?.upToDate) {
-        const { changes, failure } = await cluster.run({ run: "pulumi preview" });
-        assert.deepEqual([changes, failure], [[], undefined], textOf(edit));
-      }
-      cluster.files = files;
-      assert.equal((await cluster.skipping("preview"))?.upToDate, true, `${textOf(edit)} was taken back`);
+  it("are skipped by the fleet program only if the engine finds no change", async () => {
+    const sequences: Event[][] = [
+      ["another cluster is added", "another variable is set"],
+      ["a patch is added"],
+      ["the shared file gets a tag"],
+      ["a secret is changed"],
+      ["a variable of a provider is set"],
+      ["shared publishes another release", "the preview will leave out shared"],
+      ["pulumi is killed while it deploys an edit"],
+      ["the release is edited", "the fleet program deploys luna alone"],
+      ...fc.sample(eventSequences, { seed, numRuns: Number(process.env.ORRERY_SEQUENCES ?? 2) }),
+    ];
+    const decisions = new Set<boolean>();
+    for (const sequence of sequences) {
+      const { skipped, wrong } = await playEvents(cluster, sequence);
+      assert.deepEqual(wrong, [], sequence.join("; "));
+      decisions.add(skipped.includes("luna"));
     }
-    await cluster.run({ run: "pulumi refresh" });
-    assert.equal((await cluster.skipping("preview"))?.upToDate, undefined, "another command has changed the state");
+    assert.equal(decisions.size, 2, "the cluster must be skipped after some sequences, and not after others");
   });
 });
