@@ -909,6 +909,17 @@ describe("downstream clusters of a stack", () => {
     it(`refuse ${what}`, () => assert.deepEqual(problemsOf(downstream, changes), expected));
   }
 
+  it("reject a patch that Talos cannot use", () => {
+    const problemsWith = (patch: object) => problemsOf({ proxmox, clusters: { media: { id: 1, patches: [patch] } } });
+    assert.deepEqual(problemsWith({ machine: { sysctls: { "vm.swappiness": "1" } } }), []);
+    assert.deepEqual(problemsWith({ sysctls: { "vm.swappiness": "1" } }), [
+      `downstream.clusters.media.patches[0].sysctls: "sysctls" is not a key of Talos' machine configuration (expected version, debug, persist, machine or cluster, or a document with apiVersion and kind; "sysctls" belongs in machine)`,
+    ]);
+    assert.deepEqual(problemsWith({ machine: { sysctl: { "vm.swappiness": "1" } } }), [
+      'downstream.clusters.media.patches[0].machine.sysctl: Talos rejects it: unknown key (did you mean "sysctls"?)',
+    ]);
+  });
+
   describe("cannot have the name of another namespace", () => {
     for (const [name, reason] of [
       ["kube-system", "a namespace of Kubernetes"],
