@@ -74,9 +74,9 @@ export const controlPlaneToleration = {
 
 export function tolerationsOf(nodes: readonly NodePlan[]): { key: string; operator: "Exists"; effect: string }[] {
   const taints = nodes.flatMap(({ settings }) => settings.taints ?? []);
-  const nodeCount = new Set(taints.map(({ key, effect }) => `${key} ${effect}`));
-  return [...nodeCount].sort().map((place) => {
-    const [key = "", effect = ""] = place.split(" ");
+  const distinctTaints = new Set(taints.map(({ key, effect }) => `${key} ${effect}`));
+  return [...distinctTaints].sort().map((taint) => {
+    const [key = "", effect = ""] = taint.split(" ");
     return { key, operator: "Exists", effect };
   });
 }

@@ -51,9 +51,9 @@ export function sameVersions(a: ConfiguredVersions, b: ConfiguredVersions): bool
 }
 
 /**
- * Returns whether a node runs the system that an installer writes. Without a schematic, compares the configuration,
- * which names the installer of the last successful `up`. If its Talos version differs from the node's, an
- * interrupted upgrade has installed the new one.
+ * Returns whether a node runs the requested Talos version and schematic. Without a schematic, compares the requested
+ * installer with the one in the node's configuration. If that one has another Talos version than the node, the result
+ * is true: an interrupted upgrade has installed the new system, but has not updated the configuration.
  */
 export function runsSystem(running: RunningVersions, talos: string, wanted: ConfiguredVersions): boolean {
   if (running.talos !== talos) return false;

@@ -48,8 +48,9 @@ export class Rejoin extends Operation<RejoinOptions> {
   }
 
   /**
-   * Restores nodes before others change, once in a run for each kind of change. New ones follow in {@link run}.
-   * Machines all exist before configurations change. Earlier, that of a node that has left the cluster can be missing.
+   * Restores absent nodes before other nodes change, once in a run for each kind of change.
+   * Leaves a node to {@link run} if it is in neither etcd nor Kubernetes and this run creates its configuration.
+   * Before machines change, the same applies if this run creates its machine, which may not exist yet.
    */
   runBefore(change: "machines" | "configurations"): Promise<void> {
     const { machines, configurations } = this.options.created;
@@ -152,7 +153,7 @@ export class Rejoin extends Operation<RejoinOptions> {
 
   /**
    * Configures an empty machine. First removes the lost machine's member from etcd, because it counts for the quorum.
-   * An upgrade only starts when the node is back.
+   * The node gets the cluster's current Kubernetes version, because a pending upgrade starts after it has joined.
    */
   private async configure(node: GateNode, { witness, members }: Membership, tools: Tools): Promise<void> {
     const dead = members.find(({ hostname, address }) => hostname === node.name || address === node.address);

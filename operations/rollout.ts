@@ -59,7 +59,7 @@ export function describeReboots(waves: readonly (readonly string[])[]): string {
   );
 }
 
-/** Returns the failure domain of a node. A machine without a zone is one itself. */
+/** Returns the failure domain of a node: its zone label, else the host of its VM, else its name. */
 function zoneOf({ name, settings, vm }: NodePlan): string {
   return settings.labels?.[zoneLabel] ?? vm?.host ?? name;
 }

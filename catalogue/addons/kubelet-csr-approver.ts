@@ -45,8 +45,8 @@ export default defineAddon({
 });
 
 /**
- * Returns `^(solcp01 and so on|names of bare-metal nodes)$`. Machines that Cluster API creates have the name of their
- * group and a generated suffix.
+ * Returns a regular expression for the names of the cluster's nodes: generated names such as `solcp01`, and custom
+ * names of bare-metal nodes. Machines that Cluster API creates have the name of their group and a random suffix.
  */
 function nameRule({ addresses, nodes, clusterApi }: ClusterFacts): string {
   const cluster = addresses.clusterName;

@@ -40,7 +40,7 @@ export function stoppedBy<T>(signal: AbortSignal, work: () => T): T {
   return signals.run(signal, work);
 }
 
-/** Ends work that {@link stoppedBy} has stopped. @throws the reason */
+/** Throws the abort reason if the signal of the enclosing {@link stoppedBy} is aborted. */
 export function throwIfStopped(): void {
   signals.getStore()?.throwIfAborted();
 }

@@ -48,7 +48,7 @@ function downloadResource(dataCenter: DataCenter): [string, ResourceType] {
       return { id, outputs: outputsOf(inputs) };
     },
     async read(id, inputs) {
-      const found = await look(dataCenter, id, inputs);
+      const found = await readVolume(dataCenter, id, inputs);
       if (!found) return undefined;
       const { host, volume, file } = found;
       const [storage = "", path = ""] = volume.split(":");
@@ -68,7 +68,7 @@ function downloadResource(dataCenter: DataCenter): [string, ResourceType] {
 }
 
 /** Finds a file by its volume ID, or by the ID for an import, which also contains the host. */
-async function look(
+async function readVolume(
   dataCenter: DataCenter,
   id: string,
   inputs: Properties,
@@ -104,7 +104,7 @@ function uploadResource(dataCenter: DataCenter): [string, ResourceType] {
       return { id, outputs: { ...withoutNotes(inputs), fileName: name, fileModificationDate } };
     },
     async read(id, inputs, { fileModificationDate }) {
-      const found = await look(dataCenter, id, inputs);
+      const found = await readVolume(dataCenter, id, inputs);
       if (!found) return undefined;
       // Source: proxmoxtf/resource/file.go (`fileRead`): a missing file has changed too.
       const file = inputs.sourceFile && statSync(inputs.sourceFile.path, { throwIfNoEntry: false });
