@@ -30,7 +30,7 @@ export function memoryProblems(stack: string, site: Site, nodes: readonly NodePl
       value: memoryMiB,
       message: `the VMs planned on ${host} need ${total} MiB together (${shares})`,
       allowed: `${total} or more`,
-      hint: "or move nodes to other hosts (hosts of a pool, host of an override), or give them less memory",
+      hint: "or move nodes to other hosts (workers.<pool>.hosts, overrides.<node>.host), or give them less memory",
     });
   });
 }

@@ -70,7 +70,7 @@ describe("capacity of the hosts", () => {
   it("is sufficient for all clusters together", () => {
     assert.deepEqual(complaintsOf(siteOf(clusters, { pve01: { memoryMiB: 16_384 } }), "luna"), []);
     assert.deepEqual(complaintsOf(siteOf(clusters, { pve01: { memoryMiB: 16_383 } }), "luna"), [
-      "Pulumi.shared.yaml: orrery:shared.proxmox.hosts.pve01.memoryMiB: the VMs planned on pve01 need 16384 MiB together (luna 12288, sol 4096) (found 16383, expected 16384 or more; or move nodes to other hosts (hosts of a pool, host of an override), or give them less memory)",
+      "Pulumi.shared.yaml: orrery:shared.proxmox.hosts.pve01.memoryMiB: the VMs planned on pve01 need 16384 MiB together (luna 12288, sol 4096) (found 16383, expected 16384 or more; or move nodes to other hosts (workers.<pool>.hosts, overrides.<node>.host), or give them less memory)",
     ]);
   });
 
