@@ -8,7 +8,7 @@ describe("outputs in an exported state", () => {
     deployment: {
       resources: [
         { urn: "urn:pulumi:luna::orrery::pulumi:pulumi:Stack::orrery-luna", type: "pulumi:pulumi:Stack", outputs },
-        { urn: "urn:other", type: "other", outputs: { owner: "somebody" } },
+        { urn: "urn:other", type: "other", outputs: { owner: "other-tool" } },
       ],
     },
   });

@@ -53,14 +53,14 @@ describe("engines of the lab that read Git", () => {
     it("adopts existing objects, corrects them, and applies a change within minutes", async () => {
       rig.apply({
         ...JSON.parse('{"apiVersion":"v1","kind":"ConfigMap"}'),
-        metadata: { name: "a", namespace: "default", labels: { by: "somebody" } },
+        metadata: { name: "a", namespace: "default", labels: { by: "other-tool" } },
       });
       const before = uid("a");
       repository.push({ "apps/a.yaml": configMap("a", "one") });
       rig.apply(application("apps", "apps"));
       await rig.pass(10);
       assert.deepEqual([data("a"), uid("a")], [{ value: "one" }, before]);
-      assert.deepEqual(rig.api.get("v1", "ConfigMap", "a", "default")?.metadata.labels, { by: "somebody" });
+      assert.deepEqual(rig.api.get("v1", "ConfigMap", "a", "default")?.metadata.labels, { by: "other-tool" });
       rig.apply({
         apiVersion: "v1",
         kind: "ConfigMap",
@@ -296,7 +296,7 @@ describe("engines of the lab that read Git", () => {
       await rig.pass(10);
       for (const [name, manager] of [
         ["a", "kubectl-patch"],
-        ["b", "somebody"],
+        ["b", "other-tool"],
       ] as const) {
         const found = rig.api.get("v1", "ConfigMap", name, "default");
         assert.ok(found);

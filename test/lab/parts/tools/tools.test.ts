@@ -236,8 +236,8 @@ describe("lab/tools", () => {
       assert.deepEqual([web?.metadata.labels, web?.spec], [{ a: "1" }, { nodeName: "node11" }]);
       assert.equal((await patch('{"metadata":{"labels":{"a":"1"}}}')).stdout, "pod/web patched (no change)\n");
       assert.match(
-        (await kubectl("patch", "pods", "nobody", "--type", "merge", "--patch-file", "patch")).stderr,
-        /pods "nobody" not found/,
+        (await kubectl("patch", "pods", "missing", "--type", "merge", "--patch-file", "patch")).stderr,
+        /pods "missing" not found/,
       );
     });
 
@@ -249,14 +249,14 @@ describe("lab/tools", () => {
       const patch = ["patch", ...place, "--type", "merge", "--patch-file", "patch"];
       await kubectl(...patch);
       await kubectl("label", ...place, "a=1", "b-");
-      await kubectl("label", ...place, "c=2", "--field-manager", "somebody");
+      await kubectl("label", ...place, "c=2", "--field-manager", "other-tool");
       patchFile = '{"spec":{"nodeName":"node13"}}';
-      await kubectl(...patch, "--field-manager=somebody");
+      await kubectl(...patch, "--field-manager=other-tool");
       assert.deepEqual(changes, [
         { manager: "kubectl-patch", fields: { spec: { nodeName: "node12" } } },
         { manager: "kubectl-label", fields: { metadata: { labels: { a: "1" } } } },
-        { manager: "somebody", fields: { metadata: { labels: { c: "2" } } } },
-        { manager: "somebody", fields: { spec: { nodeName: "node13" } } },
+        { manager: "other-tool", fields: { metadata: { labels: { c: "2" } } } },
+        { manager: "other-tool", fields: { spec: { nodeName: "node13" } } },
       ]);
     });
 
@@ -371,8 +371,8 @@ describe("lab/tools", () => {
     });
 
     for (const [args, stderr] of [
-      [["cordon", "nobody"], 'Error from server (NotFound): nodes "nobody" not found\n'],
-      [["delete", "nodes", "nobody"], 'Error from server (NotFound): nodes "nobody" not found\n'],
+      [["cordon", "missing"], 'Error from server (NotFound): nodes "missing" not found\n'],
+      [["delete", "nodes", "missing"], 'Error from server (NotFound): nodes "missing" not found\n'],
       [["get", "gadgets"], 'error: the server doesn\'t have a resource type "gadgets"\n'],
       [["get", "pods", "--frob"], "unknown flag: --frob\n"],
     ] as const) {

@@ -182,7 +182,7 @@ describe("catalogue: kube-prometheus-stack", () => {
 
     it("are rejected with unknown receivers, and in clusters that report to another one", () => {
       const report = { url: "https://metrics.sol.example.net/api/v1/write" };
-      const settings = { report, alerts: { ...alerts, default: "nobody" } };
+      const settings = { report, alerts: { ...alerts, default: "unknown" } };
       assert.deepEqual(refused("luna", { ...storage, [name]: { settings } }), [
         `addons.${name}.settings.alerts.default: is not a receiver; ops or boss`,
         `addons.${name}.settings.alerts: has no effect in a cluster that sends its metrics to another one; set it in that cluster`,

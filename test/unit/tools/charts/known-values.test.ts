@@ -42,7 +42,7 @@ function chartOf(more: Partial<ChartFiles> = {}): ChartFiles {
   };
 }
 
-describe("values that a chart supports", () => {
+describe("unknownValues", () => {
   const database = chartOf({ values: { url: "", size: 1 }, valuesText: "", templates: "" });
   const schema = {
     properties: { quota: { $ref: "#/definitions/quota" }, free: { type: "object" } },
@@ -69,7 +69,7 @@ describe("values that a chart supports", () => {
     ["a missing subchart", { database: { sise: 2 } }, [], { dependencies: { database: undefined } }],
   ];
   for (const [what, values, unknown, more] of table) {
-    it(`${unknown.length > 0 ? "miss" : "have"} ${what}`, () => {
+    it(`${unknown.length > 0 ? "reports" : "accepts"} ${what}`, () => {
       assert.deepEqual(unknownValues(chartOf(more), values), unknown);
     });
   }
