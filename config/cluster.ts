@@ -93,8 +93,8 @@ export const clusterSchema = z.strictObject({
   /** Name of a release in `orrery:shared`. */
   release: z.string(),
   /**
-   * Cluster that gets a new release first. This one keeps its release until the other has run the new one for the time
-   * in `soak` and all nodes of it are ready. @default none
+   * Cluster that gets a new release first. This cluster is upgraded when the other one has run the release for the
+   * time in `soak` and has only ready nodes. @default none
    */
   after: z.string().optional(),
   /** Time that the cluster in `after` runs a new release first, such as `90m`, `24h` or `7d`. */

@@ -1,6 +1,16 @@
 import { z } from "zod";
 import { addonSettings, providedElsewhere } from "./addons.ts";
-import { apiUrl, bridgeName, clusterName, dnsLabel, dnsName, labels, nameServer, patch } from "./values.ts";
+import {
+  apiUrl,
+  bridgeName,
+  clusterName,
+  dnsLabel,
+  dnsName,
+  labels,
+  nameServer,
+  patch,
+  urlWithoutPath,
+} from "./values.ts";
 
 const downstreamNetwork = z.strictObject({
   /** Bridge on every Proxmox host. @default vmbr0 */
@@ -26,7 +36,7 @@ const downstreamNetwork = z.strictObject({
 });
 
 const downstreamProxmox = z.strictObject({
-  /** API of Proxmox as the management cluster reaches it: `https://pve01.example.net:8006`. */
+  /** API of Proxmox as the management cluster reaches it. */
   url: apiUrl,
   /** API token. Its secret is the secret key `orrery:downstreamProxmoxToken`. @default capmox@pve!capi */
   tokenId: z
@@ -40,8 +50,8 @@ const downstreamProxmox = z.strictObject({
 });
 
 const downstreamHarvester = z.strictObject({
-  /** API of Harvester as the management cluster reaches it: `https://harvester.example.net:6443`. */
-  server: apiUrl,
+  /** API of Harvester as the management cluster reaches it. */
+  server: urlWithoutPath("https://harvester.example.net:6443"),
   /** Namespace of the VMs on Harvester. @default orrery */
   namespace: dnsLabel.default("orrery"),
   /** VM network of the VLAN on Harvester, as `namespace/name`. */

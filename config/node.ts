@@ -101,7 +101,7 @@ export const nodeSettings = machineSettings.extend({
   cpuType: cpuType.optional(),
   /**
    * PCI devices that are passed through to the VM, by their names in `proxmox.pciMappings` of `orrery:shared`. The VM
-   * runs on a host that has them. A running VM gets them after it was powered off.
+   * runs on a host that has them. `up` restarts a running VM if it has a guest agent; otherwise, power it off and on.
    */
   pciDevices: z.array(z.string()).max(15).optional(),
   /** USB devices that are passed through to the VM, by their names in `proxmox.usbMappings` of `orrery:shared`. */
@@ -134,7 +134,7 @@ export const workerPool = nodeSettings.extend({
   count: z.number().int().min(0).max(233).optional(),
   /**
    * First suffix of the pool; the node that has it is number 01 in names.
-   * @default 21 in the pool `wk`; with `suffixes` the first number of their range of ten, such as 31 for 33 and 34
+   * @default 21 in the pool `wk`; in others, 31 if `suffixes` are from 31 to 40, 41 for 41 to 50, and so on
    */
   firstSuffix: z.number().int().optional(),
   /** Suffixes of the nodes, instead of `count`. Use it to remove a node in the middle. */

@@ -13,6 +13,7 @@ import {
   registryMirrors,
   server,
   storageName,
+  urlWithoutPath,
 } from "./values.ts";
 
 const officialExtension = z.strictObject({
@@ -35,10 +36,7 @@ const factoryImage = z.strictObject({
   /** Images of an Image Factory. */
   source: z.literal("factory"),
   /** Image Factory that registers the schematic. @default https://factory.talos.dev */
-  url: z
-    .string()
-    .regex(/^https:\/\/[^/?#\s]+\/?$/, 'a URL with https:// and without path such as "https://factory.talos.dev"')
-    .default("https://factory.talos.dev"),
+  url: urlWithoutPath("https://factory.talos.dev").default("https://factory.talos.dev"),
 });
 
 const imagerImage = z.strictObject({

@@ -77,9 +77,11 @@ export const server = z.union([dnsName, z.ipv4(), z.ipv6()], {
   error: serverForm,
 });
 
-export const apiUrl = z
-  .string()
-  .regex(/^https:\/\/[^/?#\s]+\/?$/, 'a URL with https:// and without path such as "https://pve01.example.net:8006"');
+export function urlWithoutPath(example: string) {
+  return z.string().regex(/^https:\/\/[^/?#\s]+\/?$/, `a URL with https:// and without path such as "${example}"`);
+}
+
+export const apiUrl = urlWithoutPath("https://pve01.example.net:8006");
 
 export const hostName = z
   .string()

@@ -158,7 +158,8 @@ function unionText(def: Definition): string {
   }
   const own = def.error?.({ input: "", issues: [], code: "invalid_union" });
   if (typeof own === "string") return withCode(own);
-  return (def.options as z.ZodType[]).map(typeText).join(" or ");
+  const texts = (def.options as z.ZodType[]).map(typeText);
+  return texts.join(texts.some((text) => text.includes(" or ")) ? "; or " : " or ");
 }
 
 const formats: Record<string, string> = {

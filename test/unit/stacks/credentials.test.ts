@@ -30,7 +30,11 @@ describe("credentialProblems", () => {
       env: { PROXMOX_VE_ENDPOINT: endpoint, PROXMOX_VE_AUTH_TICKET: "x", PROXMOX_VE_CSRF_PREVENTION_TOKEN: "y" },
       problems: [],
     },
-    { name: "a user alone", env: { PROXMOX_VE_ENDPOINT: endpoint, PROXMOX_VE_USERNAME: "root@pam" }, problems: [noToken] },
+    {
+      name: "a user alone",
+      env: { PROXMOX_VE_ENDPOINT: endpoint, PROXMOX_VE_USERNAME: "root@pam" },
+      problems: [noToken],
+    },
     {
       name: "an endpoint without TLS",
       env: { PROXMOX_VE_ENDPOINT: "http://pve01:8006", PROXMOX_VE_API_TOKEN: token },
