@@ -10,10 +10,10 @@ const settings = replicaSettings.extend({
 
 /**
  * The project was retired in March 2026: 1.15 is its last minor version and gets no more security fixes. The add-on is
- * for clusters that migrate; docs/platform.md describes how to move to envoy-gateway.
+ * for clusters that migrate; docs/migrate-ingress.md describes how to move to envoy-gateway.
  */
 export default defineAddon({
-  description: "Ingress with NGINX; retired in March 2026, see platform.md to migrate to envoy-gateway",
+  description: "Ingress with NGINX; retired in March 2026, see migrate-ingress.md to migrate to envoy-gateway",
   sources: [
     "https://github.com/kubernetes/ingress-nginx, helm-chart-4.15.1: charts/ingress-nginx/values.yaml, templates/_helpers.tpl",
     "https://github.com/kubernetes/ingress-nginx, helm-chart-4.15.1: README.md: retirement; 1.15.1 supports Kubernetes 1.31 to 1.35",
