@@ -7,8 +7,8 @@ export const addonSettings = z.strictObject({
   /** Chart values; they override those of the catalogue. */
   values: z.record(z.string(), z.unknown()).optional(),
   /**
-   * Another tool, such as external-secrets, creates the Secrets that the add-on needs. Otherwise, Pulumi creates them
-   * from secret keys of the stack. In downstream clusters, an add-on with Secrets requires `true`. @default false
+   * Another tool, such as external-secrets, creates the add-on's Secrets instead of Pulumi. In downstream clusters,
+   * add-ons with Secrets require `true`. @default false
    */
   existingSecrets: z.boolean().optional(),
 });
