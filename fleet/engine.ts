@@ -210,7 +210,14 @@ export class EngineStack {
   /** @param refresh whether the engine reads all resources from their providers first */
   async preview(options: OperationOptions, afterShared = false, refresh = false): Promise<void> {
     this.purpose.afterShared = afterShared;
-    await (await this.stack()).preview({ ...options, ...quiet, refresh });
+    const stack = await this.stack();
+    // Proxmox VE's provider needs 40 ms to compare a VM. Operations that change something keep the engine's default.
+    stack.workspace.envVars.PULUMI_PARALLEL_DIFF = "true";
+    try {
+      await stack.preview({ ...options, ...quiet, refresh });
+    } finally {
+      delete stack.workspace.envVars.PULUMI_PARALLEL_DIFF;
+    }
   }
 
   async up(options: OperationOptions, refresh = false): Promise<StackOutputs> {

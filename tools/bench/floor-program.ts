@@ -58,6 +58,8 @@ const stack = await automation.LocalWorkspace.createOrSelectStack(
       PULUMI_CONFIG_PASSPHRASE: "floor",
       PULUMI_DEBUG_PROVIDERS: served.attachment,
       PULUMI_HOME: createPulumiHome(folder),
+      // As in previews of the fleet program.
+      PULUMI_PARALLEL_DIFF: "true",
       PULUMI_SKIP_UPDATE_CHECK: "1",
     },
   },
