@@ -67,7 +67,7 @@ export function replaceStructCodec(): void {
   };
   Struct.prototype.toJavaScript = function () {
     const entries = encoded.get(this);
-    return entries ? objectOf(entries.map(decodeEntry)) : toJavaScript.call(this);
+    return entries ? objectOf(entries.map(decodeProperty)) : toJavaScript.call(this);
   };
   Struct.prototype.getFieldsMap = function (optional) {
     return getFieldsMap.call(encoded.has(this) ? fromJavaScript(this.toJavaScript()) : this, optional);
@@ -80,70 +80,74 @@ function asBuffer({ buffer, byteOffset, length }: Uint8Array): Buffer {
 
 /** Sorts the keys like the library, because the engine sends them in random order. */
 function objectOf(entries: [string, unknown][]): Record<string, unknown> {
-  return Object.fromEntries(entries.sort(([a], [b]) => (a < b ? -1 : 1)));
+  const object: Record<string, unknown> = {};
+  for (const entry of entries.sort(byKey)) object[entry[0]] = entry[1];
+  return object;
 }
 
+const byKey = (a: [string, unknown], b: [string, unknown]) => (a[0] < b[0] ? -1 : 1);
+
+/** Encoded property, and the position in it. Functions for each property would cost more than decoding it. */
+let bytes: Buffer;
+let at = 0;
+
 /** Decodes a property with its name. */
-function decodeEntry(encoded: Uint8Array): [string, unknown] {
-  const bytes = asBuffer(encoded);
-  let at = 0;
+function decodeProperty(encoded: Uint8Array): [string, unknown] {
+  bytes = asBuffer(encoded);
+  at = 0;
+  return decodeEntry(bytes.length);
+}
 
-  function integer(): number {
-    for (let value = 0, unit = 1; ; unit *= 128) {
-      const byte = bytes[at++] ?? 0;
-      value += (byte % 128) * unit;
-      if (byte < 128) return value;
-    }
+function decodeInteger(): number {
+  for (let value = 0, unit = 1; ; unit *= 128) {
+    const byte = bytes[at++] ?? 0;
+    value += (byte % 128) * unit;
+    if (byte < 128) return value;
   }
+}
 
-  /** Decodes a text or a message, which begins with its length. */
-  function part<T>(decode: (end: number) => T): T {
-    const end = integer() + at;
-    const value = decode(end);
-    at = end;
-    return value;
+/** Decodes a text or a message, which begins with its length. */
+function decodePart<T>(decode: (end: number) => T): T {
+  const end = decodeInteger() + at;
+  const value = decode(end);
+  at = end;
+  return value;
+}
+
+const decodeText = (end: number) => bytes.toString("utf8", at, end);
+
+function decodeEntry(end: number): [string, unknown] {
+  let key = "";
+  let item: unknown = null;
+  while (at < end) {
+    if (decodeInteger() >> 3 === 1) key = decodePart(decodeText);
+    else item = decodePart(decodeValue);
   }
+  return [key, item];
+}
 
-  const text = (end: number) => bytes.toString("utf8", at, end);
-
-  function entry(end: number): [string, unknown] {
-    let key = "";
-    let item: unknown = null;
-    while (at < end) {
-      if (integer() >> 3 === 1) key = part(text);
-      else item = part(value);
-    }
-    return [key, item];
+function decodeValue(end: number): unknown {
+  if (at === end) return null;
+  switch (decodeInteger() >> 3) {
+    case 1:
+      return null;
+    case 2:
+      return bytes.readDoubleLE(at);
+    case 3:
+      return decodePart(decodeText);
+    case 4:
+      return decodeInteger() === 1;
+    case 5:
+      return objectOf(decodeItems(decodeEntry));
+    default:
+      return decodeItems(decodeValue);
   }
+}
 
-  function value(end: number): unknown {
-    if (at === end) return null;
-    switch (integer() >> 3) {
-      case 1:
-        return null;
-      case 2:
-        return bytes.readDoubleLE(at);
-      case 3:
-        return part(text);
-      case 4:
-        return integer() === 1;
-      case 5:
-        return objectOf(part((to) => items(to, entry)));
-      default:
-        return part((to) => items(to, value));
-    }
-  }
-
-  function items<T>(end: number, decode: (end: number) => T): T[] {
-    const found: T[] = [];
-    while (at < end) {
-      integer();
-      found.push(part(decode));
-    }
-    return found;
-  }
-
-  return entry(bytes.length);
+function decodeItems<T>(decode: (end: number) => T): T[] {
+  const found: T[] = [];
+  for (const end = decodeInteger() + at; at < end; found.push(decodePart(decode))) decodeInteger();
+  return found;
 }
 
 /** Encodes a property with its name. Each character is a byte, because JavaScript joins texts without copying them. */
