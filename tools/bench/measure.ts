@@ -13,7 +13,7 @@ export interface Measurement {
   upWithRetry: Cost;
   /** `preview` of one cluster without changes, by the engine. */
   preview: Cost;
-  /** Median duration of the bare engine's preview, with the same number of resources. */
+  /** Median duration of the bare engine's preview, with the same number of resources; only for a single cluster. */
   floorMs: number;
   /** `preview` of all stacks that have not changed since their last `up`. */
   skipped: Cost;
@@ -61,7 +61,10 @@ export async function measure(
   };
   const up = await repeat("up", [], 1);
   const skipped = await repeat("preview", [], runs, false);
-  const { preview, floorMs } = await comparePreviews(scenario, stack, runs, report);
+  const { preview, floorMs } =
+    size.clusters === 1
+      ? await comparePreviews(scenario, stack, runs, report)
+      : { preview: await repeat("preview", [stack]), floorMs: Number.NaN };
   const upWithRetry = await repeat("up", [stack]);
   const bytes = stateBytes(scenario, stack);
   const resources = preview.unchangedResources;
