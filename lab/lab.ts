@@ -1,6 +1,6 @@
 import { delimiter, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
-import { openChartRepositories } from "./charts/repositories.ts";
+import { openChartRepositories } from "./charts/chart-repositories.ts";
 import { openCommand } from "./command/index.ts";
 import type { Site } from "./initial-site.ts";
 import { realKubectl } from "./kubernetes/real-cluster.ts";
