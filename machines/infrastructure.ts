@@ -6,7 +6,7 @@ import type * as pulumi from "@pulumi/pulumi";
 import type { DownstreamConfig, Release, SharedConfig } from "../config/index.ts";
 import type { Problem } from "../config/problems.ts";
 import type { DownstreamCluster } from "../facts/downstream-cluster.ts";
-import type { ExpectedSecret, KubernetesObject, NodePlan, PublishedImage } from "../facts/facts.ts";
+import type { DeployedDownstream, ExpectedSecret, KubernetesObject, NodePlan, PublishedImage } from "../facts/facts.ts";
 import type { PatchContext } from "./config/types.ts";
 
 /** Machines of a cluster whose nodes this program plans. */
@@ -42,6 +42,8 @@ export interface ClusterApiMachines {
   selfManaged: boolean;
   requiredSettings: string;
   objects: (cluster: DownstreamCluster) => ClusterApiObjects;
+  /** Reads the settings that cannot change from its objects, by kind. @param at returns a value of an object's spec */
+  deployed: (at: (...path: PropertyKey[]) => string) => Record<string, Partial<DeployedDownstream>>;
   /** Returns the problems of its settings; paths are relative to `orrery:cluster`. */
   problems: (downstream: DownstreamConfig, shared: SharedConfig, clusters: readonly ReleaseOf[]) => Problem[];
   /** Returns limitations of the provider that users must know. @default none */

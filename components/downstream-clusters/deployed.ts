@@ -1,8 +1,7 @@
 import { valueAt } from "../../config/schema-tree.ts";
 import type { DeployedDownstream, KubernetesObject, Versions } from "../../facts/facts.ts";
+import { clusterApiMachines } from "../../machines/infrastructures.ts";
 import { compositionValues } from "./new-machines.ts";
-
-const vlanPath = ["template", "spec", "network", "networkDevices", 0, "vlan"];
 
 /** Reads clusters by name from the objects of Cluster API, or from a `TenantCluster` and the composition. */
 export function deployedDownstream(objects: readonly Partial<KubernetesObject>[]): Map<string, DeployedDownstream> {
@@ -33,24 +32,10 @@ export function deployedDownstream(objects: readonly Partial<KubernetesObject>[]
         kubernetes: String(at("version")).replace(/^v/, ""),
       },
       Cluster: { pods: at("clusterNetwork", "pods", "cidrBlocks", 0) },
-      ProxmoxMachineTemplate: {
-        vlanId: valueAt(spec, vlanPath) as number,
-        templateTag: at("template", "spec", "templateSelector", "matchTags", 0),
-      },
-      ProxmoxCluster: {
-        vip: at("controlPlaneEndpoint", "host"),
-        gateway: at("ipv4Config", "gateway"),
-        infrastructure: "proxmox",
-      },
-      HarvesterCluster: {
-        vip: at("loadBalancerConfig", "ipPool", "rangeStart"),
-        gateway: at("vmNetworkConfig", "gateway"),
-        infrastructure: "harvester",
-        vmNetwork: at("loadBalancerConfig", "ipPool", "vmNetwork"),
-      },
     };
     const name = metadata?.namespace ?? "";
-    clusters[name] = { ...clusters[name], ...byKind[kind] };
+    const machines = Object.values(clusterApiMachines).map(({ deployed }) => deployed(at)[kind]);
+    clusters[name] = Object.assign({}, clusters[name], byKind[kind], ...machines);
   }
   return new Map(
     Object.entries(clusters).filter((entry): entry is [string, DeployedDownstream] => "talos" in entry[1]),

@@ -21,6 +21,14 @@ export const harvester: ClusterApiMachines = {
   selfManaged: false,
   requiredSettings: "server, network, images and sshKeyPair",
   objects,
+  deployed: (at) => ({
+    HarvesterCluster: {
+      vip: at("loadBalancerConfig", "ipPool", "rangeStart"),
+      gateway: at("vmNetworkConfig", "gateway"),
+      infrastructure: "harvester",
+      vmNetwork: at("loadBalancerConfig", "ipPool", "vmNetwork"),
+    },
+  }),
   problems,
   warnings,
 };

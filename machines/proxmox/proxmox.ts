@@ -24,6 +24,17 @@ export const proxmox: { own: OwnMachines; clusterApi: ClusterApiMachines } = {
     selfManaged: true,
     requiredSettings: "url and tokenId",
     objects: proxmoxObjects,
+    deployed: (at) => ({
+      ProxmoxMachineTemplate: {
+        vlanId: Number(at("template", "spec", "network", "networkDevices", 0, "vlan")) || undefined,
+        templateTag: at("template", "spec", "templateSelector", "matchTags", 0),
+      },
+      ProxmoxCluster: {
+        vip: at("controlPlaneEndpoint", "host"),
+        gateway: at("ipv4Config", "gateway"),
+        infrastructure: "proxmox",
+      },
+    }),
     problems: proxmoxProblems,
   },
 };
