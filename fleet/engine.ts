@@ -211,7 +211,7 @@ export class EngineStack {
   async preview(options: OperationOptions, afterShared = false, refresh = false): Promise<void> {
     this.purpose.afterShared = afterShared;
     const stack = await this.stack();
-    // Proxmox VE's provider needs 40 ms to compare a VM. Operations that change something keep the engine's default.
+    // By default, the engine compares one resource at a time, and a VM takes 40 ms. Updates keep this default.
     stack.workspace.envVars.PULUMI_PARALLEL_DIFF = "true";
     try {
       await stack.preview({ ...options, ...quiet, refresh });

@@ -5,7 +5,7 @@ export function nameOf(urn: string): string {
 /** Returns the short name of a resource's type: `VmLegacy` for `proxmoxve:index/vmLegacy:VmLegacy`. */
 export function typeOf(urn: string): string {
   const token = urn.split("::")[2]?.split("$").at(-1) ?? "";
-  return token.split(":").at(-1) ?? token;
+  return token.startsWith("pulumi:providers:") ? "Provider" : (token.split(":").at(-1) ?? token);
 }
 
 /** Returns type and name: `VmLegacy lunacp01`. */

@@ -5,6 +5,7 @@ import { type FailureContext, failureOf, renderFailure } from "../../../fleet/fa
 import { type Display, terminalDisplay } from "../../../fleet/progress/display.ts";
 import { progressLine } from "../../../fleet/progress/format.ts";
 import { Tracker } from "../../../fleet/progress/tracker.ts";
+import { resourceOf } from "../../../fleet/progress/urn.ts";
 
 const root = "urn:pulumi:luna::orrery::pulumi:pulumi:Stack::orrery-luna";
 const vm = (name: string) =>
@@ -56,6 +57,7 @@ describe("fleet/progress", () => {
     const provider = "urn:pulumi:luna::orrery::pulumi:providers:proxmoxve::proxmox";
     assert.equal(track([end(provider, "same")]).unchanged, true);
     assert.equal(track([end(provider, "update")]).unchanged, false);
+    assert.equal(resourceOf(provider), "Provider proxmox");
   });
 
   it("shows messages of components first, and none of providers", () => {
