@@ -146,7 +146,12 @@ function decodeValue(end: number): unknown {
 
 function decodeItems<T>(decode: (end: number) => T): T[] {
   const found: T[] = [];
-  for (const end = decodeInteger() + at; at < end; found.push(decodePart(decode))) decodeInteger();
+  const end = decodeInteger() + at;
+  while (at < end) {
+    // Skips the field number, which is the same for all items.
+    decodeInteger();
+    found.push(decodePart(decode));
+  }
   return found;
 }
 
