@@ -40,9 +40,9 @@ async function respond(dataCenter: DataCenter, vms: VirtualMachines, request: In
   if (/\/tasks\/[^/]+\/status$/.test(pathname)) return { status: "stopped", exitstatus: "OK" };
   const [, place] = /^\/api2\/json\/nodes\/([^/]+)\/qemu$/.exec(pathname) ?? [];
   if (method === "POST" && place) {
-    const newId = Number(new URLSearchParams(await text(request)).get("vmid"));
-    await vms.create(newId, place, {});
-    return upidOf(place, newId);
+    const { vmid, name } = Object.fromEntries(new URLSearchParams(await text(request)));
+    await vms.create(Number(vmid), place, { name });
+    return upidOf(place, Number(vmid));
   }
   const vmId = Number(id);
   if (dataCenter.state.vms[vmId]?.host !== host) {

@@ -139,16 +139,17 @@ export class Leftovers {
 
   /**
    * Creates an empty VM in the place of a missing one. The provider fails to delete a VM that no longer exists, for
-   * example because the run that has deleted it was interrupted.
+   * example because the run that has deleted it was interrupted. The VM gets the same name, so that the next run
+   * recognizes it if this deletion fails too.
    * Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: proxmoxtf/resource/vm/vm.go (`vmDelete`).
    */
-  private async replaceMissing({ nodeName, vmId, poolId }: Bag): Promise<void> {
+  private async replaceMissing({ nodeName, vmId, name, poolId }: Bag): Promise<void> {
     const path = `/nodes/${nodeName}/qemu`;
     const problem = await this.api.call("GET", `${path}/${vmId}/status/current`).then(() => "", String);
     if (!problem.includes("does not exist")) return;
-    const vmid = String(vmId);
+    const vm = { vmid: String(vmId), name: String(name) };
     // The VM can also be on another host, which the provider then reports.
-    await this.api.run("POST", path, poolId ? { vmid, pool: String(poolId) } : { vmid }).catch(() => undefined);
+    await this.api.run("POST", path, poolId ? { ...vm, pool: String(poolId) } : vm).catch(() => undefined);
   }
 
   private async deleteVm(name: string): Promise<void> {

@@ -125,17 +125,28 @@ describe("faults during the first up and during destroy in the lab", () => {
     assert.equal(proxmox.firewall["vm/102022"], undefined);
   });
 
-  const failedDeletions: [string, Partial<FaultRule> & Pick<FaultRule, "kind">][] = [
-    ["the engine is killed after it has deleted a VM", { token: "VmLegacy", kind: "kill" }],
-    ["a VM cannot be deleted", { token: "VmLegacy", kind: "error", times: 1 }],
-    ["the response to the deleted VNet is lost", { token: "Vnet", kind: "lost" }],
-  ];
-  for (const [what, fault] of failedDeletions) {
-    it(`fails during a destroy if ${what}`, async () => {
-      const faults = [{ provider: "proxmoxve", operation: "delete", ...fault }];
-      assert.equal((await site.run("destroy luna --yes", undefined, { faults })).ok, false);
-    });
+  /** Runs a destroy with a fault in a deletion, and returns why it has failed. */
+  async function failedDestroy(fault: FaultRule): Promise<string> {
+    const faults = [{ provider: "proxmoxve", operation: "delete", ...fault }];
+    const { ok, stacks } = await site.run("destroy luna --yes", undefined, { faults });
+    assert.equal(ok, false);
+    return JSON.stringify(stacks[0]?.failure?.causes);
   }
+
+  it("fails during a destroy if the engine is killed after it has deleted a VM", async () => {
+    await failedDestroy({ token: "VmLegacy", subject: "lunacp02", kind: "kill" });
+    assert.equal(site.world().parts.proxmox?.vms[102012], undefined);
+  });
+
+  it("fails during a destroy if the empty VM in the place of that VM cannot be deleted", async () => {
+    assert.match(await failedDestroy({ token: "VmLegacy", subject: "lunacp02", kind: "error" }), /injected fault/);
+    assert.deepEqual(site.world().parts.proxmox?.vms[102012]?.volumes, {});
+  });
+
+  it("deletes the empty VM, and fails if the response to the deleted VNet is lost", async () => {
+    assert.match(await failedDestroy({ token: "Vnet", kind: "lost" }), /injected fault/);
+    assert.deepEqual(site.world().parts.proxmox?.vms, {});
+  });
 
   it("deletes everything if destroy runs again", async () => {
     await site.succeed("destroy luna --yes");
