@@ -11,8 +11,7 @@ import { TalosCluster } from "../components/talos-cluster.ts";
 import { ImageRecords } from "../components/talos-image/image-checksums.ts";
 import { planMetalInstallers } from "../components/talos-image/image-plan.ts";
 import { TalosImage } from "../components/talos-image.ts";
-import type { StackFiles } from "../config/load.ts";
-import { ConfigError } from "../config/problems.ts";
+import { ConfigError, clusterKey, locate, type StackFiles, stackFileName } from "../config/index.ts";
 import type { Release } from "../config/shared.ts";
 import type { ClusterFacts, Deployed, NodePlan } from "../facts/facts.ts";
 import type { Leftovers, UnfinishedVm } from "../machines/proxmox/leftovers.ts";
@@ -36,7 +35,14 @@ import { publishedImages } from "./shared.ts";
 import { readShared } from "./shared-facts.ts";
 import { holdRelease, isSameRelease } from "./staging.ts";
 import { addonWarnings, releaseWarnings } from "./version-changes.ts";
-import { hasVms, lostVmWarnings, movedVmWarnings, templateWarnings } from "./vm-id-conflicts.ts";
+import {
+  hasVms,
+  lostVmWarnings,
+  movedVmWarnings,
+  reusedIdProblems,
+  templateWarnings,
+  vmsOf,
+} from "./vm-id-conflicts.ts";
 
 interface ClusterArgs
   extends Required<Pick<ProgramOptions, "folder" | "destroying" | "afterShared">>,
@@ -55,9 +61,10 @@ export async function cluster(stack: string, files: StackFiles, args: ClusterArg
   const { deployed, builds, leftovers, deployedStack, afterShared, folder, emptiedNode, providers } = args;
   let { destroying } = args;
   const opts = { providers: { ...providers } as Record<string, pulumi.ProviderResource> };
+  const usesHosts = hasVms(files.clusters[stack], stack) || vmsOf(deployed).length > 0;
   const [outputs, guests] = await Promise.all([
     readShared(),
-    hasVms(files.clusters[stack], stack) ? listGuests(providers.proxmoxve, deployed.nodes) : [],
+    usesHosts ? listGuests(providers.proxmoxve, deployed.nodes) : [],
   ]);
   const { releases } = files.shared;
   const { sdn } = outputs;
@@ -70,6 +77,8 @@ export async function cluster(stack: string, files: StackFiles, args: ClusterArg
       }
     : outputs;
   const own = files.clusters[stack];
+  const reused = reusedIdProblems(deployed, own?.name ?? stack, guests);
+  if (reused.length > 0) throw new ConfigError(locate(reused, stackFileName(stack), clusterKey));
   const readCluster = async (name: string) => deployedIn(await readStateOf(name));
   const held = own && !destroying ? await holdRelease(own, available, deployed, readCluster) : undefined;
   const published = held?.published ?? available;

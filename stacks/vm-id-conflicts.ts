@@ -72,7 +72,7 @@ export function takenVmProblems(
   return nodes.flatMap(({ name, vm }): Problem[] => {
     const guest = vm && byId.get(vm.vmId);
     // A deployed node that would get another VM ID is reported with its pool.
-    if (!guest || isVmOf(name, guest) || deployed?.nodes.has(name)) return [];
+    if (!guest || isVmOf(name, guest) || deployed?.nodes.get(name)?.vmId !== undefined) return [];
     const problem = {
       path: paths.get(name) ?? "id",
       value: vm.vmId,
@@ -91,6 +91,23 @@ export function takenVmProblems(
         hint: `choose ${id}suffixes without ${vm.vmId % 1000}, or give the ${guest.kind} another VM ID`,
       },
     ];
+  });
+}
+
+/**
+ * Returns VM IDs in the state that other machines have taken. The provider finds VMs by their ID, so it would change or
+ * delete these machines. A VM with the cluster's tag was only renamed.
+ */
+export function reusedIdProblems(deployed: Pick<Deployed, "nodes">, clusterName: string, guests: Guest[]): Problem[] {
+  return vmsOf(deployed).flatMap(({ name, vmId }): Problem | [] => {
+    const guest = guests.find((each) => each.vmId === vmId);
+    if (!guest || isVmOf(name, guest) || guest.tags?.includes(clusterName)) return [];
+    return {
+      path: "",
+      value: vmId,
+      message: `the VM ID of ${name} is now used by the ${guest.kind} "${guest.name}" on host ${guest.host}`,
+      hint: `give the ${guest.kind} another VM ID, so that Pulumi does not change or delete it; if it is this node, name it ${name} again`,
+    };
   });
 }
 

@@ -38,6 +38,26 @@ describe("destroying a cluster in the lab", () => {
     await destroy();
   });
 
+  it("changes nothing while another VM has the ID of a lost node", async () => {
+    await site.succeed("up luna --only");
+    site.changeWorld(({ parts }) => {
+      const vm = parts.proxmox?.vms[102022];
+      assert.ok(vm);
+      vm.config = { name: "web" };
+    });
+    const mark = site.mark();
+    const refusal = /the VM ID of lunawk02 is now used by the VM .?"web.?"/;
+    const errors = await withPulumi(site, "luna", (stack, options) => stack.destroy({ ...options, runProgram: true }));
+    assert.deepEqual(site.recordsSince(mark, "vm.delete"), []);
+    assert.match(errors.join("\n"), refusal);
+    site.edit("luna", (config) => Object.assign(config, { workers: { wk: { count: 1 } } }));
+    await assert.rejects(site.succeed("up luna --only"), refusal);
+    await assert.rejects(site.succeed("destroy luna --yes"), refusal);
+    site.edit("luna", (config) => Object.assign(config, { workers: { wk: { count: 2 } } }));
+    site.changeWorld(({ parts }) => delete parts.proxmox?.vms[102022]);
+    await destroy();
+  });
+
   for (const kubernetes of ["1.35.13", "1.36.3"])
     it(`deletes a cluster after a reverted upgrade to Kubernetes ${kubernetes}, without changing its nodes`, async () => {
       const { releases } = parse(site.read("Pulumi.shared.yaml")).config["orrery:shared"];

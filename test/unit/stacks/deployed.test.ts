@@ -5,7 +5,13 @@ import { deployedIn } from "../../../stacks/deployed.ts";
 import { schedulingWarnings } from "../../../stacks/fixed-settings.ts";
 import { planCluster } from "../../../stacks/plan.ts";
 import { releaseWarnings } from "../../../stacks/version-changes.ts";
-import { type Guest, lostVmWarnings, movedVmWarnings, templateWarnings } from "../../../stacks/vm-id-conflicts.ts";
+import {
+  type Guest,
+  lostVmWarnings,
+  movedVmWarnings,
+  reusedIdProblems,
+  templateWarnings,
+} from "../../../stacks/vm-id-conflicts.ts";
 import { problemLines } from "../../support/problem-lines.ts";
 import { externalNetwork, testCluster, testShared } from "../../support/site.ts";
 
@@ -256,6 +262,31 @@ describe("fixed settings of a deployed cluster", () => {
     assert.deepEqual(problems({ workers }, deployed, guests), [
       '.workers.sql.count: the VM ID of lunasql01 is used by the VM "lunadb01" on host pve01 (found 102041; lunadb01 is a node of this cluster: remove it, deploy the cluster, then add lunasql01)',
     ]);
+  });
+});
+
+describe("the VM ID of a deployed node", () => {
+  const deployed = deployedIn(stateOf(luna));
+  const nodes = new Map([...deployed.nodes].map(([name, node]) => [name, { ...node, host: "pve01" }]));
+  const web: Guest = { kind: "VM", vmId: 102_021, name: "web", host: "pve02" };
+  const messages = (...guests: Guest[]) => reusedIdProblems({ nodes }, "luna", guests).map(({ message }) => message);
+
+  it("is reported if a VM of another cluster or tool has it", () => {
+    const message = 'the VM ID of lunawk01 is now used by the VM "web" on host pve02';
+    assert.deepEqual(messages(web), [message]);
+    assert.deepEqual(messages({ ...web, tags: ["sol", "talos"] }), [message]);
+  });
+
+  it("is not reported if the node's VM was moved, renamed or lost", () => {
+    assert.deepEqual(messages({ ...web, name: "lunawk01" }), []);
+    assert.deepEqual(messages({ ...web, tags: ["luna", "talos"] }), []);
+    assert.deepEqual(messages({ ...web, vmId: 100 }), []);
+  });
+
+  it("must be unused after a refresh has removed the node's VM from the state", () => {
+    const refreshed = { ...deployed, nodes: new Map(deployed.nodes).set("lunawk01", { address: "fd00:102::21" }) };
+    assert.deepEqual(problems({}, refreshed), []);
+    assert.match(problems({}, refreshed, [web]).join(), /the VM ID of lunawk01 is used by the VM "web"/);
   });
 });
 
