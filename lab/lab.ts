@@ -108,6 +108,8 @@ async function openParts(world: World, { folder, site, kubeconfig }: LabOptions,
     env,
     secretsProvider,
     async close() {
+      // Calls can end after the lab is closed, and their faults would kill the engine of the next command.
+      world.faults.clear();
       for (const part of [command, ...served, tools, transit, charts, rest, store]) part.close();
     },
   };

@@ -92,6 +92,14 @@ describe("lab", () => {
     assert.deepEqual(Object.keys(parts.talos.machines), ["metal/aa:bb:cc:00:00:11"]);
   });
 
+  it("has no faults after it is closed", async () => {
+    const lab = await openLab({ folder, site, faults: [{ kind: "lost" }] });
+    const call = { provider: "proxmoxve", operation: "create", token: "t:Vm", subject: "vm1" };
+    await assert.rejects(lab.world.leave(call), /injected fault/);
+    await lab.close();
+    await lab.world.leave(call);
+  });
+
   it("can only be open once", async () => {
     const lab = await openLab({ folder, site });
     await assert.rejects(openLab({ folder, site }), /is open in this process; close it, or use another folder/);
