@@ -18,6 +18,8 @@ const generic = [
   /^(update|preview|destroy|resource .*) failed$/,
   /^one or more errors occurred/,
   new RegExp(lostEngine),
+  // After a failure, the engine closes its providers while the program can still call their functions.
+  /grpc: the client connection is closing/,
 ];
 
 /** Messages of a stopped run that contain no further information. */

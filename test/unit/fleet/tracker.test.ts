@@ -174,6 +174,15 @@ describe("fleet/progress", () => {
     ]);
   });
 
+  it("omits the program's calls to providers that the engine has closed after a failure", () => {
+    const closed =
+      "Unhandled exception: Error: invocation of talos:machine/getConfiguration:getConfiguration returned an error: grpc: the client connection is closing\n    at Object.callback (invoke.js:237:29)";
+    const tracker = track([say("error", "no space left", vm("b")), say("error", closed, root)]);
+    assert.deepEqual(failureOf(new Error(), { ...failed, tracker }).causes, [
+      { resource: "VmLegacy b", message: "no space left" },
+    ]);
+  });
+
   it("reports an interruption instead of a failure, with the interrupted resources", () => {
     const tracker = track([
       end(vm("a"), "create"),
