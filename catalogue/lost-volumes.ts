@@ -1,7 +1,7 @@
 /** Determines which volumes a deletion loses, and whether the stack file allows it. */
 import { type ClusterConfig, either, type Problem, problemIf, suggestion } from "../config/index.ts";
 import { groupOf } from "../facts/facts.ts";
-import type { Volume } from "../operations/persistent-volumes.ts";
+import type { Volume } from "../operations/clients/persistent-volumes.ts";
 import { type Addon, type AddonPlan, chartKinds } from "./addon.ts";
 
 /** A resource that Pulumi is about to delete. */

@@ -6,14 +6,14 @@ import { Release } from "@pulumi/kubernetes/helm/v3/release.js";
 import * as pulumi from "@pulumi/pulumi";
 import { archivePath } from "../catalogue/charts/archive.ts";
 import type { KubernetesObject } from "../facts/facts.ts";
-import { KubernetesResource } from "../facts/kubernetes-object.ts";
-import { type SecretKeys, secretInputs } from "../facts/secret-references.ts";
 import { type MachineTemplate, vmTemplateArguments } from "../machines/proxmox/vm-template.ts";
 import { replaceProgram } from "../operations/downstream/replace-request.ts";
 import { type AutoscalerPlan, autoscalerChart } from "./downstream-clusters/autoscaler.ts";
 import type { DownstreamObjects, DownstreamPlan } from "./downstream-clusters/cluster-plan.ts";
 import type { RemovalHooks } from "./downstream-clusters/deletion-hooks.ts";
+import { KubernetesResource } from "./downstream-clusters/kubernetes-object.ts";
 import { awaited, awaitedTenant } from "./downstream-clusters/readiness.ts";
+import { type SecretKeys, secretInputs } from "./secrets/secret-references.ts";
 
 export interface DownstreamClustersArgs extends DownstreamObjects {
   templates: MachineTemplate[];

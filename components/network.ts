@@ -6,7 +6,7 @@ import { Command } from "@pulumi/command/remote/command.js";
 import * as pulumi from "@pulumi/pulumi";
 import type { RouterConfig } from "../config/index.ts";
 import type { AddressPlan, NodePlan, SharedFacts } from "../facts/facts.ts";
-import { previewHook, whenKnown } from "../operations/hooks.ts";
+import { previewHook, whenKnown } from "../operations/hooks/hooks.ts";
 import { securityGroup } from "./network/firewall.ts";
 import { type RouterConfiguration, type RouterFacts, routerConfiguration, vyosPlan } from "./network/router.ts";
 import { applyCommand, changedLines, removeCommand, routerScript } from "./network/router-script.ts";

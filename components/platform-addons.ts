@@ -9,9 +9,9 @@ import { type DeliveryHooks, type DeliveryHooksArgs, deliveryHooks } from "../ca
 import { type EngineObjects, engineObjectsOf } from "../catalogue/delivery/engine-objects.ts";
 import { namespacesOf } from "../catalogue/namespaces.ts";
 import { annotated } from "../facts/annotated.ts";
-import { KubernetesResource } from "../facts/kubernetes-object.ts";
-import { resolveValues, type SecretKeys, secretInputs } from "../facts/secret-references.ts";
-import { whenKnown } from "../operations/hooks.ts";
+import { whenKnown } from "../operations/hooks/hooks.ts";
+import { KubernetesResource } from "./downstream-clusters/kubernetes-object.ts";
+import { resolveValues, type SecretKeys, secretInputs } from "./secrets/secret-references.ts";
 
 export interface PlatformAddonsArgs extends DeliveryHooksArgs {
   /** Values of the add-ons' secrets, by configuration key. */

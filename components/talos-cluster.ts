@@ -5,21 +5,26 @@ import { Kubeconfig } from "@pulumiverse/talos/cluster/kubeconfig.js";
 import { ConfigurationApply } from "@pulumiverse/talos/machine/configurationApply.js";
 import { getConfigurationOutput as getMachineConfiguration } from "@pulumiverse/talos/machine/getConfiguration.js";
 import { Secrets } from "@pulumiverse/talos/machine/secrets.js";
-import { sha256 } from "../facts/checksums.ts";
 import type { MachineRequirement, NodePlan } from "../facts/facts.ts";
 import { messageOf } from "../facts/message.ts";
-import { resolveTexts, type SecretKeys } from "../facts/secret-references.ts";
+import { sha256 } from "../io/checksums.ts";
 import { clusterPatches } from "../machines/config/patches.ts";
 import type { MachineContext } from "../machines/infrastructure.ts";
 import { machinesOf } from "../machines/infrastructures.ts";
-import { type BootstrapRequest, bootstrapProgram, joinProgram, revertsKey } from "../operations/bootstrap-request.ts";
-import { DeployedStack } from "../operations/deployed-stack.ts";
-import { controlPlanesOf } from "../operations/health.ts";
-import { whenKnown, whenRegistered } from "../operations/hooks.ts";
-import { type NodeHooks, nodeHooks } from "../operations/node-hooks.ts";
-import { rejectUnlessDestroyed } from "../operations/rejection.ts";
-import { keepSecrets, machineGuard } from "../operations/replacement-hooks.ts";
-import { rolloutPredecessors, rolloutWaves } from "../operations/rollout.ts";
+import { DeployedStack } from "../operations/guards/deployed-stack.ts";
+import { rejectUnlessDestroyed } from "../operations/guards/rejection.ts";
+import { keepSecrets, machineGuard } from "../operations/guards/replacement-hooks.ts";
+import { controlPlanesOf } from "../operations/health/health.ts";
+import { whenKnown, whenRegistered } from "../operations/hooks/hooks.ts";
+import {
+  type BootstrapRequest,
+  bootstrapProgram,
+  joinProgram,
+  revertsKey,
+} from "../operations/nodes/bootstrap-request.ts";
+import { type NodeHooks, nodeHooks } from "../operations/nodes/node-hooks.ts";
+import { rolloutPredecessors, rolloutWaves } from "../operations/nodes/rollout.ts";
+import { resolveTexts, type SecretKeys } from "./secrets/secret-references.ts";
 
 export interface TalosClusterArgs extends MachineContext {
   /** Installers of bare-metal machines by node name. @default that of the release */

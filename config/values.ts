@@ -29,7 +29,7 @@ export const extensionName = z
   .string()
   .regex(/^siderolabs\/[a-z0-9-]+$/, 'an official extension such as "siderolabs/crun"');
 
-/** An IPv4 or IPv6 address; `components/network/addresses.ts` parses it. */
+/** An IPv4 or IPv6 address; `stacks/plan/network/addresses.ts` parses it. */
 export const ipAddress = z
   .union([z.ipv4(), z.ipv6()], { error: "an IPv4 or IPv6 address" })
   .refine((address) => !/^::ffff:/i.test(address), "an IPv4 or IPv6 address, not both in one");

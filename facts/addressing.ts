@@ -1,5 +1,5 @@
 /** Calculates addresses, IDs and numbers from a cluster's ID and a node's suffix. */
-import type { AddressPlan } from "./facts.ts";
+import type { AddressPlan, NodePlan } from "./facts.ts";
 import { nthAddress, parseRange } from "./ranges.ts";
 
 /** Results of {@link addressInRange}: a plan needs the same addresses in several places. */
@@ -62,4 +62,21 @@ function vmDigits(clusterId: number, suffix: number): string {
 /** Returns the ASN of a node's BGP speaker, from the 32-bit private range. */
 export function nodeAsn(clusterId: number, suffix: number): number {
   return 4_210_000_000 + clusterId * 1000 + suffix;
+}
+
+/**
+ * Returns the link-local address that an interface derives from its MAC address (modified EUI-64, RFC 4291 appendix A):
+ * `fe80::be24:11ff:fe10:1011` for `bc:24:11:10:10:11`. Undefined without a MAC address.
+ */
+export function linkLocalAddress({ macAddress }: Pick<NodePlan, "macAddress">): string | undefined {
+  if (!macAddress) return undefined;
+  const bytes = macAddress.split(":").map((byte) => Number.parseInt(byte, 16));
+  const [a = 0, b = 0, c = 0, d = 0, e = 0, f = 0] = bytes;
+  const groups = [
+    [a ^ 0x02, b],
+    [c, 0xff],
+    [0xfe, d],
+    [e, f],
+  ].map(([high = 0, low = 0]) => ((high << 8) | low).toString(16));
+  return parseRange(`fe80::${groups.join(":")}`).cidr.replace("/128", "");
 }

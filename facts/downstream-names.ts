@@ -1,4 +1,4 @@
-import { sha256 } from "./checksums.ts";
+import { sha256 } from "../io/checksums.ts";
 import type { KubernetesObject } from "./facts.ts";
 
 /** Label that Cluster API requires on all objects of a cluster. */

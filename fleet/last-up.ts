@@ -5,7 +5,7 @@
 import { existsSync, globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { chartsFolder } from "../catalogue/charts/archive.ts";
-import { imagesFolder, sha256 } from "../facts/checksums.ts";
+import { imagesFolder, sha256 } from "../io/checksums.ts";
 import { sharedStack } from "../stacks/names.ts";
 import type { Work } from "./commands/context.ts";
 import type { EngineStack } from "./engine.ts";
@@ -22,7 +22,7 @@ const root = join(import.meta.dirname, "..");
 const programFiles = [
   "index.ts",
   "package-lock.json",
-  "{config,stacks,components,catalogue,machines,operations,facts,sdks}/**/*.{ts,js,json}",
+  "{config,stacks,components,catalogue,machines,operations,facts,io,sdks}/**/*.{ts,js,json}",
 ];
 
 /** Computed at the start, because the files can change while the loaded program runs. */

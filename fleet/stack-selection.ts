@@ -3,10 +3,10 @@ import { join } from "node:path";
 import { checkStackFiles, type StackFiles, stackFileName } from "../config/load.ts";
 import { ConfigError, type Problem } from "../config/problems.ts";
 import { suggestion } from "../config/suggest.ts";
-import { credentialProblems } from "../stacks/credentials.ts";
 import { sharedStack } from "../stacks/names.ts";
-import { type ClusterPlan, checkCluster, problemsOfOthers } from "../stacks/plan.ts";
-import { expectedSecrets, missingSecrets } from "../stacks/secrets.ts";
+import { credentialProblems } from "../stacks/plan/credentials.ts";
+import { type ClusterPlan, checkCluster, problemsOfOthers } from "../stacks/plan/plan.ts";
+import { expectedSecrets, missingSecrets } from "../stacks/plan/secrets.ts";
 import { type FleetRequest, UsageError } from "./arguments.ts";
 import { configKeys } from "./work-copy.ts";
 

@@ -1,5 +1,5 @@
 import { isCiliumTestedWith, kubernetesRange, latestPatch, minorNumber, minorOf } from "../config/compatibility.ts";
-import { type ClusterVersions, upgradeOrder } from "../operations/upgrade-order.ts";
+import { type ClusterVersions, upgradeOrder } from "../operations/upgrade/upgrade-order.ts";
 
 export type ReleaseVersions = Required<ClusterVersions>;
 

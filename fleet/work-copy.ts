@@ -14,8 +14,8 @@ import { dirname, join } from "node:path";
 import { parse, stringify } from "yaml";
 import { chartsFolder } from "../catalogue/charts/archive.ts";
 import { stackFileName, stackFilesIn } from "../config/load.ts";
-import { imagesFolder } from "../facts/checksums.ts";
-import { writeAtomically } from "../facts/write-atomically.ts";
+import { imagesFolder } from "../io/checksums.ts";
+import { writeAtomically } from "../io/write-atomically.ts";
 import type { Folders } from "./folders.ts";
 
 /** Top-level keys that the engine writes into a stack file. */

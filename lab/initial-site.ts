@@ -1,7 +1,7 @@
-import { planAddresses } from "../components/network/addresses.ts";
 import { schematicId, schematicOf } from "../components/talos-image/schematic.ts";
 import type { ClusterConfig, Release, SharedConfig } from "../config/index.ts";
 import { planNodes } from "../machines/nodes/node-plan.ts";
+import { planAddresses } from "../stacks/plan/network/addresses.ts";
 import type { HostState, ProxmoxState } from "./proxmox/state.ts";
 import type { MachineHardware } from "./talos/interface.ts";
 import { factoryRouter, type RouterState } from "./vyos/router.ts";

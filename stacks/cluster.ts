@@ -4,7 +4,6 @@ import { machineRequirements } from "../catalogue/addon-plan.ts";
 import { refuseRemovedStorage } from "../catalogue/delivery/removed-storage.ts";
 import { removalHooks } from "../components/downstream-clusters/deletion-hooks.ts";
 import { DownstreamClusters } from "../components/downstream-clusters.ts";
-import { downstreamRouterOf, routerKey, routerOf } from "../components/network/router-access.ts";
 import { Network } from "../components/network.ts";
 import { PlatformAddons } from "../components/platform-addons.ts";
 import { TalosCluster } from "../components/talos-cluster.ts";
@@ -15,26 +14,14 @@ import { ConfigError, clusterKey, locate, type StackFiles, stackFileName } from 
 import type { Release } from "../config/shared.ts";
 import type { ClusterFacts, Deployed, NodePlan } from "../facts/facts.ts";
 import type { Leftovers, UnfinishedVm } from "../machines/proxmox/leftovers.ts";
-import { withRunningVersions } from "../operations/deployed-nodes.ts";
-import type { DeployedStack } from "../operations/deployed-stack.ts";
-import { rejectUnlessDestroyed } from "../operations/rejection.ts";
-import { isCiliumFirst } from "../operations/upgrade-order.ts";
-import { provideCharts } from "./charts.ts";
-import { deployedIn } from "./deployed.ts";
-import { removedRouterWarnings, schedulingWarnings } from "./fixed-settings.ts";
-import { listGuests } from "./guests.ts";
-import { threadWarnings } from "./host-capacity.ts";
-import type { Outputs, ProgramOptions } from "./options.ts";
-import { checkCluster, planCluster } from "./plan.ts";
-import type { ProxmoxProvider } from "./proxmox-provider.ts";
-import { readSecrets } from "./read-secrets.ts";
-import { readStateOf } from "./read-state.ts";
-import { checkRunningNodes } from "./running-nodes.ts";
-import { expectedSecrets } from "./secrets.ts";
-import { publishedImages } from "./shared.ts";
-import { readShared } from "./shared-facts.ts";
-import { holdRelease, isSameRelease } from "./staging.ts";
-import { addonWarnings, releaseWarnings } from "./version-changes.ts";
+import type { DeployedStack } from "../operations/guards/deployed-stack.ts";
+import { rejectUnlessDestroyed } from "../operations/guards/rejection.ts";
+import { withRunningVersions } from "../operations/nodes/deployed-nodes.ts";
+import { isCiliumFirst } from "../operations/upgrade/upgrade-order.ts";
+import { removedRouterWarnings, schedulingWarnings } from "./checks/fixed-settings.ts";
+import { checkRunningNodes } from "./checks/running-nodes.ts";
+import { holdRelease, isSameRelease } from "./checks/staging.ts";
+import { addonWarnings, releaseWarnings } from "./checks/version-changes.ts";
 import {
   hasVms,
   lostVmWarnings,
@@ -42,7 +29,20 @@ import {
   reusedIdProblems,
   templateWarnings,
   vmsOf,
-} from "./vm-id-conflicts.ts";
+} from "./checks/vm-id-conflicts.ts";
+import type { Outputs, ProgramOptions } from "./options.ts";
+import { provideCharts } from "./plan/charts.ts";
+import { threadWarnings } from "./plan/host-capacity.ts";
+import { downstreamRouterOf, routerKey, routerOf } from "./plan/network/router-access.ts";
+import { checkCluster, planCluster } from "./plan/plan.ts";
+import { expectedSecrets } from "./plan/secrets.ts";
+import type { ProxmoxProvider } from "./proxmox-provider.ts";
+import { deployedIn } from "./read/deployed.ts";
+import { listGuests } from "./read/guests.ts";
+import { readSecrets } from "./read/read-secrets.ts";
+import { readStateOf } from "./read/read-state.ts";
+import { readShared } from "./read/shared-facts.ts";
+import { publishedImages } from "./shared.ts";
 
 interface ClusterArgs
   extends Required<Pick<ProgramOptions, "folder" | "destroying" | "afterShared">>,

@@ -1,14 +1,14 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { StackFiles } from "../config/load.ts";
 import { ConfigError, type Problem } from "../config/problems.ts";
+import { guardedStack } from "./guards/stack-guard.ts";
+import { registerAllResources } from "./guards/whole-program.ts";
 import type { Outputs, ProgramOptions } from "./options.ts";
-import { checkCluster, problemsOfOthers, readSite } from "./plan.ts";
-import { readSecrets } from "./read-secrets.ts";
-import { expectedSecrets } from "./secrets.ts";
+import { checkCluster, problemsOfOthers, readSite } from "./plan/plan.ts";
+import { expectedSecrets } from "./plan/secrets.ts";
+import { readSecrets } from "./read/read-secrets.ts";
 import { omitSourcePositions } from "./source-positions.ts";
-import { guardedStack } from "./stack-guard.ts";
 import { replaceStructCodec } from "./struct-codec.ts";
-import { registerAllResources } from "./whole-program.ts";
 
 /**
  * Runs the program of the current stack: `shared`, or a cluster.

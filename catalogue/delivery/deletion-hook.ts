@@ -1,9 +1,9 @@
 /** Rejects deletions that would lose data, or delete objects that only Git manages now. */
 import * as pulumi from "@pulumi/pulumi";
 import { groupOf } from "../../facts/facts.ts";
-import type { DeployedStack } from "../../operations/deployed-stack.ts";
-import { hookLog, resourceHook, valueForHook } from "../../operations/hooks.ts";
-import { readNames, readVolumes, type Volume } from "../../operations/persistent-volumes.ts";
+import { readNames, readVolumes, type Volume } from "../../operations/clients/persistent-volumes.ts";
+import type { DeployedStack } from "../../operations/guards/deployed-stack.ts";
+import { hookLog, resourceHook, valueForHook } from "../../operations/hooks/hooks.ts";
 import type { KubernetesObject } from "../addon.ts";
 import { catalogue } from "../addons/index.ts";
 import {

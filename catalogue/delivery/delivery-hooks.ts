@@ -26,9 +26,9 @@ import {
   revertProtection,
 } from "../../operations/addons/helm-records.ts";
 import { type ProfileChart, waitForProfile } from "../../operations/addons/sveltos-wait.ts";
-import type { DeployedStack } from "../../operations/deployed-stack.ts";
-import { readOnce, resourceHook, whenKnown } from "../../operations/hooks.ts";
-import { namespaceHooks } from "../../operations/live-namespaces.ts";
+import type { DeployedStack } from "../../operations/guards/deployed-stack.ts";
+import { namespaceHooks } from "../../operations/guards/live-namespaces.ts";
+import { readOnce, resourceHook, whenKnown } from "../../operations/hooks/hooks.ts";
 import type { AddonPlan, ClusterFacts, Delivery } from "../addon.ts";
 import { catalogue } from "../addons/index.ts";
 import { namespacesOf } from "../namespaces.ts";

@@ -14,7 +14,7 @@ import {
   placeOf,
   readerWith,
 } from "../../operations/addons/git-readers.ts";
-import { readOnce, refusalHook } from "../../operations/hooks.ts";
+import { readOnce, refusalHook } from "../../operations/hooks/hooks.ts";
 import type { AddonPlan, Delivery } from "../addon.ts";
 import { namespacesOf } from "../namespaces.ts";
 import type { PlatformHookArgs } from "./deletion-hook.ts";

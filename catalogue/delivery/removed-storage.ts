@@ -1,5 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
-import { readVolumes } from "../../operations/persistent-volumes.ts";
+import { readVolumes } from "../../operations/clients/persistent-volumes.ts";
 import { catalogue } from "../addons/index.ts";
 import { type Context, deletionRiskOf, describeLoss } from "../lost-volumes.ts";
 

@@ -1,7 +1,7 @@
 import type * as pulumi from "@pulumi/pulumi";
 import { valueAt } from "../../config/schema-tree.ts";
 import { type Claim, readClaims, readStatefulSet, statefulSetNames } from "../../operations/addons/volumes.ts";
-import { refusalHook, valueForHook } from "../../operations/hooks.ts";
+import { refusalHook, valueForHook } from "../../operations/hooks/hooks.ts";
 import { catalogue } from "../addons/index.ts";
 import { partialDeletionHint } from "../lost-volumes.ts";
 import { pauseStep, releaseIn } from "./release-inputs.ts";

@@ -1,7 +1,7 @@
 import type * as pulumi from "@pulumi/pulumi";
 import { deleteStorageClasses } from "../../operations/addons/volumes.ts";
-import { refusalHook, valueForHook } from "../../operations/hooks.ts";
-import { readVolumes } from "../../operations/persistent-volumes.ts";
+import { readVolumes } from "../../operations/clients/persistent-volumes.ts";
+import { refusalHook, valueForHook } from "../../operations/hooks/hooks.ts";
 import { catalogue } from "../addons/index.ts";
 import { classChanges } from "../chart-classes.ts";
 import { describeLoss, partialDeletionHint } from "../lost-volumes.ts";

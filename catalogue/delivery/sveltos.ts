@@ -5,7 +5,7 @@
  * the same version and values is adopted), examples/; projectsveltos.github.io/sveltos/template/template/ (annotation
  * `projectsveltos.io/template` on a ConfigMap whose content is a template).
  */
-import { sha256 } from "../../facts/checksums.ts";
+import { sha256 } from "../../io/checksums.ts";
 import type { Addon, AddonPlan, ClusterFacts, KubernetesObject } from "../addon.ts";
 import { manifestsUrl } from "../charts/archive.ts";
 import { type DeliveredAddon, type DeliveredChart, deliveredBy, hasChart, partOf } from "./delivered.ts";

@@ -5,9 +5,9 @@ import { deletionProblem } from "../../catalogue/delivery/left-in-git.ts";
 import { describeLoss, partialDeletionHint } from "../../catalogue/lost-volumes.ts";
 import { messageOf } from "../../facts/message.ts";
 import { enginesWithGit, gitReaders } from "../../operations/addons/git-readers.ts";
+import { readVolumes } from "../../operations/clients/persistent-volumes.ts";
 import { clusterRemoval } from "../../operations/downstream/delete-cluster.ts";
-import { hookLog, valueForHook, whenKnown } from "../../operations/hooks.ts";
-import { readVolumes } from "../../operations/persistent-volumes.ts";
+import { hookLog, valueForHook, whenKnown } from "../../operations/hooks/hooks.ts";
 import type { DownstreamObjects } from "./cluster-plan.ts";
 import { platformApiVersion } from "./crossplane/definition.ts";
 

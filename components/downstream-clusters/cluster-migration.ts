@@ -13,7 +13,7 @@ import {
   tenantType,
   waitUntilReleased,
 } from "../../operations/downstream/tenant-clusters.ts";
-import { hookLog, resourceHook, whenKnown } from "../../operations/hooks.ts";
+import { hookLog, resourceHook, whenKnown } from "../../operations/hooks/hooks.ts";
 import type { ClusterDeletion, DeletionArgs } from "./cluster-deletion.ts";
 import type { DownstreamObjects } from "./cluster-plan.ts";
 

@@ -11,8 +11,8 @@ import {
   type ReleasePlace,
   removeRecords,
 } from "../../operations/addons/helm-records.ts";
-import { hookLog, refusalHook, resourceHook, whenKnown } from "../../operations/hooks.ts";
-import { namespaceHooks } from "../../operations/live-namespaces.ts";
+import { namespaceHooks } from "../../operations/guards/live-namespaces.ts";
+import { hookLog, refusalHook, resourceHook, whenKnown } from "../../operations/hooks/hooks.ts";
 import { clusterDeletion, type DeletionArgs } from "./cluster-deletion.ts";
 import { type ClusterHooks, clusterHooks } from "./cluster-migration.ts";
 import { type DownstreamObjects, repositoryObjects } from "./cluster-plan.ts";

@@ -16,7 +16,7 @@ import {
   placeOf,
   unpruned,
 } from "../../operations/addons/git-readers.ts";
-import { readOnce, refusalHook } from "../../operations/hooks.ts";
+import { readOnce, refusalHook } from "../../operations/hooks/hooks.ts";
 
 /**
  * Creates the hook that runs before Pulumi creates one of the objects. A preview only warns. The hook checks all

@@ -3,8 +3,8 @@
  * peers that announce an address. The result is text for users, and a plan that can be applied.
  */
 import type { RouterConfig } from "../../config/index.ts";
+import { linkLocalAddress } from "../../facts/addressing.ts";
 import type { AddressPlan, NodePlan } from "../../facts/facts.ts";
-import { linkLocalAddress } from "./bgp.ts";
 import { frrText } from "./router-frr.ts";
 import type { Router, RouterVlan } from "./router-model.ts";
 import { planVyos, type VyosPlan, vyosCommands } from "./router-vyos.ts";

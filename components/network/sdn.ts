@@ -1,7 +1,8 @@
 /** Objects of a cluster in the shared SDN zone. */
-import { sha256 } from "../../facts/checksums.ts";
+
 import type { AddressPlan } from "../../facts/facts.ts";
 import { nthAddress, parseRange } from "../../facts/ranges.ts";
+import { sha256 } from "../../io/checksums.ts";
 
 export type SdnPlan = NonNullable<ReturnType<typeof planSdn>>;
 

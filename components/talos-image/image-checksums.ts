@@ -2,9 +2,9 @@
 import { join } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
 import type { Release } from "../../config/index.ts";
-import { imagePrefix, imagesFolder, readChecksums, recordChecksum } from "../../facts/checksums.ts";
-import { hashOf, type Route, Unavailable } from "../../facts/download.ts";
-import { digestOf } from "../../facts/registry.ts";
+import { imagePrefix, imagesFolder, readChecksums, recordChecksum } from "../../io/checksums.ts";
+import { hashOf, type Route, Unavailable } from "../../io/download.ts";
+import { digestOf } from "../../io/registry.ts";
 import { reasonOf, run, ToolError } from "../../machines/tools/run-tool.ts";
 import { imagerImage, publishedInstaller, withoutDigest } from "./image-names.ts";
 

@@ -1,6 +1,6 @@
 /** Content of a boot image in addition to plain Talos, and the ID that identifies it. */
 import type { Release } from "../../config/index.ts";
-import { sha256 } from "../../facts/checksums.ts";
+import { sha256 } from "../../io/checksums.ts";
 
 export interface Schematic {
   extraKernelArguments: string[];

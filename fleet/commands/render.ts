@@ -1,8 +1,8 @@
 import { join, resolve } from "node:path";
 import { checkStackFiles } from "../../config/load.ts";
 import { ConfigError } from "../../config/problems.ts";
-import { imagesFolder, pinnedImages } from "../../facts/checksums.ts";
-import { planCluster } from "../../stacks/plan.ts";
+import { imagesFolder, pinnedImages } from "../../io/checksums.ts";
+import { planCluster } from "../../stacks/plan/plan.ts";
 import type { RenderRequest } from "../arguments.ts";
 import { repositoryPart } from "../render/git-repository.ts";
 import {

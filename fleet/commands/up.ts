@@ -1,10 +1,10 @@
 import { existsSync } from "node:fs";
 import { ConfigError } from "../../config/problems.ts";
-import { waitForNodes } from "../../operations/node-states.ts";
-import { deployedIn } from "../../stacks/deployed.ts";
+import { waitForNodes } from "../../operations/health/node-states.ts";
+import { vmsOf } from "../../stacks/checks/vm-id-conflicts.ts";
 import { lostVm, sharedStack } from "../../stacks/names.ts";
-import { type ClusterPlan, checkCluster } from "../../stacks/plan.ts";
-import { vmsOf } from "../../stacks/vm-id-conflicts.ts";
+import { type ClusterPlan, checkCluster } from "../../stacks/plan/plan.ts";
+import { deployedIn } from "../../stacks/read/deployed.ts";
 import { type EngineStack, type OperationOptions, projectName, type StackOutputs } from "../engine.ts";
 import { setLabSecrets } from "../lab/random-secrets.ts";
 import { clearLastUp, isUpToDate, recordUp } from "../last-up.ts";

@@ -1,8 +1,8 @@
 import { minorOf } from "../../config/compatibility.ts";
 import { clusterKey, sharedKey, stackFileName } from "../../config/load.ts";
 import type { Release } from "../../config/shared.ts";
+import { waitingFor } from "../../stacks/checks/staging.ts";
 import { sharedStack } from "../../stacks/names.ts";
-import { waitingFor } from "../../stacks/staging.ts";
 import { type FleetRequest, fleetCommand, type UpgradeRequest, UsageError } from "../arguments.ts";
 import { foldersOf, projectFolder } from "../folders.ts";
 import type { FleetOutcome, StackOutcome } from "../outcome.ts";

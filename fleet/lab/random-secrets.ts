@@ -3,9 +3,9 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse, stringify } from "yaml";
 import { stackFileName } from "../../config/load.ts";
-import { writeAtomically } from "../../facts/write-atomically.ts";
-import type { ClusterPlan } from "../../stacks/plan.ts";
-import { expectedSecrets } from "../../stacks/secrets.ts";
+import { writeAtomically } from "../../io/write-atomically.ts";
+import type { ClusterPlan } from "../../stacks/plan/plan.ts";
+import { expectedSecrets } from "../../stacks/plan/secrets.ts";
 import type { Folders } from "../folders.ts";
 
 /**

@@ -7,7 +7,7 @@ import { type RepositoryFolders, repositoryFolders } from "../../catalogue/deliv
 import { sveltosAddons, sveltosProfiles } from "../../catalogue/delivery/sveltos.ts";
 import { clusterObjects } from "../../components/downstream-clusters/cluster-plan.ts";
 import type { ClusterFacts } from "../../facts/facts.ts";
-import type { Downstream } from "../../stacks/downstream.ts";
+import type { Downstream } from "../../stacks/plan/downstream/downstream.ts";
 
 export interface RepositoryPart {
   /** Folders that only contain rendered files. */

@@ -11,11 +11,11 @@ import { downstreamData } from "../../catalogue/lost-volumes.ts";
 import { deployedDownstream } from "../../components/downstream-clusters/deployed.ts";
 import type { ClusterConfig } from "../../config/index.ts";
 import { annotated } from "../../facts/annotated.ts";
-import { checksumsFile, imagesFolder } from "../../facts/checksums.ts";
 import type { ClusterFacts } from "../../facts/facts.ts";
+import { checksumsFile, imagesFolder } from "../../io/checksums.ts";
 import { isPruneDisabled, unpruned } from "../../operations/addons/git-readers.ts";
-import type { Downstream } from "../../stacks/downstream.ts";
-import { stepProblem } from "../../stacks/version-changes.ts";
+import { stepProblem } from "../../stacks/checks/version-changes.ts";
+import type { Downstream } from "../../stacks/plan/downstream/downstream.ts";
 import { firstLine } from "./git-repository.ts";
 
 type Files = Readonly<Record<string, string>>;

@@ -1,5 +1,5 @@
 import { existsSync, readFileSync } from "node:fs";
-import { writeAtomically } from "../../facts/write-atomically.ts";
+import { writeAtomically } from "../../io/write-atomically.ts";
 import { type DeploymentResource, identityOf } from "./identities.ts";
 import type { ExportedState, PendingOperation } from "./repair.ts";
 

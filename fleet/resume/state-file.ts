@@ -3,7 +3,7 @@ import { homedir } from "node:os";
 import { dirname, join } from "node:path";
 import { parse } from "yaml";
 import { z } from "zod";
-import { writeAtomically } from "../../facts/write-atomically.ts";
+import { writeAtomically } from "../../io/write-atomically.ts";
 import type { ExportedState } from "./repair.ts";
 
 /**

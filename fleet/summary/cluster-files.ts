@@ -1,6 +1,6 @@
 import { mkdirSync, rmSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { writeAtomically } from "../../facts/write-atomically.ts";
+import { writeAtomically } from "../../io/write-atomically.ts";
 import type { StackOutputs } from "../engine.ts";
 import type { Folders } from "../folders.ts";
 import type { ExportedState } from "../resume/repair.ts";

@@ -4,7 +4,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { parse } from "yaml";
 import { z } from "zod";
 import type { ClusterFacts, VmPlan } from "../../facts/facts.ts";
-import { queryCluster } from "../../operations/query-cluster.ts";
+import { queryCluster } from "../../operations/clients/query-cluster.ts";
 
 /** Certificates are reported this long before they expire. */
 const noticeDays = 60;

@@ -1,5 +1,5 @@
+import { queryCluster } from "../../operations/clients/query-cluster.ts";
 import { describeMachines, type Machine, parseMachines, resourceTypes } from "../../operations/downstream/machines.ts";
-import { queryCluster } from "../../operations/query-cluster.ts";
 
 /** Reads the status of the machines of downstream clusters from a management cluster, as text by cluster. */
 export async function readDownstreamStates(

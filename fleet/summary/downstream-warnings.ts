@@ -3,7 +3,7 @@
  * Source: github.com/argoproj/argo-cd, v3.2.3: pkg/apis/application/v1alpha1/types.go (`status.conditions`; a
  * ComparisonError prevents it from reading the folder).
  */
-import { queryCluster } from "../../operations/query-cluster.ts";
+import { queryCluster } from "../../operations/clients/query-cluster.ts";
 import { noMachines } from "./downstream-states.ts";
 import type { ClusterSummary } from "./stack-summary.ts";
 

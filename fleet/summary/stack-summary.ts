@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { z } from "zod";
 import type { Versions } from "../../facts/facts.ts";
-import { readNodeStates } from "../../operations/node-states.ts";
+import { readNodeStates } from "../../operations/health/node-states.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import type { StackOutputs } from "../engine.ts";
 import type { Folders } from "../folders.ts";

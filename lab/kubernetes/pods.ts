@@ -1,5 +1,5 @@
 import { annotated } from "../../facts/annotated.ts";
-import { sha256 } from "../../facts/checksums.ts";
+import { sha256 } from "../../io/checksums.ts";
 import { configVersion } from "../talos/configuration.ts";
 import type { KubernetesObject, RunningNode } from "../talos/interface.ts";
 import type { ClusterApi } from "./api.ts";

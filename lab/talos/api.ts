@@ -1,6 +1,6 @@
-import { sha256 } from "../../facts/checksums.ts";
 import { messageOf } from "../../facts/message.ts";
-import { changedPathsOf, documentsOf } from "../../operations/configuration-diff.ts";
+import { sha256 } from "../../io/checksums.ts";
+import { changedPathsOf, documentsOf } from "../../operations/configuration/configuration-diff.ts";
 import type { World } from "../world/world.ts";
 import { type ClientCredentials, handshakeError, verifyHandshake } from "./client-credentials.ts";
 import { changesThatReboot, factsOf } from "./configuration.ts";

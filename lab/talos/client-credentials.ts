@@ -1,5 +1,5 @@
 import { createPrivateKey, createPublicKey, X509Certificate } from "node:crypto";
-import { sha256 } from "../../facts/checksums.ts";
+import { sha256 } from "../../io/checksums.ts";
 import { TalosError } from "./errors.ts";
 
 /** Credentials of a caller of the Talos API; all PEM, base64 encoded. */

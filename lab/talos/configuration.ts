@@ -1,5 +1,5 @@
-import { sha256 } from "../../facts/checksums.ts";
-import { changedPaths, documentsOf } from "../../operations/configuration-diff.ts";
+import { sha256 } from "../../io/checksums.ts";
+import { changedPaths, documentsOf } from "../../operations/configuration/configuration-diff.ts";
 import type { Yaml } from "./interface.ts";
 import type { ConfigurationFacts } from "./state.ts";
 

@@ -1,5 +1,5 @@
-import { sha256 } from "../../facts/checksums.ts";
 import { contains, parseRange } from "../../facts/ranges.ts";
+import { sha256 } from "../../io/checksums.ts";
 import type { World } from "../world/world.ts";
 import { TalosError } from "./errors.ts";
 import type { ConfigurationFacts, EtcdCluster, EtcdMember, Machine, TalosPart } from "./state.ts";

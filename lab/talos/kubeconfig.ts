@@ -1,4 +1,4 @@
-import { documentsOf } from "../../operations/configuration-diff.ts";
+import { documentsOf } from "../../operations/configuration/configuration-diff.ts";
 import { issueAdminCertificate } from "./certificate.ts";
 import { type ClientCredentials, decode, encode } from "./client-credentials.ts";
 import type { Yaml } from "./interface.ts";

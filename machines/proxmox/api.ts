@@ -1,5 +1,5 @@
 /** Requests to Proxmox VE that its Pulumi provider does not offer, with the provider's settings from the environment. */
-import { useSystemNetwork } from "../../facts/system-network.ts";
+import { useSystemNetwork } from "../../io/system-network.ts";
 import { waitUntil } from "../wait.ts";
 
 interface ProxmoxServer {

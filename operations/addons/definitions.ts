@@ -1,5 +1,5 @@
 /** Definitions of custom resources in a running cluster. */
-import { fieldManager, withKubectl } from "../kubectl.ts";
+import { fieldManager, withKubectl } from "../clients/kubectl.ts";
 
 export async function applyDefinitions(addon: string, items: readonly unknown[], kubeconfig: string): Promise<void> {
   await withKubectl(kubeconfig, `cannot update the definitions of add-on ${addon}`, async (kubectl, write) => {

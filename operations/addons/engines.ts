@@ -1,5 +1,5 @@
 /** Changes the objects by which Argo CD, Flux and Sveltos install an add-on, before Pulumi deletes them. */
-import { listType, patchObject, withKubectl } from "../kubectl.ts";
+import { listType, patchObject, withKubectl } from "../clients/kubectl.ts";
 
 /** Resource types of these objects. */
 export const engineTypes = {

@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { ExpectedSecret, KubernetesObject } from "../../facts/facts.ts";
-import { refusalHook, valueForHook, whenKnown } from "../hooks.ts";
-import { type Kubectl, readObject, withKubectl } from "../kubectl.ts";
+import { type Kubectl, readObject, withKubectl } from "../clients/kubectl.ts";
+import { refusalHook, valueForHook, whenKnown } from "../hooks/hooks.ts";
 
 /**
  * Creates a hook for new and changed Secrets. It rejects a changed encryption key, because existing data could no

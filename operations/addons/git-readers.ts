@@ -9,7 +9,7 @@
  * pkg/sync/sync_context.go (`pruneObject`); kustomize-controller, as above.
  */
 import { groupOf, type KubernetesObject } from "../../facts/facts.ts";
-import { listType, withKubectl } from "../kubectl.ts";
+import { listType, withKubectl } from "../clients/kubectl.ts";
 import { engineTypes } from "./engines.ts";
 
 export interface GitReader {

@@ -8,7 +8,7 @@
  * (user agent `pulumi-kubernetes/...`; the API server names the field manager after it).
  */
 import { gunzipSync, gzipSync } from "node:zlib";
-import { fieldManager, type Kubectl, listObjects, withKubectl } from "../kubectl.ts";
+import { fieldManager, type Kubectl, listObjects, withKubectl } from "../clients/kubectl.ts";
 
 export interface ReleasePlace {
   kubeconfig: string;

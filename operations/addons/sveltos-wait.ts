@@ -5,7 +5,7 @@
  */
 
 import { pause, waitUntil } from "../../machines/wait.ts";
-import { readObject, watch, withKubectl } from "../kubectl.ts";
+import { readObject, watch, withKubectl } from "../clients/kubectl.ts";
 
 interface ClusterSummary {
   spec?: { clusterProfileSpec?: { helmCharts?: ProfileChart[] } };

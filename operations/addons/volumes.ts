@@ -1,5 +1,5 @@
 /** Claims, StatefulSets and storage classes of add-ons. Error messages begin with `purpose`. */
-import { listObjects, readObject, withKubectl } from "../kubectl.ts";
+import { listObjects, readObject, withKubectl } from "../clients/kubectl.ts";
 
 export interface Claim {
   metadata: { name: string; annotations?: Record<string, string> };

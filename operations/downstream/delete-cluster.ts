@@ -2,7 +2,7 @@
  * Deletes a `Cluster`, or the `TenantCluster` that created it, waits until Cluster API has deleted all of its machines,
  * and reports the progress. The provider would also wait, but without any messages.
  */
-import { type Kubectl, watch, watchSeconds, withKubectl } from "../kubectl.ts";
+import { type Kubectl, watch, watchSeconds, withKubectl } from "../clients/kubectl.ts";
 import { describeMachines, machinesOf, resourceTypes } from "./machines.ts";
 
 interface DeletionOptions {

@@ -8,7 +8,7 @@
  * github.com/pulumi/pulumi-kubernetes: provider/pkg/provider (those of Pulumi begin with `pulumi-kubernetes`).
  */
 
-import { listObjects, withKubectl } from "../kubectl.ts";
+import { listObjects, withKubectl } from "../clients/kubectl.ts";
 import { resourceTypes } from "./machines.ts";
 
 /** Prefixes of the field managers' names. */

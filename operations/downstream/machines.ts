@@ -5,7 +5,7 @@
  */
 
 import { clusterLabel } from "../../facts/downstream-names.ts";
-import type { Kubectl } from "../kubectl.ts";
+import type { Kubectl } from "../clients/kubectl.ts";
 
 /** Full resource types, because other API groups also have machines and clusters. */
 export const resourceTypes = {

@@ -8,7 +8,7 @@
  */
 
 import { waitUntil } from "../../machines/wait.ts";
-import { type Kubectl, watch, watchSeconds } from "../kubectl.ts";
+import { type Kubectl, watch, watchSeconds } from "../clients/kubectl.ts";
 import { describeMachines, type Machine, machinesOf, resourceTypes } from "./machines.ts";
 import type { ReplaceRequest } from "./replace-request.ts";
 

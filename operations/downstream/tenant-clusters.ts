@@ -2,7 +2,7 @@
 import { platformGroup } from "../../facts/downstream-names.ts";
 import type { KubernetesObject } from "../../facts/facts.ts";
 import { waitUntil } from "../../machines/wait.ts";
-import { listObjects, patchObject, withKubectl } from "../kubectl.ts";
+import { listObjects, patchObject, withKubectl } from "../clients/kubectl.ts";
 
 export const tenantType = `tenantclusters.${platformGroup}`;
 const wrappers = "objects.kubernetes.m.crossplane.io";

@@ -1,11 +1,11 @@
 /** Finds the clusters that use the stack `shared`: they boot its images and use its SDN zone. */
 import * as pulumi from "@pulumi/pulumi";
 import type { ClusterConfig, SharedConfig, StackFiles } from "../../config/index.ts";
-import { isEmpty, type State } from "../deployed.ts";
-import { listGuests } from "../guests.ts";
+import { nodesWithVms, wrongBackendHint } from "../checks/vm-id-conflicts.ts";
 import { sharedStack } from "../names.ts";
-import { readStateOf } from "../read-state.ts";
-import { nodesWithVms, wrongBackendHint } from "../vm-id-conflicts.ts";
+import { isEmpty, type State } from "../read/deployed.ts";
+import { listGuests } from "../read/guests.ts";
+import { readStateOf } from "../read/read-state.ts";
 
 export type Clusters = Record<string, ClusterConfig>;
 

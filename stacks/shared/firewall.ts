@@ -5,7 +5,7 @@ import * as pulumi from "@pulumi/pulumi";
 import type { SharedConfig } from "../../config/index.ts";
 import { canonicalAddress, nthSubnet, parseRange } from "../../facts/ranges.ts";
 import { ProxmoxApi } from "../../machines/proxmox/api.ts";
-import { resourceHook, whenKnown } from "../../operations/hooks.ts";
+import { resourceHook, whenKnown } from "../../operations/hooks/hooks.ts";
 
 /**
  * Enables the firewall of the data center, which also enables the firewall of every host. Never disables it, because

@@ -3,7 +3,7 @@ import { Evpn as Controller } from "@muhlba91/pulumi-proxmoxve/sdn/controller/ev
 import { Evpn as Zone } from "@muhlba91/pulumi-proxmoxve/sdn/zone/evpn.js";
 import type * as pulumi from "@pulumi/pulumi";
 import type { SharedConfig } from "../../config/index.ts";
-import { sha256 } from "../../facts/checksums.ts";
+import { sha256 } from "../../io/checksums.ts";
 
 /**
  * Creates the EVPN zone that all clusters in SDN mode share, and its controller. Proxmox VE keeps SDN changes pending

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { readStackFiles } from "../../config/load.ts";
 import { ConfigError } from "../../config/problems.ts";
 import type { WorldState } from "../../lab/world/state.ts";
-import { planCluster } from "../../stacks/plan.ts";
+import { planCluster } from "../../stacks/plan/plan.ts";
 import { hooksEnded } from "../lab/support/kill-engine.ts";
 import { type PulumiCommand, runPulumi } from "../lab/support/plain-pulumi.ts";
 import { silent, TestSite } from "../lab/support/site.ts";

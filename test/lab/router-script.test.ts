@@ -1,9 +1,6 @@
 import assert from "node:assert/strict";
 import { after, before, beforeEach, describe, it } from "mocha";
-import { planAddresses } from "../../components/network/addresses.ts";
-import { planDownstreamAddresses } from "../../components/network/downstream.ts";
 import { vyosPlan } from "../../components/network/router.ts";
-import { downstreamVyosPlan } from "../../components/network/router-downstream.ts";
 import { applyCommand, removeCommand, routerScript } from "../../components/network/router-script.ts";
 import type { VyosPlan } from "../../components/network/router-vyos.ts";
 import { downstreamSchema } from "../../config/downstream.ts";
@@ -17,6 +14,9 @@ import { schemaOf } from "../../lab/vyos/schema.ts";
 import { routersOf, vyosTool } from "../../lab/vyos/tool.ts";
 import { emptyWorld } from "../../lab/world/store.ts";
 import { World } from "../../lab/world/world.ts";
+import { planAddresses } from "../../stacks/plan/network/addresses.ts";
+import { planDownstreamAddresses } from "../../stacks/plan/network/downstream.ts";
+import { downstreamVyosPlan } from "../../stacks/plan/network/router-downstream.ts";
 import { testCluster, testShared } from "../support/site.ts";
 
 const host = "10.0.0.1";

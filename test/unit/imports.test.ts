@@ -5,7 +5,7 @@ import { dirname, join, resolve, sep } from "node:path";
 import { nodeFlags } from "../../tools/node-flags.js";
 
 /** A folder can only import from later ones. */
-const folders = ["stacks", "components", "catalogue", "operations", "machines", "facts", "config"];
+const folders = ["stacks", "components", "catalogue", "operations", "machines", "facts", "io", "config"];
 const root = resolve(import.meta.dirname, "../..");
 
 describe("imports", () => {
@@ -25,7 +25,7 @@ describe("imports", () => {
 
   it("of the clients for kubectl and talosctl are only in operations, which acts on running clusters", () => {
     const clients =
-      /from "[./]+\/operations\/(kubectl|talosctl|cluster-tools|kubernetes-nodes)\.ts"|\bquickKubectl\b|\("kubectl",/;
+      /from "[./]+\/operations\/clients\/(kubectl|talosctl|cluster-tools|kubernetes-nodes)\.ts"|\bquickKubectl\b|\("kubectl",/;
     // Pulumi runs the files in `lifecycle` as programs. They cannot move, because states contain their paths.
     const files = globSync("{stacks,components,catalogue,fleet}/**/*.ts", { cwd: root, exclude: ["**/lifecycle/*"] });
     assert.deepEqual(

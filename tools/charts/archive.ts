@@ -3,7 +3,7 @@ import { spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { Unavailable } from "../../facts/download.ts";
+import { Unavailable } from "../../io/download.ts";
 
 /**
  * Unpacks an archive temporarily.

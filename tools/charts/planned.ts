@@ -6,7 +6,7 @@ import { catalogue } from "../../catalogue/addons/index.ts";
 import { valueKeysOf } from "../../catalogue/charts/value-keys.ts";
 import { autoscalerChart } from "../../components/downstream-clusters/autoscaler.ts";
 import type { Release } from "../../config/index.ts";
-import type { ClusterPlan } from "../../stacks/plan.ts";
+import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import { firstsOf, type NamedCluster } from "./sample-clusters.ts";
 import { variations } from "./variations.ts";
 

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import type { DownstreamConfig } from "../../config/downstream.ts";
 import type { ClusterConfig } from "../../config/index.ts";
 import { readStackFiles } from "../../config/load.ts";
-import { type ClusterPlan, planCluster } from "../../stacks/plan.ts";
+import { type ClusterPlan, planCluster } from "../../stacks/plan/plan.ts";
 
 /** A cluster with a title for messages. */
 export interface NamedCluster {

@@ -3,7 +3,7 @@ import { type Addon, type ExpectedSecret, secretPlaceholder } from "../../catalo
 import { catalogue } from "../../catalogue/addons/index.ts";
 import { readStackFiles } from "../../config/load.ts";
 import type { ClusterFacts } from "../../facts/facts.ts";
-import { planCluster } from "../../stacks/plan.ts";
+import { planCluster } from "../../stacks/plan/plan.ts";
 import { readComments } from "./comments.ts";
 import { settingsText } from "./configuration-page.ts";
 

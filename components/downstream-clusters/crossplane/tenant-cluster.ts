@@ -3,10 +3,10 @@
  * objects.
  */
 import { infrastructures } from "../../../config/downstream.ts";
-import { sha256 } from "../../../facts/checksums.ts";
 import type { DownstreamCluster } from "../../../facts/downstream-cluster.ts";
 import { sorted } from "../../../facts/downstream-names.ts";
 import type { KubernetesObject } from "../../../facts/facts.ts";
+import { sha256 } from "../../../io/checksums.ts";
 import { specificPatches } from "../../../machines/config/cluster-api-patches.ts";
 import { definition, platformApiVersion } from "./definition.ts";
 

@@ -4,10 +4,10 @@
  */
 
 import { messageOf } from "../../../facts/message.ts";
+import { withKubectl } from "../../../operations/clients/kubectl.ts";
 import { replaceMachines } from "../../../operations/downstream/replace-machines.ts";
 import type { ReplaceRequest } from "../../../operations/downstream/replace-request.ts";
-import { endWithParent } from "../../../operations/end-with-parent.ts";
-import { withKubectl } from "../../../operations/kubectl.ts";
+import { endWithParent } from "../../../operations/hooks/end-with-parent.ts";
 
 // Secrets are in the environment, because other users can read the arguments of a process.
 const request = JSON.parse(process.env.ORRERY_REPLACE ?? "{}") as ReplaceRequest;

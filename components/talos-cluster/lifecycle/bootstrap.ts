@@ -4,9 +4,9 @@
  */
 
 import { messageOf } from "../../../facts/message.ts";
-import { bootstrap } from "../../../operations/bootstrap.ts";
-import type { BootstrapRequest } from "../../../operations/bootstrap-request.ts";
-import { endWithParent } from "../../../operations/end-with-parent.ts";
+import { endWithParent } from "../../../operations/hooks/end-with-parent.ts";
+import { bootstrap } from "../../../operations/nodes/bootstrap.ts";
+import type { BootstrapRequest } from "../../../operations/nodes/bootstrap-request.ts";
 
 // Secrets are in the environment, because other users can read the arguments of a process.
 const request = JSON.parse(process.env.ORRERY_BOOTSTRAP ?? "{}") as BootstrapRequest;

@@ -4,7 +4,7 @@ import { chartsFolder } from "../../../catalogue/charts/archive.ts";
 import { readStackFiles } from "../../../config/load.ts";
 import type { FleetOutcome } from "../../../fleet/outcome.ts";
 import type { Display } from "../../../fleet/progress/display.ts";
-import { type ClusterPlan, planCluster } from "../../../stacks/plan.ts";
+import { type ClusterPlan, planCluster } from "../../../stacks/plan/plan.ts";
 import { fetchDefinitions } from "../../../tools/charts/api/api-sources.ts";
 import { definitionUrls } from "../../../tools/charts/api/definition-sources.ts";
 import type { Bag } from "../../../tools/charts/chart-files.ts";

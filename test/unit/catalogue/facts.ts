@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { ClusterConfig } from "../../../config/index.ts";
 import type { ClusterFacts } from "../../../facts/facts.ts";
-import { DeployedStack } from "../../../operations/deployed-stack.ts";
+import { DeployedStack } from "../../../operations/guards/deployed-stack.ts";
 import { clusterConfig, clusterFacts } from "../machines/fixtures.ts";
 
 const networks = {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { planAddons } from "../../../catalogue/addon-plan.ts";
 import { engineObjectsOf } from "../../../catalogue/delivery/engine-objects.ts";
 import { dataProblems } from "../../../catalogue/fixed-settings.ts";
-import { deployedIn } from "../../../stacks/deployed.ts";
+import { deployedIn } from "../../../stacks/read/deployed.ts";
 import { storage } from "./addons/planned.ts";
 import { configOf, factsOf } from "./facts.ts";
 

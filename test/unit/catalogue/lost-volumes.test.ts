@@ -3,7 +3,7 @@ import { planAddons } from "../../../catalogue/addon-plan.ts";
 import { catalogue } from "../../../catalogue/addons/index.ts";
 import { type Deletion, deletionRiskOf, describeLoss } from "../../../catalogue/lost-volumes.ts";
 import { describe as sentence } from "../../../config/problems.ts";
-import type { Volume } from "../../../operations/persistent-volumes.ts";
+import type { Volume } from "../../../operations/clients/persistent-volumes.ts";
 import { configOf, factsOf } from "./facts.ts";
 
 const volume = (claim: string, more: Partial<Volume> = {}): Volume => {

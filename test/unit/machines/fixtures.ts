@@ -3,7 +3,6 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
-import { planAddresses } from "../../../components/network/addresses.ts";
 import {
   type ClusterConfig,
   clusterKey,
@@ -14,6 +13,7 @@ import {
 } from "../../../config/index.ts";
 import type { AddressPlan, ClusterFacts } from "../../../facts/facts.ts";
 import { planNodes } from "../../../machines/nodes/node-plan.ts";
+import { planAddresses } from "../../../stacks/plan/network/addresses.ts";
 import { parseCluster } from "../../support/parse.ts";
 
 const extension = (name: string) => ({ name: `siderolabs/${name}`, image: `ghcr.io/siderolabs/${name}:1` });

@@ -14,7 +14,7 @@ import type { KubernetesObject } from "../../../../lab/talos/interface.ts";
 import type { WorldRecord } from "../../../../lab/world/state.ts";
 import { emptyWorld } from "../../../../lab/world/store.ts";
 import { World } from "../../../../lab/world/world.ts";
-import type { Kubectl } from "../../../../operations/kubectl.ts";
+import type { Kubectl } from "../../../../operations/clients/kubectl.ts";
 import { nodeOf } from "./rig.ts";
 
 const namespaced = [

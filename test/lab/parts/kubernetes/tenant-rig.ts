@@ -7,7 +7,7 @@ import { newCluster } from "../../../../lab/kubernetes/state.ts";
 import type { KubernetesObject } from "../../../../lab/talos/interface.ts";
 import { emptyWorld } from "../../../../lab/world/store.ts";
 import { World } from "../../../../lab/world/world.ts";
-import { type ClusterPlan, planCluster } from "../../../../stacks/plan.ts";
+import { type ClusterPlan, planCluster } from "../../../../stacks/plan/plan.ts";
 import { testCluster, testShared } from "../../../support/site.ts";
 import { nodeOf } from "./rig.ts";
 

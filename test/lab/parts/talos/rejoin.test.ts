@@ -5,9 +5,9 @@ import { openKubernetes } from "../../../../lab/kubernetes/open.ts";
 import { talosconfigOf } from "../../../../lab/talos/generate.ts";
 import { openLabTools } from "../../../../lab/tools/register.ts";
 import type { ToolServer } from "../../../../lab/tools/server.ts";
-import type { GateNode } from "../../../../operations/health.ts";
-import { Rejoin } from "../../../../operations/rejoin.ts";
-import { Removal } from "../../../../operations/removal.ts";
+import type { GateNode } from "../../../../operations/health/health.ts";
+import { Rejoin } from "../../../../operations/nodes/rejoin.ts";
+import { Removal } from "../../../../operations/nodes/removal.ts";
 import { address, cluster, configuration, hardware, openTestLab, type TestLab, testSecrets } from "./helpers.ts";
 
 /** The program's operations on nodes, with the lab's own `talosctl` and `kubectl` and without an engine. */

@@ -3,7 +3,7 @@ import { execFile } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, join, resolve } from "node:path";
-import { sha256 } from "../../../../facts/checksums.ts";
+import { sha256 } from "../../../../io/checksums.ts";
 import type { Clusters } from "../../../../lab/kubernetes/clusters.ts";
 import type { ClientCredentials } from "../../../../lab/talos/client-credentials.ts";
 import { talosconfigOf } from "../../../../lab/talos/generate.ts";
@@ -11,8 +11,8 @@ import type { FieldChange, KubernetesObject } from "../../../../lab/talos/interf
 import { listen } from "../../../../lab/tools/listen.ts";
 import { openLabTools } from "../../../../lab/tools/register.ts";
 import type { ToolServer } from "../../../../lab/tools/server.ts";
-import { bootstrapState } from "../../../../operations/bootstrap.ts";
-import { Talosctl } from "../../../../operations/talosctl.ts";
+import { Talosctl } from "../../../../operations/clients/talosctl.ts";
+import { bootstrapState } from "../../../../operations/nodes/bootstrap.ts";
 import {
   addNode,
   address,

@@ -5,7 +5,7 @@ import { stringify } from "yaml";
 import { type AddonPlan, planAddons } from "../../../../catalogue/addon-plan.ts";
 import { catalogue } from "../../../../catalogue/addons/index.ts";
 import { readStackFiles } from "../../../../config/load.ts";
-import { planCluster } from "../../../../stacks/plan.ts";
+import { planCluster } from "../../../../stacks/plan/plan.ts";
 import { fleet } from "../../../support/fleet.ts";
 import { home } from "../../machines/fixtures.ts";
 

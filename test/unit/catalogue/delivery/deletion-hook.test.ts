@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import * as pulumi from "@pulumi/pulumi";
 import { planAddons } from "../../../../catalogue/addon-plan.ts";
 import { keepHook } from "../../../../catalogue/delivery/deletion-hook.ts";
-import { DeployedStack } from "../../../../operations/deployed-stack.ts";
+import { DeployedStack } from "../../../../operations/guards/deployed-stack.ts";
 import { fakeKubectl } from "../../../support/kubectl.ts";
 import { runMocked } from "../../../support/mocks.ts";
 import { configOf, factsOf } from "../facts.ts";

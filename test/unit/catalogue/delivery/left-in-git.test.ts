@@ -6,7 +6,7 @@ import { type DeliveryHooks, deliveryHooks } from "../../../../catalogue/deliver
 import { engineObjectsOf } from "../../../../catalogue/delivery/engine-objects.ts";
 import { deletionProblem, installProblem } from "../../../../catalogue/delivery/left-in-git.ts";
 import { enginesWithGit, readersIn, readerWith } from "../../../../operations/addons/git-readers.ts";
-import { DeployedStack } from "../../../../operations/deployed-stack.ts";
+import { DeployedStack } from "../../../../operations/guards/deployed-stack.ts";
 import { fakeKubectl } from "../../../support/kubectl.ts";
 import { runMocked } from "../../../support/mocks.ts";
 import { FakeTools } from "../../operations/fake-tools.ts";

@@ -8,11 +8,11 @@ import {
   tenantCluster,
   tenantClusterDefinition,
 } from "../../../../components/downstream-clusters/crossplane/tenant-cluster.ts";
-import { planDownstreamAddresses } from "../../../../components/network/downstream.ts";
 import { downstreamSchema } from "../../../../config/downstream.ts";
 import type { DownstreamCluster } from "../../../../facts/downstream-cluster.ts";
 import type { KubernetesObject } from "../../../../facts/facts.ts";
 import { canRunFunctions, execute, holds } from "../../../../lab/kubernetes/crossplane/functions.ts";
+import { planDownstreamAddresses } from "../../../../stacks/plan/network/downstream.ts";
 import { downstreamSettings, exampleCluster } from "./example.ts";
 
 const resourceName = "gotemplating.fn.crossplane.io/composition-resource-name";

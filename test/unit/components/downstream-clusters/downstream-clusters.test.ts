@@ -6,7 +6,7 @@ import { platformServiceDefinition } from "../../../../components/downstream-clu
 import { settledMark, tenantCluster } from "../../../../components/downstream-clusters/crossplane/tenant-cluster.ts";
 import { removalHooks } from "../../../../components/downstream-clusters/deletion-hooks.ts";
 import { DownstreamClusters, type DownstreamClustersArgs } from "../../../../components/downstream-clusters.ts";
-import { DeployedStack } from "../../../../operations/deployed-stack.ts";
+import { DeployedStack } from "../../../../operations/guards/deployed-stack.ts";
 import { type Registered, runMocked } from "../../../support/mocks.ts";
 import { exampleCluster } from "./example.ts";
 

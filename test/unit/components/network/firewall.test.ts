@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { describe, it } from "mocha";
-import { planAddresses } from "../../../../components/network/addresses.ts";
 import { type FirewallRule, securityGroup } from "../../../../components/network/firewall.ts";
 import { familyOf } from "../../../../facts/ranges.ts";
+import { planAddresses } from "../../../../stacks/plan/network/addresses.ts";
 import { externalNetwork, testCluster, testShared } from "../../../support/site.ts";
 
 function groupOf(changes: Record<string, unknown>, management: string[]) {

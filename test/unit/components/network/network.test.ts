@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { describe, it } from "mocha";
-import { planAddresses } from "../../../../components/network/addresses.ts";
 import { Network, type NetworkArgs } from "../../../../components/network.ts";
 import type { SharedFacts } from "../../../../facts/facts.ts";
+import { planAddresses } from "../../../../stacks/plan/network/addresses.ts";
 import { runMocked } from "../../../support/mocks.ts";
 import { externalNetwork, testCluster, testShared } from "../../../support/site.ts";
 

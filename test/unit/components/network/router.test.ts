@@ -1,13 +1,12 @@
 import assert from "node:assert/strict";
 import { describe, it } from "mocha";
-import { planAddresses } from "../../../../components/network/addresses.ts";
-import { linkLocalAddress } from "../../../../components/network/bgp.ts";
 import { routerConfiguration, vyosPlan } from "../../../../components/network/router.ts";
-import { macAddress, nodeAsn } from "../../../../facts/addressing.ts";
+import { linkLocalAddress, macAddress, nodeAsn } from "../../../../facts/addressing.ts";
 import type { NodePlan } from "../../../../facts/facts.ts";
 import { linesOf, setPath, type Tree } from "../../../../lab/vyos/config-tree.ts";
 import { schemaOf } from "../../../../lab/vyos/schema.ts";
 import { commitParts } from "../../../../lab/vyos/verify.ts";
+import { planAddresses } from "../../../../stacks/plan/network/addresses.ts";
 import { externalNetwork, testCluster, testShared } from "../../../support/site.ts";
 
 function node(name: string, suffix: number, mac: string | undefined = macAddress(103, suffix)): NodePlan {

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { differences, expiryNotice } from "../../../../fleet/summary/differences.ts";
-import { planCluster } from "../../../../stacks/plan.ts";
+import { planCluster } from "../../../../stacks/plan/plan.ts";
 import { testCluster, testShared } from "../../../support/site.ts";
 
 describe("differences between a cluster and its stack file", () => {

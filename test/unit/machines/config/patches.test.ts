@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { describe, it } from "mocha";
-import { planAddresses } from "../../../../components/network/addresses.ts";
 import { describe as text } from "../../../../config/problems.ts";
 import { planNodes } from "../../../../machines/nodes/node-plan.ts";
+import { planAddresses } from "../../../../stacks/plan/network/addresses.ts";
 import { testCluster, testShared } from "../../../support/site.ts";
 
 // `talosctl` of one version validates all patches, regardless of the example's release.

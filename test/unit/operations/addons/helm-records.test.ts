@@ -10,7 +10,7 @@ import {
   removeRecords,
   restoreRecords,
 } from "../../../../operations/addons/helm-records.ts";
-import { patchObject } from "../../../../operations/kubectl.ts";
+import { patchObject } from "../../../../operations/clients/kubectl.ts";
 import { fakeKubectl, fileOf } from "../../../support/kubectl.ts";
 
 describe("Helm's release records", () => {

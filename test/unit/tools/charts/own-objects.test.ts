@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { before, describe, it } from "mocha";
 import { parse, stringify } from "yaml";
-import type { ClusterPlan } from "../../../../stacks/plan.ts";
+import type { ClusterPlan } from "../../../../stacks/plan/plan.ts";
 import type { ObjectSet } from "../../../../tools/charts/api/check-objects.ts";
 import { downstreamObjects, entryObjects } from "../../../../tools/charts/own-objects.ts";
 import { casesOf, entriesOf, type PlannedChart, plannedCharts } from "../../../../tools/charts/planned.ts";

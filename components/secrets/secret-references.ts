@@ -1,0 +1,57 @@
+/** Inserts secrets: `${secret:<name>}` in settings, and values in the Secrets of add-ons. */
+import * as pulumi from "@pulumi/pulumi";
+import { parse, stringify } from "yaml";
+import { secretReference } from "../../config/secret-text.ts";
+import { type ExpectedSecret, secretPlaceholder } from "../../facts/facts.ts";
+
+/** Values of the stack's secret keys, by name. */
+export type SecretKeys = Record<string, pulumi.Output<string>>;
+
+/** Replaces all references in YAML texts. Texts without references stay unchanged. */
+export function resolveTexts(texts: string[], secrets: SecretKeys): pulumi.Input<string>[] {
+  return texts.map((text) => {
+    const keys = keysIn(text);
+    if (keys.length === 0) return text;
+    return pulumi
+      .all(keys.map((key) => secrets[key]))
+      .apply((values) => stringify(replaceIn(parse(text), keys, values as string[]), { lineWidth: 0 }));
+  });
+}
+
+/** Replaces all references in a value. Texts with references become secret outputs. */
+export function resolveValues<T>(value: T, secrets: SecretKeys): pulumi.Input<T> {
+  if (typeof value === "string") {
+    const keys = keysIn(value);
+    if (keys.length === 0) return value;
+    const values = pulumi.all(keys.map((key) => secrets[key]));
+    return pulumi.secret(values).apply((found) => replaceIn(value, keys, found as string[])) as pulumi.Output<T>;
+  }
+  if (typeof value !== "object" || value === null || keysIn(JSON.stringify(value)).length === 0) return value;
+  if (Array.isArray(value)) return value.map((inner) => resolveValues(inner, secrets)) as T;
+  return Object.fromEntries(Object.entries(value).map(([key, inner]) => [key, resolveValues(inner, secrets)])) as T;
+}
+
+/** Returns the inputs of a Secret. All keys are secret, because the engine encrypts the map as a whole. */
+export function secretInputs({ configKey, name, namespace, labels, keys }: ExpectedSecret, secrets: SecretKeys) {
+  // Missing values were reported before the first resource.
+  const value = secrets[configKey] as pulumi.Output<string>;
+  const stringData = pulumi.secret(value).apply((plain): Record<string, string> => {
+    const entries = Object.entries(keys).map(([key, text]) => [key, text.replaceAll(secretPlaceholder, () => plain)]);
+    return Object.fromEntries(entries);
+  });
+  return { metadata: { name, namespace, labels }, stringData };
+}
+
+function keysIn(text: string): string[] {
+  return [...new Set([...text.matchAll(secretReference)].map(([, key = ""]) => key))];
+}
+
+/** Replaces references in parsed values, because a secret can contain special characters of YAML. */
+function replaceIn<T>(value: T, keys: string[], values: string[]): T {
+  if (typeof value === "string") {
+    return value.replace(secretReference, (_reference, key) => values[keys.indexOf(key)] ?? "") as T;
+  }
+  if (typeof value !== "object" || value === null) return value;
+  if (Array.isArray(value)) return value.map((inner) => replaceIn(inner, keys, values)) as T;
+  return Object.fromEntries(Object.entries(value).map(([key, inner]) => [key, replaceIn(inner, keys, values)])) as T;
+}

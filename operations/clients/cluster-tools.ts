@@ -1,0 +1,80 @@
+import { type PrivateFolder, withPrivateFolder } from "../../machines/tools/private-folder.ts";
+import { requireTools } from "../../machines/tools/required-tools.ts";
+import { controlPlanesOf, type GateNode, queryControlPlanes } from "../health/health.ts";
+import { bootstrapState } from "../nodes/bootstrap.ts";
+import { kubectlFor } from "./kubectl.ts";
+import { KubernetesNodes } from "./kubernetes-nodes.ts";
+import { Talosctl } from "./talosctl.ts";
+
+/** A running cluster with access to it. Credentials are read when they are needed, never in a preview. */
+export interface RunningCluster {
+  name: string;
+  talos: string;
+  nodes: GateNode[];
+  /** True until the first bootstrap has succeeded, so there is nothing to protect. @default false */
+  isNew?: boolean;
+  talosconfig: () => Promise<string>;
+}
+
+export interface OperationOptions {
+  cluster: RunningCluster;
+  machineConfiguration: (node: string) => Promise<string>;
+  healthTimeoutSeconds: number;
+  drainTimeoutSeconds: number;
+  /** Only changes a node while all others are ready, and only removes one that can be drained. */
+  requireReady: boolean;
+  log: (message: string) => void;
+}
+
+export interface Tools extends PrivateFolder {
+  talosctl: Talosctl;
+  kubectl: () => Promise<KubernetesNodes>;
+}
+
+/** Base of all operations on a running cluster. */
+export class Operation<Options extends { cluster: RunningCluster }> {
+  protected readonly options: Options;
+  protected readonly tools: ClusterTools;
+
+  constructor(options: Options) {
+    this.options = options;
+    this.tools = new ClusterTools(options.cluster);
+  }
+}
+
+export class ClusterTools {
+  private readonly cluster: RunningCluster;
+  private readonly signal?: AbortSignal;
+  private kubeconfig?: string;
+
+  /** @param signal cancels all calls */
+  constructor(cluster: RunningCluster, signal?: AbortSignal) {
+    this.cluster = cluster;
+    this.signal = signal;
+  }
+
+  /** Runs `work` with the tools, and deletes the files with credentials afterwards. */
+  async use<T>(work: (tools: Tools) => Promise<T>): Promise<T> {
+    const { talos, talosconfig } = this.cluster;
+    requireTools(talos);
+    return withPrivateFolder(async ({ write }) => {
+      const talosctl = new Talosctl(talos, await write("talosconfig", await talosconfig()), this.signal);
+      return work({ talosctl, write, kubectl: () => this.kubectl(talosctl, write) });
+    });
+  }
+
+  /** Returns whether an interrupted first `up` has left nodes without a cluster, so there is nothing to protect. */
+  async notBootstrapped(talosctl: Talosctl): Promise<boolean> {
+    const isEmpty = async (node: GateNode) =>
+      (await bootstrapState([node], talosctl)) === "empty" ||
+      (await talosctl.stage(node).catch(() => undefined)) === "maintenance";
+    return (await Promise.all(controlPlanesOf(this.cluster.nodes).map(isEmpty))).every(Boolean);
+  }
+
+  private async kubectl(talosctl: Talosctl, write: Tools["write"]): Promise<KubernetesNodes> {
+    this.kubeconfig ??= await queryControlPlanes(controlPlanesOf(this.cluster.nodes), (node) =>
+      talosctl.kubeconfig(node),
+    );
+    return new KubernetesNodes(kubectlFor(await write("kubeconfig", this.kubeconfig), this.signal));
+  }
+}

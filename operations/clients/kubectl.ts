@@ -1,0 +1,107 @@
+import { messageOf } from "../../facts/message.ts";
+import { type PrivateFolder, withPrivateFolder } from "../../machines/tools/private-folder.ts";
+import { run, ToolError } from "../../machines/tools/run-tool.ts";
+
+/**
+ * Flag of every command that changes an object of another tool.
+ * Source: github.com/fluxcd/kustomize-controller, internal/controller/kustomization_controller.go, and fluxcd/pkg,
+ * ssa/patch.go: Flux reverts fields of managers whose names begin with `kubectl`, which is kubectl's default.
+ */
+export const fieldManager = "--field-manager=orrery";
+
+export type Kubectl = (...args: string[]) => Promise<string>;
+
+/**
+ * Returns kubectl with the given credentials.
+ * @param kubeconfig path of the file: arguments are visible to every user of the machine
+ */
+export function kubectlFor(kubeconfig: string, signal?: AbortSignal): Kubectl {
+  return async (...args) => {
+    // kubectl ends after the time of `--timeout`, and then reports what it has waited for.
+    const [limit = "0"] = args.flatMap((arg) => /^--timeout=(\d+)s$/.exec(arg)?.[1] ?? []);
+    const timeoutSeconds = Math.max(60, Number(limit) + 30);
+    const answer = await run("kubectl", ["--kubeconfig", kubeconfig, ...args], { timeoutSeconds, signal });
+    if (answer.code === 0) return answer.stdout;
+    throw new ToolError(answer.stderr.trim() || `kubectl ended with ${answer.code}`, answer);
+  };
+}
+
+/**
+ * Runs `work` with kubectl, and deletes the credentials afterwards.
+ * @throws Error that begins with `purpose` and ends with the output of kubectl
+ */
+export async function withKubectl<T>(
+  kubeconfig: string,
+  purpose: string,
+  work: (kubectl: Kubectl, write: PrivateFolder["write"]) => Promise<T>,
+): Promise<T> {
+  try {
+    return await withPrivateFolder(async ({ write }) => work(kubectlFor(await write("kubeconfig", kubeconfig)), write));
+  } catch (error) {
+    throw new Error(`${purpose}: ${messageOf(error)}`);
+  }
+}
+
+/**
+ * Changes an object with a JSON merge patch. Its type is a full resource type: `applications.argoproj.io`.
+ * @returns false if the object or its kind does not exist
+ */
+export async function patchObject(
+  kubeconfig: string,
+  { type, name, namespace }: { type: string; name: string; namespace?: string },
+  content: Record<string, unknown>,
+): Promise<boolean> {
+  const place = namespace === undefined ? name : `${namespace}/${name}`;
+  try {
+    await withKubectl(kubeconfig, `cannot change ${type} ${place}`, async (kubectl, write) => {
+      const file = await write("patch.json", JSON.stringify(content));
+      const where = namespace === undefined ? [] : ["--namespace", namespace];
+      await kubectl("patch", type, name, ...where, "--type", "merge", "--patch-file", file, fieldManager);
+    });
+    return true;
+  } catch (error) {
+    if (/\(NotFound\)|doesn't have a resource type/.test((error as Error).message)) return false;
+    throw error;
+  }
+}
+
+export async function listObjects<T>(kubectl: Kubectl, ...args: string[]): Promise<T[]> {
+  return (JSON.parse(await kubectl("get", ...args, "--output", "json")) as { items: T[] }).items;
+}
+
+/** Returns an object; undefined if it does not exist. @param place arguments that identify it */
+export async function readObject<T>(kubectl: Kubectl, ...place: readonly string[]): Promise<T | undefined> {
+  const text = await kubectl("get", ...place, "--ignore-not-found", "--output", "json");
+  return text.trim() === "" ? undefined : JSON.parse(text);
+}
+
+/** Returns all objects of a type; none if the cluster does not have the type. */
+export async function listType<T>(kubectl: Kubectl, type: string): Promise<T[]> {
+  try {
+    return await listObjects(kubectl, type, "--all-namespaces");
+  } catch (error) {
+    if (/doesn't have a resource type/.test(String(error))) return [];
+    throw error;
+  }
+}
+
+/** Duration of {@link watch}, in seconds. */
+export const watchSeconds = 30;
+
+/**
+ * Watches an object for a limited time.
+ * @param place arguments that identify it
+ * @param condition in the format of `kubectl wait --for`: `delete`, or `jsonpath={.status.readyReplicas}=3`
+ */
+export async function watch(kubectl: Kubectl, place: readonly string[], condition: string): Promise<boolean> {
+  try {
+    await kubectl("wait", ...place, `--for=${condition}`, `--timeout=${watchSeconds}s`);
+    return true;
+  } catch (error) {
+    const { stderr = "" } = error as { stderr?: string };
+    if (stderr.includes("timed out waiting")) return false;
+    // The object can be deleted before kubectl watches it.
+    if (condition === "delete" && stderr.includes("(NotFound)")) return true;
+    throw error;
+  }
+}

@@ -1,0 +1,75 @@
+import { isDeepStrictEqual } from "node:util";
+import { parseAllDocuments } from "yaml";
+import { isObject } from "../../config/is-object.ts";
+import { joinPath, pathOf } from "../../config/problems.ts";
+
+type Documents = Record<string, unknown>[];
+
+/** Latest results of {@link documentsOf} by text. Each configuration is read several times while its node changes. */
+const parsed = new Map<string, Documents>();
+
+/**
+ * Returns the documents of a machine configuration. The one without a kind is the main document. Callers share the
+ * result and must not change it.
+ */
+export function documentsOf(text: string): Documents {
+  const documents = parsed.get(text) ?? parseDocuments(text);
+  parsed.delete(text);
+  parsed.set(text, documents);
+  const [oldest = ""] = parsed.keys();
+  if (parsed.size > 50) parsed.delete(oldest);
+  return documents;
+}
+
+/** @throws Error without the text, which can contain secrets */
+export function parseDocuments(text: string): Documents {
+  // Pretty errors would contain the invalid line, which can contain a secret.
+  return parseAllDocuments(text, { prettyErrors: false })
+    .map((document) => {
+      const [error] = "errors" in document ? document.errors : [];
+      if (error) throw new Error(error.message);
+      return "toJS" in document ? document.toJS() : undefined;
+    })
+    .filter(isObject);
+}
+
+/** Returns the sections of the main document. */
+export function mainDocumentOf(text: string): { machine?: object; cluster?: object } {
+  return documentsOf(text).find(({ kind }) => kind === undefined) ?? {};
+}
+
+/**
+ * Returns the paths of all differences between two machine configurations, such as
+ * `machine.sysctls["vm.max_map_count"]` and `VolumeConfig/EPHEMERAL.provisioning.maxSize`. Never returns values, which
+ * can be secret.
+ * @throws Error if one of them is not valid YAML
+ */
+export function changedPathsOf(before: string, after: string): string[] {
+  const [old, next] = [documentsByName(before), documentsByName(after)];
+  return [...new Set([...old.keys(), ...next.keys()])].flatMap((name) =>
+    changedPaths(old.get(name), next.get(name)).map((path) => (name === "" ? path : joinPath(name, path))),
+  );
+}
+
+/**
+ * Returns the paths of all differences between two values, including nested ones in objects and in lists of the same
+ * length.
+ */
+export function changedPaths(before: unknown, after: unknown, path: readonly PropertyKey[] = []): string[] {
+  if (isDeepStrictEqual(before, after)) return [];
+  if (Array.isArray(before) && Array.isArray(after) && before.length === after.length) {
+    return before.flatMap((item, index) => changedPaths(item, after[index], [...path, index]));
+  }
+  if (!isObject(before) || !isObject(after)) return [pathOf(path)];
+  const keys = new Set([...Object.keys(before), ...Object.keys(after)]);
+  return [...keys].flatMap((key) => changedPaths(before[key], after[key], [...path, key]));
+}
+
+function documentsByName(text: string): Map<string, Record<string, unknown>> {
+  return new Map(
+    documentsOf(text).map((document) => {
+      const { kind, name } = document;
+      return [kind === undefined ? "" : [kind, name].filter((part) => part !== undefined).join("/"), document];
+    }),
+  );
+}

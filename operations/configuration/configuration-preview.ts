@@ -1,0 +1,95 @@
+/**
+ * Describes in a preview how a changed machine configuration affects a running node. The configuration is secret, so
+ * the engine itself only shows a changed hash.
+ */
+
+import { isDeepStrictEqual } from "node:util";
+import { valueAt } from "../../config/schema-tree.ts";
+import { messageOf } from "../../facts/message.ts";
+import { Operation, type OperationOptions } from "../clients/cluster-tools.ts";
+import type { GateNode } from "../health/health.ts";
+import { sameVersions, versionsIn } from "../upgrade/node-versions.ts";
+import { changedPathsOf, mainDocumentOf } from "./configuration-diff.ts";
+import { configurationProblem } from "./configuration-problem.ts";
+
+export interface ConfigurationPreviewOptions extends Pick<OperationOptions, "cluster" | "machineConfiguration"> {
+  /** Reports the upgrade to the versions of the new configurations, once in a preview. */
+  describeUpgrade: () => Promise<void>;
+}
+
+const named = 4;
+
+/**
+ * Settings without an immediate effect, although Talos applies them.
+ * Source: github.com/siderolabs/talos, v1.13.9: internal/app/machined/pkg/system/services/etcd.go (reads its settings
+ * when it starts) and pkg/machinery/config/types/v1alpha1/v1alpha1_types.go (`RegistryAuth`);
+ * github.com/kubernetes/kubernetes: pkg/kubelet/kubelet_node_status.go (`tryRegisterWithAPIServer`) and
+ * pkg/kubelet/network/dns/dns.go (a pod gets its name servers when it starts).
+ */
+const usedLater: [setting: string, reason: string, evenAfterReboot?: true][] = [
+  ["cluster.etcd", "only used after the next one"],
+  ["machine.registries.config", "only used after the next one"],
+  [
+    "machine.kubelet.extraConfig.registerWithTaints",
+    "the node keeps its taints until you change them with `kubectl taint`",
+    true,
+  ],
+  [
+    "machine.network.nameservers",
+    "CoreDNS keeps the previous name servers until you run `kubectl -n kube-system rollout restart deployment coredns`",
+  ],
+];
+
+export class ConfigurationPreview extends Operation<ConfigurationPreviewOptions> {
+  private hasAnswer = false;
+  private failures = 0;
+
+  /**
+   * Describes the effect of an `up` on a node, without values: `machine.sysctls["vm.max_map_count"], without a reboot`.
+   * If no node is available, returns the reason for the first two only, because the others would cause more timeouts.
+   */
+  async describe(name: string): Promise<string | undefined> {
+    const node = this.options.cluster.nodes.find((candidate) => candidate.name === name);
+    if (!node || (!this.hasAnswer && this.failures > 1)) return undefined;
+    if (node.maintenanceAddress) {
+      return `nothing until \`maintenanceAddress\` is removed from the stack file: the node is installed and now has the address ${node.address}`;
+    }
+    try {
+      const changes = await this.compare(node);
+      this.hasAnswer = true;
+      return changes;
+    } catch (error) {
+      this.failures += 1;
+      return `not known, because ${messageOf(error)}`;
+    }
+  }
+
+  private compare(node: GateNode): Promise<string> {
+    return this.tools.use(async ({ talosctl, write }) => {
+      const next = await this.options.machineConfiguration(node.name);
+      // Previews often run without access to the nodes.
+      const running = await talosctl.machineConfiguration(node, { timeoutSeconds: 10 });
+      const paths = changedPathsOf(running, next);
+      if (paths.length === 0) return "only its format";
+      const problem = await configurationProblem(node, running, next, this.options.cluster.nodes, talosctl);
+      if (problem) return `${listed(paths)}, which \`up\` rejects: ${problem}`;
+      if (!sameVersions(versionsIn(running), versionsIn(next))) {
+        await this.options.describeUpgrade();
+        // The node's current Talos version may not support the new configuration.
+        return `${listed(paths)}, after the upgrade`;
+      }
+      const { reboot } = await talosctl.dryRun(node, await write(`${node.name}.yaml`, next));
+      const valueIn = (text: string, setting: string) => valueAt(mainDocumentOf(text), setting.split("."));
+      const isChanged = (setting: string) => !isDeepStrictEqual(valueIn(running, setting), valueIn(next, setting));
+      const later = usedLater.flatMap(([setting, reason, evenAfterReboot = false]) =>
+        (evenAfterReboot || !reboot) && isChanged(setting) ? [`, but ${reason}`] : [],
+      );
+      return `${listed(paths)}, ${reboot ? "with" : "without"} a reboot${[...new Set(later)].join("")}`;
+    });
+  }
+}
+
+function listed(paths: string[]): string {
+  const more = paths.length > named ? [`${paths.length - named + 1} more`] : [];
+  return [...paths.slice(0, more.length > 0 ? named - 1 : named), ...more].join(", ");
+}

@@ -1,0 +1,146 @@
+import type { Talosctl } from "../clients/talosctl.ts";
+import { controlPlanesOf, type GateNode } from "../health/health.ts";
+import { documentsOf, mainDocumentOf } from "./configuration-diff.ts";
+
+/**
+ * Returns why a running node cannot get a configuration; undefined if it can.
+ * @param nodes of the cluster
+ */
+export async function configurationProblem(
+  node: GateNode,
+  running: string,
+  next: string,
+  nodes: GateNode[],
+  talosctl: Talosctl,
+): Promise<string | undefined> {
+  const own =
+    encryptionProblem(running, next) ??
+    userVolumeProblem(running, next) ??
+    (await linkProblem(node, running, next, talosctl));
+  const ranges = rangeProblem(running, next);
+  if (own || !ranges) return own;
+  // A node that was added together with other ranges can still get those of the cluster.
+  const others = controlPlanesOf(nodes).filter(({ name }) => name !== node.name);
+  const answers = others.map((other) => talosctl.machineConfiguration(other, { timeoutSeconds: 10 }));
+  const known = (await Promise.allSettled(answers)).flatMap((each) => (each.status === "fulfilled" ? each.value : []));
+  return known.length > 0 && known.every((other) => !rangeProblem(other, next)) ? undefined : ranges;
+}
+
+/**
+ * Rejects changes of disk encryption that would break a running node. Talos accepts them immediately, but only encrypts
+ * empty partitions: after its next reboot, the node finds a file system instead of an encrypted volume, and does not
+ * start.
+ * Source: github.com/siderolabs/talos, v1.11.5: internal/app/machined/pkg/controllers/block/internal/volumes/encrypt.go
+ * (`HandleEncryptionWithHandler`) and format.go.
+ * @returns undefined if both configurations encrypt the same volumes
+ */
+export function encryptionProblem(running: string, next: string): string | undefined {
+  const [before, after] = [encryptedVolumes(running), encryptedVolumes(next)];
+  const changed = [...before.keys()].filter((name) => after.has(name) && before.get(name) !== after.get(name));
+  if (changed.length === 0) return undefined;
+  return (
+    `Talos encrypts only empty partitions, so the encryption of ${changed.join(" and ")} cannot change; ` +
+    "revert `machine.diskEncryption`, or reset one node at a time: docs/troubleshooting.md, Disk encryption"
+  );
+}
+
+/** Returns whether each volume of a configuration is encrypted, including system volumes without a document. */
+function encryptedVolumes(configuration: string): Map<string, boolean> {
+  const volumes = new Map([
+    ["STATE", false],
+    ["EPHEMERAL", false],
+  ]);
+  for (const { kind, name, encryption, machine } of documentsOf(configuration)) {
+    // Older form of the same setting, which patches can contain.
+    const { systemDiskEncryption = {} } = (machine ?? {}) as { systemDiskEncryption?: object };
+    for (const partition of Object.keys(systemDiskEncryption)) volumes.set(partition.toUpperCase(), true);
+    if (kind === "VolumeConfig" || kind === "UserVolumeConfig") {
+      volumes.set(String(name), encryption !== undefined || volumes.get(String(name)) === true);
+    }
+  }
+  return volumes;
+}
+
+/**
+ * Rejects the removal of a user volume, or another name or file system. Talos keeps its data but no longer mounts it, and
+ * pods would start with an empty folder in its place.
+ * Source: github.com/siderolabs/talos, v1.11.5: internal/app/machined/pkg/controllers/block/internal/volumes/format.go
+ * ("filesystem type mismatch").
+ */
+export function userVolumeProblem(running: string, next: string): string | undefined {
+  const [before, after] = [userVolumes(running), userVolumes(next)];
+  const missing = before.find((name) => !after.includes(name));
+  if (missing === undefined) return undefined;
+  return (
+    `pods would find an empty folder instead of the data in the user volume ${missing}; restore the volume in the stack file, ` +
+    "or, if its data is not needed, first delete its UserVolumeConfig with `talosctl edit machineconfig`"
+  );
+}
+
+function userVolumes(configuration: string): string[] {
+  return documentsOf(configuration).flatMap(({ kind, name, filesystem }) =>
+    kind === "UserVolumeConfig" ? `${name} (${(filesystem as { type?: string } | undefined)?.type ?? "xfs"})` : [],
+  );
+}
+
+interface Link {
+  interface?: string;
+  deviceSelector?: { hardwareAddr?: string };
+  addresses?: string[];
+  bond?: object;
+  bridge?: object;
+}
+
+/**
+ * Rejects a network interface that the machine does not have. Only its console could bring the node back.
+ * @param running configuration; empty for a new machine
+ */
+export async function linkProblem(
+  { address, maintenanceAddress = address }: GateNode,
+  running: string,
+  next: string,
+  talosctl: Pick<Talosctl, "links">,
+): Promise<string | undefined> {
+  const [before, after] = [running, next].map((text) => linkWith(address, text));
+  const wanted = selectedBy(after);
+  const isNew = after?.bond ?? after?.bridge ?? documentsOf(next).find(({ name }) => name === wanted);
+  if (wanted === undefined || isNew || wanted === selectedBy(before)) return undefined;
+  const links = await talosctl.links({ name: "", address: maintenanceAddress });
+  if (links.some((link) => link.includes(wanted))) return undefined;
+  return `it has no network interface ${wanted} and would no longer be reachable; available: ${links.map((link) => link.join(" ")).join(", ")}`;
+}
+
+function selectedBy(link: Link | undefined): string | undefined {
+  return link?.interface ?? link?.deviceSelector?.hardwareAddr?.toLowerCase();
+}
+
+function linkWith(address: string, configuration: string): Link | undefined {
+  const { network }: { network?: { interfaces?: Link[] } } = mainDocumentOf(configuration).machine ?? {};
+  return network?.interfaces?.find(({ addresses }) => addresses?.some((each) => each.startsWith(`${address}/`)));
+}
+
+type Network = Partial<Record<"podSubnets" | "serviceSubnets", string[]>>;
+
+/**
+ * Rejects other ranges of pods and services for a running cluster. The controller manager would not start, because nodes
+ * have addresses outside of its range, and pods could not reach the DNS service at its previous address.
+ * Source: github.com/kubernetes/kubernetes, pkg/controller/nodeipam/ipam/range_allocator.go (`NewCIDRRangeAllocator`).
+ * @returns undefined if a node keeps all ranges
+ */
+export function rangeProblem(running: string, next: string): string | undefined {
+  const [before, after] = [networkIn(running), networkIn(next)];
+  for (const key of ["podSubnets", "serviceSubnets"] as const) {
+    const missing = before[key]?.find((range) => !after[key]?.includes(range));
+    if (missing === undefined) continue;
+    return (
+      `\`network.${key}\` no longer contains ${missing}, but nodes and services have addresses from it; ` +
+      "restore it in the stack file"
+    );
+  }
+  return undefined;
+}
+
+function networkIn(configuration: string): Network {
+  const { network = {} }: { network?: Network } = mainDocumentOf(configuration).cluster ?? {};
+  return network;
+}

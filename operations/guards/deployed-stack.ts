@@ -1,0 +1,54 @@
+import type * as pulumi from "@pulumi/pulumi";
+import { refusalHook } from "../hooks/hooks.ts";
+
+/** Type of the resource that is deleted first when a stack is destroyed. */
+const guardType = "orrery:index:DeletionGuard";
+
+/** Returns whether the state has a deletion guard. The first `up` creates it last. */
+export function hasGuard(urns: readonly string[]): boolean {
+  return urns.some((urn) => urn.includes(`${guardType}::`));
+}
+
+/**
+ * State of the stack before this run. Hooks use it to detect replacements, which Pulumi does not report to the program.
+ * Replacing a Kubernetes object usually deletes it: the provider first updates the live object, then deletes it.
+ * Source: github.com/pulumi/pulumi, v3.259.0: pkg/resource/deploy/step_generator.go (`--replace` and `pulumi state
+ * taint` create first); github.com/pulumi/pulumi-kubernetes, v4.34.2: provider/pkg/provider/provider.go (a creation
+ * updates an existing object).
+ */
+export class DeployedStack {
+  /** True while the whole stack is being destroyed; the hook of the deletion guard sets it. */
+  isDestroyed: boolean;
+  private readonly urns: ReadonlySet<string>;
+  private readonly hasGuard: boolean;
+
+  /** @param urns of all resources in the state */
+  constructor(urns: readonly string[] = [], isDestroyed = false) {
+    this.isDestroyed = isDestroyed;
+    this.urns = new Set(urns);
+    this.hasGuard = hasGuard(urns);
+  }
+
+  /**
+   * Returns whether the deletion of a planned resource is part of its replacement. Without a guard, it can also be a
+   * destroy.
+   */
+  isReplaced(): boolean {
+    return this.hasGuard && !this.isDestroyed;
+  }
+
+  /** Returns whether the state has a resource with this name. */
+  has(resource: string): boolean {
+    return [...this.urns].some((urn) => urn.endsWith(`::${resource}`));
+  }
+
+  /**
+   * Creates a `beforeCreate` hook that rejects the replacement of a resource.
+   * @param reasonOf returns the reason and an alternative for the resource's inputs
+   */
+  refuseReplacement(name: string, reasonOf: (inputs: Record<string, unknown>) => string): pulumi.ResourceHook {
+    return refusalHook(name, async ({ urn, newInputs }) =>
+      this.urns.has(urn) ? reasonOf((newInputs ?? {}) as Record<string, unknown>) : undefined,
+    );
+  }
+}

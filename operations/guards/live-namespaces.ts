@@ -1,0 +1,96 @@
+/**
+ * Handles namespaces that are still being deleted when the program creates them or something in them: an interrupted
+ * run has deleted them, and the user has added them again.
+ * The API server accepts changes to such a namespace, but rejects new objects in it and still deletes it. The
+ * engine keeps a resource in the state if its deletion was interrupted, so it does not create it again.
+ */
+import type * as pulumi from "@pulumi/pulumi";
+import { type Kubectl, listObjects, watch, watchSeconds, withKubectl } from "../clients/kubectl.ts";
+import { hookLog, resourceHook, whenKnown } from "../hooks/hooks.ts";
+
+const timeoutSeconds = 600;
+
+/** Field manager of the Kubernetes provider, which later adopts these fields. */
+const provider = "--field-manager=pulumi-kubernetes";
+
+export interface NamespaceHooks {
+  /** For a namespace. Waits until an old one with the same name no longer exists. */
+  namespace: pulumi.ResourceHook;
+  /** For an object or a Helm release in a namespace. Recreates the namespace if only the state contains it. */
+  inside: pulumi.ResourceHook;
+}
+
+interface Args {
+  /** Labels of the program's namespaces, by name. */
+  namespaces: ReadonlyMap<string, Record<string, string>>;
+  kubeconfig: pulumi.Output<string>;
+  /** Returns an additional namespace that an object needs. @default none */
+  alsoNeeded?: (object: string) => string | undefined;
+}
+
+/** @param name prefix of the hooks' names, unique in the stack */
+export function namespaceHooks(name: string, { namespaces, kubeconfig, alsoNeeded }: Args): NamespaceHooks {
+  const report = hookLog("info");
+  /** Namespaces at the time of the first creation in this run; true for those being deleted. */
+  let found: Promise<Map<string, boolean>> | undefined;
+  const ready = new Map<string, Promise<void>>();
+
+  /** Waits until an old namespace no longer exists; returns false if it exists and is not being deleted. */
+  const vacate = async (namespace: string): Promise<boolean> => {
+    const config = await whenKnown(kubeconfig);
+    found ??= deletionByName(config);
+    const deleting = (await found).get(namespace);
+    if (!deleting) return deleting === undefined;
+    report(`waiting until the old namespace ${namespace} is deleted`);
+    await withKubectl(config, `cannot create namespace ${namespace}`, (kubectl) => untilGone(kubectl, namespace));
+    return true;
+  };
+  const restore = async (namespace: string): Promise<void> => {
+    if (!(await vacate(namespace))) return;
+    await withKubectl(await whenKnown(kubeconfig), `cannot create namespace ${namespace}`, async (kubectl, write) => {
+      const metadata = { name: namespace, labels: namespaces.get(namespace) };
+      const file = await write("namespace.json", JSON.stringify({ apiVersion: "v1", kind: "Namespace", metadata }));
+      await kubectl("create", "--filename", file, provider);
+    });
+  };
+
+  return {
+    namespace: resourceHook(`${name}-old-namespace`, async ({ newInputs }) => {
+      const { metadata } = newInputs as Inputs;
+      const vacant = vacate(metadata.name).then(() => {});
+      ready.set(metadata.name, vacant);
+      await vacant;
+    }),
+    inside: resourceHook(`${name}-live-namespace`, async ({ newInputs }) => {
+      const { metadata, namespace = metadata?.namespace, name: release = metadata?.name } = newInputs as Inputs;
+      for (const needed of [namespace, alsoNeeded?.(release)]) {
+        if (needed === undefined || !namespaces.has(needed)) continue;
+        if (!ready.has(needed)) ready.set(needed, restore(needed));
+        await ready.get(needed);
+      }
+    }),
+  };
+}
+
+interface Inputs {
+  name?: string;
+  namespace?: string;
+  metadata: { name: string; namespace?: string };
+}
+
+async function deletionByName(kubeconfig: string): Promise<Map<string, boolean>> {
+  return withKubectl(kubeconfig, "cannot list namespaces", async (kubectl) => {
+    type Found = { metadata: { name: string; deletionTimestamp?: string } };
+    const found = await listObjects<Found>(kubectl, "namespaces");
+    return new Map(found.map(({ metadata }) => [metadata.name, metadata.deletionTimestamp !== undefined]));
+  });
+}
+
+async function untilGone(kubectl: Kubectl, namespace: string): Promise<void> {
+  for (let waited = 0; waited < timeoutSeconds; waited += watchSeconds) {
+    if (await watch(kubectl, ["namespace", namespace], "delete")) return;
+  }
+  throw new Error(
+    `the old one is still being deleted after ${timeoutSeconds} seconds; its conditions show the remaining objects: kubectl get namespace ${namespace} --output yaml`,
+  );
+}

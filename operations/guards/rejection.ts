@@ -1,0 +1,14 @@
+import { Command } from "@pulumi/command/local/command.js";
+import { refusalHook, whenKnown } from "../hooks/hooks.ts";
+
+/**
+ * Fails an `up` or a preview. Returns during a destroy with the Pulumi CLI, which the program cannot detect: a destroy
+ * creates no resources, and therefore calls no hook for this one.
+ * Source: github.com/pulumi/pulumi, v3.259.0: pkg/resource/deploy/step_generator.go (`destroyMode`).
+ * @param name of the resource, which is never created
+ */
+export async function rejectUnlessDestroyed(name: string, problem: string): Promise<void> {
+  const hook = refusalHook(`${name}-check`, async () => problem, "fails");
+  const { urn } = new Command(name, { addPreviousOutputInEnv: false }, { hooks: { beforeCreate: [hook] } });
+  await whenKnown(urn);
+}

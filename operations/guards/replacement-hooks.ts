@@ -1,0 +1,33 @@
+/**
+ * Hooks that protect the secrets and machines of a deployed cluster from replacements by changes, `--replace`, or a new
+ * provider version. The checks before the first resource find most causes earlier and explain them better.
+ */
+import type * as pulumi from "@pulumi/pulumi";
+import type { Deployed, NodePlan } from "../../facts/facts.ts";
+import { refusalHook } from "../hooks/hooks.ts";
+
+export function keepSecrets(cluster: string, deployed?: Deployed): pulumi.ResourceHook[] {
+  const configured = [...(deployed?.nodes.values() ?? [])].some(({ address }) => address !== undefined);
+  if (!deployed?.hasSecrets && !configured) return [];
+  const problem = deployed?.hasSecrets
+    ? `the secrets of cluster ${cluster} cannot be replaced, because its nodes accept no others; to get new ones, destroy the cluster and deploy it again`
+    : `the secrets of cluster ${cluster} are missing from the state, and its nodes accept no others; restore the state from its backup: pulumi stack import`;
+  return [refusalHook(`${cluster}-keep-secrets`, async () => problem, "fails")];
+}
+
+/**
+ * Creates the hook for the deletion of machines, which protects those whose nodes are still planned.
+ * @returns the hook, and the names of machines whose registration has returned
+ */
+export function machineGuard(cluster: string, nodes: readonly NodePlan[], isProtected: boolean) {
+  const registered = new Set<string>();
+  const problemOf = async ({ name }: pulumi.ResourceHookArgs) => {
+    if (!nodes.some((node) => node.name === name)) return undefined;
+    // The engine deletes a replaced machine before its registration returns. A destroy deletes machines afterwards.
+    if (registered.has(name)) {
+      return isProtected ? `cluster ${cluster} is protected; set \`protect: false\` to destroy it` : undefined;
+    }
+    return `${name} cannot be replaced in place, because the cluster still needs its data; to replace it, remove the node from the stack file, run \`up\`, then add it again`;
+  };
+  return { hook: refusalHook(`${cluster}-keep-machine`, problemOf, "fails"), registered };
+}

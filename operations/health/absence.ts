@@ -1,0 +1,121 @@
+/** Finds planned nodes that are outside their cluster although their machines run, and the remedy for each. */
+
+import { tryUntil, waitUntil } from "../../machines/wait.ts";
+import type { Tools } from "../clients/cluster-tools.ts";
+import type { KubernetesNode } from "../clients/kubernetes-nodes.ts";
+import type { EtcdMember, Talosctl } from "../clients/talosctl.ts";
+import { controlPlanesOf, type GateNode, queryControlPlanes, waitsForNetwork } from "./health.ts";
+
+const etcdTimeoutSeconds = 10;
+
+/** Timeouts of an `up`, in seconds. */
+interface Timeouts {
+  /** For a machine to respond. A machine that is off is ignored. */
+  answer: number;
+  /** The same for a machine that this run has created. */
+  boot: number;
+  /** For the kubelet of a running machine to register its node. */
+  registration: number;
+}
+
+/** A preview does not wait. */
+export const noWait: Timeouts = { answer: 0, boot: 0, registration: 0 };
+
+/**
+ * Remedy for an absent node: apply its configuration, reboot it, or only uncordon it. A cluster without data is restored
+ * by the user.
+ */
+type Remedy = "configure" | "reboot" | "uncordon" | "restore";
+
+export interface Absence {
+  node: GateNode;
+  remedy: Remedy;
+}
+
+/** Resources that this run has created, by node name. */
+export interface Created {
+  machines: ReadonlySet<string>;
+  configurations: ReadonlySet<string>;
+}
+
+/** Members of a cluster according to one of its control planes and Kubernetes. */
+export interface Membership {
+  /** Control plane that listed the etcd members. */
+  witness: GateNode;
+  members: EtcdMember[];
+  nodes: KubernetesNode[];
+}
+
+/** Reads the members of a cluster. @throws Error if etcd or Kubernetes is not available */
+export function readMembership(nodes: GateNode[], { talosctl, kubectl }: Tools): Promise<Membership> {
+  return queryControlPlanes(controlPlanesOf(nodes), async (witness) => {
+    const members = await talosctl.etcdMembers(witness, { timeoutSeconds: etcdTimeoutSeconds });
+    return { witness, members, nodes: await (await kubectl()).nodes() };
+  });
+}
+
+/** Returns planned nodes that can be outside their cluster, according to the cluster itself. */
+export function possiblyAbsent(plan: GateNode[], { members, nodes }: Membership, created: Created): GateNode[] {
+  return plan.filter(({ name, role }) => {
+    const seen = nodes.find((node) => node.name === name);
+    const isMember = role === "worker" || members.some(({ hostname }) => hostname === name);
+    const isReady = seen !== undefined && (seen.ready || waitsForNetwork(seen));
+    // Kubernetes reports a node as ready for some time after its machine was deleted.
+    return !isMember || !isReady || seen.cordonedByRun || lostMachine(name, created);
+  });
+}
+
+/** Returns whether a node has a new machine but the old machine's configuration. */
+function lostMachine(name: string, { machines, configurations }: Created): boolean {
+  return machines.has(name) && !configurations.has(name);
+}
+
+/**
+ * Determines the remedy for a node from the state of its machine.
+ * @returns undefined if it needs none, is about to join, or is not available
+ */
+export async function remedyFor(
+  node: GateNode,
+  membership: Membership,
+  created: Created,
+  tools: Tools,
+  timeouts: Timeouts,
+): Promise<Remedy | undefined> {
+  const { talosctl } = tools;
+  const isNew = created.configurations.has(node.name);
+  // The new machine does not exist yet in a preview.
+  if (lostMachine(node.name, created) && timeouts === noWait) return "configure";
+  let stage = await stageOf(node, talosctl, isNew ? 0 : timeouts.answer);
+  // The new machine can have been created in the meantime.
+  if (stage === undefined && lostMachine(node.name, created)) stage = await stageOf(node, talosctl, timeouts.boot);
+  // A new machine in maintenance mode has just received its configuration.
+  if (stage === "maintenance") return isNew ? undefined : "configure";
+  if (stage === undefined) return undefined;
+  const isMember = membership.members.some(({ hostname }) => hostname === node.name);
+  if (node.role === "controlplane" && !isMember) {
+    // After a node has left its cluster, Talos only starts etcd at the next boot.
+    return (await talosctl.etcdService(node)) === "Finished" ? "reboot" : undefined;
+  }
+  if (stage !== "running") return undefined;
+  const seen = membership.nodes.find(({ name }) => name === node.name);
+  if (seen) return seen.cordonedByRun ? "uncordon" : undefined;
+  return (await registers(node, tools, timeouts.registration)) ? undefined : "reboot";
+}
+
+async function stageOf(node: GateNode, talosctl: Talosctl, timeoutSeconds: number): Promise<string | undefined> {
+  let stage: string | undefined;
+  await waitUntil(async () => {
+    stage = await talosctl.stage(node).catch(() => undefined);
+    return stage === undefined ? [`${node.name} does not answer`] : [];
+  }, timeoutSeconds);
+  return stage;
+}
+
+/** Waits until a kubelet registers its node, which only happens when it starts. */
+async function registers({ name }: GateNode, { kubectl }: Tools, timeoutSeconds: number): Promise<boolean> {
+  const missing = await tryUntil(async () => {
+    const nodes = await (await kubectl()).nodes();
+    return nodes.some((node) => node.name === name) ? [] : [`Kubernetes has no node ${name}`];
+  }, timeoutSeconds);
+  return missing.length === 0;
+}

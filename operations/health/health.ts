@@ -1,0 +1,119 @@
+/**
+ * Checks whether a cluster tolerates the absence of a node, and whether a node is healthy. Functions return reasons as
+ * text; an empty list means yes.
+ */
+import type { KubernetesNode, KubernetesNodes } from "../clients/kubernetes-nodes.ts";
+import type { EtcdMember, MachineStatus, NodeAddress, Talosctl } from "../clients/talosctl.ts";
+
+export interface GateNode extends NodeAddress {
+  role: "controlplane" | "worker";
+  /** Address for its installation, if it differs from the current one. */
+  maintenanceAddress?: string;
+}
+
+export interface EtcdHealth {
+  node: GateNode;
+  /** False if it is not available. */
+  healthy: boolean;
+}
+
+export function controlPlanesOf<N extends { role: GateNode["role"] }>(nodes: N[]): N[] {
+  return nodes.filter(({ role }) => role === "controlplane");
+}
+
+/** Returns the answer of the first control plane that is available, because some may be rebooting. */
+export async function queryControlPlanes<N, T>(controlPlanes: N[], ask: (node: N) => Promise<T>): Promise<T> {
+  let reason: unknown = new Error("the cluster has no control plane");
+  for (const node of controlPlanes) {
+    try {
+      return await ask(node);
+    } catch (error) {
+      reason = error;
+    }
+  }
+  throw reason;
+}
+
+export function readEtcdHealth(nodes: GateNode[], talosctl: Talosctl): Promise<EtcdHealth[]> {
+  return Promise.all(
+    controlPlanesOf(nodes).map(async (node) => ({
+      node,
+      healthy: await talosctl.etcdHealthy(node).catch(() => false),
+    })),
+  );
+}
+
+/** @param asked recent state of planned nodes. @default read from the members */
+export function memberStates(members: EtcdMember[], talosctl: Talosctl, asked: EtcdHealth[] = []) {
+  return Promise.all(
+    members.map(async ({ hostname: name, address }) => {
+      const planned = asked.find(({ node }) => node.name === name || node.address === address);
+      const healthy = planned?.healthy ?? (await talosctl.etcdHealthy({ name, address }).catch(() => false));
+      return { name: planned?.node.name ?? name, healthy };
+    }),
+  );
+}
+
+/** Returns why etcd would lose its quorum without a node; empty for a single control plane. */
+export async function quorumReasons(etcd: EtcdHealth[], leaving: GateNode, talosctl: Talosctl): Promise<string[]> {
+  const witnesses = etcd.filter(({ healthy }) => healthy).map(({ node }) => node);
+  const witness = witnesses.find(({ name }) => name !== leaving.name) ?? witnesses[0];
+  if (!witness) return ["no control plane has a healthy etcd member"];
+  const members = (await talosctl.etcdMembers(witness)).filter(({ learner }) => !learner);
+  const needed = Math.floor(members.length / 2) + 1;
+  // A node that is no longer planned is a member until it is removed.
+  const states = await memberStates(members, talosctl, etcd);
+  const remaining = states.filter(({ name, healthy }) => healthy && name !== leaving.name).length;
+  if (members.length === 1 || remaining >= needed) return [];
+  const unhealthy = states.filter(({ healthy }) => !healthy).map(({ name }) => name);
+  // Existing nodes change before new ones join and old ones leave.
+  const isPlanned =
+    etcd.length === states.length && states.every(({ name }) => etcd.some(({ node }) => node.name === name));
+  return [
+    `etcd has ${members.length} members and needs ${needed}; without ${leaving.name} only ${remaining} would be healthy` +
+      (unhealthy.length > 0 ? ` (not healthy: ${unhealthy.join(", ")})` : "") +
+      (isPlanned
+        ? ""
+        : "; to add and remove control planes first, restore the previous settings of all others and run `up`"),
+  ];
+}
+
+export function readinessReasons(nodes: GateNode[], seen: KubernetesNode[], excused: ReadonlySet<string>): string[] {
+  return seen
+    .filter((node) => nodes.some(({ name }) => name === node.name))
+    .filter((node) => !excused.has(node.name) && !node.ready && !waitsForNetwork(node))
+    .map(({ name, message }) => `${name} is not ready${message ? `: ${message}` : ""}`);
+}
+
+/** Before the platform is installed, no node is ready, and there are no workloads to disturb. */
+export function waitsForNetwork({ message }: KubernetesNode): boolean {
+  return /cni plugin not initialized|cni config uninitialized|network plugin is not ready/i.test(message);
+}
+
+export async function nodeReasons(
+  node: GateNode,
+  before: MachineStatus | undefined,
+  rebooting: boolean,
+  talosctl: Talosctl,
+  kubectl: KubernetesNodes,
+): Promise<string[]> {
+  const status = await talosctl.machineStatus(node);
+  if (rebooting && before && status.bootedAt === before.bootedAt) return [`${node.name} has not rebooted yet`];
+  if (status.stage !== "running") return [`${node.name} is ${status.stage}`];
+  const isControlPlane = node.role === "controlplane";
+  const [isEtcdHealthy, annotations] = isControlPlane
+    ? await Promise.all([talosctl.etcdHealthy(node), talosctl.apiServerAnnotations(node)])
+    : [true, {}];
+  if (!isEtcdHealthy) return [`etcd on ${node.name} is not healthy`];
+  // Talos reports a restarted API server up to 15 seconds late.
+  const [nodes, isApiServerReady] = await Promise.all([
+    kubectl.nodes(),
+    !isControlPlane || kubectl.isApiServerReady(node.name, annotations),
+  ]);
+  if (!isApiServerReady) return [`the API server on ${node.name} is not ready with its current configuration`];
+  const seen = nodes.find(({ name }) => name === node.name);
+  if (!seen) return [`${node.name} is not registered in Kubernetes`];
+  if (waitsForNetwork(seen)) return [];
+  if (!seen.ready) return [`${node.name} is not ready in Kubernetes${seen.message ? `: ${seen.message}` : ""}`];
+  return status.ready ? [] : [`${node.name} waits for ${status.unmetConditions.join(", ") || "its conditions"}`];
+}

@@ -1,0 +1,120 @@
+/** Common parts of resource hooks: log messages, previews and waiting for values. */
+import { AsyncResource } from "node:async_hooks";
+import * as pulumi from "@pulumi/pulumi";
+import { effectPrefix, messageOf } from "../../facts/message.ts";
+import { endsWithEngine } from "./ends-with-engine.ts";
+
+/** Logs a message for the user. @param about another resource that the message is about */
+export type HookLog = (message: string, about?: pulumi.Resource) => void;
+
+/**
+ * Creates a log function for hooks. The program itself must create it, because the engine ignores messages that are
+ * logged from within a hook.
+ * @param resource that messages are about. @default the stack
+ */
+export function hookLog(level: "info" | "warn", resource?: pulumi.Resource): HookLog {
+  return AsyncResource.bind((message: string, about?: pulumi.Resource) => {
+    void pulumi.log[level](message, about ?? resource);
+  });
+}
+
+/** Returns the value of an output. In an update, every output gets a value; in a preview, some do not. */
+export function whenKnown<T>(output: pulumi.Output<T>): Promise<T> {
+  return new Promise((resolve) => {
+    output.apply((value) => resolve(value as T));
+  });
+}
+
+/** Waits for resources and fails with them like `dependsOn`, but adds no dependencies to the state. */
+export async function whenRegistered(resources: pulumi.Resource[]): Promise<void> {
+  // The types of the SDK do not include this method.
+  await Promise.all(resources.map(({ urn }) => (urn as unknown as { promise(): Promise<string> }).promise()));
+}
+
+/** Returns a function for hooks that returns the value of an output; at preview undefined if there is none yet. */
+export function valueForHook<T>(output: pulumi.Output<T>): () => Promise<T | undefined> {
+  if (!pulumi.runtime.isDryRun()) return () => whenKnown(output);
+  let value: T | undefined;
+  output.apply((known) => {
+    value = known as T;
+  });
+  return async () => value;
+}
+
+/**
+ * Returns a function for hooks that reads something from the cluster once per run. In a preview, it returns undefined if
+ * the cluster is only planned or unavailable.
+ */
+export function readOnce<T>(
+  kubeconfig: pulumi.Output<string>,
+  read: (kubeconfig: string) => Promise<T>,
+): () => Promise<T | undefined> {
+  const configuration = valueForHook(kubeconfig);
+  const preview = pulumi.runtime.isDryRun();
+  let found: Promise<T> | undefined;
+  return async () => {
+    const config = await configuration();
+    if (config === undefined) return undefined;
+    found ??= read(config);
+    return preview ? found.catch(() => undefined) : found;
+  };
+}
+
+/** Creates a hook. The tools that it starts are terminated when the engine ends. @param name unique in the stack */
+export function resourceHook(
+  name: string,
+  callback: pulumi.ResourceHookFunction,
+  options?: pulumi.ResourceHookOptions,
+): pulumi.ResourceHook {
+  return new pulumi.ResourceHook(name, endsWithEngine(callback), options);
+}
+
+/**
+ * Creates a hook that rejects an operation.
+ * @param name unique in the stack
+ * @param problemOf returns why the operation is rejected; undefined if it is allowed
+ * @param atPreview whether a preview also fails instead of only warning once for each problem
+ */
+export function refusalHook(
+  name: string,
+  problemOf: (args: pulumi.ResourceHookArgs) => Promise<string | undefined>,
+  atPreview: "fails" | "warns" = "warns",
+): pulumi.ResourceHook {
+  const preview = pulumi.runtime.isDryRun() && atPreview === "warns";
+  const warn = hookLog("warn");
+  const warned = new Set<string>();
+  return resourceHook(
+    name,
+    async (args) => {
+      // Previews often run without access to the cluster.
+      const problem = await (preview ? problemOf(args).catch(messageOf) : problemOf(args));
+      if (problem === undefined) return;
+      if (!preview) throw new Error(problem);
+      if (!warned.has(problem)) warn(problem);
+      warned.add(problem);
+    },
+    { onDryRun: true },
+  );
+}
+
+/**
+ * Creates a `beforeUpdate` hook that describes the effect of an update in a preview.
+ * @param name unique in the stack
+ * @param effectOf returns the effect without secret values; undefined if there is none
+ * @param resourceOf returns the resource that the update is about, by its name
+ */
+export function previewHook(
+  name: string,
+  effectOf: (args: pulumi.ResourceHookArgs) => Promise<string | undefined>,
+  resourceOf: (name: string) => pulumi.Resource | undefined,
+): pulumi.ResourceHook {
+  const report = hookLog("info");
+  return resourceHook(
+    name,
+    async (args) => {
+      const effect = await effectOf(args);
+      if (effect !== undefined) report(`${effectPrefix}${effect}`, resourceOf(args.name));
+    },
+    { onDryRun: true },
+  );
+}

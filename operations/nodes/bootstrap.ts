@@ -1,0 +1,134 @@
+/** Bootstraps the cluster's etcd once, and waits until Kubernetes is available. */
+
+import { messageOf } from "../../facts/message.ts";
+import { withPrivateFolder } from "../../machines/tools/private-folder.ts";
+import { requireTools } from "../../machines/tools/required-tools.ts";
+import { tryUntil, waitUntil } from "../../machines/wait.ts";
+import { kubectlFor } from "../clients/kubectl.ts";
+import { KubernetesNodes } from "../clients/kubernetes-nodes.ts";
+import { type NodeAddress, Talosctl } from "../clients/talosctl.ts";
+import { queryControlPlanes } from "../health/health.ts";
+import type { BootstrapRequest } from "./bootstrap-request.ts";
+
+type EtcdState = "has-cluster" | "empty" | "not-ready";
+
+/**
+ * Bootstraps the first control plane, but only if all control planes report that they have no etcd cluster.
+ * @param joining true for an existing cluster: control planes without etcd are about to join, and nothing is
+ * bootstrapped
+ * @throws Error if a control plane is not available, because it can have data, and a second bootstrap would create a
+ * second cluster; or if talosctl or kubectl is not installed
+ */
+export async function bootstrap(
+  request: BootstrapRequest,
+  talosconfig: string,
+  joining = false,
+): Promise<"bootstrapped" | "exists"> {
+  requireTools(request.talos);
+  return withPrivateFolder(async (folder) => {
+    const talosctl = new Talosctl(request.talos, await folder.write("talosconfig", talosconfig));
+    const result = await ensureEtcd(request, talosctl, joining);
+    await waitForKubernetes(request, talosctl, (kubeconfig) => folder.write("kubeconfig", kubeconfig));
+    return result;
+  });
+}
+
+async function ensureEtcd(
+  request: BootstrapRequest,
+  talosctl: Talosctl,
+  joining: boolean,
+): Promise<"bootstrapped" | "exists"> {
+  const first = request.controlPlanes[0];
+  if (!first) throw new Error(`cluster ${request.cluster} has no control plane`);
+  const { exists, missing } = await lookForCluster(request, talosctl, joining);
+  if (exists) return "exists";
+  if (joining) {
+    throw new Error(
+      `cluster ${request.cluster} was bootstrapped before, but none of its control planes is a member of its etcd cluster:\n` +
+        `${missing.map((line) => `  ${line}`).join("\n")}\n` +
+        "start the control planes that existed before, then run `up` again; if they are lost, " +
+        "restore a snapshot with `talosctl -n <control plane> bootstrap --recover-from=<file>`; without one, " +
+        `\`pulumi up --replace '**${request.cluster}-bootstrap'\` creates an empty cluster`,
+    );
+  }
+  if (missing.length > 0) {
+    throw new Error(
+      `cluster ${request.cluster} was not bootstrapped, because not all control planes are available:\n` +
+        `${missing.map((line) => `  ${line}`).join("\n")}\n` +
+        "ensure that these nodes run and are reachable, then run `up` again",
+    );
+  }
+  return bootstrapFirst(first, request, talosctl);
+}
+
+/** Polls until a control plane has a cluster, or all report that they have none. */
+async function lookForCluster(request: BootstrapRequest, talosctl: Talosctl, joining: boolean) {
+  let exists = false;
+  const missing = await waitUntil(async () => {
+    const states = await Promise.all(request.controlPlanes.map((node) => etcdState(talosctl, node)));
+    exists = states.some(({ state }) => state === "has-cluster");
+    if (exists) return [];
+    return states
+      .filter(({ state }) => joining || state === "not-ready")
+      .map(({ node, reason }) => `${node.name}: ${reason || "it has not joined yet"}`);
+  }, request.timeoutSeconds);
+  return { exists, missing };
+}
+
+async function etcdState(
+  talosctl: Talosctl,
+  node: NodeAddress,
+): Promise<{ node: NodeAddress; state: EtcdState; reason: string }> {
+  try {
+    const service = await talosctl.etcdService(node);
+    if (service === "Running") return { node, state: "has-cluster", reason: "" };
+    // Before etcd starts, a node with data is in the same state as an empty one.
+    if (service === "Preparing" && !(await talosctl.hasEtcdData(node))) return { node, state: "empty", reason: "" };
+    return { node, state: "not-ready", reason: `its etcd service is in state ${service}` };
+  } catch (error) {
+    return { node, state: "not-ready", reason: messageOf(error) };
+  }
+}
+
+/**
+ * Combines the states of all control planes: one with a cluster is enough, and an unavailable one leaves the result
+ * open.
+ */
+export async function bootstrapState(controlPlanes: NodeAddress[], talosctl: Talosctl): Promise<EtcdState> {
+  const states = await Promise.all(controlPlanes.map((node) => etcdState(talosctl, node)));
+  if (states.some(({ state }) => state === "has-cluster")) return "has-cluster";
+  return states.every(({ state }) => state === "empty") ? "empty" : "not-ready";
+}
+
+/** Talos rejects the bootstrap for a short time after boot, until its clock is synchronized. Other errors are final. */
+async function bootstrapFirst(first: NodeAddress, request: BootstrapRequest, talosctl: Talosctl) {
+  let result: "bootstrapped" | "exists" = "bootstrapped";
+  const missing = await tryUntil(async () => {
+    result = await talosctl.bootstrap(first);
+  }, request.timeoutSeconds);
+  if (missing.length > 0) {
+    throw new Error(
+      `cluster ${request.cluster} could not be bootstrapped on ${first.name}: ${missing.join("; ")}; ` +
+        "fix the cause, then run `up` again",
+    );
+  }
+  return result;
+}
+
+async function waitForKubernetes(
+  request: BootstrapRequest,
+  talosctl: Talosctl,
+  write: (kubeconfig: string) => Promise<string>,
+): Promise<void> {
+  const missing = await tryUntil(async () => {
+    const isReady = await queryControlPlanes(request.controlPlanes, async (node) =>
+      new KubernetesNodes(kubectlFor(await write(await talosctl.kubeconfig(node)))).ready(),
+    );
+    return isReady ? [] : ["the Kubernetes API is not ready"];
+  }, request.timeoutSeconds);
+  if (missing.length === 0) return;
+  throw new Error(
+    `cluster ${request.cluster} is bootstrapped, but Kubernetes is not available: ${missing.join("; ")}; ` +
+      "check `talosctl health` and `talosctl services` on the control planes, then run `up` again",
+  );
+}

@@ -1,0 +1,107 @@
+/** Queries the nodes in the state of a stack, before the program registers resources. */
+import { compareVersions } from "../../config/compatibility.ts";
+import type { Deployed, NodePlan, Versions } from "../../facts/facts.ts";
+import { messageOf } from "../../facts/message.ts";
+import { ToolError } from "../../machines/tools/run-tool.ts";
+import { waitUntil } from "../../machines/wait.ts";
+import { ClusterTools } from "../clients/cluster-tools.ts";
+import type { Talosctl } from "../clients/talosctl.ts";
+import { versionsIn } from "../upgrade/node-versions.ts";
+
+/** Time for a VM of an interrupted `up` to boot. */
+const bootSeconds = 120;
+
+const healthTimeoutMs = 15_000;
+
+/**
+ * Returns the deployed cluster with the versions of its nodes that are farthest from the next ones: an interrupted
+ * upgrade cannot be undone on some nodes, and the next one must not skip a version on the others. The nodes are only
+ * asked if the interrupted upgrade had another goal than the next one.
+ */
+export async function withRunningVersions(deployed: Deployed, next?: Versions, isPreview = false): Promise<Deployed> {
+  const { release, upgradingTo, nodes } = deployed;
+  if (!release || !upgradingTo || !next) return deployed;
+  if (upgradingTo.talos === next.talos && upgradingTo.kubernetes === next.kubernetes) return deployed;
+  const read = async (talosctl: Talosctl) => {
+    const configured = [...nodes].flatMap(([name, { address }]) => (address === undefined ? [] : { name, address }));
+    const running = configured.map(async (node): Promise<Versions> => {
+      const configuration = await talosctl.machineConfiguration(node, { timeoutSeconds: 10 });
+      return { talos: await talosctl.version(node), kubernetes: versionsIn(configuration).kubernetes };
+    });
+    const versions = await Promise.all(running.map((each) => each.catch(() => release)));
+    const farthest = (part: keyof Versions) => {
+      const sorted = versions.map((each) => each[part]).sort(compareVersions);
+      const [oldest = release[part]] = sorted;
+      const newest = sorted.at(-1) ?? oldest;
+      return compareVersions(next[part], newest) < 0 ? newest : oldest;
+    };
+    return { ...deployed, release: { ...release, talos: farthest("talos"), kubernetes: farthest("kubernetes") } };
+  };
+  return withTalosctl(release.talos, deployed, read, isPreview ? deployed : undefined);
+}
+
+/** @param otherwise result of a preview without talosctl */
+function withTalosctl<T>(
+  talos: string,
+  { talosconfig }: Deployed,
+  work: (talosctl: Talosctl) => Promise<T>,
+  otherwise?: T,
+): Promise<T> {
+  const cluster = { name: "", talos, nodes: [], talosconfig: async () => talosconfig?.() ?? "" };
+  const result = new ClusterTools(cluster).use(({ talosctl }) => work(talosctl));
+  return result.catch((error: unknown) => {
+    if (otherwise !== undefined && error instanceof ToolError) return otherwise;
+    throw error;
+  });
+}
+
+/**
+ * Finds VMs that do not belong to this cluster. Its own VMs have no configuration, because an `up` was interrupted, or
+ * accept the credentials in the state. A preview, which can have no access to them, asks once and only judges those
+ * that answer.
+ * @param start starts the VMs that are off; undefined in a preview
+ * @returns null in a preview without talosctl
+ */
+export function classifyNodes(talos: string, deployed: Deployed, nodes: NodePlan[], start?: () => Promise<unknown>) {
+  const work = async (talosctl: Talosctl) => {
+    await start?.();
+    return classify(nodes, talosctl, start === undefined);
+  };
+  return withTalosctl(talos, deployed, work, start ? undefined : null);
+}
+
+async function classify(nodes: NodePlan[], talosctl: Talosctl, isPreview: boolean) {
+  const stages = new Map<string, string>();
+  const ask = async ({ name, addresses: [address = ""] }: NodePlan) => {
+    const stage = await talosctl.stage({ name, address }).catch((error: unknown) => {
+      return isPreview && !/tls:/.test(messageOf(error)) ? "unreachable" : undefined;
+    });
+    if (stage !== undefined) stages.set(name, stage);
+  };
+  const poll = async () => {
+    const waiting = nodes.filter(({ name }) => !stages.has(name));
+    await Promise.all(waiting.map(ask));
+    return waiting.flatMap(({ name }) => (stages.has(name) ? [] : name));
+  };
+  return { foreign: await waitUntil(poll, isPreview ? 0 : bootSeconds), stages };
+}
+
+/** Returns why a cluster is not healthy; undefined if all its nodes are ready. */
+export async function healthProblem(
+  name: string,
+  { release, nodes, talosconfig }: Deployed,
+): Promise<string | undefined> {
+  const members = [...nodes].flatMap(([node, { address, role = "controlplane" }]) =>
+    address === undefined ? [] : [{ name: node, address, role }],
+  );
+  const cluster = { name, talos: release?.talos ?? "", nodes: members, talosconfig: async () => talosconfig?.() ?? "" };
+  try {
+    const tools = new ClusterTools(cluster, AbortSignal.timeout(healthTimeoutMs));
+    const unready = await tools.use(async ({ kubectl }) =>
+      (await (await kubectl()).nodes()).filter(({ ready }) => !ready).map((node) => node.name),
+    );
+    return unready.length === 0 ? undefined : `nodes of cluster ${name} are not ready: ${unready.join(", ")}`;
+  } catch (error) {
+    return `cluster ${name} is not available: ${messageOf(error)}`;
+  }
+}

@@ -1,0 +1,53 @@
+import { messageOf } from "../../facts/message.ts";
+import { waitUntil } from "../../machines/wait.ts";
+import type { OperationOptions } from "../clients/cluster-tools.ts";
+import type { KubernetesNode, KubernetesNodes } from "../clients/kubernetes-nodes.ts";
+
+/**
+ * Cordons a node while `work` runs. If it fails, the node is restored to its previous state.
+ * @returns whether this function has cordoned the node, and not a user before
+ */
+export async function cordonFor(
+  node: KubernetesNode,
+  kubectl: KubernetesNodes,
+  { log }: Pick<OperationOptions, "log">,
+  work: () => Promise<void>,
+): Promise<boolean> {
+  const { name, cordoned } = node;
+  if (cordoned)
+    log(`${name} was already cordoned and stays cordoned; to change that, run \`kubectl uncordon ${name}\``);
+  else await kubectl.cordon(name);
+  try {
+    await work();
+  } catch (error) {
+    throw cordoned ? error : await uncordonAfter(error, name, kubectl);
+  }
+  return !cordoned;
+}
+
+/**
+ * Uncordons a node after failed work.
+ * @returns the error of the work; also reports if the node is still cordoned
+ */
+export async function uncordonAfter(error: unknown, name: string, kubectl: KubernetesNodes): Promise<unknown> {
+  try {
+    await kubectl.uncordon(name);
+    return error;
+  } catch {
+    return new Error(`${messageOf(error)}; ${name} is still cordoned, run \`kubectl uncordon ${name}\``);
+  }
+}
+
+/** @throws Error with the volumes that are still attached after the timeout */
+export async function waitUntilDetached(
+  node: string,
+  kubectl: KubernetesNodes,
+  timeoutSeconds: number,
+  driver?: string,
+): Promise<void> {
+  const left = await waitUntil(async () => {
+    const volumes = await kubectl.attachedVolumes({ node, driver });
+    return volumes.map((volume) => `${volume} is still attached to ${node}`);
+  }, timeoutSeconds);
+  if (left.length > 0) throw new Error(left.join(", "));
+}

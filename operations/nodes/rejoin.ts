@@ -1,0 +1,201 @@
+/**
+ * Restores planned nodes that are outside their cluster: a recreated machine, a control plane that left etcd before its
+ * removal was interrupted, or a node that an interrupted run left cordoned. The engine sees no change in these cases.
+ * Source: github.com/siderolabs/talos, v1.11.5: internal/pkg/etcd/etcd.go (`LeaveCluster` stops etcd and deletes its
+ * data) and internal/app/machined/pkg/system/services/etcd.go (a control plane without data joins when etcd starts).
+ */
+
+import { RunError } from "@pulumi/pulumi";
+import { messageOf } from "../../facts/message.ts";
+import { requireTools } from "../../machines/tools/required-tools.ts";
+import { requireWithin, tryUntil } from "../../machines/wait.ts";
+import { ClusterTools, Operation, type OperationOptions, type Tools } from "../clients/cluster-tools.ts";
+import {
+  type Absence,
+  type Created,
+  type Membership,
+  noWait,
+  possiblyAbsent,
+  readMembership,
+  remedyFor,
+} from "../health/absence.ts";
+import { controlPlanesOf, type GateNode, nodeReasons } from "../health/health.ts";
+import { versionsIn, withRunningKubernetes } from "../upgrade/node-versions.ts";
+
+interface RejoinOptions extends Omit<OperationOptions, "drainTimeoutSeconds" | "requireReady"> {
+  created: Created;
+}
+
+const answerSeconds = 30;
+
+export class Rejoin extends Operation<RejoinOptions> {
+  private readonly before = new Map<string, Promise<void>>();
+
+  /**
+   * Restores all absent nodes. All resources of the nodes must exist.
+   * @throws Error if one of them does not become healthy in time
+   */
+  async run(): Promise<void> {
+    const { cluster, log } = this.options;
+    try {
+      requireTools(cluster.talos);
+    } catch (error) {
+      // An `up` without changes to nodes does not need this check.
+      log(`cannot check the nodes of cluster ${cluster.name}: ${messageOf(error)}`);
+      return;
+    }
+    await this.tools.use((tools) => this.restore(tools, () => true));
+  }
+
+  /**
+   * Restores absent nodes before other nodes change, once in a run for each kind of change.
+   * Leaves a node to {@link run} if it is in neither etcd nor Kubernetes and this run creates its configuration.
+   * Before machines change, the same applies if this run creates its machine, which may not exist yet.
+   */
+  runBefore(change: "machines" | "configurations"): Promise<void> {
+    const { machines, configurations } = this.options.created;
+    const isReady = (name: string) => !configurations.has(name) && (change === "configurations" || !machines.has(name));
+    const done =
+      this.before.get(change) ??
+      this.tools.use((tools) =>
+        this.restore(
+          tools,
+          ({ name }, { members, nodes }) =>
+            isReady(name) ||
+            nodes.some((node) => node.name === name) ||
+            members.some(({ hostname }) => hostname === name),
+        ),
+      );
+    this.before.set(change, done);
+    return done;
+  }
+
+  /**
+   * Finds the nodes that {@link run} will restore or report. Empty if no node answers.
+   * @param signal cancels all calls: a preview waits for all programs that it has started
+   */
+  preview(signal: AbortSignal): Promise<Absence[]> {
+    const { cluster, created } = this.options;
+    return new ClusterTools(cluster, signal).use(async (tools) => {
+      const membership = await readMembership(cluster.nodes, tools).catch(() => undefined);
+      if (!membership) return cluster.isNew ? [] : this.lostControlPlanes(tools);
+      const absent = possiblyAbsent(cluster.nodes, membership, created).map(async (node) => {
+        const remedy = await remedyFor(node, membership, created, tools, noWait).catch(() => undefined);
+        return remedy ? [{ node, remedy }] : [];
+      });
+      return (await Promise.all(absent)).flat();
+    });
+  }
+
+  private async restore(tools: Tools, isWanted: (node: GateNode, membership: Membership) => boolean): Promise<void> {
+    const { cluster, created, healthTimeoutSeconds, log } = this.options;
+    const membership = await this.membership(tools);
+    if (!membership) return;
+    const timeouts = { boot: healthTimeoutSeconds, answer: answerSeconds, registration: 2 * answerSeconds };
+    for (const node of possiblyAbsent(cluster.nodes, membership, created)) {
+      if (!isWanted(node, membership)) continue;
+      const remedy = await remedyFor(node, membership, created, tools, timeouts);
+      if (!remedy) continue;
+      log(describe({ node, remedy }, cluster.name));
+      try {
+        if (remedy === "configure") await this.configure(node, membership, tools);
+        if (remedy === "reboot") await this.reboot(node, tools);
+        // A node that a user has cordoned stays cordoned after its machine was replaced.
+        const seen = membership.nodes.find(({ name }) => name === node.name);
+        if (remedy !== "configure" || seen?.cordonedByRun) await this.uncordon(node, tools);
+      } catch (error) {
+        throw new RunError(
+          `cannot restore ${node.name} in cluster ${cluster.name}: ${messageOf(error)}; ` +
+            `check \`talosctl -n ${node.address} dmesg\`, then run \`up\` again`,
+        );
+      }
+    }
+  }
+
+  /** Returns the cluster's members; undefined if it is not available and nothing can be done about it. */
+  private async membership(tools: Tools): Promise<Membership | undefined> {
+    const { cluster, log } = this.options;
+    let found: Membership | undefined;
+    const reasons = await tryUntil(async () => {
+      found = await readMembership(cluster.nodes, tools);
+    }, answerSeconds);
+    // `pulumi destroy` also runs the program for a cluster that was never bootstrapped.
+    if (found || cluster.isNew) return found;
+    const lost = await this.lostControlPlanes(tools);
+    if (lost.length === 0) {
+      log(`cannot check the nodes of cluster ${cluster.name}: ${reasons.join("; ")}`);
+      return undefined;
+    }
+    if (2 * lost.length < controlPlanesOf(cluster.nodes).length) {
+      throw new RunError(
+        `cannot restore ${lost.map(({ node }) => node.name).join(", ")} in cluster ${cluster.name}: ${reasons.join("; ")}; ` +
+          "ensure that the other control planes run, then run `up` again",
+      );
+    }
+    // The quorum is lost too. A snapshot can only be restored on configured control planes.
+    for (const { node, remedy } of lost) if (remedy === "configure") await this.apply(node, tools);
+    throw new RunError(
+      `cluster ${cluster.name} has lost its data: no control plane has a working etcd member; the control planes have their ` +
+        "configuration and wait for a snapshot: `talosctl -n <control plane> bootstrap --recover-from=<file>` restores it",
+    );
+  }
+
+  /** Returns control planes without a configuration, or all of them if they have one but no data of etcd. */
+  private async lostControlPlanes({ talosctl }: Tools): Promise<Absence[]> {
+    const controlPlanes = controlPlanesOf(this.options.cluster.nodes);
+    const stages = await Promise.all(controlPlanes.map((node) => talosctl.stage(node).catch(() => undefined)));
+    const empty = controlPlanes.filter((_, index) => stages[index] === "maintenance");
+    if (empty.length > 0) return empty.map((node) => ({ node, remedy: "configure" }));
+    return (await this.tools.notBootstrapped(talosctl))
+      ? controlPlanes.map((node) => ({ node, remedy: "restore" }))
+      : [];
+  }
+
+  /**
+   * Configures an empty machine. First removes the lost machine's member from etcd, because it counts for the quorum.
+   * The node gets the cluster's current Kubernetes version, because a pending upgrade starts after it has joined.
+   */
+  private async configure(node: GateNode, { witness, members }: Membership, tools: Tools): Promise<void> {
+    const dead = members.find(({ hostname, address }) => hostname === node.name || address === node.address);
+    if (dead) await tools.talosctl.removeEtcdMember(witness, dead.id);
+    const { kubelet } = versionsIn(await tools.talosctl.machineConfiguration(witness));
+    await this.apply(node, tools, kubelet);
+    await this.waitUntilHealthy(node, tools);
+  }
+
+  /** @param kubernetes version that the cluster runs. @default that of the configuration */
+  private async apply(node: GateNode, { talosctl, write }: Tools, kubernetes?: string): Promise<void> {
+    const { cluster, machineConfiguration } = this.options;
+    const next = await machineConfiguration(node.name);
+    const configuration = kubernetes ? withRunningKubernetes(next, cluster.talos, kubernetes) : next;
+    await talosctl.configure(node, await write(`${node.name}.yaml`, configuration));
+  }
+
+  private async reboot(node: GateNode, tools: Tools): Promise<void> {
+    const before = await tools.talosctl.machineStatus(node);
+    await tools.talosctl.reboot(node);
+    await this.waitUntilHealthy(node, tools, before);
+  }
+
+  private async waitUntilHealthy(
+    node: GateNode,
+    { talosctl, kubectl }: Tools,
+    before?: Parameters<typeof nodeReasons>[1],
+  ): Promise<void> {
+    await requireWithin(this.options.healthTimeoutSeconds, async () =>
+      nodeReasons(node, before, before !== undefined, talosctl, await kubectl()),
+    );
+  }
+
+  private uncordon({ name }: GateNode, { kubectl }: Tools): Promise<void> {
+    return requireWithin(this.options.healthTimeoutSeconds, async () => (await kubectl()).uncordon(name));
+  }
+}
+
+export function describe({ node: { name }, remedy }: Absence, cluster: string): string {
+  if (remedy === "configure")
+    return `${name} has no configuration: \`up\` applies it, and the node joins cluster ${cluster} again`;
+  if (remedy === "reboot") return `${name} has left cluster ${cluster}: \`up\` reboots it, and it joins again`;
+  if (remedy === "restore") return `${name} has lost its etcd data: \`up\` explains how to restore a snapshot`;
+  return `${name} was left cordoned by an interrupted run: \`up\` uncordons it`;
+}

@@ -1,0 +1,213 @@
+/**
+ * Removes a node from a cluster before its machine is deleted: drains it, removes it from etcd, and deletes it from
+ * Kubernetes. A deleted control plane that is still a member of etcd would eventually cost the quorum and the cluster.
+ * Source: github.com/siderolabs/talos, v1.11.5: cmd/talosctl/cmd/talos/etcd.go (`leave` on the node itself,
+ * `remove-member` on another one with the ID); etcd.io/docs: more than half of the remaining members must be healthy.
+ */
+
+import { messageOf } from "../../facts/message.ts";
+import { requireWithin, tryUntil } from "../../machines/wait.ts";
+import { ClusterTools, Operation, type OperationOptions, type Tools } from "../clients/cluster-tools.ts";
+import { localClaims } from "../clients/persistent-volumes.ts";
+import type { EtcdMember, NodeAddress, Talosctl } from "../clients/talosctl.ts";
+import { type GateNode, memberStates, readEtcdHealth } from "../health/health.ts";
+import { Lock } from "../health/lock.ts";
+import { bootstrapState } from "./bootstrap.ts";
+import { uncordonAfter, waitUntilDetached } from "./drain.ts";
+
+/** The cluster contains only planned nodes. */
+export type RemovalOptions = Omit<OperationOptions, "machineConfiguration">;
+
+interface LeavingNode extends NodeAddress {
+  /** True if the machine keeps running after the node is removed. */
+  keepsRunning: boolean;
+  /** True if a user replaces this node by its name, although its volumes are lost. @default false */
+  isReplaced?: true;
+}
+
+interface Membership {
+  /** Member of the node; undefined if it has none. */
+  member?: EtcdMember;
+  /** A remaining control plane with a healthy member. */
+  witness: GateNode;
+}
+
+export class Removal extends Operation<RemovalOptions> {
+  private readonly lock = new Lock();
+
+  /**
+   * Runs before the machine of a node is deleted. Planned nodes are only deleted with their cluster.
+   * @throws Error if the cluster does not tolerate the removal; the node still exists then
+   */
+  async leave(node: LeavingNode): Promise<void> {
+    if (this.isPlanned(node.name)) return;
+    const done = await this.lock.acquire();
+    try {
+      await this.tools.use((tools) => this.remove(node, tools));
+    } finally {
+      done();
+    }
+  }
+
+  private isPlanned(name: string): boolean {
+    return this.options.cluster.nodes.some((node) => node.name === name);
+  }
+
+  private async remove(node: LeavingNode, tools: Tools): Promise<void> {
+    try {
+      const membership = await this.waitForQuorum(node, tools);
+      if (!membership) return;
+      const loss = node.isReplaced ? undefined : await this.lossOf(node.name, tools);
+      if (loss) throw new Error(loss);
+      await this.drain(node, tools);
+      if (membership.member) await this.leaveEtcd(node, membership.member, membership.witness, tools);
+      await this.deleteFromKubernetes(node, tools);
+      if (node.keepsRunning && !this.replacementOf(node)) await this.reset(node);
+    } catch (error) {
+      throw new Error(
+        `${node.name} was not removed, because cluster ${this.options.cluster.name} cannot lose it now: ${messageOf(error)}; ` +
+          "fix the cause, then run `up` again, or add the node to the stack file again",
+      );
+    }
+  }
+
+  /** Resets a machine that is not deleted. With its configuration, it would join the cluster again at its next boot. */
+  reset(node: NodeAddress): Promise<void> {
+    return this.tools.use(async ({ talosctl }) => {
+      try {
+        await talosctl.reset(node);
+      } catch (error) {
+        // An interrupted run, or the upgrade in this run, has already reset the machine.
+        if ((await talosctl.stage(node).catch(() => undefined)) === "maintenance") return;
+        const { name, address } = node;
+        this.options.log(
+          `${name} was removed but not reset: ${messageOf(error)}; it joins again at its next boot unless you run ` +
+            `\`talosctl -n ${address} reset --graceful=false --reboot\``,
+        );
+      }
+    });
+  }
+
+  /** Waits until etcd tolerates the removal; undefined if there is no cluster yet. */
+  private async waitForQuorum(node: NodeAddress, { talosctl }: Tools): Promise<Membership | undefined> {
+    const { cluster, healthTimeoutSeconds } = this.options;
+    let found: Membership | undefined;
+    let bootstrapped = true;
+    await requireWithin(healthTimeoutSeconds, async () => {
+      const etcd = await readEtcdHealth(cluster.nodes, talosctl);
+      const witness = etcd.find(({ healthy }) => healthy)?.node;
+      if (!witness) {
+        const state = await bootstrapState([node], talosctl);
+        // The remaining nodes may all be about to join the removed one. The only control plane has all data of etcd,
+        // even if it does not answer.
+        const hasCluster = state === "has-cluster" || (etcd.length === 0 && state !== "empty");
+        bootstrapped = hasCluster || !(await this.tools.notBootstrapped(talosctl));
+        return bootstrapped ? ["no remaining control plane has a healthy etcd member"] : [];
+      }
+      const members = await talosctl.etcdMembers(witness);
+      // A healthy member with the address of a planned node belongs to that node, even if its name differs.
+      const isTakenOver = etcd.some(
+        ({ healthy, node: { name } }) => healthy && name === this.replacementOf(node)?.name,
+      );
+      const member = isTakenOver ? undefined : members.find(({ hostname }) => hostname === node.name);
+      found = { witness, member };
+      return member ? quorumProblems(member, members, talosctl) : [];
+    });
+    return bootstrapped ? found : undefined;
+  }
+
+  /** Returns why the removal of a node would lose data; undefined if it would not. */
+  private async lossOf(name: string, { kubectl }: Tools): Promise<string | undefined> {
+    const reading = kubectl().then((api) => localClaims(api.kubectl, name));
+    const claims = await (this.options.requireReady ? reading : reading.catch(() => []));
+    if (claims.length === 0) return undefined;
+    return `it has the only copy of the volumes of ${claims.join(", ")}: back up the data, then delete these claims`;
+  }
+
+  /** Returns why {@link leave} will refuse to remove a node because of its data. @param signal cancels all calls */
+  async preview(name: string, signal: AbortSignal): Promise<string | undefined> {
+    if (this.isPlanned(name)) return undefined;
+    const tools = new ClusterTools(this.options.cluster, signal);
+    const loss = await tools.use((each) => this.lossOf(name, each)).catch(() => undefined);
+    return loss && `\`up\` will not remove ${name}: ${loss}`;
+  }
+
+  /** Drains a node. If it is not ready, its pods cannot be evicted. */
+  private async drain({ name }: NodeAddress, { kubectl }: Tools): Promise<void> {
+    const { drainTimeoutSeconds, requireReady, log } = this.options;
+    try {
+      const api = await kubectl();
+      const seen = (await api.nodes()).find((node) => node.name === name);
+      if (!seen) return;
+      if (!seen.cordoned) await api.cordon(name);
+      if (!seen.ready) {
+        log(`${name} is not ready, so Kubernetes must move its pods`);
+        return;
+      }
+      try {
+        await api.drain(name, drainTimeoutSeconds);
+        // Pods can only use their volumes on another node after these are detached.
+        await waitUntilDetached(name, api, drainTimeoutSeconds);
+      } catch (error) {
+        throw requireReady && !seen.cordoned ? await uncordonAfter(error, name, api) : error;
+      }
+    } catch (error) {
+      if (requireReady) throw error;
+      log(`removing ${name} although its pods were not evicted: ${messageOf(error)}`);
+    }
+  }
+
+  /** Returns the planned node with the address of a removed one: the renamed machine, or its replacement. */
+  private replacementOf({ address }: NodeAddress): GateNode | undefined {
+    return this.options.cluster.nodes.find((node) => node.address === address);
+  }
+
+  /**
+   * Removes a node from etcd, by itself or through another member if it is not available. Its address may belong to
+   * another machine now.
+   */
+  private async leaveEtcd(
+    node: NodeAddress,
+    { id }: EtcdMember,
+    witness: GateNode,
+    { talosctl }: Tools,
+  ): Promise<void> {
+    try {
+      const replacement = this.replacementOf(node);
+      if (replacement) throw new Error(`its address now belongs to ${replacement.name}`);
+      await talosctl.leaveEtcd(node);
+    } catch (error) {
+      this.options.log(`${node.name} could not leave etcd, so ${witness.name} removes it: ${messageOf(error)}`);
+      await talosctl.removeEtcdMember(witness, id);
+    }
+    await requireWithin(this.options.healthTimeoutSeconds, async () => {
+      const members = await talosctl.etcdMembers(witness);
+      return members.some((member) => member.id === id) ? [`${node.name} is still a member of etcd`] : [];
+    });
+  }
+
+  /**
+   * Without a cloud provider, Kubernetes keeps the node of a deleted machine. After a control plane has left etcd, it
+   * can take some time until another one takes over the virtual IP.
+   */
+  private async deleteFromKubernetes({ name }: NodeAddress, { kubectl }: Tools): Promise<void> {
+    const { healthTimeoutSeconds, requireReady, log } = this.options;
+    const reasons = await tryUntil(async () => (await kubectl()).deleteNode(name), healthTimeoutSeconds);
+    if (reasons.length === 0) return;
+    if (requireReady) throw new Error(reasons.join("; "));
+    log(`${name} is still registered in Kubernetes: ${reasons.join("; ")}; run \`kubectl delete node ${name}\``);
+  }
+}
+
+/** Returns why etcd would lose its quorum without a member. Other nodes that will be removed still count as members. */
+async function quorumProblems(leaving: EtcdMember, members: EtcdMember[], talosctl: Talosctl): Promise<string[]> {
+  if (leaving.learner) return [];
+  const staying = members.filter(({ id, learner }) => !learner && id !== leaving.id);
+  if (staying.length === 0) return [`${leaving.hostname} is the only member of etcd`];
+  const unhealthy = (await memberStates(staying, talosctl)).flatMap(({ name, healthy }) => (healthy ? [] : name));
+  const needed = Math.floor(staying.length / 2) + 1;
+  if (staying.length - unhealthy.length >= needed) return [];
+  return [
+    `etcd would have ${staying.length} ${staying.length === 1 ? "member" : "members"} without ${leaving.hostname} and needs ${needed} healthy ones (unhealthy: ${unhealthy.sort().join(", ")})`,
+  ];
+}

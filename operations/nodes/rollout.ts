@@ -1,0 +1,74 @@
+import type { Deployed, NodePlan } from "../../facts/facts.ts";
+
+const zoneLabel = "topology.kubernetes.io/zone";
+
+/**
+ * Returns the nodes in the order of a rollout, grouped by those that change together: control planes one at a time,
+ * then waves of workers.
+ *
+ * By default, a wave has a tenth of the workers, all in the same zone, and at most half of the zone and of each pool.
+ * The replicas of a workload or volume are usually in different zones, and pods that are bound to a zone can move
+ * within it.
+ * @param workersAtOnce size of a wave, regardless of zones and pools. @default see above
+ */
+export function rolloutWaves(nodes: NodePlan[], workersAtOnce?: number): NodePlan[][] {
+  const workers = nodes.filter(({ role }) => role === "worker");
+  const most = workersAtOnce ?? Math.max(1, Math.round(workers.length / 10));
+  const waves = nodes.filter(({ role }) => role === "controlplane").map((node) => [node]);
+  let left = workers;
+  for (let [first] = left; first; [first] = left) {
+    const zone = zoneOf(first);
+    const near = left.filter((node) => zoneOf(node) === zone);
+    const far = workersAtOnce === undefined ? [] : left.filter((node) => zoneOf(node) !== zone);
+    const wave: NodePlan[] = [];
+    for (const node of [...near, ...far]) {
+      const isAllowed = wave.length === 0 || workersAtOnce !== undefined || leavesHalf([...wave, node], workers);
+      if (wave.length < most && isAllowed) wave.push(node);
+    }
+    waves.push(wave);
+    left = left.filter((node) => !wave.includes(node));
+  }
+  return waves;
+}
+
+/**
+ * Returns the nodes that must be healthy before another one can change, by node name: those of the previous wave. New
+ * nodes do not wait, because the cluster does not use them yet. Only a control plane that joins others waits, because
+ * it changes the quorum of etcd.
+ */
+export function rolloutPredecessors(waves: NodePlan[][], deployed?: Deployed): Map<string, string[]> {
+  const isConfigured = ({ name }: NodePlan) => deployed?.nodes.get(name)?.address !== undefined;
+  const isRunning = waves.flat().some((node) => node.role === "controlplane" && isConfigured(node));
+  const waits = (node: NodePlan) => (node.role === "controlplane" ? isRunning : isConfigured(node));
+  const predecessors = new Map<string, string[]>();
+  let before: string[] = [];
+  for (const wave of waves) {
+    const names = wave.filter(waits).map(({ name }) => name);
+    for (const name of names) predecessors.set(name, before);
+    if (names.length > 0) before = names;
+  }
+  return predecessors;
+}
+
+export function describeReboots(waves: readonly (readonly string[])[]): string {
+  const count = waves.flat().length;
+  const most = Math.max(...waves.map((wave) => wave.length));
+  return (
+    `${count} ${count === 1 ? "node reboots" : "nodes reboot"}, one control plane at a time, ` +
+    `then ${most > 1 ? `up to ${most} workers` : "1 worker"} at a time: ${waves.map((wave) => wave.join(" + ")).join(", ")}`
+  );
+}
+
+/** Returns the failure domain of a node: its zone label, else the host of its VM, else its name. */
+function zoneOf({ name, settings, vm }: NodePlan): string {
+  return settings.labels?.[zoneLabel] ?? vm?.host ?? name;
+}
+
+function leavesHalf(wave: NodePlan[], workers: NodePlan[]): boolean {
+  return [zoneOf, ({ pool }: NodePlan) => pool].every((groupOf) =>
+    wave.every((node) => {
+      const isSame = (other: NodePlan) => groupOf(other) === groupOf(node);
+      return wave.filter(isSame).length * 2 <= workers.filter(isSame).length;
+    }),
+  );
+}

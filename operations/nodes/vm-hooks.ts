@@ -1,0 +1,135 @@
+/**
+ * Hooks for updates of VMs: disks only change while no volumes of pods are attached, and one node at a time restarts or
+ * loses its network. Other changes are not delayed.
+ */
+import * as pulumi from "@pulumi/pulumi";
+import {
+  devicesDiffer,
+  disksGrow,
+  type HostInterface,
+  hardwareDiffers,
+  hardwareIsOutdated,
+  migrationProblem,
+  mtuProblem,
+  tpmProblem,
+  wasOnlyRead,
+} from "../../machines/proxmox/vm-changes.ts";
+import type { DiskGate } from "../health/disk-gate.ts";
+import type { Gate } from "../health/gate.ts";
+import { previewHook, resourceHook } from "../hooks/hooks.ts";
+
+interface VmGates {
+  gate: () => Promise<Gate>;
+  diskGate: () => Promise<DiskGate>;
+  /** Removes a node from its cluster if its VM loses its system disk; returns false otherwise. */
+  empty: (node: string) => Promise<boolean>;
+  machineOf: (node: string) => pulumi.Resource | undefined;
+  site: Parameters<typeof migrationProblem>[2];
+  /** Returns the network interfaces of a host. */
+  interfacesOf: (host: string) => Promise<HostInterface[]>;
+}
+
+type Machine = Record<string, unknown> | undefined;
+
+export function vmHooks(name: string, gates: VmGates): pulumi.ResourceHookBinding {
+  const { gate, diskGate, empty } = gates;
+  // Gates that a node has passed, in order.
+  const entered = new Map<string, (() => Promise<void>)[]>();
+  const leave = async (node: string) => {
+    const exits = entered.get(node) ?? [];
+    entered.delete(node);
+    for (const exit of exits.reverse()) await exit();
+  };
+  const before = resourceHook(`${name}-disks`, async ({ name: node, newInputs, oldInputs, oldOutputs }) => {
+    const [old, next] = [oldOutputs as Machine, newInputs as Machine];
+    const rejection = await rejectionOf(old, next, gates);
+    if (rejection) throw new Error(`${node} was not changed: ${rejection.reason}`);
+    if (await empty(node)) return;
+    const exits: (() => Promise<void>)[] = [];
+    entered.set(node, exits);
+    try {
+      if (devicesDiffer(old?.disks, next?.disks)) {
+        const disks = await diskGate();
+        await disks.before(node);
+        exits.push(() => disks.after(node));
+      }
+      const effect = effectOf(oldInputs, old, next);
+      if (effect) {
+        const machines = await gate();
+        await machines.beforeMachine(node, effect === "restarts");
+        exits.push(() => machines.after(node));
+      }
+    } catch (error) {
+      await leave(node);
+      throw error;
+    }
+  });
+  const after = resourceHook(`${name}-disks-changed`, async ({ name: node, newInputs, oldOutputs, newOutputs }) => {
+    await leave(node);
+    if (!wasOnlyRead(oldOutputs, newOutputs, newInputs)) return;
+    throw new Error(
+      `the VM of ${node} still has other cores, memory, disks or devices than the stack file, because an earlier change has failed or another tool has changed it; run \`up\` again`,
+    );
+  });
+  // No other hook runs after a failed update.
+  const failed = new pulumi.ErrorHook(`${name}-disks-failed`, async ({ name: node }) => {
+    await leave(node);
+    return false;
+  });
+  const isPreview = pulumi.runtime.isDryRun();
+  return {
+    beforeUpdate: [isPreview ? describeChanges(name, gates) : before],
+    afterUpdate: [after],
+    onError: [failed],
+  };
+}
+
+/**
+ * Returns the effect of a VM update on its node. The provider restarts VMs with changed hardware if it is allowed to. A
+ * guest can crash when it moves to a host with another CPU.
+ */
+function effectOf(
+  inputs: unknown,
+  old: Machine,
+  next: Machine,
+): "restarts" | "loses its network" | "moves" | undefined {
+  if (old?.started === false) return undefined;
+  const isChanged = hardwareDiffers(inputs, next) || hardwareIsOutdated(old, next);
+  if (next?.rebootAfterUpdate === true && isChanged) return "restarts";
+  if (devicesDiffer(old?.networkDevices, next?.networkDevices)) return "loses its network";
+  return old?.nodeName === next?.nodeName ? undefined : "moves";
+}
+
+/** Returns the part of a VM that cannot change, and why; undefined if the update can succeed. */
+async function rejectionOf(old: Machine, next: Machine, { site, interfacesOf }: VmGates) {
+  const networks = [old?.networkDevices, next?.networkDevices] as const;
+  const interfaces = devicesDiffer(...networks) ? await interfacesOf(String(next?.nodeName)).catch(() => []) : [];
+  return [
+    { part: "TPM", reason: tpmProblem(old?.tpmState, next?.tpmState) },
+    { part: "host", reason: migrationProblem(old, next, site) },
+    { part: "network card", reason: mtuProblem(...networks, interfaces) },
+  ].find(({ reason }) => reason);
+}
+
+function describeChanges(name: string, gates: VmGates): pulumi.ResourceHook {
+  return previewHook(
+    `${name}-machine-changes`,
+    async ({ newInputs, oldInputs, oldOutputs }) => {
+      const [old, next] = [oldOutputs as Machine, newInputs as Machine];
+      const rejection = await rejectionOf(old, next, gates);
+      if (rejection) return `${rejection.part}, which \`up\` rejects: ${rejection.reason}`;
+      const effect = effectOf(oldInputs, old, next);
+      if (effect === "restarts") return "hardware, with a drain and a restart";
+      if (effect === "moves") return `host ${old?.nodeName} -> ${next?.nodeName}, with a live migration`;
+      if (effect) return "network card, with a few seconds without network";
+      // A VM that is off starts with its new hardware.
+      if (old?.started !== false && hardwareDiffers(oldInputs, next)) {
+        return "hardware, from the next power cycle on, because the VM has no guest agent that could shut it down";
+      }
+      // Source: github.com/siderolabs/talos, internal/app/machined/pkg/controllers/block/volume_manager.go: partitions
+      // that are in use do not grow.
+      return disksGrow(old?.disks, next?.disks) ? "a larger disk, which Talos uses after its next reboot" : undefined;
+    },
+    gates.machineOf,
+  );
+}

@@ -1,0 +1,71 @@
+/** Compares the versions in a machine configuration with those that a node runs. */
+import { kubernetesRange } from "../../config/compatibility.ts";
+import { mainDocumentOf } from "../configuration/configuration-diff.ts";
+
+export interface ConfiguredVersions {
+  /** Installer reference, which can have a digest. */
+  installer: string;
+  /** Schematic of the installer; undefined if no Image Factory has built it. */
+  schematic?: string;
+  /** Kubernetes version, such as `1.32.10`. On control planes, that of the API server. */
+  kubernetes: string;
+  kubelet: string;
+}
+
+export interface RunningVersions extends ConfiguredVersions {
+  /** Talos version, such as `v1.12.0`. */
+  talos: string;
+}
+
+interface MainDocument {
+  machine?: { install?: { image?: string }; kubelet?: { image?: string } };
+  cluster?: { apiServer?: { image?: string } };
+}
+
+export function versionsIn(configuration: string): ConfiguredVersions {
+  const { machine, cluster }: MainDocument = mainDocumentOf(configuration);
+  const installer = machine?.install?.image ?? "";
+  const schematic = installer.match(/-installer(?:-secureboot)?\/([0-9a-f]{64}):/)?.[1];
+  const kubelet = versionOf(machine?.kubelet?.image);
+  return {
+    installer,
+    ...(schematic ? { schematic } : {}),
+    kubernetes: versionOf(cluster?.apiServer?.image) || kubelet,
+    kubelet,
+  };
+}
+
+/**
+ * Returns a configuration for a node that joins a cluster before its upgrade: with the cluster's Kubernetes version, if
+ * the new Talos version supports it.
+ * Source: kubernetes.io/releases/version-skew-policy: a kubelet must not be newer than the API server.
+ * @param kubernetes version of the cluster's kubelets, which are upgraded after all API servers
+ */
+export function withRunningKubernetes(configuration: string, talos: string, kubernetes: string): string {
+  if (!kubernetesRange(talos)?.holds(kubernetes)) return configuration;
+  return configuration.replace(/(\/(?:kubelet|kube-[a-z-]+):v)[\w.+-]+/g, `$1${kubernetes}`);
+}
+
+export function sameVersions(a: ConfiguredVersions, b: ConfiguredVersions): boolean {
+  return tagOf(a.installer) === tagOf(b.installer) && a.kubernetes === b.kubernetes && a.kubelet === b.kubelet;
+}
+
+/**
+ * Returns whether a node runs the requested Talos version and schematic. Without a schematic, compares the requested
+ * installer with the one in the node's configuration. If that one has another Talos version than the node, the result
+ * is true: an interrupted upgrade has installed the new system, but has not updated the configuration.
+ */
+export function runsSystem(running: RunningVersions, talos: string, wanted: ConfiguredVersions): boolean {
+  if (running.talos !== talos) return false;
+  if (wanted.schematic) return running.schematic === wanted.schematic;
+  return tagOf(running.installer) === tagOf(wanted.installer) || !running.installer.includes(`:${talos}`);
+}
+
+function tagOf(reference: string): string {
+  return reference.replace(/@sha256:[0-9a-f]+$/, "");
+}
+
+/** Returns the version of an image: `1.32.10` for `registry.k8s.io/kube-apiserver:v1.32.10`. */
+function versionOf(image = ""): string {
+  return image.match(/:v?(\d+\.\d+\.\d+[^:@/]*)(@sha256:[0-9a-f]+)?$/)?.[1] ?? "";
+}

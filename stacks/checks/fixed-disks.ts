@@ -1,0 +1,52 @@
+/** Disks of deployed machines that a plan would shrink, move or remove. Pure functions. */
+
+import { type ClusterConfig, type Problem, problemIf, uniqueByPath } from "../../config/index.ts";
+import type { Deployed, NodePlan } from "../../facts/facts.ts";
+import { settingsPath } from "../../machines/nodes/node-settings.ts";
+
+/**
+ * Returns disk changes that the provider rejects or that require the VM to be off. Paths are relative to
+ * `orrery:cluster`.
+ * Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: proxmoxtf/resource/vm/vm.go
+ * (`vmUpdateDiskLocationAndSize`).
+ */
+export function fixedDiskProblems({ nodes: before }: Deployed, config: ClusterConfig, nodes: NodePlan[]): Problem[] {
+  const problems = nodes.flatMap((node) =>
+    (node.vm?.disks ?? []).flatMap((disk, index): Problem | [] => {
+      const present = before.get(node.name)?.disks?.find((other) => other.interface === disk.interface);
+      if (!present) return [];
+      if (disk.sizeGiB < present.sizeGiB) {
+        const key = index === 0 ? "diskGiB" : "dataDisksGiB";
+        return {
+          path: settingsPath(config, node, key),
+          value: disk.sizeGiB,
+          message: `cannot shrink the disk ${disk.interface} of ${node.name}, which has ${present.sizeGiB} GiB`,
+          allowed: `${present.sizeGiB} or more`,
+          hint: "for smaller disks, add a pool with them, deploy it, then remove this one",
+        };
+      }
+      if (disk.storage === present.storage) return [];
+      return {
+        path: settingsPath(config, node, "storage"),
+        value: disk.storage,
+        message: `cannot move the disk ${disk.interface} of ${node.name} to another storage while the VM runs`,
+        allowed: present.storage,
+        hint: "move the disk in Proxmox VE (Hardware > Disk Action > Move Storage), run pulumi refresh, then change this setting",
+      };
+    }),
+  );
+  return uniqueByPath([...problems, ...nodes.flatMap((node) => removedDiskProblems(before, config, node))]);
+}
+
+/** All nodes of a pool would lose their disks at the same time, and with them all replicas of a volume. */
+function removedDiskProblems(before: Deployed["nodes"], config: ClusterConfig, node: NodePlan): Problem[] {
+  const { name, vm } = node;
+  const removed = before
+    .get(name)
+    ?.disks?.find((disk) => !vm?.disks.some((other) => other.interface === disk.interface));
+  return problemIf(vm && removed, {
+    path: settingsPath(config, node, "dataDisksGiB"),
+    message: `cannot remove the disk ${removed?.interface} of ${name}, because its data would be lost`,
+    hint: "to use fewer disks, add a pool with them, deploy it, then remove this one",
+  });
+}

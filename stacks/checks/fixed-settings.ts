@@ -1,0 +1,196 @@
+/** Settings that a deployed cluster keeps: changing them would replace or delete its machines. Pure functions. */
+
+import { downstreamData } from "../../catalogue/lost-volumes.ts";
+import { type ClusterConfig, type Problem, problemIf, uniqueByPath } from "../../config/index.ts";
+import type { AddressPlan, Deployed, DeployedNode, NodePlan } from "../../facts/facts.ts";
+import { type Member, planMembers } from "../../machines/nodes/node-members.ts";
+
+/** A planned node whose VM ID, address or role differs from the state. */
+interface MovedNode {
+  node: NodePlan;
+  member: Member;
+  before: DeployedNode;
+}
+
+/** Returns changes that would replace machines of the deployed cluster. Paths are relative to `orrery:cluster`. */
+export function fixedSettingProblems(
+  deployed: Deployed,
+  config: ClusterConfig,
+  addresses: AddressPlan,
+  nodes: NodePlan[],
+): Problem[] {
+  const { clusterName } = addresses;
+  if (deployed.nodes.size === 0) return [];
+  const [nameBefore] = deployed.clusterNames;
+  if (nameBefore !== undefined && !deployed.clusterNames.includes(clusterName)) {
+    return [keeps("name", clusterName, nameBefore, "the names of its nodes and their machines are derived from it")];
+  }
+  const members = new Map(planMembers(config, clusterName).members.map((member) => [member.name, member]));
+  const moved = movedNodes(deployed, members, nodes);
+  const idBefore = moved.map(({ before }) => idOf(before, config)).find((id) => id !== undefined && id !== config.id);
+  if (idBefore !== undefined) {
+    return [keeps("id", config.id, idBefore, "its VM IDs and addresses are derived from it")];
+  }
+  const problems = [
+    ...networkProblems(deployed, addresses),
+    ...endpointProblems(deployed, addresses),
+    ...moved.map((each) => movedProblem(each, config)),
+    ...takenAddressProblems(deployed, members, nodes),
+  ];
+  return uniqueByPath(problems);
+}
+
+function keeps(path: string, value: unknown, before: unknown, reason: string): Problem {
+  return {
+    path,
+    value,
+    message: `cannot change while the cluster is deployed, because ${reason}: all machines would be replaced`,
+    allowed: String(before),
+    hint: "to change it anyway, restore the old value, destroy the cluster, change it, and deploy the cluster again",
+  };
+}
+
+/** The first node with another network would lose its connection to the others. */
+function networkProblems(deployed: Deployed, { bridge, vlanId, mode }: AddressPlan): Problem[] {
+  const networks = [...deployed.nodes.values()].flatMap(({ network }) => (network ? [network] : []));
+  const before = networks.find((network) => network.bridge !== bridge || network.vlanId !== vlanId);
+  return problemIf(before, {
+    path: "network",
+    value: `${mode}: ${networkName({ bridge, vlanId })}`,
+    message:
+      "the nodes cannot move to another bridge or VLAN while the cluster is deployed, because they would lose their connections",
+    allowed: before && networkName(before),
+    hint: "if both are the same network, change the network devices of all VMs in Proxmox VE, run `pulumi refresh`, then change this setting",
+  });
+}
+
+/** The kubeconfig in the state would keep the old address, so add-ons could no longer change. */
+function endpointProblems({ endpoint }: Deployed, { vip, ...plan }: AddressPlan): Problem[] {
+  return problemIf(endpoint !== undefined && endpoint !== plan.endpoint, {
+    path: "network.vip",
+    value: vip,
+    message:
+      "cannot change while the cluster is deployed, because nodes and add-ons use the address to reach the Kubernetes API",
+    allowed: new URL(endpoint ?? plan.endpoint).hostname.replace(/^\[|\]$/g, ""),
+  });
+}
+
+function networkName({ bridge, vlanId }: Pick<AddressPlan, "bridge" | "vlanId">): string {
+  return vlanId === undefined ? bridge : `${bridge} with VLAN ${vlanId}`;
+}
+
+function movedNodes({ nodes }: Deployed, members: ReadonlyMap<string, Member>, planned: NodePlan[]): MovedNode[] {
+  return planned.flatMap((node) => {
+    const before = nodes.get(node.name);
+    const member = members.get(node.name);
+    if (!before || !member) return [];
+    const hasOtherVm = isOtherMachine(before, node);
+    const hasOtherAddress = before.address !== undefined && before.address !== node.addresses[0];
+    const hasOtherRole = before.role !== undefined && before.role !== node.role;
+    return hasOtherVm || hasOtherAddress || hasOtherRole ? [{ node, member, before }] : [];
+  });
+}
+
+function isOtherMachine(before: DeployedNode, { vm }: NodePlan): boolean {
+  // If a node has lost its VM, the state only contains its configuration.
+  return before.vmId === undefined ? before.isMetal === true && vm !== undefined : before.vmId !== vm?.vmId;
+}
+
+/**
+ * New nodes are created before others are removed. A renamed bare-metal machine would change without a drain, and pods
+ * could not use the volumes on its disks. Control planes can be renamed, because their number must stay odd.
+ */
+function takenAddressProblems({ nodes }: Deployed, members: ReadonlyMap<string, Member>, planned: NodePlan[]) {
+  return planned.flatMap((node): Problem[] => {
+    const { name, addresses } = node;
+    const isTaken = (owner: DeployedNode) =>
+      isOtherMachine(owner, node) || (owner.isMetal && [owner, node].some(({ role }) => role !== "controlplane"));
+    const owner = [...nodes].find(([, each]) => each.address === addresses[0] && isTaken(each))?.[0];
+    return problemIf(owner !== undefined && !nodes.has(name), {
+      path: members.get(name)?.path ?? "",
+      value: addresses[0],
+      message: `${name} would get the address of ${owner}, which still runs`,
+      hint: `remove ${owner}, deploy the cluster, then add ${name}`,
+    });
+  });
+}
+
+/** Returns the cluster ID that a node was deployed with; undefined if its VM ID and address do not show it. */
+function idOf({ vmId, address }: DeployedNode, { network }: ClusterConfig): number | undefined {
+  if (vmId !== undefined) return Math.floor(vmId / 1000);
+  const derived = network.mode === "external" ? null : address?.match(/^fd00:(\d+)::/);
+  return derived ? Number(derived[1]) : undefined;
+}
+
+function movedProblem({ node, member, before }: MovedNode, config: ClusterConfig): Problem {
+  const { name, role, vm, suffix, addresses } = node;
+  const hint = "to change it anyway, remove the node, deploy the cluster, then add it again";
+  // A control plane would stop its etcd without leaving the other members.
+  if (before.role !== undefined && before.role !== role) {
+    const message = `${name} is deployed as a ${before.role} and cannot change its role in one step`;
+    return { path: member.path.replace(/suffix$/, "role"), value: role, message, allowed: before.role, hint };
+  }
+  // A bare-metal machine would keep running with the address of the VM.
+  if (isOtherMachine(before, node) && (before.vmId === undefined || !vm)) {
+    const [old, next] = vm ? ["a bare-metal machine", "a VM"] : [`VM ${before.vmId}`, "a bare-metal machine"];
+    return { path: member.path, message: `${name} is deployed as ${old} and cannot become ${next} in one step`, hint };
+  }
+  if (before.vmId !== undefined && before.vmId !== vm?.vmId) {
+    // The number at the end of the name: 3 for `lunawk03`.
+    const first = suffix - Number(name.match(/\d+$/)?.[0] ?? 1) + 1;
+    return {
+      path: `workers.${member.pool}.firstSuffix`,
+      value: first,
+      message: `cannot change while the pool has nodes, because VM IDs and addresses are derived from it: ${name} would be replaced`,
+      allowed: String(first + (before.vmId % 1000) - suffix),
+      hint: "to use other suffixes, add a pool with another name, deploy it, then remove this one",
+    };
+  }
+  return {
+    path: config.network.mode === "external" && vm ? "network.nodeSubnets" : member.path,
+    value: addresses[0],
+    message: `the address of ${name} cannot change while the node is deployed`,
+    allowed: before.address,
+    hint,
+  };
+}
+
+export function removedClusterProblems({ urns }: Deployed, config: ClusterConfig): Problem[] {
+  const kept = Object.keys(config.downstream?.clusters ?? {});
+  // The `Cluster` or `TenantCluster` of each.
+  const resource = /DownstreamClusters\$kubernetes:[^:]+:(?:Tenant)?Cluster::.+?-(?:tenant)?cluster-(.+)$/;
+  return [...new Set(urns.flatMap((urn) => resource.exec(urn)?.[1] ?? []))]
+    .filter((name) => !kept.includes(name) && !config.allowDataLoss.includes(downstreamData(name)))
+    .map((name) => ({
+      path: `downstream.clusters.${name}`,
+      message: "cannot be removed while the cluster runs, because all its machines and their data would be deleted",
+      hint: `add it again, or delete the cluster permanently with \`allowDataLoss: [${downstreamData(name)}]\``,
+    }));
+}
+
+/** Warns if running machines can lose their gateway. Another router can have taken over, so this is allowed. */
+export function removedRouterWarnings({ urns }: Deployed, { network, downstream }: ClusterConfig, name: string) {
+  const isDeployed = (router: string) => urns.some((urn) => urn.endsWith(`command:remote:Command::${name}-${router}`));
+  const hasDownstream = Object.keys(downstream?.clusters ?? {}).length > 0;
+  const removed = [
+    ...(network.mode !== "external" && !network.router && isDeployed("router") ? ["network.router"] : []),
+    ...(hasDownstream && !downstream?.network.router && isDeployed("downstream-router")
+      ? ["downstream.network.router"]
+      : []),
+  ];
+  return removed.map(
+    (path) =>
+      `${path} was removed, so \`up\` deletes its configuration from the router; running machines lose their connections unless another router has taken over`,
+  );
+}
+
+/** Warns if control planes stop accepting ordinary pods, because the cluster had no workers. */
+export function schedulingWarnings({ nodes: before }: Deployed, { machine }: ClusterConfig, nodes: NodePlan[]) {
+  const hadNone = before.size > 0 && [...before.values()].every(({ role }) => role === "controlplane");
+  if (!hadNone || machine.scheduleOnControlPlanes !== undefined || !nodes.some(({ role }) => role === "worker"))
+    return [];
+  return [
+    "the cluster gets its first workers, so its control planes no longer accept ordinary pods; those with volumes on a control plane " +
+      "could not start again: set `machine.scheduleOnControlPlanes: true` to keep them there",
+  ];
+}

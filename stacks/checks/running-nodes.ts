@@ -1,0 +1,52 @@
+/** Finds problems of a plan that only the running nodes can show. They are only queried if the plan requires it. */
+
+import { ConfigError, clusterKey, locate, problemIf, stackFileName } from "../../config/index.ts";
+import type { Deployed } from "../../facts/facts.ts";
+import type { UnfinishedVm } from "../../machines/proxmox/leftovers.ts";
+import { classifyNodes } from "../../operations/nodes/deployed-nodes.ts";
+import type { ClusterPlan } from "../plan/plan.ts";
+import { type Guest, unknownVms, wrongBackendHint } from "./vm-id-conflicts.ts";
+
+/**
+ * Compares a plan with the running nodes.
+ * @param start starts a VM that is off; undefined in a preview
+ * @returns VMs that an interrupted `up` has created, but that are neither in the state nor configured
+ * @throws ConfigError with all problems
+ */
+export async function checkRunningNodes(
+  stack: string,
+  { facts: { nodes, release } }: ClusterPlan,
+  deployed: Deployed,
+  guests: Guest[],
+  start?: (vm: UnfinishedVm) => Promise<void>,
+): Promise<UnfinishedVm[]> {
+  const unknown = unknownVms(nodes, guests, deployed);
+  if (unknown.length === 0) return [];
+  const vms = guests.filter(({ name }) => unknown.some((node) => node.name === name));
+  const off = vms.filter(({ isOff }) => isOff);
+  // A preview starts no VM, and cannot ask one that is off.
+  const asked = start ? unknown : unknown.filter(({ name }) => !off.some((vm) => vm.name === name));
+  const found = await classifyNodes(release.talos, deployed, asked, start && (() => Promise.all(off.map(start))));
+  if (!found) return [];
+  const { foreign, stages } = found;
+  const unfinished = vms.filter(({ name }) => (stages.get(name) ?? "maintenance") === "maintenance");
+  // Only nodes of a running cluster have ever had data. A node without a configuration can still have it on its other disks.
+  const withData = deployed.isBootstrapped
+    ? unfinished.filter(({ name }) => unknown.some((node) => node.name === name && (node.vm?.disks.length ?? 0) > 1))
+    : [];
+  const dataNames = withData.map(({ name, vmId, host }) => `${name}: VM ${vmId} on ${host}`).join(", ");
+  const problems = [
+    ...problemIf(foreign.length > 0, {
+      path: "",
+      message: `VMs of this cluster exist that the state of its stack does not have, and they do not accept its credentials (${foreign.join(", ")}): wrong backend?`,
+      hint: wrongBackendHint,
+    }),
+    ...problemIf(withData.length > 0, {
+      path: "",
+      message: `VMs without a configuration exist that the state does not have, and their data disks can contain data (${dataNames})`,
+      hint: "delete the VMs on their hosts if their data is not needed, then run `up` again",
+    }),
+  ];
+  if (problems.length > 0) throw new ConfigError(locate(problems, stackFileName(stack), clusterKey));
+  return unfinished.map(({ name, vmId, host }) => ({ name, vmId, host }));
+}

@@ -1,0 +1,95 @@
+/** Delays a release until another cluster has run it for some time. */
+import { isDeepStrictEqual } from "node:util";
+import { RunError } from "@pulumi/pulumi";
+import { minorOf } from "../../config/compatibility.ts";
+import { type ClusterConfig, type Release, releaseSchema } from "../../config/index.ts";
+import type { Deployed, PublishedImage, SharedFacts, Versions } from "../../facts/facts.ts";
+import { messageOf } from "../../facts/message.ts";
+import { healthProblem } from "../../operations/nodes/deployed-nodes.ts";
+
+/** Units of durations such as `90m`, `24h` and `7d`. */
+const unitsMs: Record<string, number> = { m: 60_000, h: 3_600_000, d: 86_400_000 };
+
+/**
+ * Decides whether a cluster keeps its release, because the cluster in its setting `after` has not run the new one for
+ * long enough.
+ * @returns facts with the cluster's current release instead of the new one; undefined if it gets the new one
+ */
+export async function holdRelease(
+  config: ClusterConfig,
+  published: SharedFacts,
+  deployed: Deployed,
+  readCluster: (stack: string) => Promise<Deployed>,
+): Promise<{ published: SharedFacts; reason: string } | undefined> {
+  const { after, soak, release: name } = config;
+  const next = published.releases[name];
+  const { release: before, upgradingTo } = deployed;
+  if (after === undefined || !next || !before || isSameRelease(before, next)) return undefined;
+  // An interrupted upgrade continues, even if the other cluster is unhealthy now, and so does an interrupted first `up`.
+  // Nodes with a new minor version cannot return to the previous one, but can get another patch.
+  const started = before.published ? upgradingTo : before;
+  const isMinor = started !== undefined && minorsOf(started) !== minorsOf(before);
+  if (isMinor && minorsOf(started) === minorsOf(next)) return undefined;
+  if (started?.talos === next.talos && started.kubernetes === next.kubernetes) return undefined;
+  const reason = await readCluster(after).then(
+    async (predecessor) =>
+      waitingFor(after, soak, next, predecessor.release, Date.now()) ?? (await healthProblem(after, predecessor)),
+    (error: unknown) => `the state of cluster ${after} cannot be read: ${messageOf(error)}`,
+  );
+  if (reason === undefined) return undefined;
+  const record = releaseSchema.safeParse(releaseOf(before));
+  if (!record.success || !before.published) {
+    throw new RunError(
+      `the new release waits because ${reason}, but the stack has no record of the cluster's current release; to upgrade it now, remove \`after\``,
+    );
+  }
+  return {
+    published: {
+      ...published,
+      releases: { ...published.releases, [name]: record.data },
+      images: { ...published.images, [name]: atLocationsOf(before.published, published.images[name]) },
+    },
+    reason:
+      `the cluster keeps Talos ${before.talos} and Kubernetes ${before.kubernetes}, because ${reason}; ` +
+      "all other changes are applied; to upgrade it now, remove `after` from the stack file",
+  };
+}
+
+function minorsOf({ talos, kubernetes }: Versions): string {
+  return `${minorOf(talos)} ${minorOf(kubernetes)}`;
+}
+
+/** Returns an image in the locations of the next one, where the stack `shared` also keeps former images. */
+function atLocationsOf(image: PublishedImage, next: PublishedImage = image): PublishedImage {
+  const [file = ""] = Object.values(image.fileIds).map((id) => id.split("/").at(-1));
+  const fileIds = Object.entries(next.fileIds).map(([host, id]) => [host, id.replace(/[^/]+$/, file)]);
+  return { ...image, fileIds: Object.fromEntries(fileIds) };
+}
+
+/** Returns why a cluster has not run a release for long enough; undefined if it has. */
+export function waitingFor(
+  after: string,
+  soak: string,
+  next: Release,
+  release: Deployed["release"],
+  nowMs: number,
+): string | undefined {
+  if (!release) return `cluster ${after} is not deployed`;
+  if (!isSameRelease(release, next)) return `cluster ${after} does not run the new release yet`;
+  const since = Date.parse(release.since ?? "");
+  const leftMs =
+    (Number.isNaN(since) ? nowMs : since) + Number.parseInt(soak, 10) * (unitsMs[soak.slice(-1)] ?? 0) - nowMs;
+  if (leftMs <= 0) return undefined;
+  const minutes = Math.ceil(leftMs / 60_000);
+  const left = minutes < 120 ? `${minutes} minutes` : `${Math.ceil(minutes / 60)} hours`;
+  return `cluster ${after} must run the new release for ${soak}; ${left} remaining`;
+}
+
+export function isSameRelease(record: Deployed["release"], release: Release): boolean {
+  const plain = (value: unknown) => JSON.parse(JSON.stringify(value));
+  return record !== undefined && isDeepStrictEqual(plain(releaseOf(record)), plain(release));
+}
+
+function releaseOf({ name: _, since: _since, published: _published, ...release }: NonNullable<Deployed["release"]>) {
+  return release;
+}

@@ -1,0 +1,93 @@
+/** Registers the resources of a stack together with a hook that can prevent its destruction. */
+import * as pulumi from "@pulumi/pulumi";
+import { type StackFiles, stackFileName } from "../../config/load.ts";
+import { describe } from "../../config/problems.ts";
+import { ProxmoxApi } from "../../machines/proxmox/api.ts";
+import { Leftovers } from "../../machines/proxmox/leftovers.ts";
+import { collectResources, DeletionGuard } from "../../operations/guards/deletion-guard.ts";
+import { DeployedStack, hasGuard } from "../../operations/guards/deployed-stack.ts";
+import { cluster } from "../cluster.ts";
+import { sharedStack } from "../names.ts";
+import type { Outputs, ProgramOptions } from "../options.ts";
+import { problemsOfOthers } from "../plan/plan.ts";
+import { proxmoxProvider } from "../proxmox-provider.ts";
+import { deployedIn, isEmpty, scriptsIn } from "../read/deployed.ts";
+import { readState } from "../read/read-state.ts";
+import {
+  filesInDrives,
+  keepUnknownImages,
+  problemOfUsers,
+  refuseForeignVms,
+  refuseLostResources,
+} from "../shared/dependent-clusters.ts";
+import { shared } from "../shared.ts";
+
+/**
+ * Registers all resources of a stack.
+ * @throws pulumi.RunError if the stack is about to be destroyed but is protected
+ */
+export async function guardedStack(stack: string, files: StackFiles, options: ProgramOptions): Promise<Outputs> {
+  const { folder, destroying = false, afterShared = false, unprotected = false, emptiedNode } = options;
+  const resources = collectResources();
+  const providers = proxmoxProvider(files.shared);
+  const state = await readState(stack);
+  const urns = Object.keys(state);
+  const builds = scriptsIn(state);
+  const config = files.clusters[stack];
+  const protect = config?.protect === true && !unprotected;
+  const problem = async () => {
+    if (stack === sharedStack) return problemOfUsers(files.clusters, providers.proxmoxve);
+    if (!protect) return undefined;
+    return `${stack} is protected and was not destroyed; to destroy it, set \`protect: false\` in ${stackFileName(stack)} first`;
+  };
+  const refusal = destroying ? await problem() : undefined;
+  if (refusal !== undefined) throw new pulumi.RunError(refusal);
+
+  const deployedStack = new DeployedStack(urns, destroying);
+  /** The engine runs this hook before all others when it destroys the stack, and never otherwise. */
+  const beforeDestroy = async () => {
+    const reason = await problem();
+    deployedStack.isDestroyed = reason === undefined;
+    return reason;
+  };
+  const leftovers = new Leftovers(isEmpty(state) ? [] : urns, new ProxmoxApi(files.shared.proxmox));
+  let outputs: Outputs;
+  if (stack === sharedStack) {
+    if (isEmpty(state)) await refuseForeignVms(files.clusters, providers.proxmoxve);
+    if (!destroying) {
+      await refuseLostResources(state, files, providers.proxmoxve);
+      warnOfClusters(files);
+    }
+    const kept = await keepUnknownImages(files, providers.proxmoxve);
+    const usedFiles = kept.retiredImages === "remove" ? await filesInDrives(files.clusters) : [];
+    outputs = await shared(kept, providers, { folder, urns, builds, destroying, usedFiles });
+  } else {
+    const clusters = config ? { ...files.clusters, [stack]: { ...config, protect } } : files.clusters;
+    const args = {
+      deployed: deployedIn(state),
+      builds,
+      leftovers,
+      deployedStack,
+      destroying,
+      afterShared,
+      folder,
+      providers,
+      emptiedNode,
+    };
+    outputs = await cluster(stack, { ...files, clusters }, args);
+  }
+  // An interrupted first `up` has left resources without a guard, which then depends on all of them.
+  new DeletionGuard({ problem: beforeDestroy, protect, before: resources(hasGuard(urns) ? urns : []) });
+  const { nodeChanges, ...others } = outputs;
+  // Nothing can be registered after the nodes have changed, because the engine may have stopped in the meantime.
+  return { ...others, ...((await nodeChanges) as Outputs | undefined) };
+}
+
+/** The stack can be deployed before the clusters' files are adapted to it, but their next `up` would fail. */
+function warnOfClusters(files: StackFiles): void {
+  const problems = problemsOfOthers([], files).map(describe);
+  if (problems.length === 0) return;
+  pulumi.log.warn(
+    ["clusters do not match Pulumi.shared.yaml, so that their next `up` would fail:", ...problems].join("\n  "),
+  );
+}

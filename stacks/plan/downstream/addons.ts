@@ -1,0 +1,91 @@
+/**
+ * Add-on settings of a downstream cluster, and their paths in the stack file: for all clusters, or only for this one.
+ */
+import type { Addon } from "../../../catalogue/addon.ts";
+import { isChosen } from "../../../catalogue/addon-selection.ts";
+import { mergeValues } from "../../../catalogue/merge.ts";
+import { type DownstreamClusterConfig, type DownstreamConfig, type Problem, pathOf } from "../../../config/index.ts";
+import { valueAt } from "../../../config/schema-tree.ts";
+
+type Settings = DownstreamConfig["addons"];
+
+export function mergeAddons(common: Settings, own: Settings): Settings {
+  const merged = Object.entries(own).map(([name, above]) => [name, mergeSettings(common[name], above)] as const);
+  return { ...common, ...Object.fromEntries(merged) };
+}
+
+function mergeSettings(below: Settings[string] | undefined, above: Settings[string]): Settings[string] {
+  if (typeof below !== "object" || above === false) return above;
+  if (above === true) return below;
+  const merged = { ...below, ...above };
+  for (const key of ["settings", "values"] as const) {
+    if (below[key] && above[key]) merged[key] = mergeValues(below[key], above[key]);
+  }
+  return merged;
+}
+
+/** Maps a cluster to the stack file paths of its add-ons. */
+type AddonPaths = (cluster: string) => {
+  /** Converts a problem of the add-on planner: path and hint are below `downstream` then. */
+  relocate: (problem: Problem) => Problem;
+  /** Returns the path of an add-on, for this cluster or for all: `downstream.addons.minio`. */
+  pathOfAddon: (addon: string) => string;
+  isOwn: (addon: string) => boolean;
+};
+
+/**
+ * Creates the function that finds the paths. If only some clusters have an add-on, it returns a path for each of them,
+ * because the common setting would add it to all.
+ */
+export function addonPaths({ clusters, addons: common }: DownstreamConfig, entries: readonly Addon[]): AddonPaths {
+  const configOf = ({ labels, addons }: DownstreamClusterConfig) => ({ labels, addons: mergeAddons(common, addons) });
+  const all = Object.values(clusters).map(configOf);
+  const isForAll = (name: string) => {
+    if (name in common) return true;
+    const entry = entries.find((addon) => addon.name === name);
+    if (!entry) return true;
+    return entry.byDefault === true || (all.length > 1 && all.every((config) => isChosen(entry, config)));
+  };
+  return (cluster) => {
+    const config = clusters[cluster];
+    const own = config?.addons ?? {};
+    const alone = pathOf(["downstream", "clusters", cluster, "addons"]);
+    const prefixOf = (name: string) => (name in own || !isForAll(name) ? alone : "downstream.addons");
+    const pathBelow = (path: string) => {
+      const keys = keysOf(path);
+      const [name = ""] = keys;
+      if (name === "") return "downstream.addons";
+      // Both settings are merged. The problem belongs to the one that contains the value.
+      const isCommon = valueAt(own, keys) === undefined && valueAt(common, keys) !== undefined;
+      const start = isCommon ? "downstream.addons" : prefixOf(name);
+      return `${start}${path}`;
+    };
+    return {
+      pathOfAddon: (name) => `${prefixOf(name)}.${name}`,
+      isOwn: (name) => name in own,
+      relocate: ({ path, hint, ...problem }) => {
+        const below = path.startsWith("addons") ? path.slice("addons".length) : undefined;
+        const [concerned = ""] = below === undefined ? [] : keysOf(below);
+        const prefixIn = (name: string) => {
+          const entry = entries.find((addon) => addon.name === name);
+          const isThere = name in own || name in common || (entry && config && isChosen(entry, configOf(config)));
+          // A missing setting belongs to the clusters that lack it.
+          return prefixOf(isThere || concerned === "" ? name : concerned);
+        };
+        const text = hint
+          ?.replace(/\baddons\.([a-z0-9-]+)/g, (_, name: string) => `${prefixIn(name)}.${name}`)
+          .replace(/(?<=to )provided\b/g, "downstream.provided");
+        return {
+          ...problem,
+          path: below === undefined ? path : pathBelow(below),
+          ...(text === undefined ? {} : { hint: text }),
+        };
+      },
+    };
+  };
+}
+
+/** Splits a path into its keys: `.minio.settings.users[0]`. */
+function keysOf(path: string): string[] {
+  return [...path.matchAll(/\["((?:[^"\\]|\\.)*)"\]|[^.[\]]+/g)].map(([key, quoted]) => quoted ?? key);
+}

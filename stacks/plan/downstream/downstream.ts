@@ -1,0 +1,414 @@
+/**
+ * Plans the downstream clusters of a management cluster: everything that is known before the first resource is
+ * registered.
+ */
+
+import { type DownstreamObjects, planDownstreamCluster } from "../../../components/downstream-clusters/cluster-plan.ts";
+import { tenantClusterComposition } from "../../../components/downstream-clusters/crossplane/composition.ts";
+import {
+  platformServiceComposition,
+  platformServiceDefinition,
+} from "../../../components/downstream-clusters/crossplane/platform-service.ts";
+import { crossplaneAccess } from "../../../components/downstream-clusters/crossplane/role.ts";
+import {
+  tenantCluster,
+  tenantClusterDefinition,
+} from "../../../components/downstream-clusters/crossplane/tenant-cluster.ts";
+import { reservedNameProblems } from "../../../components/downstream-clusters/reserved-names.ts";
+import { type VyosPlan, vyosCommands } from "../../../components/network/router-vyos.ts";
+import { publishedInstaller } from "../../../components/talos-image/image-names.ts";
+import { type ImagePlan, planImage } from "../../../components/talos-image/image-plan.ts";
+import {
+  type DownstreamClusterConfig,
+  type DownstreamConfig,
+  pathOf,
+  type SharedConfig,
+  unknownName,
+} from "../../../config/index.ts";
+import { type Problem, problemIf } from "../../../config/problems.ts";
+import type { DownstreamAddresses, DownstreamCluster } from "../../../facts/downstream-cluster.ts";
+import { clusterLabel } from "../../../facts/downstream-names.ts";
+import type { DeployedDownstream } from "../../../facts/facts.ts";
+import { patchProblems } from "../../../machines/config/patch-problems.ts";
+import { talosPatchProblems } from "../../../machines/config/talos-validation.ts";
+import { clusterApiMachines } from "../../../machines/infrastructures.ts";
+import type { MachineTemplate } from "../../../machines/proxmox/vm-template.ts";
+import { addonWarnings, downstreamVersionProblems } from "../../checks/version-changes.ts";
+import { planDownstreamAddresses } from "../network/downstream.ts";
+import { downstreamRouterOf, downstreamRouterProblems } from "../network/router-access.ts";
+import { downstreamVyosPlan } from "../network/router-downstream.ts";
+import { annotationsOf, type Platform, type PlatformPart, type PlatformTarget, planPlatform } from "./platform.ts";
+import { type RouteSite, routeProblems } from "./route.ts";
+
+export interface Downstream extends DownstreamObjects, Pick<Platform, "addons" | "files"> {
+  /** VM templates on Proxmox, one for each release in use. Tenants can use all releases. */
+  templates: MachineTemplate[];
+  /** Commands for a VyOS router that connects them, for the user. */
+  router: string;
+  /** The same configuration, to be applied by the program. */
+  routerPlan: VyosPlan;
+  wait: boolean;
+  warnings: string[];
+}
+
+interface Management extends RouteSite {
+  shared: SharedConfig;
+  /** Names and IDs of clusters with their own stacks. */
+  taken: { names: readonly string[]; ids: readonly number[] };
+  /** Whether a management cluster with a smaller ID also has VM templates. */
+  hasOlderTemplates: boolean;
+  /** Its running downstream clusters, by name. @default unknown */
+  running?: ReadonlyMap<string, DeployedDownstream>;
+  /** Installers with digests. The others have none. */
+  installers: readonly string[];
+}
+
+/** Plans the downstream clusters of a stack; paths of problems are relative to `orrery:cluster`. */
+export function planDownstream(management: Management): { downstream?: Downstream; problems: Problem[] } {
+  const { config, shared } = management;
+  const { downstream } = config;
+  if (!downstream || Object.keys(downstream.clusters).length === 0) {
+    const problems = problemIf(downstream?.crossplane, {
+      path: "downstream.crossplane",
+      value: true,
+      message: "requires a downstream cluster in the stack file, because tenants get their add-ons from its profiles",
+      hint: "add a cluster below downstream.clusters, or remove this setting",
+    });
+    return { problems };
+  }
+  const { plans, problems } = planDownstreamAddresses(downstream);
+  const infrastructures = infrastructuresOf(downstream, config.release);
+  problems.push(
+    ...engineProblems(downstream, management.provided),
+    ...addressProblems(plans, management),
+    ...linkProblems(downstream, management),
+    ...downstreamRouterProblems(config, shared),
+    ...nameServerProblems(downstream, shared),
+    ...infrastructures.flatMap(({ machines, clusters }) => machines.problems(downstream, shared, clusters)),
+  );
+  const targets = Object.entries(downstream.clusters).flatMap(([name, cluster]): Target[] => {
+    const path = pathOf(["downstream", "clusters", name]);
+    problems.push(...clusterProblems(name, cluster, path, management));
+    const releaseName = cluster.release ?? config.release;
+    const release = shared.releases[releaseName];
+    const addresses = plans[name];
+    if (!release) return [];
+    const unusable = patchProblems(`${path}.patches`, cluster.patches);
+    problems.push(
+      ...(unusable.length > 0 ? unusable : talosPatchProblems(`${path}.patches`, cluster.patches, release.talos)),
+      ...downstreamVersionProblems(name, `${path}.release`, releaseName, management.running?.get(name), release),
+    );
+    if (!addresses) return [];
+    return [{ name, config: cluster, labels: cluster.labels, release, releaseName, addresses }];
+  });
+  const platform = planPlatform(targets, config, management.facts);
+  const withCapsuleProxy = targets.filter(({ name }) =>
+    platform.addons[name]?.some((addon) => addon.name === "capsule-proxy"),
+  );
+  problems.push(...platform.problems, ...routeProblems(withCapsuleProxy, platform.objects, management));
+  const planned = targets.map((target) =>
+    argsOf(target, planImage(target.release, shared.proxmox), downstream, management, platform.parts[target.name]),
+  );
+  const [base] = planned;
+  const isNeeded = downstream.crossplane || tenantsOf(downstream).length > 0;
+  const router = downstreamRouterOf(config, shared);
+  const { network } = downstream;
+  const usedIds = Object.values(plans).map(({ clusterId }) => clusterId);
+  const free = Object.entries(downstream.crossplane && base ? tenantAddresses(base, downstream) : {}).filter(
+    ([, { clusterId }]) => !usedIds.includes(clusterId),
+  );
+  const routerPlan = downstreamVyosPlan({
+    managementId: config.id,
+    network,
+    plans: { ...Object.fromEntries(free), ...plans },
+    ...(router ? { router } : {}),
+  });
+  return {
+    downstream: {
+      clusters: planned.map((args) => ({
+        ...planDownstreamCluster(args),
+        ...(apiOf(args.config, downstream) === "tenant-cluster" ? { tenant: tenantCluster(args) } : {}),
+      })),
+      addons: platform.addons,
+      templates: base ? machineTemplates(base, planned, downstream, management) : [],
+      platform: platform.objects,
+      files: platform.files,
+      interfaces: isNeeded && base ? tenantInterfaces(base, management, downstream) : [],
+      router: vyosCommands(routerPlan),
+      routerPlan,
+      delivery: downstream.delivery,
+      wait: downstream.wait,
+      warnings: [
+        ...infrastructures.flatMap(
+          ({ machines, clusters }) => machines.warnings?.(clusters.map(({ name }) => name)) ?? [],
+        ),
+        ...targets.flatMap(({ name, release }) =>
+          addonWarnings(platform.addons[name] ?? [], release.kubernetes).map((text) => `cluster ${name}: ${text}`),
+        ),
+      ],
+    },
+    problems,
+  };
+}
+
+/**
+ * Rejects other addresses for running clusters, and those of a cluster that is only deleted after the new one is
+ * created.
+ */
+function addressProblems(plans: Record<string, DownstreamAddresses>, { running = new Map() }: Management): Problem[] {
+  return Object.entries(plans).flatMap(([name, { clusterId, vip, podSubnets }]): Problem[] => {
+    const at = { path: pathOf(["downstream", "clusters", name, "id"]), value: clusterId };
+    const before = running.get(name);
+    if (before) {
+      const pods = podSubnets.join();
+      if ((before.vip ?? vip) === vip && (before.pods ?? pods) === pods) return [];
+      const message = `${name} would lose its API, because the addresses of a running cluster cannot change, and they follow from this ID and downstream.network`;
+      const allowed = `the previous values, with ${before.vip} for the API and ${before.pods} for pods`;
+      const hint = "to use other addresses, add another cluster, move the workloads, then remove this one";
+      return [{ ...at, message, allowed, hint }];
+    }
+    const [owner] = [...running].find(([, other]) => other.vip === vip) ?? [];
+    if (owner === undefined) return [];
+    const message = `${owner} still has the addresses of this ID, because new clusters are created before removed ones are deleted`;
+    return [{ ...at, message, hint: `use another ID, or run up without ${name} first` }];
+  });
+}
+
+/** Settings that would separate machines from each other or from their gateway. */
+function linkProblems(
+  { clusters, network, harvester }: DownstreamConfig,
+  { running = new Map() }: Management,
+): Problem[] {
+  // Machines are replaced one at a time, and the first one would wait for the others.
+  const apart = "its new machines could not reach the others";
+  const unreachable = "its machines keep their gateway and would lose their connections";
+  const links = [
+    { path: "network.vlanId", key: "vlanId", value: network.vlanId, other: "VLAN", reason: apart },
+    { path: "harvester.network", key: "vmNetwork", value: harvester?.network, other: "network", reason: apart },
+    { path: "network.gateway", key: "gateway", value: network.gateway, other: "gateway", reason: unreachable },
+  ] as const;
+  return links.flatMap(({ path, key, value, other, reason }): Problem[] => {
+    const [kept] = [...running].filter(([name, { [key]: before = value }]) => name in clusters && before !== value);
+    if (!kept) return [];
+    const [name, { [key]: before }] = kept;
+    const message = `cannot change while ${name} exists, because ${reason}`;
+    const hint = `to use another ${other}, remove the downstream clusters first`;
+    return [{ path: `downstream.${path}`, value, message, allowed: String(before), hint }];
+  });
+}
+
+function nameServerProblems({ network }: DownstreamConfig, { dns }: SharedConfig): Problem[] {
+  if ((network.dnsServers ?? dns.servers).some((address) => !address.includes(":"))) return [];
+  const message = "has no IPv4 address, and downstream clusters have no IPv6";
+  return [{ path: "downstream.network.dnsServers", message, allowed: "name servers with IPv4 addresses" }];
+}
+
+function infrastructuresOf({ clusters }: DownstreamConfig, usual: string) {
+  const users = Object.entries(clusters).map(([name, cluster]) => ({ name, release: usual, ...cluster }));
+  return Object.entries(Object.groupBy(users, ({ infrastructure }) => infrastructure)).map(([name, group]) => ({
+    machines: clusterApiMachines[name as keyof typeof clusterApiMachines],
+    clusters: group,
+  }));
+}
+
+type Target = PlatformTarget & { config: DownstreamClusterConfig };
+
+function argsOf(
+  { labels: _, ...target }: Target,
+  image: ImagePlan,
+  downstream: DownstreamConfig,
+  management: Management,
+  part: PlatformPart = { selection: { labels: {}, annotations: {} }, requirements: [] },
+): DownstreamCluster {
+  const { config, shared, installers } = management;
+  return {
+    ...target,
+    ...part,
+    installer: installerOf(image, installers),
+    templateTags: tagsOf(image, management),
+    managementId: config.id,
+    hosts: downstream.proxmox?.hosts ?? Object.keys(shared.proxmox.hosts),
+    storage: downstream.proxmox?.storage ?? shared.proxmox.diskStorage,
+    dnsServers: downstream.network.dnsServers ?? shared.dns.servers.filter((address) => !address.includes(":")),
+    ntpServers: shared.ntpServers,
+    registryMirrors: shared.registryMirrors,
+    downstream,
+  };
+}
+
+function machineTemplates(
+  { hosts, storage }: DownstreamCluster,
+  clusters: readonly DownstreamCluster[],
+  { crossplane, proxmox }: DownstreamConfig,
+  management: Management,
+): MachineTemplate[] {
+  const { releases, proxmox: site } = management.shared;
+  const used = clusters.filter(({ config }) => config.infrastructure === "proxmox").map(({ release }) => release);
+  const all = crossplane && proxmox ? Object.values(releases) : used;
+  const templates = all.map((release): MachineTemplate => {
+    const image = planImage(release, site);
+    const tags = tagsOf(image, management);
+    const { name, published } = image;
+    return { name, tags, release, image: published, host: hosts[0] ?? "", storage, pool: site.pool };
+  });
+  return [...new Map(templates.map((template) => [template.name, template])).values()];
+}
+
+/**
+ * Returns the tags with which Cluster API finds the VM template for an image. It does not clone if another template has
+ * the same ones, and would replace all machines if deployed ones changed.
+ */
+function tagsOf({ name }: ImagePlan, { config, running, hasOlderTemplates }: Management): string[] {
+  const [deployed] = [...(running?.values() ?? [])].flatMap(({ templateTag }) => templateTag ?? []);
+  return [deployed ?? (hasOlderTemplates ? `orrery-template-${config.id}` : "orrery-template"), name];
+}
+
+function installerOf({ published: { installer } }: ImagePlan, installers: readonly string[]): string {
+  return publishedInstaller(installer, installers) ?? installer;
+}
+
+function apiOf(cluster: DownstreamClusterConfig, downstream: DownstreamConfig): DownstreamConfig["writeAs"] {
+  return cluster.writeAs ?? downstream.writeAs;
+}
+
+function tenantsOf(downstream: DownstreamConfig): string[] {
+  return Object.entries(downstream.clusters)
+    .filter(([, cluster]) => apiOf(cluster, downstream) === "tenant-cluster")
+    .map(([name]) => name);
+}
+
+/** Returns the definitions of the self-service APIs, with all releases and IDs that a cluster can have. */
+function tenantInterfaces(base: DownstreamCluster, management: Management, downstream: DownstreamConfig) {
+  const { config, shared, facts, provided, installers } = management;
+  const releases = Object.fromEntries(
+    Object.entries(shared.releases).map(([name, release]) => {
+      const image = planImage(release, shared.proxmox);
+      return [name, { release, installer: installerOf(image, installers), templateTags: tagsOf(image, management) }];
+    }),
+  );
+  const blocks = Object.fromEntries(
+    Object.values(tenantAddresses(base, downstream)).map((addresses) => [
+      addresses.clusterId,
+      { addresses, annotations: annotationsOf(addresses, downstream, facts) },
+    ]),
+  );
+  return [
+    ...crossplaneAccess(),
+    tenantClusterDefinition(Object.keys(releases), config.release),
+    tenantClusterComposition(base, releases, blocks),
+    // Only Sveltos can deliver services.
+    ...(provided.includes("delivery:sveltos") ? [platformServiceDefinition(), platformServiceComposition()] : []),
+  ];
+}
+
+/** Returns the addresses of every ID that a tenant's cluster can have. */
+function tenantAddresses({ config }: DownstreamCluster, downstream: DownstreamConfig) {
+  const clusters = Object.fromEntries(ids.map((id) => [`tenant-${id}`, { ...config, id }]));
+  return planDownstreamAddresses({ ...downstream, clusters }).plans;
+}
+
+const ids = Array.from({ length: 14 }, (_, index) => index + 1);
+
+function engineProblems(downstream: DownstreamConfig, provided: readonly string[]): Problem[] {
+  const { crossplane, platform, writeAs } = downstream;
+  const tenants = tenantsOf(downstream);
+  const hasCrossplane = provided.includes("crd:apiextensions.crossplane.io");
+  return [
+    ...problemIf(!provided.includes(`delivery:${platform}`), {
+      path: "downstream.clusters",
+      message: "have no network, because no engine in the management cluster installs their add-ons",
+      hint: `enable addons.${platform}`,
+    }),
+    ...problemIf(platform === "argocd" && !provided.includes("crd:external-secrets.io"), {
+      path: "downstream.platform",
+      value: platform,
+      message: "requires external-secrets in the management cluster, which registers each cluster with Argo CD",
+      hint: "enable addons.external-secrets",
+    }),
+    ...problemIf(crossplane && platform !== "sveltos", {
+      path: "downstream.crossplane",
+      value: true,
+      message: "requires Sveltos, which installs the platform and the services of tenants",
+      hint: "set downstream.platform to sveltos",
+    }),
+    ...problemIf(crossplane && !hasCrossplane, {
+      path: "downstream.crossplane",
+      value: true,
+      message: "requires Crossplane in the management cluster",
+      hint: "enable addons.crossplane",
+    }),
+    ...problemIf(tenants.length > 0 && !hasCrossplane, {
+      path: writeAs === "tenant-cluster" ? "downstream.writeAs" : `downstream.clusters.${tenants[0]}.writeAs`,
+      value: "tenant-cluster",
+      message: `requires Crossplane in the management cluster, which creates the clusters of TenantCluster objects (${tenants.join(", ")})`,
+      hint: "enable addons.crossplane, or set it to cluster-api",
+    }),
+  ];
+}
+
+function clusterProblems(
+  name: string,
+  cluster: DownstreamClusterConfig,
+  path: string,
+  { config, shared, facts, taken, provided, running }: Management,
+): Problem[] {
+  const { infrastructure, workers, release: releaseName = config.release } = cluster;
+  const { min, max } = typeof workers === "object" ? workers : { min: 0, max: 0 };
+  const owner = cluster.labels[clusterLabel] ?? name;
+  const before = running?.get(name)?.infrastructure ?? infrastructure;
+  const machineNames = new RegExp(`^${name}-(control-plane|workers)-[a-z0-9-]+$`);
+  return [
+    ...reservedNameProblems(name, path, config.provided),
+    ...problemIf([...taken.names, facts.name].includes(name), {
+      path,
+      value: name,
+      message: "is already the name of another cluster",
+      allowed: "another name",
+    }),
+    ...problemIf(taken.ids.includes(cluster.id), {
+      path: `${path}.id`,
+      value: cluster.id,
+      message: "is the ID of a cluster with its own stack",
+    }),
+    ...unknownName(`${path}.release`, releaseName, "release", Object.keys(shared.releases)),
+    ...problemIf(max < min, {
+      path: `${path}.workers.max`,
+      value: max,
+      message: "is less than min",
+      allowed: `${min} or more`,
+    }),
+    ...problemIf(owner !== name, {
+      path: `${path}.${pathOf(["labels", clusterLabel])}`,
+      value: owner,
+      message: "is the label by which Cluster API finds the objects of a cluster",
+      allowed: name,
+      hint: "remove it",
+    }),
+    ...problemIf(before !== infrastructure, {
+      path: `${path}.infrastructure`,
+      value: infrastructure,
+      message: `the machines of ${name} cannot move while the cluster exists`,
+      allowed: before,
+      hint: "add another cluster, move the workloads, then remove this one",
+    }),
+    ...cluster.replace.flatMap((machine, index) =>
+      problemIf(!machineNames.test(machine), {
+        path: `${path}.replace[${index}]`,
+        value: machine,
+        message: `is not a machine of ${name}`,
+        allowed: `a name such as ${name}-workers-x7k2p; to list them, run kubectl get machines --namespace ${name}`,
+      }),
+    ),
+    ...problemIf(!provided.includes(`infrastructure:${infrastructure}`), {
+      path: `${path}.infrastructure`,
+      value: infrastructure,
+      message: "the management cluster has no provider that can create machines there",
+      hint: `enable addons.cluster-api-operator, with ${infrastructure} in its settings.infrastructure`,
+    }),
+    ...problemIf(!config.downstream?.[infrastructure], {
+      path: `downstream.${infrastructure}`,
+      message: `is required for cluster ${name}`,
+      allowed: clusterApiMachines[infrastructure].requiredSettings,
+    }),
+  ];
+}

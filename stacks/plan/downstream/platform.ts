@@ -1,0 +1,203 @@
+/** Plans the platform of downstream clusters: the add-ons of each cluster and their delivery. */
+
+import type { AddonPlan } from "../../../catalogue/addon.ts";
+import { machineRequirements, planAddons } from "../../../catalogue/addon-plan.ts";
+import { catalogue } from "../../../catalogue/addons/index.ts";
+import { type ArgoPlatform, argoPlatform } from "../../../catalogue/delivery/argocd-downstream.ts";
+import { managementCluster, managementReference } from "../../../catalogue/delivery/sveltos-cluster.ts";
+import {
+  type DownstreamPlatform,
+  downstreamFacts,
+  downstreamProfiles,
+  downstreamValues,
+  selectingLabels,
+} from "../../../catalogue/delivery/sveltos-downstream.ts";
+import { mergeValues } from "../../../catalogue/merge.ts";
+import { type Entry, kubeRoute } from "../../../components/downstream-clusters/kube-route.ts";
+import { kubeconfigReader } from "../../../components/downstream-clusters/registration.ts";
+import {
+  type ClusterConfig,
+  clusterSchema,
+  type DownstreamConfig,
+  type Problem,
+  pathOf,
+} from "../../../config/index.ts";
+import type { DownstreamAddresses, DownstreamCluster } from "../../../facts/downstream-cluster.ts";
+import { clusterLabel } from "../../../facts/downstream-names.ts";
+import type { ClusterFacts, KubernetesObject, NodePlan } from "../../../facts/facts.ts";
+import { addonPaths, mergeAddons } from "./addons.ts";
+
+export interface PlatformTarget extends Pick<DownstreamCluster, "name" | "release" | "releaseName" | "addresses"> {
+  labels: Record<string, string>;
+}
+
+export type PlatformPart = Pick<DownstreamCluster, "registered" | "selection" | "requirements">;
+
+export interface Platform {
+  /** Add-ons of each cluster, with placeholders for values that differ between clusters. */
+  addons: Record<string, readonly AddonPlan[]>;
+  objects: KubernetesObject[];
+  /** Files that the repository must contain, as text by path, regardless of who applies their objects. */
+  files: Record<string, string>;
+  parts: Record<string, PlatformPart>;
+  problems: Problem[];
+}
+
+/** The engine delivers all add-ons, including those that Pulumi applies itself in other clusters. */
+const entries = () => catalogue().map((addon) => ({ ...addon, directOnly: undefined }));
+
+/** Plans the add-ons of downstream clusters. Paths of problems are relative to `orrery:cluster`. */
+export function planPlatform(
+  targets: readonly PlatformTarget[],
+  config: ClusterConfig,
+  management: ClusterFacts,
+): Platform {
+  const { downstream } = config;
+  if (!downstream) return { addons: {}, objects: [], files: {}, parts: {}, problems: [] };
+  const problems: Problem[] = [];
+  const parts: Record<string, PlatformPart> = {};
+  const platforms: DownstreamPlatform[] = [];
+  const places = addonPaths(downstream, entries());
+  for (const target of targets) {
+    const facts = factsOf(target, downstream, management);
+    const platformFacts = downstreamFacts(facts);
+    const { addons, problems: own } = planAddons(configOf(target, downstream), platformFacts, entries(), "repository");
+    const { relocate, pathOfAddon, isOwn } = places(target.name);
+    problems.push(...own.map(relocate));
+    for (const addon of addons.filter(({ secrets }) => secrets.length > 0)) {
+      const place = pathOfAddon(addon.name);
+      problems.push({
+        path: isOwn(addon.name) ? place : pathOf(["downstream", "clusters", target.name, "labels"]),
+        message: `the add-on ${addon.name} expects a Secret in ${target.name}, and ${engineNames[downstream.platform]} does not know its value`,
+        hint: `create it with external-secrets and set ${place}.existingSecrets to true, or disable the add-on: ${place}: false`,
+      });
+    }
+    const selecting = selectingLabels(addons);
+    // The templates of Argo CD also need the values that Sveltos reads from the `Cluster` itself.
+    const registered = { ...downstreamValues(facts), ...managementCluster(facts).metadata.annotations };
+    parts[target.name] = {
+      ...(downstream.platform === "argocd" ? { registered } : {}),
+      selection: { labels: selecting, annotations: downstreamValues(facts) },
+      requirements: machineRequirements(addons),
+    };
+    platforms.push({
+      name: target.name,
+      own: { [clusterLabel]: target.name },
+      labels: { ...selecting, ...target.labels },
+      addons,
+      facts: platformFacts,
+    });
+  }
+  const { objects: engine, files } = enginePart(platforms, config, management);
+  const objects = [...engine, ...routes(platforms, downstream, management)];
+  const addons = Object.fromEntries(platforms.map((platform) => [platform.name, platform.addons]));
+  return { addons, objects, files, parts, problems };
+}
+
+const engineNames = { sveltos: "Sveltos", argocd: "Argo CD" } as const;
+
+function enginePart(
+  platforms: readonly DownstreamPlatform[],
+  config: ClusterConfig,
+  { name }: ClusterFacts,
+): ArgoPlatform {
+  if (config.downstream?.platform !== "argocd") return { objects: downstreamProfiles(platforms), files: {} };
+  const { argocd } = config.addons;
+  const repository = typeof argocd === "object" ? argocd.settings?.repository : undefined;
+  const { url = "", revision = "HEAD" } = (repository ?? {}) as { url?: string; revision?: string };
+  const { objects, files } = argoPlatform(platforms, { url, revision, folder: `clusters/${name}/downstream` });
+  return { objects: [kubeconfigReader(), ...objects], files };
+}
+
+function routes(
+  platforms: readonly DownstreamPlatform[],
+  { domain, kubeRoute: entry, kubeRouteIssuer: issuer }: DownstreamConfig,
+  management: ClusterFacts,
+) {
+  const zone = domain ?? management.domain;
+  const isNeeded = platforms.some(({ addons }) => addons.some(({ name }) => name === "capsule-proxy"));
+  if (!isNeeded || zone === undefined || entry === "none") return [];
+  const [namespace = "", name = ""] = entry.split("/");
+  const way: Entry =
+    entry === "ingress"
+      ? { kind: "Ingress", parent: { name: "nginx" }, ...(issuer ? { issuer } : {}) }
+      : { kind: "HTTPRoute", parent: { namespace, name } };
+  return kubeRoute(zone, way, managementReference);
+}
+
+function configOf(
+  { name, addresses, labels, releaseName }: PlatformTarget,
+  downstream: DownstreamConfig,
+): ClusterConfig {
+  const { gateway, routerAsn } = downstream.network;
+  const addons = mergeAddons(downstream.addons, downstream.clusters[name]?.addons ?? {});
+  const { cilium } = addons;
+  const configured = typeof cilium === "object" ? cilium : {};
+  const router = { address: gateway, asn: routerAsn };
+  return clusterSchema.parse({
+    id: addresses.clusterId,
+    release: releaseName,
+    labels,
+    provided: downstream.provided,
+    delivery: "sveltos",
+    addons: {
+      ...addons,
+      // Each node announces load-balancer addresses to the router. Pod addresses are not announced.
+      cilium: cilium !== false && {
+        ...configured,
+        settings: { router, announcePods: false, ...configured.settings },
+        values: mergeValues(downstream.platform === "argocd" ? stableCertificates : {}, configured.values ?? {}),
+      },
+    },
+  });
+}
+
+/** Argo CD renders charts repeatedly, and certificates that Helm generates would differ each time. */
+const stableCertificates = { hubble: { tls: { auto: { method: "cronJob" } } } };
+
+export function annotationsOf(
+  addresses: DownstreamAddresses,
+  downstream: DownstreamConfig,
+  management: ClusterFacts,
+): Record<string, string> {
+  return downstreamValues({ ...management, addresses: withBgp(addresses, downstream, management) });
+}
+
+function withBgp(
+  addresses: DownstreamAddresses,
+  { network }: DownstreamConfig,
+  management: ClusterFacts,
+): ClusterFacts["addresses"] {
+  const bgp = {
+    peer: network.gateway,
+    peerAsn: network.routerAsn,
+    keepaliveSeconds: 10,
+    holdSeconds: 30,
+    bfd: false,
+    ciliumAsn: 4_220_000_000 + management.addresses.clusterId * 1000 + addresses.clusterId,
+  };
+  return { ...addresses, bgp };
+}
+
+function factsOf(target: PlatformTarget, downstream: DownstreamConfig, management: ClusterFacts): ClusterFacts {
+  const { name, labels, release, releaseName, addresses } = target;
+  const zone = downstream.domain ?? management.domain;
+  const { podsOnControlPlanes: _, ...site } = management;
+  return {
+    ...site,
+    name,
+    clusterApi: true,
+    ...(zone === undefined ? {} : { domain: `${name}.${zone}` }),
+    labels,
+    release,
+    releaseName,
+    addresses: withBgp(addresses, downstream, management),
+    // The number of nodes can change without a new plan, so all clusters use the same values.
+    nodes: [nodeOf(name, "controlplane"), nodeOf(name, "worker"), nodeOf(name, "worker")],
+  };
+}
+
+function nodeOf(name: string, role: NodePlan["role"]): NodePlan {
+  const pool = role === "controlplane" ? "cp" : "wk";
+  return { name, role, pool, suffix: 0, addresses: [], interfaceAddresses: [], loopbacks: [], settings: {} };
+}

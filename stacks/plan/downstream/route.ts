@@ -1,0 +1,74 @@
+/** Checks the route to capsule-proxy in downstream clusters before Sveltos creates it. */
+
+import { acmeProblems } from "../../../catalogue/acme.ts";
+import { catalogue } from "../../../catalogue/addons/index.ts";
+import { unknownNameProblem } from "../../../catalogue/capabilities.ts";
+import { issuerNeed } from "../../../catalogue/common-needs.ts";
+import type { ClusterConfig, DownstreamConfig, Problem } from "../../../config/index.ts";
+import type { ClusterFacts, KubernetesObject } from "../../../facts/facts.ts";
+
+export interface RouteSite {
+  config: ClusterConfig;
+  facts: ClusterFacts;
+  addonNames: readonly string[];
+  provided: readonly string[];
+}
+
+/**
+ * An Ingress without a controller, or a route with a missing Gateway, is created without an error but does not work.
+ * @param clusters with capsule-proxy
+ */
+export function routeProblems(
+  clusters: readonly { name: string }[],
+  objects: readonly KubernetesObject[],
+  { config, facts, addonNames, provided: own }: RouteSite,
+): Problem[] {
+  const { downstream } = config;
+  if (!downstream || !objects.some(({ kind }) => kind === "EventTrigger")) return [];
+  const provided = [...own, ...config.provided];
+  if (!provided.includes("delivery:sveltos")) {
+    const message = "exposes capsule-proxy in clusters that have it, and requires Sveltos, which reads its address";
+    return [{ path: "downstream.kubeRoute", message, hint: "enable addons.sveltos, or set it to none" }];
+  }
+  return [
+    ...serverProblems(downstream, provided),
+    ...issuerProblems(downstream, clusters, { config, facts, addonNames, provided }),
+  ];
+}
+
+function serverProblems({ kubeRoute: route }: DownstreamConfig, provided: readonly string[]): Problem[] {
+  const [server, message, maker] =
+    route === "ingress"
+      ? [
+          "ingress-class:nginx",
+          "creates Ingresses of the class nginx, but there is no controller for them",
+          "enable addons.ingress-nginx",
+        ]
+      : [`gateway:${route}`, "refers to a Gateway that does not exist", "set addons.envoy-gateway.settings.gateway"];
+  if (provided.includes(server)) return [];
+  const hint = `${maker}, add ${server} to provided if it is installed by other means, or set it to none`;
+  return [{ path: "downstream.kubeRoute", value: route, message: `${message} in the management cluster`, hint }];
+}
+
+/** If the issuer is missing or cannot sign the names, the Ingress never gets a certificate. */
+function issuerProblems(
+  { kubeRoute: route, kubeRouteIssuer: issuer, domain }: DownstreamConfig,
+  clusters: readonly { name: string }[],
+  { config, facts, addonNames, provided }: RouteSite,
+): Problem[] {
+  if (issuer === undefined) return [];
+  const path = "downstream.kubeRouteIssuer";
+  if (route !== "ingress") {
+    const message = "is for an Ingress, and an HTTPRoute uses the certificate of its Gateway";
+    return [{ path, value: issuer, message, hint: "remove it, or set downstream.kubeRoute to ingress" }];
+  }
+  const need = issuerNeed(issuer, "kubeRouteIssuer");
+  if (!provided.includes(need.capability)) {
+    const rest = catalogue().filter(({ name }) => !addonNames.includes(name));
+    return [unknownNameProblem(path, need, { rest, facts, known: provided })];
+  }
+  if (issuer !== "acme") return [];
+  const hosts = clusters.map(({ name }) => `kube.${name}.${domain ?? facts.domain}`);
+  const certManager = config.addons["cert-manager"];
+  return acmeProblems(hosts, typeof certManager === "object" ? certManager.settings : undefined, path);
+}

@@ -1,0 +1,274 @@
+/** Plans a cluster stack: everything that is known before the first resource is registered. */
+import { relative } from "node:path";
+import { type AddonPlan, planAddons } from "../../catalogue/addon-plan.ts";
+import { dataProblems } from "../../catalogue/fixed-settings.ts";
+import { minorOf, supportedTalos } from "../../config/compatibility.ts";
+import {
+  type ClusterConfig,
+  checkStackFiles,
+  clusterKey,
+  locate,
+  type SharedConfig,
+  type StackFiles,
+  stackFileName,
+  unknownName,
+} from "../../config/index.ts";
+import { secretReferences } from "../../config/plain-secrets.ts";
+import { ConfigError, type Problem, problemIf } from "../../config/problems.ts";
+import type { ClusterFacts, Deployed, NodePlan, SharedFacts } from "../../facts/facts.ts";
+import { contains, parseRange } from "../../facts/ranges.ts";
+import { podsOnControlPlanes } from "../../facts/scheduling.ts";
+import { planNodes } from "../../machines/nodes/node-plan.ts";
+import { fixedDiskProblems } from "../checks/fixed-disks.ts";
+import { fixedSettingProblems, removedClusterProblems } from "../checks/fixed-settings.ts";
+import { interfaceProblems, replacementProblems, versionProblems } from "../checks/version-changes.ts";
+import { type Guest, takenVmProblems } from "../checks/vm-id-conflicts.ts";
+import { collisionProblems } from "./collisions.ts";
+import { credentialProblems } from "./credentials.ts";
+import { type Downstream, planDownstream } from "./downstream/downstream.ts";
+import { memoryProblems } from "./host-capacity.ts";
+import { planAddresses } from "./network/addresses.ts";
+import { routerProblems } from "./network/router-access.ts";
+import type { Site } from "./site.ts";
+
+export interface ClusterPlan {
+  facts: ClusterFacts;
+  /** In the order of their installation. */
+  addons: AddonPlan[];
+  downstream?: Downstream;
+  config: ClusterConfig;
+  shared: SharedConfig;
+}
+
+/** Facts that a plan is compared with, in addition to the stack files. Missing ones are not compared. */
+export interface Existing {
+  /** Outputs of the stack `shared`. Their releases override those of the file, because images exist for them. */
+  published?: SharedFacts;
+  /** Whether the published release is the one that the cluster runs, because it waits for another cluster. @default false */
+  isHeld?: boolean;
+  /** Installers with digests for downstream clusters. @default those that were published */
+  installers?: readonly string[];
+  /** VMs and containers on the hosts. Without them, the hosts of nodes are unknown. */
+  guests?: Guest[];
+  deployed?: Deployed;
+  /** Purpose of the plan: the stack, or the Git repository that an engine in the cluster reads. @default cluster */
+  target?: "cluster" | "repository";
+}
+
+/**
+ * Plans a cluster stack.
+ * @throws ConfigError with all problems of the stack, including conflicts with other stacks, the hosts and the deployed
+ * cluster
+ */
+export function planCluster(stack: string, files: StackFiles, existing?: Existing): ClusterPlan {
+  const { plan, problems } = checkCluster(stack, files, existing);
+  if (!plan || problems.length > 0) throw new ConfigError(problems);
+  return plan;
+}
+
+/**
+ * Reads the stack files of a folder for one stack.
+ * @param env environment with the credentials for Proxmox VE; not checked if undefined
+ * @throws ConfigError with all problems of all files, including those in the plan of this stack
+ */
+export function readSite(stack: string, folder: string, env?: Record<string, string | undefined>): StackFiles {
+  const { shared, clusters, created, problems } = checkStackFiles(folder);
+  if (!shared) throw new ConfigError(problems);
+  const files = { shared, clusters, created };
+  const missing = env ? credentialProblems(env, shared) : [];
+  if (problems.length === 0 && missing.length === 0) return files;
+  const own = stack in clusters ? checkCluster(stack, files).problems : [];
+  const later = [...own, ...problemsOfOthers([stack], files)].filter((problem) => !isBelow(problem, problems));
+  throw new ConfigError([...problems, ...later, ...missing]);
+}
+
+/** Returns whether another value was already reported in the same place. Its default only serves to find more problems. */
+function isBelow({ file, path }: Problem, reported: readonly Problem[]): boolean {
+  return reported.some(
+    (other) =>
+      other.file === file &&
+      (path === other.path || /^[.[]/.test(path.slice(other.path.length))) &&
+      path.startsWith(other.path),
+  );
+}
+
+/**
+ * Returns problems in the plans of other stacks, so that a failing run reports all of them. Each stack is planned
+ * alone, because conflicts are reported for the stacks of the run.
+ */
+export function problemsOfOthers(stacks: readonly string[], { shared, clusters }: StackFiles): Problem[] {
+  return Object.entries(clusters)
+    .filter(([stack]) => !stacks.includes(stack))
+    .flatMap(([stack, config]) => checkCluster(stack, { shared, clusters: { [stack]: config } }).problems);
+}
+
+interface Checked {
+  plan?: ClusterPlan;
+  problems: Problem[];
+}
+
+/**
+ * Plans a cluster stack. If it has problems, the plan only serves to find more of them, such as missing secrets. An
+ * unexpected error becomes a problem of the stack file, so that the user knows where to look.
+ */
+export function checkCluster(stack: string, site: Site, existing: Existing = {}): Checked {
+  try {
+    return tryCluster(stack, site, existing);
+  } catch (error) {
+    const { message, stack: trace = "" } = error instanceof Error ? error : new Error(String(error));
+    const [place] = trace.match(/[\w./-]+\.ts:\d+/) ?? [];
+    const problem = {
+      path: "",
+      message: `cannot be planned: ${message}`,
+      hint: `check the last change to this file; the program failed${place ? ` at ${relative(process.cwd(), place)}` : ""}`,
+    };
+    return { problems: locate([problem], stackFileName(stack), clusterKey) };
+  }
+}
+
+function tryCluster(stack: string, site: Site, existing: Existing): Checked {
+  const { published, installers, isHeld = false, guests, deployed, target } = existing;
+  const config = site.clusters[stack];
+  const file = stackFileName(stack);
+  if (!config) {
+    const problems = unknownName("", stack, "cluster", Object.keys(site.clusters));
+    return { problems: problems.map((problem) => ({ file, ...problem })) };
+  }
+  const shared = published ? withPublished(site.shared, published) : site.shared;
+  const addresses = planAddresses(config, shared, stack);
+  const { nodes, problems: nodeProblems } = planNodes(config, shared, addresses.plan, deployed?.nodes);
+  const hasOwnId = !Object.entries(site.clusters).some(([name, { id }]) => name !== stack && id === config.id);
+  const problems = [
+    ...releaseProblems(config, site.shared, published),
+    ...(deployed
+      ? versionProblems(deployed, config, addresses.plan.clusterName, isHeld ? shared : site.shared, published)
+      : []),
+    ...addresses.problems,
+    ...routerProblems(config, site.shared, addresses.plan),
+    ...collisionProblems(stack, { ...site, guests }),
+    ...nodeProblems,
+    ...(deployed ? fixedSettingProblems(deployed, config, addresses.plan, nodes) : []),
+    ...(deployed ? fixedDiskProblems(deployed, config, nodes) : []),
+    ...(deployed ? removedClusterProblems(deployed, config) : []),
+    // If another stack has the same ID, all VM IDs conflict too.
+    ...(hasOwnId && guests ? takenVmProblems(nodes, config, addresses.plan.clusterName, guests, deployed) : []),
+    // Workers stay on their hosts, which must be known.
+    ...(guests ? memoryProblems(stack, { ...site, guests }, nodes) : []),
+    ...placeProblems(config, nodes),
+    ...(addresses.problems.length === 0 ? rangeProblems(nodes, addresses.plan) : []),
+  ];
+  // If the release is unknown, another one is used to find problems of the add-ons for the same error message.
+  const release = shared.releases[config.release] ?? Object.values(shared.releases)[0];
+  if (!release) return { problems: locate(problems, file, clusterKey) };
+  if (deployed) {
+    problems.push(
+      ...replacementProblems(deployed, release, nodes),
+      ...interfaceProblems(deployed, config, release, nodes),
+    );
+  }
+  const firstTalos = deployed?.firstTalos ?? release.talos;
+  const { domain, purpose, owner, contacts, labels, machine } = config;
+  const facts: ClusterFacts = {
+    name: config.name ?? stack,
+    ...(domain === undefined ? {} : { domain }),
+    ...{ purpose, owner, contacts, labels, releaseName: config.release, release, addresses: addresses.plan, nodes },
+    hosts: Object.keys(shared.proxmox.hosts),
+    ...(podsOnControlPlanes(machine.scheduleOnControlPlanes, nodes) ? { podsOnControlPlanes: true as const } : {}),
+    ...(machine.oidc ? { oidcIssuer: machine.oidc.issuerUrl } : {}),
+    ...(isOlderForm(firstTalos, release.talos) ? { configurationVersion: firstTalos } : {}),
+  };
+  const { addons, problems: addonProblems } = planAddons(config, facts, undefined, target);
+  problems.push(...addonProblems, ...referenceProblems(config, addons));
+  if (deployed) problems.push(...dataProblems(deployed, addons));
+  const others = Object.entries(site.clusters).filter(([name]) => name !== stack);
+  const { downstream, problems: downstreamProblems } = planDownstream({
+    config,
+    shared,
+    facts,
+    taken: { names: others.map(([name, other]) => other.name ?? name), ids: others.map(([, { id }]) => id) },
+    hasOlderTemplates: others.some(([, other]) => other.id < config.id && hasMachineTemplates(other)),
+    addonNames: addons.map(({ name }) => name),
+    provided: addons.flatMap(({ provides }) => provides),
+    ...(deployed?.downstream ? { running: deployed.downstream } : {}),
+    installers:
+      installers ?? Object.values(published?.images ?? {}).flatMap((image) => image.downstreamInstaller ?? []),
+  });
+  problems.push(...downstreamProblems);
+  const plan = { facts, addons, ...(downstream ? { downstream } : {}), config, shared: site.shared };
+  return { plan, problems: locate(problems, file, clusterKey) };
+}
+
+/**
+ * Returns the shared configuration as deployed. Proxmox rejects network devices with a larger MTU than their bridge.
+ */
+function withPublished(shared: SharedConfig, { releases, sdn }: SharedFacts): SharedConfig {
+  return { ...shared, releases, ...(shared.sdn && sdn ? { sdn: { ...shared.sdn, mtu: sdn.mtu } } : {}) };
+}
+
+function hasMachineTemplates({ downstream }: ClusterConfig): boolean {
+  return Object.values(downstream?.clusters ?? {}).some(({ infrastructure }) => infrastructure === "proxmox");
+}
+
+/**
+ * Returns whether a Talos version has an older format of machine configurations. Imported secrets can name an
+ * unsupported version.
+ */
+function isOlderForm(first: string, talos: string): boolean {
+  const minors = [first, talos].map((version) => supportedTalos.indexOf(minorOf(version)));
+  return minors[0] !== -1 && (minors[0] as number) < (minors[1] as number);
+}
+
+function releaseProblems(config: ClusterConfig, shared: SharedConfig, published?: SharedFacts): Problem[] {
+  const inFile = unknownName("release", config.release, "release", Object.keys(shared.releases));
+  if (inFile.length > 0) return inFile;
+  return problemIf(published && !(config.release in published.releases), {
+    path: "release",
+    value: config.release,
+    message: "is not published yet",
+    hint: "deploy the shared stack first: pulumi up -s shared",
+  });
+}
+
+/** Without a node for ordinary pods, the platform would never become ready. */
+function placeProblems({ machine }: ClusterConfig, nodes: NodePlan[]): Problem[] {
+  return problemIf(machine.scheduleOnControlPlanes === false && nodes.every(({ role }) => role !== "worker"), {
+    path: "machine.scheduleOnControlPlanes",
+    value: false,
+    message: "leaves no node for pods, because there are no workers",
+    allowed: "true",
+  });
+}
+
+function rangeProblems(nodes: NodePlan[], { nodeSubnets, loadBalancerRanges }: ClusterFacts["addresses"]): Problem[] {
+  return nodes.flatMap(({ name, suffix, addresses }): Problem[] => {
+    if (addresses.length < nodeSubnets.length) {
+      const cidrs = nodeSubnets.map(({ cidr }) => cidr).join(" and ");
+      return [{ path: "network.nodeSubnets", value: suffix, message: `${name} has no address in each of ${cidrs}` }];
+    }
+    return addresses.flatMap((address) => {
+      const taken = loadBalancerRanges.find((cidr) => contains(parseRange(cidr), parseRange(address)));
+      return problemIf(taken, {
+        path: "network.loadBalancerRanges",
+        value: taken,
+        message: `contains the address ${address} of node ${name}`,
+        allowed: "addresses that no node uses",
+      });
+    });
+  });
+}
+
+/**
+ * Returns references in chart values that Pulumi does not apply itself. An engine would read their values from plain
+ * objects.
+ */
+function referenceProblems({ addons: configured }: ClusterConfig, addons: readonly AddonPlan[]): Problem[] {
+  return addons.flatMap(({ name, delivery }) => {
+    const settings = configured[name];
+    if (delivery === "direct" || typeof settings !== "object") return [];
+    return [...secretReferences(settings.values, ["addons", name, "values"])].map(([, path]) => ({
+      path,
+      message: `cannot refer to a secret, because ${delivery} delivers ${name}`,
+      hint: `set addons.${name}.delivery to direct, or use a Secret in the cluster`,
+    }));
+  });
+}

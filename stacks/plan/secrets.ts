@@ -1,0 +1,50 @@
+import { clusterKey, stackFileName } from "../../config/load.ts";
+import { secretReferences } from "../../config/plain-secrets.ts";
+import type { Problem } from "../../config/problems.ts";
+import { referenceTo } from "../../config/secret-text.ts";
+import type { ExpectedSecret } from "../../facts/facts.ts";
+import { routerKey } from "./network/router-access.ts";
+import type { ClusterPlan } from "./plan.ts";
+
+export interface Expected extends Pick<ExpectedSecret, "configKey" | "description"> {
+  /** The component that requires it: `the add-on proxmox-csi`. */
+  neededBy: string;
+}
+
+export function expectedSecrets(plan: Pick<ClusterPlan, "addons" | "downstream" | "config">): Expected[] {
+  const { addons, downstream, config } = plan;
+  const own = config.network.mode === "external" ? undefined : config.network.router;
+  const ofDownstream = downstream && config.downstream?.network.router;
+  const routers = new Set([own, ofDownstream].filter((router) => router !== undefined));
+  const key = { configKey: routerKey, description: "private SSH key of the router's user" };
+  return [
+    ...[...secretReferences(config)].map(([configKey, path]) => ({
+      configKey,
+      description: `the text that replaces ${referenceTo(configKey)}`,
+      neededBy: `${clusterKey}.${path}`,
+    })),
+    ...[...routers].map((router) => ({ ...key, neededBy: `the router ${router}` })),
+    ...addons.flatMap(({ name, secrets }) => neededBy(`the add-on ${name}`, secrets)),
+    ...(downstream?.clusters ?? []).flatMap(({ name, secrets }) => neededBy(`the downstream cluster ${name}`, secrets)),
+  ];
+}
+
+function neededBy(user: string, secrets: readonly ExpectedSecret[]): Expected[] {
+  return secrets.map(({ configKey, description }) => ({ configKey, description, neededBy: user }));
+}
+
+export function missingSecrets(expected: Expected[], stack: string, present: string[]): Problem[] {
+  const missing = new Map<string, { description: string; neededBy: string[] }>();
+  for (const { configKey, description, neededBy } of expected) {
+    if (present.includes(configKey)) continue;
+    const others = missing.get(configKey)?.neededBy ?? [];
+    missing.set(configKey, { description, neededBy: [...others, neededBy] });
+  }
+  return [...missing].map(([configKey, { description, neededBy }]) => ({
+    file: stackFileName(stack),
+    path: `orrery:${configKey}`,
+    message: `is missing, and ${neededBy.join(" and ")} ${neededBy.length > 1 ? "need" : "needs"} it`,
+    allowed: description,
+    hint: `pulumi config set --secret orrery:${configKey} --stack ${stack}`,
+  }));
+}

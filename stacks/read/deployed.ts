@@ -1,0 +1,123 @@
+import { releaseIn } from "../../catalogue/delivery/release-inputs.ts";
+import { withoutUndefined } from "../../catalogue/merge.ts";
+import { deployedDownstream } from "../../components/downstream-clusters/deployed.ts";
+import type { Deployed, DeployedNode, NodePlan } from "../../facts/facts.ts";
+import { isEmptied } from "../../machines/proxmox/vm-changes.ts";
+import { revertsKey } from "../../operations/nodes/bootstrap-request.ts";
+
+/** Resources in the state of a stack, by URN. Outputs can contain secrets. */
+export type State = Record<string, { type: string; outputs: Record<string, unknown> }>;
+
+/** Returns whether a state contains only the stack itself and its providers. */
+export function isEmpty(state: State): boolean {
+  return Object.values(state).every(({ type }) => type.startsWith("pulumi:"));
+}
+
+export function scriptsIn(state: State): Record<string, string> {
+  const commands = Object.entries(state).filter(([, { type }]) => type === "command:local:Command");
+  return Object.fromEntries(
+    commands.map(([urn, { outputs }]) => [urn.split("::").at(-1) ?? "", String(outputs.create)]),
+  );
+}
+
+export function deployedIn(state: State): Deployed {
+  const all = Object.entries(state).map(([urn, resource]) => ({
+    ...resource,
+    urn,
+    name: urn.split("::").at(-1) ?? "",
+  }));
+  // Other components also have VMs and secrets.
+  const own = all.filter(({ urn }) => urn.includes("::orrery:index:TalosCluster"));
+  const ofType = (wanted: string) => own.filter(({ type }) => type === wanted);
+  const lastOutputs = (type: string) => ofType(type).at(-1)?.outputs;
+  const stack = all.find(({ type }) => type === "pulumi:pulumi:Stack")?.outputs ?? {};
+  const cluster = lastOutputs("orrery:index:TalosCluster");
+  const keys = lastOutputs("talos:machine/secrets:Secrets");
+  const bootstrap = lastOutputs("command:local:Command");
+  const access = lastOutputs("talos:cluster/kubeconfig:Kubeconfig");
+
+  const nodes = new Map<string, DeployedNode>();
+  for (const { name, type, outputs } of own) {
+    if (type === "proxmoxve:index/vmLegacy:VmLegacy") nodes.set(name, { ...nodes.get(name), ...nodeOf(outputs) });
+    if (type !== "talos:machine/configurationApply:ConfigurationApply") continue;
+    nodes.set(name, { ...nodes.get(name), address: String(outputs.node) });
+  }
+  const planned = (stack.nodes ?? []) as (Pick<NodePlan, "name" | "role"> & { vmId?: number })[];
+  for (const { name, role, vmId } of planned) {
+    const node = nodes.get(name);
+    if (node) nodes.set(name, { ...node, role, isMetal: vmId === undefined });
+  }
+
+  const { release: started, talosconfig } = (cluster ?? {}) as {
+    release?: NonNullable<Deployed["release"]> & { schematic?: string };
+    talosconfig?: unknown;
+  };
+  // Nodes without a configuration do not run a release yet. The outputs of the stack only change with a successful `up`.
+  const hasRelease = [...nodes.values()].some(({ address }) => address !== undefined);
+  const release = hasRelease ? ((stack.release as Deployed["release"]) ?? started) : undefined;
+  const { schematic } = started ?? {};
+  const isUpgrading =
+    started?.talos !== release?.talos ||
+    started?.kubernetes !== release?.kubernetes ||
+    (schematic !== undefined && schematic !== (release?.published?.schematic ?? schematic));
+  const downstream = deployedDownstream(all.map(({ outputs }) => outputs));
+  const charts = all
+    .filter(({ urn }) => urn.includes("::orrery:index:PlatformAddons$"))
+    .map(({ outputs }) => releaseIn(outputs));
+  const reverts = Number((bootstrap?.environment as Record<string, string> | undefined)?.[revertsKey] ?? 0);
+  const optional: Partial<Deployed> = {
+    firstTalos: keys?.talosVersion as string | undefined,
+    isBootstrapped: bootstrap && true,
+    isCiliumFirst: cluster?.isCiliumFirst as true | undefined,
+    reverts: reverts || undefined,
+    release,
+    endpoint: typeof stack.endpoint === "string" ? stack.endpoint : undefined,
+    downstream: downstream.size > 0 ? downstream : undefined,
+    upgradingTo:
+      started && release && isUpgrading
+        ? { talos: started.talos, kubernetes: started.kubernetes, ...(schematic ? { schematic } : {}) }
+        : undefined,
+    upgradeTimes: stack.upgradeTimes as Deployed["upgradeTimes"],
+    chartOf: charts.length > 0 ? (addon) => charts.find((each) => each.name === addon && each.values) : undefined,
+    talosconfig: typeof talosconfig === "string" ? () => talosconfig : undefined,
+    kubeconfig: access && (() => String(access.kubeconfigRaw)),
+  };
+  const clusterNames = [...new Set(ofType("orrery:index:TalosCluster").map(({ name }) => name))];
+  const known = Object.entries(optional).filter(([, value]) => value !== undefined);
+  return {
+    ...Object.fromEntries(known),
+    nodes,
+    clusterNames,
+    hasSecrets: keys !== undefined,
+    urns: Object.keys(state),
+  };
+}
+
+function nodeOf(outputs: Record<string, unknown>): DeployedNode {
+  const { vmId, nodeName, agent, started, disks, hostpcis, networkDevices } = outputs;
+  const { ipConfigs } = (outputs.initialization ?? {}) as { ipConfigs?: { ipv4?: { gateway?: string } }[] };
+  const [device] = Array.isArray(networkDevices) ? networkDevices : [];
+  return withoutUndefined<DeployedNode>({
+    vmId: Number(vmId),
+    host: typeof nodeName === "string" ? nodeName : undefined,
+    hasAgent: (agent as { enabled?: boolean } | undefined)?.enabled === true || undefined,
+    isOff: started === false || undefined,
+    isEmptied: isEmptied(outputs) || undefined,
+    disks: Array.isArray(disks)
+      ? disks.map((disk) => ({
+          interface: String(disk.interface),
+          sizeGiB: Number(disk.size),
+          storage: String(disk.datastoreId),
+        }))
+      : undefined,
+    withoutFirmware: Array.isArray(hostpcis)
+      ? hostpcis.flatMap(({ mapping, rombar }) => (rombar ? [] : mapping))
+      : undefined,
+    // The provider returns 0 for an untagged device.
+    network:
+      typeof device?.bridge === "string"
+        ? { bridge: device.bridge, vlanId: Number(device.vlanId) || undefined }
+        : undefined,
+    bootGateway: ipConfigs?.[0]?.ipv4?.gateway || undefined,
+  });
+}

@@ -1,0 +1,17 @@
+import * as pulumi from "@pulumi/pulumi";
+import { ConfigError } from "../../config/problems.ts";
+import { type Expected, missingSecrets } from "../plan/secrets.ts";
+
+/**
+ * Returns the values of secrets by configuration key. They are top-level secret keys of the stack file, because Pulumi
+ * returns secrets inside an object in plain text.
+ * @throws ConfigError with every missing key and the command that sets it
+ */
+export function readSecrets(expected: Expected[], stack: string): Record<string, pulumi.Output<string>> {
+  const config = new pulumi.Config("orrery");
+  const keys = new Set(expected.map(({ configKey }) => configKey));
+  const present = [...keys].filter((key) => config.getSecret(key) !== undefined);
+  const problems = missingSecrets(expected, stack, present);
+  if (problems.length > 0) throw new ConfigError(problems);
+  return Object.fromEntries(present.map((key) => [key, config.requireSecret(key)]));
+}

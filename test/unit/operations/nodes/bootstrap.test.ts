@@ -1,0 +1,203 @@
+import assert from "node:assert/strict";
+import { spawn, spawnSync } from "node:child_process";
+import { once } from "node:events";
+import { readdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { setTimeout } from "node:timers/promises";
+import { bootstrap } from "../../../../operations/nodes/bootstrap.ts";
+import { bootstrapProgram } from "../../../../operations/nodes/bootstrap-request.ts";
+import { etcdService, FakeTools, fails, prepareEtcd } from "../fake-tools.ts";
+
+const controlPlanes = ["10.0.0.11", "10.0.0.12", "10.0.0.13"].map((address, index) => ({
+  name: `solcp0${index + 1}`,
+  address,
+}));
+const request = { cluster: "sol", talos: "v1.11.5", controlPlanes, timeoutSeconds: 15 };
+const project = join(import.meta.dirname, "../../../..");
+const bootstraps = /^talosctl \S+ bootstrap/;
+
+describe("bootstrap", () => {
+  let tools: FakeTools;
+  beforeEach(() => {
+    tools = new FakeTools();
+    for (const { address } of controlPlanes) {
+      prepareEtcd(tools, address);
+      tools.answer(address, "bootstrap", "");
+      tools.answer(address, "kubeconfig -", "kubeconfig-secret");
+    }
+    tools.answer("cluster", "get --raw /readyz", "ok");
+  });
+  afterEach(() => tools.close());
+
+  it("bootstraps the first control plane once, after all have reported that they have no cluster", async () => {
+    assert.equal(await bootstrap(request, "talosconfig-secret"), "bootstrapped");
+    assert.deepEqual(tools.calls(bootstraps), ["talosctl 10.0.0.11 bootstrap"]);
+    assert.equal(tools.calls(/service etcd/).length, 3);
+  });
+
+  it("does nothing if any control plane has a cluster", async () => {
+    tools.answer("10.0.0.13", "service etcd", etcdService("10.0.0.13", "Running"));
+    tools.answer("10.0.0.12", "service etcd", fails("rpc error: code = Unavailable"));
+    assert.equal(await bootstrap(request, "talosconfig-secret"), "exists");
+    assert.deepEqual(tools.calls(bootstraps), []);
+  });
+
+  it("bootstraps nothing in an existing cluster, and waits until the first node has joined", async () => {
+    // All nodes report that they have no cluster, more often than a bootstrap requires, and then one has joined.
+    const states = ["Preparing", "Preparing", "Running"].map((state) => etcdService("10.0.0.12", state));
+    tools.answer("10.0.0.12", "service etcd", ...states);
+    assert.equal(await bootstrap(request, "talosconfig-secret", true), "exists");
+    assert.deepEqual(tools.calls(bootstraps), []);
+  });
+
+  it("reports that no node has joined a bootstrapped cluster", async () => {
+    tools.answer("10.0.0.12", "service etcd", fails("rpc error: code = Unavailable desc = no route to host"));
+    await assert.rejects(bootstrap(request, "talosconfig-secret", true), {
+      message:
+        "cluster sol was bootstrapped before, but none of its control planes is a member of its etcd cluster:\n" +
+        "  solcp01: it has not joined yet\n" +
+        "  solcp02: talosctl service etcd on solcp02 (10.0.0.12) failed: rpc error: code = Unavailable desc = no route to host\n" +
+        "  solcp03: it has not joined yet\n" +
+        "start the control planes that existed before, then run `up` again; if they are lost, " +
+        "restore a snapshot with `talosctl -n <control plane> bootstrap --recover-from=<file>`; without one, " +
+        "`pulumi up --replace '**sol-bootstrap'` creates an empty cluster",
+    });
+    assert.deepEqual(tools.calls(bootstraps), []);
+  });
+
+  it("fails if a control plane is not available, because it can have the cluster", async () => {
+    tools.answer("10.0.0.12", "service etcd", fails("rpc error: code = Unavailable desc = no route to host"));
+    await assert.rejects(bootstrap(request, "talosconfig-secret"), (error: Error) => {
+      assert.equal(
+        error.message,
+        "cluster sol was not bootstrapped, because not all control planes are available:\n" +
+          "  solcp02: talosctl service etcd on solcp02 (10.0.0.12) failed: rpc error: code = Unavailable desc = no route to host\n" +
+          "ensure that these nodes run and are reachable, then run `up` again",
+      );
+      return true;
+    });
+    assert.deepEqual(tools.calls(bootstraps), []);
+  });
+
+  it("reports a missing tool immediately", async () => {
+    const path = process.env.PATH;
+    const tools = process.env.ORRERY_TOOLS;
+    process.env.PATH = "/nonexistent";
+    process.env.ORRERY_TOOLS = "/nonexistent";
+    try {
+      await assert.rejects(bootstrap(request, "talosconfig-secret"), {
+        name: "ToolError",
+        message:
+          "kubectl and talosctl not found on the PATH; install them " +
+          "(`npm run setup` installs talosctl for every release), then run `up` again",
+      });
+    } finally {
+      process.env.PATH = path;
+      if (tools === undefined) delete process.env.ORRERY_TOOLS;
+      else process.env.ORRERY_TOOLS = tools;
+    }
+  });
+
+  it("waits for a control plane that is still being installed", async () => {
+    tools.answer("10.0.0.12", "service etcd", fails("unavailable"), etcdService("10.0.0.12", "Preparing"));
+    assert.equal(await bootstrap(request, "talosconfig-secret"), "bootstrapped");
+  });
+
+  it("does not treat a node with data as empty while its etcd starts", async () => {
+    prepareEtcd(tools, "10.0.0.12", true);
+    const states = ["Preparing", "Running"].map((state) => etcdService("10.0.0.12", state));
+    tools.answer("10.0.0.12", "service etcd", ...states);
+    assert.equal(await bootstrap(request, "talosconfig-secret"), "exists");
+    assert.deepEqual(tools.calls(bootstraps), []);
+  });
+
+  it("accepts an error about existing data as a response", async () => {
+    tools.answer(
+      "10.0.0.11",
+      "bootstrap",
+      fails("rpc error: code = AlreadyExists desc = etcd data directory is not empty"),
+    );
+    assert.equal(await bootstrap(request, "talosconfig-secret"), "exists");
+    assert.deepEqual(tools.calls(/kubectl/), ["kubectl cluster get --raw /readyz"]);
+  });
+
+  it("repeats the request on the same node if the response was lost, and never on another one", async () => {
+    tools.answer("10.0.0.11", "bootstrap", fails("connection reset by peer"), fails("code = AlreadyExists"));
+    assert.equal(await bootstrap(request, "talosconfig-secret"), "exists");
+    assert.deepEqual(tools.calls(bootstraps), ["talosctl 10.0.0.11 bootstrap", "talosctl 10.0.0.11 bootstrap"]);
+  });
+
+  it("explains what to check if Kubernetes is not available", async () => {
+    tools.answer("cluster", "get --raw /readyz", fails("connection refused"));
+    await assert.rejects(
+      bootstrap(request, "talosconfig-secret"),
+      /cluster sol is bootstrapped, but Kubernetes is not available/,
+    );
+  });
+
+  it("leaves no credentials in files or arguments", async () => {
+    await bootstrap(request, "talosconfig-secret");
+    assert.deepEqual(readdirSync(join(tools.folder, "tmp")), []);
+    assert.doesNotMatch(tools.record, /-secret/);
+  });
+
+  /** Writes real tools for separate programs: etcd always has this state. */
+  function installTools(state: string): void {
+    const commands = {
+      talosctl: `case $7 in list) echo "."; ;; *) echo "${etcdService("", state)}"; ;; esac`,
+      kubectl: "echo ok",
+    };
+    for (const [tool, command] of Object.entries(commands)) {
+      writeFileSync(join(tools.folder, tool), `#!/bin/sh\n${command}\n`);
+    }
+  }
+
+  describe("an interrupted bootstrap", () => {
+    /** Starts a program that runs a bootstrap, and returns while it waits for etcd. */
+    async function startWaiting(program: string, ...args: string[]) {
+      installTools("Starting");
+      const child = spawn(program, args, {
+        env: {
+          ...process.env,
+          ORRERY_BOOTSTRAP: JSON.stringify({ ...request, timeoutSeconds: 3600 }),
+          ORRERY_TALOSCONFIG: "talosconfig-secret",
+        },
+        cwd: project,
+        stdio: "ignore",
+      });
+      while (readdirSync(join(tools.folder, "tmp")).length === 0) await setTimeout(20);
+      return child;
+    }
+
+    it("leaves no credentials", async () => {
+      const [program = "", ...args] = bootstrapProgram.split(" ");
+      const child = await startWaiting(program, ...args);
+      const ended = once(child, "exit");
+      child.kill();
+      assert.deepEqual(await ended, [null, "SIGTERM"]);
+      assert.deepEqual(readdirSync(join(tools.folder, "tmp")), []);
+    });
+
+    it("ends if Pulumi is killed", async () => {
+      const parent = await startWaiting("/bin/sh", "-c", `${bootstrapProgram}; true`);
+      parent.kill("SIGKILL");
+      while (readdirSync(join(tools.folder, "tmp")).length > 0) await setTimeout(20);
+    });
+  });
+
+  it("can be run as a program, with its request in the environment", () => {
+    const [program = "", ...args] = bootstrapProgram.split(" ");
+    const run = (env: Record<string, string>, ...more: string[]) =>
+      spawnSync(program, [...args, ...more], {
+        encoding: "utf8",
+        env: { ...process.env, ...env },
+        cwd: project,
+      });
+    installTools("Preparing");
+    const credentials = { ORRERY_TALOSCONFIG: "talosconfig-secret" };
+    const done = run({ ORRERY_BOOTSTRAP: JSON.stringify(request), ...credentials });
+    assert.deepEqual([done.status, done.stdout, done.stderr], [0, "cluster sol: bootstrapped\n", ""]);
+    const hasty = { ORRERY_BOOTSTRAP: JSON.stringify({ ...request, timeoutSeconds: 1 }), ...credentials };
+    assert.match(run(hasty, "join").stderr, /^cluster sol was bootstrapped before/);
+  });
+});

@@ -1,0 +1,345 @@
+import assert from "node:assert/strict";
+import type { GateNode } from "../../../../operations/health/health.ts";
+import { Removal, type RemovalOptions } from "../../../../operations/nodes/removal.ts";
+import { etcdService, FakeTools, fails, prepareEtcd, type Response } from "../fake-tools.ts";
+
+const staying: GateNode[] = [
+  { name: "solcp01", role: "controlplane", address: "10.0.0.11" },
+  { name: "solwk01", role: "worker", address: "10.0.0.21" },
+];
+const leavingPlane = { name: "solcp03", address: "10.0.0.13", keepsRunning: false };
+const leavingWorker = { name: "solwk02", address: "10.0.0.22", keepsRunning: false };
+const changes = /cordon|drain|leave|forfeit|remove-member|delete/;
+const sorry = "fix the cause, then run `up` again, or add the node to the stack file again";
+
+describe("removal of nodes", () => {
+  let tools: FakeTools;
+  let logged: string[];
+
+  beforeEach(() => {
+    tools = new FakeTools();
+    logged = [];
+    for (const suffix of [11, 12, 13]) {
+      const address = `10.0.0.${suffix}`;
+      tools.answer(address, "service etcd", etcdService(address, "Running"));
+      tools.answer(address, "etcd status", etcdStatus(address));
+      tools.answer(address, "etcd members", members([11, 12, 13]));
+      tools.answer(address, "etcd forfeit-leadership", "");
+    }
+    tools.answer("10.0.0.11", "kubeconfig -", "kubeconfig-secret");
+    tools.answer("10.0.0.13", "etcd leave", afterwards(members([11, 12])));
+    for (const name of ["solcp03", "solwk02"]) {
+      for (const verb of ["cordon", "uncordon"]) tools.answer("cluster", `${verb} ${name}`, "");
+      tools.answer("cluster", drain(name), "");
+      tools.answer("cluster", `delete node ${name} --ignore-not-found`, "");
+    }
+    attached([]);
+    volumesOn("solwk01");
+    kubernetes(["solcp01", "solcp02", "solcp03", "solwk01", "solwk02"]);
+  });
+  afterEach(() => tools.close());
+
+  function removal(changed: Partial<RemovalOptions> = {}): Removal {
+    return new Removal({
+      cluster: { name: "sol", talos: "v1.11.5", nodes: staying, talosconfig: async () => "talosconfig-secret" },
+      healthTimeoutSeconds: 15,
+      drainTimeoutSeconds: 60,
+      requireReady: true,
+      log: (message) => void logged.push(message),
+      ...changed,
+    });
+  }
+
+  /** Changes etcd's members for all later requests. */
+  function afterwards(table: string): Response {
+    return () => {
+      for (const node of [11, 12, 13]) tools.answer(`10.0.0.${node}`, "etcd members", table);
+      return "";
+    };
+  }
+
+  function kubernetes(names: string[], states: Record<string, { ready?: boolean; cordoned?: boolean }> = {}): void {
+    const items = names.map((name) => {
+      const { ready = true, cordoned = false } = states[name] ?? {};
+      return {
+        metadata: { name },
+        spec: cordoned ? { unschedulable: true } : {},
+        status: { conditions: [{ type: "Ready", status: ready ? "True" : "False", message: "" }] },
+      };
+    });
+    tools.answer("cluster", "get nodes -o json", JSON.stringify({ items }));
+  }
+
+  function attached(nodes: string[]): void {
+    const items = nodes.map((nodeName) => ({
+      metadata: { name: "csi-1" },
+      spec: { attacher: "driver.longhorn.io", nodeName, source: { persistentVolumeName: "pvc-1" } },
+    }));
+    tools.answer("cluster", "get volumeattachments -o json", JSON.stringify({ items }));
+  }
+
+  /** Binds claims to volumes: one that only a node has, and one that can move. */
+  function volumesOn(node: string, isDeleted = false): void {
+    const expressions = [{ key: "kubernetes.io/hostname", operator: "In", values: [node] }];
+    const nodeAffinity = { required: { nodeSelectorTerms: [{ matchExpressions: expressions }] } };
+    const volumes = [
+      { metadata: { name: "pvc-1" }, spec: { nodeAffinity } },
+      { metadata: { name: "pvc-2" }, spec: {} },
+    ];
+    const claims = ["pvc-1", "pvc-2"].map((volumeName) => ({
+      metadata: { name: `data-${volumeName}`, namespace: "shop", ...(isDeleted ? { deletionTimestamp: "now" } : {}) },
+      spec: { volumeName },
+    }));
+    tools.answer("cluster", "get persistentvolumes --all-namespaces --output json", JSON.stringify({ items: volumes }));
+    const listed = "get persistentvolumeclaims --all-namespaces --output json";
+    tools.answer("cluster", listed, JSON.stringify({ items: claims }));
+  }
+
+  it("refuses to remove a node with the only copy of a volume, until the user deletes the claim", async () => {
+    volumesOn("solwk02");
+    await assert.rejects(removal({ requireReady: false }).leave(leavingWorker), {
+      message: `solwk02 was not removed, because cluster sol cannot lose it now: it has the only copy of the volumes of shop/data-pvc-1: back up the data, then delete these claims; ${sorry}`,
+    });
+    assert.deepEqual(tools.calls(changes), []);
+    await removal().leave({ ...leavingWorker, isReplaced: true });
+    volumesOn("solwk02", true);
+    await removal().leave(leavingWorker);
+    assert.equal(tools.calls(/delete node/).length, 2);
+  });
+
+  it("reports lost volumes in a preview only for nodes that will be removed", async () => {
+    const preview = (node: string) => removal().preview(node, AbortSignal.timeout(60_000));
+    volumesOn("solwk02");
+    assert.match((await preview("solwk02")) ?? "", /will not remove solwk02: it has the only copy/);
+    // The deletion of a planned node is part of a destroy.
+    volumesOn("solwk01");
+    assert.equal(await preview("solwk01"), undefined);
+  });
+
+  it("evicts a worker's pods and deletes it from Kubernetes", async () => {
+    await removal().leave(leavingWorker);
+    assert.deepEqual(tools.calls(changes), [
+      "kubectl cluster cordon solwk02",
+      `kubectl cluster ${drain("solwk02")}`,
+      "kubectl cluster delete node solwk02 --ignore-not-found",
+    ]);
+    assert.deepEqual(logged, []);
+  });
+
+  it("also removes a control plane from etcd, after evicting its pods and before deleting it from Kubernetes", async () => {
+    await removal().leave(leavingPlane);
+    assert.deepEqual(tools.calls(changes), [
+      "kubectl cluster cordon solcp03",
+      `kubectl cluster ${drain("solcp03")}`,
+      "talosctl 10.0.0.13 etcd forfeit-leadership",
+      "talosctl 10.0.0.13 etcd leave",
+      "kubectl cluster delete node solcp03 --ignore-not-found",
+    ]);
+  });
+
+  it("removes an unavailable member from etcd", async () => {
+    tools.answer("10.0.0.13", "etcd status", fails("connection refused"));
+    tools.answer("10.0.0.13", "etcd forfeit-leadership", fails("connection refused"));
+    tools.answer("10.0.0.11", "etcd remove-member id13", afterwards(members([11, 12])));
+    kubernetes(["solcp01", "solcp02", "solcp03"], { solcp03: { ready: false } });
+    await removal().leave(leavingPlane);
+    assert.deepEqual(tools.calls(changes), [
+      "kubectl cluster cordon solcp03",
+      "talosctl 10.0.0.13 etcd forfeit-leadership",
+      "talosctl 10.0.0.11 etcd remove-member id13",
+      "kubectl cluster delete node solcp03 --ignore-not-found",
+    ]);
+    assert.deepEqual(logged, [
+      "solcp03 is not ready, so Kubernetes must move its pods",
+      "solcp03 could not leave etcd, so solcp01 removes it: talosctl etcd forfeit-leadership on solcp03 (10.0.0.13) failed: connection refused",
+    ]);
+  });
+
+  describe("whose address another planned node has", () => {
+    const heir: GateNode = { name: "solcp04", role: "controlplane", address: "10.0.0.13" };
+    const withHeir = () =>
+      removal({
+        cluster: {
+          name: "sol",
+          talos: "v1.11.5",
+          nodes: [...staying, heir],
+          talosconfig: async () => "talosconfig-secret",
+        },
+      });
+
+    it("keeps a renamed machine in etcd", async () => {
+      kubernetes(["solcp01", "solcp04", "solcp03"], { solcp03: { ready: false } });
+      await withHeir().leave({ ...leavingPlane, keepsRunning: true });
+      assert.deepEqual(tools.calls(/etcd (leave|forfeit|remove)|delete/), [
+        "kubectl cluster delete node solcp03 --ignore-not-found",
+      ]);
+      assert.deepEqual(logged, ["solcp03 is not ready, so Kubernetes must move its pods"]);
+    });
+
+    it("removes the member of a replaced machine, but not the new one", async () => {
+      tools.answer("10.0.0.13", "etcd status", fails("etcd is not running"));
+      tools.answer("10.0.0.11", "etcd remove-member id13", afterwards(members([11, 12])));
+      kubernetes(["solcp01", "solcp03"], { solcp03: { ready: false } });
+      await withHeir().leave(leavingPlane);
+      assert.deepEqual(tools.calls(/etcd (leave|forfeit|remove)/), ["talosctl 10.0.0.11 etcd remove-member id13"]);
+      assert.equal(
+        logged.at(-1),
+        "solcp03 could not leave etcd, so solcp01 removes it: its address now belongs to solcp04",
+      );
+    });
+  });
+
+  it("does nothing for a node that was already removed", async () => {
+    kubernetes(["solcp01", "solwk01"]);
+    tools.answer("10.0.0.11", "etcd members", members([11]));
+    await removal().leave(leavingPlane);
+    assert.deepEqual(tools.calls(changes), ["kubectl cluster delete node solcp03 --ignore-not-found"]);
+  });
+
+  it("does nothing for a planned node, because it is deleted with its cluster", async () => {
+    await removal().leave({ name: "solwk01", address: "10.0.0.21", keepsRunning: false });
+    assert.equal(tools.record, "");
+  });
+
+  it("does nothing if there is no cluster yet", async () => {
+    tools.answer("10.0.0.11", "etcd status", fails("etcd is not running"));
+    prepareEtcd(tools, "10.0.0.11");
+    await removal().leave(leavingWorker);
+    assert.deepEqual(tools.calls(changes), []);
+  });
+
+  it("waits while the cluster's virtual IP moves away from a removed control plane", async () => {
+    const gone = "delete node solcp03 --ignore-not-found";
+    tools.answer("cluster", gone, fails("no route to host"), "");
+    await removal().leave(leavingPlane);
+    assert.deepEqual(tools.calls(/delete node/), Array(2).fill(`kubectl cluster ${gone}`));
+  });
+
+  it("resets a bare-metal machine, or explains how to do it", async () => {
+    const reset =
+      "reset --graceful=false --reboot --wait=false --system-labels-to-wipe STATE --system-labels-to-wipe EPHEMERAL";
+    tools.answer("10.0.0.22", reset, "");
+    await removal().leave({ ...leavingWorker, keepsRunning: true });
+    assert.deepEqual(logged, []);
+    tools.answer("10.0.0.22", reset, fails("no route to host"));
+    await removal().leave({ ...leavingWorker, keepsRunning: true });
+    assert.deepEqual(logged, [
+      "solwk02 was removed but not reset: talosctl reset --graceful=false on solwk02 (10.0.0.22) failed: no route to host; " +
+        "it joins again at its next boot unless you run `talosctl -n 10.0.0.22 reset --graceful=false --reboot`",
+    ]);
+  });
+
+  it("accepts a bare-metal machine that an earlier run has reset", async () => {
+    const status = "get machinestatus -o json";
+    tools.answer("10.0.0.22", status, fails("x509: certificate signed by unknown authority"));
+    tools.answer("10.0.0.22", `${status} --insecure`, JSON.stringify({ spec: { stage: "maintenance" } }));
+    await removal().leave({ ...leavingWorker, keepsRunning: true });
+    assert.deepEqual(logged, []);
+  });
+
+  it("removes one node at a time", async () => {
+    const one = removal();
+    await Promise.all([one.leave(leavingPlane), one.leave(leavingWorker)]);
+    const order = tools.calls(changes).map((line) => (line.includes("solwk02") ? "worker" : "plane"));
+    assert.deepEqual(order, [...Array(5).fill("plane"), ...Array(3).fill("worker")]);
+  });
+
+  for (const { name, prepare, node = leavingPlane, reason } of [
+    {
+      name: "would leave etcd without a quorum",
+      prepare: () => tools.answer("10.0.0.12", "etcd status", fails("connection refused")),
+      reason: "etcd would have 2 members without solcp03 and needs 2 healthy ones (unhealthy: solcp02)",
+    },
+    {
+      name: "is the only member of etcd",
+      prepare: () => tools.answer("10.0.0.11", "etcd members", members([13])),
+      reason: "solcp03 is the only member of etcd",
+    },
+    {
+      name: "is the last available one",
+      prepare: () => tools.answer("10.0.0.11", "etcd status", fails("connection refused")),
+      node: leavingWorker,
+      reason: "no remaining control plane has a healthy etcd member",
+    },
+    {
+      name: "has the cluster that the others have not joined yet",
+      prepare: () => {
+        tools.answer("10.0.0.11", "etcd status", fails("etcd is not running"));
+        prepareEtcd(tools, "10.0.0.11");
+      },
+      reason: "no remaining control plane has a healthy etcd member",
+    },
+  ]) {
+    it(`refuses to remove a node that ${name}`, async () => {
+      prepare();
+      await assert.rejects(removal().leave(node), {
+        message: `${node.name} was not removed, because cluster sol cannot lose it now: ${reason}; ${sorry}`,
+      });
+      assert.deepEqual(tools.calls(changes), []);
+    });
+  }
+
+  it("refuses to remove the only control plane if it does not answer, because it has the cluster's data", async () => {
+    for (const verb of ["service etcd", "etcd status"]) tools.answer("10.0.0.11", verb, fails("no route to host"));
+    const nodes = staying.filter(({ role }) => role === "worker");
+    const cluster = { name: "sol", talos: "v1.11.5", nodes, talosconfig: async () => "talosconfig-secret" };
+    await assert.rejects(
+      removal({ cluster }).leave({ name: "solcp01", address: "10.0.0.11", keepsRunning: false }),
+      /solcp01 was not removed, because cluster sol cannot lose it now: no remaining control plane/,
+    );
+  });
+
+  it("refuses to remove a node whose pods cannot be evicted, and uncordons it", async () => {
+    tools.answer("cluster", drain("solwk02"), fails("error when evicting pods/web: disruption budget"));
+    await assert.rejects(removal().leave(leavingWorker), /kubectl drain solwk02 failed: error when evicting pods\/web/);
+    assert.deepEqual(tools.calls(/uncordon|delete node/), ["kubectl cluster uncordon solwk02"]);
+    tools.answer("cluster", drain("solwk02"), fails("error when evicting pods/web: disruption budget"));
+    await removal({ requireReady: false }).leave(leavingWorker);
+    assert.deepEqual(tools.calls(/delete node/), ["kubectl cluster delete node solwk02 --ignore-not-found"]);
+    assert.deepEqual(logged, [
+      "removing solwk02 although its pods were not evicted: kubectl drain solwk02 failed: error when evicting pods/web: disruption budget",
+    ]);
+  });
+
+  it("refuses to remove a node with an attached volume, and uncordons it", async () => {
+    attached(["solwk02", "solwk01"]);
+    await assert.rejects(
+      removal().leave(leavingWorker),
+      /cannot lose it now: pvc-1 is still attached to solwk02; fix the cause/,
+    );
+    assert.deepEqual(tools.calls(/uncordon|delete node/), ["kubectl cluster uncordon solwk02"]);
+  });
+
+  it("continues with other nodes after a rejection", async () => {
+    tools.answer("cluster", drain("solcp03"), fails("disruption budget"));
+    const one = removal();
+    const results = await Promise.allSettled([one.leave(leavingPlane), one.leave(leavingWorker)]);
+    assert.deepEqual(
+      results.map(({ status }) => status),
+      ["rejected", "fulfilled"],
+    );
+  });
+
+  it("leaves no secrets in files or arguments", async () => {
+    await removal().leave(leavingPlane);
+    assert.doesNotMatch(tools.record, /secret/);
+  });
+});
+
+function drain(node: string): string {
+  return `drain ${node} --ignore-daemonsets --delete-emptydir-data --timeout=60s`;
+}
+
+function etcdStatus(address: string): string {
+  return `NODE        MEMBER   DB SIZE   IN USE            LEADER             ERRORS\n${address}   id       25 MB     9.5 MB (38.00%)   0123456789abcdef   `;
+}
+
+function members(suffixes: number[]): string {
+  const rows = suffixes.map(
+    (suffix) =>
+      `10.0.0.11   id${suffix}   solcp${suffix - 10 < 10 ? "0" : ""}${suffix - 10}    https://10.0.0.${suffix}:2380   https://10.0.0.${suffix}:2379   false`,
+  );
+  return ["NODE        ID     HOSTNAME   PEER URLS                CLIENT URLS              LEARNER", ...rows].join(
+    "\n",
+  );
+}

@@ -1,0 +1,81 @@
+import assert from "node:assert/strict";
+import { resolve } from "node:path";
+import { describe, it } from "mocha";
+import { parse } from "yaml";
+import { planMetalInstallers } from "../../../../components/talos-image/image-plan.ts";
+import { readStackFiles } from "../../../../config/index.ts";
+import type { NodePlan } from "../../../../facts/facts.ts";
+import { clusterPatches } from "../../../../machines/config/patches.ts";
+import { planCluster } from "../../../../stacks/plan/plan.ts";
+import { parseCluster } from "../../../support/parse.ts";
+import { problemLines } from "../../../support/problem-lines.ts";
+
+const folder = resolve(import.meta.dirname, "../../../../examples/home");
+
+describe("examples/home", () => {
+  it("accepts no virtual machines, because it has no Proxmox VE", () => {
+    const files = readStackFiles(folder);
+    const virtual = parseCluster({ id: 61, release: "stable", network: { mode: "vlan" } }, "Pulumi.mars.yaml", "mars");
+    assert.deepEqual(
+      problemLines(() => planCluster("mars", { ...files, clusters: { mars: virtual } })),
+      ["controlPlanes", "workers.wk"].map(
+        (path) =>
+          `Pulumi.mars.yaml: orrery:cluster.${path}: needs VMs, but orrery:shared has no proxmox.hosts (for a cluster of bare-metal nodes only, set controlPlanes: { count: 0 } and workers: {})`,
+      ),
+    );
+  });
+
+  const { facts, addons, config, shared } = planCluster("home", readStackFiles(folder));
+
+  const patchesFor = clusterPatches({ facts, config, shared, requirements: [] });
+  const patchesOf = (node: NodePlan) => patchesFor(node, "installer").map((patch) => parse(patch));
+
+  it("has eight machines, each with its address and install disk", () => {
+    const disksOf = (node: NodePlan) => patchesOf(node).flatMap(({ machine }) => machine?.install?.disk ?? []);
+    assert.deepEqual(facts.nodes.map((node) => [node.name, node.role, ...node.addresses, ...disksOf(node)]).sort(), [
+      ["k8s-1", "controlplane", "10.0.60.21", "/dev/nvme1n1"],
+      ["k8s-2", "worker", "10.0.60.22", "/dev/nvme1n1"],
+      ["k8s-3", "controlplane", "10.0.60.23", "/dev/nvme1n1"],
+      ["k8s-5", "controlplane", "10.0.60.25", "/dev/nvme1n1"],
+      ["k8s-6", "worker", "10.0.60.26", "/dev/nvme0n1"],
+      ["k8s-7", "worker", "10.0.60.27", "/dev/nvme1n1"],
+      ["k8s-8", "worker", "10.0.60.28", "/dev/nvme0n1"],
+      ["k8s-9", "worker", "10.0.60.29", "/dev/nvme0n1"],
+    ]);
+    assert.deepEqual(
+      facts.nodes.filter(({ vm, metal }) => vm || !metal?.installDisk),
+      [],
+    );
+  });
+
+  it("gives Ceph none of the install disks", () => {
+    const { cephClusterSpec } = addons.find(({ name }) => name === "rook-ceph-cluster")?.values ?? {};
+    assert.deepEqual((cephClusterSpec as { storage: unknown }).storage, {
+      useAllNodes: false,
+      useAllDevices: false,
+      nodes: [2, 6, 7, 8, 9].map((number) => ({ name: `k8s-${number}`, devices: [{ name: "/dev/sda" }] })),
+    });
+  });
+
+  it("has a controller manager and a scheduler that listen on all interfaces", () => {
+    for (const node of facts.nodes.filter(({ role }) => role === "controlplane")) {
+      const addresses = ["controllerManager", "scheduler"].flatMap((name) =>
+        patchesOf(node).flatMap(({ cluster }) => cluster?.[name]?.extraArgs?.["bind-address"] ?? []),
+      );
+      assert.deepEqual(addresses, ["0.0.0.0", "0.0.0.0"], node.name);
+    }
+  });
+
+  it("uses one image with three extensions, without secure boot", () => {
+    const machines = facts.nodes.flatMap(({ name, metal }) => (metal ? [{ name, ...metal }] : []));
+    const [installer, ...others] = planMetalInstallers(facts.release, machines);
+    assert.deepEqual(others, []);
+    assert.deepEqual(installer?.schematic.officialExtensions, [
+      "siderolabs/i915",
+      "siderolabs/intel-ucode",
+      "siderolabs/mei",
+    ]);
+    assert.equal(installer?.machines.length, 8);
+    assert.match(installer?.reference ?? "", /^factory\.talos\.dev\/metal-installer\/[0-9a-f]{64}:v1\.13\.9$/);
+  });
+});
