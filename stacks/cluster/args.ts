@@ -1,0 +1,18 @@
+import type { Deployed } from "../../facts/facts.ts";
+import type { Leftovers } from "../../machines/proxmox/leftovers.ts";
+import type { DeployedStack } from "../../operations/guards/deployed-stack.ts";
+import type { ProgramOptions } from "../options.ts";
+import type { ProxmoxProvider } from "../proxmox-provider.ts";
+
+/** Purpose of the run, and the state of the stack before it. */
+export interface ClusterArgs
+  extends Required<Pick<ProgramOptions, "folder" | "destroying" | "afterShared">>,
+    Pick<ProgramOptions, "emptiedNode"> {
+  deployed: Deployed;
+  /** Scripts of the commands in the state, by resource name. */
+  builds: Readonly<Record<string, string>>;
+  leftovers: Leftovers;
+  /** State of the stack, for hooks that must detect replacements. */
+  deployedStack: DeployedStack;
+  providers: ProxmoxProvider;
+}

@@ -1,0 +1,68 @@
+/** Plans a cluster and checks the plan against what runs. */
+import * as pulumi from "@pulumi/pulumi";
+import { ConfigError, clusterKey, locate, type StackFiles, stackFileName } from "../../config/index.ts";
+import type { SharedFacts } from "../../facts/facts.ts";
+import type { UnfinishedVm } from "../../machines/proxmox/leftovers.ts";
+import { rejectUnlessDestroyed } from "../../operations/guards/rejection.ts";
+import { withRunningVersions } from "../../operations/nodes/deployed-nodes.ts";
+import { checkRunningNodes } from "../checks/running-nodes.ts";
+import { holdRelease } from "../checks/staging.ts";
+import { reusedIdProblems } from "../checks/vm-id-conflicts.ts";
+import { provideCharts } from "../plan/charts.ts";
+import { type ClusterPlan, checkCluster, planCluster } from "../plan/plan.ts";
+import { expectedSecrets } from "../plan/secrets.ts";
+import { deployedIn } from "../read/deployed.ts";
+import { readSecrets } from "../read/read-secrets.ts";
+import { readStateOf } from "../read/read-state.ts";
+import type { ClusterArgs } from "./args.ts";
+import type { Surroundings } from "./surroundings.ts";
+import { clusterWarnings } from "./warnings.ts";
+
+/** Everything that the components are built from. */
+export interface CheckedPlan extends ClusterPlan, ClusterArgs {
+  /** Outputs of the stack `shared`, with the cluster's current release while it waits for another cluster. */
+  published: SharedFacts;
+  /** Secrets of the stack, by configuration key. */
+  secrets: Record<string, pulumi.Output<string>>;
+}
+
+/** @throws ConfigError with the problems of the plan */
+export async function checkedPlan(
+  stack: string,
+  files: StackFiles,
+  { available, guests }: Surroundings,
+  args: ClusterArgs,
+): Promise<CheckedPlan> {
+  const { deployed, leftovers, folder } = args;
+  let { destroying } = args;
+  const own = files.clusters[stack];
+  const reused = reusedIdProblems(deployed, own?.name ?? stack, guests);
+  if (reused.length > 0) throw new ConfigError(locate(reused, stackFileName(stack), clusterKey));
+
+  const readCluster = async (name: string) => deployedIn(await readStateOf(name));
+  const held = own && !destroying ? await holdRelease(own, available, deployed, readCluster) : undefined;
+  const published = held?.published ?? available;
+  const existing = { published, isHeld: held !== undefined, guests };
+  const isPreview = pulumi.runtime.isDryRun();
+  const next = published.releases[own?.release ?? ""];
+  const running = destroying ? deployed : await withRunningVersions(deployed, next, isPreview);
+  if (running !== deployed) {
+    // An interrupted upgrade cannot always get another goal, but its cluster can always be destroyed.
+    const { problems } = checkCluster(stack, files, { ...existing, deployed: running });
+    if (problems.length > 0) {
+      await rejectUnlessDestroyed(`${stack}-versions`, new ConfigError(problems).message);
+      destroying = true;
+    }
+  }
+
+  // The deployed resources can differ from the stack file.
+  const plan = planCluster(stack, files, destroying ? existing : { ...existing, deployed: running });
+  if (!destroying) {
+    const start = isPreview ? undefined : (vm: UnfinishedVm) => leftovers.start(vm);
+    leftovers.vms = await checkRunningNodes(stack, plan, deployed, guests, start);
+    const found = { published, guests, deployed, unfinished: leftovers.vms, heldBecause: held?.reason };
+    for (const warning of clusterWarnings(stack, plan, found)) pulumi.log.warn(warning);
+    await provideCharts(plan, folder);
+  }
+  return { ...args, ...plan, destroying, published, secrets: readSecrets(expectedSecrets(plan), stack) };
+}

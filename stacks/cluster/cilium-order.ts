@@ -1,0 +1,31 @@
+import type * as pulumi from "@pulumi/pulumi";
+import type { PlatformAddons } from "../../components/platform-addons.ts";
+import type { TalosCluster } from "../../components/talos-cluster.ts";
+import { isCiliumFirst } from "../../operations/upgrade/upgrade-order.ts";
+import type { CheckedPlan } from "./checked-plan.ts";
+
+/** Arguments that reverse the usual order of nodes and Cilium; empty if the nodes go first. */
+interface CiliumOrder {
+  forNodes: { cilium?: Promise<pulumi.Resource[]> };
+  forAddons(talos: TalosCluster): { nodes?: TalosCluster["nodes"] };
+  /** Passes the resources of Cilium to the nodes that wait for them. */
+  resolve(platform: PlatformAddons): void;
+}
+
+/**
+ * Cilium may need an upgrade before Kubernetes, which changes with the first configuration of a node. The run that
+ * empties a node has a target, and the engine cannot reverse dependencies of other resources.
+ */
+export function ciliumOrder({ addons, deployed, facts, emptiedNode }: CheckedPlan): CiliumOrder {
+  const isNetworkFirst =
+    addons.some((addon) => addon.name === "cilium") &&
+    (emptiedNode === undefined
+      ? deployed.release !== undefined && isCiliumFirst(deployed.release, facts.release)
+      : deployed.isCiliumFirst === true);
+  const cilium = Promise.withResolvers<pulumi.Resource[]>();
+  return {
+    forNodes: isNetworkFirst ? { cilium: cilium.promise } : {},
+    forAddons: (talos) => (isNetworkFirst ? { nodes: talos.nodes } : {}),
+    resolve: (platform) => cilium.resolve(platform.resourcesOf("cilium")),
+  };
+}

@@ -1,0 +1,140 @@
+/** Derives the arguments of each component from the plan and from the components before it. */
+import { join } from "node:path";
+import { machineRequirements } from "../../catalogue/addon-plan.ts";
+import { refuseRemovedStorage } from "../../catalogue/delivery/removed-storage.ts";
+import { removalHooks } from "../../components/downstream-clusters/deletion-hooks.ts";
+import type { DownstreamClustersArgs } from "../../components/downstream-clusters.ts";
+import type { Network, NetworkArgs } from "../../components/network.ts";
+import type { PlatformAddons, PlatformAddonsArgs } from "../../components/platform-addons.ts";
+import type { TalosCluster, TalosClusterArgs } from "../../components/talos-cluster.ts";
+import { ImageRecords } from "../../components/talos-image/image-checksums.ts";
+import { planMetalInstallers } from "../../components/talos-image/image-plan.ts";
+import type { TalosImage, TalosImageArgs } from "../../components/talos-image.ts";
+import type { ClusterFacts, Deployed, NodePlan } from "../../facts/facts.ts";
+import { downstreamRouterOf, routerKey, routerOf } from "../plan/network/router-access.ts";
+import type { CheckedPlan } from "./checked-plan.ts";
+
+export interface Components {
+  image: TalosImage;
+  network: Network;
+  talos: TalosCluster;
+  platform: PlatformAddons;
+}
+
+export function imageArgs(plan: CheckedPlan): TalosImageArgs {
+  const { facts, shared, published, folder, deployed, builds, destroying } = plan;
+  return {
+    releaseName: facts.releaseName,
+    release: facts.release,
+    use: "use",
+    proxmox: shared.proxmox,
+    published: published.images[facts.releaseName],
+    metal: metalMachines(facts.nodes),
+    records: new ImageRecords(folder, {
+      urns: deployed.urns,
+      builds,
+      installers: metalInstallersIn(deployed, facts),
+      destroying,
+    }),
+  };
+}
+
+export function networkArgs({ facts, config, shared, published, downstream, secrets }: CheckedPlan): NetworkArgs {
+  const router = routerOf(config, shared);
+  const downstreamRouter = downstreamRouterOf(config, shared);
+  const privateKey = secrets[routerKey] ?? "";
+  return {
+    addresses: facts.addresses,
+    nodes: facts.nodes,
+    shared: published,
+    managementRanges: shared.firewall.managementRanges,
+    firewall: shared.firewall.enabled,
+    hostAddresses: Object.values(shared.proxmox.hosts).flatMap(({ addresses }) => addresses),
+    ...(router ? { router: { config: router, privateKey } } : {}),
+    ...(downstream && downstreamRouter
+      ? { downstreamRouter: { config: downstreamRouter, privateKey, plan: downstream.routerPlan } }
+      : {}),
+  };
+}
+
+export function talosArgs(plan: CheckedPlan, image: TalosImage, network: Network): TalosClusterArgs {
+  const { facts, config, shared, addons, deployed, secrets, folder, deployedStack, emptiedNode } = plan;
+  const { allowDataLoss } = config;
+  const beforeChanges = async () => {
+    if (!deployed.kubeconfig) return;
+    await refuseRemovedStorage({ cluster: facts.name, addons, allowDataLoss }, deployed.urns, deployed.kubeconfig());
+  };
+  return {
+    facts,
+    config,
+    shared,
+    image: image.image,
+    metalInstallers: image.metalInstallers,
+    securityGroup: network.securityGroup,
+    network: network.ready,
+    requirements: machineRequirements(addons),
+    deployed,
+    secretKeys: secrets,
+    snapshotFolder: join(folder, ".orrery", "snapshots"),
+    deployedStack,
+    beforeChanges,
+    emptiedNode,
+  };
+}
+
+export function platformArgs(plan: CheckedPlan, talos: TalosCluster): PlatformAddonsArgs {
+  const { facts, addons, secrets, config, deployedStack, folder } = plan;
+  return {
+    facts,
+    addons,
+    kubeconfig: talos.kubeconfig,
+    secrets,
+    allowDataLoss: config.allowDataLoss,
+    deployed: deployedStack,
+    folder,
+  };
+}
+
+/**
+ * Returns undefined if the stack has no downstream clusters. Always registers their deletion hooks, because the state
+ * can still contain clusters.
+ */
+export function downstreamArgs(
+  { facts, addons, downstream, secrets, deployedStack }: CheckedPlan,
+  { network, talos, platform }: Omit<Components, "image">,
+): DownstreamClustersArgs | undefined {
+  const removal = removalHooks(facts.name, {
+    downstream,
+    addons,
+    kubeconfig: talos.kubeconfig,
+    deployed: deployedStack,
+    component: platform,
+  });
+  if (!downstream) return undefined;
+  return {
+    ...downstream,
+    removal,
+    secrets,
+    kubernetes: platform.kubernetes,
+    kubeconfig: talos.kubeconfig,
+    after: [
+      ...platform.resourcesOf("cluster-api-operator", "sveltos", "argocd", "external-secrets", "crossplane"),
+      ...network.downstreamReady,
+    ],
+  };
+}
+
+/**
+ * Returns the installers of bare-metal nodes in the state. Older states do not contain them: those of existing nodes
+ * had no digest.
+ */
+function metalInstallersIn({ release, nodes }: Deployed, facts: ClusterFacts): string[] {
+  if (release?.since === undefined) return [];
+  if (release.published?.metalInstallers) return Object.values(release.published.metalInstallers);
+  const machines = metalMachines(facts.nodes).filter(({ name }) => nodes.has(name));
+  return planMetalInstallers(facts.release, machines).map(({ reference }) => reference);
+}
+
+function metalMachines(nodes: NodePlan[]) {
+  return nodes.flatMap(({ name, metal }) => (metal ? [{ name, ...metal }] : []));
+}

@@ -1,0 +1,68 @@
+import * as pulumi from "@pulumi/pulumi";
+import type { PlatformAddons } from "../../components/platform-addons.ts";
+import type { TalosCluster } from "../../components/talos-cluster.ts";
+import type { Release } from "../../config/shared.ts";
+import type { Deployed } from "../../facts/facts.ts";
+import { isSameRelease } from "../checks/staging.ts";
+import type { Outputs } from "../options.ts";
+import type { CheckedPlan } from "./checked-plan.ts";
+import type { Components } from "./component-args.ts";
+
+/** Returns the outputs of a cluster stack. `nodeChanges` contains those that are only known after the nodes have changed. */
+export function clusterOutputs(plan: CheckedPlan, { image, network, talos, platform }: Components): Outputs {
+  const { facts, addons, downstream, published, deployed, destroying, emptiedNode } = plan;
+  return {
+    kubeconfig: pulumi.secret(talos.kubeconfig),
+    talosconfig: pulumi.secret(talos.talosconfig),
+    snapshotPassword: talos.snapshotPassword,
+    purpose: facts.purpose,
+    owner: facts.owner,
+    contacts: facts.contacts,
+    endpoint: facts.addresses.endpoint,
+    nodes: facts.nodes.map(({ name, role, vm, addresses }) => ({
+      name,
+      role,
+      ...(vm ? { host: vm.host, vmId: vm.vmId } : {}),
+      addresses,
+    })),
+    release: {
+      ...facts.release,
+      name: facts.releaseName,
+      published: {
+        ...published.images[facts.releaseName],
+        ...(Object.keys(image.metalInstallers).length > 0 ? { metalInstallers: image.metalInstallers } : {}),
+      },
+      since: (isSameRelease(deployed.release, facts.release) && deployed.release?.since) || new Date().toISOString(),
+    },
+    addons: addons.map(({ name, version, delivery }) => ({ name, version, delivery })),
+    routerConfiguration: network.routerConfiguration,
+    nodeChanges: changeNodes(talos, platform, facts.release, deployed, destroying || emptiedNode !== undefined),
+    ...(downstream
+      ? { downstream: { clusters: downstream.clusters.map(({ name }) => name), router: downstream.router } }
+      : {}),
+  };
+}
+
+/**
+ * Waits until the nodes have changed. Absent nodes only remain in a preview, where the output shows a pending change
+ * although no resource changes.
+ * @param isLeaving whether nodes are removed in this run, so that none joins
+ */
+async function changeNodes(
+  talos: TalosCluster,
+  platform: PlatformAddons,
+  next: Release,
+  { release }: Deployed,
+  isLeaving: boolean,
+): Promise<Outputs> {
+  const absentNodes = isLeaving ? [] : await talos.settle();
+  const upgradeTimes = talos.upgradeTimes();
+  const isCurrent = !release || isSameRelease(release, next) || pulumi.runtime.isDryRun();
+  // The run that removes a node upgrades no other node.
+  const isUpgraded = isCurrent || (!isLeaving && (await talos.isUpgraded()) && (await platform.hasCilium()));
+  return {
+    ...(absentNodes.length > 0 ? { absentNodes } : {}),
+    ...(upgradeTimes ? { upgradeTimes } : {}),
+    ...(isUpgraded ? {} : { release }),
+  };
+}

@@ -1,0 +1,37 @@
+/** Reads what a cluster finds outside of its own stack: the outputs of `shared`, and the guests on the hosts. */
+import type { StackFiles } from "../../config/index.ts";
+import type { SharedFacts } from "../../facts/facts.ts";
+import { type Guest, hasVms, vmsOf } from "../checks/vm-id-conflicts.ts";
+import { listGuests } from "../read/guests.ts";
+import { readShared } from "../read/shared-facts.ts";
+import { publishedImages } from "../shared.ts";
+import type { ClusterArgs } from "./args.ts";
+
+export interface Surroundings {
+  /** Outputs of the stack `shared`; for a preview that follows its deployment, those that it will have. */
+  available: SharedFacts;
+  guests: Guest[];
+}
+
+export async function readSurroundings(
+  stack: string,
+  files: StackFiles,
+  { deployed, providers, afterShared }: Pick<ClusterArgs, "deployed" | "providers" | "afterShared">,
+): Promise<Surroundings> {
+  const usesHosts = hasVms(files.clusters[stack], stack) || vmsOf(deployed).length > 0;
+  const [outputs, guests] = await Promise.all([
+    readShared(),
+    usesHosts ? listGuests(providers.proxmoxve, deployed.nodes) : [],
+  ]);
+  const { releases } = files.shared;
+  const { sdn } = outputs;
+  const available = afterShared
+    ? {
+        ...outputs,
+        releases,
+        images: publishedImages(files.shared, Object.values(outputs.images)),
+        ...(sdn ? { sdn: { ...sdn, mtu: files.shared.sdn?.mtu ?? sdn.mtu } } : {}),
+      }
+    : outputs;
+  return { available, guests };
+}

@@ -1,0 +1,36 @@
+import type { Deployed, SharedFacts } from "../../facts/facts.ts";
+import type { UnfinishedVm } from "../../machines/proxmox/leftovers.ts";
+import { removedRouterWarnings, schedulingWarnings } from "../checks/fixed-settings.ts";
+import { addonWarnings, releaseWarnings } from "../checks/version-changes.ts";
+import { type Guest, lostVmWarnings, movedVmWarnings, templateWarnings } from "../checks/vm-id-conflicts.ts";
+import { threadWarnings } from "../plan/host-capacity.ts";
+import type { ClusterPlan } from "../plan/plan.ts";
+
+interface Found {
+  published: SharedFacts;
+  guests: Guest[];
+  deployed: Deployed;
+  unfinished: readonly UnfinishedVm[];
+  /** Why the cluster keeps its release; undefined if it gets the published one. */
+  heldBecause: string | undefined;
+}
+
+/** Returns the warnings that a preview and an `up` show for a cluster. */
+export function clusterWarnings(stack: string, plan: ClusterPlan, found: Found): string[] {
+  const { facts, addons, downstream, config, shared } = plan;
+  const { published, guests, deployed, unfinished, heldBecause } = found;
+  return [
+    ...threadWarnings(facts.nodes, shared),
+    ...(heldBecause ? [heldBecause] : releaseWarnings(config, shared, published)),
+    ...addonWarnings(addons, facts.release.kubernetes),
+    ...lostVmWarnings(facts.nodes, guests, deployed, stack),
+    ...movedVmWarnings(facts.nodes, guests, deployed, stack),
+    ...removedRouterWarnings(deployed, config, facts.name),
+    ...schedulingWarnings(deployed, config, facts.nodes),
+    ...templateWarnings(downstream?.templates ?? [], guests, deployed),
+    ...unfinished.map(
+      ({ name }) => `the VM of ${name} was left by an interrupted \`up\` and contains no data; \`up\` creates it again`,
+    ),
+    ...(downstream?.warnings ?? []),
+  ];
+}
