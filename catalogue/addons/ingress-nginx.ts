@@ -10,7 +10,7 @@ const settings = replicaSettings.extend({
 
 /**
  * The project was retired in March 2026: 1.15 is its last minor version and gets no more security fixes. The add-on is
- * for clusters that migrate; docs/migrate-ingress.md describes how to move to envoy-gateway.
+ * for clusters that migrate; docs/traffic.md describes how to move to envoy-gateway.
  */
 export default defineAddon({
   description: "Ingress with NGINX; retired in March 2026, see migrate-ingress.md to migrate to envoy-gateway",

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { existsSync, globSync, readFileSync } from "node:fs";
-import { basename, dirname, join, relative, resolve } from "node:path";
+import { dirname, join, relative, resolve } from "node:path";
 
 const root = resolve(import.meta.dirname, "../../..");
 const pages = ["README.md", ...globSync("docs/**/*.md", { cwd: root })];
@@ -54,7 +54,7 @@ describe("README.md and docs", () => {
 
     it(`${page}: files of the repository exist`, () => {
       const folders =
-        /^(config|stacks|components|catalogue|machines|operations|facts|fleet|lab|sdks|tools|examples|test|docs|\.ci|\.github)\//;
+        /^(config|stacks|components|catalogue|machines|operations|facts|io|fleet|lab|sdks|tools|examples|test|docs|\.ci|\.github)\//;
       const named = [...text.matchAll(/`([\w./-]+)`/g)].map(([, name]) => name ?? "");
       const missing = named.filter((name) => folders.test(name) && !existsSync(join(root, name)));
       assert.deepEqual(
@@ -64,11 +64,10 @@ describe("README.md and docs", () => {
     });
   }
 
-  it("docs/decisions/README.md: lists all decisions", () => {
-    const index = readFileSync(join(root, "docs/decisions/README.md"), "utf8");
-    const names = globSync("docs/decisions/*.md", { cwd: root }).map((page) => basename(page));
+  it("README.md lists all pages", () => {
+    const index = readFileSync(join(root, "README.md"), "utf8");
     assert.deepEqual(
-      names.filter((name) => name !== "README.md" && !index.includes(`[${name}](${name})`)),
+      pages.filter((page) => page !== "README.md" && !index.includes(`](${page})`)),
       [],
     );
   });
