@@ -152,7 +152,7 @@ export class TalosCluster extends pulumi.ComponentResource {
 
   private createMachines(args: TalosClusterArgs, secrets: Secrets, updateHooks: pulumi.ResourceHookBinding): void {
     const { facts, config } = args;
-    const guard = machineGuard(this.name, facts.nodes, config.protect);
+    const guard = machineGuard(this.name, facts.nodes, config.protect, args.deployedStack);
     const hooks = { ...updateHooks, beforeDelete: [guard.hook] };
     for (const node of facts.nodes) {
       const machine = machinesOf(node).create?.(node, args, {

@@ -5,6 +5,7 @@
 import type * as pulumi from "@pulumi/pulumi";
 import type { Deployed, NodePlan } from "../../facts/facts.ts";
 import { refusalHook } from "../hooks/hooks.ts";
+import type { DeployedStack } from "./deployed-stack.ts";
 
 export function keepSecrets(cluster: string, deployed?: Deployed): pulumi.ResourceHook[] {
   const configured = [...(deployed?.nodes.values() ?? [])].some(({ address }) => address !== undefined);
@@ -19,13 +20,17 @@ export function keepSecrets(cluster: string, deployed?: Deployed): pulumi.Resour
  * Creates the hook for the deletion of machines, which protects those whose nodes are still planned.
  * @returns the hook, and the names of machines whose registration has returned
  */
-export function machineGuard(cluster: string, nodes: readonly NodePlan[], isProtected: boolean) {
+export function machineGuard(cluster: string, nodes: readonly NodePlan[], isProtected: boolean, stack?: DeployedStack) {
   const registered = new Set<string>();
   const problemOf = async ({ name }: pulumi.ResourceHookArgs) => {
     if (!nodes.some((node) => node.name === name)) return undefined;
     // The engine deletes a replaced machine before its registration returns. A destroy deletes machines afterwards.
     if (registered.has(name)) {
-      return isProtected ? `cluster ${cluster} is protected; set \`protect: false\` to destroy it` : undefined;
+      if (isProtected) return `cluster ${cluster} is protected; set \`protect: false\` to destroy it`;
+      // The deletion guard does not depend on the machines of an `up` that has failed.
+      return stack?.isReplaced()
+        ? `${name} is only deleted with its whole cluster; to delete it alone, remove the node from the stack file and run \`up\``
+        : undefined;
     }
     return `${name} cannot be replaced in place, because the cluster still needs its data; to replace it, remove the node from the stack file, run \`up\`, then add it again`;
   };
