@@ -10,7 +10,7 @@ import type { World } from "../world/world.ts";
 import { type CommandRunner, commandRunner } from "./runner.ts";
 
 /** Inputs of the real provider that the program does not use. */
-const others = ["archivePaths", "assetPaths", "dir", "interpreter", "logging"];
+const others = ["archivePaths", "assetPaths", "dir", "interpreter"];
 
 /** The lab does not add the previous output to the environment. */
 const withoutPrevious = z.looseObject({ addPreviousOutputInEnv: z.literal(false) });

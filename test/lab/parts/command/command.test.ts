@@ -100,7 +100,7 @@ describe("the lab's command provider", () => {
     { inputs: { create: unknown }, failures: [] },
     { inputs: { craete: "a" }, failures: [{ property: "craete", reason: 'unknown key (did you mean "create"?)' }] },
     { inputs: { create: 1 }, failures: [{ property: "create", reason: "must be text" }] },
-    { inputs: { logging: "none" }, failures: [{ property: "logging", reason: "the lab does not support it" }] },
+    { inputs: { dir: "here" }, failures: [{ property: "dir", reason: "the lab does not support it" }] },
     {
       inputs: { addPreviousOutputInEnv: true },
       failures: [{ property: "addPreviousOutputInEnv", reason: "is not valid (expected false)" }],
