@@ -20,6 +20,8 @@ interface VolumeObject {
   spec: {
     storageClassName?: string;
     csi?: { driver: string };
+    local?: { path: string };
+    hostPath?: { path: string };
     claimRef?: { name: string; namespace: string };
     nodeAffinity?: { required?: { nodeSelectorTerms?: { matchExpressions?: { values?: string[] }[] }[] } };
   };
@@ -58,15 +60,29 @@ export function readVolumes(kubeconfig: string, purpose: string): Promise<Volume
  * count.
  */
 export async function localClaims(kubectl: Kubectl, node: string): Promise<string[]> {
+  return (await localVolumes(kubectl, node)).map(({ claim }) => claim);
+}
+
+export interface LocalVolume {
+  /** `<namespace>/<name>` */
+  claim: string;
+  /** Folder on the node; undefined for the volume of a CSI driver. */
+  path: string | undefined;
+}
+
+/** Returns the volumes of {@link localClaims}. */
+export async function localVolumes(kubectl: Kubectl, node: string): Promise<LocalVolume[]> {
   const { volumes, claims } = await listVolumes(kubectl);
   const isLocal = ({ spec: { nodeAffinity } }: VolumeObject) =>
     nodeAffinity?.required?.nodeSelectorTerms?.every(({ matchExpressions }) =>
       matchExpressions?.some(({ values }) => values?.join() === node),
     );
-  const local = volumes.filter(isLocal).map(({ metadata }) => metadata.name);
-  return claims
-    .filter(({ metadata, spec }) => !metadata.deletionTimestamp && local.includes(spec?.volumeName ?? ""))
-    .map(({ metadata }) => `${metadata.namespace}/${metadata.name}`);
+  const local = new Map(volumes.filter(isLocal).map(({ metadata, spec }) => [metadata.name, spec]));
+  return claims.flatMap(({ metadata, spec }) => {
+    const volume = local.get(spec?.volumeName ?? "");
+    if (!volume || metadata.deletionTimestamp) return [];
+    return { claim: `${metadata.namespace}/${metadata.name}`, path: (volume.local ?? volume.hostPath)?.path };
+  });
 }
 
 async function listVolumes(kubectl: Kubectl) {

@@ -68,6 +68,7 @@ export function nodeHooks(component: pulumi.Resource, name: string, args: NodeHo
     log: hookLog("warn", component),
   };
   const report = hookLog("info", component);
+  const proxmox = new ProxmoxApi(args.shared.proxmox);
   const running = args.deployed?.release;
   const isUpgrade = running !== undefined && running.kubernetes !== facts.release.kubernetes;
   const metal = new Set(facts.nodes.filter((node) => node.metal).map((node) => node.name));
@@ -123,6 +124,7 @@ export function nodeHooks(component: pulumi.Resource, name: string, args: NodeHo
   const empty = async (node: string) => {
     const leaving = options.cluster.nodes.find((each) => each.name === node);
     if (!leaving || node !== args.emptiedNode) return false;
+    await (await import("../guards/system-disk.ts")).refuseLostVolumes(node, facts.nodes, options);
     const others = options.cluster.nodes.filter((each) => each !== leaving);
     await (await removalFrom(others)).leave({ ...leaving, keepsRunning: false, isReplaced: true });
     return true;
@@ -170,7 +172,7 @@ export function nodeHooks(component: pulumi.Resource, name: string, args: NodeHo
     machine: vmHooks(name, {
       ...{ gate, diskGate, machineOf: args.machineOf, empty },
       site: { stack: pulumi.getStack(), storages: args.shared.proxmox.storages },
-      interfacesOf: (host) => new ProxmoxApi(args.shared.proxmox).call("GET", `/nodes/${host}/network`),
+      interfacesOf: (host) => proxmox.call("GET", `/nodes/${host}/network`),
     }),
     configuration: {
       beforeCreate: isUpgrade || metal.size > 0 ? [join] : [],
