@@ -1,4 +1,5 @@
 import { parseArgs } from "node:util";
+import { orrery } from "../config/command-name.ts";
 import { messageOf } from "../facts/message.ts";
 
 interface EngineRequest {
@@ -43,6 +44,20 @@ type Command = (typeof commands)[number];
 
 const withEngine = commands.filter((command) => command !== "render");
 
+const options = {
+  lab: { type: "boolean" },
+  only: { type: "boolean" },
+  refresh: { type: "boolean" },
+  json: { type: "boolean" },
+  parallel: { type: "string" },
+  yes: { type: "boolean", short: "y" },
+  folder: { type: "string" },
+  to: { type: "string" },
+  "taken-back": { type: "boolean" },
+  prune: { type: "boolean" },
+  help: { type: "boolean", short: "h" },
+} as const;
+
 /** Commands that support an option. All support the others. */
 const usersOf: Partial<Record<string, Command[]>> = {
   lab: withEngine,
@@ -65,11 +80,16 @@ const namesOf: Partial<Record<Command, { count: number; message: string }>> = {
 
 export class UsageError extends Error {}
 
-export const helpText = `Deploys the fleet's stacks with the Pulumi engine: shared first, then the clusters in parallel.
+type Summaries = Record<string, { summary: string }>;
+
+/** Returns the help text, which also lists the `others` commands. */
+export const helpText = (
+  others: Summaries,
+) => `Deploys the fleet's stacks with the Pulumi engine: shared first, then the clusters in parallel.
 
 Usage
-  npm start [-- stacks...]                       try it: "start" in the simulated data center
-  npm run fleet -- <command> [stacks...] [options]
+  ${orrery("<command> [stacks...] [options]")}
+  ${orrery("start")}    try it in the simulated data center
 
 Commands
   start      same as up --lab; deploys the cluster luna by default
@@ -81,6 +101,11 @@ Commands
   images     show the boot images; --prune deletes those that neither a release nor a VM uses
   status     show the deployed stacks, without running the program
   render     write the add-ons of one cluster to a Git repository, for Argo CD or Flux
+
+More commands, each with its own --help
+${Object.entries(others)
+  .map(([name, { summary }]) => `  ${name.padEnd(10)} ${summary}`)
+  .join("\n")}
 
 A stack has the name of its file, Pulumi.<name>.yaml. The default is all stacks.
 
@@ -106,15 +131,14 @@ Exit codes
  * @returns undefined if help is requested
  * @throws UsageError with the problem and the allowed values
  */
-export function parseArguments(argv: string[]): CommandRequest | undefined {
-  const { values, positionals } = parse(argv);
+export function parseArguments(argv: string[], others: Summaries = {}): CommandRequest | undefined {
+  const { values, positionals } = asUsageError(() => parseArgs({ args: argv, allowPositionals: true, options }));
   if (values.help) return undefined;
-  // Shells complete the names of stack files.
-  const [word, ...named] = positionals.map((name) => name.replace(/^Pulumi\.(.+)\.yaml$/, "$1"));
+  const [word, ...named] = positionals.map(stackNameOf);
   const command = commands.find((each) => each === word);
   if (!command) {
     const problem = word === undefined ? "command is missing" : `unknown command "${word}"`;
-    throw new UsageError(`${problem}; use one of: ${commands.join(", ")}`);
+    throw new UsageError(`${problem}; use one of: ${[...commands, ...Object.keys(others)].join(", ")}`);
   }
   const unsupported = Object.keys(values).find((option) => usersOf[option]?.includes(command) === false);
   if (unsupported) throw new UsageError(`--${unsupported} cannot be used with ${command}`);
@@ -143,25 +167,20 @@ export function parseArguments(argv: string[]): CommandRequest | undefined {
   return { ...request, verb: "up", lab: true, stacks: named.length === 0 ? ["luna"] : request.stacks };
 }
 
-function parse(argv: string[]) {
+/** Returns the command's name, which can follow options. */
+export function commandIn(argv: string[]): string | undefined {
+  return parseArgs({ args: argv, strict: false, options }).positionals[0];
+}
+
+/** Shells complete the names of stack files, so these are accepted for their stacks. */
+export function stackNameOf(word: string): string {
+  return word.replace(/^Pulumi\.(.+)\.yaml$/, "$1");
+}
+
+/** Reports the errors of `parseArgs` as usage errors. */
+export function asUsageError<T>(parse: () => T): T {
   try {
-    return parseArgs({
-      args: argv,
-      allowPositionals: true,
-      options: {
-        lab: { type: "boolean" },
-        only: { type: "boolean" },
-        refresh: { type: "boolean" },
-        json: { type: "boolean" },
-        parallel: { type: "string" },
-        yes: { type: "boolean", short: "y" },
-        folder: { type: "string" },
-        to: { type: "string" },
-        "taken-back": { type: "boolean" },
-        prune: { type: "boolean" },
-        help: { type: "boolean", short: "h" },
-      },
-    });
+    return parse();
   } catch (error) {
     // The second sentence is about names that begin with a dash.
     throw new UsageError(messageOf(error).replace(/\. To specify .*$/s, ""));
@@ -179,14 +198,14 @@ function parallelOf(text: string | undefined): number {
 
 /** Returns the command that the user can run next. */
 export function fleetCommand(
-  verb: CommandRequest["verb"],
+  verb: string,
   stacks: string[],
   { lab, folder, only }: Pick<FleetRequest, "lab" | "folder"> & Partial<Pick<FleetRequest, "only">>,
 ): string {
-  const options = [
+  const flags = [
     ...(only ? ["--only"] : []),
     ...(lab ? ["--lab"] : []),
     ...(folder === undefined ? [] : ["--folder", folder]),
   ];
-  return ["npm run fleet --", verb, ...stacks, ...options].join(" ");
+  return orrery([verb, ...stacks, ...flags].join(" "));
 }

@@ -1,10 +1,18 @@
 import { enableCompileCache } from "node:module";
-import { createInterface } from "node:readline/promises";
+import { orrery } from "../config/command-name.ts";
 import { ConfigError } from "../config/problems.ts";
-import { type CommandRequest, helpText, parseArguments, type RenderRequest, UsageError } from "./arguments.ts";
+import {
+  type CommandRequest,
+  commandIn,
+  helpText,
+  parseArguments,
+  type RenderRequest,
+  UsageError,
+} from "./arguments.ts";
+import { commandHelp, exitCodes, parseCall } from "./command.ts";
+import { commandTable } from "./command-table.ts";
 import type { RunOptions } from "./commands/context.ts";
 import type { FleetOutcome } from "./outcome.ts";
-import { stopOn } from "./stop.ts";
 
 // Caches compiled code between runs. Only affects modules that are loaded later, which is most of the program.
 enableCompileCache();
@@ -12,47 +20,35 @@ enableCompileCache();
 // A run continues after its terminal or pipe was closed.
 for (const output of [process.stdout, process.stderr]) output.on("error", () => {});
 
-const exitCodes = { ok: 0, failed: 1, wrong: 2 } as const;
-
 async function main(argv: string[]): Promise<number> {
+  const [name, entry] = Object.entries(commandTable).find(([each]) => each === commandIn(argv)) ?? [];
   try {
-    const request = parseArguments(argv);
-    if (!request) {
-      process.stdout.write(`${helpText}\n`);
-      return exitCodes.ok;
+    if (name && entry) {
+      const command = (await entry.load()).default;
+      const call = parseCall(name, command, argv);
+      return call ? await command.run(call) : help(commandHelp(name, entry.summary, command));
     }
+    const request = parseArguments(argv, commandTable);
+    if (!request) return help(helpText(commandTable));
     return request.verb === "render" ? await performRender(request) : await perform(request);
   } catch (error) {
-    return report(error);
+    return report(error, name);
   }
+}
+
+function help(text: string): number {
+  process.stdout.write(`${text}\n`);
+  return exitCodes.ok;
 }
 
 async function perform(request: Exclude<CommandRequest, RenderRequest>): Promise<number> {
   // Imported on demand, so that help and errors are shown immediately.
-  const { plainDisplay, terminalDisplay } = await import("./progress/display.ts");
-  const { renderOutcome } = await import("./summary/outcome-text.ts");
-  const terminal = process.stdout.isTTY && process.stdout.columns > 0 && !request.json;
-  const log = request.json ? process.stderr : process.stdout;
-  const screen = { notice: "", columns: () => process.stdout.columns };
-  const print = (text: string) => {
-    if (terminal) screen.notice = text;
-    else process.stderr.write(`\n${text}\n`);
-  };
-  const options: RunOptions = {
-    display: (stacks) => (terminal ? terminalDisplay(stacks, screen) : plainDisplay((line) => log.write(`${line}\n`))),
-    stop: stopOn(process, process.stdin.isTTY || process.stderr.isTTY, print),
-    confirm: request.lab ? undefined : confirmDestroy,
-  };
-  const outcome = await run(request, options, (step) => void log.write(`${step}\n`));
-  if (!outcome) {
-    process.stderr.write("nothing was destroyed\n");
-    return exitCodes.failed;
-  }
-  const text = request.json
-    ? `${JSON.stringify(outcome, undefined, 2)}\n`
-    : `\n${renderOutcome(outcome, process.cwd())}`;
-  await new Promise<void>((written) => process.stdout.write(text, () => written()));
-  return outcome.ok ? exitCodes.ok : exitCodes.failed;
+  const { openTerminal, printOutcome } = await import("./terminal.ts");
+  const { options, log } = openTerminal(request);
+  const outcome = await run(request, options, log);
+  if (outcome) return printOutcome(outcome, request.json);
+  process.stderr.write("nothing was destroyed\n");
+  return exitCodes.failed;
 }
 
 async function run(
@@ -80,19 +76,9 @@ async function performRender(request: RenderRequest): Promise<number> {
   return exitCodes.ok;
 }
 
-async function confirmDestroy(stacks: string[]): Promise<boolean> {
-  if (!process.stdin.isTTY) {
-    throw new UsageError("cannot ask for confirmation without a terminal; add --yes");
-  }
-  const prompt = createInterface({ input: process.stdin, output: process.stderr });
-  const answer = await prompt.question(`This permanently destroys ${stacks.join(", ")}. Type "destroy" to continue: `);
-  prompt.close();
-  return answer.trim() === "destroy";
-}
-
-function report(error: unknown): number {
+function report(error: unknown, command?: string): number {
   if (error instanceof UsageError) {
-    process.stderr.write(`error: ${error.message}\nsee npm run fleet -- --help\n`);
+    process.stderr.write(`error: ${error.message}\nsee ${orrery(command ? `${command} --help` : "--help")}\n`);
     return exitCodes.wrong;
   }
   if (error instanceof ConfigError) {

@@ -1,6 +1,9 @@
 import assert from "node:assert/strict";
 import { helpText, parseArguments, UsageError } from "../../../fleet/arguments.ts";
+import { commandTable } from "../../../fleet/command-table.ts";
 import { projectFolder } from "../../../fleet/folders.ts";
+
+const names = `start, up, preview, destroy, status, render, upgrade, replace, images, ${Object.keys(commandTable).join(", ")}`;
 
 const defaults = {
   stacks: [],
@@ -35,11 +38,8 @@ describe("fleet/arguments", () => {
   }
 
   const invalid: [string, string | RegExp][] = [
-    ["", "command is missing; use one of: start, up, preview, destroy, status, render, upgrade, replace, images"],
-    [
-      "upp luna",
-      'unknown command "upp"; use one of: start, up, preview, destroy, status, render, upgrade, replace, images',
-    ],
+    ["", `command is missing; use one of: ${names}`],
+    ["upp luna", `unknown command "upp"; use one of: ${names}`],
     ["up --parallel 0", '--parallel must be 1 or more, got "0"'],
     ["up --parallel two", '--parallel must be 1 or more, got "two"'],
     ["up --only", "--only requires the names of stacks"],
@@ -61,7 +61,7 @@ describe("fleet/arguments", () => {
   for (const [line, message] of invalid) {
     it(`refuses "${line}"`, () => {
       assert.throws(
-        () => parseArguments(line.split(" ").filter(Boolean)),
+        () => parseArguments(line.split(" ").filter(Boolean), commandTable),
         (error) =>
           error instanceof UsageError &&
           (typeof message === "string" ? error.message === message : message.test(error.message)),
@@ -90,7 +90,7 @@ describe("fleet/arguments", () => {
       "--yes",
       "--to",
     ]) {
-      assert.match(helpText, new RegExp(`^  ${word} `, "m"));
+      assert.match(helpText(commandTable), new RegExp(`^  ${word} `, "m"));
     }
   });
 });

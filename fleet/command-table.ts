@@ -1,0 +1,13 @@
+import type { Command } from "./command.ts";
+
+interface Entry {
+  /** Line in the help text. */
+  summary: string;
+  /** Imports the file on demand, so that a command does not wait for the code of the others. */
+  load: () => Promise<{ default: Command }>;
+}
+
+/** Commands with their own options. The commands that deploy stacks share theirs, and are in `arguments.ts`. */
+export const commandTable: Record<string, Entry> = {
+  setup: { summary: "install the tools that the stack files need", load: () => import("./commands/setup.ts") },
+};
