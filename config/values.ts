@@ -165,7 +165,10 @@ export const taint = z.strictObject({
 });
 
 /** A strategic-merge patch or configuration document of Talos, in YAML. */
-export const patch = z.record(z.string(), z.unknown());
+const patchDocument = z.record(z.string(), z.unknown());
+
+/** An entry of a list of patches. Files and texts have been read: one with several documents is a list. */
+export const patch = z.union([patchDocument, z.array(patchDocument)]);
 
 export const sysctls = z.record(
   z.string().regex(/^[a-z][\w-]*([./][\w-]+)+$/, 'a kernel parameter such as "vm.max_map_count"'),

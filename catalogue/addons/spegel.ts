@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { containerdPatch } from "../../machines/config/system.ts";
+import { containerdPatch } from "../../machines/config/containerd.ts";
 import { defineAddon } from "../addon.ts";
 
 const settings = z.strictObject({

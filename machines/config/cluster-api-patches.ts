@@ -7,7 +7,10 @@ import { sorted } from "../../facts/downstream-names.ts";
 import type { NodePlan } from "../../facts/facts.ts";
 import type { ClusterApiMachines } from "../infrastructure.ts";
 import { commonPatches } from "./common.ts";
+import { mergeContainerdFiles } from "./containerd.ts";
+import { exemptionLists, removeDoubleEntries } from "./patch-lists.ts";
 import { patchTexts, requiredPatches } from "./patches.ts";
+import { type PlacedPatch, type Plain, placedPatches } from "./stack-patches.ts";
 import { installPatch } from "./system.ts";
 import type { MachinePatch, Patch } from "./types.ts";
 
@@ -45,7 +48,16 @@ export function specificPatches({ config, requirements }: DownstreamCluster, rol
   // A changed configuration makes Cluster API replace the machine.
   const renewed: Patch[] =
     renewal === undefined ? [] : [{ machine: { nodeAnnotations: { [renewalAnnotation]: `${renewal}` } } }];
-  return patchTexts([...renewed, ...requiredPatches(requirements, { role }), ...patches]);
+  const own = [...renewed, ...requiredPatches(requirements, { role })].map((patch) => ({ content: patch as Plain }));
+  return patchTexts(mergedForClusterApi([...own, ...placedPatches("patches", patches)]).map(({ content }) => content));
+}
+
+/** Merges only double entries with which no machine runs, because another text of a patch replaces all machines. */
+export function mergedForClusterApi(patches: readonly PlacedPatch[]): readonly PlacedPatch[] {
+  const copies = patches.map((patch) => structuredClone(patch));
+  mergeContainerdFiles(copies);
+  removeDoubleEntries(copies, [exemptionLists]);
+  return copies;
 }
 
 /** Joins patches of different sections. Existing machines have them as one text, with the keys in this order. */

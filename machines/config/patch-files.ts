@@ -1,6 +1,9 @@
 /** Problems in files and manifests of patches that Talos only detects on a running node. */
+import { posix } from "node:path";
 import { parseAllDocuments } from "yaml";
 import { type Problem, pathOf } from "../../config/problems.ts";
+import { containerdFile, parseToml } from "./containerd.ts";
+import { isDeletion } from "./stack-patches.ts";
 
 const operations = ["create", "append", "overwrite"];
 
@@ -10,22 +13,29 @@ const meantAsOctal = new Set<unknown>(
 );
 
 /**
- * Returns the problems of the files in a patch. Source: siderolabs/talos, v1.12.0:
+ * Returns the problems of the files in a patch. Source: siderolabs/talos, v1.13.9:
  * internal/app/machined/pkg/runtime/v1alpha1 (`WriteUserFiles`).
  */
 export function fileProblems(place: string, { machine }: { machine?: unknown }): Problem[] {
   const { files } = (machine ?? {}) as { files?: unknown };
   if (!Array.isArray(files)) return [];
   return files.flatMap((file, index) => {
-    const { path = "", op, permissions } = (file ?? {}) as Record<string, unknown>;
+    if (isDeletion(file)) return [];
+    const { path = "", op, permissions, content } = (file ?? {}) as Record<string, unknown>;
     const at = (key: string) => `${place}.${pathOf(["machine", "files", index, key])}`;
     const problems: Problem[] = [];
     if (!operations.includes(String(op))) {
       problems.push({ path: at("op"), value: op, message: "is not valid", allowed: operations.join(", ") });
     }
-    if (op === "create" && !/^\/(var|etc\/kubernetes\/manifests|etc\/cri\/conf\.d)\//.test(String(path))) {
+    const isOfContainerd = path !== containerdFile && String(path).startsWith("/etc/cri/conf.d/");
+    if (op === "create" && !isCreatable(String(path))) {
       const message = "is a place where Talos cannot create files, and nodes would not boot";
-      problems.push({ path: at("path"), value: path, message, allowed: "a path below /var" });
+      const allowed = isOfContainerd ? containerdFile : "a path below /var";
+      problems.push({ path: at("path"), value: path, message, allowed });
+    }
+    const line = path === containerdFile ? parseToml(content) : undefined;
+    if (typeof line === "number") {
+      problems.push({ path: at("content"), message: `is not valid TOML in line ${line}, and nodes would not boot` });
     }
     if (meantAsOctal.has(permissions)) {
       const message = "is read as a decimal number, which gives other permissions";
@@ -33,6 +43,10 @@ export function fileProblems(place: string, { machine }: { machine?: unknown }):
     }
     return problems;
   });
+}
+
+function isCreatable(path: string): boolean {
+  return path === containerdFile || /^\/(var\/.|etc\/kubernetes\/manifests\/[^/]+$)/.test(posix.normalize(path));
 }
 
 /**
@@ -50,6 +64,7 @@ export function manifestProblems(place: string, { cluster }: { cluster?: unknown
   });
   const empty = inline.flatMap((manifest, index) => {
     const contents = String(manifest?.contents ?? "");
+    if (isDeletion(manifest)) return [];
     const isYaml = parseAllDocuments(contents).every(
       (document) => !("errors" in document) || document.errors.length === 0,
     );

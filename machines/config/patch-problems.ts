@@ -5,15 +5,17 @@ import { either, suggestion } from "../../config/suggest.ts";
 import { restrictedLabels } from "../nodes/node-labels.ts";
 import { machineKeysAt } from "./machine-keys.ts";
 import { fileProblems, manifestProblems } from "./patch-files.ts";
+import { patchPlaceholderProblems } from "./patch-placeholders.ts";
+import { documentKindProblems } from "./provider-documents.ts";
 import { reservedSettingProblems } from "./reserved-settings.ts";
+import { type PatchEntry, placedPatches } from "./stack-patches.ts";
 
 /** Top-level keys of the machine configuration that a patch can change. */
 const machineKeys = ["version", "debug", "persist", "machine", "cluster"];
 
-export function patchProblems(path: string, patches: Record<string, unknown>[] = []): Problem[] {
-  return patches.flatMap((patch, index) => {
-    const place = `${path}[${index}]`;
-    const own = reservedSettingProblems(place, patch);
+export function patchProblems(path: string, patches: readonly PatchEntry[] = []): Problem[] {
+  return placedPatches(path, patches).flatMap(({ path: place, content: patch }) => {
+    const own = [...reservedSettingProblems(place, patch), ...patchPlaceholderProblems(place, patch)];
     if (patch.kind === undefined && patch.apiVersion === undefined) {
       return [
         ...keyProblems(place, patch),
@@ -23,7 +25,7 @@ export function patchProblems(path: string, patches: Record<string, unknown>[] =
         ...idleProblems(place, patch),
       ];
     }
-    if (own.length > 0 || !/^v1$|\//.test(String(patch.apiVersion))) return own;
+    if (!/^v1$|\//.test(String(patch.apiVersion))) return [...own, ...documentKindProblems(place, patch.kind)];
     const hint = "objects of Kubernetes belong in cluster.inlineManifests of machine.controlPlanePatches";
     return [{ path: `${place}.kind`, value: patch.kind, message: "is not a configuration document of Talos", hint }];
   });
@@ -31,7 +33,8 @@ export function patchProblems(path: string, patches: Record<string, unknown>[] =
 
 function keyProblems(path: string, patch: Record<string, unknown>): Problem[] {
   if ("op" in patch && "path" in patch) {
-    return [{ path, message: "is a JSON patch", allowed: "a strategic merge patch such as { machine: { ... } }" }];
+    const allowed = "a strategic merge patch such as { machine: { ... } }";
+    return [{ path, message: "is a JSON patch", allowed, hint: mergePatchFor(patch) }];
   }
   return Object.entries(patch).flatMap(([key, value]): Problem | [] => {
     const place = joinPath(path, pathOf([key]));
@@ -45,6 +48,15 @@ function keyProblems(path: string, patch: Record<string, unknown>): Problem[] {
       hint: parent ? `"${key}" belongs in ${parent}` : suggestion(key, machineKeys),
     };
   });
+}
+
+/** Suggests the same change as a merge patch. Talos rejects JSON patches for configurations with several documents. */
+function mergePatchFor({ op, path }: Record<string, unknown>): string | undefined {
+  const keys = String(path).split("/").slice(1);
+  const isPlain = keys.length > 0 && keys.every((key) => /^[a-z][\w.~-]*$/i.test(key));
+  if (!isPlain || !["add", "replace", "remove"].includes(String(op))) return undefined;
+  const nest = (inner: string, key: string) => `{ ${key.replaceAll("~1", "/")}: ${inner} }`;
+  return `write ${keys.reduceRight(nest, op === "remove" ? "{ $patch: delete }" : "<value>")}`;
 }
 
 /** Reports settings without effect on workers: those of the control plane, and restricted labels. */

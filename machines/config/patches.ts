@@ -1,33 +1,61 @@
 /** All patches of a node in order: for all nodes, for the role, for the node, for add-ons, and from the stack file. */
 import { stringify } from "yaml";
+import type { ClusterConfig } from "../../config/index.ts";
 import type { MachineRequirement, NodePlan } from "../../facts/facts.ts";
 import { machinesOf } from "../infrastructures.ts";
 import { bgpDocument } from "./bgp.ts";
 import { commonPatches } from "./common.ts";
+import { containerdPatch, mergeContainerdFiles } from "./containerd.ts";
 import { apiServerPatch, certificatesPatch, etcdPatch, managersPatch, schedulingPatch } from "./control-plane.ts";
 import { encryptionPatches, userVolumePatches } from "./disk-volumes.ts";
 import { nodeObjectPatch } from "./kubelet.ts";
 import { hostnamePatch, interfacesPatch, resolverOf } from "./node-network.ts";
-import { containerdPatch, featuresPatch, installPatch, sysctlsPatch, watchdogPatch } from "./system.ts";
+import { removeDoubleEntries, replaceDefaults } from "./patch-lists.ts";
+import { isWritten, type PlacedPatch, type Plain, stackPatches, volumePath } from "./stack-patches.ts";
+import { featuresPatch, installPatch, sysctlsPatch, watchdogPatch } from "./system.ts";
 import type { Patch, PatchContext } from "./types.ts";
 
 /** Returns a function for the patches of a node, as YAML. Common patches are only formatted once. */
 export function clusterPatches(context: PatchContext): (node: NodePlan, installer: string) => string[] {
-  const common = {
-    controlplane: patchTexts([...clusterWidePatches(context), ...controlPlanePatches(context)]),
-    worker: patchTexts(clusterWidePatches(context)),
-  };
-  const free = {
-    controlplane: patchTexts([...context.config.machine.patches, ...context.config.machine.controlPlanePatches]),
-    worker: patchTexts([...context.config.machine.patches, ...context.config.machine.workerPatches]),
-  };
+  const patchesOf = placedClusterPatches(context);
+  const texts = new WeakMap<object, string>();
+  return (node, installer) =>
+    mergedPatches(patchesOf(node, installer), context.config).map(({ content }) => {
+      const [text = ""] = texts.has(content) ? [texts.get(content)] : patchTexts([content]);
+      texts.set(content, text);
+      return text;
+    });
+}
+
+/** Returns a function for the patches of a node with their places, before {@link mergedPatches}. */
+export function placedClusterPatches(context: PatchContext): (node: NodePlan, installer: string) => PlacedPatch[] {
+  const { config, requirements } = context;
+  const worker = clusterWidePatches(context);
+  const common = { worker, controlplane: [...worker, ...controlPlanePatches(context)] };
   return (node, installer) => [
-    ...common[node.role],
-    ...patchTexts(nodePatches(context, node, installer)),
-    ...patchTexts(requiredPatches(context.requirements, node)),
-    ...free[node.role],
-    ...patchTexts(node.settings.patches ?? []),
+    ...[...common[node.role], ...nodePatches(context, node, installer), ...requiredPatches(requirements, node)].map(
+      (patch): PlacedPatch => {
+        const content = patch as Plain;
+        if (content.kind !== "UserVolumeConfig") return { content };
+        return { content, path: volumePath(config, node, String(content.name)), isDerived: true };
+      },
+    ),
+    ...stackPatches(config, node),
   ];
+}
+
+/**
+ * Returns the patches that Talos gets: those of the stack file replace the default name and time servers, add to the
+ * settings of containerd, and double no entry of a list.
+ */
+export function mergedPatches(patches: readonly PlacedPatch[], { machine }: ClusterConfig): readonly PlacedPatch[] {
+  if (!patches.some(isWritten)) return patches;
+  const copies = patches.map((patch) => structuredClone(patch));
+  if (!machine.dnsServers) replaceDefaults(copies, "machine.network.nameservers");
+  if (!machine.ntpServers) replaceDefaults(copies, "machine.time.servers");
+  mergeContainerdFiles(copies);
+  removeDoubleEntries(copies);
+  return copies;
 }
 
 function clusterWidePatches(context: PatchContext): Patch[] {

@@ -8,6 +8,8 @@ interface ReservedSetting {
   reason: string;
   /** Key of the stack file that changes it. */
   instead?: string;
+  /** True if `instead` is only a key of bare-metal machines. @default false */
+  isOfMetal?: boolean;
   allowedValue?: unknown;
 }
 
@@ -21,7 +23,7 @@ const reservedSettings: ReservedSetting[] = [
   { path: "machine.type", reason: "the role of the node", instead: "controlPlanes, workers or metal" },
   { path: "machine.install.image", reason: "the installer of the release", instead: "releases in orrery:shared" },
   ...["machine.install.disk", "machine.install.diskSelector"].map((path) => {
-    return { path, reason: "the disk that Talos is installed on", instead: "metal[].installDisk" };
+    return { path, reason: "the disk that Talos is installed on", instead: "metal[].installDisk", isOfMetal: true };
   }),
   {
     path: "machine.install.extraKernelArgs",
@@ -82,6 +84,7 @@ export function reservedSettingProblems(place: string, patch: Record<string, unk
     const hint = `remove the document and set ${instead}`;
     return [{ path: `${place}.kind`, value: kind, message: `sets ${reason}, which Orrery sets itself`, hint }];
   }
+  if (patch.kind !== undefined) return [];
   const { machine } = patch as { machine?: { sysctls?: Record<string, unknown> } };
   const problems = reservedSettings.flatMap((setting) => changed(place, patch, setting));
   return [
@@ -103,7 +106,7 @@ export function sysctlProblems(place: string, sysctls: Record<string, unknown> |
 function changed(
   place: string,
   patch: Record<string, unknown>,
-  { path, reason, instead, allowedValue }: ReservedSetting,
+  { path, reason, instead, isOfMetal, allowedValue }: ReservedSetting,
 ): Problem[] {
   const keys = path.split(".");
   let value: unknown = patch;
@@ -117,6 +120,11 @@ function changed(
   }
   if (value === undefined || (allowedValue !== undefined && JSON.stringify(value) === JSON.stringify(allowedValue)))
     return [];
+  if (isOfMetal && !/^(metal|downstream)/.test(place)) {
+    const metal = /^(machine|nodes)\./.test(place) ? ", and bare-metal machines have installDisk" : "";
+    const hint = `remove it from the patch: Orrery selects the system disk of a VM by its bus path${metal}`;
+    return [{ path: `${place}.${path}`, message: `is ${reason}`, hint }];
+  }
   const hint =
     instead && !place.startsWith("downstream")
       ? `remove it from the patch and set ${instead}`

@@ -1,4 +1,4 @@
-/** Kernel parameters, containerd, features of Talos and the installation. */
+/** Kernel parameters, features of Talos and the installation. */
 import type { ClusterFacts, NodePlan } from "../../facts/facts.ts";
 import type { MachineDescription } from "../infrastructure.ts";
 import type { ConfigDocument, MachinePatch } from "./types.ts";
@@ -23,20 +23,6 @@ export function sysctlsPatch({ addresses }: ClusterFacts): MachinePatch {
           : {}),
       },
     },
-  };
-}
-
-/** Keeps unpacked layers, which Spegel shares, and allows containers to access devices that are assigned to them. */
-export function containerdPatch(): MachinePatch {
-  const content = [
-    '[plugins."io.containerd.cri.v1.images"]',
-    "  discard_unpacked_layers = false",
-    '[plugins."io.containerd.cri.v1.runtime"]',
-    "  device_ownership_from_security_context = true",
-    "",
-  ].join("\n");
-  return {
-    machine: { files: [{ path: "/etc/cri/conf.d/20-customization.part", op: "create", permissions: 0o600, content }] },
   };
 }
 

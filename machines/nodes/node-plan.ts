@@ -6,7 +6,6 @@ import { loopbacks, macAddress, nodeAsn, vmId, withPrefixLength } from "../../fa
 import type { AddressPlan, Deployed, NodePlan } from "../../facts/facts.ts";
 import { patchProblems } from "../config/patch-problems.ts";
 import { sysctlProblems } from "../config/reserved-settings.ts";
-import { talosProblems } from "../config/talos-validation.ts";
 import { addressProblems, planNodeAddresses, smallSubnetProblems } from "./node-addresses.ts";
 import { sharedDeviceProblems } from "./node-devices.ts";
 import { restrictedLabelProblems, taintProblems } from "./node-labels.ts";
@@ -130,7 +129,6 @@ function addressPath(member: Member): string {
 
 /** Validates settings where the stack file contains them, so that a problem in common settings is reported once. */
 function settingsProblems(config: ClusterConfig, shared: SharedConfig, members: Member[]): Problem[] {
-  const talos = shared.releases[config.release]?.talos;
   const places = settingsPlaces(config, members);
   const patches = [
     ...places.map(({ path, settings }) => ({ path: `${path}.patches`, patches: settings.patches })),
@@ -138,7 +136,6 @@ function settingsProblems(config: ClusterConfig, shared: SharedConfig, members: 
     { path: "machine.controlPlanePatches", patches: config.machine.controlPlanePatches },
     { path: "machine.workerPatches", patches: config.machine.workerPatches },
   ];
-  const wrongPatches = patches.flatMap(({ path, patches }) => patchProblems(path, patches));
   return [
     ...places.flatMap(({ path, settings }) =>
       storageProblem(`${path}.storage`, settings.storage, "images", shared.proxmox),
@@ -147,9 +144,7 @@ function settingsProblems(config: ClusterConfig, shared: SharedConfig, members: 
     ...restrictedLabelProblems(config, members),
     ...uniqueByPath(members.filter(({ metal }) => !metal).flatMap((member) => sizeProblems(config, member))),
     ...uniqueByPath(taintProblems(config, members)),
-    ...wrongPatches,
-    // Talos would report the same problems again.
-    ...(talos && wrongPatches.length === 0 ? talosProblems(config, members, talos) : []),
+    ...patches.flatMap(({ path, patches }) => patchProblems(path, patches)),
   ];
 }
 

@@ -5,7 +5,7 @@
 import type { ClusterConfig, NodeSettings } from "../../config/index.ts";
 import { type Problem, problemIf, uniqueByPath } from "../../config/problems.ts";
 import type { NodePlan } from "../../facts/facts.ts";
-import { settingsLayers } from "./node-settings.ts";
+import { volumePath } from "../config/stack-patches.ts";
 
 interface Use {
   node: NodePlan;
@@ -19,7 +19,7 @@ const hint = "set dataDisksGiB to add a disk";
 /** Returns the problems of all VMs' volumes, once for each setting. */
 export function volumeSizeProblems(config: ClusterConfig, nodes: readonly NodePlan[]): Problem[] {
   const uses = nodes.flatMap((node): Use[] =>
-    (node.settings.userVolumes ?? []).map((volume) => ({ node, volume, path: placeOf(config, node, volume.name) })),
+    (node.settings.userVolumes ?? []).map((volume) => ({ node, volume, path: volumePath(config, node, volume.name) })),
   );
   const served = new Set(uses.filter(hasDisk).map(({ path }) => path));
   const unserved = uses.filter(({ path }) => !served.has(path));
@@ -67,12 +67,4 @@ function isOnDataDisk({ diskMatch }: Use["volume"]): boolean {
 /** Returns undefined if the plan does not know all disks: PCI devices can be some. */
 function diskSizes({ vm, gpu, settings }: NodePlan): number[] | undefined {
   return gpu || settings.pciDevices ? undefined : vm?.disks.map(({ sizeGiB }) => sizeGiB);
-}
-
-function placeOf(config: ClusterConfig, node: NodePlan, volume: string): string {
-  for (const { path, settings } of settingsLayers(config, node).toReversed()) {
-    const index = settings.userVolumes?.findIndex(({ name }) => name === volume) ?? -1;
-    if (index >= 0) return `${path}.userVolumes[${index}]`;
-  }
-  return "nodes.userVolumes";
 }

@@ -22,6 +22,7 @@ export function clusterWarnings(stack: string, plan: ClusterPlan, found: Found):
   return [
     ...threadWarnings(facts.nodes, shared),
     ...(heldBecause ? [heldBecause] : releaseWarnings(config, shared, published)),
+    ...(plan.patchWarnings ?? []),
     ...addonWarnings(addons, facts.release.kubernetes),
     ...lostVmWarnings(facts.nodes, guests, deployed, stack),
     ...movedVmWarnings(facts.nodes, guests, deployed, stack),

@@ -1,6 +1,6 @@
 /** Plans a cluster stack: everything that is known before the first resource is registered. */
 import { relative } from "node:path";
-import { type AddonPlan, planAddons } from "../../catalogue/addon-plan.ts";
+import { type AddonPlan, machineRequirements, planAddons } from "../../catalogue/addon-plan.ts";
 import { dataProblems } from "../../catalogue/fixed-settings.ts";
 import { minorOf, supportedTalos } from "../../config/compatibility.ts";
 import {
@@ -18,6 +18,7 @@ import { ConfigError, type Problem, problemIf } from "../../config/problems.ts";
 import type { ClusterFacts, Deployed, NodePlan, SharedFacts } from "../../facts/facts.ts";
 import { contains, parseRange } from "../../facts/ranges.ts";
 import { podsOnControlPlanes } from "../../facts/scheduling.ts";
+import { checkConfigurations } from "../../machines/config/checks/index.ts";
 import { planNodes } from "../../machines/nodes/node-plan.ts";
 import { fixedDiskProblems } from "../checks/fixed-disks.ts";
 import { fixedSettingProblems, removedClusterProblems } from "../checks/fixed-settings.ts";
@@ -38,6 +39,8 @@ export interface ClusterPlan {
   downstream?: Downstream;
   config: ClusterConfig;
   shared: SharedConfig;
+  /** Warnings about the patches of the nodes. @default none */
+  patchWarnings?: string[];
 }
 
 /** Facts that a plan is compared with, in addition to the stack files. Missing ones are not compared. */
@@ -180,6 +183,9 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
   const { addons, problems: addonProblems } = planAddons(config, facts, undefined, target);
   problems.push(...addonProblems, ...referenceProblems(config, addons));
   if (deployed) problems.push(...dataProblems(deployed, addons));
+  const context = { facts, config, shared, requirements: machineRequirements(addons), deployed };
+  const patched = addresses.problems.length === 0 ? checkConfigurations(context, problems) : undefined;
+  problems.push(...(patched?.problems ?? []));
   const others = Object.entries(site.clusters).filter(([name]) => name !== stack);
   const { downstream, problems: downstreamProblems } = planDownstream({
     config,
@@ -194,7 +200,8 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
       installers ?? Object.values(published?.images ?? {}).flatMap((image) => image.downstreamInstaller ?? []),
   });
   problems.push(...downstreamProblems);
-  const plan = { facts, addons, ...(downstream ? { downstream } : {}), config, shared: site.shared };
+  const warnings = patched?.warnings.length ? { patchWarnings: patched.warnings } : {};
+  const plan = { facts, addons, ...(downstream ? { downstream } : {}), config, shared: site.shared, ...warnings };
   return { plan, problems: locate(problems, file, clusterKey) };
 }
 

@@ -29,8 +29,7 @@ import { type Problem, problemIf } from "../../../config/problems.ts";
 import type { DownstreamAddresses, DownstreamCluster } from "../../../facts/downstream-cluster.ts";
 import { clusterLabel } from "../../../facts/downstream-names.ts";
 import type { DeployedDownstream } from "../../../facts/facts.ts";
-import { patchProblems } from "../../../machines/config/patch-problems.ts";
-import { talosPatchProblems } from "../../../machines/config/talos-validation.ts";
+import { checkDownstreamConfigurations } from "../../../machines/config/checks/downstream.ts";
 import { clusterApiMachines } from "../../../machines/infrastructures.ts";
 import type { MachineTemplate } from "../../../machines/proxmox/vm-template.ts";
 import { addonWarnings, downstreamVersionProblems } from "../../checks/version-changes.ts";
@@ -93,9 +92,7 @@ export function planDownstream(management: Management): { downstream?: Downstrea
     const release = shared.releases[releaseName];
     const addresses = plans[name];
     if (!release) return [];
-    const unusable = patchProblems(`${path}.patches`, cluster.patches);
     problems.push(
-      ...(unusable.length > 0 ? unusable : talosPatchProblems(`${path}.patches`, cluster.patches, release.talos)),
       ...downstreamVersionProblems(name, `${path}.release`, releaseName, management.running?.get(name), release),
     );
     if (!addresses) return [];
@@ -109,6 +106,8 @@ export function planDownstream(management: Management): { downstream?: Downstrea
   const planned = targets.map((target) =>
     argsOf(target, planImage(target.release, shared.proxmox), downstream, management, platform.parts[target.name]),
   );
+  const configurations = planned.map(checkDownstreamConfigurations);
+  problems.push(...configurations.flatMap((checked) => checked.problems));
   const [base] = planned;
   const isNeeded = downstream.crossplane || tenantsOf(downstream).length > 0;
   const router = downstreamRouterOf(config, shared);
@@ -139,6 +138,7 @@ export function planDownstream(management: Management): { downstream?: Downstrea
       delivery: downstream.delivery,
       wait: downstream.wait,
       warnings: [
+        ...configurations.flatMap((checked) => checked.warnings),
         ...infrastructures.flatMap(
           ({ machines, clusters }) => machines.warnings?.(clusters.map(({ name }) => name)) ?? [],
         ),

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { containerdPatch } from "../../../../machines/config/system.ts";
+import { containerdPatch } from "../../../../machines/config/containerd.ts";
 import { at, planned } from "./planned.ts";
 
 describe("catalogue: snapshot-controller", () => {

@@ -1,27 +1,15 @@
 import assert from "node:assert/strict";
 import { describe, it } from "mocha";
-import { describe as text } from "../../../../config/problems.ts";
-import { planNodes } from "../../../../machines/nodes/node-plan.ts";
-import { planAddresses } from "../../../../stacks/plan/network/addresses.ts";
-import { testCluster, testShared } from "../../../support/site.ts";
-
-// `talosctl` of one version validates all patches, regardless of the example's release.
-const releases = {
-  stable: { talos: "v1.11.5", kubernetes: "1.32.10", cilium: "1.18.4", image: { source: "factory" } },
-};
+import { document, planned } from "./planned.ts";
 
 function problems(value: Record<string, unknown>): string[] {
-  const shared = testShared({ releases });
-  const config = testCluster(value);
-  return planNodes(config, shared, planAddresses(config, shared, "sol").plan).problems.map(text);
+  return planned({ controlPlanes: {}, workers: { wk: {} }, ...value }).problems;
 }
 
-/** Returns the problems of a patch, without its path. Patches of workers need only one call of `talosctl`. */
+/** Returns the problems of a patch, without its path. */
 function patched(patch: object, key = "workerPatches"): string[] {
   return problems({ machine: { [key]: [patch] } }).map((line) => line.replace(`machine.${key}[0]`, ""));
 }
-
-const document = (kind: string, rest: object) => ({ apiVersion: "v1alpha1", kind, ...rest });
 
 describe("patches that Talos rejects", () => {
   const cases: [patch: object, says: string][] = [
@@ -52,15 +40,11 @@ describe("patches that Talos rejects", () => {
     ],
     [
       document("VolumeConfig", { name: "EPHEMERAL", provisioning: { maxSize: "10X" } }),
-      ": Talos rejects it: unhandled size name: x",
+      ".provisioning.maxSize: Talos rejects it: unhandled size name: x",
     ],
     [
       document("NetworkRuleConfig", { name: "a", portSelector: { ports: ["ssh"] } }),
-      ': Talos rejects it: invalid port range: "ssh"',
-    ],
-    [
-      document("NetworkDefaultActionConfig", { ingress: "block" }),
-      '.ingress: blocks the Talos API, so that the nodes could not be changed again (found "block"; add a NetworkRuleConfig that allows TCP port 50000)',
+      '.portSelector.ports[0]: Talos rejects it: invalid port range: "ssh"',
     ],
     [
       { apiVersion: "v1", kind: "ConfigMap", metadata: { name: "a" } },
@@ -69,7 +53,7 @@ describe("patches that Talos rejects", () => {
     [{ machine: null }, ".machine: is empty (indent the keys below it further)"],
     [
       { op: "add", path: "/machine/env", value: {} },
-      ": is a JSON patch (expected a strategic merge patch such as { machine: { ... } })",
+      ": is a JSON patch (expected a strategic merge patch such as { machine: { ... } }; write { machine: { env: <value> } })",
     ],
     [
       { machine: { kubelet: { nodeIP: { validSubnets: ["10.0.0.0/8"] } } } },
@@ -79,15 +63,6 @@ describe("patches that Talos rejects", () => {
   for (const [patch, says] of cases) {
     it(says, () => assert.deepEqual(patched(patch), [says]));
   }
-
-  it("do not include an ingress firewall that allows the Talos API", () => {
-    const rule = document("NetworkRuleConfig", {
-      name: "a",
-      portSelector: { ports: ["50000-50001"], protocol: "tcp" },
-    });
-    const block = document("NetworkDefaultActionConfig", { ingress: "block" });
-    assert.deepEqual(problems({ machine: { workerPatches: [block, { ...rule, ingress: [{ subnet: "::/0" }] }] } }), []);
-  });
 
   it("are reported with the correct path for patches of control planes", () => {
     assert.deepEqual(patched({ cluster: { etcd: { extraArgs: { a: "b" } } } }, "patches"), [
@@ -184,7 +159,7 @@ describe("patches that override settings of the program", () => {
     ],
     [
       { machine: { install: { disk: "/dev/sdb" } } },
-      ".machine.install.disk: is the disk that Talos is installed on (remove it from the patch and set metal[].installDisk)",
+      ".machine.install.disk: is the disk that Talos is installed on (remove it from the patch: Orrery selects the system disk of a VM by its bus path, and bare-metal machines have installDisk)",
     ],
     [
       { machine: { features: { kubePrism: { enabled: false } } } },

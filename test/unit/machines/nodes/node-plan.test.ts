@@ -362,11 +362,6 @@ describe("errors in a node plan", () => {
       ],
     ],
     [
-      "a document that the Talos version does not support",
-      { overrides: { solwk01: { patches: [{ apiVersion: "v1alpha1", kind: "BondConfig" }] } } },
-      ['overrides.solwk01.patches[0]: Talos rejects it: "BondConfig" "v1alpha1": not registered'],
-    ],
-    [
       "control planes that would share a host",
       { controlPlanes: { suffixes: [11, 12, 14] } },
       [

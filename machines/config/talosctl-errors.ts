@@ -1,8 +1,4 @@
-/** Validates a configuration with `talosctl validate`, and translates its output. */
-import { spawnSync } from "node:child_process";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+/** Translates the errors of `talosctl` for a patch or a configuration. */
 import {
   type Document,
   isMap,
@@ -13,62 +9,32 @@ import {
   type Node,
   type Pair,
   parseAllDocuments,
-  stringify,
   visit,
 } from "yaml";
-import { minorOf } from "../../config/compatibility.ts";
 import { type Problem, pathOf } from "../../config/problems.ts";
 import { redacted } from "../../config/secret-text.ts";
 import { suggestion } from "../../config/suggest.ts";
-import { talosctlPath } from "../tools/required-tools.ts";
-import { reasonOf, toolEnvironment } from "../tools/run-tool.ts";
+import { reasonOf } from "../tools/run-tool.ts";
 import { machineKeysAt } from "./machine-keys.ts";
 
 /** The path is empty if the message contains none. */
 export type Refusal = Pick<Problem, "path" | "message" | "hint">;
 
-// Cached because several plans in one process validate the same configuration.
-const known = new Map<string, Refusal[]>();
+/** Says which step of `talosctl` failed, or where in its Go types. */
+const preamble =
+  /^error parsing config JSON patch: |^failed to generate config bundle: |error patching [a-z ]+: |(error decoding|merge field) .*?: |^v1alpha1\.Config[:;] |^\w+Config(\/\S+)?[:;] |ERROR: <input>:\d+:\d+: /g;
 
-/** Returns why Talos rejects these documents; empty if `talosctl` is not installed, which `up` reports. */
-export function refusalsOf(talos: string, documents: object[]): Refusal[] {
-  const text = documents
-    .map((document) => stringify(document, { lineWidth: 0, aliasDuplicateObjects: false }))
-    .join("---\n");
-  const key = `${talos}\n${text}`;
-  const refusals = known.get(key) ?? validate(talos, text);
-  known.set(key, refusals);
-  return refusals;
-}
-
-function validate(talos: string, text: string): Refusal[] {
-  const program = talosctlPath(talos);
-  const folder = mkdtempSync(join(tmpdir(), "orrery-validate-"));
-  try {
-    const file = join(folder, "machine.yaml");
-    writeFileSync(file, text, { mode: 0o600 });
-    const { status, stderr, error } = spawnSync(program, ["validate", "--mode", "metal", "--config", file], options());
-    if (status === 0 || error || (program === "talosctl" && !isSameMinor(talos))) return [];
-    return translate(stderr, text);
-  } finally {
-    rmSync(folder, { recursive: true, force: true });
-  }
-}
-
-function options() {
-  return { encoding: "utf8", timeout: 10_000, env: toolEnvironment() } as const;
-}
-
-/** Returns whether the `talosctl` on the PATH has the same minor version; others support other keys. */
-function isSameMinor(talos: string): boolean {
-  const { stdout } = spawnSync("talosctl", ["version", "--client", "--short"], options());
-  const [found = ""] = stdout?.match(/v\d+\.\d+\.\d+/) ?? [];
-  return minorOf(found) === minorOf(talos);
-}
-
-function translate(stderr: string, text: string): Refusal[] {
+/** @param text of the patch that caused the error; line numbers refer to it */
+export function refusalsIn(stderr: string, text: string): Refusal[] {
   const [, unknown] = stderr.match(/unknown keys found during decoding:\n([\s\S]*)/) ?? [];
   if (unknown !== undefined) return unknownKeys(parseAllDocuments(unknown)[0]?.toJS(), []);
+  const [, absent] = stderr.match(/failed to delete path '(.*)': lookup failed/) ?? [];
+  // Talos cannot encode the deletion that remains if no document matches it.
+  if (absent !== undefined || (/^panic:/m.test(stderr) && text.includes("$patch: delete"))) {
+    const what = absent === undefined ? "from a document that" : `${absent.replace(".[", "[")}, which`;
+    const hint = "remove the deletion, or move it to the patches of the nodes that have the setting";
+    return [{ path: "", message: `cannot delete ${what} is not in the configuration`, hint }];
+  }
   const places = [...stderr.matchAll(/^ {2}line (\d+): (.*)$/gm)];
   if (places.length > 0) {
     return places.map(([, line, message = ""]) => ({
@@ -77,7 +43,10 @@ function translate(stderr: string, text: string): Refusal[] {
     }));
   }
   return [
-    { path: "", message: redacted(reasonOf(stderr).replace(/^error decoding .*?: |ERROR: <input>:\d+:\d+: /g, "")) },
+    {
+      path: "",
+      message: redacted(reasonOf(stderr.replace(/^(WARNING: |generating PKI).*\n/gm, "")).replace(preamble, "")),
+    },
   ];
 }
 

@@ -1,0 +1,97 @@
+/** Checks the machine configurations that the patches of a stack file produce. */
+import { parseAllDocuments } from "yaml";
+import { describe, type Problem } from "../../../config/problems.ts";
+import type { ClusterFacts, NodePlan } from "../../../facts/facts.ts";
+import { patchWarnings } from "../patch-placeholders.ts";
+import { mergedPatches, placedClusterPatches } from "../patches.ts";
+import { isWritten, type PlacedPatch, type Plain } from "../stack-patches.ts";
+import { validate } from "../talos-validation.ts";
+import type { Generation } from "../talosctl-generate.ts";
+import type { PatchContext } from "../types.ts";
+import { componentFlags, manifestsOf, missingDependencies, missingModules, unregisteredNodes } from "./components.ts";
+import { missingFiles, unwritableMounts } from "./files.ts";
+import { closedPorts } from "./firewall.ts";
+import { evictionThresholds, kubeletConflicts, kubeletKeys } from "./kubelet.ts";
+import { nodeLink } from "./links.ts";
+import type { Check, Finding, Subject } from "./subject.ts";
+import { partitionedDisks, systemDiskVolumes } from "./volumes.ts";
+
+const checks: Check[] = [
+  ...[missingFiles, unwritableMounts, kubeletKeys, evictionThresholds, kubeletConflicts, componentFlags],
+  ...[unregisteredNodes, closedPorts, systemDiskVolumes, partitionedDisks, nodeLink],
+];
+
+export interface CheckedConfigurations {
+  problems: Problem[];
+  warnings: string[];
+}
+
+/** A configuration before it is generated. */
+export interface Candidate extends Omit<Subject, "documents" | "main"> {
+  generation: Generation;
+  /** Names of the extensions in the machine's image. */
+  extensions: readonly string[];
+}
+
+/**
+ * Checks the nodes that have patches or user volumes. Paths are relative to `orrery:cluster`.
+ * @param reported problems of the plan. Their patches are left out, because Talos would report them again
+ */
+export function checkConfigurations(context: PatchContext, reported: readonly Problem[] = []): CheckedConfigurations {
+  const { facts, config } = context;
+  const { nodes, addresses, release } = facts;
+  const patchesOf = placedClusterPatches(context);
+  const ofRelease = [...release.extensions, ...release.customExtensions].map(({ name }) => name);
+  const isReported = (patch: PlacedPatch) =>
+    isWritten(patch) && reported.some(({ path }) => path.startsWith(patch.path));
+  const candidates = nodes.map((node) => ({
+    ...{ role: node.role, node, nodes, addresses, release },
+    patches: patchesOf(node, `installer:${release.talos}`).filter((patch) => !isReported(patch)),
+    generation: generationOf(facts, node),
+    extensions: [...ofRelease, ...(node.metal?.extensions ?? [])],
+  }));
+  return checkCandidates(candidates, (patches) => mergedPatches(patches, config));
+}
+
+export function generationOf(facts: ClusterFacts, { role }: NodePlan): Generation {
+  const { talos, kubernetes } = facts.release;
+  const format = facts.configurationVersion ?? talos;
+  return { cluster: facts.name, endpoint: facts.addresses.endpoint, role, talos, format, kubernetes };
+}
+
+/** @param merge returns the patches that Talos gets for a list, in the same order */
+export function checkCandidates(
+  candidates: readonly Candidate[],
+  merge: (patches: readonly PlacedPatch[]) => readonly PlacedPatch[],
+): CheckedConfigurations {
+  const findings: Finding[] = [];
+  const generated = new Map<string, Plain[] | undefined>();
+  const subjects = candidates.flatMap((candidate) => {
+    const { generation, patches } = candidate;
+    if (patches.every(({ path }) => path === undefined)) return [];
+    const shape = shapeOf(candidate);
+    if (!generated.has(shape)) {
+      const { text, problems } = validate(generation, patches, merge);
+      findings.push(...problems, ...patches.filter(isWritten).flatMap(patchWarnings));
+      generated.set(shape, text === undefined ? undefined : parseAllDocuments(text).map((each) => each.toJS()));
+    }
+    const documents = generated.get(shape);
+    return documents ? [{ ...candidate, documents, main: documents.find(({ kind }) => !kind) ?? {} }] : [];
+  });
+  const manifests = subjects.flatMap((subject) => (subject.role === "worker" ? [] : manifestsOf(subject))).join("\n");
+  for (const subject of subjects) {
+    findings.push(...checks.flatMap((check) => check(subject)));
+    findings.push(...missingDependencies(subject, manifests), ...missingModules(subject, subject.extensions));
+  }
+  const unique = [...new Map(findings.map((finding) => [`${finding.path} ${finding.message}`, finding])).values()];
+  return {
+    problems: unique.filter(({ isWarning }) => !isWarning),
+    warnings: unique.filter(({ isWarning }) => isWarning).map(describe),
+  };
+}
+
+/** Returns a key for nodes with the same patches, whose configurations only differ in values such as their names. */
+function shapeOf({ role, patches }: Candidate): string {
+  const keysOnly = (_key: string, value: unknown) => (typeof value === "string" ? "" : value);
+  return [role, ...patches.map(({ path, content }) => path ?? JSON.stringify(content, keysOnly))].join("\n");
+}

@@ -1,0 +1,132 @@
+/**
+ * Patches for the link that has the node's addresses. Talos only merges entries with the same name, and applies all
+ * others to the link together with Orrery's.
+ * Source: github.com/siderolabs/talos, v1.13.9: `NetworkDeviceList.Merge` in pkg/machinery/config/types/v1alpha1.
+ */
+import { isIP } from "node:net";
+import type { NodePlan } from "../../../facts/facts.ts";
+import { canonicalAddress, contains, parseRange } from "../../../facts/ranges.ts";
+import { machinesOf } from "../../infrastructures.ts";
+import { isDeletion, isWritten, listAt, type Plain, settingAt } from "../stack-patches.ts";
+import type { Check, Finding, Subject } from "./subject.ts";
+
+const configured = "the link that Orrery already configures";
+
+export const nodeLink: Check = (subject) => {
+  const { node } = subject;
+  if (!node) return [];
+  const isOwn = (link: Plain) => isLinkOf(node, subject, link);
+  return subject.patches.filter(isWritten).flatMap(({ path, content }) => {
+    if (content.kind !== undefined) return documentFindings(path, content, isOwn, subject);
+    return listAt(content, "machine.network.interfaces").flatMap((link, index) => {
+      const place = `${path}.machine.network.interfaces[${index}]`;
+      if (isOwn(link)) return isDeletion(link) ? [cutOff(place)] : linkFindings(place, link, node, subject);
+      return ["bond", "bridge"].flatMap((kind) => {
+        const members = [
+          ...listAt<string>(link, `${kind}.interfaces`).map((name) => ({ interface: name })),
+          ...listAt(link, `${kind}.deviceSelectors`).map((deviceSelector) => ({ deviceSelector })),
+        ];
+        return members.some(isOwn) ? [enslaved(`${place}.${kind}`, node)] : [];
+      });
+    });
+  });
+};
+
+function linkFindings(place: string, link: Plain, node: NodePlan, subject: Subject): Finding[] {
+  const { nodeSubnets } = subject.addresses;
+  const addresses = listAt<unknown>(link, "addresses").flatMap((cidr, index) => {
+    const address = addressIn(cidr);
+    const isOther = address !== undefined && !node.addresses.map(canonicalAddress).includes(address);
+    const isInSubnet = isOther && nodeSubnets.some((subnet) => contains(parseRange(subnet.cidr), parseRange(address)));
+    return isInSubnet ? [secondAddress(`${place}.addresses[${index}]`, node)] : [];
+  });
+  const routes = listAt(link, "routes").flatMap(({ network, gateway, metric }, index): Finding[] => {
+    const address = addressIn(gateway);
+    const own = nodeSubnets.find((subnet) => address && isIP(subnet.gateway) === isIP(address))?.gateway;
+    const isDefault = [undefined, "", "0.0.0.0/0", "::/0"].includes(network as string);
+    if (!isDefault || !own || canonicalAddress(own) === address || (metric ?? 1024) !== 1024) return [];
+    const message = `is a second default route with the same metric on ${configured}`;
+    return [{ path: `${place}.routes[${index}]`, message, hint: "set network.gateways, or give it another metric" }];
+  });
+  return [
+    ...(link.ignore === true ? [cutOff(`${place}.ignore`)] : []),
+    ...(link.dhcp === true ? [dhcp(`${place}.dhcp`, node)] : []),
+    ...vipFindings(`${place}.vip`, settingAt(link, "vip.ip"), subject),
+    ...addresses,
+    ...routes,
+  ];
+}
+
+function documentFindings(path: string, document: Plain, isOwn: (link: Plain) => boolean, subject: Subject): Finding[] {
+  const { kind, name, link } = document;
+  const node = subject.node as NodePlan;
+  if (isDeletion(document)) return [];
+  if (kind === "DHCPv4Config" && isOwn({ interface: name })) return [dhcp(path, node)];
+  if (kind === "Layer2VIPConfig" && isOwn({ interface: link })) return vipFindings(`${path}.name`, name, subject);
+  if (kind === "LinkConfig" && isOwn({ interface: name })) {
+    const addresses = listAt(document, "addresses").map(({ address }) => address);
+    const routes = listAt(document, "routes").map((route) => ({ ...route, network: route.destination }));
+    return linkFindings(path, { addresses, routes }, node, subject);
+  }
+  const isParent = kind === "BondConfig" || kind === "BridgeConfig";
+  const hasOwn = isParent && listAt<string>(document, "links").some((member) => isOwn({ interface: member }));
+  return hasOwn ? [enslaved(`${path}.links`, node)] : [];
+}
+
+function vipFindings(path: string, vip: unknown, { addresses }: Subject): Finding[] {
+  const address = addressIn(vip);
+  if (address === undefined || address === addressIn(addresses.vip)) return [];
+  const message = `competes with the address of the Kubernetes API on ${configured}`;
+  return [{ path, value: vip, message, hint: "remove it from the patch and set network.vip" }];
+}
+
+function cutOff(path: string): Finding {
+  return {
+    path,
+    message: "removes the node's addresses, so that it could not be reached",
+    hint: "remove it from the patch",
+  };
+}
+
+function enslaved(path: string, { metal }: NodePlan): Finding {
+  const hint = metal ? "set its name as metal[].interface, and remove macAddress" : "use a link of networkDevices";
+  return { path, message: "contains the link with the node's addresses, so that it could not be reached", hint };
+}
+
+function dhcp(path: string, node: NodePlan): Finding {
+  return { ...secondAddress(path, node), message: `enables DHCP on ${configured} with static addresses` };
+}
+
+function secondAddress(path: string, { metal }: NodePlan): Finding {
+  const hint = `the kubelet and etcd can choose the wrong address; set ${metal ? "metal[]" : "overrides.<node>"}.addresses instead`;
+  return { path, message: `adds another address of the node subnet to ${configured}`, hint, isWarning: true };
+}
+
+function addressIn(value: unknown): string | undefined {
+  const [address = ""] = String(value).split("/");
+  return isIP(address) && !address.includes("%") ? canonicalAddress(address) : undefined;
+}
+
+/** Returns whether an entry certainly selects the link with the node's addresses. */
+function isLinkOf(node: NodePlan, { release }: Subject, { interface: name, deviceSelector }: Plain): boolean {
+  const { macAddress, metal, settings } = node;
+  if (typeof name === "string") {
+    const own = metal ? metal.interface : machinesOf(node).describe(node, release).networkInterface;
+    if (name === own || name === `enx${macAddress?.replaceAll(":", "")}`) return true;
+    // Without a name and a MAC address, Orrery configures all physical links.
+    return metal !== undefined && !own && !macAddress && /^(eth|en[opsx])[a-z0-9]+$/.test(name);
+  }
+  if (typeof deviceSelector !== "object" || deviceSelector === null) return false;
+  const { hardwareAddr, permanentAddr, physical, ...others } = deviceSelector as Plain;
+  const pattern = hardwareAddr ?? permanentAddr;
+  // A link with only a name can be a bond, which no selector of physical links matches.
+  if (physical === false || (metal?.interface && !macAddress)) return false;
+  if (pattern !== undefined) {
+    const expression = String(pattern)
+      .replace(/[^0-9a-f:*]/gi, "_")
+      .replace(/\*+/g, ".*");
+    return new RegExp(`^${expression}$`, "i").test(macAddress ?? "");
+  }
+  const hasOneLink = metal ? !macAddress : !settings.networkDevices?.length && !settings.pciDevices;
+  return Object.keys(others).length === 0 || hasOneLink;
+}

@@ -1,0 +1,60 @@
+/** What the checks of a generated configuration read and return. */
+
+import type { Release } from "../../../config/index.ts";
+import { joinPath, type Problem, pathOf } from "../../../config/problems.ts";
+import type { AddressPlan, NodePlan } from "../../../facts/facts.ts";
+import { documentId, isDeletion, type PlacedPatch, type Plain, settingAt } from "../stack-patches.ts";
+
+/** The configuration of a node, or of all nodes with one role in a downstream cluster. */
+export interface Subject {
+  role: NodePlan["role"];
+  /** @default unknown: Cluster API creates the machines */
+  node?: NodePlan;
+  /** All nodes of the cluster; empty if Cluster API creates them. */
+  nodes: readonly NodePlan[];
+  addresses: AddressPlan;
+  release: Release;
+  /** All patches in order, as they were written. */
+  patches: readonly PlacedPatch[];
+  /** Documents of the generated configuration. */
+  documents: readonly Plain[];
+  /** The document without a kind. */
+  main: Plain;
+}
+
+export interface Finding extends Problem {
+  /** True if the configuration can work with something that the plan does not know. @default false */
+  isWarning?: true;
+}
+
+export type Check = (subject: Subject) => Finding[];
+
+/**
+ * Returns a finding at the last patch of the stack file that sets a key; none if no patch sets it.
+ * @param document ID of the document. @default the main document
+ */
+export function findingAt(
+  { patches }: Pick<Subject, "patches">,
+  key: string | readonly PropertyKey[],
+  finding: Omit<Finding, "path">,
+  document = "",
+): Finding[] {
+  const keys = typeof key === "string" ? key.split(".") : key;
+  const patch = patches.findLast(({ path, content }) => {
+    const value = settingAt(content, keys);
+    return path !== undefined && documentId(content) === document && value !== undefined && !isDeletion(value);
+  });
+  if (patch?.path === undefined) return [];
+  return [{ path: patch.isDerived ? patch.path : joinPath(patch.path, pathOf(keys)), ...finding }];
+}
+
+/** Returns whether Orrery or an add-on sets a key of the main document. */
+export function isSetByOrrery({ patches }: Subject, key: string | readonly PropertyKey[]): boolean {
+  return patches.some(({ path, content }) => path === undefined && settingAt(content, key) !== undefined);
+}
+
+/** Returns the keys and values of an object; none for other values. */
+export function entriesAt(content: unknown, path: string): [string, unknown][] {
+  const value = settingAt(content, path);
+  return typeof value === "object" && value !== null ? Object.entries(value) : [];
+}

@@ -1,0 +1,92 @@
+/**
+ * Volumes that find no space on the system disk. Talos creates EPHEMERAL first, and by default with all free space.
+ * Source: github.com/siderolabs/talos, v1.13.9: internal/app/machined/pkg/controllers/block/internal/volumes.
+ */
+import type { NodePlan } from "../../../facts/facts.ts";
+import { documentId, listAt, type Plain, settingAt } from "../stack-patches.ts";
+import { entryPath } from "./files.ts";
+import { type Check, findingAt } from "./subject.ts";
+
+const selector = "provisioning.diskSelector.match";
+
+const example = "{ apiVersion: v1alpha1, kind: VolumeConfig, name: EPHEMERAL, provisioning: { maxSize: 40GiB } }";
+
+export const systemDiskVolumes: Check = (subject) => {
+  const { documents, node } = subject;
+  const volumes = volumesOnSystemDisk(documents, node);
+  if (isEphemeralUnlimited(documents, node)) {
+    const message = "gets no space on the system disk, because Talos first gives all of it to EPHEMERAL";
+    const hint = `set a size for EPHEMERAL with a patch: ${example}`;
+    return volumes.flatMap((volume) => findingAt(subject, selector, { message, hint }, documentId(volume)));
+  }
+  const diskGiB = node?.vm?.disks[0]?.sizeGiB;
+  const last = volumes.at(-1);
+  if (diskGiB === undefined || !last) return [];
+  const ephemeral = ephemeralOf(documents, node);
+  const sizes = [
+    settingAt(ephemeral, "provisioning.maxSize"),
+    ...volumes.map((each) => settingAt(each, "provisioning.minSize")),
+  ];
+  const neededGiB = sizes.reduce<number>((sum, size) => sum + gibOf(size, diskGiB), 0);
+  if (neededGiB < diskGiB) return [];
+  const message = `does not fit on the system disk of ${diskGiB} GiB: EPHEMERAL and the volumes need ${Math.round(neededGiB)} GiB`;
+  return findingAt(subject, selector, { message, hint: "raise diskGiB, or lower the sizes" }, documentId(last));
+};
+
+/** Returns the volumes that can only be partitions of the system disk. @param node @default its disks are unknown */
+export function volumesOnSystemDisk(documents: readonly Plain[], node?: NodePlan): Plain[] {
+  return documents.filter((document) => {
+    const { kind, volumeType = "partition" } = document;
+    const isPartition = /^(User|Raw|Swap)VolumeConfig$/.test(String(kind)) && volumeType === "partition";
+    return isPartition && selectsSystemDisk(String(settingAt(document, selector) ?? ""), node);
+  });
+}
+
+/** Returns whether EPHEMERAL takes all free space of the system disk. */
+export function isEphemeralUnlimited(documents: readonly Plain[], node?: NodePlan): boolean {
+  const ephemeral = ephemeralOf(documents, node);
+  return (
+    ephemeral !== undefined && [undefined, "100%"].includes(settingAt(ephemeral, "provisioning.maxSize") as string)
+  );
+}
+
+/** Returns the settings of EPHEMERAL; undefined if it is on another disk. */
+function ephemeralOf(documents: readonly Plain[], node?: NodePlan): Plain | undefined {
+  const ephemeral = documents.find((document) => documentId(document) === "VolumeConfig/EPHEMERAL") ?? {};
+  return selectsSystemDisk(String(settingAt(ephemeral, selector) ?? "system_disk"), node) ? ephemeral : undefined;
+}
+
+function selectsSystemDisk(match: string, node?: NodePlan): boolean {
+  if (/!\s*\(?\s*system_disk|system_disk\s*(==\s*false|!=\s*true)/.test(match)) return false;
+  const [, device] = match.match(/dev_path\s*==\s*["']([^"']+)/) ?? [];
+  const isNamed = /\bsystem_disk\b/.test(match) || (device !== undefined && device === node?.metal?.installDisk);
+  return hasOneDisk(node) || (isNamed && !match.includes("||"));
+}
+
+/** Devices that are passed through can be disks. */
+function hasOneDisk(node?: NodePlan): boolean {
+  return node?.vm?.disks.length === 1 && !node.gpu && !node.settings.pciDevices && !node.settings.usbDevices;
+}
+
+/** Parses a size such as `100GB`, `40GiB`, `50%` or `-10GiB`, which leaves that much of the disk; 0 for other values. */
+function gibOf(size: unknown, diskGiB: number): number {
+  const [, minus, count, unit = "", binary] = String(size).match(/^(-?)([\d.]+)\s*([kmgt%]?)(i?)b?$/i) ?? [];
+  if (count === undefined) return 0;
+  const bytes = Number(count) * (binary ? 1024 : 1000) ** " kmgt".indexOf(unit.toLowerCase() || " ");
+  const gib = unit === "%" ? (diskGiB * Number(count)) / 100 : bytes / 2 ** 30;
+  return minus ? diskGiB - gib : gib;
+}
+
+/** Talos does not boot if `machine.disks` names the disk that it is installed on, or one that does not exist. */
+export const partitionedDisks: Check = (subject) => {
+  const { vm, metal } = subject.node ?? {};
+  return listAt(subject.main, "machine.disks").flatMap(({ device }) => {
+    if (!hasOneDisk(subject.node) && device !== metal?.installDisk) return [];
+    return entryPath(subject, "machine.disks", (disk) => disk.device === device).map((place) => ({
+      path: `${place}.device`,
+      value: device,
+      message: `is not a data disk of ${subject.node?.name}, and the node would not boot`,
+      hint: vm ? "set dataDisksGiB and userVolumes instead" : "set userVolumes instead",
+    }));
+  });
+};

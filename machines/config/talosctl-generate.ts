@@ -1,0 +1,116 @@
+/** Generates and validates a machine configuration with `talosctl`, as the provider and the node will. */
+import { spawnSync } from "node:child_process";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { stringify } from "yaml";
+import { minorNumber, minorOf } from "../../config/compatibility.ts";
+import { secretReference } from "../../config/secret-text.ts";
+import { sha256 } from "../../io/checksums.ts";
+import { talosctlPath } from "../tools/required-tools.ts";
+import { toolEnvironment } from "../tools/run-tool.ts";
+import { providerTalos } from "./provider-documents.ts";
+import type { Plain } from "./stack-patches.ts";
+
+/** Inputs of a configuration, except for secrets and patches. */
+export interface Generation {
+  cluster: string;
+  endpoint: string;
+  role: "controlplane" | "worker";
+  /** Version that the node runs. */
+  talos: string;
+  /** Version whose format the configuration has. */
+  format: string;
+  kubernetes: string;
+}
+
+/** Has neither property if no suitable `talosctl` is installed, which `up` reports. */
+export interface Generated {
+  /** The configuration, with secrets that no cluster uses, and with {@link standInFor} each referenced secret. */
+  text?: string;
+  /** Why Talos rejects the patches or the configuration. */
+  error?: string;
+}
+
+// Cached because several plans in one process check the same configuration.
+const known = new Map<string, Generated>();
+let secrets: string | undefined;
+
+export function generate(generation: Generation, patches: readonly Plain[]): Generated {
+  const texts = patches.map(patchText);
+  const key = sha256(JSON.stringify([generation, texts]));
+  const result = known.get(key) ?? inFolder((folder) => generateIn(folder, generation, texts));
+  known.set(key, result);
+  return result;
+}
+
+/** Returns the text that `talosctl` gets for a patch. */
+export function patchText(patch: Plain): string {
+  const text = stringify(patch, { lineWidth: 0, aliasDuplicateObjects: false });
+  return text.replace(secretReference, (_, name) => standInFor(name));
+}
+
+/** Returns a value for a secret key that is valid as a password and as a key. */
+export function standInFor(name: string): string {
+  return Buffer.from(sha256(name).slice(0, 32)).toString("base64");
+}
+
+function generateIn(folder: string, generation: Generation, patches: string[]): Generated {
+  const { cluster, endpoint, role, talos, format, kubernetes } = generation;
+  // Without its own version, a node's configuration is validated by the version that generates it, and vice versa.
+  const installed = [providerTalos, talos]
+    .map((version) => talosctlPath(version))
+    .filter((path) => path !== "talosctl");
+  const [generator = "talosctl", validator = generator] = installed;
+  const isSuitable = () => installed.length > 0 || isSameMinor(talos);
+  const write = (name: string, text: string) => {
+    writeFileSync(join(folder, name), text, { mode: 0o600 });
+    return name;
+  };
+  // Later versions have an RSA key for service accounts, which takes seconds to generate.
+  if (!secrets && talosctl(generator, ["gen", "secrets", "--talos-version", "v1.6"], folder).status !== 0) return {};
+  secrets ??= readFileSync(join(folder, "secrets.yaml"), "utf8");
+  const flag = role === "worker" ? "--config-patch-worker" : "--config-patch-control-plane";
+  const args = [
+    ...["gen", "config", cluster, endpoint, "--with-secrets", write("secrets.yaml", secrets)],
+    ...["--output-types", role, "--output", "-", "--with-docs=false", "--with-examples=false"],
+    ...["--talos-version", minorNumber(format) > minorNumber(providerTalos) ? providerTalos : format],
+    ...["--kubernetes-version", kubernetes.replace(/^v/, "")],
+    ...patches.flatMap((patch, index) => [flag, `@${write(`patch-${index}.yaml`, patch)}`]),
+  ];
+  const generated = talosctl(generator, args, folder);
+  if (generated.status !== 0) return !generated.error && isSuitable() ? { error: generated.stderr } : {};
+  const text = generated.stdout;
+  const validated = talosctl(
+    validator,
+    ["validate", "--mode", "metal", "--config", write("machine.yaml", text)],
+    folder,
+  );
+  return validated.status === 0 || validated.error || !isSuitable() ? { text } : { text, error: validated.stderr };
+}
+
+function inFolder<T>(work: (folder: string) => T): T {
+  const folder = mkdtempSync(join(tmpdir(), "orrery-validate-"));
+  try {
+    return work(folder);
+  } finally {
+    rmSync(folder, { recursive: true, force: true });
+  }
+}
+
+function talosctl(program: string, args: string[], cwd?: string) {
+  return spawnSync(program, args, {
+    cwd,
+    encoding: "utf8",
+    timeout: 30_000,
+    maxBuffer: 2 ** 27,
+    env: toolEnvironment(),
+  });
+}
+
+/** Returns whether the `talosctl` on the PATH has the same minor version; others support other keys. */
+function isSameMinor(talos: string): boolean {
+  const { stdout } = talosctl("talosctl", ["version", "--client", "--short"]);
+  const [found = ""] = stdout?.match(/v\d+\.\d+\.\d+/) ?? [];
+  return minorOf(found) === minorOf(talos);
+}

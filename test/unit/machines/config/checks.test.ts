@@ -1,0 +1,294 @@
+// biome-ignore-all lint/suspicious/noTemplateCurlyInString: patches contain variables of other tools
+import assert from "node:assert/strict";
+import { document, findings, planned } from "./planned.ts";
+
+type Case = [patch: object, says: string[], value?: Record<string, unknown>];
+
+function check(cases: Case[]) {
+  for (const [patch, says, value] of cases) {
+    it(says[0] ?? `accepts ${JSON.stringify(patch)}`, () => assert.deepEqual(findings([patch].flat(), value), says));
+  }
+}
+
+const kubelet = (settings: object) => ({ machine: { kubelet: settings } });
+const files = (...list: object[]) => ({ machine: { files: list.map((file) => ({ content: "", ...file })) } });
+const fails = "so the kubelet would not start";
+
+describe("configurations that Talos validates, but cannot boot with", () => {
+  const config = "[0].machine.kubelet.extraConfig";
+  check([
+    [
+      files({ path: "/etc/cri/conf.d/30-more.part", op: "create" }),
+      [
+        '[0].machine.files[0].path: is a place where Talos cannot create files, and nodes would not boot (found "/etc/cri/conf.d/30-more.part", expected /etc/cri/conf.d/20-customization.part)',
+      ],
+    ],
+    [
+      files({ path: "/var/etc/a", op: "append" }),
+      [
+        '[0].machine.files[0].op: needs an existing file, so a new node would not boot (found "append", expected create)',
+      ],
+    ],
+    [
+      files({ path: "/etc/motd", op: "overwrite" }),
+      [
+        'warning: [0].machine.files[0].path: is not a file of Talos; nodes only boot if an extension provides it (found "/etc/motd")',
+      ],
+    ],
+    [
+      files(
+        { path: "/var/a", op: "create" },
+        { path: "/var/a", op: "append" },
+        { path: "/etc/nfsmount.conf", op: "overwrite" },
+      ),
+      [],
+    ],
+    [
+      kubelet({ extraMounts: [{ destination: "/data", source: "/mnt/data", type: "bind" }] }),
+      [
+        '[0].machine.kubelet.extraMounts[0].source: is a folder that Talos cannot create, and the kubelet would not start (found "/mnt/data", expected a folder below /var)',
+      ],
+    ],
+    [
+      kubelet({ extraConfig: { evictionSoft: { "memory.available": "1Gi" } } }),
+      [
+        `${config}.evictionSoft["memory.available"]: has no grace period, ${fails} (set evictionSoftGracePeriod for memory.available, for example to 1m30s)`,
+      ],
+    ],
+    [
+      [
+        kubelet({ extraConfig: { evictionSoft: { "memory.available": "1Gi" } } }),
+        kubelet({ extraArgs: { "eviction-soft-grace-period": "memory.available=1m" } }),
+      ],
+      [],
+    ],
+    [
+      kubelet({ extraArgs: { "eviction-hard": "memory.free<1Gi" } }),
+      [
+        `[0].machine.kubelet.extraArgs.eviction-hard: is not an eviction signal, ${fails} (found "memory.free", expected a signal such as memory.available, nodefs.available or imagefs.inodesFree)`,
+      ],
+    ],
+    [
+      kubelet({ extraConfig: { imageMaximumGCAge: "7d", maxPod: 200, podsPerCore: "10" } }),
+      [
+        `${config}.imageMaximumGCAge: is not valid, ${fails} (found "7d", expected a duration such as "90s" or "24h")`,
+        `${config}.maxPod: is not a setting of the kubelet, ${fails} (did you mean "maxPods" or "evictionMaxPodGracePeriod"?)`,
+        `${config}.podsPerCore: is not valid, ${fails} (found "10", expected a whole number without quotes)`,
+      ],
+    ],
+    [
+      kubelet({
+        extraConfig: { serializeImagePulls: true, imageGCHighThresholdPercent: 70, shutdownGracePeriod: "5s" },
+      }),
+      [
+        `${config}.serializeImagePulls: contradicts maxParallelImagePulls: 5, ${fails} (set maxParallelImagePulls to 1)`,
+        `${config}.imageGCHighThresholdPercent: leaves the low threshold of 80 not below the high threshold of 70, ${fails} (set both thresholds)`,
+        `${config}.shutdownGracePeriod: leaves critical pods 10s of a shutdown that takes 5s, ${fails} (set shutdownGracePeriod and shutdownGracePeriodCriticalPods)`,
+      ],
+    ],
+    [kubelet({ extraConfig: { serializeImagePulls: true, maxParallelImagePulls: 1, maxPods: 250 } }), []],
+    [
+      {
+        cluster: {
+          apiServer: { extraArgs: { "--event-ttl": "1h" } },
+          etcd: { extraArgs: { "data-dir": "/var/etcd" } },
+        },
+      },
+      [
+        "[0].cluster.apiServer.extraArgs.--event-ttl: gets two more dashes from Talos, so the API server would not start (write event-ttl)",
+        "[0].cluster.etcd.extraArgs.data-dir: is a flag that Talos sets itself, so etcd would not start (remove it from the patch)",
+      ],
+    ],
+    [
+      { machine: { disks: [{ device: "/dev/sdb", partitions: [{ mountpoint: "/var/mnt/data" }] }] } },
+      [
+        '[0].machine.disks[0].device: is not a data disk of solcp01, and the node would not boot (found "/dev/sdb"; set dataDisksGiB and userVolumes instead)',
+      ],
+    ],
+  ]);
+});
+
+describe("patches that need something else", () => {
+  const noDns = { cluster: { coreDNS: { disabled: true } } };
+  const rotation = kubelet({ extraArgs: { "rotate-server-certificates": true } });
+  check([
+    [
+      noDns,
+      [
+        "warning: [0].cluster.coreDNS.disabled: leaves the cluster without DNS (set coredns: true in addons, or remove it from the patch)",
+      ],
+    ],
+    [noDns, [], { addons: { coredns: true } }],
+    [
+      rotation,
+      [
+        "warning: [0].machine.kubelet.extraArgs.rotate-server-certificates: needs an approver of the kubelets' certificates; without one, kubectl logs and exec fail (set kubelet-csr-approver: true in addons)",
+      ],
+    ],
+    [kubelet({ extraConfig: { serverTLSBootstrap: true } }), [], { addons: { "kubelet-csr-approver": true } }],
+    [[rotation, { cluster: { extraManifests: ["https://example.net/cert-approver.yaml"] } }], []],
+    [
+      { cluster: { externalCloudProvider: { enabled: true } } },
+      [
+        "warning: [0].cluster.externalCloudProvider.enabled: taints each new node until a cloud controller manager initializes it, and add-ons wait for that (remove it, or add the controller to cluster.externalCloudProvider.manifests)",
+      ],
+    ],
+    [
+      { machine: { controlPlane: { scheduler: { disabled: true } } } },
+      [
+        "warning: [0].machine.controlPlane.scheduler.disabled: stops the scheduler, without which no new pod starts (remove it from the patch, unless another one runs)",
+      ],
+    ],
+    [
+      { machine: { kernel: { modules: [{ name: "nbd" }, { name: "zfs" }] } } },
+      [
+        "warning: [0].machine.kernel.modules: loads zfs, which is not part of Talos (add siderolabs/zfs to the extensions)",
+      ],
+    ],
+    [
+      kubelet({ skipNodeRegistration: true }),
+      ["[0].machine.kubelet.skipNodeRegistration: keeps the node out of Kubernetes (remove it from the patch)"],
+    ],
+  ]);
+});
+
+describe("ingress firewalls", () => {
+  const block = document("NetworkDefaultActionConfig", { ingress: "block" });
+  const rule = (name: string, ports: unknown[], ingress: object[] = [{ subnet: "192.168.1.0/24" }]) =>
+    document("NetworkRuleConfig", { name, portSelector: { ports, protocol: "tcp" }, ingress });
+  const nodes = { controlPlanes: { count: 3 }, workers: { wk: { count: 1 } } };
+  const closes = "closes TCP ports that the cluster needs on";
+  const hint =
+    '(found "block"; add a NetworkRuleConfig that allows them from 192.168.1.0/24, and the APIs also from where Orrery runs)';
+  const others = rule("others", ["2379-2380", 6443, "50000-50001"]);
+  check([
+    [
+      [block, rule("apid", [50000])],
+      [
+        `[0].ingress: ${closes} control planes: 2379 (etcd), 2380 (etcd peers), 6443 (Kubernetes API), 10250 (kubelet), 50001 (trustd) ${hint}`,
+        `[0].ingress: ${closes} workers: 10250 (kubelet) ${hint}`,
+      ],
+      nodes,
+    ],
+    [[block, others, rule("kubelet", [10250])], [], nodes],
+    [
+      [block, others, rule("kubelet", [10250], [{ subnet: "192.168.1.0/24", except: "192.168.1.12/32" }])],
+      [
+        `[0].ingress: ${closes} control planes: 10250 (kubelet) ${hint}`,
+        `[0].ingress: ${closes} workers: 10250 (kubelet) ${hint}`,
+      ],
+      nodes,
+    ],
+    [[block], [`[0].ingress: ${closes} control planes: 6443 (Kubernetes API), 50000 (Talos API) ${hint}`]],
+    [[block, rule("apis", [6443, 50000], [{ subnet: "10.0.0.0/8" }])], []],
+    [
+      rule("api", [6443], [{ subnet: "10.0.0.0/8" }]),
+      [
+        `[0].portSelector: ${closes} control planes: 6443 (Kubernetes API) (add the subnet 192.168.1.0/24 to its ingress)`,
+      ],
+      nodes,
+    ],
+  ]);
+});
+
+describe("volumes on the system disk", () => {
+  const controlPlanes = {
+    count: 1,
+    diskGiB: 200,
+    userVolumes: [{ name: "data", diskMatch: "system_disk", minSizeGiB: 100 }],
+  };
+  const ephemeral = (maxSize: string) => document("VolumeConfig", { name: "EPHEMERAL", provisioning: { maxSize } });
+  const noSpace =
+    "gets no space on the system disk, because Talos first gives all of it to EPHEMERAL (set a size for EPHEMERAL with a patch: { apiVersion: v1alpha1, kind: VolumeConfig, name: EPHEMERAL, provisioning: { maxSize: 40GiB } })";
+  const swap = document("SwapVolumeConfig", {
+    name: "swap",
+    provisioning: { diskSelector: { match: "disk.size > 1u * GB" }, minSize: "2GiB" },
+  });
+  check([
+    [[], [`controlPlanes.userVolumes[0]: ${noSpace}`], { controlPlanes }],
+    [ephemeral("60GiB"), [], { controlPlanes }],
+    [
+      ephemeral("75%"),
+      [
+        "controlPlanes.userVolumes[0]: does not fit on the system disk of 200 GiB: EPHEMERAL and the volumes need 250 GiB (raise diskGiB, or lower the sizes)",
+      ],
+      { controlPlanes },
+    ],
+    [swap, [`[0].provisioning.diskSelector.match: ${noSpace}`]],
+    [swap, [], { controlPlanes: { count: 1, dataDisksGiB: [10] } }],
+  ]);
+});
+
+describe("patches for the link of a node", () => {
+  const link = (entry: object) => ({ machine: { network: { interfaces: [entry] } } });
+  const place = "[0].machine.network.interfaces[0]";
+  const own = "the link that Orrery already configures";
+  const advice = "(the kubelet and etcd can choose the wrong address; set overrides.<node>.addresses instead)";
+  check([
+    [
+      link({ interface: "eth0", dhcp: true }),
+      [`warning: ${place}.dhcp: enables DHCP on ${own} with static addresses ${advice}`],
+    ],
+    [
+      document("DHCPv4Config", { name: "eth0" }),
+      [`warning: [0]: enables DHCP on ${own} with static addresses ${advice}`],
+    ],
+    [
+      link({ deviceSelector: { physical: true }, addresses: ["192.168.1.50/24"], vip: { ip: "192.168.1.9" } }),
+      [
+        `${place}.vip: competes with the address of the Kubernetes API on ${own} (found "192.168.1.9"; remove it from the patch and set network.vip)`,
+        `warning: ${place}.addresses[0]: adds another address of the node subnet to ${own} ${advice}`,
+      ],
+    ],
+    [
+      link({ deviceSelector: { hardwareAddr: "BC:24:11:*" }, routes: [{ network: "0.0.0.0/0", gateway: "192.168.1.2" }] }),
+      [
+        `${place}.routes[0]: is a second default route with the same metric on ${own} (set network.gateways, or give it another metric)`,
+      ],
+    ],
+    [
+      link({ interface: "br0", bridge: { interfaces: ["eth0"] } }),
+      [
+        `${place}.bridge: contains the link with the node's addresses, so that it could not be reached (use a link of networkDevices)`,
+      ],
+    ],
+    [
+      link({ interface: "eth0", vlans: [{ vlanId: 30 }], routes: [{ network: "10.0.0.0/8", gateway: "192.168.1.2" }] }),
+      [],
+    ],
+    [link({ interface: "eth1", dhcp: true }), []],
+  ]);
+
+  it("accepts the bond of a bare-metal machine", () => {
+    const patches = [link({ interface: "bond0", bond: { mode: "802.3ad", deviceSelectors: [{ physical: true }] } })];
+    const { problems, warnings } = planned({
+      metal: [{ role: "worker", suffix: 22, interface: "bond0", installDisk: "/dev/sda", patches }],
+    });
+    assert.deepEqual([...problems, ...warnings], []);
+  });
+});
+
+describe("variables in patches", () => {
+  const hint = "(write the value itself, or ${secret:<name>} for a secret key of the stack)";
+  const environment = (...list: string[]) =>
+    document("EnvironmentConfig", { variables: Object.fromEntries(list.map((value, index) => [`V${index}`, value])) });
+  check([
+    [
+      { cluster: { apiServer: { certSANs: ["k8s.${SECRET_DOMAIN}"] } } },
+      [`[0].cluster.apiServer.certSANs[0]: contains \${SECRET_DOMAIN}, which nothing replaces ${hint}`],
+    ],
+    [
+      environment("{{ .Node.Host }}", "$DOMAIN", "op://vault/item", "${secret:key}"),
+      ["{{ .Node.Host }}", "$DOMAIN", "op://"].map(
+        (found, index) => `[0].variables.V${index}: contains ${found}, which nothing replaces ${hint}`,
+      ),
+    ],
+    [
+      files(
+        { path: "/var/a", op: "create", content: "host ${HOST}" },
+        { path: "/var/b", op: "create", content: "#!/bin/sh\necho ${A}" },
+      ),
+      [`warning: [0].machine.files[0].content: contains \${HOST}, which reaches the node as it is ${hint}`],
+    ],
+  ]);
+});

@@ -1,0 +1,169 @@
+import assert from "node:assert/strict";
+import { parse } from "smol-toml";
+import { document, findings, generated } from "./planned.ts";
+
+const path = "/etc/cri/conf.d/20-customization.part";
+const file = (content: string, op = "create") => ({ machine: { files: [{ path, op, content }] } });
+const withPatches = (...patches: object[]) => generated({ machine: { patches } });
+const settingsOf = (content: string) => JSON.parse(JSON.stringify(parse(content)));
+
+describe("settings of containerd in patches", () => {
+  it("are merged into Orrery's file, and override its values", () => {
+    const { files } = withPatches(
+      file('[metrics]\n  address = "0.0.0.0:11234"\n'),
+      file(
+        '[plugins."io.containerd.cri.v1.images"]\ndiscard_unpacked_layers = true\nmax_concurrent_downloads = 6',
+        "append",
+      ),
+    ).machine;
+    assert.deepEqual(
+      files.map(({ op }: { op: string }) => op),
+      ["create"],
+    );
+    assert.deepEqual(settingsOf(files[0].content), {
+      metrics: { address: "0.0.0.0:11234" },
+      plugins: {
+        "io.containerd.cri.v1.images": { discard_unpacked_layers: true, max_concurrent_downloads: 6 },
+        "io.containerd.cri.v1.runtime": { device_ownership_from_security_context: true },
+      },
+    });
+    assert.match(files[0].content, /^max_concurrent_downloads = 6$/m);
+  });
+
+  it("change nothing if Orrery already sets them", () => {
+    const same = file('[plugins."io.containerd.cri.v1.images"]\ndiscard_unpacked_layers = false');
+    assert.deepEqual(withPatches(same).machine.files, withPatches().machine.files);
+  });
+
+  it("replace the file after it was deleted", () => {
+    const { files } = withPatches({ machine: { files: [{ path, $patch: "delete" }] } }, file("[metrics]\n")).machine;
+    assert.deepEqual(
+      files.map(({ content }: { content: string }) => content),
+      ["[metrics]\n"],
+    );
+  });
+
+  it("must be TOML", () => {
+    assert.deepEqual(findings([file("[metrics]\naddress: a")]), [
+      "[0].machine.files[0].content: is not valid TOML in line 2, and nodes would not boot",
+    ]);
+  });
+});
+
+describe("lists in patches", () => {
+  const servers = { machine: { network: { nameservers: ["192.168.1.53"] }, time: { servers: ["192.168.1.1"] } } };
+
+  it("replace the default name and time servers", () => {
+    const { network, time } = withPatches(servers).machine;
+    assert.deepEqual([network.nameservers, time.servers], [["192.168.1.53"], ["192.168.1.1"]]);
+  });
+
+  it("add to the servers of the cluster's own keys", () => {
+    const machine = { dnsServers: ["9.9.9.9"], ntpServers: ["192.168.1.1"], patches: [servers] };
+    const { network, time } = generated({ machine }).machine;
+    assert.deepEqual([network.nameservers, time.servers], [["9.9.9.9", "192.168.1.53"], ["192.168.1.1"]]);
+  });
+
+  it("do not double names, or the exemption that Talos generates", () => {
+    const configuration = { exemptions: { namespaces: ["kube-system", "storage"] } };
+    const { machine, cluster } = withPatches({
+      machine: { certSANs: ["192.168.1.10", "api.example.net"] },
+      cluster: { apiServer: { admissionControl: [{ name: "PodSecurity", configuration }] } },
+    });
+    assert.deepEqual(machine.certSANs, ["192.168.1.10", "api.example.net"]);
+    assert.deepEqual(cluster.apiServer.admissionControl[0].configuration.exemptions.namespaces, [
+      "kube-system",
+      "storage",
+    ]);
+  });
+
+  it("keep an entry whose earlier copy was deleted", () => {
+    const configuration = { exemptions: { namespaces: ["kube-system"] } };
+    const { cluster } = withPatches(
+      { cluster: { apiServer: { admissionControl: { $patch: "delete" } } } },
+      { cluster: { apiServer: { admissionControl: [{ name: "PodSecurity", configuration }] } } },
+    );
+    assert.deepEqual(cluster.apiServer.admissionControl, [{ name: "PodSecurity", configuration }]);
+  });
+
+  it("replace the mount of an add-on, and an earlier kernel module", () => {
+    const mount = { destination: "/var/lib/longhorn", type: "bind", source: "/var/mnt/data", options: ["bind"] };
+    const module = { name: "nbd", parameters: ["nbds_max=4"] };
+    const patches = [
+      { machine: { kernel: { modules: [{ name: "nbd" }, { name: "vfio" }] } } },
+      { machine: { kubelet: { extraMounts: [mount] }, kernel: { modules: [module] } } },
+    ];
+    const { kubelet, kernel } = generated({ addons: { longhorn: true }, machine: { patches } }).machine;
+    assert.deepEqual([kubelet.extraMounts, kernel.modules], [[mount], [{ name: "vfio" }, module]]);
+  });
+});
+
+describe("deletions in patches", () => {
+  const deletion = { machine: { kubelet: { extraArgs: { "rotate-server-certificates": { $patch: "delete" } } } } };
+  const hint = "(remove the deletion, or move it to the patches of the nodes that have the setting)";
+
+  it("remove what Talos generates", () => {
+    const controlPlanePatches = [{ cluster: { apiServer: { admissionControl: { $patch: "delete" } } } }];
+    assert.equal("admissionControl" in generated({ machine: { controlPlanePatches } }).cluster.apiServer, false);
+  });
+
+  it("are refused for a key that the configuration does not have", () => {
+    assert.deepEqual(findings([{ machine: { kubelet: { extraArgs: { "max-pods": "200" } } } }, deletion]), [
+      `[1]: Talos rejects it: cannot delete machine.kubelet.extraArgs.rotate-server-certificates, which is not in the configuration ${hint}`,
+    ]);
+  });
+
+  it("are accepted for a key of an add-on", () => {
+    assert.deepEqual(findings([deletion], { addons: { "kubelet-csr-approver": true } }), []);
+  });
+
+  it("are refused for a document that the configuration does not have", () => {
+    assert.deepEqual(findings([document("VolumeConfig", { name: "EPHEMERAL", $patch: "delete" })]), [
+      `[0]: Talos rejects it: cannot delete from a document that is not in the configuration ${hint}`,
+    ]);
+  });
+
+  it("are refused on workers for a key of control planes", () => {
+    const patch = { cluster: { apiServer: { admissionControl: { $patch: "delete" } } } };
+    assert.deepEqual(findings([patch], { workers: { wk: { count: 1 } } }), [
+      "[0]: Talos rejects it: cannot delete cluster.apiServer.admissionControl, which is not in the configuration (move it to machine.controlPlanePatches)",
+    ]);
+  });
+});
+
+describe("documents in patches", () => {
+  it("can be completed by a later patch, also next to an invalid one", () => {
+    const patches = [{}, { url: "tcp://192.168.1.2:514" }].map((part) =>
+      document("KmsgLogConfig", { name: "logs", ...part }),
+    );
+    assert.deepEqual(findings([...patches, {}, { machine: { nodeLabels: { a: "b c" } } }]), [
+      '[3]: Talos rejects it: invalid machine node labels; label value "b c" is invalid',
+    ]);
+  });
+
+  it("are checked together with those of Orrery", () => {
+    const encryption = { provider: "luks2", keys: [{ slot: 0, kms: { endpoint: "https://kms.example.net" } }] };
+    assert.deepEqual(
+      findings([document("VolumeConfig", { name: "STATE", encryption })], { machine: { diskEncryption: "nodeID" } }),
+      ["[0]: Talos rejects it: duplicate key slot 0 (set either machine.diskEncryption or a patch)"],
+    );
+  });
+
+  it("of Talos 1.14 are refused with the key to use", () => {
+    assert.deepEqual(findings([document("SysctlConfig", { params: { a: "1" } })], { release: "next" }), [
+      '[0].kind: is not supported: the Talos provider only reads documents of Talos 1.13 and earlier (found "SysctlConfig"; set machine.sysctls in a patch instead)',
+    ]);
+  });
+
+  it("are checked for a release with Talos 1.14", () => {
+    assert.deepEqual(findings([{ machine: { sysctl: {} } }], { release: "next" }), [
+      '[0].machine.sysctl: Talos rejects it: unknown key (did you mean "sysctls"?)',
+    ]);
+  });
+
+  it("are validated by the Talos version of the release", () => {
+    assert.deepEqual(findings([document("DummyLinkConfig", { name: "dummy0" })], { release: "old" }), [
+      '[0]: Talos rejects it: "DummyLinkConfig" "v1alpha1": not registered',
+    ]);
+  });
+});

@@ -1,0 +1,59 @@
+/** Plans clusters with patches, and generates their configurations with the real `talosctl`. */
+import assert from "node:assert/strict";
+import { parseAllDocuments } from "yaml";
+import { machineRequirements } from "../../../../catalogue/addon-plan.ts";
+import { describe } from "../../../../config/problems.ts";
+import { generationOf } from "../../../../machines/config/checks/index.ts";
+import { clusterPatches } from "../../../../machines/config/patches.ts";
+import { generate } from "../../../../machines/config/talosctl-generate.ts";
+import { checkCluster } from "../../../../stacks/plan/plan.ts";
+import { externalNetwork, testCluster, testShared } from "../../../support/site.ts";
+
+const extensions = [{ name: "siderolabs/iscsi-tools" }, { name: "siderolabs/util-linux-tools" }];
+const release = (talos: string, kubernetes: string, cilium: string) => ({
+  talos,
+  kubernetes,
+  cilium,
+  image: { source: "factory" },
+  extensions,
+});
+
+export const shared = testShared({
+  releases: {
+    stable: release("v1.13.9", "1.35.12", "1.19.11"),
+    old: release("v1.11.5", "1.32.10", "1.18.4"),
+    next: release("v1.14.1", "1.36.8", "1.20.5"),
+  },
+});
+
+/** Plans a cluster with one control plane, unless the value has other nodes. Paths are relative to the cluster. */
+export function planned(value: Record<string, unknown>) {
+  const config = testCluster({ network: externalNetwork, controlPlanes: { count: 1 }, workers: {}, ...value });
+  const { plan, problems } = checkCluster("sol", { shared, clusters: { sol: config } });
+  const lines = problems.map((problem) => describe(problem).replace("Pulumi.sol.yaml: orrery:cluster.", ""));
+  return { plan, problems: lines, warnings: plan?.patchWarnings ?? [] };
+}
+
+/** Returns the problems and warnings for patches of all nodes, without the path of the list. */
+export function findings(patches: object[], value: Record<string, unknown> = {}): string[] {
+  const { problems, warnings } = planned({ ...value, machine: { ...(value.machine as object), patches } });
+  return [...problems, ...warnings.map((text) => `warning: ${text}`)].map((text) =>
+    text.replace("machine.patches", ""),
+  );
+}
+
+/** Returns the main document of the first node, from the texts that the provider gets. */
+// biome-ignore lint/suspicious/noExplicitAny: tests read any part of it
+export function generated(value: Record<string, unknown>): any {
+  const { plan, problems } = planned(value);
+  assert.deepEqual(problems, []);
+  const [node] = plan?.facts.nodes ?? [];
+  assert.ok(plan && node);
+  const texts = clusterPatches({ ...plan, requirements: machineRequirements(plan.addons) })(node, "installer:v1");
+  const patches = texts.map((text) => parseAllDocuments(text)[0]?.toJS());
+  const { text = "", error } = generate(generationOf(plan.facts, node), patches);
+  assert.equal(error, undefined);
+  return parseAllDocuments(text)[0]?.toJS();
+}
+
+export const document = (kind: string, rest: object) => ({ apiVersion: "v1alpha1", kind, ...rest });
