@@ -1,6 +1,7 @@
 import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { writeAtomically } from "../../io/write-atomically.ts";
+import { migrate } from "./migrate.ts";
 import type { WorldState } from "./state.ts";
 
 export type Store = ReturnType<typeof openStore>;
@@ -80,6 +81,7 @@ function load(file: string): WorldState | undefined {
       `${file} has version ${state.version}, but this lab requires version 1; delete it to start with an empty lab`,
     );
   }
+  migrate(state);
   return state;
 }
 
