@@ -147,7 +147,7 @@ function imageProblems(release: Release, path: Path): Problem[] {
   });
 }
 
-/** Requires images with digests: the imager looks up none, tags can be moved, and extensions have all privileges on the nodes. */
+/** Requires images, because the imager looks up none. The stack `shared` warns of those without a digest. */
 function digestProblems(release: Release, path: Path): Problem[] {
   const official = release.extensions.map(({ image }, index) => ({ at: path("extensions", index, "image"), image }));
   const custom = release.customExtensions.flatMap(({ enabled, image }, index) =>
@@ -158,9 +158,9 @@ function digestProblems(release: Release, path: Path): Problem[] {
       const hint = "ghcr.io/siderolabs/extensions lists the images of each Talos version";
       return [{ path: at, message: "is missing; the imager needs it", hint }];
     }
-    if (/@sha256:[0-9a-f]{64}$/.test(image)) return [];
+    if (/^[^@]*(@sha256:[0-9a-f]{64})?$/.test(image)) return [];
     const hint = `append @ and the output of: crane digest ${image.replace(/@.*$/, "")}`;
-    return [{ path: at, value: image, message: "has no digest", hint }];
+    return [{ path: at, value: image, message: "has an invalid digest", hint }];
   });
 }
 

@@ -6,6 +6,7 @@ import { registerAllResources } from "./guards/whole-program.ts";
 import type { Outputs, ProgramOptions } from "./options.ts";
 import { checkCluster, problemsOfOthers, readSite } from "./plan/plan.ts";
 import { expectedSecrets } from "./plan/secrets.ts";
+import { readExistingImages } from "./read/existing-images.ts";
 import { readSecrets } from "./read/read-secrets.ts";
 import { omitSourcePositions } from "./source-positions.ts";
 import { replaceStructCodec } from "./struct-codec.ts";
@@ -22,7 +23,9 @@ export async function program(options: ProgramOptions): Promise<Outputs> {
   try {
     const site = options.files ?? readSite(stack, options.folder, options.env);
     files = site;
-    return await registerAllResources(() => guardedStack(stack, site, options));
+    return await registerAllResources(async () =>
+      guardedStack(stack, await readExistingImages(stack, site, options.folder), options),
+    );
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
     const others = files ? [...missingSecretsOf(stack, files), ...problemsOfOthers([stack], files)] : [];

@@ -1,4 +1,6 @@
 import { join, resolve } from "node:path";
+import { withExistingImages } from "../../components/talos-image/late-digests.ts";
+import type { SharedConfig } from "../../config/index.ts";
 import { checkStackFiles } from "../../config/load.ts";
 import { ConfigError } from "../../config/problems.ts";
 import { imagesFolder, pinnedImages } from "../../io/checksums.ts";
@@ -34,14 +36,17 @@ export interface Rendered extends Written {
 export function renderStack({ stack, to, takenBack = false }: RenderRequest, project: string): Rendered {
   const { shared, clusters, problems } = checkStackFiles(project);
   if (!shared || problems.length > 0) throw new ConfigError(problems);
-  const installers = pinnedImages(join(project, imagesFolder));
-  const { facts, addons, downstream, config } = planCluster(
-    stack,
-    { shared, clusters },
-    { installers, target: "repository" },
-  );
+  const images = join(project, imagesFolder);
   const folder = resolve(to);
-  const part = repositoryPart(facts, addons, downstream);
+  const planWith = (releases: SharedConfig) => {
+    const existing = { installers: pinnedImages(images), target: "repository" } as const;
+    const plan = planCluster(stack, { shared: releases, clusters }, existing);
+    return { ...plan, part: repositoryPart(plan.facts, plan.addons, plan.downstream) };
+  };
+  const earlier = Object.values(renderedAgain(folder, planWith(shared).part)).join();
+  // References of installers end with version and schematic.
+  const isInUse = (image: string) => earlier.includes(image.replace(/(-[0-9a-f]{12})-.*/, "$1"));
+  const { facts, addons, downstream, config, part } = planWith(withExistingImages(shared, images, isInUse));
   const before = manifestsOf(noLongerRendered(folder, part), part);
   rejectLosses(before, addons);
   rejectRemovedData(before, config, facts);

@@ -403,8 +403,7 @@ describe("parseShared", () => {
         ],
       }),
       says: [
-        'releases.stable.extensions[0].image: has no digest (found "ghcr.io/siderolabs/bird2:2.17.1"; append @ and the output of: crane digest ghcr.io/siderolabs/bird2:2.17.1)',
-        'releases.stable.customExtensions[0].image: has no digest (found "example.net/own:1@sha256:12"; append @ and the output of: crane digest example.net/own:1)',
+        'releases.stable.customExtensions[0].image: has an invalid digest (found "example.net/own:1@sha256:12"; append @ and the output of: crane digest example.net/own:1)',
       ],
     },
     {
