@@ -1,8 +1,9 @@
+import { ownExtensions, requestedExtensions } from "../machines/nodes/node-extensions.ts";
 import type { ClusterFacts, Need, NodePlan } from "./addon.ts";
 
 /**
  * Returns required Talos system extensions as needs that no add-on can provide. They are part of the release's image,
- * or of a bare-metal machine's own extensions.
+ * or of a node's own extensions.
  * @param names alternatives, one of which is enough: `["siderolabs/iscsi-tools"]`
  */
 export function missingExtensions(
@@ -10,23 +11,18 @@ export function missingExtensions(
   names: readonly (readonly string[])[],
   nodes: readonly NodePlan[] = all,
 ): Need[] {
-  const inRelease = release.extensions.map(({ name }) => name);
-  const onNode = ({ metal }: NodePlan) => [
-    ...(metal?.releaseExtensions === false ? [] : inRelease),
-    ...(metal?.extensions ?? []),
-  ];
-  const present = nodes.map((node) => new Set(onNode(node)));
+  const present = nodes.map((node) => new Set(requestedExtensions(release, node)));
   return names
     .filter((anyOf) => present.some((extensions) => !anyOf.some((name) => extensions.has(name))))
     .map((anyOf) => ({
       capability: `extension:${anyOf[0]}`,
-      otherwise: `add it to the extensions of the release (orrery:shared) or of the bare-metal machines`,
+      otherwise: "add it to `extensions` of the pools or nodes that need it, or of the release (orrery:shared)",
     }));
 }
 
 /**
- * Returns the nodes with GPUs of one vendor: VMs by their `gpu` override, bare-metal machines by the driver among their
- * extensions.
+ * Returns the nodes with GPUs of one vendor: VMs by their `gpu` override, bare-metal machines and VMs with `pciDevices`
+ * by the driver among their own extensions.
  * @param mappings PCI mappings of the vendor's GPUs; all mappings if undefined
  */
 export function gpuNodes(
@@ -34,7 +30,10 @@ export function gpuNodes(
   mappings: readonly string[] | undefined,
   drivers: readonly string[],
 ): NodePlan[] {
-  return nodes.filter(({ gpu, metal }) =>
-    gpu ? (mappings?.includes(gpu.mapping) ?? true) : metal?.extensions.some((name) => drivers.includes(name)),
-  );
+  const isOfVendor = (mapping: string) => mappings?.includes(mapping) ?? true;
+  return nodes.filter((node) => {
+    if (node.gpu && isOfVendor(node.gpu.mapping)) return true;
+    const canHaveGpu = node.metal !== undefined || node.settings.pciDevices?.some(isOfVendor);
+    return canHaveGpu && ownExtensions(node).some((name) => drivers.includes(name));
+  });
 }

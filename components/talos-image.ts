@@ -3,6 +3,7 @@ import { FileLegacy } from "@muhlba91/pulumi-proxmoxve/fileLegacy.js";
 import { Command } from "@pulumi/command/local/command.js";
 import * as pulumi from "@pulumi/pulumi";
 import { Schematic as SchematicResource } from "@pulumiverse/talos/imagefactory/schematic.js";
+import { Provider } from "@pulumiverse/talos/provider.js";
 import type { Release, SharedConfig } from "../config/index.ts";
 import type { PublishedImage } from "../facts/facts.ts";
 import type { ImageRecords } from "./talos-image/image-checksums.ts";
@@ -11,7 +12,7 @@ import {
   type ImagePlan,
   type MetalMachine,
   planImage,
-  planMetalInstallers,
+  planInstallers,
   unusableReason,
 } from "./talos-image/image-plan.ts";
 import { type ImagerBuild, imagerScript } from "./talos-image/imager.ts";
@@ -27,6 +28,8 @@ const sameFile = {
   ignoreChanges: ["nodeName", "url", "sourceFile", "checksum", "checksumAlgorithm"],
 };
 
+const publicFactory = "https://factory.talos.dev";
+
 export interface TalosImageArgs {
   /** Name of the release, for messages. */
   releaseName: string;
@@ -40,6 +43,8 @@ export interface TalosImageArgs {
   records?: ImageRecords;
   /** Bare-metal machines, which need their own installers; only for `use`. @default none */
   metal?: MetalMachine[];
+  /** VMs, which get their own installers if their extensions differ from the release; only for `use`. @default none */
+  vms?: MetalMachine[];
 }
 
 /**
@@ -54,6 +59,11 @@ export class TalosImage extends pulumi.ComponentResource {
   readonly ready: pulumi.Output<PublishedImage>;
   /** Installers of bare-metal machines by node name. */
   readonly metalInstallers: Record<string, pulumi.Input<string>>;
+  /** Installers of VMs whose extensions differ from the release, by node name. */
+  readonly vmInstallers: Record<string, pulumi.Input<string>>;
+
+  /** Provider for a private Image Factory. */
+  private readonly factory?: { host: string; provider: Provider };
 
   constructor(name: string, args: TalosImageArgs, opts?: pulumi.ComponentResourceOptions) {
     super("orrery:index:TalosImage", name, {}, opts);
@@ -61,14 +71,24 @@ export class TalosImage extends pulumi.ComponentResource {
 
     const reason = args.use === "use" ? unusableReason(args.releaseName, plan, args.published) : undefined;
     if (reason !== undefined) throw new pulumi.RunError(reason);
+    this.factory = this.connect(name, args.release);
     const made = args.use === "publish" ? this.publish(name, args, plan) : [];
-    const installers = this.publishForMetal(name, args);
+    const installers = this.publishInstallers(name, args);
 
     const installer = args.published?.installer ?? plan.published.installer;
     this.image = { ...plan.published, installer };
-    this.metalInstallers = installers.references;
+    this.metalInstallers = installers.of(args.metal);
+    this.vmInstallers = installers.of(args.vms);
     this.ready = pulumi.all([...made, ...installers.made]).apply(() => this.image);
     this.registerOutputs({});
+  }
+
+  /** The default provider registers schematics with the public factory. */
+  private connect(name: string, { image }: Release) {
+    const url = image.source === "factory" ? new URL(image.url) : undefined;
+    if (!url || url.origin === publicFactory) return undefined;
+    const host = url.host.replaceAll(":", "-");
+    return { host, provider: new Provider(`${name}-${host}`, { imageFactoryUrl: url.origin }, { parent: this }) };
   }
 
   private publish(name: string, args: TalosImageArgs, { locations, ...image }: ImagePlan): pulumi.Output<string>[] {
@@ -85,32 +105,38 @@ export class TalosImage extends pulumi.ComponentResource {
     return [build.id, ...this.upload(name, `${source.folder}/${plan.fileName}`, plan, build)];
   }
 
-  private publishForMetal(name: string, args: TalosImageArgs) {
-    const { release, metal = [], records } = args;
+  private publishInstallers(name: string, args: TalosImageArgs) {
+    const { release, metal = [], vms = [], records } = args;
     const references: Record<string, pulumi.Input<string>> = {};
     const made: pulumi.Output<string>[] = [];
-    for (const { name: image, schematic, id, reference, machines } of planMetalInstallers(release, metal)) {
+    for (const { name: image, schematic, id, platform, reference, machines } of planInstallers(release, metal, vms)) {
       const child = `${name}-${image}`;
       const source = release.image.source;
       const exists =
         source === "factory"
           ? this.register(child, schematic, id).made
-          : this.build(child, args, { schematic, platform: "metal", installer: reference }).id;
+          : this.build(child, args, { schematic, platform, installer: reference }).id;
       made.push(exists);
       const pin = async () => records?.pin(reference, source) ?? reference;
       // The digest is known once the installer exists. A preview requests none.
       const pinned = !records || records.isOffline() ? pin() : exists.apply(pin);
       for (const machine of machines) references[machine] = pinned;
     }
-    return { references, made };
+    const of = (machines: MetalMachine[] = []) => {
+      const names = new Set(machines.map((machine) => machine.name));
+      return Object.fromEntries(Object.entries(references).filter(([machine]) => names.has(machine)));
+    };
+    return { of, made };
   }
 
   /** Registers the schematic with the factory, and compares the returned ID with the one that all names contain. */
   private register(name: string, schematic: Schematic, id: string) {
+    const { host, provider } = this.factory ?? {};
     const resource = new SchematicResource(
-      `${name}-schematic`,
+      // Another factory needs another resource, because the provider only registers a schematic when it is created.
+      host ? `${name}-schematic-${host}` : `${name}-schematic`,
       { schematic: schematicYaml(schematic) },
-      { parent: this },
+      { parent: this, provider },
     );
     const made = resource.id.apply((answer) => {
       if (answer === id) return answer;

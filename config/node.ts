@@ -16,6 +16,12 @@ import {
   taint,
 } from "./values.ts";
 
+/** Name of an official extension. The Image Factory builds no image if the list of extensions contains an overlay. */
+export const officialExtensionName = extensionName.refine(
+  (name) => !name.startsWith("siderolabs/sbc-"),
+  "an extension, but this is an overlay: set metal[].overlay: { name: <board>, image: <this name> }",
+);
+
 /** Size of a data disk, in GiB. */
 const diskSize = z.number().int().min(1).max(65_536);
 
@@ -80,11 +86,20 @@ const machineSettings = z.strictObject({
    * @default false
    */
   watchdog: z.boolean().optional(),
+  /**
+   * Official extensions in addition to those of the release, such as `[siderolabs/iscsi-tools]`. Those of `nodes`, the pool
+   * and the node add up. A change upgrades the node.
+   */
+  extensions: z.array(officialExtensionName).optional(),
+  /** Extensions of the release or the pool to leave out, such as `[siderolabs/tailscale]`. */
+  excludedExtensions: z.array(z.string().min(1)).optional(),
+  /** Set it to false to leave out all extensions of the release. @default true */
+  releaseExtensions: z.boolean().optional(),
   /** Patches of the machine configuration and additional documents, applied last. */
   patches: z.array(patch).optional(),
 });
 
-/** Settings of nodes. Those of a node override those of its pool; patches and volumes add up. */
+/** Settings of nodes. Those of a node override those of its pool; patches, volumes and extensions add up. */
 export const nodeSettings = machineSettings.extend({
   /** CPU cores of the VM. @default 2 for control planes, 4 for workers */
   cores: z.number().int().min(1).max(512).optional(),
@@ -153,6 +168,28 @@ export const controlPlanes = nodeSettings.extend({
   hosts: z.array(z.string()).min(1).optional(),
 });
 
+/** Support for a single-board computer, as the Image Factory lists it. */
+const overlay = z.strictObject({
+  /** Board, such as `rpi_generic`. */
+  name: z.string().regex(/^[a-z0-9][a-z0-9_-]*$/, 'a board such as "rpi_generic"'),
+  /** Image of the overlay, such as `siderolabs/sbc-raspberrypi`. */
+  image: z.string().regex(/^[a-z0-9-]+\/[a-z0-9-]+$/, 'an overlay such as "siderolabs/sbc-raspberrypi"'),
+  /** Options of the overlay, such as `{ configTxtAppend: "dtoverlay=disable-bt" }`. */
+  options: z
+    .record(
+      z.string().regex(/^[a-z][a-zA-Z]+$/, 'an option such as "configTxtAppend"'),
+      // Other text has several spellings in YAML, and the ID of a schematic depends on them.
+      z
+        .string()
+        .regex(/^[!-~][ -~\n]*$/, "ASCII text that starts with a visible character")
+        .refine(
+          (text) => !/ $/m.test(text) && !text.endsWith("\n\n"),
+          "no spaces at the end of a line, and no empty line at the end",
+        ),
+    )
+    .optional(),
+});
+
 /** A bare-metal node. */
 export const metalNode = machineSettings.extend({
   /** Name of the node. @default derived from role and suffix */
@@ -192,10 +229,13 @@ export const metalNode = machineSettings.extend({
       })
       .refine((selector) => Object.keys(selector).length > 0, "at least one property of the disk"),
   ]),
-  /** Additional extensions of this machine. */
-  extensions: z.array(extensionName).default([]),
-  /** Set it to false to leave out the extensions of the release, for example if they are for VMs. @default true */
-  releaseExtensions: z.boolean().default(true),
+  /**
+   * Installs the system that is signed for Secure Boot. Choose it before the machine is installed.
+   * @default `image.secureBoot` of the release
+   */
+  secureBoot: z.boolean().optional(),
+  /** Overlay for a single-board computer, such as `{ name: rpi_generic, image: siderolabs/sbc-raspberrypi }`. */
+  overlay: overlay.optional(),
 });
 
 export type NodeSettings = z.output<typeof nodeSettings>;

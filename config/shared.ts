@@ -1,10 +1,10 @@
 import { z } from "zod";
+import { officialExtensionName } from "./node.ts";
 import {
   apiUrl,
   cidr,
   dnsLabel,
   dnsName,
-  extensionName,
   globalCidr,
   hostName,
   ipAddress,
@@ -18,7 +18,7 @@ import {
 
 const officialExtension = z.strictObject({
   /** Name in the official catalogue, such as `siderolabs/qemu-guest-agent`. */
-  name: extensionName,
+  name: officialExtensionName,
   /** Image reference with a digest, from the catalogue of this Talos version. Only the imager needs it. @default none */
   image: z.string().min(1).optional(),
 });
@@ -37,6 +37,11 @@ const factoryImage = z.strictObject({
   source: z.literal("factory"),
   /** Image Factory that registers the schematic. @default https://factory.talos.dev */
   url: urlWithoutPath("https://factory.talos.dev").default("https://factory.talos.dev"),
+  /**
+   * Uses the images that are signed for Secure Boot: `image: { source: factory, secureBoot: true }`. Choose it before a
+   * cluster is deployed. @default false
+   */
+  secureBoot: z.boolean().optional(),
 });
 
 const imagerImage = z.strictObject({

@@ -3,6 +3,7 @@
  * resource, so that a preview shows names, counts and addresses.
  */
 import type { BgpConfig, NodeSettings, Release } from "../config/index.ts";
+import type { NodeImage } from "./node-image.ts";
 
 export type Family = "ipv6" | "ipv4";
 
@@ -62,6 +63,8 @@ export interface NodePlan {
   /** Name of the pool; `cp` for control planes. */
   pool: string;
   suffix: number;
+  /** Key of a VM in `overrides`, if the VM has its own name. @default its name */
+  derivedName?: string;
   /** Addresses without prefix length, primary family first. */
   addresses: string[];
   /** The same with prefix length: `fd00:101::11/64`. */
@@ -86,6 +89,8 @@ export interface NodePlan {
   /** Other settings, merged from pool, role and node. */
   settings: NodeSettings;
   gpu?: { mapping: string; primary: boolean };
+  /** System that the node runs. @default that of the release, with the extensions of a bare-metal machine */
+  image?: NodeImage;
 }
 
 export interface VmPlan {
@@ -113,6 +118,8 @@ export interface PublishedImage {
   fileIds: Record<string, string>;
   /** Installers of bare-metal machines by node name; only in the outputs of cluster stacks. */
   metalInstallers?: Record<string, string>;
+  /** The same for VMs whose extensions differ from the release. */
+  vmInstallers?: Record<string, string>;
 }
 
 /** Outputs of the stack `shared` for cluster stacks. */
@@ -168,6 +175,14 @@ export interface DeployedNode {
   disks?: VmPlan["disks"];
   /** Mappings of PCI devices whose firmware the VM does not see. */
   withoutFirmware?: string[];
+  /** Mappings of all PCI devices of the VM. */
+  pciMappings?: string[];
+  /** MAC address of the VM's first network device, in lower case. */
+  macAddress?: string;
+  /** Image since the last `up` that has started. @default unknown */
+  image?: NodeImage;
+  /** Cluster ID and suffix since the last `up` that has started. @default those in the VM ID */
+  number?: { clusterId: number; suffix: number };
   /** Network of the VM's first network device. */
   network?: Pick<AddressPlan, "bridge" | "vlanId">;
   /** IPv4 gateway of the VM's cloud-init drive. */

@@ -1,6 +1,9 @@
 import { schematicId, schematicOf } from "../components/talos-image/schematic.ts";
 import type { ClusterConfig, Release, SharedConfig } from "../config/index.ts";
+import type { NodePlan } from "../facts/facts.ts";
+import { ownExtensions } from "../machines/nodes/node-extensions.ts";
 import { planNodes } from "../machines/nodes/node-plan.ts";
+import { loadedModules, userPatches } from "../machines/nodes/node-provisions.ts";
 import { planAddresses } from "../stacks/plan/network/addresses.ts";
 import type { HostState, ProxmoxState } from "./proxmox/state.ts";
 import type { MachineHardware } from "./talos/interface.ts";
@@ -94,7 +97,8 @@ function metalOf(stack: string, config: ClusterConfig, shared: SharedConfig): Ma
   const release = shared.releases[config.release];
   if (!release || config.metal.length === 0) return [];
   const { plan } = planAddresses(config, shared, stack);
-  return planNodes(config, shared, plan).nodes.flatMap(({ metal, macAddress, suffix }): MachineHardware[] => {
+  return planNodes(config, shared, plan).nodes.flatMap((node): MachineHardware[] => {
+    const { metal, macAddress, suffix } = node;
     if (!metal) return [];
     const mac = macAddress ?? generatedMac(config.id, suffix);
     const disk = typeof metal.installDisk === "string" ? metal.installDisk.replace(/^\/dev\//, "") : "nvme0n1";
@@ -106,6 +110,7 @@ function metalOf(stack: string, config: ClusterConfig, shared: SharedConfig): Ma
         memoryMiB: 65_536,
         disks: [{ name: disk, sizeGiB: 960 }],
         addresses: [metal.maintenanceAddress],
+        devices: metalDevices(config, node),
         bootImage: {
           talosVersion: release.talos,
           schematic: schematicId(schematicOf(release, metal)),
@@ -114,6 +119,14 @@ function metalOf(stack: string, config: ClusterConfig, shared: SharedConfig): Ma
       },
     ];
   });
+}
+
+/** A machine has the devices whose drivers its stack file names. */
+function metalDevices(config: ClusterConfig, node: NodePlan): string[] {
+  const modules = loadedModules(userPatches(config, node).map(({ patch }) => patch));
+  const hasGpu = [...ownExtensions(node), ...modules].some((name) => name.includes("nvidia"));
+  const isVm = node.metal?.extensions.includes("siderolabs/qemu-guest-agent");
+  return [...(hasGpu ? ["10de:2504"] : []), ...(isVm ? ["org.qemu.guest_agent.0"] : [])];
 }
 
 function generatedMac(clusterId: number, suffix: number): string {

@@ -1,5 +1,6 @@
 import type { Release, SharedConfig } from "../../config/index.ts";
-import type { PublishedImage } from "../../facts/facts.ts";
+import type { NodePlan, PublishedImage } from "../../facts/facts.ts";
+import { ownExtensions, releaseExtensions } from "../../machines/nodes/node-extensions.ts";
 import { imageFileName, imageName, installerReference, withoutDigest } from "./image-names.ts";
 import { type ImageLocation, imageLocations } from "./locations.ts";
 import { type MachineExtensions, type Schematic, schematicId, schematicOf } from "./schematic.ts";
@@ -13,8 +14,11 @@ export interface ImagePlan {
   published: PublishedImage;
 }
 
+/** A machine with its own installer. */
 export interface MetalMachine extends MachineExtensions {
   name: string;
+  /** @default that of the release */
+  secureBoot?: boolean;
 }
 
 export function planImage(release: Release, proxmox: SharedConfig["proxmox"]): ImagePlan {
@@ -30,16 +34,70 @@ export function planImage(release: Release, proxmox: SharedConfig["proxmox"]): I
   return { name: imageName(release, id), schematic, fileName, locations, published };
 }
 
-/** Returns the installers of bare-metal machines. Machines with the same extensions share one. */
-export function planMetalInstallers(release: Release, machines: MetalMachine[]) {
-  const groups = Map.groupBy(machines, (machine) => schematicId(schematicOf(release, machine)));
-  return [...groups].map(([id, group]) => ({
-    name: imageName({ ...release, platform: "metal" }, id),
-    schematic: schematicOf(release, group[0]),
+/** Returns the differences between a node's image and that of its release. */
+export function installedMachine(release: Release, node: NodePlan): MetalMachine {
+  const { name, image, metal } = node;
+  if (!image) return { name, extensions: metal?.extensions ?? [], releaseExtensions: metal?.releaseExtensions };
+  return {
+    name,
+    extensions: ownExtensions(node).filter((extension) => image.extensions.includes(extension)),
+    excludedExtensions: releaseExtensions(release).filter((extension) => !image.extensions.includes(extension)),
+    secureBoot: image.secureBoot === true,
+    overlay: image.overlay,
+  };
+}
+
+/** Returns the reference of a node's installer, without digest. */
+export function installerOf(release: Release, node: NodePlan): string {
+  return planInstaller(release, installedMachine(release, node), node.metal ? "metal" : release.platform).reference;
+}
+
+/** Returns the installers of bare-metal machines. Machines with the same image share one. */
+export function planMetalInstallers(release: Release, machines: MetalMachine[]): InstallerPlan[] {
+  return planInstallers(release, machines, []);
+}
+
+export interface InstallerPlan {
+  name: string;
+  schematic: Schematic;
+  id: string;
+  platform: Release["platform"];
+  reference: string;
+  machines: string[];
+}
+
+/**
+ * Returns the installers that a cluster needs in addition to the published one. A VM boots the ISO of its release, whose
+ * extensions do not matter in maintenance mode, and installs its own image.
+ */
+export function planInstallers(release: Release, metal: MetalMachine[], vms: MetalMachine[]): InstallerPlan[] {
+  const published = installerReference(release, schematicId(schematicOf(release)));
+  const all = [
+    ...metal.map((machine) => planInstaller(release, machine, "metal")),
+    ...vms
+      .map((machine) => planInstaller(release, machine, release.platform))
+      .filter(({ reference }) => reference !== published),
+  ];
+  return [...Map.groupBy(all, ({ reference }) => reference).values()].flatMap((group) =>
+    group.slice(0, 1).map((first) => ({ ...first, machines: group.flatMap(({ machines }) => machines) })),
+  );
+}
+
+function planInstaller(release: Release, machine: MetalMachine, platform: Release["platform"]): InstallerPlan {
+  const { secureBoot } = machine;
+  const isOwn = release.image.source === "factory" && secureBoot !== undefined;
+  const variant = isOwn ? { ...release, image: { ...release.image, secureBoot } } : release;
+  const schematic = schematicOf(release, machine);
+  const id = schematicId(schematic);
+  const reference = installerReference(variant, id, platform);
+  return {
+    name: imageName({ ...variant, platform }, id),
+    schematic,
     id,
-    reference: installerReference(release, id, "metal"),
-    machines: group.map(({ name }) => name),
-  }));
+    platform,
+    reference,
+    machines: [machine.name],
+  };
 }
 
 const remedy = "run: pulumi up -s shared";

@@ -1,5 +1,6 @@
 /** Content of a boot image in addition to plain Talos, and the ID that identifies it. */
 import type { Release } from "../../config/index.ts";
+import type { Overlay } from "../../facts/node-image.ts";
 import { sha256 } from "../../io/checksums.ts";
 
 export interface Schematic {
@@ -8,6 +9,8 @@ export interface Schematic {
   officialExtensions: string[];
   /** Sorted image references; only for the imager, which needs full references. */
   extensionImages: string[];
+  /** Only for an Image Factory. @default none */
+  overlay?: Overlay;
 }
 
 export interface MachineExtensions {
@@ -15,19 +18,24 @@ export interface MachineExtensions {
   extensions: string[];
   /** Whether to include the extensions of the release. @default true */
   releaseExtensions?: boolean;
+  /** Extensions of the release to leave out. @default none */
+  excludedExtensions?: string[];
+  /** @default none */
+  overlay?: Overlay;
 }
 
 export function schematicOf(
   release: Release,
-  { extensions, releaseExtensions = true }: MachineExtensions = { extensions: [] },
+  { extensions, releaseExtensions = true, excludedExtensions = [], overlay }: MachineExtensions = { extensions: [] },
 ): Schematic {
   const extraKernelArguments = release.kernelArguments;
-  const [official, enabled] = releaseExtensions
-    ? [release.extensions, release.customExtensions.filter((extension) => extension.enabled)]
-    : [[], []];
+  const isInherited = ({ name }: { name: string }) => releaseExtensions && !excludedExtensions.includes(name);
+  const official = release.extensions.filter(isInherited);
+  const enabled = release.customExtensions.filter((extension) => extension.enabled && isInherited(extension));
   if (release.image.source === "factory") {
     const names = official.map((extension) => extension.name);
-    return { extraKernelArguments, officialExtensions: unique([...names, ...extensions]), extensionImages: [] };
+    const officialExtensions = unique([...names, ...extensions]);
+    return { extraKernelArguments, officialExtensions, extensionImages: [], ...(overlay ? { overlay } : {}) };
   }
   const own = [...release.extensions, ...release.customExtensions].filter(({ name }) => extensions.includes(name));
   const images = [...official, ...enabled, ...own].flatMap(({ image }) => image ?? []);
@@ -50,7 +58,21 @@ export function schematicYaml(schematic: Schematic): string {
     ...(extensions.length > 0 ? ["    systemExtensions:", ...extensions] : []),
   ];
   const lines = customization.length > 0 ? ["customization:", ...customization] : ["customization: {}"];
-  return `${lines.join("\n")}\n`;
+  return `${[...overlayLines(schematic.overlay), ...lines].join("\n")}\n`;
+}
+
+function overlayLines(overlay: Overlay | undefined): string[] {
+  if (!overlay) return [];
+  const options = Object.entries(overlay.options ?? {})
+    .sort(([a], [b]) => (a < b ? -1 : 1))
+    .flatMap(([key, value]) => {
+      const start = `        ${scalar(key)}: `;
+      if (!value.includes("\n")) return start + scalar(value);
+      const lines = value.replace(/\n$/, "").split("\n");
+      return [start + (value.endsWith("\n") ? "|" : "|-"), ...lines.map((line) => line && " ".repeat(12) + line)];
+    });
+  const names = [`    image: ${scalar(overlay.image)}`, `    name: ${scalar(overlay.name)}`];
+  return ["overlay:", ...names, ...(options.length > 0 ? ["    options:", ...options] : [])];
 }
 
 /** Returns the SHA-256 of the canonical YAML: the ID that an Image Factory would assign. */

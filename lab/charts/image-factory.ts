@@ -2,7 +2,7 @@
 import type { World } from "../world/world.ts";
 
 const iso = /^https:\/\/[^/]+\/image\/([0-9a-f]{64})\/v[^/]+\/[^/]+\.iso$/;
-const installer = /^https:\/\/[^/]+\/v2\/[a-z]+-installer\/([0-9a-f]{64})\/manifests\/v[^/]+$/;
+const installer = /^https:\/\/[^/]+\/v2\/[a-z]+-installer(?:-secureboot)?\/([0-9a-f]{64})\/manifests\/v[^/]+$/;
 
 /** Returns the schematic of a boot image or of an installer's manifest; undefined for other URLs. */
 export function schematicOfUrl(url: string): string | undefined {
@@ -15,12 +15,14 @@ export function isImager(url: string): boolean {
 }
 
 /**
- * Returns whether the schematic was registered, without which there is no image.
+ * Returns whether the schematic was registered, without which there is no image. Overlays are not official
+ * extensions: the factory registers such a schematic, but builds nothing from it.
  *
  * Source: github.com/siderolabs/image-factory, internal/frontend/http: image.go and registry.go get the schematic first.
  */
 export function isRegistered(world: World, schematic: string): boolean {
-  return schematic in (world.state.parts.talos?.schematics ?? {});
+  const content = world.state.parts.talos?.schematics[schematic];
+  return content !== undefined && !content.includes("- siderolabs/sbc-");
 }
 
 /** Returns the content of a URL, which is always the same. */

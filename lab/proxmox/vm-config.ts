@@ -41,8 +41,15 @@ export function detectedHardware(dataCenter: DataCenter, vm: VmState): MachineHa
     memoryMiB: memory?.dedicated ?? 512,
     disks: disks.map((disk, index) => ({ name: diskName(disk, index), sizeGiB: disk.size })),
     addresses: cloudInitAddresses(config),
+    devices: [...(config.agent?.enabled ? ["org.qemu.guest_agent.0"] : []), ...pciIds(dataCenter, vm)],
     bootImage: bootImageOf(dataCenter, vm),
   };
+}
+
+function pciIds({ state }: DataCenter, { config, host }: VmState): string[] {
+  return (config.hostpcis ?? []).flatMap(({ mapping }: Properties) =>
+    (state.pciMappings[mapping]?.maps ?? []).flatMap(({ node, id }: Properties) => (node === host ? String(id) : [])),
+  );
 }
 
 function order(disk: Properties): number {

@@ -39,6 +39,10 @@ export function factsOf(text: string, fallbackName: string, keep: (certificate: 
     extensionServices: documents
       .filter((document) => document.kind === "ExtensionServiceConfig")
       .map((document) => String(document.name)),
+    kernelModules: [
+      ...(machine.kernel?.modules ?? []),
+      ...documents.filter((document) => document.kind === "KernelModuleConfig"),
+    ].map(({ name }: Yaml) => String(name)),
     encryptedVolumes: documents
       .filter((document) => document.kind === "VolumeConfig" && document.encryption !== undefined)
       .map((document) => String(document.name))

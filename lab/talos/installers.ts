@@ -1,10 +1,11 @@
+import { isRegistered } from "../charts/image-factory.ts";
 import type { World } from "../world/world.ts";
 import { talosVersionOfImage } from "./configuration.ts";
 import { TalosError } from "./errors.ts";
 import type { Installation, Machine, TalosPart } from "./state.ts";
 
 /** Installer of an Image Factory: `factory.talos.dev/nocloud-installer/<schematic>:v1.12.0`. */
-const factoryInstaller = /\/(?<platform>nocloud|metal)-installer\/(?<schematic>[0-9a-f]{64}):/;
+const factoryInstaller = /\/(?<platform>nocloud|metal)-installer(?:-secureboot)?\/(?<schematic>[0-9a-f]{64}):/;
 
 /** Schematic of an installer; undefined if no Image Factory has built it. */
 export function schematicOfInstaller(image: string): string | undefined {
@@ -15,13 +16,13 @@ export function schematicOfInstaller(image: string): string | undefined {
  * Pulls an installer and returns the system that it writes.
  * @throws TalosError if the registry does not have it
  */
-export function pullInstaller(world: World, part: TalosPart, { installed }: Machine, image: string): Installation {
+export function pullInstaller(world: World, _part: TalosPart, { installed }: Machine, image: string): Installation {
   const { platform, schematic } = image.match(factoryInstaller)?.groups ?? {};
   const talosVersion = talosVersionOfImage(image);
   const [reference = "", digest] = image.split("@");
   const pushed = world.part("registries", () => ({}))[reference];
   const isAvailable = schematic
-    ? part.schematics[schematic] !== undefined
+    ? isRegistered(world, schematic)
     : pushed !== undefined && (digest ?? pushed) === pushed;
   if (!talosVersion || !isAvailable) {
     throw new TalosError("Unknown", `error validating installer image "${image}": failed to pull image: not found`);

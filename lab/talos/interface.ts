@@ -11,6 +11,8 @@ export interface MachineHardware {
   memoryMiB: number;
   /** Device names and sizes: `sda`, 40. */
   disks: { name: string; sizeGiB: number }[];
+  /** IDs of PCI devices, such as `10de:2504`, and names of ports to the hypervisor. @default none */
+  devices?: string[];
   /** @default eth0 */
   networkInterface?: string;
   /** Addresses in maintenance mode, without prefix lengths: from cloud-init or DHCP. */

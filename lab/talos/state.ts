@@ -30,6 +30,8 @@ export interface ConfigurationFacts extends Pick<RunningNode, "role" | "kubeletV
   externalCni: boolean;
   /** Names of configured extension services. */
   extensionServices: string[];
+  /** Kernel modules to load. @default none */
+  kernelModules?: string[];
   /** Names of system volumes to encrypt. @default none */
   encryptedVolumes?: string[];
 }

@@ -1,4 +1,4 @@
-import type { ClusterConfig, Release, SharedConfig } from "../../config/index.ts";
+import type { ClusterConfig, SharedConfig } from "../../config/index.ts";
 import { type Problem, problemIf, uniqueByPath } from "../../config/problems.ts";
 import { storageProblem } from "../../config/shared-rules.ts";
 import { either, suggestion } from "../../config/suggest.ts";
@@ -8,6 +8,7 @@ import { patchProblems } from "../config/patch-problems.ts";
 import { sysctlProblems } from "../config/reserved-settings.ts";
 import { addressProblems, planNodeAddresses, smallSubnetProblems } from "./node-addresses.ts";
 import { sharedDeviceProblems } from "./node-devices.ts";
+import { extensionProblems } from "./node-extensions.ts";
 import { restrictedLabelProblems, taintProblems } from "./node-labels.ts";
 import { inRange, type Member, planMembers } from "./node-members.ts";
 import {
@@ -54,6 +55,7 @@ export function planNodes(
     ...sharedDeviceProblems(virtual, config, shared.proxmox),
     ...settingsProblems(config, shared, members),
     ...uniqueByPath(nodes.flatMap((node) => smallSubnetProblems(config, node))),
+    ...extensionProblems(config, shared.releases[config.release]),
     ...volumeSizeProblems(config, nodes),
     ...overrideProblems(config, members),
     ...capacityProblems(nodes, addresses),
@@ -74,7 +76,6 @@ function planNode(member: Member, config: ClusterConfig, shared: SharedConfig, p
     const allowed = 'the name of its network interface, such as "enp1s0"';
     problems.push({ path: member.path.replace(/suffix$/, "interface"), message, allowed });
   }
-  if (metal) problems.push(...extensionProblems(member, metal.extensions, shared.releases[config.release]));
   const node: NodePlan = {
     name,
     role,
@@ -91,8 +92,8 @@ function planNode(member: Member, config: ClusterConfig, shared: SharedConfig, p
     node.metal = {
       maintenanceAddress: metal.maintenanceAddress ?? addresses[0] ?? "",
       installDisk: metal.installDisk,
-      extensions: metal.extensions,
-      ...(metal.releaseExtensions ? {} : { releaseExtensions: false }),
+      extensions: metal.extensions ?? [],
+      ...(settings.releaseExtensions === false ? { releaseExtensions: false } : {}),
       ...(metal.interface ? { interface: metal.interface } : {}),
     };
   } else if (placement.host) {
@@ -106,20 +107,6 @@ function planNode(member: Member, config: ClusterConfig, shared: SharedConfig, p
     if (override?.gpu) node.gpu = override.gpu;
   }
   return { member, node, problems };
-}
-
-/** Returns the extensions of a bare-metal machine that have no image, which the imager needs. */
-function extensionProblems(member: Member, extensions: readonly string[], release?: Release): Problem[] {
-  if (release?.image.source !== "imager") return [];
-  const known = [...release.extensions, ...release.customExtensions].map(({ name }) => name);
-  return extensions.flatMap((name, index) =>
-    problemIf(!known.includes(name), {
-      path: member.path.replace(/suffix$/, `extensions[${index}]`),
-      value: name,
-      message: "has no image, which the imager needs",
-      hint: "add it to customExtensions of the release; with enabled: false, other machines do not get it",
-    }),
-  );
 }
 
 function addressPath(member: Member): string {

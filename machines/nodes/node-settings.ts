@@ -77,8 +77,8 @@ export function settingsPlaces(
 const keys = Object.keys(nodeSettings.shape) as (keyof NodeSettings)[];
 
 /**
- * Merges settings from general to specific. Later values take precedence; records are merged by key. Patches and user
- * volumes are combined, and a volume replaces an earlier one with the same name. Ignores keys of pools, overrides and
+ * Merges settings from general to specific. Later values take precedence; records are merged by key. Patches, extensions and
+ * user volumes are combined, and a volume replaces an earlier one with the same name. Ignores keys of pools, overrides and
  * bare-metal nodes that are not settings of nodes.
  */
 export function mergeSettings(...layers: readonly NodeSettings[]): NodeSettings {
@@ -94,7 +94,18 @@ export function mergeSettings(...layers: readonly NodeSettings[]): NodeSettings 
   if (patches.length > 0) merged.patches = patches;
   const volumes = layers.flatMap((layer) => layer.userVolumes ?? []);
   if (volumes.length > 0) merged.userVolumes = [...new Map(volumes.map((volume) => [volume.name, volume])).values()];
-  return merged;
+  return { ...merged, ...mergeExtensions(layers) };
+}
+
+/** The most specific setting that names an extension decides whether the node gets it. */
+function mergeExtensions(layers: readonly NodeSettings[]): NodeSettings {
+  const wanted = new Map<string, boolean>();
+  for (const { extensions = [], excludedExtensions = [] } of layers) {
+    for (const name of excludedExtensions) wanted.set(name, false);
+    for (const name of extensions) wanted.set(name, true);
+  }
+  const names = (isWanted: boolean) => [...wanted.keys()].filter((name) => wanted.get(name) === isWanted);
+  return wanted.size === 0 ? {} : { extensions: names(true), excludedExtensions: names(false) };
 }
 
 export function sizesOf(settings: NodeSettings, role: Role) {

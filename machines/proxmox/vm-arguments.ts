@@ -2,24 +2,28 @@ import type { VmLegacyArgs } from "@muhlba91/pulumi-proxmoxve/vmLegacy.js";
 import type { Release } from "../../config/index.ts";
 import { additionalMacAddress } from "../../facts/addressing.ts";
 import type { ClusterFacts, NodePlan, VmPlan } from "../../facts/facts.ts";
+import type { NodeImage } from "../../facts/node-image.ts";
 import type { MachineContext } from "../infrastructure.ts";
+import { guestAgent } from "../nodes/extension-services.ts";
+import { releaseExtensions } from "../nodes/node-extensions.ts";
 
 /** Returns the hardware of all VMs with Talos, including templates. */
-export function hardware({ extensions }: Release, storage: string | undefined) {
+export function hardware(release: Release, storage: string | undefined, image?: NodeImage) {
   return {
     operatingSystem: { type: "l26" },
     machine: "q35",
     bios: "ovmf",
+    // Without keys, the firmware is in setup mode, and an ISO for Secure Boot enrolls its own.
     efiDisk: { datastoreId: storage, fileFormat: "raw", type: "4m", preEnrolledKeys: false },
     // The agent only runs if the image contains its extension. Its addresses are not needed.
-    ...(hasGuestAgent(extensions) ? { agent: { enabled: true, waitForIp: { disabled: true } } } : {}),
+    ...(hasGuestAgent(release, image) ? { agent: { enabled: true, waitForIp: { disabled: true } } } : {}),
     scsiHardware: "virtio-scsi-pci",
     serialDevices: [{ device: "socket" }],
   };
 }
 
-function hasGuestAgent(extensions: Release["extensions"]): boolean {
-  return extensions.some(({ name }) => name === "siderolabs/qemu-guest-agent");
+function hasGuestAgent(release: Release, image?: NodeImage): boolean {
+  return (image?.extensions ?? releaseExtensions({ extensions: release.extensions })).includes(guestAgent);
 }
 
 /**
@@ -39,7 +43,7 @@ export function vmArguments(context: MachineContext, node: NodePlan, vm: VmPlan)
     ...(shared.proxmox.pool === undefined ? {} : { poolId: shared.proxmox.pool }),
     description: descriptionOf(facts, node),
     tags: tagsOf(context, node),
-    ...hardware(release, storage),
+    ...hardware(release, storage, node.image),
     cpu: { cores: vm.cores, type: vm.cpuType },
     memory: { dedicated: vm.memoryMiB },
     disks: vm.disks.map((disk) => ({
@@ -79,7 +83,7 @@ export function vmArguments(context: MachineContext, node: NodePlan, vm: VmPlan)
     ...(node.settings.watchdog ? { watchdog: { enabled: true, model: "i6300esb", action: "reset" } } : {}),
     // Restarts the VM if its hardware changes; a hook drains the node first. Without an agent, the provider would stop
     // the VM without a shutdown.
-    rebootAfterUpdate: hasGuestAgent(release.extensions) && (before?.vmId === undefined || before.hasAgent === true),
+    rebootAfterUpdate: hasGuestAgent(release, node.image) && (before?.vmId === undefined || before.hasAgent === true),
     // Migrates the VM to another host instead of replacing it.
     migrate: true,
     // Talos ignores a shutdown request without an agent. A removed node has already been drained.

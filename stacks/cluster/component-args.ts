@@ -8,9 +8,9 @@ import type { Network, NetworkArgs } from "../../components/network.ts";
 import type { PlatformAddons, PlatformAddonsArgs } from "../../components/platform-addons.ts";
 import type { TalosCluster, TalosClusterArgs } from "../../components/talos-cluster.ts";
 import { ImageRecords } from "../../components/talos-image/image-checksums.ts";
-import { planMetalInstallers } from "../../components/talos-image/image-plan.ts";
+import { installedMachine, type MetalMachine, planMetalInstallers } from "../../components/talos-image/image-plan.ts";
 import type { TalosImage, TalosImageArgs } from "../../components/talos-image.ts";
-import type { ClusterFacts, Deployed, NodePlan } from "../../facts/facts.ts";
+import type { ClusterFacts, Deployed } from "../../facts/facts.ts";
 import { downstreamRouterOf, routerKey, routerOf } from "../plan/network/router-access.ts";
 import type { CheckedPlan } from "./checked-plan.ts";
 
@@ -29,11 +29,15 @@ export function imageArgs(plan: CheckedPlan): TalosImageArgs {
     use: "use",
     proxmox: shared.proxmox,
     published: published.images[facts.releaseName],
-    metal: metalMachines(facts.nodes),
+    metal: machinesIn(facts, "metal"),
+    vms: machinesIn(facts, "vm"),
     records: new ImageRecords(folder, {
       urns: deployed.urns,
       builds,
-      installers: metalInstallersIn(deployed, facts),
+      installers: [
+        ...metalInstallersIn(deployed, facts),
+        ...Object.values(deployed.release?.published?.vmInstallers ?? {}),
+      ],
       destroying,
     }),
   };
@@ -131,10 +135,10 @@ export function downstreamArgs(
 function metalInstallersIn({ release, nodes }: Deployed, facts: ClusterFacts): string[] {
   if (release?.since === undefined) return [];
   if (release.published?.metalInstallers) return Object.values(release.published.metalInstallers);
-  const machines = metalMachines(facts.nodes).filter(({ name }) => nodes.has(name));
+  const machines = machinesIn(facts, "metal").filter(({ name }) => nodes.has(name));
   return planMetalInstallers(facts.release, machines).map(({ reference }) => reference);
 }
 
-function metalMachines(nodes: NodePlan[]) {
-  return nodes.flatMap(({ name, metal }) => (metal ? [{ name, ...metal }] : []));
+function machinesIn({ nodes, release }: ClusterFacts, kind: "metal" | "vm"): MetalMachine[] {
+  return nodes.filter((node) => node[kind]).map((node) => installedMachine(release, node));
 }

@@ -31,6 +31,7 @@ export function clusterOutputs(plan: CheckedPlan, { image, network, talos, platf
       published: {
         ...published.images[facts.releaseName],
         ...(Object.keys(image.metalInstallers).length > 0 ? { metalInstallers: image.metalInstallers } : {}),
+        ...(Object.keys(image.vmInstallers).length > 0 ? { vmInstallers: image.vmInstallers } : {}),
       },
       since: (isSameRelease(deployed.release, facts.release) && deployed.release?.since) || new Date().toISOString(),
     },

@@ -48,6 +48,11 @@ export function deployedIn(state: State): Deployed {
     if (node) nodes.set(name, { ...node, role, isMetal: vmId === undefined });
   }
 
+  for (const [name, record] of Object.entries((cluster?.nodes ?? {}) as Record<string, DeployedNode>)) {
+    const node = nodes.get(name);
+    if (node) nodes.set(name, { ...node, ...record });
+  }
+
   const { release: started, talosconfig } = (cluster ?? {}) as {
     release?: NonNullable<Deployed["release"]> & { schematic?: string };
     talosconfig?: unknown;
@@ -113,6 +118,8 @@ function nodeOf(outputs: Record<string, unknown>): DeployedNode {
     withoutFirmware: Array.isArray(hostpcis)
       ? hostpcis.flatMap(({ mapping, rombar }) => (rombar ? [] : mapping))
       : undefined,
+    pciMappings: Array.isArray(hostpcis) ? hostpcis.map(({ mapping }) => String(mapping)) : undefined,
+    macAddress: typeof device?.macAddress === "string" ? device.macAddress.toLowerCase() : undefined,
     // The provider returns 0 for an untagged device.
     network:
       typeof device?.bridge === "string"

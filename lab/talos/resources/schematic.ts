@@ -10,6 +10,9 @@ const token = "talos:imageFactory/schematic:Schematic";
 
 /** Schematics that the program uses. The Image Factory removes empty parts, and the lab rejects them. */
 const schematicType = z.strictObject({
+  overlay: z
+    .strictObject({ image: z.string(), name: z.string(), options: z.record(z.string(), z.unknown()).optional() })
+    .optional(),
   customization: z
     .strictObject({
       extraKernelArgs: z.array(z.string()).min(1).optional(),

@@ -183,7 +183,7 @@ describe("catalogue: longhorn", () => {
   const extensions = names.map((name) => ({ name, image: `ghcr.io/${name}:v1` }));
 
   it("requires missing system extensions", () => {
-    const remedy = "add it to the extensions of the release (orrery:shared) or of the bare-metal machines";
+    const remedy = "add it to `extensions` of the pools or nodes that need it, or of the release (orrery:shared)";
     assert.deepEqual(
       refused("sol", { longhorn: true }),
       names.map((name) => `addons.longhorn: needs extension:${name}, which no enabled add-on provides; ${remedy}`),

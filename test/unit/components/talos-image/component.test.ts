@@ -166,6 +166,37 @@ describe("TalosImage", () => {
     assert.notEqual(reference?.includes(published.schematic), true);
   });
 
+  it("creates an installer for VMs only if their extensions differ from the release", async () => {
+    const { published } = planImage(release(), proxmox);
+    const vms = [
+      { name: "solcp01", extensions: ["siderolabs/crun"] },
+      { name: "solgpu01", extensions: ["siderolabs/i915"] },
+      { name: "solgpu02", extensions: ["siderolabs/i915"] },
+    ];
+    const { result, resources } = await run(release(), { use: "use", published, vms });
+    assert.deepEqual(
+      resources.map(({ type }) => type),
+      [image, schematicType],
+    );
+    assert.deepEqual([Object.keys(result.vmInstallers), result.metalInstallers], [["solgpu01", "solgpu02"], {}]);
+    const { id } = factory(resources[1]?.inputs ?? {});
+    const reference = await resolved(pulumi.output(result.vmInstallers.solgpu01));
+    assert.equal(reference, `factory.talos.dev/nocloud-installer/${id}:v1.12.0`);
+  });
+
+  it("registers all schematics with the Image Factory of the release", async () => {
+    const own: Release = { ...release(), image: { source: "factory", url: "https://images.example.net:8443/" } };
+    const { published } = planImage(own, proxmox);
+    const metal = [{ name: "solwk31", extensions: [] }];
+    for (const args of [{}, { use: "use", published, metal } as const]) {
+      const [, provider, schematic] = (await run(own, args)).resources;
+      assert.deepEqual(
+        [provider?.type, provider?.inputs.imageFactoryUrl, schematic?.type, schematic?.provider],
+        ["pulumi:providers:talos", "https://images.example.net:8443", schematicType, provider?.name],
+      );
+    }
+  });
+
   it("builds installers for bare metal with the imager, without an ISO", async () => {
     const { published } = planImage(imagerRelease(), proxmox);
     const metal = [{ name: "solwk31", extensions: ["siderolabs/i915"] }];

@@ -1,0 +1,14 @@
+import type { ClusterFacts, Deployed, DeployedNode } from "../../facts/facts.ts";
+
+type NodeRecord = Pick<DeployedNode, "image" | "number">;
+
+/**
+ * Returns facts about each node that no resource contains, for the outputs of the component. A node that was removed from
+ * the stack file keeps its record until it has left the state.
+ */
+export function nodeRecords({ nodes, addresses }: ClusterFacts, deployed?: Deployed): Record<string, NodeRecord> {
+  const before = [...(deployed?.nodes ?? [])].map(([name, { image, number }]) => [name, { image, number }]);
+  const { clusterId } = addresses;
+  const planned = nodes.map(({ name, image, suffix }) => [name, { image, number: { clusterId, suffix } }]);
+  return Object.fromEntries([...before, ...planned]);
+}

@@ -1,0 +1,39 @@
+/**
+ * Settings that new extensions need at their first boot. A node gets its new configuration after the upgrade, but does not
+ * finish that boot while a service waits for its configuration or kernel module.
+ */
+import { stringify } from "yaml";
+import { parseDocuments } from "../configuration/configuration-diff.ts";
+
+interface Document {
+  kind?: string;
+  name?: string;
+  machine?: { kernel?: { modules?: { name: string }[] } };
+}
+
+/**
+ * Returns the running configuration with the service configurations and kernel modules that only the next one has;
+ * undefined if there are none. All supported Talos versions accept these settings.
+ */
+export function withExtensionSettings(running: string, next: string): string | undefined {
+  const [before = [], after = []]: Document[][] = [running, next].map(parseDocuments);
+  const isService = ({ kind }: Document) => kind === "ExtensionServiceConfig";
+  const services = after.filter(
+    (one) => isService(one) && !before.some((old) => isService(old) && old.name === one.name),
+  );
+  const loaded = modulesOf(before);
+  const modules = modulesOf(after).filter(({ name }) => !loaded.some((old) => old.name === name));
+  if (services.length + modules.length === 0) return undefined;
+  const { machine } = before.find(({ kind }) => kind === undefined) ?? {};
+  if (machine && modules.length > 0) {
+    machine.kernel = { ...machine.kernel, modules: [...(machine.kernel?.modules ?? []), ...modules] };
+  }
+  // Talos reads `on` and `no` as booleans unless they have quotes.
+  return [...before, ...services].map((each) => stringify(each, { lineWidth: 0, compat: "yaml-1.1" })).join("---\n");
+}
+
+function modulesOf(documents: readonly Document[]): { name: string }[] {
+  return documents.flatMap(({ kind, name, machine }) =>
+    kind === "KernelModuleConfig" ? [{ name: String(name) }] : (machine?.kernel?.modules ?? []),
+  );
+}

@@ -1,0 +1,94 @@
+/** Selects the extensions of a node: those that the stack files request, if their services can start. Pure functions. */
+import type { ClusterConfig, Problem, SharedConfig } from "../../../config/index.ts";
+import type { ClusterFacts, MachineRequirement, NodePlan } from "../../../facts/facts.ts";
+import { requiredPatches } from "../../../machines/config/patches.ts";
+import {
+  type ExtensionNeeds,
+  needsOf,
+  nvidiaGpu,
+  qemuGuest,
+  speakerService,
+} from "../../../machines/nodes/extension-services.ts";
+import { requestedExtensions } from "../../../machines/nodes/node-extensions.ts";
+import {
+  configuredServices,
+  hasNvidiaDevice,
+  loadedModules,
+  pciMappingsOf,
+  userPatches,
+} from "../../../machines/nodes/node-provisions.ts";
+import { settingsLayers } from "../../../machines/nodes/node-settings.ts";
+
+export interface ImageContext {
+  facts: ClusterFacts;
+  config: ClusterConfig;
+  shared: SharedConfig;
+  /** Patches of add-ons, which can load kernel modules. */
+  requirements: readonly MachineRequirement[];
+}
+
+/** A requested extension that cannot start on a node. */
+export interface Blocked {
+  extension: string;
+  missing: keyof ExtensionNeeds;
+  /** `the kernel module zfs` */
+  needs: string;
+  /** How to provide what is missing. */
+  remedy: string;
+  /** Setting of a pool or a node that names the extension; undefined if the node only inherits it. */
+  path?: string;
+}
+
+export const rebootLoop = "Talos would wait for it and reboot every 70 minutes";
+
+export function blockedExtensions(context: ImageContext, node: NodePlan): Blocked[] {
+  const { facts, config, shared, requirements } = context;
+  const wanted = requestedExtensions(facts.release, node).map((extension) => ({
+    extension,
+    ...needsOf(extension, facts.release),
+  }));
+  const patches = [
+    ...(requiredPatches(requirements, node) as Record<string, unknown>[]),
+    ...userPatches(config, node).map(({ patch }) => patch),
+  ];
+  const modules = loadedModules(patches);
+  const services = [...configuredServices(patches), ...(node.asn === undefined ? [] : [speakerService(facts.release)])];
+  const isOwn = (extension: string) => node.metal?.extensions.includes(extension) === true;
+  // The stack file does not describe the hardware of bare-metal machines, which can be VMs of another hypervisor.
+  const has = (hardware: string, extension: string) => {
+    if (hardware !== nvidiaGpu) return node.metal ? isOwn(extension) : hardware === qemuGuest;
+    if (node.metal) return isOwn(extension) || modules.includes("nvidia");
+    return hasNvidiaDevice(pciMappingsOf(node), shared.proxmox);
+  };
+  return wanted.flatMap(({ extension, hardware, module, configuration }): Blocked | [] => {
+    const path = pathOf(extension, config, node);
+    if (hardware && !has(hardware, extension)) {
+      const remedy = hardware === nvidiaGpu ? "pass one through with gpu or pciDevices" : "remove the extension";
+      // A pool of control planes can contain VMs and bare-metal machines.
+      return { extension, missing: "hardware", needs: hardware, remedy, ...(node.metal ? {} : { path }) };
+    }
+    if (module && !modules.includes(module)) {
+      const patch = `add the patch { machine: { kernel: { modules: [{ name: ${module} }] } } }`;
+      const remedy = module === "nvidia" ? `enable the add-on nvidia-device-plugin, or ${patch}` : patch;
+      return { extension, missing: "module", needs: `the kernel module ${module}`, remedy, path };
+    }
+    if (!configuration || services.includes(configuration)) return [];
+    const remedy = `add a patch with kind: ExtensionServiceConfig and name: ${configuration}`;
+    return { extension, missing: "configuration", needs: "a configuration", remedy, path };
+  });
+}
+
+/** Extensions of the release and of `nodes` are for all nodes that can run them. Others must start on each node. */
+function pathOf(extension: string, config: ClusterConfig, node: NodePlan): string | undefined {
+  const layer = settingsLayers(config, node).findLast(({ settings }) => settings.extensions?.includes(extension));
+  if (!layer || layer.path === "nodes") return undefined;
+  return `${layer.path}.extensions[${layer.settings.extensions?.indexOf(extension)}]`;
+}
+
+export function blockedProblems({ name }: NodePlan, blocked: readonly Blocked[]): Problem[] {
+  return blocked.flatMap(({ extension, needs, remedy, path }): Problem | [] => {
+    if (path === undefined) return [];
+    const message = `needs ${needs}, which ${name} ${needs.startsWith("a VM") ? "is not" : "does not have"}`;
+    return { path, value: extension, message: `${message}: ${rebootLoop}`, hint: remedy };
+  });
+}

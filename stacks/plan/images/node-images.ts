@@ -1,0 +1,114 @@
+/** Plans the image of each node. Pure functions. */
+import { withoutDigest } from "../../../components/talos-image/image-names.ts";
+import { installerOf } from "../../../components/talos-image/image-plan.ts";
+import { schematicId, schematicOf } from "../../../components/talos-image/schematic.ts";
+import { type Problem, type Release, uniqueByPath } from "../../../config/index.ts";
+import type { Deployed, NodePlan } from "../../../facts/facts.ts";
+import { needsOf, speakerService } from "../../../machines/nodes/extension-services.ts";
+import { releaseExtensions, requestedExtensions } from "../../../machines/nodes/node-extensions.ts";
+import { fixedImageProblems } from "../../checks/fixed-images.ts";
+import { type Blocked, blockedExtensions, blockedProblems, type ImageContext } from "./extensions.ts";
+import { machineOf, variantOf, variantProblems } from "./variants.ts";
+
+export interface NodeImages {
+  /** Nodes of the cluster, each with its image. */
+  nodes: NodePlan[];
+  problems: Problem[];
+  warnings: string[];
+}
+
+/** A warning that several nodes can share. */
+interface Notice {
+  node: string;
+  /** Text with `{nodes}` for their names. */
+  text: string;
+}
+
+export function planNodeImages(context: ImageContext, deployed?: Deployed): NodeImages {
+  const { facts, config } = context;
+  const planned = facts.nodes.map((member) => {
+    const blocked = blockedExtensions(context, member);
+    const variant = variantOf(facts.release, machineOf(config, member)?.machine);
+    const requested = { ...variant, extensions: requestedExtensions(facts.release, member) };
+    const isKept = blocked.length > 0 && isInstalledUnchecked({ ...member, image: requested }, facts.release, deployed);
+    const extensions = requested.extensions.filter((name) => !blocked.some(({ extension }) => extension === name));
+    const image = isKept ? { ...requested, keepsExtensions: true as const } : { ...variant, extensions };
+    const node = { ...member, image };
+    const problems = [...blockedProblems(node, blocked), ...variantProblems(context, node)];
+    const texts = [...(isKept ? keptTexts : omittedTexts)(blocked, facts.release), ...otherTexts(node, facts.release)];
+    return { node, problems, notices: texts.map((text) => ({ node: node.name, text })) };
+  });
+  const nodes = planned.map(({ node }) => node);
+  const problems = [
+    ...planned.flatMap((each) => each.problems),
+    ...(deployed ? fixedImageProblems(deployed, context, nodes) : []),
+  ];
+  return { nodes, problems: uniqueByPath(problems), warnings: merged(planned.flatMap(({ notices }) => notices)) };
+}
+
+/**
+ * Returns whether a node runs this image, and was installed before extensions were checked. Another image would reboot it,
+ * so it keeps this one until its next upgrade.
+ */
+function isInstalledUnchecked(node: NodePlan, release: Release, deployed?: Deployed): boolean {
+  const { address, image } = deployed?.nodes.get(node.name) ?? {};
+  const { talos, published } = deployed?.release ?? {};
+  if (address === undefined || !published || (image && !image.keepsExtensions)) return false;
+  if (talos !== release.talos || published.schematic !== schematicId(schematicOf(release))) return false;
+  const before = node.metal ? published.metalInstallers?.[node.name] : published.installer;
+  return before === undefined || withoutDigest(before) === installerOf(release, node);
+}
+
+function keptTexts(blocked: readonly Blocked[]): string[] {
+  return blocked.map(
+    ({ extension, needs }) =>
+      `the extension ${extension} needs ${needs}, and can make {nodes} reboot every 70 minutes; ` +
+      "the next upgrade removes it there; to remove it now, add it to `excludedExtensions`",
+  );
+}
+
+/** Missing hardware and networks without BGP need no warning, because nothing can use the extension there. */
+function omittedTexts(blocked: readonly Blocked[], release: Release): string[] {
+  return blocked
+    .filter(({ missing, extension }) => missing !== "hardware" && !isSpeaker(extension, release))
+    .map(
+      ({ extension, needs, remedy }) =>
+        `the extension ${extension} is not installed on {nodes}, because it needs ${needs}; ` +
+        `${remedy}, or add it to \`excludedExtensions\``,
+    );
+}
+
+function otherTexts({ image, metal, asn }: NodePlan, release: Release): string[] {
+  const extensions = image?.extensions ?? [];
+  const agents = (metal?.extensions ?? []).flatMap((name) => {
+    const { hardware = "" } = needsOf(name, release);
+    if (!hardware.startsWith("a VM")) return [];
+    return `the extension ${name} needs ${hardware}; remove it from {nodes} if that is a physical machine, which would reboot every 70 minutes`;
+  });
+  const speaker = releaseExtensions(release).find((name) => isSpeaker(name, release));
+  if (asn === undefined || !speaker || extensions.some((name) => isSpeaker(name, release))) return agents;
+  return [...agents, `the network uses BGP, but no routes are announced for {nodes} without the extension ${speaker}`];
+}
+
+function isSpeaker(extension: string, release: Release): boolean {
+  const { configuration } = needsOf(extension, release);
+  return configuration !== undefined && configuration === speakerService(release);
+}
+
+function merged(notices: readonly Notice[]): string[] {
+  return [...Map.groupBy(notices, ({ text }) => text)].map(([text, group]) => {
+    const names = group.map(({ node }) => node);
+    const list = names.length > 4 ? `${names.slice(0, 3).join(", ")} and ${names.length - 3} more` : names.join(", ");
+    return text.replace("{nodes}", list);
+  });
+}
+
+/** Machines of Cluster API all get the image of their release, and no devices or patches for its extensions. */
+export function downstreamImageWarnings(cluster: string, release: Release): string[] {
+  return releaseExtensions(release).flatMap((extension) => {
+    const { hardware = "", module, configuration } = needsOf(extension, release);
+    const isBlocked = module ?? configuration ?? /Hyper-V|VMware|Xen/.exec(hardware);
+    if (!isBlocked) return [];
+    return `cluster ${cluster}: the extension ${extension} of its release cannot start on its machines, which then reboot every 70 minutes; use a release without it`;
+  });
+}
