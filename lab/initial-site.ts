@@ -1,9 +1,10 @@
 import { schematicId, schematicOf } from "../components/talos-image/schematic.ts";
 import type { ClusterConfig, Release, SharedConfig } from "../config/index.ts";
 import type { NodePlan } from "../facts/facts.ts";
+import { stackPatches } from "../machines/config/stack-patches.ts";
 import { ownExtensions } from "../machines/nodes/node-extensions.ts";
 import { planNodes } from "../machines/nodes/node-plan.ts";
-import { loadedModules, userPatches } from "../machines/nodes/node-provisions.ts";
+import { loadedModules } from "../machines/nodes/node-provisions.ts";
 import { planAddresses } from "../stacks/plan/network/addresses.ts";
 import type { HostState, ProxmoxState } from "./proxmox/state.ts";
 import type { MachineHardware } from "./talos/interface.ts";
@@ -123,7 +124,7 @@ function metalOf(stack: string, config: ClusterConfig, shared: SharedConfig): Ma
 
 /** A machine has the devices whose drivers its stack file names. */
 function metalDevices(config: ClusterConfig, node: NodePlan): string[] {
-  const modules = loadedModules(userPatches(config, node).map(({ patch }) => patch));
+  const modules = loadedModules(stackPatches(config, node).map(({ content }) => content));
   const hasGpu = [...ownExtensions(node), ...modules].some((name) => name.includes("nvidia"));
   const isVm = node.metal?.extensions.includes("siderolabs/qemu-guest-agent");
   return [...(hasGpu ? ["10de:2504"] : []), ...(isVm ? ["org.qemu.guest_agent.0"] : [])];

@@ -1,9 +1,8 @@
 /** Determines what a node provides to its image: devices, kernel modules and configurations of services. */
-import type { ClusterConfig, SharedConfig } from "../../config/index.ts";
+import type { SharedConfig } from "../../config/index.ts";
 import { isObject } from "../../config/is-object.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import type { NodePlan } from "../../facts/facts.ts";
-import { settingsLayers } from "./node-settings.ts";
 
 type Document = Record<string, unknown>;
 
@@ -17,19 +16,6 @@ export function hasNvidiaDevice(mappings: readonly string[], { pciMappings }: Sh
 
 export function pciMappingsOf({ gpu, settings }: NodePlan): string[] {
   return [...(gpu ? [gpu.mapping] : []), ...(settings.pciDevices ?? [])];
-}
-
-/** Returns the patches of the stack file for a node, in their order, with the path of the list that contains each. */
-export function userPatches(config: ClusterConfig, node: NodePlan): { path: string; patch: Document }[] {
-  const ofRole = node.role === "controlplane" ? "controlPlanePatches" : "workerPatches";
-  const lists = [
-    ...(["patches", ofRole] as const).map((key) => ({ path: `machine.${key}`, patches: config.machine[key] })),
-    ...settingsLayers(config, node).map(({ path, settings }) => ({
-      path: `${path}.patches`,
-      patches: settings.patches,
-    })),
-  ];
-  return lists.flatMap(({ path, patches = [] }) => patches.flat().map((patch) => ({ path, patch })));
 }
 
 /** Returns the names of the services that patches configure. */

@@ -73,7 +73,7 @@ export function talosArgs(plan: CheckedPlan, image: TalosImage, network: Network
     config,
     shared,
     image: image.image,
-    metalInstallers: image.metalInstallers,
+    metalInstallers: { ...image.metalInstallers, ...image.vmInstallers },
     securityGroup: network.securityGroup,
     network: network.ready,
     requirements: machineRequirements(addons),

@@ -23,6 +23,7 @@ export function clusterWarnings(stack: string, plan: ClusterPlan, found: Found):
     ...threadWarnings(facts.nodes, shared),
     ...(heldBecause ? [heldBecause] : releaseWarnings(config, shared, published)),
     ...(plan.patchWarnings ?? []),
+    ...(plan.imageWarnings ?? []),
     ...addonWarnings(addons, facts.release.kubernetes),
     ...lostVmWarnings(facts.nodes, guests, deployed, stack),
     ...movedVmWarnings(facts.nodes, guests, deployed, stack),

@@ -28,6 +28,7 @@ import { collisionProblems } from "./collisions.ts";
 import { credentialProblems } from "./credentials.ts";
 import { type Downstream, planDownstream } from "./downstream/downstream.ts";
 import { memoryProblems } from "./host-capacity.ts";
+import { planNodeImages } from "./images/node-images.ts";
 import { planAddresses } from "./network/addresses.ts";
 import { routerProblems } from "./network/router-access.ts";
 import type { Site } from "./site.ts";
@@ -41,6 +42,8 @@ export interface ClusterPlan {
   shared: SharedConfig;
   /** Warnings about the patches of the nodes. @default none */
   patchWarnings?: string[];
+  /** Warnings about the extensions of the nodes. @default none */
+  imageWarnings?: string[];
 }
 
 /** Facts that a plan is compared with, in addition to the stack files. Missing ones are not compared. */
@@ -141,7 +144,7 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
   const addresses = planAddresses(config, shared, stack);
   const { nodes, problems: nodeProblems } = planNodes(config, shared, addresses.plan, deployed?.nodes);
   const hasOwnId = !Object.entries(site.clusters).some(([name, { id }]) => name !== stack && id === config.id);
-  const problems = [
+  let problems = [
     ...releaseProblems(config, site.shared, published),
     ...(deployed
       ? versionProblems(deployed, config, addresses.plan.clusterName, isHeld ? shared : site.shared, published)
@@ -184,6 +187,10 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
   problems.push(...addonProblems, ...referenceProblems(config, addons));
   if (deployed) problems.push(...dataProblems(deployed, addons));
   const context = { facts, config, shared, requirements: machineRequirements(addons), deployed };
+  // Add-ons can load the kernel modules that extensions need.
+  const images = planNodeImages(context, deployed);
+  facts.nodes = images.nodes;
+  problems = [...problems.filter(({ path }) => !images.repeatedInstallers.includes(path)), ...images.problems];
   const patched = addresses.problems.length === 0 ? checkConfigurations(context, problems) : undefined;
   problems.push(...(patched?.problems ?? []));
   const others = Object.entries(site.clusters).filter(([name]) => name !== stack);
@@ -200,7 +207,10 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
       installers ?? Object.values(published?.images ?? {}).flatMap((image) => image.downstreamInstaller ?? []),
   });
   problems.push(...downstreamProblems);
-  const warnings = patched?.warnings.length ? { patchWarnings: patched.warnings } : {};
+  const warnings = {
+    ...(patched?.warnings.length ? { patchWarnings: patched.warnings } : {}),
+    ...(images.warnings.length > 0 ? { imageWarnings: images.warnings } : {}),
+  };
   const plan = { facts, addons, ...(downstream ? { downstream } : {}), config, shared: site.shared, ...warnings };
   return { plan, problems: locate(problems, file, clusterKey) };
 }

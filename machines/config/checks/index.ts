@@ -48,7 +48,7 @@ export function checkConfigurations(context: PatchContext, reported: readonly Pr
     ...{ role: node.role, node, nodes, addresses, release },
     patches: patchesOf(node, `installer:${release.talos}`).filter((patch) => !isReported(patch)),
     generation: generationOf(facts, node),
-    extensions: [...ofRelease, ...(node.metal?.extensions ?? [])],
+    extensions: node.image?.extensions ?? ofRelease,
   }));
   return checkCandidates(candidates, (patches) => mergedPatches(patches, config));
 }

@@ -1,7 +1,9 @@
 /** Selects the extensions of a node: those that the stack files request, if their services can start. Pure functions. */
+
 import type { ClusterConfig, Problem, SharedConfig } from "../../../config/index.ts";
 import type { ClusterFacts, MachineRequirement, NodePlan } from "../../../facts/facts.ts";
 import { requiredPatches } from "../../../machines/config/patches.ts";
+import { stackPatches } from "../../../machines/config/stack-patches.ts";
 import {
   type ExtensionNeeds,
   needsOf,
@@ -15,7 +17,6 @@ import {
   hasNvidiaDevice,
   loadedModules,
   pciMappingsOf,
-  userPatches,
 } from "../../../machines/nodes/node-provisions.ts";
 import { settingsLayers } from "../../../machines/nodes/node-settings.ts";
 
@@ -49,7 +50,7 @@ export function blockedExtensions(context: ImageContext, node: NodePlan): Blocke
   }));
   const patches = [
     ...(requiredPatches(requirements, node) as Record<string, unknown>[]),
-    ...userPatches(config, node).map(({ patch }) => patch),
+    ...stackPatches(config, node).map(({ content }) => content),
   ];
   const modules = loadedModules(patches);
   const services = [...configuredServices(patches), ...(node.asn === undefined ? [] : [speakerService(facts.release)])];

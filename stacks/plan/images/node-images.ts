@@ -1,9 +1,12 @@
 /** Plans the image of each node. Pure functions. */
+
 import { withoutDigest } from "../../../components/talos-image/image-names.ts";
 import { installerOf } from "../../../components/talos-image/image-plan.ts";
 import { schematicId, schematicOf } from "../../../components/talos-image/schematic.ts";
 import { type Problem, type Release, uniqueByPath } from "../../../config/index.ts";
+import { valueAt } from "../../../config/schema-tree.ts";
 import type { Deployed, NodePlan } from "../../../facts/facts.ts";
+import { stackPatches } from "../../../machines/config/stack-patches.ts";
 import { needsOf, speakerService } from "../../../machines/nodes/extension-services.ts";
 import { releaseExtensions, requestedExtensions } from "../../../machines/nodes/node-extensions.ts";
 import { fixedImageProblems } from "../../checks/fixed-images.ts";
@@ -15,6 +18,8 @@ export interface NodeImages {
   nodes: NodePlan[];
   problems: Problem[];
   warnings: string[];
+  /** Paths of patches that set the installer that their nodes get anyway, as in configurations from other tools. */
+  repeatedInstallers: string[];
 }
 
 /** A warning that several nodes can share. */
@@ -43,7 +48,27 @@ export function planNodeImages(context: ImageContext, deployed?: Deployed): Node
     ...planned.flatMap((each) => each.problems),
     ...(deployed ? fixedImageProblems(deployed, context, nodes) : []),
   ];
-  return { nodes, problems: uniqueByPath(problems), warnings: merged(planned.flatMap(({ notices }) => notices)) };
+  const repeated = repeatedInstallers(context, nodes);
+  const warnings = [
+    ...merged(planned.flatMap(({ notices }) => notices)),
+    ...repeated.map((path) => `${path} is already the installer of the release; remove it before the next upgrade`),
+    ...Object.entries(config.downstream?.clusters ?? {}).flatMap(([name, { release = config.release }]) =>
+      downstreamImageWarnings(name, context.shared.releases[release] ?? facts.release),
+    ),
+  ];
+  return { nodes, problems: uniqueByPath(problems), warnings, repeatedInstallers: repeated };
+}
+
+function repeatedInstallers({ config, facts }: ImageContext, nodes: readonly NodePlan[]): string[] {
+  const uses = nodes.flatMap((node) =>
+    stackPatches(config, node).flatMap(({ path, content }) => {
+      const image = valueAt(content, ["machine", "install", "image"]);
+      return image ? { path: `${path}.machine.install.image`, isSame: image === installerOf(facts.release, node) } : [];
+    }),
+  );
+  return [...Map.groupBy(uses, ({ path }) => path)].flatMap(([path, all]) =>
+    all.every(({ isSame }) => isSame) ? path : [],
+  );
 }
 
 /**

@@ -1,8 +1,10 @@
 /** Secure Boot and overlays of a node. Pure functions. */
+
 import { type MetalNode, type Problem, problemIf, type Release } from "../../../config/index.ts";
 import type { NodePlan } from "../../../facts/facts.ts";
 import type { NodeImage } from "../../../facts/node-image.ts";
-import { userPatches, usesTpm } from "../../../machines/nodes/node-provisions.ts";
+import { stackPatches } from "../../../machines/config/stack-patches.ts";
+import { usesTpm } from "../../../machines/nodes/node-provisions.ts";
 import type { ImageContext } from "./extensions.ts";
 
 /** Returns the entry of a bare-metal machine in the stack file, and its path. */
@@ -49,7 +51,9 @@ export function variantProblems(context: ImageContext, node: NodePlan): Problem[
  */
 function tpmProblems({ facts, config }: ImageContext, node: NodePlan): Problem[] {
   const isSet = config.machine.diskEncryption === "tpm";
-  const path = isSet ? "machine.diskEncryption" : userPatches(config, node).find(({ patch }) => usesTpm(patch))?.path;
+  const path = isSet
+    ? "machine.diskEncryption"
+    : stackPatches(config, node).find(({ content }) => usesTpm(content))?.path;
   if (path === undefined) return [];
   if (!isSet && node.vm) {
     const message = `encrypts a volume with a TPM, which ${node.name} does not have`;
