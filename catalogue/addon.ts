@@ -107,6 +107,11 @@ export interface Addon<Settings extends z.ZodType = z.ZodType> {
   objects?: (facts: ClusterFacts, settings: z.output<Settings>, platform?: Platform) => KubernetesObject[];
   /** True for add-ons that work without the network; all others need it. @default false */
   beforeNetwork?: boolean;
+  /**
+   * Returns true if these values of the stack file keep the release from becoming ready until the cluster has DNS. The
+   * add-on that provides DNS is then installed at the same time, not afterwards. @default false
+   */
+  waitsForDns?: (values: Values) => boolean;
   /** Other capabilities that it needs. @default none */
   needs?: (facts: ClusterFacts, settings: z.output<Settings>) => Need[];
   /** Capabilities to wait for if an enabled add-on provides them. @default the cluster's DNS */

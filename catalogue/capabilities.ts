@@ -54,6 +54,9 @@ export function dependenciesOf(
       }
     }
     before.delete(addon.name);
+    if (providers.get("dns")?.includes(addon.name)) {
+      for (const other of selected) if (other.addon.waitsForDns?.(other.values)) before.delete(other.addon.name);
+    }
     dependencies.set(addon.name, [...before].sort());
   }
   orderAfterSecretStore(dependencies, selected, providers.get("crd:external-secrets.io")?.[0]);

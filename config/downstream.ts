@@ -35,6 +35,12 @@ const downstreamNetwork = z.strictObject({
   dnsServers: z.array(nameServer).min(1).optional(),
 });
 
+const poolValues = "the name of a resource pool, or false";
+
+const pemCertificate = z
+  .string()
+  .regex(/^-----BEGIN CERTIFICATE-----[\s\S]+-----END CERTIFICATE-----\s*$/, "a certificate in PEM");
+
 const downstreamProxmox = z.strictObject({
   /** API of Proxmox as the management cluster reaches it. */
   url: apiUrl,
@@ -47,6 +53,19 @@ const downstreamProxmox = z.strictObject({
   storage: z.string().optional(),
   /** Hosts of the VMs. With several hosts, disks and images must be on shared storage. @default all */
   hosts: z.array(z.string()).min(1).optional(),
+  /**
+   * Resource pool of the VMs, or `false` for none. A change replaces all machines.
+   * @default the shared `pool`; none if the clusters were created without one
+   */
+  pool: z
+    .union([z.literal(false), z.string().regex(/^[A-Za-z0-9._-]+(\/[A-Za-z0-9._-]+){0,2}$/, poolValues)], {
+      error: poolValues,
+    })
+    .optional(),
+  /** CA certificate of the API in PEM: `/etc/pve/pve-root-ca.pem` of any host. @default a public authority */
+  authority: pemCertificate.optional(),
+  /** Skips verification of the API's certificate. @default false with `authority`, otherwise the shared `insecure` */
+  insecure: z.boolean().optional(),
 });
 
 const downstreamHarvester = z.strictObject({

@@ -1,6 +1,7 @@
 import { z } from "zod";
 import { minorNumber } from "../../config/compatibility.ts";
 import { problemIf } from "../../config/problems.ts";
+import { valueAt } from "../../config/schema-tree.ts";
 import { type ClusterFacts, defineAddon, deployments, type Values } from "../addon.ts";
 import { announcementSettings, announcements, announcesOnLink, speaksBgp } from "../cilium-announcements.ts";
 import { gatewayApiNeed } from "../routes.ts";
@@ -34,6 +35,7 @@ export default defineAddon({
   fixedValues: ["ipam.mode", "kubeProxyReplacement"],
   objects: announcements,
   beforeNetwork: true,
+  waitsForDns,
   needs: (_, { gatewayApi }) =>
     gatewayApi ? [gatewayApiNeed("or set addons.cilium.settings.gatewayApi to false")] : [],
   after: [],
@@ -67,8 +69,8 @@ export default defineAddon({
   selectedBy: [{ cni: "cilium" }],
   byDefault: true,
   directOnly: "no other add-on can run without a network",
-  // The first installation pulls large images on every node. A longer timeout does not help: Talos reboots nodes that
-  // are not ready after about ten minutes, and a rebooted node can still become ready within this time.
+  // The first installation pulls large images on every node. Before Talos 1.13, nodes that are not ready reboot after
+  // about ten minutes, and can still become ready within this time.
   timeoutSeconds: 1200,
 });
 
@@ -115,6 +117,17 @@ function values(facts: ClusterFacts, chosen: z.output<typeof settings>): Values 
     // Restarts the agents when their settings change.
     rollOutCiliumPods: true,
   };
+}
+
+/**
+ * Hubble Relay finds the agents by name, and neither it nor the web interface tolerates the taint of a cloud provider.
+ * With the chart's defaults, their only pod can be unavailable, so Helm does not wait for it.
+ */
+function waitsForDns({ hubble: chosen }: Values): boolean {
+  return ["relay", "ui"].some(
+    (part) =>
+      Number(valueAt(chosen, [part, "replicas"])) > 1 || valueAt(chosen, [part, "updateStrategy"]) !== undefined,
+  );
 }
 
 const agentCapabilities = `CHOWN KILL NET_ADMIN NET_RAW IPC_LOCK SYS_ADMIN SYS_RESOURCE DAC_OVERRIDE FOWNER SETGID

@@ -22,14 +22,14 @@ type Provider = [kind: keyof typeof manifests, name: string, version: string, re
 const core: Provider[] = [
   ["CoreProvider", "cluster-api", "v1.12.10", "kubernetes-sigs/cluster-api"],
   ["BootstrapProvider", "talos", "v0.6.12", "siderolabs/cluster-api-bootstrap-provider-talos"],
-  ["ControlPlaneProvider", "talos", "v0.5.12", "siderolabs/cluster-api-control-plane-provider-talos"],
+  ["ControlPlaneProvider", "talos", "v0.5.13", "siderolabs/cluster-api-control-plane-provider-talos"],
 ];
 
 const infrastructure: Record<"proxmox" | "harvester" | "tinkerbell", Provider[]> = {
   proxmox: [
-    ["InfrastructureProvider", "proxmox", "v0.8.2", "ionos-cloud/cluster-api-provider-proxmox"],
-    // The Proxmox provider uses it to assign addresses to machines.
-    ["IPAMProvider", "in-cluster", "v1.0.3", "kubernetes-sigs/cluster-api-ipam-provider-in-cluster"],
+    ["InfrastructureProvider", "proxmox", "v0.9.0", "ionos-cloud/cluster-api-provider-proxmox"],
+    // The Proxmox provider uses it to assign addresses to machines, and is tested with this version.
+    ["IPAMProvider", "in-cluster", "v1.1.0", "kubernetes-sigs/cluster-api-ipam-provider-in-cluster"],
   ],
   harvester: [["InfrastructureProvider", "harvester", "v0.10.1", "rancher-sandbox/cluster-api-provider-harvester"]],
   tinkerbell: [["InfrastructureProvider", "tinkerbell", "v0.7.0", "tinkerbell/cluster-api-provider-tinkerbell"]],
@@ -42,8 +42,8 @@ export default defineAddon({
     "https://github.com/kubernetes-sigs/cluster-api-operator, v0.28.0: hack/charts/cluster-api-operator/, api/v1alpha2/provider_types.go, docs/book/src/02_installation/, docs/book/src/03_topics/",
     "https://github.com/kubernetes-sigs/cluster-api, v1.12.10: cmd/clusterctl/client/repository/repository_github.go: addresses of releases; cmd/clusterctl/client/config/providers_client.go: names of manifests",
     "https://github.com/kubernetes-sigs/cluster-api, v1.12.10: docs/book/src/reference/versions.md (management clusters from Kubernetes 1.31 on; providers of the contract v1beta1 until 1.14)",
-    "https://github.com/siderolabs/cluster-api-control-plane-provider-talos, v0.5.12, and https://github.com/siderolabs/cluster-api-bootstrap-provider-talos, v0.6.12: config/metadata/metadata.yaml: contract v1beta1",
-    "https://github.com/ionos-cloud/cluster-api-provider-proxmox, v0.8.2, https://github.com/rancher-sandbox/cluster-api-provider-harvester, v0.10.1, https://github.com/tinkerbell/cluster-api-provider-tinkerbell, v0.7.0: metadata.yaml: contract v1beta2",
+    "https://github.com/siderolabs/cluster-api-control-plane-provider-talos, v0.5.13, and https://github.com/siderolabs/cluster-api-bootstrap-provider-talos, v0.6.12: config/metadata/metadata.yaml: contract v1beta1",
+    "https://github.com/ionos-cloud/cluster-api-provider-proxmox, v0.9.0, https://github.com/rancher-sandbox/cluster-api-provider-harvester, v0.10.1, https://github.com/tinkerbell/cluster-api-provider-tinkerbell, v0.7.0: metadata.yaml: contract v1beta2",
   ],
   chart: {
     repository: "https://kubernetes-sigs.github.io/cluster-api-operator",

@@ -15,6 +15,13 @@ const settings = z.strictObject({
  */
 const label = { "k8s-app": "kube-dns" };
 
+/** Talos' cloud controller manager needs DNS to remove this taint from new nodes. */
+const uninitializedToleration = {
+  key: "node.cloudprovider.kubernetes.io/uninitialized",
+  operator: "Exists",
+  effect: "NoSchedule",
+};
+
 /** Sorts addresses as Talos does, because the first address of a Service cannot change. */
 function ipv4First(addresses: readonly string[]): string[] {
   return [...addresses].sort((a, b) => Number(a.includes(":")) - Number(b.includes(":")));
@@ -31,7 +38,7 @@ export default defineAddon({
   namespace: { name: "kube-system" },
   settings,
   // CoreDNS also runs on control planes.
-  values: ({ addresses: { dnsServiceAddresses }, nodes }, { replicas, cacheSeconds }) => ({
+  values: ({ addresses: { dnsServiceAddresses }, nodes, clusterApi }, { replicas, cacheSeconds }) => ({
     replicaCount: replicasOf({ nodes }, replicas, nodes.length),
     priorityClassName: "system-cluster-critical",
     serviceAccount: { create: true },
@@ -67,7 +74,7 @@ export default defineAddon({
         ],
       },
     ],
-    tolerations: [controlPlaneToleration],
+    tolerations: [controlPlaneToleration, ...(clusterApi ? [uninitializedToleration] : [])],
     topologySpreadConstraints: spreadOverNodes(label),
     podDisruptionBudget: canMoveReplicas({ nodes }, replicasOf({ nodes }, replicas, nodes.length), nodes.length)
       ? { maxUnavailable: 1, selector: { matchLabels: label } }

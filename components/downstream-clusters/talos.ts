@@ -1,7 +1,7 @@
 /**
  * Objects of Talos' providers for Cluster API.
- * Source: github.com/siderolabs/cluster-api-control-plane-provider-talos, v0.5.12:
- * api/v1alpha3/taloscontrolplane_types.go, README.md (Talos 1.3 to 1.12, Kubernetes 1.26 to 1.35).
+ * Source: github.com/siderolabs/cluster-api-control-plane-provider-talos, v0.5.13:
+ * api/v1alpha3/taloscontrolplane_types.go, README.md (Talos 1.3 to 1.13, Kubernetes 1.26 to 1.36).
  * github.com/siderolabs/cluster-api-bootstrap-provider-talos, v0.6.12: api/v1alpha3/talosconfig_types.go, README.md
  * (Talos 1.12 does not support JSON patches), controllers/ (pod and service ranges are those of the Cluster).
  */

@@ -4,6 +4,7 @@ import type { Repositories } from "../git/repositories.ts";
 import type { KubernetesObject } from "../talos/interface.ts";
 import type { ClusterApi } from "./api.ts";
 import { findChart } from "./charts.ts";
+import { isSettled } from "./cluster-dns.ts";
 import { argocd } from "./engines/argocd.ts";
 import type { Engine, Order } from "./engines/delivery-engine.ts";
 import { flux } from "./engines/flux.ts";
@@ -125,7 +126,7 @@ function advance(api: ClusterApi, engine: Engine, key: string, order: Order, sta
     api.world.record(`${engine.name}.apply`, nameOf(key, order.release));
   }
   if (state.phase === "fetching") return;
-  const ready = state.workloads.every((key) => api.runs(key));
+  const ready = state.workloads.every((key) => isSettled(api, key));
   const late = !ready && state.phase === "waiting" && elapsedMs >= order.timeoutSeconds * 1000;
   if (late) {
     state.problem = engine.lateProblem?.(order) ?? engine.problemOf(new Error("context deadline exceeded"), order);

@@ -6,6 +6,7 @@ import type { KubernetesObject } from "../talos/interface.ts";
 import type { ClusterApi, Connection } from "./api.ts";
 import { storageObjects } from "./chart-storage.ts";
 import { expectedSecrets, type LabChart, readChart } from "./charts.ts";
+import { dnsTraitsOf, isSettled } from "./cluster-dns.ts";
 import { notFound } from "./errors.ts";
 import { type HelmRecord, readRecord, recordOf, recordType } from "./helm-record.ts";
 
@@ -148,12 +149,12 @@ export function applyChart(
     else api.create(object);
   }
   const needsSecrets = expectedSecrets(values);
-  for (const { object, key, hostNetwork = false } of workloads) {
+  for (const { object, key, hostNetwork = false, ...workload } of workloads) {
     api.apply(object);
     const needsLevel = chart.level ?? (hostNetwork ? "privileged" : "baseline");
     // Running pods stay ready during a rolling restart.
     const readyAtMs = api.state.workloads[key]?.readyAtMs;
-    api.state.workloads[key] = { hostNetwork, needsLevel, needsSecrets, readyAtMs };
+    api.state.workloads[key] = { hostNetwork, needsLevel, needsSecrets, readyAtMs, ...dnsTraitsOf(workload, values) };
   }
   const from = workloads.find(({ name }) => name === chart.definitionsFrom);
   if (from) api.state.pendingDefinitions[from.key] = chart.definitions;
@@ -172,7 +173,7 @@ async function wait(
   let unreachable: string | undefined;
   const ready = await api.world.clock.until(() => {
     unreachable = again().unreachable;
-    return unreachable === undefined && keys.every((key) => api.runs(key));
+    return unreachable === undefined && keys.every((key) => isSettled(api, key));
   }, timeoutSeconds * 1000);
   return ready ? undefined : (unreachable ?? "context deadline exceeded");
 }

@@ -7,6 +7,12 @@ export interface WorkloadState {
   needsLevel: string;
   /** Secrets that its pods mount; without them they do not start. */
   needsSecrets: string[];
+  /** Whether its pods only become ready once the cluster has DNS. @default false */
+  needsDns?: boolean;
+  /** Whether its pods run on nodes that the cloud provider has not initialized. @default false */
+  toleratesUninitialized?: boolean;
+  /** Whether all of its pods can be unavailable in a rollout. @default false */
+  isOptional?: boolean;
   /** Time when its pods are ready; absent if they cannot start. */
   readyAtMs?: number;
   /** Whether the job of a delivery engine's chart has run. */
@@ -99,6 +105,8 @@ export interface ClusterState {
   /** Progress of engines that read Git, by the key of their object. */
   git?: Record<string, GitState>;
   clusterApi?: ClusterApiState;
+  /** What Talos has deployed at the first start of a downstream cluster. */
+  bootstrap?: { hasDns: boolean; hasCloudProvider: boolean };
   /** Last applied manifests of provider-kubernetes, by the key of their `Object`. */
   crossplane?: { applied: Record<string, KubernetesObject> };
   /** Fields of managers whose names begin with `kubectl`, by object key; Flux reverts them. */

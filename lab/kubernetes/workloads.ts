@@ -1,5 +1,6 @@
 import type { RunningNode } from "../talos/interface.ts";
 import type { ClusterApi } from "./api.ts";
+import { dnsBlockerOf } from "./cluster-dns.ts";
 import type { ClusterState, WorkloadState } from "./state.ts";
 
 /** Time for pods to become ready after they can start, including image pulls. */
@@ -54,7 +55,7 @@ export function blockerOf(api: ClusterApi, key: string, running: RunningNode[]):
   if (!workload.hostNetwork && !networkRuns(api)) {
     return `0/${running.length} nodes are available: ${running.length} node(s) had untolerated taint {node.kubernetes.io/not-ready: }`;
   }
-  return undefined;
+  return dnsBlockerOf(api, workload);
 }
 
 function levelOf(state: ClusterState, namespace: string): string {

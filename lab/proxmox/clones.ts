@@ -1,13 +1,14 @@
 /**
  * Clones of templates for Cluster API's Proxmox provider.
- * Source: github.com/ionos-cloud/cluster-api-provider-proxmox, v0.8.2: api/v1alpha2/proxmoxmachine_types.go (templates
+ * Source: github.com/ionos-cloud/cluster-api-provider-proxmox, v0.9.0: api/v1alpha2/proxmoxmachine_types.go (templates
  * must have exactly these tags), internal/service/scheduler (selects a host with free memory),
  * internal/service/vmservice; github.com/proxmox/qemu-server: src/PVE/API2/Qemu.pm (VMs on local storage can only be
- * cloned on the same host).
+ * cloned on the same host; a clone needs `VM.Allocate` on the new ID, or on the pool that the request names).
  */
 import { isDeepStrictEqual } from "node:util";
 import type { Hypervisor } from "../kubernetes/cluster-api/hypervisor.ts";
 import { isRecord, type Properties } from "../protocol/properties.ts";
+import type { WorldRecord } from "../world/state.ts";
 import type { DataCenter } from "./datacenter.ts";
 import type { VmState } from "./state.ts";
 import { runningMemoryMiB } from "./vm-config.ts";
@@ -29,13 +30,18 @@ export function proxmoxHypervisor(dataCenter: DataCenter): Hypervisor {
       const range = vmIDRange as { start: number; end: number };
       const vmId = firstFree(dataCenter, range);
       if (vmId === undefined) return { problem: `no VM ID is free in ${range.start} to ${range.end}` };
+      const { pool } = spec;
+      if (typeof pool === "string" && !state.pools.includes(pool)) return { problem: `pool '${pool}' does not exist` };
+      if (pool === undefined && !canCloneOutsidePools(dataCenter)) {
+        return { problem: `403 Permission check failed (/vms/${vmId}, VM.Allocate)` };
+      }
       const host = roomiest(dataCenter, cluster.allowedNodes as string[], Number(memoryMiB));
       if (host === undefined) return { problem: `cannot reserve ${memoryMiB} MiB on any host` };
       if (host !== template.host && !isShared(dataCenter, template)) {
         return { problem: `can't clone VM to node '${host}' (VM uses local storage)` };
       }
       state.vms[vmId] = clone(template, vmId, host, name, spec);
-      world.record("vm.clone", `vm/${vmId}`, { host, name, template: template.vmId });
+      world.record("vm.clone", `vm/${vmId}`, { host, name, template: template.vmId, pool });
       return { id: String(vmId) };
     },
 
@@ -50,6 +56,12 @@ export function proxmoxHypervisor(dataCenter: DataCenter): Hypervisor {
       return undefined;
     },
   };
+}
+
+/** The documented token has its privileges on a pool. Clones outside of one show that a token has more. */
+function canCloneOutsidePools({ state, world }: DataCenter): boolean {
+  const isOutside = ({ kind, details }: WorldRecord) => kind === "vm.clone" && details?.pool === undefined;
+  return state.pools.length === 0 || state.clonesAnywhere === true || world.state.records.some(isOutside);
 }
 
 function isTemplate(config: Properties, tags: readonly string[]): boolean {
@@ -84,6 +96,7 @@ function clone(template: VmState, vmId: number, host: string, name: string, spec
   const config: Properties = {
     ...structuredClone(template.config),
     template: false,
+    poolId: spec.pool as string | undefined,
     name,
     tags: tags as string[],
     cpu: { ...template.config.cpu, cores: Number(numCores) },

@@ -85,6 +85,8 @@ export interface ProxmoxState {
   /** Absent in state from earlier versions. */
   usbMappings?: Record<string, Properties>;
   pools: string[];
+  /** Whether the token of Cluster API can create VMs outside of pools. @default false */
+  clonesAnywhere?: boolean;
 }
 
 declare module "../world/state.ts" {

@@ -1,7 +1,7 @@
 /**
  * Machines on Proxmox VE.
  *
- * Source: github.com/ionos-cloud/cluster-api-provider-proxmox, v0.8.2: api/v1alpha2/proxmoxcluster_types.go,
+ * Source: github.com/ionos-cloud/cluster-api-provider-proxmox, v0.9.0: api/v1alpha2/proxmoxcluster_types.go,
  * proxmoxmachine_types.go, pkg/scope/cluster.go (keys of the credentials), internal/inject/inject.go (the configuration
  * comes in the drive ide0), docs/Usage.md, docs/advanced-setups.md (rights of the token, selection of templates by
  * tags).
@@ -13,6 +13,7 @@ import type { DownstreamCluster } from "../../facts/downstream-cluster.ts";
 import { clusterLabel, providerObjects } from "../../facts/downstream-names.ts";
 import { type ExpectedSecret, secretPlaceholder } from "../../facts/facts.ts";
 import type { ClusterApiObjects } from "../infrastructure.ts";
+import { accessFields } from "./cluster-api-access.ts";
 
 const apiVersion = "infrastructure.cluster.x-k8s.io/v1alpha2";
 
@@ -50,8 +51,10 @@ function clusterSpec({ addresses, hosts, dnsServers }: DownstreamCluster, creden
 function machineSpec(args: DownstreamCluster, role: string) {
   const { name, config, addresses, managementId, templateTags, storage } = args;
   const { bridge, mtu, vlanId: vlan } = addresses;
+  const { pool } = args.downstream.proxmox ?? {};
   return {
     templateSelector: { matchTags: templateTags },
+    ...(pool ? { pool } : {}),
     full: true,
     format: "raw",
     storage,
@@ -70,13 +73,14 @@ function machineSpec(args: DownstreamCluster, role: string) {
 
 function credentials({ name, downstream }: DownstreamCluster): ExpectedSecret {
   const { url = "", tokenId = "" } = downstream.proxmox ?? {};
+  const access = accessFields(downstream.proxmox ?? {});
   return {
     configKey: "downstreamProxmoxToken",
     description: `secret of the Proxmox API token ${tokenId}, with which Cluster API creates VMs`,
     name: `${name}-proxmox`,
     namespace: name,
-    keys: { url, token: tokenId, secret: secretPlaceholder },
-    labels: { [clusterLabel]: name },
+    keys: { url, token: tokenId, secret: secretPlaceholder, ...access.keys },
+    labels: { [clusterLabel]: name, ...access.labels },
   };
 }
 

@@ -10,6 +10,7 @@
 import { sha256 } from "../../../io/checksums.ts";
 import type { KubernetesObject, RunningNode, Yaml } from "../../talos/interface.ts";
 import type { ClusterApi } from "../api.ts";
+import { noteBootstrap } from "../cluster-dns.ts";
 import { takeControl } from "../owners.ts";
 import { autoscale } from "./autoscaler.ts";
 import type { Hypervisor } from "./hypervisor.ts";
@@ -83,6 +84,7 @@ function reconcileCluster(context: Context, cluster: KubernetesObject): void {
     );
   if (!gone && controlPlaneRuns()) {
     writeKubeconfig(api, cluster);
+    noteBootstrap(context.inside(cluster.metadata.name), planes[0]);
     autoscale(context, cluster, groups);
   }
   if (!gone) for (const each of groups) scale(context, each, isControlPlane(each) || planes.every(isStable));

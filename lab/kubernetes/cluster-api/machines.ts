@@ -3,6 +3,7 @@ import { sha256 } from "../../../io/checksums.ts";
 import type { KubernetesObject } from "../../talos/interface.ts";
 import type { World } from "../../world/world.ts";
 import type { ClusterApi } from "../api.ts";
+import { isInitialized } from "../cluster-dns.ts";
 import type { ClusterApiState, MachineState } from "../state.ts";
 import { networkRuns } from "../workloads.ts";
 import type { Hypervisor } from "./hypervisor.ts";
@@ -118,7 +119,8 @@ export function isNode(context: Context, machine: MachineState): boolean {
 
 function isReady(context: Context, machine: MachineState): boolean {
   const name = machine.cluster.split("/").at(-1) ?? "";
-  return vmRuns(context, machine) && networkRuns(context.inside(name));
+  const api = context.inside(name);
+  return vmRuns(context, machine) && networkRuns(api) && isInitialized(api);
 }
 
 export function vmRuns({ hypervisors }: Context, { vm }: MachineState): boolean {

@@ -31,6 +31,7 @@ import { clusterLabel } from "../../../facts/downstream-names.ts";
 import type { DeployedDownstream } from "../../../facts/facts.ts";
 import { checkDownstreamConfigurations } from "../../../machines/config/checks/downstream.ts";
 import { clusterApiMachines } from "../../../machines/infrastructures.ts";
+import { accessWarnings, type DeployedAccess, withAccess } from "../../../machines/proxmox/cluster-api-access.ts";
 import type { MachineTemplate } from "../../../machines/proxmox/vm-template.ts";
 import { addonWarnings, downstreamVersionProblems } from "../../checks/version-changes.ts";
 import { planDownstreamAddresses } from "../network/downstream.ts";
@@ -58,6 +59,8 @@ interface Management extends RouteSite {
   hasOlderTemplates: boolean;
   /** Its running downstream clusters, by name. @default unknown */
   running?: ReadonlyMap<string, DeployedDownstream>;
+  /** Defaults that its clusters on Proxmox VE were created without. @default none */
+  access?: DeployedAccess | undefined;
   /** Installers with digests. The others have none. */
   installers: readonly string[];
 }
@@ -65,7 +68,7 @@ interface Management extends RouteSite {
 /** Plans the downstream clusters of a stack; paths of problems are relative to `orrery:cluster`. */
 export function planDownstream(management: Management): { downstream?: Downstream; problems: Problem[] } {
   const { config, shared } = management;
-  const { downstream } = config;
+  const downstream = config.downstream && withAccess(config.downstream, shared, management.access);
   if (!downstream || Object.keys(downstream.clusters).length === 0) {
     const problems = problemIf(downstream?.crossplane, {
       path: "downstream.crossplane",
@@ -139,6 +142,7 @@ export function planDownstream(management: Management): { downstream?: Downstrea
       wait: downstream.wait,
       warnings: [
         ...configurations.flatMap((checked) => checked.warnings),
+        ...accessWarnings(downstream, shared),
         ...infrastructures.flatMap(
           ({ machines, clusters }) => machines.warnings?.(clusters.map(({ name }) => name)) ?? [],
         ),

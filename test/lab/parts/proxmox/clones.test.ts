@@ -6,7 +6,7 @@ import { newDataCenter } from "./data-center.ts";
 
 describe("clones of templates in the lab", () => {
   /** Clones a template on pve01 to one of the allowed hosts. */
-  function cloned(storages: { disk: string; image: string }, allowedNodes: string[]) {
+  function cloned(storages: { disk: string; image: string }, allowedNodes: string[], site = {}, pool?: string) {
     const { world } = newDataCenter();
     const state = world.state.parts.proxmox as ProxmoxState;
     const template: VmState = {
@@ -17,16 +17,26 @@ describe("clones of templates in the lab", () => {
       volumes: { scsi0: { storage: storages.disk, sizeGiB: 10 } },
     };
     state.vms[100] = template;
+    Object.assign(state, site);
     const spec = {
       templateSelector: { matchTags: ["orrery-template", "v1"] },
       vmIDRange: { start: 501, end: 525 },
       memoryMiB: 4096,
       numCores: 2,
+      pool,
     };
     const hypervisor = proxmoxHypervisor(new DataCenter(world, state));
     const answer = hypervisor.create({ name: "media-workers-x7k2p", spec, cluster: { allowedNodes } });
     return "problem" in answer ? answer.problem : state.vms[Number(answer.id)]?.host;
   }
+
+  it("needs the pool on which the token has its privileges", () => {
+    const into = (pool?: string, clonesAnywhere = false) =>
+      cloned({ disk: "rbd-vm", image: "resources" }, ["pve01"], { pools: ["orrery"], clonesAnywhere }, pool);
+    assert.equal(into(), "403 Permission check failed (/vms/501, VM.Allocate)");
+    assert.equal(into("other"), "pool 'other' does not exist");
+    assert.deepEqual([into("orrery"), into(undefined, true)], ["pve01", "pve01"]);
+  });
 
   for (const [disk, image, host, answer] of [
     ["rbd-vm", "resources", "pve02", "pve02"],

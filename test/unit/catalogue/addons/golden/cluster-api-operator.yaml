@@ -46,9 +46,9 @@ sol:
         annotations:
           pulumi.com/waitFor: condition=Ready
       spec:
-        version: v0.5.12
+        version: v0.5.13
         fetchConfig:
-          url: https://github.com/siderolabs/cluster-api-control-plane-provider-talos/releases/v0.5.12/control-plane-components.yaml
+          url: https://github.com/siderolabs/cluster-api-control-plane-provider-talos/releases/v0.5.13/control-plane-components.yaml
     - apiVersion: operator.cluster.x-k8s.io/v1alpha2
       kind: InfrastructureProvider
       metadata:
@@ -57,9 +57,9 @@ sol:
         annotations:
           pulumi.com/waitFor: condition=Ready
       spec:
-        version: v0.8.2
+        version: v0.9.0
         fetchConfig:
-          url: https://github.com/ionos-cloud/cluster-api-provider-proxmox/releases/v0.8.2/infrastructure-components.yaml
+          url: https://github.com/ionos-cloud/cluster-api-provider-proxmox/releases/v0.9.0/infrastructure-components.yaml
     - apiVersion: operator.cluster.x-k8s.io/v1alpha2
       kind: IPAMProvider
       metadata:
@@ -68,9 +68,9 @@ sol:
         annotations:
           pulumi.com/waitFor: condition=Ready
       spec:
-        version: v1.0.3
+        version: v1.1.0
         fetchConfig:
-          url: https://github.com/kubernetes-sigs/cluster-api-ipam-provider-in-cluster/releases/v1.0.3/ipam-components.yaml
+          url: https://github.com/kubernetes-sigs/cluster-api-ipam-provider-in-cluster/releases/v1.1.0/ipam-components.yaml
 luna: {}
 terra: {}
 home: {}

@@ -1,0 +1,77 @@
+/**
+ * The resource pool of Cluster API's machines, and the verification of the API's certificate. Clusters of earlier
+ * releases have neither, and get them only from the stack file: a pool changes the machine templates, which replaces all
+ * machines, and a certificate that cannot be verified stops the provider.
+ * Source: github.com/ionos-cloud/cluster-api-provider-proxmox, v0.9.0: internal/service/vmservice/vm.go (a clone names a
+ * pool only with `spec.pool`), pkg/scope/cluster.go (no verification without the key `insecure`; `root_ca`).
+ */
+import type { DownstreamConfig, SharedConfig } from "../../config/index.ts";
+import { clusterLabel } from "../../facts/downstream-names.ts";
+import type { KubernetesObject } from "../../facts/facts.ts";
+
+type Settings = NonNullable<DownstreamConfig["proxmox"]>;
+
+/** Defaults that deployed clusters do not have. */
+export interface DeployedAccess {
+  withoutPool?: boolean;
+  unverified?: boolean;
+}
+
+/** Labels of the credentials, which Pulumi's state contains with every delivery. */
+const labels = { pool: "orrery/in-pool", verified: "orrery/verifies-certificate" };
+
+/** Returns the settings with the defaults that apply. */
+export function withAccess(
+  downstream: DownstreamConfig,
+  { proxmox: site }: SharedConfig,
+  { withoutPool, unverified }: DeployedAccess = {},
+): DownstreamConfig {
+  const { proxmox } = downstream;
+  if (!proxmox) return downstream;
+  const pool = proxmox.pool ?? (withoutPool ? undefined : site.pool);
+  const usual = proxmox.authority ? false : unverified ? undefined : site.insecure;
+  return { ...downstream, proxmox: { ...proxmox, pool, insecure: proxmox.insecure ?? usual } };
+}
+
+/** Returns the keys and labels that the settings add to the credentials. */
+export function accessFields({ pool, insecure, authority }: Partial<Settings>) {
+  return {
+    keys: {
+      ...(insecure === undefined ? {} : { insecure: String(insecure) }),
+      ...(authority ? { root_ca: authority } : {}),
+    },
+    labels: {
+      ...(pool ? { [labels.pool]: "true" } : {}),
+      ...(insecure === undefined ? {} : { [labels.verified]: String(!insecure) }),
+    },
+  };
+}
+
+/** Reads the objects of a state. Returns undefined if there is no cluster on Proxmox VE. */
+export function deployedAccess(objects: readonly Partial<KubernetesObject>[]): DeployedAccess | undefined {
+  const found = objects.flatMap(({ kind, metadata }) => {
+    const own = metadata?.labels ?? {};
+    return kind === "Secret" && metadata?.name === `${own[clusterLabel]}-proxmox` ? [own] : [];
+  });
+  if (found.length === 0) return undefined;
+  const lacks = (label: string) => found.every((own) => !(label in own));
+  return { withoutPool: lacks(labels.pool), unverified: lacks(labels.verified) };
+}
+
+/** Reads the files that `render` has written earlier: machine templates, or the composition that contains them. */
+export function renderedAccess(texts: readonly string[]): DeployedAccess {
+  const templates = texts.filter((text) => text.includes("templateSelector:"));
+  return { withoutPool: templates.length > 0 && !templates.some((text) => /^\s+pool: /m.test(text)) };
+}
+
+/** @param downstream result of {@link withAccess} */
+export function accessWarnings({ proxmox }: DownstreamConfig, { proxmox: site }: SharedConfig): string[] {
+  if (!proxmox) return [];
+  const outside = `the machines of downstream clusters are created outside the pool ${site.pool}, which a token with privileges on the pool cannot do; set downstream.proxmox.pool to ${site.pool}, which replaces all machines, or to false`;
+  const unverified =
+    "Cluster API sends its token to Proxmox VE without verifying the certificate; set downstream.proxmox.authority to the content of /etc/pve/pve-root-ca.pem, or set downstream.proxmox.insecure";
+  return [
+    ...(proxmox.pool === undefined && site.pool !== undefined ? [outside] : []),
+    ...(proxmox.insecure === undefined ? [unverified] : []),
+  ];
+}

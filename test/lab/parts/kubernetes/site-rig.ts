@@ -1,0 +1,115 @@
+import assert from "node:assert/strict";
+import { repositoryObjects } from "../../../../components/downstream-clusters/cluster-plan.ts";
+import { harvesterHypervisor } from "../../../../lab/harvester/hypervisor.ts";
+import type { ClusterApi } from "../../../../lab/kubernetes/api.ts";
+import { findChart } from "../../../../lab/kubernetes/charts.ts";
+import type { Hypervisor } from "../../../../lab/kubernetes/cluster-api/hypervisor.ts";
+import { Clusters } from "../../../../lab/kubernetes/clusters.ts";
+import { applyChart } from "../../../../lab/kubernetes/helm.ts";
+import { serverSideApplied } from "../../../../lab/kubernetes/server-side-apply.ts";
+import type { KubernetesObject } from "../../../../lab/talos/interface.ts";
+import { emptyWorld } from "../../../../lab/world/store.ts";
+import { World } from "../../../../lab/world/world.ts";
+import { type ClusterPlan, planCluster } from "../../../../stacks/plan/plan.ts";
+import { testCluster, testShared } from "../../../support/site.ts";
+import { TestRepository } from "../../support/repository.ts";
+import { nodeOf } from "./rig.ts";
+
+/** The management cluster `sol` with all of its controllers. Plans are applied without the engine of Pulumi. */
+export class SiteRig {
+  readonly world = new World(emptyWorld(), () => undefined);
+  readonly git = new TestRepository();
+  /** Names of the VMs on Proxmox. */
+  readonly vms = new Set<string>();
+  readonly api: ClusterApi;
+  private readonly clusters = new Clusters(
+    this.world,
+    { hasApi: () => true, runningNodes: () => [nodeOf("solcp01", "controlplane")] },
+    this.git.repositories,
+  );
+  private readonly applied = new Map<string, KubernetesObject>();
+
+  constructor() {
+    const proxmox: Hypervisor = {
+      clusterKind: "ProxmoxCluster",
+      templateKind: "ProxmoxMachineTemplate",
+      create: ({ name }) => {
+        this.vms.add(name);
+        return { id: name };
+      },
+      runs: (id) => this.vms.has(id),
+      remove: (id) => void this.vms.delete(id),
+    };
+    this.clusters.hypervisors = [proxmox, harvesterHypervisor(this.world)];
+    this.api = this.clusters.api("sol");
+  }
+
+  static plan(config: Record<string, unknown>): ClusterPlan {
+    return planCluster("sol", { shared: testShared(), clusters: { sol: testCluster(config) } });
+  }
+
+  /** Applies what `up` applies for the stack file. */
+  async up(config: Record<string, unknown>): Promise<ClusterPlan> {
+    const plan = SiteRig.plan(config);
+    for (const { name, namespace, chart, values, secrets, objectsBefore, objects } of plan.addons) {
+      const labels = namespace.podSecurity && { "pod-security.kubernetes.io/enforce": namespace.podSecurity };
+      this.namespace(namespace.name, labels);
+      for (const secret of secrets) this.secret(secret);
+      await this.apply(objectsBefore);
+      if (chart && !chart.manifests) {
+        const release = { name, namespace: namespace.name, chart: chart.name, values };
+        applyChart(this.api, release, findChart(chart.name, chart.version, chart.repository));
+      }
+      await this.apply(objects);
+    }
+    await this.pass(150);
+    const { downstream } = plan;
+    assert.ok(downstream);
+    for (const { name, secrets } of downstream.clusters) {
+      this.namespace(name);
+      for (const secret of secrets) this.secret(secret);
+    }
+    if (downstream.delivery === "direct") await this.apply(repositoryObjects(downstream));
+    return plan;
+  }
+
+  /** Runs the controllers for a while. */
+  async pass(seconds: number): Promise<void> {
+    for (let at = 0; at < seconds; at += 10) {
+      await this.world.clock.sleep(10_000);
+      this.clusters.refresh("sol");
+    }
+  }
+
+  /** Returns the API of a downstream cluster. */
+  inside(name: string): ClusterApi {
+    return this.clusters.api(`sol/${name}`);
+  }
+
+  /** Returns the number of ready machines of a cluster. */
+  readyMachines(cluster: string): number {
+    const isReady = ({ type, status }: { type: string; status: string }) => type === "Ready" && status === "True";
+    const machines = this.api.all("machines.cluster.x-k8s.io");
+    return machines.filter(({ metadata, status }) => metadata.namespace === cluster && status?.conditions.some(isReady))
+      .length;
+  }
+
+  private namespace(name: string, labels: Record<string, string> = {}): void {
+    if (this.api.get("v1", "Namespace", name)) return;
+    this.api.create({ apiVersion: "v1", kind: "Namespace", metadata: { name, labels } });
+  }
+
+  private secret({ name, namespace, keys }: { name: string; namespace: string; keys: object }): void {
+    this.api.apply({ apiVersion: "v1", kind: "Secret", metadata: { name, namespace }, stringData: keys });
+  }
+
+  private async apply(objects: readonly object[]): Promise<void> {
+    for (const object of objects as KubernetesObject[]) {
+      if (!this.api.kinds.find(object.apiVersion, object.kind)) await this.pass(90);
+      if (!this.api.kinds.find(object.apiVersion, object.kind) && object.apiVersion.startsWith("gateway.")) continue;
+      const key = this.api.keyFor(object);
+      this.api.apply(serverSideApplied(this.api.live(object), this.applied.get(key), object));
+      this.applied.set(key, object);
+    }
+  }
+}
