@@ -1,7 +1,9 @@
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync, statSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { checkCluster, checkShared, clusterKey, namespace, sharedKey } from "./check-value.ts";
 import { type ClusterConfig, clusterSchema } from "./cluster.ts";
 import { isObject } from "./is-object.ts";
+import { largestPatch, type PatchReader, tooLarge } from "./patch-sources.ts";
 import type { Problem } from "./problems.ts";
 import { isPlainSecret } from "./secret-text.ts";
 import { type SharedConfig, sharedSchema } from "./shared.ts";
@@ -12,6 +14,8 @@ interface CheckedFile {
   shared?: SharedConfig;
   cluster?: ClusterConfig;
   problems: Problem[];
+  /** Files with patches that it names, by their paths in its folder. @default none */
+  patchFiles?: Map<string, ReturnType<PatchReader>>;
 }
 
 export const sharedFile = "Pulumi.shared.yaml";
@@ -24,8 +28,11 @@ export function checkFile(path: string, file: string): CheckedFile {
   const { text, problem } = readText(path);
   if (text === undefined) return { problems: [{ file, path: "", message: problem ?? "cannot be read" }] };
   const known = parsed.get(path);
-  if (known?.text === text) return known.result;
-  const result = checkText(text, file);
+  const read = (name: string) => readPatchFile(join(dirname(path), name));
+  const isCurrent = [...(known?.result.patchFiles ?? [])].every(([name, old]) => read(name).text === old.text);
+  if (known?.text === text && isCurrent) return known.result;
+  const patchFiles: CheckedFile["patchFiles"] = new Map();
+  const result = { ...checkText(text, file, (name) => patchFiles.set(name, read(name)).get(name) ?? {}), patchFiles };
   parsed.set(path, { text, result });
   return result;
 }
@@ -51,7 +58,14 @@ function readText(path: string): { text?: string; problem?: string } {
   }
 }
 
-function checkText(text: string, file: string): CheckedFile {
+function readPatchFile(path: string): ReturnType<PatchReader> {
+  if (!existsSync(path)) return { problem: "does not exist" };
+  const found = statSync(path);
+  if (!found.isFile()) return { problem: "is not a file" };
+  return found.size > largestPatch ? { problem: tooLarge } : readText(path);
+}
+
+function checkText(text: string, file: string, readPatch: PatchReader): CheckedFile {
   const { content, problems: unread, written } = readYaml(text);
   if (unread.length > 0) return { problems: unread.map((problem) => ({ file, ...problem })) };
   const config = isObject(content) && isObject(content.config) ? content.config : {};
@@ -77,7 +91,13 @@ function checkText(text: string, file: string): CheckedFile {
     problems.push({ file, path: clusterKey, message: "is empty", allowed: "at least id and release", hint });
   } else if (hasCluster) {
     const stack = file.slice("Pulumi.".length, -".yaml".length);
-    const { config: cluster, problems: own } = checkCluster(config[clusterKey], file, stack, writtenIn(clusterKey));
+    const { config: cluster, problems: own } = checkCluster(
+      config[clusterKey],
+      file,
+      stack,
+      writtenIn(clusterKey),
+      readPatch,
+    );
     return { cluster, problems: [...problems, ...own] };
   } else if (problems.length === 0) {
     problems.push(missingObject(content, config, file));

@@ -5,12 +5,13 @@ import { type ClusterConfig, clusterSchema } from "./cluster.ts";
 import { isObject } from "./is-object.ts";
 import { problemsOf } from "./issues.ts";
 import { numberProblems, type Written } from "./number-problems.ts";
+import { type PatchReader, withPatchesRead } from "./patch-sources.ts";
 import { placeholderProblems } from "./placeholder-problems.ts";
 import { plainSecretProblems } from "./plain-secrets.ts";
 import { locate, type Problem, pathOf, problemIf } from "./problems.ts";
 import { type SharedConfig, sharedSchema } from "./shared.ts";
 import { sharedProblems } from "./shared-rules.ts";
-import { validPart } from "./valid-part.ts";
+import { indexedPart, withWrittenIndexes } from "./valid-part.ts";
 import { clusterName } from "./values.ts";
 
 /** Prefix of the project's configuration keys. */
@@ -25,15 +26,31 @@ export interface Checked<T> {
 }
 
 const asParsed: Written = () => undefined;
+const noFiles: PatchReader = () => ({ problem: "does not exist" });
 
 export function checkShared(value: unknown, file: string, written = asParsed): Checked<SharedConfig> {
   const { config, problems } = check(sharedSchema, value, written, { key: clusterKey, shape: clusterSchema.shape });
-  return { config, problems: locate([...problems, ...(config ? sharedProblems(config) : [])], file, sharedKey) };
+  return {
+    config,
+    problems: locate(
+      [...problems, ...(config ? withWrittenIndexes(sharedProblems(config), config) : [])],
+      file,
+      sharedKey,
+    ),
+  };
 }
 
 /** The cluster's name defaults to the stack's. */
-export function checkCluster(value: unknown, file: string, stack: string, written = asParsed): Checked<ClusterConfig> {
-  const { config, problems } = check(clusterSchema, value, written, { key: sharedKey, shape: sharedSchema.shape });
+export function checkCluster(
+  value: unknown,
+  file: string,
+  stack: string,
+  written = asParsed,
+  readPatch = noFiles,
+): Checked<ClusterConfig> {
+  const read = withPatchesRead(value, readPatch);
+  const { config, problems } = check(clusterSchema, read.value, written, { key: sharedKey, shape: sharedSchema.shape });
+  problems.push(...read.problems);
   const name = config?.name ?? stack;
   const { error } = clusterName.safeParse(name);
   const wrongName = problemIf(config && error, {
@@ -66,7 +83,7 @@ function check<S extends z.ZodType>(
     const isThere = message === "unknown key" && Object.hasOwn(other.shape, path);
     return isThere ? { path, message, hint: `"${path}" belongs in ${other.key}` } : problem;
   });
-  return { config: withoutPrototypes(validPart(schema, value)), problems: hinted };
+  return { config: withoutPrototypes(indexedPart(schema, value)), problems: hinted };
 }
 
 /** Objects with names from the user as keys. */

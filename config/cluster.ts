@@ -195,7 +195,10 @@ export const clusterSchema = z.strictObject({
         .optional(),
       /** Kubernetes audit policy. @default Talos' own: metadata of every request */
       auditPolicy: auditPolicy.optional(),
-      /** Patches of the machine configuration and additional documents, for all nodes. */
+      /**
+       * Patches of the machine configuration and additional documents, for all nodes. Each is written in place, as text, or
+       * names a file, as in `["@patches/kubelet.yaml", { file: patches/gpu.yaml }]`: [patches.md](patches.md).
+       */
       patches: z.array(patch).default([]),
       /** Patches for control planes. */
       controlPlanePatches: z.array(patch).default([]),

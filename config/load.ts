@@ -109,6 +109,12 @@ export function stackFilesIn(folder: string): string[] {
     .sort();
 }
 
+/** Returns the files with patches that the stack files of a folder name: their texts by path in the folder. */
+export function patchFilesIn(folder: string): Map<string, string> {
+  const files = stackFilesIn(folder).flatMap((file) => [...(checkFile(join(folder, file), file).patchFiles ?? [])]);
+  return new Map(files.flatMap(([name, { text }]) => (text === undefined ? [] : [[name, text] as const])));
+}
+
 function stackOf(file: string): string {
   return file.slice("Pulumi.".length, -".yaml".length);
 }

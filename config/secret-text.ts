@@ -15,7 +15,7 @@ const secretForms = [
   /![\w.-]+=[0-9a-f]{8}-[0-9a-f-]{27}/i,
 ];
 
-const userInUrl = /([a-z][a-z0-9+.-]*:\/\/[^\s/:@]*):[^\s/@]+@/gi;
+const userInUrl = /([a-z][a-z0-9+.-]{0,30}:\/\/[^\s/:@]*):[^\s/@]+@/gi;
 const userWithoutScheme = /(^|[\s"'])([\w.-]+):[^\s/@"']+@(?!sha\d+:)/g;
 const tokenOfProxmox = /(![\w.-]+=)[^\s"']+/g;
 const parameterInUrl = /([?&](?:token|password|secret|key|apikey|access_token)=)[^&\s]+/gi;

@@ -1,22 +1,57 @@
 /** Keeps the valid part of a value, so that later checks can report their problems in the same message. */
 import type { z } from "zod";
+import { joinPath, type Problem, pathOf } from "./problems.ts";
 
 /** Maximum number of attempts, each of which removes invalid values. */
 const maxRounds = 4;
 
+/** Key of a valid part with the paths of the list entries that it omits, in the order of their removal. */
+const omitted = Symbol("omitted entries");
+
 /**
  * Returns a value without its unknown keys and invalid values. Only use it to find more problems.
+ * @param entries receives the paths of omitted list entries
  * @returns undefined if the rest is also invalid
  */
-export function validPart<S extends z.ZodType>(schema: S, value: unknown): z.output<S> | undefined {
+export function validPart<S extends z.ZodType>(
+  schema: S,
+  value: unknown,
+  entries: PropertyKey[][] = [],
+): z.output<S> | undefined {
   const left = structuredClone(value);
   for (let round = 0; round < maxRounds; round += 1) {
     const result = schema.safeParse(left);
     if (result.success) return result.data;
     const removed = pathsOf(result.error.issues).filter((path) => remove(left, path));
     if (removed.length === 0) return undefined;
+    entries.push(...removed.filter((path) => typeof path.at(-1) === "number"));
   }
   return undefined;
+}
+
+/** Returns a valid part that remembers its omitted entries, also in copies. */
+export function indexedPart<S extends z.ZodType>(schema: S, value: unknown): z.output<S> | undefined {
+  const entries: PropertyKey[][] = [];
+  const part = validPart(schema, value, entries);
+  return part && entries.length > 0 ? Object.assign(part, { [omitted]: entries }) : part;
+}
+
+/**
+ * Returns problems of an indexed part with the indexes of the file: an entry after an omitted one has moved up.
+ * @param key that their paths start with. @default none
+ */
+export function withWrittenIndexes(problems: readonly Problem[], part: object | undefined, key = ""): Problem[] {
+  const entries = (part as { [omitted]?: PropertyKey[][] } | undefined)?.[omitted] ?? [];
+  return problems.map((problem) => {
+    const path = entries.reduceRight((moved, entry) => {
+      const inner = pathOf(entry.slice(0, -1));
+      const list = `${key ? joinPath(key, inner) : inner}[`;
+      if (!moved.startsWith(list)) return moved;
+      const restored = (index: string) => String(Number(index) + (Number(index) >= Number(entry.at(-1)) ? 1 : 0));
+      return list + moved.slice(list.length).replace(/^\d+/, restored);
+    }, problem.path);
+    return { ...problem, path };
+  });
 }
 
 /** Sorts the deepest and last paths first, because removing a list's entry moves those after it. */

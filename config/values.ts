@@ -168,7 +168,7 @@ export const taint = z.strictObject({
 const patchDocument = z.record(z.string(), z.unknown());
 
 /** An entry of a list of patches. Files and texts have been read: one with several documents is a list. */
-export const patch = z.union([patchDocument, z.array(patchDocument)]);
+export const patch = z.union([patchDocument, z.array(patchDocument)]).describe("a patch, its text, or its file");
 
 export const sysctls = z.record(
   z.string().regex(/^[a-z][\w-]*([./][\w-]+)+$/, 'a kernel parameter such as "vm.max_map_count"'),

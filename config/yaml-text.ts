@@ -47,6 +47,12 @@ export function readYaml(text: string): YamlText {
   }
 }
 
+/** Returns the syntax errors of one document in a text. */
+export function documentProblems(document: Document.Parsed, text: string): Problem[] {
+  const problems = syntaxProblems(document, text);
+  return withCharacters(problems.length > 0 ? problems : aliasProblems(document, text), text);
+}
+
 /**
  * Reports aliases without a previous anchor, such as an unquoted `*.example.net`, and anchors that contain themselves.
  */

@@ -13,7 +13,7 @@ import {
 import { dirname, join } from "node:path";
 import { parse, stringify } from "yaml";
 import { chartsFolder } from "../catalogue/charts/archive.ts";
-import { stackFileName, stackFilesIn } from "../config/load.ts";
+import { patchFilesIn, stackFileName, stackFilesIn } from "../config/load.ts";
 import { imagesFolder } from "../io/checksums.ts";
 import { writeAtomically } from "../io/write-atomically.ts";
 import type { Folders } from "./folders.ts";
@@ -29,6 +29,7 @@ const engineKeys = ["encryptionsalt", "secretsprovider", "encryptedkey"];
 export function copyStackFiles(folders: Folders, lab: boolean, source = folders.project): void {
   mkdirSync(folders.work, { recursive: true, mode: 0o700 });
   const sources = stackFilesIn(source);
+  copyPatchFiles(source, folders.work);
   for (const name of stackFilesIn(folders.work)) {
     // Renames the copy instead of deleting it: if the stack file is restored, its stack still needs the engine's
     // changes.
@@ -55,6 +56,10 @@ export function copyStackFiles(folders: Folders, lab: boolean, source = folders.
     for (const folder of [dirname(path), target]) mkdirSync(folder, { recursive: true });
     link(path, target);
   }
+}
+
+function copyPatchFiles(source: string, target: string): void {
+  for (const [name, text] of patchFilesIn(source)) writeAtomically(join(target, name), text, 0o600);
 }
 
 function renamed(folder: string, name: string): string {
@@ -101,6 +106,7 @@ export async function withChangedStackFiles<T>(
   rmSync(folder, { recursive: true, force: true });
   mkdirSync(folder, { recursive: true, mode: 0o700 });
   for (const file of stackFilesIn(project)) copyFileSync(join(project, file), join(folder, file));
+  copyPatchFiles(project, folder);
   for (const [stack, change] of Object.entries(changes)) {
     const file = join(folder, stackFileName(stack));
     const content = parse(readFileSync(file, "utf8"), { merge: true }) as { config: Record<string, unknown> };

@@ -20,6 +20,8 @@ export interface OwnMachines {
 export interface MachineDescription {
   /** Disk that Talos is installed on: a path or a selector. */
   installDisk: string | Record<string, string>;
+  /** Selector for the same disk, if its name can change between boots. @default none */
+  systemDisk?: Record<string, string>;
   networkInterface: string;
   labels: Record<string, string>;
 }

@@ -77,13 +77,23 @@ export function hostnamePatch(
  * Returns name servers and search domains: those of the cluster, or of the shared stack file. Shared name
  * servers of another address family would time out.
  */
-export function resolverOf({ facts, config, shared }: PatchContext) {
+export function resolverOf({ facts, config, shared, isFirstForm }: PatchContext) {
   const searchDomains = config.machine.searchDomains ?? shared.dns.searchDomains;
   const families = facts.addresses.nodeSubnets.map(({ family }) => family);
   const reachable = shared.dns.servers.filter((address) => families.includes(familyOf(address)));
+  const { nodeSubnets, globalSubnets } = facts.addresses;
+  const hasGlobal = [...globalSubnets, ...nodeSubnets.map(({ cidr }) => cidr)].some(isGlobalIpv6);
+  // Without a global prefix, the Internet is only reachable by IPv6 if the router translates addresses.
+  const rank = (address: string) => Number(!isFirstForm && !hasGlobal && isGlobalIpv6(address));
+  const servers = (reachable.length > 0 ? reachable : shared.dns.servers).toSorted((a, b) => rank(a) - rank(b));
   return {
-    nameservers: config.machine.dnsServers ?? (reachable.length > 0 ? reachable : shared.dns.servers),
+    nameservers: config.machine.dnsServers ?? servers,
     // By default, Talos uses the node's own domain as a search domain.
     ...(searchDomains.length > 0 ? { searchDomains } : { disableSearchDomain: true }),
   };
+}
+
+/** Returns whether an address or range is in 2000::/3. */
+function isGlobalIpv6(address: string): boolean {
+  return /^[23][0-9a-f]{3}:/i.test(address);
 }

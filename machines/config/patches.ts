@@ -12,7 +12,7 @@ import { nodeObjectPatch } from "./kubelet.ts";
 import { hostnamePatch, interfacesPatch, resolverOf } from "./node-network.ts";
 import { removeDoubleEntries, replaceDefaults } from "./patch-lists.ts";
 import { isWritten, type PlacedPatch, type Plain, stackPatches, volumePath } from "./stack-patches.ts";
-import { featuresPatch, installPatch, sysctlsPatch, watchdogPatch } from "./system.ts";
+import { featuresPatch, installPatch, selectedDiskPatch, sysctlsPatch, watchdogPatch } from "./system.ts";
 import type { Patch, PatchContext } from "./types.ts";
 
 /** Returns a function for the patches of a node, as YAML. Common patches are only formatted once. */
@@ -90,7 +90,9 @@ export function nodePatches(context: PatchContext, node: NodePlan, installer: st
   return present([
     hostnamePatch(context.facts, node),
     interfacesPatch(context.facts, node, context.deployed?.nodes.get(node.name)),
-    installPatch(machine, installer),
+    machine.systemDisk && !context.isFirstForm
+      ? selectedDiskPatch(machine.systemDisk, installer)
+      : installPatch(machine, installer),
     nodeObjectPatch(context.facts, node, machine),
     sysctls && { machine: { sysctls } },
     ...userVolumePatches(context, node),

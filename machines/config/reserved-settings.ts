@@ -16,12 +16,21 @@ interface ReservedSetting {
 const secrets = "a secret of the cluster, which is created once and must never change";
 const version = "the Kubernetes version of the release";
 
+/** Paths of the cluster's keys and tokens in a machine configuration. */
+export const clusterSecrets = [
+  ...["machine.token", "machine.ca", "cluster.id", "cluster.secret", "cluster.token", "cluster.ca"],
+  ...["cluster.aggregatorCA", "cluster.serviceAccount", "cluster.etcd.ca"],
+  ...["cluster.secretboxEncryptionSecret", "cluster.aescbcEncryptionSecret"],
+];
+
 const reservedSettings: ReservedSetting[] = [
-  ...["machine.token", "machine.ca", "cluster.id", "cluster.secret", "cluster.token", "cluster.ca"].map(secretOf),
-  ...["cluster.aggregatorCA", "cluster.serviceAccount", "cluster.etcd.ca"].map(secretOf),
-  ...["cluster.secretboxEncryptionSecret", "cluster.aescbcEncryptionSecret"].map(secretOf),
+  ...clusterSecrets.map(secretOf),
   { path: "machine.type", reason: "the role of the node", instead: "controlPlanes, workers or metal" },
-  { path: "machine.install.image", reason: "the installer of the release", instead: "releases in orrery:shared" },
+  {
+    path: "machine.install.image",
+    reason: "the installer of the release",
+    instead: "releases in orrery:shared, or extensions, secureBoot and overlay of the node",
+  },
   ...["machine.install.disk", "machine.install.diskSelector"].map((path) => {
     return { path, reason: "the disk that Talos is installed on", instead: "metal[].installDisk", isOfMetal: true };
   }),
@@ -30,7 +39,11 @@ const reservedSettings: ReservedSetting[] = [
     reason: "a list that Talos ignores on machines with UEFI",
     instead: "kernelArguments of the release in orrery:shared",
   },
-  { path: "machine.network.hostname", reason: "the name of the node", instead: "name, or metal[].name" },
+  {
+    path: "machine.network.hostname",
+    reason: "the name of the node",
+    instead: "overrides.<node>.name or metal[].name",
+  },
   { path: "machine.features.kubePrism", reason: "the load balancer that Cilium reaches the API through" },
   { path: "machine.kubelet.nodeIP", reason: "the range of the node's addresses", instead: "network" },
   { path: "machine.kubelet.image", reason: version, instead: "releases in orrery:shared" },
@@ -65,7 +78,7 @@ function secretOf(path: string): ReservedSetting {
  * pkg/machinery/config/types/network of siderolabs/talos at v1.12.0.
  */
 const reservedDocuments = [
-  { kind: "HostnameConfig", reason: "the name of the node", instead: "name, or metal[].name" },
+  { kind: "HostnameConfig", reason: "the name of the node", instead: "overrides.<node>.name or metal[].name" },
   { kind: "ResolverConfig", reason: "the name servers", instead: "machine.dnsServers and machine.searchDomains" },
   { kind: "TimeSyncConfig", reason: "the time servers", instead: "machine.ntpServers" },
 ];

@@ -51,6 +51,11 @@ export function installPatch(
   return { machine: { install: { image: installer, diskSelector: disk } } };
 }
 
+/** Sets installer and disk selector, and deletes the disk `/dev/sda` that Talos generates. */
+export function selectedDiskPatch(diskSelector: Record<string, string>, installer: string): MachinePatch {
+  return { machine: { install: { image: installer, disk: { $patch: "delete" }, diskSelector } } };
+}
+
 /** Resets a machine that hangs, with Proxmox' watchdog device or the machine's own. */
 export function watchdogPatch(node: NodePlan): ConfigDocument | undefined {
   if (!node.settings.watchdog) return undefined;

@@ -12,7 +12,12 @@ export interface MachinePatch {
       kubernetesTalosAPIAccess?: { enabled: boolean; allowedRoles: string[]; allowedKubernetesNamespaces: string[] };
     };
     files?: { path: string; op: "create" | "append" | "overwrite"; permissions: number; content: string }[];
-    install?: { image?: string; disk?: string; diskSelector?: Record<string, string>; wipe?: boolean };
+    install?: {
+      image?: string;
+      disk?: string | { $patch: "delete" };
+      diskSelector?: Record<string, string>;
+      wipe?: boolean;
+    };
     kubelet?: {
       extraArgs?: Record<string, string>;
       extraConfig?: Record<string, unknown>;
@@ -81,6 +86,8 @@ export interface PatchContext {
   requirements: readonly MachineRequirement[];
   /** Cluster in the state of the stack. @default none */
   deployed?: Deployed;
+  /** Whether VMs install to `/dev/sda`, and name servers keep their order, as on nodes of version 0.1. @default false */
+  isFirstForm?: boolean;
 }
 
 /** Facts for the configuration of a BGP daemon. */

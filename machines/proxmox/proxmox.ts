@@ -5,13 +5,20 @@ import { proxmoxObjects, proxmoxProblems } from "./cluster-api.ts";
 
 const require = createRequire(import.meta.url);
 
-/** Device name of the disk scsi0. */
+/** Device name of the disk scsi0, if the VM has no other one. Linux names disks in the order in which they answer. */
 const installDisk = "/dev/sda";
+
+/**
+ * Selects scsi0, which has the LUN 0: `/pci0000:00/0000:00:05.0/0000:01:01.0/virtio2/host2/target2:0:0/2:0:0:0`. Disks on
+ * USB devices and controllers that are passed through also have that LUN, but are not below `virtio`.
+ */
+const systemDisk = { busPath: "*/virtio*:0:0:0" };
 
 export const proxmox: { own: OwnMachines; clusterApi: ClusterApiMachines } = {
   own: {
     describe: ({ vm }, { platform, kernelArguments }) => ({
       installDisk,
+      systemDisk,
       // Images for nocloud boot with `net.ifnames=0`; otherwise the first interface on q35 is called ens18.
       networkInterface: platform === "nocloud" || kernelArguments.includes("net.ifnames=0") ? "eth0" : "ens18",
       labels: vm ? topology(vm.host) : {},

@@ -1,3 +1,5 @@
+import { isEphemeralUnlimited, volumesOnSystemDisk } from "../../machines/config/checks/volumes.ts";
+import { documentId } from "../../machines/config/stack-patches.ts";
 import type { Talosctl } from "../clients/talosctl.ts";
 import { controlPlanesOf, type GateNode } from "../health/health.ts";
 import { documentsOf, mainDocumentOf } from "./configuration-diff.ts";
@@ -16,6 +18,7 @@ export async function configurationProblem(
   const own =
     encryptionProblem(running, next) ??
     userVolumeProblem(running, next) ??
+    systemDiskProblem(running, next) ??
     (await linkProblem(node, running, next, talosctl));
   const ranges = rangeProblem(running, next);
   if (own || !ranges) return own;
@@ -80,6 +83,19 @@ export function userVolumeProblem(running: string, next: string): string | undef
 function userVolumes(configuration: string): string[] {
   return documentsOf(configuration).flatMap(({ kind, name, filesystem }) =>
     kind === "UserVolumeConfig" ? `${name} (${(filesystem as { type?: string } | undefined)?.type ?? "xfs"})` : [],
+  );
+}
+
+/** Rejects a new volume on a system disk that EPHEMERAL has filled. Talos never shrinks a partition. */
+export function systemDiskProblem(running: string, next: string): string | undefined {
+  const [before, after] = [documentsOf(running), documentsOf(next)];
+  const added = volumesOnSystemDisk(after).find(
+    (volume) => !before.some((old) => documentId(old) === documentId(volume)),
+  );
+  if (!added || !isEphemeralUnlimited(before)) return undefined;
+  return (
+    `EPHEMERAL already fills the system disk and cannot shrink, so the volume ${added.name} would get no space; ` +
+    "put the volume on another disk, or set the size of EPHEMERAL and replace the node before you add the volume"
   );
 }
 

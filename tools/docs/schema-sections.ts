@@ -122,6 +122,7 @@ function plainText(value: unknown): string {
 function typeText(schema: z.ZodType): string {
   const inner = strip(schema).inner;
   const def = definition(inner);
+  if (inner.description) return inner.description;
   if (def.type === "object") return "object";
   if (def.type === "array") return listText(def);
   if (def.type === "record") return recordText(def);

@@ -4,6 +4,7 @@ import { join, resolve } from "node:path";
 import { parseAllDocuments } from "yaml";
 import { catalogue } from "../../../catalogue/addons/index.ts";
 import { clusterSchema } from "../../../config/cluster.ts";
+import { withPatchesRead } from "../../../config/patch-sources.ts";
 import { sharedSchema } from "../../../config/shared.ts";
 
 const root = resolve(import.meta.dirname, "../../..");
@@ -23,7 +24,7 @@ function examplesOf(page: string): { line: number; text: string }[] {
 
 /** Validates a part of a stack file, and ignores missing keys. */
 function problemsOf(configured: Fields, schema: typeof clusterSchema | typeof sharedSchema): string[] {
-  const result = schema.safeParse(configured);
+  const result = schema.safeParse(withPatchesRead(configured, () => ({ text: "" })).value);
   const given = (path: PropertyKey[]) => path.length > 1 || (path[0] !== undefined && path[0] in configured);
   return (result.error?.issues ?? [])
     .filter(({ path, code }) => code === "unrecognized_keys" || given(path))

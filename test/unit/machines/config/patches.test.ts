@@ -151,11 +151,11 @@ describe("patches that override settings of the program", () => {
     ],
     [
       { machine: { network: { hostname: "a" } } },
-      ".machine.network.hostname: is the name of the node (remove it from the patch and set name, or metal[].name)",
+      ".machine.network.hostname: is the name of the node (remove it from the patch and set overrides.<node>.name or metal[].name)",
     ],
     [
       { machine: { install: { image: "a" } } },
-      ".machine.install.image: is the installer of the release (remove it from the patch and set releases in orrery:shared)",
+      ".machine.install.image: is the installer of the release (remove it from the patch and set releases in orrery:shared, or extensions, secureBoot and overlay of the node)",
     ],
     [
       { machine: { install: { disk: "/dev/sdb" } } },
@@ -175,7 +175,7 @@ describe("patches that override settings of the program", () => {
     ],
     [
       document("HostnameConfig", { hostname: "a" }),
-      '.kind: sets the name of the node, which Orrery sets itself (found "HostnameConfig"; remove the document and set name, or metal[].name)',
+      '.kind: sets the name of the node, which Orrery sets itself (found "HostnameConfig"; remove the document and set overrides.<node>.name or metal[].name)',
     ],
     [
       document("ResolverConfig", { nameservers: [{ address: "1.1.1.1" }] }),

@@ -1,0 +1,126 @@
+/** Reads patches that a stack file names as files or contains as text, so that all later checks see their documents. */
+import { isAbsolute, posix } from "node:path";
+import { type Document, isPair, isScalar, parseAllDocuments, visit } from "yaml";
+import { isObject } from "./is-object.ts";
+import { type Problem, pathOf } from "./problems.ts";
+import { documentProblems } from "./yaml-text.ts";
+
+/** Largest patch in bytes. A manifest with all of Argo CD has about 1.5 MiB. */
+export const largestPatch = 2 * 1024 * 1024;
+
+export const tooLarge = "is larger than 2 MiB";
+
+/** Reads a file by its path relative to the stack file. */
+export type PatchReader = (name: string) => { text?: string; problem?: string };
+
+type Plain = Record<string, unknown>;
+
+interface Read {
+  documents?: unknown[];
+  problem?: Omit<Problem, "path">;
+}
+
+/**
+ * Returns the value of `orrery:cluster` with the documents of each patch in its place. An invalid patch becomes an empty
+ * one, so that those after it keep their indexes.
+ */
+export function withPatchesRead(cluster: unknown, read: PatchReader): { value: unknown; problems: Problem[] } {
+  const value = structuredClone(cluster);
+  const problems: Problem[] = [];
+  for (const { parent, path } of patchLists(value)) {
+    const key = String(path.at(-1));
+    parent[key] = (parent[key] as unknown[]).map((entry, index) => {
+      const { documents = [], problem } = readEntry(entry, read);
+      if (problem) problems.push({ path: pathOf([...path, index]), ...problem });
+      return documents.length > 1 ? documents : (documents[0] ?? {});
+    });
+  }
+  return { value, problems };
+}
+
+function patchLists(cluster: unknown): { parent: Plain; path: PropertyKey[] }[] {
+  if (!isObject(cluster)) return [];
+  const below = (value: unknown, path: PropertyKey[]): [unknown, PropertyKey[]][] =>
+    typeof value === "object" && value !== null
+      ? Object.entries(value).map(([key, inner]) => [inner, [...path, Array.isArray(value) ? Number(key) : key]])
+      : [];
+  const parents: [unknown, PropertyKey[]][] = [
+    ...["machine", "nodes", "controlPlanes"].map((key): [unknown, PropertyKey[]] => [cluster[key], [key]]),
+    ...["workers", "overrides", "metal"].flatMap((key) => below(cluster[key], [key])),
+    ...below(isObject(cluster.downstream) && cluster.downstream.clusters, ["downstream", "clusters"]),
+  ];
+  return parents.flatMap(([parent, path]) =>
+    ["patches", "controlPlanePatches", "workerPatches"].flatMap((key) =>
+      isObject(parent) && Array.isArray(parent[key]) ? { parent, path: [...path, key] } : [],
+    ),
+  );
+}
+
+const forms = 'keys and values, YAML as text, or a file such as "@patches/kubelet.yaml"';
+
+function readEntry(entry: unknown, read: PatchReader): Read {
+  if (isObject(entry) && Object.keys(entry).join() === "file") return readFile(entry.file, read);
+  // Like `talosctl`, which treats a single word as the name of a file.
+  if (typeof entry === "string" && /^(@|[^\s{[]\S*$)/.test(entry))
+    return readFile(entry.replace(/^@/, "").trim(), read);
+  if (Buffer.byteLength(typeof entry === "string" ? entry : (JSON.stringify(entry) ?? "")) > largestPatch) {
+    return { problem: { message: tooLarge, hint: "load large manifests with cluster.extraManifests" } };
+  }
+  return typeof entry === "string" ? readText(entry, "") : documentsIn([entry], "");
+}
+
+function readFile(name: unknown, read: PatchReader): Read {
+  const path = typeof name === "string" ? posix.normalize(name.replaceAll("\\", "/")) : "";
+  // The fleet program copies the files next to its own links to these folders.
+  if (/^(\.?$|(\.\.|\.orrery|components|vendor)(\/|$))/.test(path) || isAbsolute(path)) {
+    const allowed = "a relative path in the folder of the stack file, outside of components and vendor";
+    return { problem: { value: name, message: "is not a valid file name", allowed } };
+  }
+  const { text, problem } = read(path);
+  return text === undefined ? { problem: { message: `${path} ${problem}` } } : readText(text, `${path} `);
+}
+
+/** @param source start of messages: the name of the file */
+function readText(text: string, source: string): Read {
+  const parsed = parseAllDocuments(text, { merge: true, logLevel: "error" }) as Document.Parsed[];
+  const [first] = parsed.flatMap((document) => documentProblems(document, text));
+  if (first) {
+    const hint = /\{[{%]/.test(text) ? "Orrery does not render templates; write the values themselves" : first.hint;
+    return {
+      problem: { message: `${source}${source && "in "}${first.path}: ${first.message}`, allowed: first.allowed, hint },
+    };
+  }
+  try {
+    const contents = parsed.map((document) => withNumbersOfTalos(document).toJS());
+    return documentsIn(
+      contents.filter((content) => content !== null),
+      source,
+    );
+  } catch (error) {
+    // The library stops at aliases that expand too far.
+    return { problem: { message: `${source}cannot be read: ${(error as Error).message}` } };
+  }
+}
+
+/** A list is a JSON patch, whose operations get their own message later, or a list of documents. */
+function documentsIn(contents: unknown[], source: string): Read {
+  const documents = contents.flat();
+  if (documents.every(isObject)) return { documents };
+  return { problem: { message: `${source}is not a patch`, allowed: source ? "keys and values" : forms } };
+}
+
+const textMaps = /^(sysctls|sysfs|env|variables|extraArgs|nodeLabels|nodeAnnotations|nodeTaints)$/;
+
+/** Reads numbers as Talos does: `0644` is octal, and in a map of texts `1.30` keeps its zero. */
+function withNumbersOfTalos(document: Document.Parsed): Document.Parsed {
+  visit(document, {
+    Pair(_index, { key, value }, ancestors) {
+      if (!isScalar(value) || typeof value.value !== "number" || value.source === String(value.value)) return;
+      const parent = ancestors.at(-2);
+      const source = value.source ?? "";
+      if (isPair(parent) && textMaps.test(String(parent.key))) value.value = source;
+      else if (String(key) === "permissions" && /^0[0-7]+$/.test(source)) value.value = Number.parseInt(source, 8);
+    },
+  });
+  return document;
+}
