@@ -256,6 +256,8 @@ export interface Deployed {
   endpoint?: string;
   /** Downstream clusters that Pulumi applies, by name. @default none */
   downstream?: ReadonlyMap<string, DeployedDownstream>;
+  /** Defaults that the downstream clusters on Proxmox VE were created without, with any delivery. @default none */
+  downstreamAccess?: { withoutPool?: boolean; unverified?: boolean };
   /** Versions and schematic of the upgrade that the last `up` has started and not finished. @default none */
   upgradingTo?: Versions & { schematic?: string };
   /** Whether the nodes depend on Cilium in the state, and not Cilium on the nodes. @default false */

@@ -11,7 +11,7 @@ import type { MachineHardware } from "./talos/interface.ts";
 import { factoryRouter, type RouterState } from "./vyos/router.ts";
 
 /** Initial state of the data center. */
-export interface Site extends Pick<ProxmoxState, "hosts" | "storages" | "bridges"> {
+export interface Site extends Pick<ProxmoxState, "hosts" | "storages" | "bridges" | "clonesAnywhere"> {
   /** Resource pools. @default none */
   pools?: string[];
   /** Bare-metal machines, already booted from their boot image. */
@@ -34,6 +34,7 @@ const defaultAsn = 4_200_001_000;
 export function siteOf(files: { shared: SharedConfig; clusters: Record<string, ClusterConfig> }): Site {
   const { proxmox } = files.shared;
   const clusters = Object.values(files.clusters);
+  const clonePools = clusters.map(({ downstream }) => downstream?.proxmox?.pool);
   return {
     hosts: Object.fromEntries(
       Object.entries(proxmox.hosts).map(([name, host]) => [
@@ -52,7 +53,8 @@ export function siteOf(files: { shared: SharedConfig; clusters: Record<string, C
       ]),
     ),
     bridges: [...new Set(["vmbr0", ...clusters.flatMap(bridgesOf)])].sort(),
-    pools: proxmox.pool === undefined ? [] : [proxmox.pool],
+    pools: [...new Set([proxmox.pool, ...clonePools].filter((pool) => typeof pool === "string"))],
+    ...(clonePools.includes(false) ? { clonesAnywhere: true } : {}),
     repositories: [...new Set(clusters.flatMap(repositoriesOf))].sort(),
     releases: Object.values(files.shared.releases),
     routers: Object.fromEntries(

@@ -4,6 +4,7 @@ import type { SharedConfig } from "../../config/index.ts";
 import { checkStackFiles } from "../../config/load.ts";
 import { ConfigError } from "../../config/problems.ts";
 import { imagesFolder, pinnedImages } from "../../io/checksums.ts";
+import { renderedAccess } from "../../machines/proxmox/cluster-api-access.ts";
 import { planCluster } from "../../stacks/plan/plan.ts";
 import type { RenderRequest } from "../arguments.ts";
 import { repositoryPart } from "../render/git-repository.ts";
@@ -38,15 +39,19 @@ export function renderStack({ stack, to, takenBack = false }: RenderRequest, pro
   if (!shared || problems.length > 0) throw new ConfigError(problems);
   const images = join(project, imagesFolder);
   const folder = resolve(to);
-  const planWith = (releases: SharedConfig) => {
-    const existing = { installers: pinnedImages(images), target: "repository" } as const;
+  const planWith = (releases: SharedConfig, downstreamAccess = {}) => {
+    const existing = { installers: pinnedImages(images), downstreamAccess, target: "repository" } as const;
     const plan = planCluster(stack, { shared: releases, clusters }, existing);
     return { ...plan, part: repositoryPart(plan.facts, plan.addons, plan.downstream) };
   };
-  const earlier = Object.values(renderedAgain(folder, planWith(shared).part)).join();
+  const texts = Object.values(renderedAgain(folder, planWith(shared).part));
+  const earlier = texts.join();
   // References of installers end with version and schematic.
   const isInUse = (image: string) => earlier.includes(image.replace(/(-[0-9a-f]{12})-.*/, "$1"));
-  const { facts, addons, downstream, config, part } = planWith(withExistingImages(shared, images, isInUse));
+  const { facts, addons, downstream, config, part } = planWith(
+    withExistingImages(shared, images, isInUse),
+    renderedAccess(texts),
+  );
   const before = manifestsOf(noLongerRendered(folder, part), part);
   rejectLosses(before, addons);
   rejectRemovedData(before, config, facts);

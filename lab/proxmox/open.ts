@@ -20,8 +20,9 @@ export type Proxmox = ReturnType<typeof openProxmox>;
 /** Opens the data center. Updates its hosts, storages and bridges from the site. Hosts are never removed. */
 export function openProxmox(dataCenter: DataCenter, site: Site, power: MachinePower) {
   const { state, world } = dataCenter;
-  const { hosts, storages, bridges, pools = [] } = site;
+  const { hosts, storages, bridges, pools = [], clonesAnywhere = false } = site;
   Object.assign(state, structuredClone({ hosts: { ...state.hosts, ...hosts }, storages, bridges, pools }));
+  state.clonesAnywhere = clonesAnywhere;
   world.touch();
   const vms = openVirtualMachines(dataCenter, power);
   const provider: LabProvider = {

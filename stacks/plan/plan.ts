@@ -57,6 +57,8 @@ export interface Existing {
   /** VMs and containers on the hosts. Without them, the hosts of nodes are unknown. */
   guests?: Guest[];
   deployed?: Deployed;
+  /** The same as in `deployed`, for a plan without a state. */
+  downstreamAccess?: Deployed["downstreamAccess"];
   /** Purpose of the plan: the stack, or the Git repository that an engine in the cluster reads. @default cluster */
   target?: "cluster" | "repository";
 }
@@ -203,6 +205,7 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
     addonNames: addons.map(({ name }) => name),
     provided: addons.flatMap(({ provides }) => provides),
     ...(deployed?.downstream ? { running: deployed.downstream } : {}),
+    access: deployed?.downstreamAccess ?? existing.downstreamAccess,
     installers:
       installers ?? Object.values(published?.images ?? {}).flatMap((image) => image.downstreamInstaller ?? []),
   });

@@ -2,6 +2,7 @@ import { releaseIn } from "../../catalogue/delivery/release-inputs.ts";
 import { withoutUndefined } from "../../catalogue/merge.ts";
 import { deployedDownstream } from "../../components/downstream-clusters/deployed.ts";
 import type { Deployed, DeployedNode, NodePlan } from "../../facts/facts.ts";
+import { deployedAccess } from "../../machines/proxmox/cluster-api-access.ts";
 import { isEmptied } from "../../machines/proxmox/vm-changes.ts";
 import { revertsKey } from "../../operations/nodes/bootstrap-request.ts";
 
@@ -78,6 +79,7 @@ export function deployedIn(state: State): Deployed {
     release,
     endpoint: typeof stack.endpoint === "string" ? stack.endpoint : undefined,
     downstream: downstream.size > 0 ? downstream : undefined,
+    downstreamAccess: deployedAccess(all.map(({ outputs }) => outputs)),
     upgradingTo:
       started && release && isUpgrading
         ? { talos: started.talos, kubernetes: started.kubernetes, ...(schematic ? { schematic } : {}) }

@@ -1,0 +1,77 @@
+import assert from "node:assert/strict";
+import { stringify } from "yaml";
+import { repositoryObjects } from "../../../../../components/downstream-clusters/cluster-plan.ts";
+import { deployedAccess, renderedAccess } from "../../../../../machines/proxmox/cluster-api-access.ts";
+import { planCluster } from "../../../../../stacks/plan/plan.ts";
+import { deployedIn } from "../../../../../stacks/read/deployed.ts";
+import { testCluster, testShared } from "../../../../support/site.ts";
+
+const authority = "-----BEGIN CERTIFICATE-----\nMIIB\n-----END CERTIFICATE-----\n";
+
+function planned(settings: object = {}, existing: object = {}, site: object = { pool: "orrery" }) {
+  const addons = { "cert-manager": true, "cluster-api-operator": true, sveltos: true, crossplane: true };
+  const proxmox = { url: "https://pve01.example.net:8006", ...settings };
+  const downstream = { proxmox, crossplane: true, clusters: { media: { id: 1 } } };
+  const shared = testShared();
+  Object.assign(shared.proxmox, site);
+  const plan = planCluster("sol", { shared, clusters: { sol: testCluster({ addons, downstream }) } }, existing);
+  const all = plan.downstream ?? assert.fail();
+  const [secret] = all.clusters[0]?.secrets ?? [];
+  assert.ok(secret);
+  const objects = repositoryObjects(all);
+  const templates = objects.filter(({ kind }) => kind === "ProxmoxMachineTemplate");
+  const pools = templates.map(({ spec }) => (spec as { template: { spec: { pool?: string } } }).template.spec.pool);
+  const stored = { kind: "Secret", metadata: { name: secret.name, namespace: "media", labels: secret.labels } };
+  return { objects, pools, keys: secret.keys, stored, warnings: all.warnings };
+}
+
+/** The state of a release without these settings. */
+const labels = { "cluster.x-k8s.io/cluster-name": "media" };
+const secret = { kind: "Secret", metadata: { name: "media-proxmox", namespace: "media", labels } };
+const stateOf = (outputs: object) => ({
+  deployed: deployedIn({ secret: { type: "kubernetes:core/v1:Secret", outputs: { ...outputs } } }),
+});
+
+describe("access of Cluster API to Proxmox VE", () => {
+  it("clones into the pool and verifies the certificate in a new stack, and in its later runs", () => {
+    const first = planned();
+    assert.deepEqual([first.pools, first.keys.insecure, first.warnings], [["orrery", "orrery"], "false", []]);
+    assert.deepEqual(planned({}, stateOf(first.stored)), first);
+  });
+
+  it("uses the settings of the stack file", () => {
+    const { pools, keys } = planned({ pool: "capi", authority }, {}, { pool: "orrery", insecure: true });
+    assert.deepEqual([pools, keys.insecure, keys.root_ca], [["capi", "capi"], "false", authority]);
+    assert.equal(planned({}, {}, { insecure: true }).keys.insecure, "true");
+  });
+
+  it("changes no object of clusters from an earlier release, and warns", () => {
+    const kept = planned({}, stateOf(secret));
+    assert.deepEqual(kept.objects, planned({}, {}, {}).objects);
+    assert.deepEqual([kept.stored, Object.keys(kept.keys)], [secret, ["url", "token", "secret"]]);
+    assert.deepEqual(kept.warnings, [
+      "the machines of downstream clusters are created outside the pool orrery, which a token with privileges on the pool cannot do; set downstream.proxmox.pool to orrery, which replaces all machines, or to false",
+      "Cluster API sends its token to Proxmox VE without verifying the certificate; set downstream.proxmox.authority to the content of /etc/pve/pve-root-ca.pem, or set downstream.proxmox.insecure",
+    ]);
+  });
+
+  it("changes them when their owner asks for it, one setting at a time", () => {
+    const verified = planned({ authority, pool: false }, stateOf(secret));
+    assert.deepEqual(
+      [verified.pools, verified.keys.insecure, verified.warnings],
+      [[undefined, undefined], "false", []],
+    );
+    assert.deepEqual(deployedAccess([verified.stored]), { withoutPool: true, unverified: false });
+    assert.deepEqual(planned({ pool: "orrery" }, stateOf(secret)).pools, ["orrery", "orrery"]);
+  });
+
+  it("is read from rendered files", () => {
+    const textOf = ({ objects }: ReturnType<typeof planned>, kind: string) =>
+      objects.filter((object) => object.kind === kind).map((object) => stringify(object, { lineWidth: 0 }));
+    for (const kind of ["ProxmoxMachineTemplate", "Composition"]) {
+      assert.deepEqual(renderedAccess(textOf(planned(), kind)), { withoutPool: false });
+      assert.deepEqual(renderedAccess(textOf(planned({ pool: false }), kind)), { withoutPool: true });
+    }
+    assert.deepEqual(renderedAccess([]), { withoutPool: false });
+  });
+});
