@@ -5,6 +5,7 @@ import { openCommand } from "./command/index.ts";
 import type { Site } from "./initial-site.ts";
 import { realKubectl } from "./kubernetes/real-cluster.ts";
 import { openClusters } from "./open-clusters.ts";
+import type { LabProvider } from "./protocol/provider.ts";
 import { serveProvider } from "./protocol/serve.ts";
 import { endpoint, openProxmox } from "./proxmox/open.ts";
 import { openRest } from "./proxmox/rest.ts";
@@ -45,6 +46,7 @@ interface LabOptions {
 
 export interface Lab {
   world: World;
+  providers: LabProvider[];
   /** Environment variables for a Pulumi engine. */
   env: Record<string, string>;
   /** URL of the secrets provider for the lab's stacks. */
@@ -105,6 +107,7 @@ async function openParts(world: World, { folder, site, kubeconfig }: LabOptions,
   bootMetal(world, site, talos);
   return {
     world,
+    providers,
     env,
     secretsProvider,
     async close() {

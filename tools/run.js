@@ -47,6 +47,7 @@ function examplesOf(file = "") {
  * @param {string[]} rest
  */
 function isForLab(file, rest) {
+  if (file === "test/talos/main.ts") return false;
   return file === "fleet/main.ts" ? rest[0] === "start" || rest.includes("--lab") : file !== undefined;
 }
 

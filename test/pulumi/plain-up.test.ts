@@ -1,0 +1,79 @@
+/** `npm run test:pulumi`: see docs/real-kubernetes.md. */
+import assert from "node:assert/strict";
+import { execFile } from "node:child_process";
+import { copyFileSync, mkdirSync, symlinkSync } from "node:fs";
+import { join } from "node:path";
+import { pathToFileURL } from "node:url";
+import { promisify } from "node:util";
+import { readStackFiles } from "../../config/load.ts";
+import { type Lab, openLab, siteOf } from "../../lab/lab.ts";
+import { TestSite } from "../lab/support/site.ts";
+
+const project = join(import.meta.dirname, "../..");
+
+describe("index.ts with the Pulumi CLI and its language host", () => {
+  const site = new TestSite();
+  const { folder } = site;
+  let lab: Lab;
+
+  async function pulumi(line: string): Promise<string> {
+    const backend = pathToFileURL(join(folder, "state")).href;
+    const env = { ...process.env, ...lab.env, PULUMI_BACKEND_URL: backend, PULUMI_SKIP_UPDATE_CHECK: "1" };
+    const args = [...line.split(" "), "--non-interactive", "--color", "never"];
+    const running = promisify(execFile)("pulumi", args, { cwd: folder, env, maxBuffer: Number.POSITIVE_INFINITY });
+    return running.then(
+      ({ stdout }) => stdout,
+      ({ stdout, stderr }) => Promise.reject(new Error(`pulumi ${line} failed:\n${stdout}${stderr}`)),
+    );
+  }
+
+  const vms = () => Object.values(lab.world.state.parts.proxmox?.vms ?? {}).map(({ config }) => config.name);
+
+  before(async () => {
+    // A copy, because it reads the stack files in its own folder.
+    copyFileSync(join(project, "index.ts"), join(folder, "index.ts"));
+    for (const name of ["components", "node_modules", "package.json", "stacks", "tools"]) {
+      symlinkSync(join(project, name), join(folder, name));
+    }
+    mkdirSync(join(folder, "state"));
+    lab = await openLab({ folder: join(folder, "lab"), site: siteOf(readStackFiles(folder)) });
+    for (const stack of ["shared", "luna"])
+      await pulumi(`stack init ${stack} --secrets-provider ${lab.secretsProvider}`);
+  });
+
+  after(async () => {
+    await lab.close();
+    site.remove();
+  });
+
+  it("creates shared and luna, which then have no changes", async () => {
+    await pulumi("up --yes --stack shared");
+    await pulumi("up --yes --stack luna");
+    assert.equal(vms().length, 6);
+    assert.match(
+      await pulumi("stack output kubeconfig --show-secrets --stack luna"),
+      /server: https:\/\/\[fd00:102::10\]/,
+    );
+    await pulumi("preview --expect-no-changes --stack luna");
+  });
+
+  it("runs the hooks: a removed control plane leaves etcd", async () => {
+    site.edit("luna", (config) => Object.assign(config, { controlPlanes: { count: 1 } }));
+    await pulumi("up --yes --skip-preview --stack luna");
+    assert.equal(vms().length, 4);
+    assert.equal(lab.world.state.records.filter(({ kind }) => kind === "etcd.leave").length, 2);
+  });
+
+  it("reports a wrong stack file without a stack trace", async () => {
+    site.edit("luna", (config) => Object.assign(config, { id: 300 }));
+    const error = await pulumi("preview --stack luna").then(assert.fail, ({ message }) => message);
+    assert.match(error, /Pulumi\.luna\.yaml[\s\S]*300/);
+    assert.doesNotMatch(error, /^\s+at .*:\d+:\d+/m);
+    site.edit("luna", (config) => Object.assign(config, { id: 102 }));
+  });
+
+  it("destroys luna", async () => {
+    await pulumi("destroy --yes --run-program --stack luna");
+    assert.deepEqual(vms(), []);
+  });
+});

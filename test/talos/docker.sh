@@ -1,0 +1,60 @@
+#!/usr/bin/env bash
+# Runs Talos nodes for `npm run test:talos` in Docker, with the official image. See docs/real-kubernetes.md.
+# Source of the container's settings: github.com/siderolabs/talos, v1.13.9: pkg/provision/providers/docker/node.go.
+set -euo pipefail
+
+image=ghcr.io/siderolabs/talos:v1.13.9
+network=orrery-talos
+container=orrery-${2-}
+
+# The arguments are the node's name, MAC address, addresses and gateways.
+create() {
+  local subnets=() options=() gateway address path cni
+  for gateway in ${4//,/ }; do
+    if [[ $gateway == *:* ]]; then
+      subnets+=(--ipv6 --subnet "${gateway%::*}::/64" --gateway "$gateway")
+    else
+      subnets+=(--subnet "${gateway%.*}.0/24" --gateway "$gateway")
+    fi
+  done
+  docker network inspect "$network" >/dev/null 2>&1 || docker network create "${subnets[@]}" "$network"
+
+  for address in ${3//,/ }; do
+    if [[ $address == *:* ]]; then options+=(--ip6 "${address%/*}"); else options+=(--ip "${address%/*}"); fi
+  done
+  for path in /run /system /tmp; do options+=(--mount "type=tmpfs,destination=$path"); done
+  for path in /var /system/state /etc/cni /etc/kubernetes /usr/libexec/kubernetes /opt; do
+    options+=(--mount "type=volume,destination=$path")
+  done
+  docker create --name "$container" --hostname "$1" --network "$network" --mac-address "$2" "${options[@]}" \
+    --env PLATFORM=container --privileged --security-opt seccomp=unconfined --read-only \
+    --sysctl net.ipv6.conf.all.disable_ipv6=0 "$image"
+
+  # Cilium does not run, and a node without a CNI is never ready.
+  cni=$(mktemp -d)
+  mkdir "$cni/net.d"
+  echo '{ "cniVersion": "1.0.0", "name": "test",
+    "plugins": [{ "type": "bridge", "ipam": { "type": "host-local", "subnet": "172.31.0.0/24" } }] }' \
+    >"$cni/net.d/10-test.conflist"
+  docker cp "$cni/net.d" "$container:/etc/cni"
+  rm -r "$cni"
+}
+
+exists() { docker container inspect "$container" >/dev/null 2>&1; }
+
+case ${1-} in
+  describe) echo '{ "kubernetes": ["1.33.4", "1.34.3"], "canReboot": false, "machine": { "dnsServers": ["1.1.1.1"] } }' ;;
+  start)
+    exists || create "${@:2}"
+    docker start "$container"
+    ;;
+  stop) docker stop --signal KILL "$container" ;;
+  remove)
+    if exists; then docker rm --force --volumes "$container"; fi
+    if [[ -z $(docker ps --all --quiet --filter "network=$network") ]]; then docker network rm --force "$network"; fi
+    ;;
+  *)
+    echo "usage: $0 describe | start <node> <MAC address> <addresses> <gateways> | stop <node> | remove <node>" >&2
+    exit 2
+    ;;
+esac

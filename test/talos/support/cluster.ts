@@ -1,0 +1,128 @@
+import assert from "node:assert/strict";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { readStackFiles } from "../../../config/load.ts";
+import type { StackOutcome } from "../../../fleet/outcome.ts";
+import { talosctlPath } from "../../../machines/tools/required-tools.ts";
+import { run } from "../../../machines/tools/run-tool.ts";
+import { requireWithin } from "../../../machines/wait.ts";
+import { planCluster } from "../../../stacks/plan/plan.ts";
+import { TestSite } from "../../lab/support/site.ts";
+import { type DataCenter, openDataCenter } from "./data-center.ts";
+import type { Description } from "./driver.ts";
+
+// biome-ignore lint/suspicious/noExplicitAny: stack files and Kubernetes objects
+type Open = any;
+
+/** `luna` on real nodes. It observes them with `talosctl` and `kubectl`, never with the program's own clients. */
+export class RealCluster {
+  readonly site = new TestSite();
+  readonly driver: Description;
+  dataCenter!: DataCenter;
+
+  constructor(driver: Description) {
+    this.driver = driver;
+    this.editRelease((release) => Object.assign(release, { kubernetes: driver.kubernetes[0] }));
+    this.edit((config) =>
+      Object.assign(config, { workers: { wk: { count: 2 } }, addons: {}, machine: driver.machine }),
+    );
+  }
+
+  get facts() {
+    return planCluster("luna", readStackFiles(this.site.folder)).facts;
+  }
+
+  async open(): Promise<void> {
+    this.dataCenter = await openDataCenter(this.site.folder, this.facts.release.talos, this.driver.canReboot);
+  }
+
+  edit(change: (config: Open) => void): void {
+    this.site.edit("luna", change);
+  }
+
+  editRelease(change: (release: Open) => void): void {
+    this.site.edit("shared", (config: Open) => change(config.releases.stable));
+  }
+
+  /** Runs the fleet program, which must succeed. */
+  async succeed(line: string): Promise<StackOutcome> {
+    const outcome = await this.dataCenter.fleet(line);
+    assert.equal(outcome.failure ?? outcome.skipped, undefined, JSON.stringify(outcome.failure ?? outcome.skipped));
+    return outcome;
+  }
+
+  /** Runs the fleet program, which must fail. Returns its reasons. */
+  async fail(line: string): Promise<string> {
+    const { failure } = await this.dataCenter.fleet(line);
+    assert.ok(failure, `${line} has succeeded`);
+    return failure.causes.map(({ message }) => message).join("\n");
+  }
+
+  /** Saves the outputs `talosconfig` and `kubeconfig` in the site's folder. */
+  async saveCredentials(): Promise<void> {
+    for (const name of ["talosconfig", "kubeconfig"]) {
+      writeFileSync(join(this.site.folder, name), await this.dataCenter.output("luna", name), { mode: 0o600 });
+    }
+  }
+
+  addressOf(name: string): string {
+    return this.facts.nodes.find((node) => node.name === name)?.addresses[0] ?? name;
+  }
+
+  /** @param node name or address */
+  talosctl(node: string, ...args: string[]): Promise<string> {
+    const address = this.addressOf(node);
+    const target = ["--talosconfig", join(this.site.folder, "talosconfig"), "-n", address, "-e", address];
+    return this.output(talosctlPath(this.facts.release.talos, true), [...target, ...args]);
+  }
+
+  /** Uses the VIP, which can take a minute to move. */
+  async kubectl(...args: string[]): Promise<string> {
+    let output = "";
+    await requireWithin(180, async () => {
+      const options = ["--kubeconfig", join(this.site.folder, "kubeconfig"), "--request-timeout=10s"];
+      output = await this.output("kubectl", [...options, ...args]);
+    });
+    return output;
+  }
+
+  /** Returns the nodes in Kubernetes, by name. */
+  async nodes(): Promise<Record<string, Open>> {
+    const { items } = JSON.parse(await this.kubectl("get", "nodes", "-o", "json"));
+    return Object.fromEntries(items.map((node: Open) => [node.metadata.name, node]));
+  }
+
+  /** Returns the members of etcd: `lunacp01`, or `lunacp01 (learner)`. */
+  async members(): Promise<string[]> {
+    const [first] = this.facts.nodes;
+    const [, ...rows] = (await this.talosctl(first?.name ?? "", "etcd", "members")).trim().split("\n");
+    return rows.map((row) => `${row.split(/\s+/)[2]}${row.trim().endsWith("true") ? " (learner)" : ""}`).sort();
+  }
+
+  /** Returns the nodes whose output of a `talosctl` command contains a text. */
+  async nodesWith(text: string, ...command: string[]): Promise<string[]> {
+    const names = this.facts.nodes.map(({ name }) => name);
+    const outputs = await Promise.all(names.map((name) => this.talosctl(name, ...command)));
+    return names.filter((_, index) => outputs[index]?.includes(text));
+  }
+
+  /** Asserts that etcd and Kubernetes have exactly the planned nodes, and that all become ready for pods. */
+  async assertComplete(): Promise<void> {
+    const names = this.facts.nodes.map(({ name }) => name).sort();
+    const controlPlanes = this.facts.nodes.filter(({ role }) => role === "controlplane").map(({ name }) => name);
+    assert.deepEqual(await this.members(), controlPlanes.sort());
+    await requireWithin(180, async () => {
+      const states = Object.entries(await this.nodes()).map(([name, { spec, status }]) => {
+        const isReady = status.conditions.some((each: Open) => each.type === "Ready" && each.status === "True");
+        return `${name}${isReady ? "" : " (not ready)"}${spec.unschedulable ? " (cordoned)" : ""}`;
+      });
+      assert.deepEqual(states.sort(), names);
+    });
+  }
+
+  private async output(program: string, args: string[]): Promise<string> {
+    const { code, stdout, stderr } = await run(program, args);
+    assert.equal(code, 0, `${args.join(" ")}: ${stderr}`);
+    return stdout;
+  }
+}

@@ -1,0 +1,102 @@
+/** Providers for real nodes, derived from those of the lab. */
+import { sha256 } from "../../../io/checksums.ts";
+import { changedKeys, type Properties, secretValue } from "../../../lab/protocol/properties.ts";
+import type { LabProvider, ResourceType } from "../../../lab/protocol/provider.ts";
+import { talosconfigOf } from "../../../lab/talos/generate.ts";
+import { partsOf } from "../../../lab/talos/kubeconfig.ts";
+import { withPrivateFolder } from "../../../machines/tools/private-folder.ts";
+import { talosctlPath } from "../../../machines/tools/required-tools.ts";
+import { run } from "../../../machines/tools/run-tool.ts";
+import { requireWithin } from "../../../machines/wait.ts";
+import { driver } from "./driver.ts";
+
+const applyToken = "talos:machine/configurationApply:ConfigurationApply";
+const kubeconfigToken = "talos:cluster/kubeconfig:Kubeconfig";
+const configurationToken = "talos:machine/getConfiguration:getConfiguration";
+
+/** Default timeout of the real provider. */
+const timeoutSeconds = 600;
+
+/** The lab's Talos provider, which sends its requests to real nodes with `talosctl`. */
+export function talosForRealNodes(lab: LabProvider, talos: string, canUpgrade: boolean): LabProvider {
+  const { [applyToken]: applies, [kubeconfigToken]: kubeconfigs } = lab.resources;
+  const generate = lab.functions[configurationToken];
+  if (!applies || !kubeconfigs || !generate) throw new Error("the lab's Talos provider is incomplete");
+
+  /** Like the real provider, repeats a request with and without credentials until the node accepts it. */
+  function request({ node, endpoint = node }: Properties, credentials: Properties, args: string[], file = "") {
+    return withPrivateFolder(async (folder) => {
+      const talosconfig = await folder.write("talosconfig", talosconfigOf("test", credentials as never, []));
+      const all = ["--talosconfig", talosconfig, "-n", node, "-e", endpoint, ...args];
+      if (file) all.push("--file", await folder.write("configuration.yaml", file));
+      let output = "";
+      await requireWithin(timeoutSeconds, async () => {
+        let answer = await run(talosctlPath(talos, true), all);
+        if (file && /x509/.test(answer.stderr)) answer = await run(talosctlPath(talos, true), [...all, "--insecure"]);
+        output = answer.stdout;
+        return answer.code === 0 ? [] : [answer.stderr];
+      });
+      return output;
+    });
+  }
+
+  async function apply(inputs: Properties): Promise<Properties> {
+    const { node, endpoint = node, clientConfigurationWo, machineConfigurationInputWo: text } = inputs;
+    await request(inputs, clientConfigurationWo, ["apply-config", "--mode", "auto"], text);
+    return { applyMode: "auto", endpoint, machineConfigurationHash: sha256(text), node, resolvedApplyMode: "auto" };
+  }
+
+  async function fetchKubeconfig(inputs: Properties) {
+    const kubeconfigRaw = await request(inputs, inputs.clientConfiguration, ["kubeconfig", "-"]);
+    const { cluster, clientKey, ...rest } = partsOf(kubeconfigRaw);
+    const kubernetesClientConfiguration = { ...rest, clientKey: secretValue(clientKey) };
+    const outputs = { ...kubeconfigs?.previewCreate?.(inputs), kubeconfigRaw, kubernetesClientConfiguration };
+    return { id: cluster, outputs };
+  }
+
+  return {
+    ...lab,
+    resources: {
+      ...lab.resources,
+      [applyToken]: {
+        ...applies,
+        create: async (inputs) => ({ id: "machine_configuration_apply", outputs: await apply(inputs) }),
+        update: (_id, _oldInputs, _oldOutputs, news) => apply(news),
+      },
+      [kubeconfigToken]: { ...kubeconfigs, create: fetchKubeconfig },
+    },
+    functions: {
+      ...lab.functions,
+      async [configurationToken](args) {
+        const patches = (args.configPatches as string[]).map((patch) => forContainer(patch, canUpgrade));
+        return generate({ ...args, configPatches: await Promise.all(patches) });
+      },
+    },
+  };
+}
+
+/**
+ * Adapts a patch: a container has no physical link, Talos requires it to forward DNS, and the digest of the lab's
+ * installer is not that of a real image.
+ */
+async function forContainer(patch: string, canUpgrade: boolean): Promise<string> {
+  const [pinned, installer] = patch.match(/(\S+installer\S+)@sha256:[0-9a-f]+/) ?? [];
+  if (canUpgrade && pinned && installer)
+    return patch.replace(pinned, `${installer}@${await driver("digest", installer)}`);
+  return patch
+    .replaceAll("physical: true", "driver: veth")
+    .replace("forwardKubeDNSToHost: false", "forwardKubeDNSToHost: true");
+}
+
+/** A Kubernetes provider that accepts everything and creates nothing. `npm run test:real` tests the add-ons. */
+export function withoutAddons({ name, version }: LabProvider): LabProvider {
+  const type: ResourceType = {
+    check: (inputs) => ({ inputs, failures: [] }),
+    diff: (_id, oldInputs, _oldOutputs, news) => ({ changed: changedKeys(oldInputs, news), replaces: [] }),
+    create: async (outputs, { urn }) => ({ id: urn.split("::").at(-1) ?? "", outputs }),
+    read: async (id, _inputs, outputs) => ({ id, outputs }),
+    update: async (_id, _oldInputs, _oldOutputs, news) => news,
+    async delete() {},
+  };
+  return { name, version, resources: {}, otherResources: () => type, functions: {} };
+}

@@ -1,0 +1,202 @@
+import assert from "node:assert/strict";
+import { requireWithin } from "../../machines/wait.ts";
+import { RealCluster } from "./support/cluster.ts";
+import { describeDriver, driver } from "./support/driver.ts";
+
+const cluster = new RealCluster(await describeDriver());
+const { canReboot, kubernetes } = cluster.driver;
+const itWithReboot = canReboot ? it : it.skip;
+const up = "up luna --only --refresh";
+const configuration = ["get", "machineconfig", "v1alpha1", "-o", "yaml"];
+const metal = "lunametal";
+
+/** Returns the boot IDs of all nodes. */
+function boots(): Promise<string[]> {
+  return Promise.all(
+    cluster.facts.nodes.map(({ name }) => cluster.talosctl(name, "read", "/proc/sys/kernel/random/boot_id")),
+  );
+}
+
+async function holderOfVip(): Promise<string> {
+  await cluster.kubectl("get", "--raw", "/readyz");
+  const [holder, ...others] = await cluster.nodesWith(`${cluster.facts.addresses.vip}/`, "get", "addresses");
+  assert.ok(holder && others.length === 0);
+  return holder;
+}
+
+/** Deploys a wrong setting, which must stop at one node, and then reverts it. Returns the error. */
+async function breakAndRevert(text: string, change: Parameters<RealCluster["edit"]>[0]): Promise<string> {
+  let before = {};
+  cluster.edit((config) => {
+    before = structuredClone(config);
+    change(config);
+    config.rollout = { healthTimeoutSeconds: 120 };
+  });
+  const reasons = await cluster.fail(up);
+  assert.equal((await cluster.nodesWith(text, ...configuration)).length, 1, reasons);
+  cluster.edit((config) => Object.assign(config, { overrides: {}, rollout: {} }, before));
+  await cluster.succeed(up);
+  assert.deepEqual(await cluster.nodesWith(text, ...configuration), []);
+  await cluster.assertComplete();
+  return reasons;
+}
+
+describe("luna on real Talos", () => {
+  before("creates the cluster", async () => {
+    await cluster.open();
+    await cluster.succeed("up luna");
+    await cluster.saveCredentials();
+  });
+
+  after(async function () {
+    await cluster.dataCenter.close();
+    if (process.env.ORRERY_TALOS_KEEP || this.test?.parent?.tests.some((test) => test.isFailed())) {
+      console.log(`The nodes keep running. talosconfig and kubeconfig are in ${cluster.site.folder}.`);
+      return;
+    }
+    for (const node of [...cluster.dataCenter.nodes(), metal]) await driver("remove", node);
+    cluster.site.remove();
+  });
+
+  it("has all nodes after the first up, and no further changes", async () => {
+    await cluster.assertComplete();
+    assert.deepEqual((await cluster.succeed("preview luna --only --refresh")).changes, []);
+  });
+
+  it("changes all nodes without a reboot", async () => {
+    const before = await boots();
+    cluster.edit((config) => {
+      config.nodes = { labels: { changed: "yes" } };
+      config.machine.controlPlanePatches = [{ cluster: { apiServer: { extraArgs: { "event-ttl": "2h" } } } }];
+    });
+    await cluster.succeed(up);
+    const running = await cluster.nodesWith("--event-ttl=2h", "processes");
+    assert.deepEqual(running, ["lunacp01", "lunacp02", "lunacp03"]);
+    for (const { metadata } of Object.values(await cluster.nodes())) assert.equal(metadata.labels.changed, "yes");
+    assert.deepEqual(await boots(), before);
+  });
+
+  it("reverts a wrong flag of the API server on the holder of the VIP", async () => {
+    const holder = await holderOfVip();
+    const patches = [{ cluster: { apiServer: { extraArgs: { "no-such-flag": "true" } } } }];
+    const reasons = await breakAndRevert("no-such-flag", (config) => {
+      config.overrides = { [holder]: { patches } };
+    });
+    assert.match(reasons, /API server|kube-apiserver/);
+  });
+
+  it("stops a wrong flag of the controller manager at the first control plane, and reverts it", async () => {
+    const reasons = await breakAndRevert("no-such-flag", ({ machine }) => {
+      machine.controlPlanePatches = [
+        ...(machine.controlPlanePatches ?? []),
+        { cluster: { controllerManager: { extraArgs: { "no-such-flag": "true" } } } },
+      ];
+    });
+    assert.match(reasons, /controller.manager/);
+  });
+
+  it("stops a crashing kubelet at the first worker, and reverts it", async () => {
+    // A soft threshold requires a grace period.
+    const extraConfig = { evictionSoft: { "memory.available": "123Mi" } };
+    const reasons = await breakAndRevert("123Mi", (config) => {
+      config.workers.wk.patches = [{ machine: { kubelet: { extraConfig } } }];
+    });
+    assert.match(reasons, /kubelet/);
+  });
+
+  it("scales down: drains a worker, and removes the holder of the VIP from etcd", async () => {
+    const holder = await holderOfVip();
+    const staying = cluster.facts.nodes.find(({ name, role }) => role === "controlplane" && name !== holder);
+    cluster.edit((config) => {
+      Object.assign(config, { controlPlanes: { suffixes: [staying?.suffix] }, workers: { wk: { count: 1 } } });
+    });
+    const { warnings } = await cluster.succeed(up);
+    assert.deepEqual(
+      warnings.filter((text) => /could not leave|not evicted|still registered/.test(text)),
+      [],
+    );
+    await cluster.assertComplete();
+    const hosts = await cluster.kubectl("get", "pods", "-A", "-l", "k8s-app=kube-dns", "-o", "jsonpath={..nodeName}");
+    assert.doesNotMatch(hosts, new RegExp(`lunawk02|${holder}`));
+  });
+
+  it("brings the removed control planes back", async () => {
+    cluster.edit((config) => Object.assign(config, { controlPlanes: { count: 3 } }));
+    await cluster.succeed(up);
+    await cluster.assertComplete();
+  });
+
+  itWithReboot("restores a control plane whose removal was interrupted after it left etcd", async () => {
+    await cluster.kubectl("annotate", "node", "lunacp03", "orrery/maintenance=true");
+    await cluster.kubectl("cordon", "lunacp03");
+    await cluster.talosctl("lunacp03", "etcd", "leave");
+    await cluster.succeed(up);
+    await cluster.assertComplete();
+  });
+
+  itWithReboot("restores a control plane that a user has reset", async () => {
+    const labels = ["--system-labels-to-wipe", "STATE", "--system-labels-to-wipe", "EPHEMERAL"];
+    await cluster.talosctl("lunacp02", "reset", "--graceful=false", "--reboot", "--wait=false", ...labels);
+    await inMaintenance("lunacp02");
+    await cluster.succeed(up);
+    await cluster.assertComplete();
+  });
+
+  itWithReboot("resets a removed bare-metal machine, and installs it again", async () => {
+    // Without pods, the machine has a single link.
+    const taints = [{ key: "test", effect: "NoSchedule" }];
+    const machines = [{ name: metal, role: "worker", suffix: 31, installDisk: "/dev/sda", taints }];
+    const deploy = async (list: object[]) => {
+      cluster.edit((config) => Object.assign(config, { metal: list }));
+      await cluster.succeed(up);
+      await cluster.assertComplete();
+    };
+    await driver("start", metal, "02:00:00:00:66:31", "fd00:102::31/64,10.102.0.31/24", "fd00:102::fffe,10.102.0.254");
+    await deploy(machines);
+    await deploy([]);
+    await inMaintenance("fd00:102::31");
+    await deploy(machines);
+    await deploy([]);
+    await driver("remove", metal);
+  });
+
+  itWithReboot("installs another system on all nodes", async () => {
+    const before = await boots();
+    cluster.editRelease((release) => release.extensions.push({ name: "siderolabs/iscsi-tools" }));
+    await cluster.succeed("up luna");
+    const [schematic = "?"] =
+      (await cluster.talosctl("lunacp01", ...configuration)).match(/(?<=installer\/)\w{64}/) ?? [];
+    const names = cluster.facts.nodes.map(({ name }) => name);
+    assert.deepEqual(await cluster.nodesWith(schematic, "get", "extensions"), names);
+    assert.deepEqual(
+      (await boots()).filter((id) => before.includes(id)),
+      [],
+    );
+    await cluster.assertComplete();
+  });
+
+  it("upgrades Kubernetes, and has no further changes", async () => {
+    cluster.editRelease((release) => Object.assign(release, { kubernetes: kubernetes[1] }));
+    await cluster.succeed("up luna");
+    await cluster.assertComplete();
+    const kubelets = Object.values(await cluster.nodes()).map(({ status }) => status.nodeInfo.kubeletVersion);
+    const images = await cluster.kubectl(
+      "get",
+      "pods",
+      "-A",
+      "-l",
+      "tier=control-plane",
+      "-o",
+      "jsonpath={..spec..image}",
+    );
+    const versions = images.split(" ").map((image) => image.split(":").at(-1));
+    assert.deepEqual([...kubelets, ...versions], Array(cluster.facts.nodes.length + 9).fill(`v${kubernetes[1]}`));
+    assert.deepEqual((await cluster.succeed("preview luna --only --refresh")).changes, []);
+  });
+});
+
+function inMaintenance(node: string): Promise<void> {
+  return requireWithin(180, async () => {
+    assert.match(await cluster.talosctl(node, "get", "machinestatus", "--insecure"), /maintenance/);
+  });
+}
