@@ -54,7 +54,7 @@ export function planAddons(
   // Each downstream cluster has a namespace of its name for the workloads that manage it.
   const downstream = Object.keys(config.downstream?.clusters ?? {});
   const namespaces = new Set([...selected.map(({ addon }) => addon.namespace.name), ...downstream]);
-  const platform = { settings: configured, namespaces: [...namespaces].sort() };
+  const platform = { settings: configured, addons: Object.keys(configured), namespaces: [...namespaces].sort() };
   const contentOf = contentFor(selected, facts, platform);
   const templates = selected.some(({ delivery }) => delivery === "sveltos") ? templateFacts(facts) : undefined;
   const anywhere = templates && contentFor(selected, templates, platform);

@@ -3,6 +3,7 @@ import { minorNumber } from "../config/compatibility.ts";
 import type { Problem } from "../config/problems.ts";
 import type { ClusterFacts, ExpectedSecret, KubernetesObject, MachineRequirement } from "../facts/facts.ts";
 import type { Chart } from "./charts/archive.ts";
+import { type DeprecatedFields, withCurrentFields } from "./deprecated-fields.ts";
 
 export type { Problem } from "../config/problems.ts";
 export type { ClusterFacts, ExpectedSecret, KubernetesObject, MachineRequirement, NodePlan } from "../facts/facts.ts";
@@ -53,6 +54,8 @@ export interface Need {
 export interface Platform {
   /** Settings of the enabled add-ons, by name. */
   settings: Readonly<Record<string, unknown>>;
+  /** @deprecated Use the keys of `settings`. */
+  addons: readonly string[];
   /** Namespaces of the add-ons and of the downstream clusters, sorted. */
   namespaces: readonly string[];
 }
@@ -213,7 +216,10 @@ export function deployments(...names: string[]): Workload[] {
 }
 
 /** Creates a catalogue entry and infers the type of its settings. */
-export function defineAddon<Settings extends z.ZodType>(addon: Omit<Addon<Settings>, "name">) {
+export function defineAddon<Settings extends z.ZodType>(
+  fields: Omit<Addon<Settings>, keyof DeprecatedFields> & DeprecatedFields,
+): Omit<Addon<Settings>, "name"> {
+  const addon = withCurrentFields(fields);
   defined.add(addon);
   return addon;
 }

@@ -9,15 +9,23 @@ import { type DeliveryHooks, type DeliveryHooksArgs, deliveryHooks } from "../ca
 import { type EngineObjects, engineObjectsOf } from "../catalogue/delivery/engine-objects.ts";
 import { namespacesOf } from "../catalogue/namespaces.ts";
 import { annotated } from "../facts/annotated.ts";
+import { DeployedStack } from "../operations/guards/deployed-stack.ts";
 import { whenKnown } from "../operations/hooks/hooks.ts";
 import { KubernetesResource } from "./downstream-clusters/kubernetes-object.ts";
 import { resolveValues, type SecretKeys, secretInputs } from "./secrets/secret-references.ts";
+import { type NodeSummary, resourceOf } from "./talos-cluster/node-summary.ts";
 
-export interface PlatformAddonsArgs extends DeliveryHooksArgs {
+export interface PlatformAddonsArgs extends Omit<DeliveryHooksArgs, "allowDataLoss" | "deployed"> {
+  /** Names of removed add-ons whose volumes can be deleted. @default none */
+  allowDataLoss?: readonly string[];
+  /** State of the stack. @default empty */
+  deployed?: DeployedStack;
+  /** @deprecated Use `deployed`. */
+  destroying?: boolean;
   /** Values of the add-ons' secrets, by configuration key. */
   secrets: SecretKeys;
   /** Configurations of nodes that wait for Cilium, and that all add-ons after it wait for. @default none wait for it */
-  nodes?: pulumi.Resource[];
+  nodes?: (pulumi.Resource | NodeSummary)[];
 }
 
 /**
@@ -49,7 +57,8 @@ export class PlatformAddons extends pulumi.ComponentResource {
     this.args = args;
     this.kubernetes = this.createProvider(opts.dependsOn);
     this.opts = { parent: this, provider: this.kubernetes };
-    this.hooks = deliveryHooks(name, args);
+    const { allowDataLoss = [], deployed = new DeployedStack([], args.destroying) } = args;
+    this.hooks = deliveryHooks(name, { ...args, allowDataLoss, deployed });
     this.handed = engineObjectsOf(args.addons, args.facts);
 
     this.createNamespaces();
@@ -92,7 +101,10 @@ export class PlatformAddons extends pulumi.ComponentResource {
   /** Applies the Secrets, release and objects of an add-on. Its dependencies must be applied first. */
   private apply(addon: AddonPlan): void {
     const { nodes = [] } = this.args;
-    const before = addon.after.flatMap((name) => [...this.resourcesOf(name), ...(name === "cilium" ? nodes : [])]);
+    const before = addon.after.flatMap((name) => [
+      ...this.resourcesOf(name),
+      ...(name === "cilium" ? nodes.map(resourceOf) : []),
+    ]);
     const secrets = addon.secrets.map((secret) => this.createSecret(secret));
     if (addon.fromGit) {
       // Pulumi cannot detect when it is ready, and none of the add-ons that Pulumi applies depend on it.

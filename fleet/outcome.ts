@@ -22,6 +22,8 @@ export interface StackOutcome {
   cleared: string[];
   /** Resources that were removed from the state, or will be in a preview, because only Git manages them now. */
   leftToGit: string[];
+  /** @deprecated Use `leftToGit`. */
+  readonly letGo: string[];
   moves: Move[];
   failure?: Failure;
   skipped?: string;
@@ -54,6 +56,9 @@ export function emptyOutcome(stack: string): StackOutcome {
     adopted: [],
     cleared: [],
     leftToGit: [],
+    get letGo() {
+      return this.leftToGit;
+    },
     moves: [],
   };
 }

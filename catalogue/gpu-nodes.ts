@@ -1,0 +1,2 @@
+/** @deprecated Import from `extensions.ts`. */
+export { gpuNodes } from "./extensions.ts";

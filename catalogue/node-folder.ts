@@ -1,0 +1,2 @@
+/** @deprecated Import from `common-needs.ts`. */
+export { nodeFolder } from "./common-needs.ts";
