@@ -187,6 +187,8 @@ export interface DeployedNode {
   network?: Pick<AddressPlan, "bridge" | "vlanId">;
   /** IPv4 gateway of the VM's cloud-init drive. */
   bootGateway?: string;
+  /** SHA-256 of the machine configuration that was last applied. */
+  configurationHash?: string;
   /** Address for Talos API requests; absent until the node has been configured. */
   address?: string;
 }

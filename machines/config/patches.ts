@@ -17,7 +17,7 @@ import type { Patch, PatchContext } from "./types.ts";
 
 /** Returns a function for the patches of a node, as YAML. Common patches are only formatted once. */
 export function clusterPatches(context: PatchContext): (node: NodePlan, installer: string) => string[] {
-  const patchesOf = placedClusterPatches(context);
+  const patchesOf = placedClusterPatches({ isFirstForm: true, ...context });
   const texts = new WeakMap<object, string>();
   return (node, installer) =>
     mergedPatches(patchesOf(node, installer), context.config).map(({ content }) => {

@@ -41,7 +41,9 @@ export function deployedIn(state: State): Deployed {
   for (const { name, type, outputs } of own) {
     if (type === "proxmoxve:index/vmLegacy:VmLegacy") nodes.set(name, { ...nodes.get(name), ...nodeOf(outputs) });
     if (type !== "talos:machine/configurationApply:ConfigurationApply") continue;
-    nodes.set(name, { ...nodes.get(name), address: String(outputs.node) });
+    const hash = outputs.machineConfigurationHash;
+    const applied = typeof hash === "string" ? { configurationHash: hash } : {};
+    nodes.set(name, { ...nodes.get(name), address: String(outputs.node), ...applied });
   }
   const planned = (stack.nodes ?? []) as (Pick<NodePlan, "name" | "role"> & { vmId?: number })[];
   for (const { name, role, vmId } of planned) {
