@@ -60,7 +60,7 @@ export function mtuProblem(state: unknown, desired: unknown, interfaces: readonl
 /**
  * Returns the MTU of an interface; infinite if it is unknown. Bridges get the smallest one of their ports by default.
  */
-function mtuOf(name: unknown, interfaces: readonly HostInterface[]): number {
+export function mtuOf(name: unknown, interfaces: readonly HostInterface[]): number {
   const { mtu, type, bridge_ports: ports = "" } = interfaces.find(({ iface }) => iface === name) ?? {};
   if (mtu) return Number(mtu);
   if (type === "bridge") return Math.min(...ports.split(" ").map((port) => mtuOf(port, interfaces)));
