@@ -23,7 +23,7 @@ import {
   revertsKey,
 } from "../operations/nodes/bootstrap-request.ts";
 import { type NodeHooks, nodeHooks } from "../operations/nodes/node-hooks.ts";
-import { rolloutPredecessors, rolloutWaves } from "../operations/nodes/rollout.ts";
+import { controlPlanePredecessors, rolloutPredecessors, rolloutWaves } from "../operations/nodes/rollout.ts";
 import { resolveTexts, type SecretKeys } from "./secrets/secret-references.ts";
 
 export interface TalosClusterArgs extends MachineContext {
@@ -87,7 +87,7 @@ export class TalosCluster extends pulumi.ComponentResource {
       machineOf: (node) => this.machines.get(node),
     });
     this.createMachines(args, secrets, hooks.machine);
-    this.configureNodes(args, secrets, configurations, hooks.configuration);
+    this.configureNodes(args, secrets, configurations, hooks);
     const bootstrap = this.bootstrap(args, hooks.revert);
 
     this.kubeconfig = this.createKubeconfig(args, secrets, bootstrap);
@@ -174,7 +174,7 @@ export class TalosCluster extends pulumi.ComponentResource {
     { facts, config, deployed, cilium, network }: TalosClusterArgs,
     secrets: Secrets,
     configurations: Map<string, pulumi.Output<string>>,
-    hooks: pulumi.ResourceHookBinding,
+    { configuration: hooks, vipHolder }: NodeHooks,
   ): void {
     const { machines, configured } = this;
     const waves = rolloutWaves(facts.nodes, config.rollout.workersAtOnce);
@@ -182,14 +182,21 @@ export class TalosCluster extends pulumi.ComponentResource {
     // All machines are created and changed before the first node is configured, so that a node only leaves the cluster
     // for one reason at a time. `dependsOn` requires a resource, and every node already depends on the secrets.
     const afterMachines = whenRegistered([...machines.values()]).then(() => secrets);
+    const resourcesOf = (names: string[] = []) => names.flatMap((name) => configured.get(name) ?? []);
+    // The order of the control planes follows the VIP, so the state must not record it: it could contain a cycle.
+    const turns = afterMachines
+      .then(vipHolder)
+      .then((holder) => controlPlanePredecessors(facts.nodes, deployed, holder));
+    const afterTurn = async ({ name }: NodePlan) =>
+      whenRegistered(resourcesOf((await turns).get(name))).then(() => secrets);
     for (const node of waves.flat()) {
       const vm = machines.get(node.name);
-      const before = predecessors.get(node.name)?.flatMap((name) => configured.get(name) ?? []) ?? [];
+      const before = resourcesOf(predecessors.get(node.name));
       // The state records this order only for the first nodes of a rollout. With all new workers, its size would be
       // quadratic.
       const isNewWorker = node.role === "worker" && !predecessors.has(node.name);
       const after = before.length > 0 || isNewWorker ? before : [...machines.values()];
-      const nodes = [afterMachines, ...(vm ? [vm] : network), ...after];
+      const nodes = [afterTurn(node), ...(vm ? [vm] : network), ...after];
       const dependsOn = cilium ? cilium.then((resources) => [...nodes, ...resources]) : nodes;
       const apply = new ConfigurationApply(
         node.name,

@@ -69,8 +69,7 @@ export default defineAddon({
   selectedBy: [{ cni: "cilium" }],
   byDefault: true,
   directOnly: "no other add-on can run without a network",
-  // The first installation pulls large images on every node. Before Talos 1.13, nodes that are not ready reboot after
-  // about ten minutes, and can still become ready within this time.
+  // The first installation pulls large images on every node.
   timeoutSeconds: 1200,
 });
 

@@ -58,6 +58,7 @@ function registered(node: RunningNode): KubernetesObject {
       ],
       ...(node.hardware ? { capacity: capacityOf(node.hardware) } : {}),
       nodeInfo: {
+        bootID: `boot-${node.runningSinceMs}`,
         kubeletVersion: node.kubeletVersion,
         osImage: `Talos (${node.talosVersion})`,
         operatingSystem: "linux",
@@ -79,14 +80,15 @@ function taintOf(key: string, text: string): { key: string; value?: string; effe
 }
 
 function readyCondition(world: World, node: RunningNode | undefined, networkRuns: boolean) {
-  const [status, reason, message] = !node
-    ? ["Unknown", "NodeStatusUnknown", "Kubelet stopped posting node status."]
-    : networkRuns
-      ? ["True", "KubeletReady", "kubelet is posting ready status"]
-      : [
-          "False",
-          "KubeletNotReady",
-          "container runtime network not ready: NetworkReady=false reason:NetworkPluginNotReady message:Network plugin returns error: cni plugin not initialized",
-        ];
+  const [status, reason, message] =
+    !node || node.isSilent
+      ? ["Unknown", "NodeStatusUnknown", "Kubelet stopped posting node status."]
+      : networkRuns
+        ? ["True", "KubeletReady", "kubelet is posting ready status"]
+        : [
+            "False",
+            "KubeletNotReady",
+            "container runtime network not ready: NetworkReady=false reason:NetworkPluginNotReady message:Network plugin returns error: cni plugin not initialized",
+          ];
   return { type: "Ready", status, reason, message, lastHeartbeatTime: timestamp(world.clock.nowMs) };
 }

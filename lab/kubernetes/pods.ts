@@ -1,12 +1,11 @@
 import { annotated } from "../../facts/annotated.ts";
 import { sha256 } from "../../io/checksums.ts";
+import { staticPods } from "../talos/components.ts";
 import { configVersion } from "../talos/configuration.ts";
 import type { KubernetesObject, RunningNode } from "../talos/interface.ts";
 import type { ClusterApi } from "./api.ts";
 import { condition } from "./fields.ts";
 import { blockerOf } from "./workloads.ts";
-
-const staticPods = ["kube-controller-manager", "kube-scheduler"];
 
 /**
  * Returns the pods of a cluster, sorted by namespace and name: those of workloads and control planes, and individually
@@ -14,13 +13,7 @@ const staticPods = ["kube-controller-manager", "kube-scheduler"];
  */
 export function podsOf(api: ClusterApi, running: RunningNode[]): KubernetesObject[] {
   const controlPlanes = running.filter(({ role }) => role === "controlplane");
-  const pods = [
-    ...api.all("pods"),
-    ...controlPlanes.flatMap((node) =>
-      staticPods.map((name) => pod(`${name}-${node.name}`, "kube-system", node.name, undefined, "Node")),
-    ),
-    ...controlPlanes.map(apiServerOf),
-  ];
+  const pods = [...api.all("pods"), ...controlPlanes.flatMap((node) => staticPods.map((name) => mirrorOf(node, name)))];
   for (const key of Object.keys(api.state.workloads)) {
     const [kind = "", namespace = "", name = ""] = key.split("/");
     const owner = kind.split(".")[0] ?? "";
@@ -36,12 +29,16 @@ export function podsOf(api: ClusterApi, running: RunningNode[]): KubernetesObjec
   return pods.sort((a, b) => (place(a) < place(b) ? -1 : 1));
 }
 
-/** The pod of an API server. Its annotation is that of the configuration with which it was started. */
-function apiServerOf({ name, apiServer }: RunningNode): KubernetesObject {
-  const mirror = pod(`kube-apiserver-${name}`, "kube-system", name, undefined, "Node");
-  if (!apiServer) return mirror;
-  const status = { phase: "Running", conditions: [condition("Ready", apiServer.isReady)] };
-  return { ...annotated(mirror, { [configVersion]: apiServer.version }), status };
+/** A static pod of a control plane. Its annotation is that of the configuration with which it was started. */
+function mirrorOf(node: RunningNode, component: string): KubernetesObject {
+  const mirror = pod(`${component}-${node.name}`, "kube-system", node.name, undefined, "Node");
+  mirror.metadata.labels = { tier: "control-plane", "k8s-app": component };
+  const run = node.staticPods?.[component];
+  if (!run) return mirror;
+  const state = run.crashes ? { waiting: { reason: "CrashLoopBackOff" } } : { running: {} };
+  const containerStatuses = [{ name: component, containerID: `containerd://${sha256(run.container)}`, state }];
+  const status = { phase: "Running", conditions: [condition("Ready", run.isReady)], containerStatuses };
+  return { ...annotated(mirror, { [configVersion]: run.version }), status };
 }
 
 function pod(

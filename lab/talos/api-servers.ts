@@ -1,72 +1,108 @@
 /**
- * The Kubernetes API servers on the control planes. Talos restarts one after a boot, and when its part of the machine
- * configuration changes. The event log shows every instant at which a cluster has none. Source:
+ * The static pods of the control planes. Talos restarts one after a boot, and when its part of the machine
+ * configuration changes. The event log shows every instant at which a cluster has no API server. Source:
  * github.com/siderolabs/talos, v1.11.5: internal/app/machined/pkg/controllers/k8s/control_plane_static_pod.go.
  */
 import type { World } from "../world/world.ts";
+import { type StaticPod, staticPods } from "./components.ts";
 import type { Etcd } from "./etcd.ts";
+import type { MirrorPod } from "./interface.ts";
 import type { Machines } from "./machines.ts";
-import type { Machine, TalosPart } from "./state.ts";
+import type { Machine, PodRun, TalosPart } from "./state.ts";
 
-/** Time until the kubelet restarts an API server with another configuration, and until it is ready. */
+/** Time until the kubelet restarts a pod with another configuration, and until it is ready. */
 const noticeMs = 5_000;
 const startMs = 10_000;
+/** Time from a reboot until the pods are ready: 30 seconds longer than the node needs. */
+const rebootMs = 40_000;
 
-/** Determines which API servers are ready, and records how many a cluster has. */
+/** Determines which static pods are ready, and records how many API servers a cluster has. */
 export function openApiServers(world: World, part: TalosPart, machines: Machines, etcd: Etcd) {
   world.clock.handle("talos.api-server", () => observe());
 
-  /** Restarts the API server of a machine if necessary. Must be called after every change of a machine. */
+  /** Restarts the static pods of a machine if necessary. Must be called after every change of a machine. */
   function changed(key: string): void {
     const machine = machines.get(key);
     if (machine?.phase === "running" && machine.active?.role === "controlplane") {
-      const { boots } = machine;
-      const { apiServer: version = "", apiServerProblem: problem } = machine.active;
-      const before = machine.apiServer?.boots === boots ? machine.apiServer : undefined;
-      if (before?.version !== version) {
-        const stopMs = before ? noticeMs : 0;
-        const stopsAtMs = world.clock.nowMs + stopMs;
-        const readyAtMs = problem ? Number.MAX_SAFE_INTEGER : stopsAtMs + startMs;
-        machine.apiServer = { version, boots, stopsAtMs, readyAtMs, ...(before ? { before: before.version } : {}) };
-        for (const afterMs of [stopMs, stopMs + startMs]) world.clock.schedule(afterMs, "talos.api-server", key);
-      }
+      for (const name of staticPods) restart(machine, name);
     }
     observe();
   }
 
-  /** Returns whether a cluster has a ready API server whose etcd has a quorum. */
-  function isReady(clusterId: string): boolean {
-    return etcd.hasQuorum(clusterId) && ready(clusterId) > 0;
-  }
-
-  /** Returns the configuration of a machine's API server, and whether it is ready. */
-  function serverOf(machine: Machine): { version: string; isReady: boolean } {
-    const { phase, disconnected, apiServer } = machine;
-    if (!apiServer) return { version: "", isReady: false };
+  function restart(machine: Machine, name: StaticPod): void {
+    const { boots } = machine;
+    const { version = "", crashes = false } = machine.active?.components?.[name] ?? {};
+    const last = runOf(machine, name);
+    if (last?.boots === boots && last.version === version) return;
+    const isReboot = last !== undefined && last.boots !== boots;
+    const stopMs = last && !isReboot ? noticeMs : 0;
+    const readyMs = isReboot ? rebootMs : stopMs + startMs;
     const { nowMs } = world.clock;
-    // An API server only uses the etcd member of its machine.
-    const isRunning = phase === "running" && !disconnected && etcd.at(machine) !== undefined;
-    if (apiServer.before !== undefined && nowMs < apiServer.stopsAtMs)
-      return { version: apiServer.before, isReady: isRunning };
-    return { version: apiServer.version, isReady: isRunning && nowMs >= apiServer.readyAtMs };
+    const wasReady = last !== undefined && last.readyAtMs <= nowMs;
+    machine.staticPods = {
+      ...machine.staticPods,
+      [name]: {
+        version,
+        boots,
+        stopsAtMs: nowMs + (isReboot ? rebootMs : stopMs),
+        readyAtMs: crashes ? Number.MAX_SAFE_INTEGER : nowMs + readyMs,
+        ...(wasReady ? { previous: { version: last.version, boots: last.boots } } : {}),
+      },
+    };
+    if (name !== "kube-apiserver") return;
+    for (const afterMs of [stopMs, readyMs]) world.clock.schedule(afterMs, "talos.api-server", machine.hardware.key);
   }
 
-  function ready(clusterId: string): number {
-    return machines.all().filter((machine) => machine.active?.clusterId === clusterId && serverOf(machine).isReady)
-      .length;
+  /** A lab from before the other pods were simulated has only stored the API server. */
+  function runOf({ staticPods: runs, apiServer }: Machine, name: StaticPod): PodRun | undefined {
+    return runs?.[name] ?? (apiServer && { ...apiServer, version: "" });
+  }
+
+  /** Returns a pod as Kubernetes shows it. After a reboot, that is the one from before, until the new one has started. */
+  function mirrorOf(machine: Machine, name: StaticPod): MirrorPod {
+    const run = runOf(machine, name);
+    const { nowMs } = world.clock;
+    const isPrevious = run?.previous !== undefined && nowMs < run.stopsAtMs;
+    const { version = "", boots = 0 } = (isPrevious ? run.previous : run) ?? {};
+    const isReady =
+      (isPrevious || nowMs >= (run?.readyAtMs ?? Number.NaN)) && (name !== "kube-apiserver" || hasEtcd(machine));
+    const crashes = !isPrevious && run?.readyAtMs === Number.MAX_SAFE_INTEGER;
+    return { version, isReady, crashes, container: `${machine.hardware.key}/${name}/${boots}/${version}` };
+  }
+
+  /** An API server only uses the etcd member of its machine, which must vote. */
+  function hasEtcd(machine: Machine): boolean {
+    return machine.phase === "running" && !machine.disconnected && etcd.votes(machine);
+  }
+
+  /** Returns whether the API server of a machine answers requests. */
+  function serves(machine: Machine): boolean {
+    const run = runOf(machine, "kube-apiserver");
+    if (!run || !hasEtcd(machine)) return false;
+    const { nowMs } = world.clock;
+    return nowMs >= run.readyAtMs || (run.previous?.boots === machine.boots && nowMs < run.stopsAtMs);
+  }
+
+  /** Returns whether the endpoint of a cluster answers: the API server of the control plane that holds the VIP. */
+  function isReady(clusterId: string): boolean {
+    return etcd.of(clusterId).some((cluster) => {
+      const holder = machines.get(etcd.vipOf(cluster) ?? "");
+      return holder !== undefined && serves(holder);
+    });
   }
 
   function observe(): void {
     for (const cluster of Object.values(part.etcd)) {
       const { quorum, members: controlPlanes } = etcd.health(cluster);
-      const servers = quorum ? ready(cluster.clusterId) : 0;
+      const own = machines.all().filter((machine) => machine.active?.clusterId === cluster.clusterId);
+      const servers = quorum ? own.filter(serves).length : 0;
       if (servers === (cluster.apiServers ?? 0)) continue;
       cluster.apiServers = servers;
       world.record("kubernetes.api", cluster.clusterName, { servers, controlPlanes });
     }
   }
 
-  return { changed, isReady, serverOf };
+  return { changed, isReady, serves, mirrorOf };
 }
 
 export type ApiServers = ReturnType<typeof openApiServers>;

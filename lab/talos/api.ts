@@ -1,8 +1,10 @@
+import { minorNumber } from "../../config/compatibility.ts";
 import { messageOf } from "../../facts/message.ts";
 import { sha256 } from "../../io/checksums.ts";
 import { changedPathsOf, documentsOf } from "../../operations/configuration/configuration-diff.ts";
 import type { World } from "../world/world.ts";
 import { type ClientCredentials, handshakeError, verifyHandshake } from "./client-credentials.ts";
+import { componentsOf } from "./components.ts";
 import { changesThatReboot, factsOf } from "./configuration.ts";
 import { type Contents, writeSecret } from "./contents.ts";
 import { TalosError, unreachable } from "./errors.ts";
@@ -101,7 +103,8 @@ export function openTalosApi(
     const { active } = machine;
     if (!active) throw unreachable(addressesOf(machine)[0] ?? "");
     const before = contents.get(active.hash);
-    const paths = changesThatReboot(before, text);
+    // Talos 1.14 never reboots to apply a configuration.
+    const paths = minorNumber(talosVersionOf(machine)) < 14 ? changesThatReboot(before, text) : [];
     const reboots = paths.length > 0;
     const details = `Applied configuration ${reboots ? "with" : "without"} a reboot`;
     if (dryRun) {
@@ -122,11 +125,12 @@ export function openTalosApi(
   }
 
   function factsFor(machine: Machine, text: string): ConfigurationFacts {
-    return factsOf(text, fallbackName(machine.hardware.key), (certificate) => {
+    const facts = factsOf(text, fallbackName(machine.hardware.key), (certificate) => {
       const name = sha256(certificate).slice(0, 16);
       part.authorities[name] = certificate;
       return name;
     });
+    return { ...facts, components: componentsOf(text) };
   }
 
   /** Validates a configuration with the machine's own Talos version; returns undefined if it is valid. */

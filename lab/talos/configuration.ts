@@ -30,9 +30,6 @@ export function factsOf(text: string, fallbackName: string, keep: (certificate: 
     installSelector: install.diskSelector !== undefined,
     installImage: install.image,
     kubeletVersion: imageTag(machine.kubelet?.image) ?? "",
-    apiServer: sha256(JSON.stringify(cluster.apiServer ?? {})).slice(0, 16),
-    // Source: kubernetes/kubernetes, staging/src/k8s.io/apiserver/pkg/apis/apiserver/validation: "URL scheme must be https".
-    apiServerProblem: /^http:/.test(cluster.apiServer?.extraArgs?.["oidc-issuer-url"] ?? ""),
     labels: machine.nodeLabels ?? {},
     taints: taintsOf(machine),
     externalCni: cluster.network?.cni?.name === "none",

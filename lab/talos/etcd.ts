@@ -7,9 +7,13 @@ import type { ConfigurationFacts, EtcdCluster, EtcdMember, Machine, TalosPart } 
 /** Time for a control plane to join an existing cluster. */
 const joinMs = 10_000;
 
+/** Time until a learner votes. etcd accepts no other new member in the meantime. */
+const promotionMs = 15_000;
+
 /** The etcd clusters on the machines: their members and quorum, and how members join and leave. */
 export function openEtcd(world: World, part: TalosPart) {
   world.clock.handle("talos.etcd.join", (key) => join(key));
+  world.clock.handle("talos.etcd.promote", (key) => promote(key));
 
   /** Returns the etcd clusters of a Talos cluster, oldest first. There are several after a second bootstrap. */
   function of(clusterId: string): EtcdCluster[] {
@@ -28,10 +32,38 @@ export function openEtcd(world: World, part: TalosPart) {
     return machine?.phase === "running" && !machine.disconnected && machine.etcd?.memberId === member.id;
   }
 
-  /** Counts the members. There is a quorum if more than half of them run. */
+  /** Returns whether a machine is a member and not a learner. */
+  function votes(machine: Machine): boolean {
+    return at(machine)?.members.some(({ id, isLearner }) => id === machine.etcd?.memberId && !isLearner) ?? false;
+  }
+
+  function runningVoters(cluster: EtcdCluster): EtcdMember[] {
+    return cluster.members.filter((member) => !member.isLearner && runs(member));
+  }
+
+  /** Counts the voting members. There is a quorum if more than half of them run. */
   function health(cluster: EtcdCluster) {
-    const running = cluster.members.filter((member) => runs(member)).length;
-    return { members: cluster.members.length, running, quorum: running > cluster.members.length / 2 };
+    const members = cluster.members.filter(({ isLearner }) => !isLearner).length;
+    const running = runningVoters(cluster).length;
+    return { members, running, quorum: running > members / 2 };
+  }
+
+  /**
+   * Returns the key of the machine with the VIP. It keeps the VIP while its member runs, whatever its API server does.
+   * Source: github.com/siderolabs/talos, v1.13.9: internal/app/machined/pkg/controllers/network/operator/vip.go.
+   */
+  function vipOf(cluster: EtcdCluster): string | undefined {
+    const candidates = health(cluster).quorum ? runningVoters(cluster).map(({ machine }) => machine) : [];
+    return candidates.find((key) => key === cluster.vip) ?? candidates[0];
+  }
+
+  /** Passes the VIP on, if the machine has it and there is another one. */
+  function releaseVip(machine: Machine): void {
+    const cluster = at(machine);
+    const { key } = machine.hardware;
+    if (!cluster || vipOf(cluster) !== key) return;
+    const voters = runningVoters(cluster).map((member) => member.machine);
+    cluster.vip = voters[(voters.indexOf(key) + 1) % voters.length];
   }
 
   function hasQuorum(clusterId: string): boolean {
@@ -86,7 +118,7 @@ export function openEtcd(world: World, part: TalosPart) {
   }
 
   function forfeit(cluster: EtcdCluster): void {
-    const other = cluster.members.find((member) => member.id !== cluster.leader && runs(member));
+    const other = runningVoters(cluster).find((member) => member.id !== cluster.leader);
     if (other) lead(cluster, other);
   }
 
@@ -100,9 +132,10 @@ export function openEtcd(world: World, part: TalosPart) {
       const leader = cluster.members.find((member) => member.id === cluster.leader);
       if (!quorum) cluster.leader = undefined;
       else if (!leader || !runs(leader)) {
-        const next = cluster.members.find((member) => runs(member));
+        const [next] = runningVoters(cluster);
         if (next) lead(cluster, next);
       }
+      cluster.vip = vipOf(cluster);
       const seen = `${running}/${members}`;
       if (seen === cluster.recorded) continue;
       cluster.recorded = seen;
@@ -120,7 +153,12 @@ export function openEtcd(world: World, part: TalosPart) {
   /** Schedules the joining of all control planes that wait for a cluster. */
   function considerJoins(clusterId: string): void {
     for (const [key, machine] of Object.entries(part.machines)) {
-      if (machine.active?.clusterId !== clusterId || !canJoin(machine)) continue;
+      if (machine.active?.clusterId !== clusterId) continue;
+      if (at(machine) && !votes(machine)) {
+        world.clock.cancel("talos.etcd.promote", key);
+        world.clock.schedule(promotionMs, "talos.etcd.promote", key);
+      }
+      if (!canJoin(machine)) continue;
       world.clock.cancel("talos.etcd.join", key);
       world.clock.schedule(joinMs, "talos.etcd.join", key);
     }
@@ -130,23 +168,34 @@ export function openEtcd(world: World, part: TalosPart) {
     const machine = part.machines[key];
     const facts = machine?.active;
     const cluster = facts && of(facts.clusterId).find((candidate) => health(candidate).quorum);
-    if (!cluster || !canJoin(machine)) return;
+    if (!cluster || !canJoin(machine) || cluster.members.some(({ isLearner }) => isLearner)) return;
     const address = advertisedAddress(facts, machine);
     // etcd rejects a new member with the address of an existing one.
     if (cluster.members.some((member) => member.address === address)) {
       world.record("etcd.join-refused", facts.nodeName, { cluster: facts.clusterName, address });
       return;
     }
-    addMember(cluster.id, machine, facts);
+    addMember(cluster.id, machine, facts, true);
     world.record("etcd.join", facts.nodeName, { cluster: facts.clusterName, etcd: cluster.id });
     observe();
     considerJoins(facts.clusterId);
   }
 
-  function addMember(etcdId: string, machine: Machine, facts: ConfigurationFacts): void {
+  function promote(key: string): void {
+    const machine = part.machines[key];
+    const cluster = machine && at(machine);
+    const member = cluster?.members.find((each) => each.machine === key && each.isLearner);
+    if (!cluster || !member || !runs(member) || !health(cluster).quorum) return;
+    member.isLearner = false;
+    observe();
+    world.clock.schedule(0, "talos.api-server", key);
+    considerJoins(cluster.clusterId);
+  }
+
+  function addMember(etcdId: string, machine: Machine, facts: ConfigurationFacts, isLearner = false): void {
     const id = newId();
     const address = advertisedAddress(facts, machine);
-    part.etcd[etcdId]?.members.push({ id, name: facts.nodeName, address, machine: machine.hardware.key });
+    part.etcd[etcdId]?.members.push({ id, name: facts.nodeName, address, machine: machine.hardware.key, isLearner });
     machine.etcd = { etcdId, memberId: id };
   }
 
@@ -154,6 +203,8 @@ export function openEtcd(world: World, part: TalosPart) {
     const gone = cluster.members.find((member) => member.id === memberId);
     cluster.members = cluster.members.filter((member) => member.id !== memberId);
     world.record("etcd.leave", gone?.name ?? memberId, { cluster: cluster.clusterName, etcd: cluster.id, how });
+    // Others can have waited for a learner.
+    if (gone?.isLearner) considerJoins(cluster.clusterId);
   }
 
   function lead(cluster: EtcdCluster, member: EtcdMember): void {
@@ -171,7 +222,22 @@ export function openEtcd(world: World, part: TalosPart) {
     return sha256(`etcd/${part.counter}`).slice(0, 16);
   }
 
-  return { of, at, runs, health, hasQuorum, bootstrap, leave, remove, forfeit, observe, considerJoins };
+  return {
+    of,
+    at,
+    runs,
+    votes,
+    vipOf,
+    releaseVip,
+    health,
+    hasQuorum,
+    bootstrap,
+    leave,
+    remove,
+    forfeit,
+    observe,
+    considerJoins,
+  };
 }
 
 export type Etcd = ReturnType<typeof openEtcd>;

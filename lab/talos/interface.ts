@@ -32,7 +32,16 @@ export interface MachinePower {
   destroyed(key: string): void;
 }
 
-/** A node with a running kubelet. */
+/** A static pod as Kubernetes shows it. */
+export interface MirrorPod {
+  /** Version of the configuration with which it was started. */
+  version: string;
+  container: string;
+  isReady: boolean;
+  crashes: boolean;
+}
+
+/** A node that runs Talos with a configuration. */
 export interface RunningNode {
   name: string;
   addresses: string[];
@@ -47,15 +56,17 @@ export interface RunningNode {
   talosVersion: string;
   /** Virtual time of its last boot. */
   runningSinceMs: number;
-  /** Configuration of its API server, and whether it is ready. @default none */
-  apiServer?: { version: string; isReady: boolean };
+  /** Its static pods by name. @default ready ones on a control plane */
+  staticPods?: Record<string, MirrorPod>;
+  /** Whether Kubernetes has noticed that its kubelet does not report. @default false */
+  isSilent?: boolean;
   /** Its machine. @default unknown */
   hardware?: Pick<MachineHardware, "cores" | "memoryMiB">;
 }
 
 /** Facts about machines for the Kubernetes API that runs on them. */
 export interface ClusterMachines {
-  /** Returns whether the Kubernetes API is available: an API server is ready, and etcd has a quorum. */
+  /** Returns whether the endpoint answers: etcd has a quorum, and the API server that has the VIP is ready. */
   hasApi(clusterId: string): boolean;
   runningNodes(clusterId: string): RunningNode[];
   /**

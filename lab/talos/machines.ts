@@ -23,7 +23,7 @@ export function openMachines(world: World, part: TalosPart, etcd: Etcd) {
     configure,
     reconfigure,
     reboot,
-    upgrade,
+    write,
     failBoot,
     wipe,
   };
@@ -118,13 +118,14 @@ export function openMachines(world: World, part: TalosPart, etcd: Etcd) {
     enter(machine, "rebooting", durationsMs.reboot);
   }
 
-  /** Installs another system next to the current one, and boots it. */
-  function upgrade(machine: Machine, installation: Installation): void {
-    machine.fallback = machine.installed;
-    machine.installed = installation;
-    const from = machine.fallback?.talosVersion;
-    world.record("node.upgrade", nameOf(machine), { from, to: installation.talosVersion });
-    reboot(machine, "upgrade");
+  /**
+   * Installs another system for the next boot. The system that was to boot next becomes the one to fall back to.
+   * Source: github.com/siderolabs/talos, v1.13.9: internal/app/machined/pkg/runtime/v1alpha1/bootloader/grub (`flip`).
+   */
+  function write(machine: Machine, installation: Installation): void {
+    machine.fallback = machine.written ?? machine.installed;
+    machine.written = installation;
+    world.record("node.upgrade", nameOf(machine), { from: talosVersionOf(machine), to: installation.talosVersion });
   }
 
   /**
@@ -146,6 +147,7 @@ export function openMachines(world: World, part: TalosPart, etcd: Etcd) {
     machine.persisted = undefined;
     machine.encryptedVolumes = undefined;
     machine.etcd = undefined;
+    machine.images = undefined;
     enter(machine, "rebooting", durationsMs.reboot);
   }
 
@@ -174,6 +176,8 @@ export function openMachines(world: World, part: TalosPart, etcd: Etcd) {
   function finishBoot(machine: Machine): void {
     if (!machine.installed && !machine.hardware.bootImage) return;
     machine.boots += 1;
+    machine.installed = machine.written ?? machine.installed;
+    delete machine.written;
     delete machine.etcdStopped;
     machine.active = machine.installed ? machine.persisted : undefined;
     if (!machine.active) {
@@ -195,7 +199,6 @@ export function openMachines(world: World, part: TalosPart, etcd: Etcd) {
       return;
     }
     machine.bootFinished = false;
-    machine.bootDeadlineMs = undefined;
     enter(machine, "running");
     world.record("node.running", nodeName, { cluster: clusterName, talos: machine.installed?.talosVersion });
     etcd.considerJoins(clusterId);

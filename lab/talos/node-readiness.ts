@@ -1,20 +1,24 @@
 import type { World } from "../world/world.ts";
 import type { Etcd } from "./etcd.ts";
+import { isSilent } from "./kubelets.ts";
 import type { Machines } from "./machines.ts";
 import type { Machine } from "./state.ts";
 
-/** Time for a node to become ready after a boot. Then Talos reboots it. */
-const bootTimeoutMs = 600_000;
+/**
+ * Time for all services to start. Then Talos reboots. It does not wait for the node to become ready in Kubernetes.
+ * Source: github.com/siderolabs/talos, v1.11.5 and v1.13.9: v1alpha1_sequencer_tasks.go (`StartAllServices`).
+ */
+const bootTimeoutMs = 70 * 60_000;
 
 /** Time for a kubelet to report that it is ready. */
 const kubeletMs = 10_000;
 
-/** Interval at which an unfinished boot checks its node. */
+/** Interval at which a node that is not ready is checked. */
 const watchMs = 5_000;
 
 /**
- * Determines which nodes are ready, records changes in the event log, and reboots nodes that do not become ready after
- * a boot.
+ * Determines which nodes are ready, records changes in the event log, and reboots nodes whose services do not
+ * start.
  */
 export function openReadiness(
   world: World,
@@ -22,7 +26,7 @@ export function openReadiness(
   etcd: Etcd,
   cniRunning: (clusterId: string) => boolean,
 ) {
-  world.clock.handle("talos.node.watch", (key) => watch(key));
+  world.clock.handle("talos.node.watch", (key) => changed(key));
 
   /** Updates a machine after a change. */
   function changed(key: string): void {
@@ -30,46 +34,28 @@ export function openReadiness(
     world.clock.cancel("talos.node.watch", key);
     if (!machine) return;
     update(machine);
-    if (machine.phase === "running" && !machine.bootFinished) {
-      world.clock.schedule(watchMs, "talos.node.watch", key);
-    }
-  }
-
-  function watch(key: string): void {
-    const machine = machines.get(key);
-    if (machine?.phase !== "running" || machine.bootFinished) return;
-    update(machine);
-    if (machine.bootFinished) return;
-    // The timeout starts when the API is available, because the node cannot become ready before.
-    if (machine.active && etcd.hasQuorum(machine.active.clusterId)) {
-      machine.bootDeadlineMs ??= world.clock.nowMs + bootTimeoutMs;
-      if (world.clock.nowMs >= machine.bootDeadlineMs) {
-        machines.failBoot(machine, "node did not become ready");
-        return;
-      }
-    }
-    world.clock.schedule(watchMs, "talos.node.watch", key);
+    if (machine.phase !== "running" || (machine.bootFinished && machine.ready)) return;
+    if (!machine.bootFinished && world.clock.nowMs >= machine.phaseSinceMs + bootTimeoutMs) {
+      machines.failBoot(machine, "services did not start");
+    } else world.clock.schedule(watchMs, "talos.node.watch", key);
   }
 
   function update(machine: Machine): void {
     const facts = machine.active;
     if (!facts) return;
-    const ready = isReady(machine);
+    const hasEtcd = facts.role === "worker" || (etcd.at(machine) !== undefined && etcd.hasQuorum(facts.clusterId));
+    if (hasKubelet(machine) && hasEtcd) machine.bootFinished = true;
+    const ready = hasKubelet(machine) && !machine.disconnected && (!facts.externalCni || cniRunning(facts.clusterId));
+    if (ready && machine.bootFinished && !machine.written) delete machine.fallback;
     // Without a quorum, the node's status cannot change.
     if (ready === machine.ready || !etcd.hasQuorum(facts.clusterId)) return;
     machine.ready = ready;
-    if (ready) {
-      machine.bootFinished = true;
-      delete machine.fallback;
-    }
     world.record(ready ? "node.ready" : "node.not-ready", facts.nodeName, { cluster: facts.clusterName });
   }
 
-  function isReady(machine: Machine): boolean {
-    const facts = machine.active;
-    if (machine.phase !== "running" || machine.disconnected || !facts) return false;
-    if (world.clock.nowMs < machine.phaseSinceMs + kubeletMs) return false;
-    return !facts.externalCni || cniRunning(facts.clusterId);
+  function hasKubelet(machine: Machine): boolean {
+    const { nowMs } = world.clock;
+    return machine.phase === "running" && nowMs >= machine.phaseSinceMs + kubeletMs && !isSilent(machine, nowMs);
   }
 
   return { changed };

@@ -4,9 +4,11 @@ import type { World } from "../world/world.ts";
 import { openTalosApi, type TalosApi } from "./api.ts";
 import { type ApiServers, openApiServers } from "./api-servers.ts";
 import { issuedBy } from "./client-credentials.ts";
+import { staticPods } from "./components.ts";
 import { openContents } from "./contents.ts";
 import { openEtcd } from "./etcd.ts";
 import type { ClusterMachines, MachinePower, RunningNode } from "./interface.ts";
+import { isSilent, openKubelets } from "./kubelets.ts";
 import { addressesOf, type Machines, openMachines, talosVersionOf } from "./machines.ts";
 import { openReadiness } from "./node-readiness.ts";
 import { talosProvider } from "./provider.ts";
@@ -27,7 +29,9 @@ export function openTalos(world: World, folder: string, kubeconfig?: string) {
   let kubernetes: Clusters | undefined;
   const readiness = openReadiness(world, machines, etcd, (clusterId) => kubernetes?.cniRunning(clusterId) ?? false);
   const apiServers = openApiServers(world, part, machines, etcd);
+  const kubelets = openKubelets(world, machines, etcd);
   machines.onChange = (key) => {
+    kubelets.changed(key);
     apiServers.changed(key);
     readiness.changed(key);
     if (!machines.get(key)) kubernetes?.keepOnly(clustersOnDisks(machines));
@@ -39,6 +43,7 @@ export function openTalos(world: World, folder: string, kubeconfig?: string) {
     clusters: clusterMachines(api, apiServers),
     /** API of the machines, for the command-line tools. */
     api,
+    apiServers,
     /** Connects the machines with the Kubernetes API that runs on them. */
     connectKubernetes(connected: Clusters) {
       kubernetes = connected;
@@ -74,7 +79,10 @@ function clusterMachines(api: TalosApi, apiServers: ApiServers): ClusterMachines
             talosVersion: talosVersionOf(machine),
             runningSinceMs: machine.phaseSinceMs,
             hardware: machine.hardware,
-            ...(facts?.role === "controlplane" ? { apiServer: apiServers.serverOf(machine) } : {}),
+            isSilent: isSilent(machine, api.world.clock.nowMs),
+            ...(facts?.role === "controlplane"
+              ? { staticPods: Object.fromEntries(staticPods.map((name) => [name, apiServers.mirrorOf(machine, name)])) }
+              : {}),
           };
         }),
     clusterAt(server, clientCertificatePem) {

@@ -22,10 +22,8 @@ export interface ConfigurationFacts extends Pick<RunningNode, "role" | "kubeletV
   installDisk?: string;
   installSelector: boolean;
   installImage?: string;
-  /** Digest of the API server's configuration. */
-  apiServer?: string;
-  /** Whether the API server does not start with its configuration. Talos does not check its arguments. @default false */
-  apiServerProblem?: boolean;
+  /** The kubelet and the static pods, by name. @default unknown */
+  components?: Record<string, ComponentFacts>;
   /** Whether Talos installs no CNI. */
   externalCni: boolean;
   /** Names of configured extension services. */
@@ -34,6 +32,23 @@ export interface ConfigurationFacts extends Pick<RunningNode, "role" | "kubeletV
   kernelModules?: string[];
   /** Names of system volumes to encrypt. @default none */
   encryptedVolumes?: string[];
+}
+
+export interface ComponentFacts {
+  /** Digest of its configuration. */
+  version: string;
+  /** Whether it does not start with its configuration. */
+  crashes: boolean;
+}
+
+/** A static pod with one configuration in one boot. Kubernetes shows the previous one until `stopsAtMs`. */
+export interface PodRun {
+  version: string;
+  boots: number;
+  stopsAtMs: number;
+  readyAtMs: number;
+  /** @default none was ready */
+  previous?: { version: string; boots: number };
 }
 
 /** System on a machine's disk. */
@@ -56,6 +71,10 @@ export interface Machine {
   hardware: MachineHardware;
   phase: MachinePhase;
   installed?: Installation;
+  /** System that an installer has written for the next boot. @default none */
+  written?: Installation;
+  /** Installers in its image store. @default none */
+  images?: string[];
   /** The system before an upgrade. Talos deletes it after the new system has been ready once. */
   fallback?: Installation;
   /** @default none */
@@ -70,20 +89,19 @@ export interface Machine {
   etcd?: { etcdId: string; memberId: string };
   /** Whether the machine has left etcd. It only joins again when etcd starts at the next boot. @default false */
   etcdStopped?: boolean;
-  /**
-   * The API server of a control plane: its configuration and boot, and when it is ready. A server with the previous
-   * configuration runs until `stopsAtMs`.
-   */
-  apiServer?: { version: string; boots: number; before?: string; stopsAtMs: number; readyAtMs: number };
+  /** Static pods of a control plane, by name. */
+  staticPods?: Record<string, PodRun>;
+  /** Only in labs that were stored without `staticPods`. */
+  apiServer?: PodRun;
+  /** The previous kubelet runs until `startsAtMs`. Kubernetes notices at `silentAtMs` that this one crashes. */
+  kubelet?: ComponentFacts & { boots: number; startsAtMs: number; silentAtMs: number };
   /** Whether its network is interrupted. @default false */
   disconnected?: boolean;
   boots: number;
   /** Start time of its phase. */
   phaseSinceMs: number;
-  /** Whether the node has been ready since its boot. Talos then no longer reboots it if it is not ready. */
+  /** Whether all services have started since its boot. */
   bootFinished: boolean;
-  /** Time at which Talos stops waiting for the node to become ready. */
-  bootDeadlineMs?: number;
   ready: boolean;
 }
 
@@ -94,6 +112,8 @@ export interface EtcdMember {
   address: string;
   /** Key of the machine with its data. */
   machine: string;
+  /** A new member does not vote until it is promoted. @default false */
+  isLearner?: boolean;
 }
 
 /** An etcd cluster. A Talos cluster that was bootstrapped twice has two. */
@@ -104,6 +124,8 @@ export interface EtcdCluster {
   clusterName: string;
   members: EtcdMember[];
   leader?: string;
+  /** Key of the machine that holds the VIP. @default none */
+  vip?: string;
   term: number;
   /** Last entry in the event log: number of running members and of all members. */
   recorded: string;

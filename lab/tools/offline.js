@@ -3,17 +3,7 @@ import { existsSync, readdirSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
 
-const offlineVerbs = new Set([
-  "gen",
-  "validate",
-  "machineconfig",
-  "mc",
-  "config",
-  "completion",
-  "help",
-  "cluster",
-  "image",
-]);
+const offlineVerbs = new Set(["gen", "validate", "machineconfig", "mc", "config", "completion", "help", "cluster"]);
 
 /** Flags before the verb that have a value. */
 const leadingFlags = new Set([
@@ -37,6 +27,7 @@ export function isOffline(args) {
   if (args.length === 0 || args.includes("--help") || args.includes("-h")) return true;
   const verb = verbOf(args);
   if (verb === "version") return args.includes("--client");
+  if (verb === "image") return !args.some((argument) => ["pull", "list", "remove"].includes(argument));
   return verb === undefined || offlineVerbs.has(verb);
 }
 

@@ -4,8 +4,8 @@ import type { WorldState } from "./state.ts";
 export function migrate({ parts: { talos, proxmox } }: WorldState): void {
   for (const machine of Object.values(talos?.machines ?? {})) {
     // API servers were not simulated: every running control plane had a ready one.
-    if (machine.phase !== "running" || machine.active?.role !== "controlplane") continue;
-    machine.apiServer ??= { version: machine.active.apiServer ?? "", boots: machine.boots, stopsAtMs: 0, readyAtMs: 0 };
+    if (machine.phase !== "running" || machine.active?.role !== "controlplane" || machine.staticPods) continue;
+    machine.apiServer ??= { version: "", boots: machine.boots, stopsAtMs: 0, readyAtMs: 0 };
   }
   // Pools were stored with their members.
   if (proxmox && !Array.isArray(proxmox.pools)) proxmox.pools = Object.keys(proxmox.pools);

@@ -2,6 +2,8 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { spawn } from "node:child_process";
 
+export { reasonOf } from "./tool-errors.ts";
+
 export interface ToolResult {
   code: number;
   stdout: string;
@@ -24,9 +26,16 @@ export class ToolError extends Error {
   }
 }
 
+/** A tool that was terminated because it did not end, or printed nothing for too long. */
+export class ToolTimeout extends ToolError {}
+
 export interface RunOptions {
   /** @default 60 */
   timeoutSeconds?: number;
+  /** Time without any output after which the program counts as stalled, in seconds. @default no limit */
+  stallSeconds?: number;
+  /** Receives the standard output while the program runs. */
+  onOutput?: (text: string) => void;
   /** Terminates the program early. @default the signal of {@link stoppedBy} */
   signal?: AbortSignal;
   /** Working directory. @default that of this process */
@@ -67,32 +76,31 @@ export function run(program: string, args: string[], options: RunOptions = {}): 
     const detached = process.stdin.isTTY || process.stderr.isTTY;
     const child = spawn(program, args, { detached, cwd: options.cwd, env, signal, stdio: ["ignore", "pipe", "pipe"] });
     const chunks = { stdout: [] as Buffer[], stderr: [] as Buffer[] };
-    const timer = setTimeout(() => {
-      child.kill("SIGKILL");
-      reject(new ToolError(`${program} did not respond within ${timeoutSeconds} seconds`));
-    }, timeoutSeconds * 1000);
-    child.stdout.on("data", (chunk: Buffer) => chunks.stdout.push(chunk));
-    child.stderr.on("data", (chunk: Buffer) => chunks.stderr.push(chunk));
+    const terminateAfter = (seconds: number, problem: string) =>
+      setTimeout(() => {
+        child.kill("SIGKILL");
+        reject(new ToolTimeout(`${program} ${problem} ${seconds} seconds`));
+      }, seconds * 1000);
+    const timer = terminateAfter(timeoutSeconds, "did not respond within");
+    const stall = options.stallSeconds ? terminateAfter(options.stallSeconds, "made no progress for") : undefined;
+    for (const stream of ["stdout", "stderr"] as const) {
+      child[stream].on("data", (chunk: Buffer) => {
+        chunks[stream].push(chunk);
+        stall?.refresh();
+        if (stream === "stdout") options.onOutput?.(chunk.toString("utf8"));
+      });
+    }
     child.on("error", (error: NodeJS.ErrnoException) => {
       clearTimeout(timer);
+      clearTimeout(stall);
       const missing = error.code === "ENOENT";
       reject(new ToolError(missing ? `${program} not found on the PATH` : `${program}: ${error.message}`));
     });
     child.on("close", (code) => {
       clearTimeout(timer);
+      clearTimeout(stall);
       const text = (list: Buffer[]) => Buffer.concat(list).toString("utf8");
       resolve({ code: code ?? -1, stdout: text(chunks.stdout), stderr: text(chunks.stderr) });
     });
   });
-}
-
-/**
- * Returns the errors in a tool's output as one line. Talos' tools print several errors as a list after "2 errors
- * occurred:"; other tools print details after the first line.
- */
-export function reasonOf(output: string): string {
-  const lines = output.replace(/\d+ errors? occurred:\s*/g, "\n").split("\n");
-  const reasons = lines.map((line) => line.trim()).filter((line) => line !== "" && !/^[|^]/.test(line));
-  const listed = /\d+ errors? occurred:/.test(output) ? reasons : reasons.slice(0, 1);
-  return listed.map((reason) => reason.replace(/^\* /, "").replace(/:$/, "")).join("; ");
 }

@@ -2,6 +2,7 @@ import { type PrivateFolder, withPrivateFolder } from "../../machines/tools/priv
 import { requireTools } from "../../machines/tools/required-tools.ts";
 import { controlPlanesOf, type GateNode, queryControlPlanes } from "../health/health.ts";
 import { bootstrapState } from "../nodes/bootstrap.ts";
+import { ApiEndpoints } from "./api-endpoints.ts";
 import { kubectlFor } from "./kubectl.ts";
 import { KubernetesNodes } from "./kubernetes-nodes.ts";
 import { Talosctl } from "./talosctl.ts";
@@ -24,6 +25,8 @@ export interface OperationOptions {
   /** Only changes a node while all others are ready, and only removes one that can be drained. */
   requireReady: boolean;
   log: (message: string) => void;
+  /** Receives what an operation is doing or waiting for. @default not reported */
+  progress?: (message: string) => void;
 }
 
 export interface Tools extends PrivateFolder {
@@ -45,12 +48,14 @@ export class Operation<Options extends { cluster: RunningCluster }> {
 export class ClusterTools {
   private readonly cluster: RunningCluster;
   private readonly signal?: AbortSignal;
+  private readonly endpoints: ApiEndpoints;
   private kubeconfig?: string;
 
   /** @param signal cancels all calls */
   constructor(cluster: RunningCluster, signal?: AbortSignal) {
     this.cluster = cluster;
     this.signal = signal;
+    this.endpoints = new ApiEndpoints(controlPlanesOf(cluster.nodes).map(({ address }) => address));
   }
 
   /** Runs `work` with the tools, and deletes the files with credentials afterwards. */
@@ -59,7 +64,16 @@ export class ClusterTools {
     requireTools(talos);
     return withPrivateFolder(async ({ write }) => {
       const talosctl = new Talosctl(talos, await write("talosconfig", await talosconfig()), this.signal);
-      return work({ talosctl, write, kubectl: () => this.kubectl(talosctl, write) });
+      // Writing the file again would empty it for calls that are in progress.
+      let api: Promise<KubernetesNodes> | undefined;
+      const kubectl = () => {
+        api ??= this.kubectl(talosctl, write).catch((error: unknown) => {
+          api = undefined;
+          throw error;
+        });
+        return api;
+      };
+      return work({ talosctl, write, kubectl });
     });
   }
 
@@ -75,6 +89,7 @@ export class ClusterTools {
     this.kubeconfig ??= await queryControlPlanes(controlPlanesOf(this.cluster.nodes), (node) =>
       talosctl.kubeconfig(node),
     );
-    return new KubernetesNodes(kubectlFor(await write("kubeconfig", this.kubeconfig), this.signal));
+    const kubectl = kubectlFor(await write("kubeconfig", this.kubeconfig), this.signal);
+    return new KubernetesNodes(this.endpoints.withFallback(kubectl));
   }
 }

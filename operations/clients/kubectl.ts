@@ -1,6 +1,7 @@
 import { messageOf } from "../../facts/message.ts";
 import { type PrivateFolder, withPrivateFolder } from "../../machines/tools/private-folder.ts";
 import { run, ToolError } from "../../machines/tools/run-tool.ts";
+import { withoutNoise } from "../../machines/tools/tool-errors.ts";
 
 /**
  * Flag of every command that changes an object of another tool.
@@ -22,7 +23,7 @@ export function kubectlFor(kubeconfig: string, signal?: AbortSignal): Kubectl {
     const timeoutSeconds = Math.max(60, Number(limit) + 30);
     const answer = await run("kubectl", ["--kubeconfig", kubeconfig, ...args], { timeoutSeconds, signal });
     if (answer.code === 0) return answer.stdout;
-    throw new ToolError(answer.stderr.trim() || `kubectl ended with ${answer.code}`, answer);
+    throw new ToolError(withoutNoise(answer.stderr) || `kubectl ended with ${answer.code}`, answer);
   };
 }
 

@@ -1,4 +1,5 @@
-import { ToolError } from "../../machines/tools/run-tool.ts";
+import { reasonOf, ToolError } from "../../machines/tools/run-tool.ts";
+import { serverFlags } from "./api-endpoints.ts";
 import type { Kubectl } from "./kubectl.ts";
 
 export interface KubernetesNode {
@@ -10,10 +11,29 @@ export interface KubernetesNode {
   cordoned: boolean;
   /** True if this program has cordoned it and not uncordoned it yet, for example because it was interrupted. */
   cordonedByRun: boolean;
+  /** Boot in which its kubelet last reported. @default unknown */
+  bootId?: string;
+  /** What this program has prepared during that boot, and takes effect with the next one. @default nothing */
+  pending?: Partial<Record<Pending, string>>;
+}
+
+/** `system`: an installer has written the disk. `configuration`: it has settings that Talos only reads at boot. */
+export type Pending = "system" | "configuration";
+
+/** A static pod of a control plane, as Kubernetes mirrors it. */
+export interface MirrorPod {
+  name: string;
+  annotations: Record<string, string>;
+  ready: boolean;
+  /** Changes with every restart; empty before the first start. */
+  container: string;
+  /** Why its container does not run, such as `CrashLoopBackOff`; empty if it runs. */
+  problem: string;
 }
 
 /** Annotation of nodes that this program has cordoned. */
 const cordonMark = "orrery/maintenance";
+const pendingMark = (what: Pending) => `orrery/pending-${what}`;
 
 export class KubernetesNodes {
   readonly kubectl: Kubectl;
@@ -22,23 +42,20 @@ export class KubernetesNodes {
     this.kubectl = kubectl;
   }
 
-  async ready(): Promise<boolean> {
+  /** @param address of a control plane whose API server is asked. @default the cluster's endpoint */
+  async ready(address?: string): Promise<boolean> {
+    const server = address ? [...serverFlags(address), "--request-timeout=10s"] : [];
     try {
-      return (await this.kubectl("get", "--raw", "/readyz")).trim() === "ok";
+      return (await this.kubectl("get", "--raw", "/readyz", ...server)).trim() === "ok";
     } catch (error) {
       if (error instanceof ToolError && error.answer) return false;
       throw error;
     }
   }
 
-  /**
-   * Returns the metrics of one API server in the text format of Prometheus. Each server only counts its own requests.
-   * Source: github.com/siderolabs/talos, internal/app/machined/pkg/controllers/secrets/kubernetes_cert_sans.go: the
-   * certificate of the API server contains all addresses of its node.
-   */
+  /** Returns the metrics of one API server in the text format of Prometheus. Each server only counts its own requests. */
   metrics(address: string): Promise<string> {
-    const host = address.includes(":") ? `[${address}]` : address;
-    return this.run("get", "--raw", "/metrics", "--server", `https://${host}:6443`, "--request-timeout=10s");
+    return this.run("get", "--raw", "/metrics", ...serverFlags(address), "--request-timeout=10s");
   }
 
   async nodes(): Promise<KubernetesNode[]> {
@@ -46,7 +63,13 @@ export class KubernetesNodes {
     return nodes.map(({ metadata, spec, status }) => {
       const condition = status?.conditions?.find(({ type }) => type === "Ready");
       const isMarked = metadata.annotations?.[cordonMark] !== undefined;
+      const bootId = status?.nodeInfo?.bootID;
+      const pending = (["system", "configuration"] as const).flatMap((what) => {
+        const [boot, value = ""] = metadata.annotations?.[pendingMark(what)]?.split(" ") ?? [];
+        return bootId && boot === bootId ? [[what, value]] : [];
+      });
       return {
+        ...(bootId ? { bootId, pending: Object.fromEntries(pending) } : {}),
         name: metadata.name,
         ready: condition?.status === "True",
         message: condition?.message ?? "",
@@ -56,14 +79,25 @@ export class KubernetesNodes {
     });
   }
 
-  /** Returns whether the API server of a control plane is ready, and its pod has the given annotations. */
-  async isApiServerReady(node: string, annotations: Record<string, string>): Promise<boolean> {
-    const pod = ["pods", `kube-apiserver-${node}`, "--namespace", "kube-system"];
-    const text = await this.run("get", ...pod, "--ignore-not-found", "-o", "json");
-    if (text.trim() === "") return false;
-    const { metadata, status }: NodeObject = JSON.parse(text);
-    const isCurrent = Object.entries(annotations).every(([key, value]) => metadata.annotations?.[key] === value);
-    return isCurrent && (status?.conditions ?? []).some((each) => each.type === "Ready" && each.status === "True");
+  /** Returns the API servers, controller managers and schedulers of all control planes. */
+  async mirrorPods(): Promise<MirrorPod[]> {
+    const pods = await this.list<PodObject>("pods", "--namespace", "kube-system", "--selector", "tier=control-plane");
+    return pods.map(({ metadata: { name, annotations = {} }, status }) => {
+      const [{ containerID = "", state = {} } = {}] = status?.containerStatuses ?? [];
+      const ready = (status?.conditions ?? []).some((each) => each.type === "Ready" && each.status === "True");
+      return {
+        name,
+        annotations,
+        ready,
+        container: containerID,
+        problem: (state.waiting ?? state.terminated)?.reason ?? "",
+      };
+    });
+  }
+
+  /** Records for later runs what a node's next boot will do. The record ends with the current boot. */
+  async markPending({ name, bootId = "" }: KubernetesNode, what: Pending, value: string): Promise<void> {
+    await this.run("annotate", "node", name, `${pendingMark(what)}=${bootId} ${value}`, "--overwrite");
   }
 
   /** Cordons a node, and marks it so that a later run can detect who did it. */
@@ -72,9 +106,11 @@ export class KubernetesNodes {
     await this.run("cordon", node);
   }
 
-  async uncordon(node: string): Promise<void> {
+  /** @param hasRebooted also removes the records of {@link markPending} */
+  async uncordon(node: string, hasRebooted = false): Promise<void> {
+    const marks = [cordonMark, ...(hasRebooted ? [pendingMark("system"), pendingMark("configuration")] : [])];
     await this.run("uncordon", node);
-    await this.run("annotate", "node", node, `${cordonMark}-`);
+    await this.run("annotate", "node", node, ...marks.map((mark) => `${mark}-`));
   }
 
   /**
@@ -131,8 +167,7 @@ export class KubernetesNodes {
       return await this.kubectl(...args);
     } catch (error) {
       if (!(error instanceof ToolError) || !error.answer) throw error;
-      // The last line of a failed drain contains the pod that could not be evicted and the reason.
-      const reason = error.stderr.trim().split("\n").at(-1) ?? "";
+      const reason = reasonOf(error.stderr) || `exit code ${error.answer.code}`;
       throw new ToolError(`kubectl ${args.slice(0, 2).join(" ")} failed: ${reason}`, error.answer);
     }
   }
@@ -151,7 +186,13 @@ function blockedPods(stderr: string): string[] {
 interface NodeObject {
   metadata: { name: string; annotations?: Record<string, string> };
   spec?: { unschedulable?: boolean };
-  status?: { conditions?: { type: string; status: string; message?: string }[] };
+  status?: { conditions?: Condition[]; nodeInfo?: { bootID?: string } };
+}
+
+interface Condition {
+  type: string;
+  status: string;
+  message?: string;
 }
 
 interface AttachmentObject {
@@ -160,7 +201,11 @@ interface AttachmentObject {
 }
 
 interface PodObject {
-  metadata: { name: string; namespace: string };
+  metadata: { name: string; namespace: string; annotations?: Record<string, string> };
   spec?: { volumes?: { persistentVolumeClaim?: object; ephemeral?: object }[] };
-  status?: { phase?: string };
+  status?: {
+    phase?: string;
+    conditions?: Condition[];
+    containerStatuses?: { containerID?: string; state?: Partial<Record<string, { reason?: string }>> }[];
+  };
 }

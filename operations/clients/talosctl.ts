@@ -3,7 +3,6 @@
  * v1.11.5.
  */
 
-import { minorNumber } from "../../config/compatibility.ts";
 import { talosctlProgram } from "../../machines/tools/required-tools.ts";
 import { type RunOptions, reasonOf, run, ToolError, type ToolResult } from "../../machines/tools/run-tool.ts";
 
@@ -29,25 +28,30 @@ export interface MachineStatus {
   bootedAt: string;
 }
 
-/** Time for the upgrade of one node, in minutes: `talosctl`'s default. */
-const upgradeMinutes = 30;
+export interface ServiceStatus {
+  /** `Preparing`, `Waiting`, `Running`, `Finished`, ... */
+  state: string;
+  isHealthy: boolean;
+  /** Latest event, without its age. */
+  event: string;
+  /** Process that was started last; empty if Talos no longer lists that event. */
+  pid: string;
+}
+
+/** For requests that are repeated. Without a running etcd, those for its state never get a response. */
+const quick: RunOptions = { timeoutSeconds: 10 };
 
 /** Time for the download of a snapshot, in seconds. The database has up to 8 GB. */
 const snapshotSeconds = 1800;
 
-/** Time for an upgrade of Kubernetes, in seconds. Each component of each control plane may take 5 minutes. */
-const kubernetesUpgradeSeconds = 2 * 3600;
-
 /** `talosctl` with the cluster's credentials. Every call connects directly to its node. */
 export class Talosctl {
-  private readonly talos: string;
   private readonly program: string;
   private readonly talosconfig: string;
   private readonly signal?: AbortSignal;
 
   /** @param talos version of the release, which determines the `talosctl` */
   constructor(talos: string, talosconfig: string, signal?: AbortSignal) {
-    this.talos = talos;
     this.program = talosctlProgram(talos);
     this.talosconfig = talosconfig;
     this.signal = signal;
@@ -55,10 +59,20 @@ export class Talosctl {
 
   /** Returns the state of a node's etcd service: `Preparing` until it has joined a cluster, then `Running`. */
   async etcdService(node: NodeAddress): Promise<string> {
-    const { stdout } = await this.call(node, ["service", "etcd"]);
+    return (await this.service(node, "etcd")).state;
+  }
+
+  /** Source: github.com/siderolabs/talos, v1.13.9: pkg/machinery/formatters (`RenderServicesInfo`), newest event first. */
+  async service(node: NodeAddress, id: string): Promise<ServiceStatus> {
+    const { stdout } = await this.call(node, ["service", id], quick);
     const state = stdout.match(/^STATE\s+(\S+)/m)?.[1];
-    if (!state) throw new ToolError(`talosctl service etcd returned no state for node ${node.name}`);
-    return state;
+    if (!state) throw new ToolError(`talosctl service ${id} returned no state for node ${node.name}`);
+    return {
+      state,
+      isHealthy: state === "Running" && /^HEALTH\s+OK/m.test(stdout),
+      event: stdout.match(/^EVENTS\s+\[\w+\]: (.*?)(?: \(\S+ ago\))?$/m)?.[1] ?? "",
+      pid: stdout.match(/\(PID (\d+)\)/)?.[1] ?? "",
+    };
   }
 
   /**
@@ -74,7 +88,8 @@ export class Talosctl {
     return names.some((name) => name !== "" && name !== "." && name !== "NAME");
   }
 
-  async etcdMembers(node: NodeAddress, options: RunOptions = {}): Promise<EtcdMember[]> {
+  /** @throws ToolError also on a learner */
+  async etcdMembers(node: NodeAddress, options = quick): Promise<EtcdMember[]> {
     const { stdout } = await this.call(node, ["etcd", "members"], options);
     return parseTable(stdout).map((row) => ({
       id: row.ID ?? "",
@@ -85,18 +100,26 @@ export class Talosctl {
   }
 
   /**
-   * Returns the annotations of the API server's pod, which change with its configuration. Until the kubelet has
-   * restarted the pod, Kubernetes still has the previous ones. Source: github.com/siderolabs/talos, v1.11.5:
+   * Returns the annotations of a node's static pods by their names. They change with a pod's configuration. Until the
+   * kubelet has restarted the pod, Kubernetes still has the previous ones. Source: github.com/siderolabs/talos, v1.11.5:
    * internal/app/machined/pkg/controllers/k8s/control_plane_static_pod.go.
    */
-  async apiServerAnnotations(node: NodeAddress): Promise<Record<string, string>> {
-    return (await this.get(node, ["staticpods", "kube-apiserver"])).spec?.metadata?.annotations ?? {};
+  async staticPods(node: NodeAddress): Promise<Map<string, Record<string, string>>> {
+    const { stdout } = await this.call(node, ["get", "staticpods", "-o", "json"], quick);
+    return new Map(objectsIn(stdout).map(({ metadata, spec }) => [metadata.id, spec?.metadata?.annotations ?? {}]));
   }
 
+  /** Returns the current addresses of a node without prefix lengths, including a VIP that it holds. */
+  async addresses(node: NodeAddress): Promise<string[]> {
+    const { stdout } = await this.call(node, ["get", "addresses", "-o", "json"], { timeoutSeconds: 5 });
+    return objectsIn(stdout).map(({ spec }) => String(spec?.address).replace(/\/\d+$/, ""));
+  }
+
+  /** Returns whether a node runs a voting member of etcd that has a leader. A learner does not count for the quorum. */
   async etcdHealthy(node: NodeAddress): Promise<boolean> {
-    const answer = await this.tryCall(node, ["etcd", "status"]);
+    const answer = await this.tryCall(node, ["etcd", "status"], quick);
     const row = answer.code === 0 ? parseTable(answer.stdout)[0] : undefined;
-    return row !== undefined && /[1-9a-f]/.test(row.LEADER ?? "") && !row.ERRORS;
+    return row !== undefined && /[1-9a-f]/.test(row.LEADER ?? "") && row.LEARNER !== "true" && !row.ERRORS;
   }
 
   async leaveEtcd(node: NodeAddress): Promise<void> {
@@ -110,7 +133,7 @@ export class Talosctl {
   }
 
   async machineStatus(node: NodeAddress): Promise<MachineStatus> {
-    const { metadata, spec } = await this.get(node, ["machinestatus"]);
+    const { metadata, spec } = await this.get(node, ["machinestatus"], quick);
     const unmet: { name: string }[] = spec?.status?.unmetConditions ?? [];
     return {
       stage: spec?.stage ?? "unknown",
@@ -173,44 +196,12 @@ export class Talosctl {
    * github.com/siderolabs/talos, pkg/machinery/resources/network/link_status.go (`AllLinkNames`, `Physical`).
    */
   async links(node: NodeAddress): Promise<string[][]> {
-    const links = (await this.getFromAny(node, "links")).split(/^(?={)/m).map((text) => JSON.parse(text));
+    const links = objectsIn(await this.getFromAny(node, "links"));
     return links
       .filter(({ spec }) => spec.type === "ether" && !spec.kind)
       .map(({ metadata, spec: { hardwareAddr, alias = [], altNames = [] } }) =>
         [metadata.id, hardwareAddr, alias, altNames].flat(),
       );
-  }
-
-  /**
-   * Installs another system on a node and reboots it. The node can return to the old system, so compare {@link version}
-   * and {@link schematic} afterwards.
-   * Source: github.com/siderolabs/talos, v1.13.9: cmd/talosctl/cmd/talos/upgrade.go. Since 1.13, talosctl drains the
-   * node and uncordons it, even if a user has cordoned it.
-   * @returns the last error that the node has reported during the upgrade; empty if there was none
-   */
-  async upgrade(node: NodeAddress, installer: string): Promise<string> {
-    const drain = minorNumber(this.talos) >= 13 ? ["--drain=false"] : [];
-    const limit = ["--timeout", `${upgradeMinutes}m`];
-    const { stderr } = await this.call(node, ["upgrade", "--image", installer, ...drain, ...limit], {
-      timeoutSeconds: (upgradeMinutes + 1) * 60,
-    });
-    const errors = stderr.split("\n").filter((line) => /\berror\b/i.test(line));
-    return errors.at(-1)?.trim() ?? "";
-  }
-
-  /** Upgrades Kubernetes on all nodes of the cluster. Continues after a failure. */
-  async upgradeKubernetes(node: NodeAddress, version: string): Promise<void> {
-    const args = ["upgrade-k8s", "--to", version, "--with-docs=false", "--with-examples=false"];
-    const answer = await this.tryCall(node, args, { timeoutSeconds: kubernetesUpgradeSeconds });
-    if (answer.code === 0) return;
-    const removed = removedItems(answer.stderr);
-    if (removed.length === 0) throw failure("talosctl upgrade-k8s", node, answer);
-    // The nodes get their new settings after the upgrade.
-    throw new ToolError(
-      `Kubernetes ${version} has removed ${removed.join(", ")}, which the cluster still uses; ` +
-        "to remove settings, first run `up` without them and with the previous Kubernetes version",
-      answer,
-    );
   }
 
   /** Saves a snapshot of etcd to a local file. It contains all Secrets of the cluster. */
@@ -248,13 +239,15 @@ export class Talosctl {
     return JSON.parse((await this.call(node, ["get", ...resource, "-o", "json"], options)).stdout);
   }
 
-  private async call(node: NodeAddress, args: string[], options: RunOptions = {}): Promise<ToolResult> {
+  /** Runs a command for a node. @throws ToolError with the reason if it fails */
+  async call(node: NodeAddress, args: string[], options: RunOptions = {}): Promise<ToolResult> {
     const answer = await this.tryCall(node, args, options);
     if (answer.code !== 0) throw failure(`talosctl ${args.slice(0, 2).join(" ")}`, node, answer);
     return answer;
   }
 
-  private tryCall(node: NodeAddress, args: string[], options: RunOptions = {}): Promise<ToolResult> {
+  /** Like {@link call}, but returns the output regardless of the exit code. */
+  tryCall(node: NodeAddress, args: string[], options: RunOptions = {}): Promise<ToolResult> {
     const target = ["--talosconfig", this.talosconfig, "-n", node.address, "-e", node.address];
     return run(this.program, [...target, ...args], { signal: this.signal, ...options });
   }
@@ -275,16 +268,12 @@ function parseTable(text: string): Record<string, string>[] {
   );
 }
 
-/**
- * Returns flags, feature gates and resource types that `upgrade-k8s` lists in tables because a Kubernetes version has
- * removed them: `kube-apiserver SizeMemoryBackedVolumes`.
- * Source: github.com/siderolabs/go-kubernetes, v0.2.41: kubernetes/upgrade/checks.go (`ComponentRemovedItemsError`).
- */
-function removedItems(stderr: string): string[] {
-  if (!/^(NODE .*)?REMOVED /m.test(stderr)) return [];
-  const rows = stderr.split("\n").filter((line) => line.trim() !== "" && !line.includes("REMOVED "));
-  const cells = rows.map((line) => line.trim().split(/ {3,}/));
-  return [...new Set(cells.map(([first = "", ...others]) => (others.length > 1 ? others.join(" ") : first)))];
+/** Parses the output of `talosctl get`, which contains one object after another instead of a list. */
+function objectsIn(text: string) {
+  return text
+    .split(/^(?={)/m)
+    .filter((part) => part.trim() !== "")
+    .map((part) => JSON.parse(part));
 }
 
 function hostOf(urls: string): string {
@@ -292,7 +281,7 @@ function hostOf(urls: string): string {
   return URL.canParse(first) ? new URL(first).hostname.replace(/^\[|\]$/g, "") : "";
 }
 
-function failure(what: string, node: NodeAddress, answer: ToolResult): ToolError {
+export function failure(what: string, node: NodeAddress, answer: ToolResult): ToolError {
   const reason = reasonOf(answer.stderr) || `exit code ${answer.code}`;
   return new ToolError(`${what} on ${node.name} (${node.address}) failed: ${reason}`, answer);
 }

@@ -9,6 +9,7 @@ import { messageOf } from "../../facts/message.ts";
 import { Operation, type OperationOptions } from "../clients/cluster-tools.ts";
 import type { GateNode } from "../health/health.ts";
 import { sameVersions, versionsIn } from "../upgrade/node-versions.ts";
+import { changesBootSettings } from "./boot-settings.ts";
 import { changedPathsOf, mainDocumentOf } from "./configuration-diff.ts";
 import { configurationProblem } from "./configuration-problem.ts";
 
@@ -78,7 +79,8 @@ export class ConfigurationPreview extends Operation<ConfigurationPreviewOptions>
         // The node's current Talos version may not support the new configuration.
         return `${listed(paths)}, after the upgrade`;
       }
-      const { reboot } = await talosctl.dryRun(node, await write(`${node.name}.yaml`, next));
+      const dryRun = await talosctl.dryRun(node, await write(`${node.name}.yaml`, next));
+      const reboot = dryRun.reboot || changesBootSettings(running, next);
       const valueIn = (text: string, setting: string) => valueAt(mainDocumentOf(text), setting.split("."));
       const isChanged = (setting: string) => !isDeepStrictEqual(valueIn(running, setting), valueIn(next, setting));
       const later = usedLater.flatMap(([setting, reason, evenAfterReboot = false]) =>

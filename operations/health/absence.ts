@@ -6,8 +6,6 @@ import type { KubernetesNode } from "../clients/kubernetes-nodes.ts";
 import type { EtcdMember, Talosctl } from "../clients/talosctl.ts";
 import { controlPlanesOf, type GateNode, queryControlPlanes, waitsForNetwork } from "./health.ts";
 
-const etcdTimeoutSeconds = 10;
-
 /** Timeouts of an `up`, in seconds. */
 interface Timeouts {
   /** For a machine to respond. A machine that is off is ignored. */
@@ -49,7 +47,7 @@ export interface Membership {
 /** Reads the members of a cluster. @throws Error if etcd or Kubernetes is not available */
 export function readMembership(nodes: GateNode[], { talosctl, kubectl }: Tools): Promise<Membership> {
   return queryControlPlanes(controlPlanesOf(nodes), async (witness) => {
-    const members = await talosctl.etcdMembers(witness, { timeoutSeconds: etcdTimeoutSeconds });
+    const members = await talosctl.etcdMembers(witness);
     return { witness, members, nodes: await (await kubectl()).nodes() };
   });
 }

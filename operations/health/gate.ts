@@ -6,22 +6,18 @@
 import { messageOf } from "../../facts/message.ts";
 import { requireWithin, waitUntil } from "../../machines/wait.ts";
 import { Operation, type OperationOptions, type Tools } from "../clients/cluster-tools.ts";
-import type { KubernetesNode, KubernetesNodes } from "../clients/kubernetes-nodes.ts";
-import type { MachineStatus } from "../clients/talosctl.ts";
+import { changesBootSettings } from "../configuration/boot-settings.ts";
 import { configurationProblem, linkProblem } from "../configuration/configuration-problem.ts";
-import { cordonFor } from "../nodes/drain.ts";
+import { WaveDrain } from "../nodes/wave-drain.ts";
 import { sameVersions, versionsIn } from "../upgrade/node-versions.ts";
-import {
-  controlPlanesOf,
-  type EtcdHealth,
-  type GateNode,
-  nodeReasons,
-  quorumReasons,
-  readEtcdHealth,
-  readinessReasons,
-  waitsForNetwork,
-} from "./health.ts";
+import { type EtcdHealth, type GateNode, readEtcdHealth } from "./health.ts";
 import { Lock } from "./lock.ts";
+import { type Before, nodeReasons } from "./node-health.ts";
+import { reporting } from "./progress.ts";
+import { Tolerance, type Verdict } from "./tolerance.ts";
+
+/** Least time for a machine to answer after a reboot, in seconds: `talosctl`'s default. Servers test their hardware. */
+const bootSeconds = 1800;
 
 export interface GateOptions extends OperationOptions {
   /** Restores absent nodes first, because the cluster may not tolerate another one. */
@@ -34,8 +30,10 @@ export interface GateOptions extends OperationOptions {
 
 /** State of a node between the two hooks. */
 interface Passage {
-  before?: MachineStatus;
+  before?: Before;
   reboot: boolean;
+  /** Whether the gate reboots the node after its configuration was applied, because Talos does not. @default false */
+  owesReboot?: boolean;
   cordoned: boolean;
   /** Change of the node, for messages. @default "applied its new configuration" */
   change?: string;
@@ -50,8 +48,8 @@ export class Gate extends Operation<GateOptions> {
   private readonly unhealthy = new Map<string, Passage>();
   /** Machines always change one at a time. */
   private readonly machines = new Lock();
-  /** Nodes that could not be drained together with others continue one at a time. */
-  private readonly blocked = new Lock();
+  private readonly tolerance = new Tolerance(this.options);
+  private readonly drains = new WaveDrain(this.options, this.passing);
 
   /** Runs before a node gets a changed configuration. @throws Error if the cluster does not tolerate its absence */
   async before(name: string): Promise<void> {
@@ -77,10 +75,14 @@ export class Gate extends Operation<GateOptions> {
       // nodes can have the new one, but not the manifests.
       const isUpgrade = this.options.isUpgrade || !sameVersions(versionsIn(running), versionsIn(configuration));
       if (isUpgrade) await this.options.upgrade();
-      await this.enter(node, tools, { reboot: false, cordoned: false }, isUpgrade ? undefined : etcd, async () => {
-        const file = await write(`${name}.yaml`, configuration);
-        return (await talosctl.dryRun(node, file)).reboot;
-      });
+      const { reboot } = await talosctl
+        .dryRun(node, await write(`${name}.yaml`, configuration))
+        .catch((error: unknown) => {
+          throw this.refusal(name, error);
+        });
+      const owesReboot = !reboot && changesBootSettings(running, configuration);
+      const passage = { reboot: reboot || owesReboot, owesReboot, cordoned: false };
+      await this.enter(node, tools, passage, isUpgrade ? undefined : etcd);
     });
   }
 
@@ -108,7 +110,8 @@ export class Gate extends Operation<GateOptions> {
   async restart(name: string, change: string, work: (tools: Tools) => Promise<void>): Promise<void> {
     const node = this.node(name);
     await this.tools.use(async (tools) => {
-      await this.enter(node, tools, { reboot: true, cordoned: false, change });
+      const passage: Passage = { reboot: true, cordoned: false, change };
+      await this.enter(node, tools, passage);
       try {
         await work(tools);
       } catch (error) {
@@ -116,25 +119,44 @@ export class Gate extends Operation<GateOptions> {
         const left = await this.after(name, false).then(() => "", messageOf);
         throw left ? new Error(`${messageOf(error)}; ${left}`) : error;
       }
+      await this.waitForBoot(node, passage, tools);
     });
     await this.after(name);
   }
 
+  /** Drains and reboots a node, and waits until it is healthy again. */
+  reboot(name: string): Promise<void> {
+    return this.restart(name, "was rebooted", ({ talosctl }) => talosctl.reboot(this.node(name)));
+  }
+
+  /** Reboots the nodes whose configuration an interrupted run has applied without the reboot that it needs. */
+  async finishReboots(): Promise<void> {
+    const seen = await this.tools.use(async ({ kubectl }) => (await kubectl()).nodes()).catch(() => []);
+    for (const { name } of this.options.cluster.nodes) {
+      if (!seen.some((node) => node.name === name && node.pending?.configuration)) continue;
+      this.options.log(`${name} has a configuration that needs a reboot: \`up\` drains and reboots it`);
+      await this.reboot(name);
+    }
+  }
+
+  /** Waits until the cluster tolerates a reboot of these nodes, and changes nothing. @throws Error if it does not */
+  async admit(names: string[]): Promise<void> {
+    const [name = ""] = names;
+    await this.tools
+      .use((tools) => this.waitForOthers(this.node(name), true, tools, undefined, names))
+      .catch((error: unknown) => {
+        throw this.refusal(name, error);
+      });
+  }
+
   /** Waits until the cluster tolerates the absence of a node, and drains the node if it will reboot. */
-  private async enter(
-    node: GateNode,
-    tools: Tools,
-    passage: Passage,
-    asked?: EtcdHealth[],
-    reboots = async () => true,
-  ): Promise<void> {
+  private async enter(node: GateNode, tools: Tools, passage: Passage, etcd?: EtcdHealth[]): Promise<void> {
     this.passing.set(node.name, passage);
     try {
-      const seen = await this.waitForOthers(node, asked, tools);
-      passage.reboot = await reboots();
+      const seen = await this.waitForOthers(node, passage.reboot, tools, etcd);
       if (!passage.reboot) return;
-      passage.before = await tools.talosctl.machineStatus(node);
-      passage.cordoned = await this.empty(node.name, tools, seen);
+      passage.before = await stateBefore(node, seen, tools);
+      await this.drain(node, passage, seen, tools);
     } catch (error) {
       this.passing.delete(node.name);
       throw this.refusal(node.name, error);
@@ -154,9 +176,10 @@ export class Gate extends Operation<GateOptions> {
         await this.options.rejoin("machines");
         const passage: Passage = { reboot: false, cordoned: false, change: "has a changed VM", done };
         this.passing.set(name, passage);
-        const etcd = await readEtcdHealth(this.options.cluster.nodes, tools.talosctl);
-        const seen = await this.waitForOthers(node, etcd, tools);
-        if (isDrained) passage.cordoned = await this.empty(name, tools, seen);
+        const seen = await this.waitForOthers(node, true, tools);
+        // The change can repair a machine that does not answer.
+        passage.before = await stateBefore(node, seen, tools).catch(() => undefined);
+        if (isDrained) await this.drain(node, passage, seen, tools);
       });
     } catch (error) {
       this.passing.delete(name);
@@ -173,12 +196,12 @@ export class Gate extends Operation<GateOptions> {
     const { isNew = false } = this.options.cluster;
     let empty = false;
     const reasons = await waitUntil(
-      async () => {
+      reporting("waiting for the cluster", this.options.progress, async () => {
         const etcd = await readEtcdHealth(this.options.cluster.nodes, talosctl);
         if (etcd.some(({ healthy }) => healthy)) return [];
         empty = await this.tools.notBootstrapped(talosctl);
         return empty ? [] : ["no control plane has a healthy etcd member"];
-      },
+      }),
       isNew ? 0 : this.options.healthTimeoutSeconds,
     );
     return !empty && !(isNew && reasons.length > 0);
@@ -198,7 +221,12 @@ export class Gate extends Operation<GateOptions> {
     this.unhealthy.set(name, passage);
     try {
       await this.tools.use(async (tools) => {
-        const missing = await waitUntil(() => this.settle(node, passage, tools), this.options.healthTimeoutSeconds);
+        if (passage.reboot && passage.owesReboot) {
+          await tools.talosctl.reboot(node);
+          await this.waitForBoot(node, passage, tools);
+        }
+        const settle = reporting(`waiting for ${name}`, this.options.progress, () => this.settle(node, passage, tools));
+        const missing = await waitUntil(settle, this.options.healthTimeoutSeconds);
         if (missing.length > 0) throw this.notHealthy(node, passage, missing);
       });
     } finally {
@@ -207,13 +235,22 @@ export class Gate extends Operation<GateOptions> {
     }
   }
 
+  /** Waits until a machine answers after its reboot. {@link settle} reports one that does not. */
+  private async waitForBoot(node: GateNode, { before }: Passage, { talosctl }: Tools): Promise<void> {
+    const isBack = reporting(`waiting for ${node.name}`, this.options.progress, async () => {
+      const status = await talosctl.machineStatus(node).catch(() => undefined);
+      return status && status.bootedAt !== before?.bootedAt ? [] : ["it is rebooting"];
+    });
+    await waitUntil(isBack, bootSeconds - this.options.healthTimeoutSeconds);
+  }
+
   /** Returns what a node still lacks, and uncordons it if that is nothing. */
   private async settle(node: GateNode, passage: Passage, { talosctl, kubectl }: Tools): Promise<string[]> {
     try {
       const api = await kubectl();
       const missing = await nodeReasons(node, passage.before, passage.reboot, talosctl, api);
       if (missing.length > 0) return missing;
-      if (passage.cordoned) await api.uncordon(node.name);
+      if (passage.cordoned) await api.uncordon(node.name, passage.reboot);
       this.unhealthy.delete(node.name);
       return [];
     } catch (error) {
@@ -222,49 +259,33 @@ export class Gate extends Operation<GateOptions> {
   }
 
   /**
-   * Waits until the cluster tolerates the absence of a node. Returns the nodes in Kubernetes, if they were read.
+   * Waits until the cluster tolerates the absence of a node, and returns what the last check has read.
    * @param asked recent state of etcd. @default read from the nodes
+   * @param wave nodes that are about to change together with it
    */
   private async waitForOthers(
     node: GateNode,
-    asked: EtcdHealth[] | undefined,
+    interrupts: boolean,
     tools: Tools,
-  ): Promise<KubernetesNode[] | undefined> {
-    const { requireReady } = this.options;
-    // A node that has not recovered from its own change by now will not do so during another timeout.
-    const healthTimeoutSeconds = this.unhealthy.size > 0 ? 0 : this.options.healthTimeoutSeconds;
-    const { nodes } = this.options.cluster;
-    let known = asked;
-    let seen: KubernetesNode[] | undefined;
-    await requireWithin(healthTimeoutSeconds, async () => {
-      const etcd = known ?? (await readEtcdHealth(nodes, tools.talosctl));
-      known = undefined;
-      // The change can repair the only control plane. Until then, no pod can move.
-      if (!requireReady && etcd.every(({ node: { name }, healthy }) => name === node.name && !healthy)) {
-        seen = [];
-        return [];
-      }
-      const quorum = await quorumReasons(etcd, node, tools.talosctl);
-      if (!requireReady) return quorum;
-      const api = await tools.kubectl();
-      seen = await api.nodes();
-      const others = readinessReasons(nodes, seen, new Set(this.passing.keys()));
-      const apiServers = node.role === "controlplane" ? await this.apiServerReasons(seen, api) : [];
-      return [...quorum, ...others, ...apiServers, ...(await this.unhealthyReasons(tools))];
+    asked?: EtcdHealth[],
+    wave: string[] = [],
+  ): Promise<Verdict> {
+    const { requireReady, healthTimeoutSeconds, progress } = this.options;
+    let etcd = asked;
+    let verdict: Verdict = { reasons: [] };
+    const check = reporting(`waiting to change ${node.name}`, progress, async () => {
+      const change = { node, interrupts, etcd, changing: new Set([...wave, ...this.passing.keys()]) };
+      etcd = undefined;
+      verdict = await this.tolerance.check(change, tools);
+      return [...new Set([...verdict.reasons, ...(requireReady ? await this.unhealthyReasons(tools) : [])])];
     });
-    return seen;
+    // A node that has not recovered from its own change by now will not do so during another timeout.
+    await requireWithin(this.hasFailed() ? 0 : healthTimeoutSeconds, check);
+    return verdict;
   }
 
-  /**
-   * An earlier run can have changed a control plane whose API server does not start since then. Its node stays ready, and
-   * the same change would stop the next API server.
-   */
-  private async apiServerReasons(seen: KubernetesNode[], api: KubernetesNodes): Promise<string[]> {
-    const others = controlPlanesOf(this.options.cluster.nodes).filter(
-      ({ name }) => !this.passing.has(name) && !this.unhealthy.has(name) && seen.some((node) => node.name === name),
-    );
-    const ready = await Promise.all(others.map(({ name }) => api.isApiServerReady(name, {})));
-    return others.flatMap(({ name }, index) => (ready[index] ? [] : [`the API server on ${name} is not ready`]));
+  private hasFailed(): boolean {
+    return [...this.unhealthy.keys()].some((name) => !this.passing.has(name));
   }
 
   /** A node that was unhealthy after a change can have recovered. */
@@ -274,39 +295,12 @@ export class Gate extends Operation<GateOptions> {
     return (await Promise.all(reasons)).flat();
   }
 
-  /**
-   * Drains a node. Returns whether the gate has cordoned it. Disruption budgets can allow fewer absent nodes than the
-   * rollout: a node that cannot be drained together with others is drained again when they are back.
-   */
-  private async empty(name: string, tools: Tools, nodes?: KubernetesNode[]): Promise<boolean> {
-    const seen = (nodes ?? (await (await tools.kubectl()).nodes())).find((node) => node.name === name);
-    if (!seen) return false;
-    const kubectl = await tools.kubectl();
-    const drain = () =>
-      cordonFor(seen, kubectl, this.options, async () => {
-        if (seen.ready || waitsForNetwork(seen)) await kubectl.drain(name, this.options.drainTimeoutSeconds);
-        else this.options.log(`${name} is not ready, so Kubernetes must move its pods`);
-      });
-    const hadOthers = this.passing.size > 1;
-    try {
-      return await drain();
-    } catch (error) {
-      if (!hadOthers && this.passing.size <= 1) throw error;
-      const done = await this.blocked.acquire();
-      try {
-        const missing = await waitUntil(() => this.othersAway(name, kubectl), this.options.healthTimeoutSeconds);
-        if (missing.length > 0) throw error;
-        return await drain();
-      } finally {
-        done();
-      }
-    }
-  }
-
-  /** Returns other nodes that are changing and cannot run pods now. */
-  private async othersAway(name: string, kubectl: KubernetesNodes): Promise<string[]> {
-    const others = (await kubectl.nodes()).filter((node) => node.name !== name && this.passing.has(node.name));
-    return others.filter(({ ready, cordonedByRun }) => !ready || cordonedByRun).map((node) => node.name);
+  private async drain({ name }: GateNode, passage: Passage, { nodes }: Verdict, { kubectl }: Tools): Promise<void> {
+    const seen = (nodes ?? (await (await kubectl()).nodes())).find((node) => node.name === name);
+    if (!seen) return;
+    const api = await kubectl();
+    passage.cordoned = await this.drains.drain(seen, api);
+    if (passage.owesReboot) await api.markPending(seen, "configuration", "applied");
   }
 
   private notHealthy(
@@ -334,4 +328,12 @@ export class Gate extends Operation<GateOptions> {
     if (!node) throw new Error(`${name} is not a node of cluster ${this.options.cluster.name}`);
     return node;
   }
+}
+
+async function stateBefore(node: GateNode, { nodes, pods }: Verdict, { talosctl }: Tools): Promise<Before> {
+  return {
+    bootedAt: (await talosctl.machineStatus(node)).bootedAt,
+    bootId: nodes?.find(({ name }) => name === node.name)?.bootId,
+    containers: pods?.map(({ container }) => container),
+  };
 }

@@ -1,9 +1,9 @@
 /**
- * Checks whether a cluster tolerates the absence of a node, and whether a node is healthy. Functions return reasons as
- * text; an empty list means yes.
+ * Checks whether etcd and the nodes tolerate the absence of a node. Functions return reasons as text; an empty list
+ * means yes.
  */
-import type { KubernetesNode, KubernetesNodes } from "../clients/kubernetes-nodes.ts";
-import type { EtcdMember, MachineStatus, NodeAddress, Talosctl } from "../clients/talosctl.ts";
+import type { KubernetesNode } from "../clients/kubernetes-nodes.ts";
+import type { EtcdMember, NodeAddress, Talosctl } from "../clients/talosctl.ts";
 
 export interface GateNode extends NodeAddress {
   role: "controlplane" | "worker";
@@ -59,7 +59,14 @@ export async function quorumReasons(etcd: EtcdHealth[], leaving: GateNode, talos
   const witnesses = etcd.filter(({ healthy }) => healthy).map(({ node }) => node);
   const witness = witnesses.find(({ name }) => name !== leaving.name) ?? witnesses[0];
   if (!witness) return ["no control plane has a healthy etcd member"];
-  const members = (await talosctl.etcdMembers(witness)).filter(({ learner }) => !learner);
+  const all = await talosctl.etcdMembers(witness);
+  const members = all.filter(({ learner }) => !learner);
+  // Once the learners vote, the cluster survives the absence of its first member.
+  if (members.length === 1 && all.length > 1 && witness.name === leaving.name) {
+    return all
+      .filter(({ learner }) => learner)
+      .map(({ hostname, id }) => `${hostname || id} is still a learner of etcd`);
+  }
   const needed = Math.floor(members.length / 2) + 1;
   // A node that is no longer planned is a member until it is removed.
   const states = await memberStates(members, talosctl, etcd);
@@ -88,32 +95,4 @@ export function readinessReasons(nodes: GateNode[], seen: KubernetesNode[], excu
 /** Before the platform is installed, no node is ready, and there are no workloads to disturb. */
 export function waitsForNetwork({ message }: KubernetesNode): boolean {
   return /cni plugin not initialized|cni config uninitialized|network plugin is not ready/i.test(message);
-}
-
-export async function nodeReasons(
-  node: GateNode,
-  before: MachineStatus | undefined,
-  rebooting: boolean,
-  talosctl: Talosctl,
-  kubectl: KubernetesNodes,
-): Promise<string[]> {
-  const status = await talosctl.machineStatus(node);
-  if (rebooting && before && status.bootedAt === before.bootedAt) return [`${node.name} has not rebooted yet`];
-  if (status.stage !== "running") return [`${node.name} is ${status.stage}`];
-  const isControlPlane = node.role === "controlplane";
-  const [isEtcdHealthy, annotations] = isControlPlane
-    ? await Promise.all([talosctl.etcdHealthy(node), talosctl.apiServerAnnotations(node)])
-    : [true, {}];
-  if (!isEtcdHealthy) return [`etcd on ${node.name} is not healthy`];
-  // Talos reports a restarted API server up to 15 seconds late.
-  const [nodes, isApiServerReady] = await Promise.all([
-    kubectl.nodes(),
-    !isControlPlane || kubectl.isApiServerReady(node.name, annotations),
-  ]);
-  if (!isApiServerReady) return [`the API server on ${node.name} is not ready with its current configuration`];
-  const seen = nodes.find(({ name }) => name === node.name);
-  if (!seen) return [`${node.name} is not registered in Kubernetes`];
-  if (waitsForNetwork(seen)) return [];
-  if (!seen.ready) return [`${node.name} is not ready in Kubernetes${seen.message ? `: ${seen.message}` : ""}`];
-  return status.ready ? [] : [`${node.name} waits for ${status.unmetConditions.join(", ") || "its conditions"}`];
 }

@@ -1,4 +1,4 @@
-/** Bootstraps the cluster's etcd once, and waits until Kubernetes is available. */
+/** Bootstraps the cluster's etcd once, and waits until Kubernetes is available and all control planes vote. */
 
 import { messageOf } from "../../facts/message.ts";
 import { withPrivateFolder } from "../../machines/tools/private-folder.ts";
@@ -29,6 +29,8 @@ export async function bootstrap(
     const talosctl = new Talosctl(request.talos, await folder.write("talosconfig", talosconfig));
     const result = await ensureEtcd(request, talosctl, joining);
     await waitForKubernetes(request, talosctl, (kubeconfig) => folder.write("kubeconfig", kubeconfig));
+    // Control planes that join a running cluster can get their configuration later in the run.
+    if (!joining) await waitForVoters(request, talosctl);
     return result;
   });
 }
@@ -130,5 +132,22 @@ async function waitForKubernetes(
   throw new Error(
     `cluster ${request.cluster} is bootstrapped, but Kubernetes is not available: ${missing.join("; ")}; ` +
       "check `talosctl health` and `talosctl services` on the control planes, then run `up` again",
+  );
+}
+
+/** New members are learners, which Talos promotes one at a time. Until then, the cluster survives no failure. */
+async function waitForVoters({ cluster, controlPlanes, timeoutSeconds }: BootstrapRequest, talosctl: Talosctl) {
+  const missing = await tryUntil(async () => {
+    const members = await queryControlPlanes(controlPlanes, (node) => talosctl.etcdMembers(node));
+    return controlPlanes.flatMap(({ name, address }) => {
+      const member = members.find((each) => each.hostname === name || each.address === address);
+      if (!member) return [`${name} has not joined`];
+      return member.learner ? [`${name} is still a learner`] : [];
+    });
+  }, timeoutSeconds);
+  if (missing.length === 0) return;
+  throw new Error(
+    `cluster ${cluster} is bootstrapped, but not all control planes are voting members of etcd after ${timeoutSeconds} seconds: ` +
+      `${missing.join("; ")}; check \`talosctl logs etcd\` on them, then run \`up\` again`,
   );
 }

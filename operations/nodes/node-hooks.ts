@@ -1,5 +1,7 @@
+import { AsyncResource } from "node:async_hooks";
 import { setTimeout as sleep } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
+import { minorNumber } from "../../config/compatibility.ts";
 import type { DeployedNode, NodePlan, UpgradeTimes, Versions } from "../../facts/facts.ts";
 import { messageOf } from "../../facts/message.ts";
 import type { MachineContext } from "../../machines/infrastructure.ts";
@@ -10,6 +12,7 @@ import type { DeployedStack } from "../guards/deployed-stack.ts";
 import type { Absence, Created } from "../health/absence.ts";
 import type { Gate } from "../health/gate.ts";
 import type { GateNode } from "../health/health.ts";
+import { vipHolder } from "../health/vip.ts";
 import { endsWithEngine } from "../hooks/ends-with-engine.ts";
 import { hookLog, previewHook, refusalHook, resourceHook, whenKnown } from "../hooks/hooks.ts";
 import { revertedUpgrade } from "../upgrade/upgrade-order.ts";
@@ -48,6 +51,8 @@ export interface NodeHooks {
   rejoin: () => Promise<string[]>;
   /** Returns nodes to the release, if the stack file has reverted an interrupted upgrade. @default nothing to revert */
   revert?: pulumi.ResourceHook;
+  /** Returns the control plane that holds the VIP; undefined in a preview, or if it is unknown. */
+  vipHolder: () => Promise<string | undefined>;
   /** Returns the versions of a reverted upgrade until no node runs them. */
   revertedUpgrade: () => Versions | undefined;
   /** Returns whether the nodes run the release. An `up --target` can skip the upgrade. */
@@ -66,6 +71,8 @@ export function nodeHooks(component: pulumi.Resource, name: string, args: NodeHo
     drainTimeoutSeconds: config.rollout.drainTimeoutSeconds,
     requireReady: config.rollout.requireReady,
     log: hookLog("warn", component),
+    // A status, which the engine does not repeat at the end. As with `hookLog`, it must come from the program itself.
+    progress: AsyncResource.bind((message: string) => void pulumi.log.info(message, component, undefined, true)),
   };
   const report = hookLog("info", component);
   const proxmox = new ProxmoxApi(args.shared.proxmox);
@@ -188,6 +195,17 @@ export function nodeHooks(component: pulumi.Resource, name: string, args: NodeHo
       (isPreview
         ? previewHook(`${name}-what-reverts`, describeRevert, args.resourceOf)
         : resourceHook(`${name}-revert`, revert)),
+    vipHolder: async () => {
+      const { talosconfig, isBootstrapped } = args.deployed ?? {};
+      if (isPreview || !talosconfig || !isBootstrapped) return undefined;
+      const { ClusterTools } = await import("../clients/cluster-tools.ts");
+      const running = options.cluster.nodes.filter(
+        (node) => node.role === "controlplane" && !created.configurations.has(node.name),
+      );
+      return new ClusterTools({ ...options.cluster, talosconfig: async () => talosconfig() })
+        .use(({ talosctl }) => vipHolder(running, facts.addresses.endpoint, talosctl))
+        .catch(() => undefined);
+    },
     revertedUpgrade: () => reverted,
     isUpgraded: async () => (await upgrade()).isComplete(),
     upgradeTimes: () => upgradeTimes,
@@ -196,6 +214,7 @@ export function nodeHooks(component: pulumi.Resource, name: string, args: NodeHo
       if (facts.nodes.every((node) => created.configurations.has(node.name))) return [];
       if (!isPreview) {
         await (await rejoin()).run();
+        if (minorNumber(facts.release.talos) >= 14) await (await gate()).finishReboots();
         return [];
       }
       const known = Promise.all([rejoin(), options.cluster.talosconfig()])

@@ -19,7 +19,8 @@ import {
   readMembership,
   remedyFor,
 } from "../health/absence.ts";
-import { controlPlanesOf, type GateNode, nodeReasons } from "../health/health.ts";
+import { controlPlanesOf, type GateNode } from "../health/health.ts";
+import { nodeReasons } from "../health/node-health.ts";
 import { versionsIn, withRunningKubernetes } from "../upgrade/node-versions.ts";
 
 interface RejoinOptions extends Omit<OperationOptions, "drainTimeoutSeconds" | "requireReady"> {

@@ -1,4 +1,5 @@
 import type { Deployed, NodePlan } from "../../facts/facts.ts";
+import { holderLast } from "../health/vip.ts";
 
 const zoneLabel = "topology.kubernetes.io/zone";
 
@@ -32,22 +33,41 @@ export function rolloutWaves(nodes: NodePlan[], workersAtOnce?: number): NodePla
 }
 
 /**
- * Returns the nodes that must be healthy before another one can change, by node name: those of the previous wave. New
- * nodes do not wait, because the cluster does not use them yet. Only a control plane that joins others waits, because
- * it changes the quorum of etcd.
+ * Returns the nodes that must be healthy before a worker can change, by its name: those of the previous wave, or all
+ * control planes. New workers do not wait, because the cluster does not use them yet.
  */
 export function rolloutPredecessors(waves: NodePlan[][], deployed?: Deployed): Map<string, string[]> {
-  const isConfigured = ({ name }: NodePlan) => deployed?.nodes.get(name)?.address !== undefined;
-  const isRunning = waves.flat().some((node) => node.role === "controlplane" && isConfigured(node));
-  const waits = (node: NodePlan) => (node.role === "controlplane" ? isRunning : isConfigured(node));
   const predecessors = new Map<string, string[]>();
-  let before: string[] = [];
+  let before = [...controlPlanePredecessors(waves.flat(), deployed).keys()];
   for (const wave of waves) {
-    const names = wave.filter(waits).map(({ name }) => name);
+    const names = wave.filter((node) => node.role === "worker" && isConfigured(node, deployed)).map(({ name }) => name);
     for (const name of names) predecessors.set(name, before);
     if (names.length > 0) before = names;
   }
   return predecessors;
+}
+
+/**
+ * Returns the control plane that must be healthy before another one can change, by its name; nothing for a new cluster.
+ * A control plane that joins others also waits, because it changes the quorum of etcd.
+ * @param holder of the VIP, which changes after all other running control planes. @default unknown
+ */
+export function controlPlanePredecessors(
+  nodes: NodePlan[],
+  deployed?: Deployed,
+  holder?: string,
+): Map<string, string[]> {
+  const controlPlanes = nodes.filter(({ role }) => role === "controlplane");
+  const running = controlPlanes.findLastIndex((node) => isConfigured(node, deployed)) + 1;
+  if (running === 0) return new Map();
+  const order = [...holderLast(controlPlanes.slice(0, running), holder), ...controlPlanes.slice(running)].map(
+    ({ name }) => name,
+  );
+  return new Map(order.map((name, index) => [name, order.slice(Math.max(0, index - 1), index)]));
+}
+
+function isConfigured({ name }: NodePlan, deployed?: Deployed): boolean {
+  return deployed?.nodes.get(name)?.address !== undefined;
 }
 
 export function describeReboots(waves: readonly (readonly string[])[]): string {

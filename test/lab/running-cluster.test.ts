@@ -7,6 +7,8 @@ describe("changes to a running cluster in the lab", () => {
   const controlPlanes = ["lunacp01", "lunacp02", "lunacp03"];
   const workers = ["lunawk01", "lunawk02"];
   const nodeNames = [...controlPlanes, ...workers];
+  /** The first control plane holds the VIP, until it reboots. */
+  const rollout = ["lunacp02", "lunacp03", "lunacp01", ...workers];
   before(() => {
     site.edit("luna", (config) => {
       config.workers = { wk: { count: 2 } };
@@ -124,12 +126,12 @@ describe("changes to a running cluster in the lab", () => {
     const { stacks } = await site.run("up luna --only", undefined, { previewFirst: false });
     assert.match(
       stacks[0]?.failure?.causes.map(({ message }) => message).join("\n") ?? "",
-      /lunacp01 applied its new configuration but is not healthy after 30 seconds: the API server on lunacp01 is not ready with its current configuration; check/,
+      /lunacp02 applied its new configuration but is not healthy after 30 seconds: the API server on lunacp02 is not ready with its current configuration \(CrashLoopBackOff\)/,
     );
     const records = site.recordsSince(mark);
     assert.deepEqual(
       [...new Set(records.filter(({ kind }) => kind === "node.configure").map(({ subject }) => subject))],
-      ["lunacp01"],
+      ["lunacp02"],
     );
     assert.equal(fewestApiServers(records), 2);
     site.edit("luna", (config) => {
@@ -151,7 +153,7 @@ describe("changes to a running cluster in the lab", () => {
     assert.equal(luna?.changes.length, 5);
     assert.deepEqual(
       site.recordsSince(mark, "node.configure").map(({ subject }) => subject),
-      nodeNames,
+      rollout,
     );
     assert.deepEqual(site.recordsSince(mark, "node.reboot"), [], "a sysctl needs no reboot");
     assert.deepEqual(luna?.warnings, []);
@@ -181,7 +183,7 @@ describe("changes to a running cluster in the lab", () => {
     );
     const { luna } = await site.succeed("up luna --only");
     const records = site.recordsSince(mark);
-    assert.deepEqual(rebootOrder(records), nodeNames);
+    assert.deepEqual(rebootOrder(records), rollout);
     assert.equal(fewestMembers(records), 2);
     assert.equal((site.world().counters["kubectl.drain"] ?? 0) - drains, 5);
     assert.deepEqual(luna?.warnings, []);
@@ -287,7 +289,7 @@ describe("changes to a running cluster in the lab", () => {
     assert.equal(luna?.result, "failed");
     assert.match(
       luna.failure?.causes.map(({ message }) => message).join("\n") ?? "",
-      /lunacp01 was not changed, because cluster luna cannot lose it now: /,
+      /lunacp0\d was not changed, because cluster luna cannot lose it now: /,
     );
     assert.deepEqual(site.recordsSince(mark, "node.configure"), []);
     await site.succeed("up luna --only");
@@ -303,7 +305,7 @@ describe("changes to a running cluster in the lab", () => {
     });
     assert.match(
       stacks[0]?.failure?.causes[0]?.message ?? "",
-      /lunacp03 was not removed, because cluster luna cannot lose it now: kubectl drain lunacp03 failed: error: a disruption budget; fix the cause/,
+      /(lunacp0[23]) was not removed, because cluster luna cannot lose it now: kubectl drain \1 failed: error: a disruption budget; fix the cause/,
     );
     assert.deepEqual(
       site.recordsSince(mark).filter(({ kind }) => /^(etcd\.leave|vm\.(stop|delete))$/.test(kind)),
@@ -318,7 +320,7 @@ describe("changes to a running cluster in the lab", () => {
     const records = site.recordsSince(mark);
     fewestMembers(records);
     const left = records.filter(({ kind }) => kind === "etcd.leave").map(({ subject }) => subject);
-    assert.deepEqual(left, ["lunacp03", "lunacp02"]);
+    assert.deepEqual(left.sort(), ["lunacp02", "lunacp03"]);
     for (const [name, vm] of [
       ["lunacp03", "vm/102013"],
       ["lunacp02", "vm/102012"],

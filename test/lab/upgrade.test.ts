@@ -11,6 +11,8 @@ describe("an upgrade with one changed line in the lab", () => {
   const controlPlanes = ["lunacp01", "lunacp02", "lunacp03"];
   const workers = ["lunawk01", "lunawk02"];
   const nodes = [...controlPlanes, ...workers];
+  /** The first control plane holds the VIP. */
+  const rollout = ["lunacp02", "lunacp03", "lunacp01", ...workers];
 
   /** Sets the versions of the only release. */
   function release(versions: typeof older): void {
@@ -51,7 +53,7 @@ describe("an upgrade with one changed line in the lab", () => {
       "upgrade to release stable\n" +
         "  Cilium       1.18.4 -> 1.19.2   before the nodes: Cilium 1.18.4 is not tested with Kubernetes 1.34.1\n" +
         "  Talos        v1.11.5 -> v1.12.0   5 nodes reboot, one control plane at a time, then 1 worker at a time: " +
-        `${nodes.join(", ")}\n` +
+        `${rollout.join(", ")}\n` +
         "  Kubernetes   1.33.4 -> 1.34.1   removes APIs that clients have used since the API server started; update the clients first: " +
         "examples in example.io/v1beta1",
     );
@@ -62,7 +64,7 @@ describe("an upgrade with one changed line in the lab", () => {
     const mark = site.mark();
     await site.succeed("up luna --only");
     const records = site.recordsSince(mark);
-    assert.deepEqual(rebootOrder(records), nodes, "each node reboots once");
+    assert.deepEqual(rebootOrder(records), rollout, "each node reboots once");
     assert.equal(fewestMembers(records), 2);
     const first = records.findIndex(({ kind }) => kind === "node.upgrade");
     const cilium = records.findIndex(({ kind, subject }) => kind === "helm.upgrade" && /cilium/.test(subject));
@@ -77,7 +79,7 @@ describe("an upgrade with one changed line in the lab", () => {
     const steps = records.filter(({ kind }) => /^(node|kubernetes)\.upgrade$/.test(kind));
     assert.deepEqual(
       steps.map(({ subject, details }) => [subject, details?.from, details?.to]),
-      [...nodes.map((name) => [name, older.talos, newer.talos]), ["luna", older.kubernetes, newer.kubernetes]],
+      [...rollout.map((name) => [name, older.talos, newer.talos]), ["luna", older.kubernetes, newer.kubernetes]],
     );
     // The program configures the nodes after the Kubernetes upgrade, and does not revert it.
     for (const name of nodes) {

@@ -16,6 +16,7 @@ import { goDuration } from "../table.ts";
 import { type Tool, type ToolCall, ToolFailure, type ToolResult } from "../tool.ts";
 import { evictable } from "./drain.ts";
 import { printTable } from "./print.ts";
+import { serverOf } from "./server.ts";
 
 const flags: FlagSet = {
   values: `kubeconfig namespace output selector field-selector timeout request-timeout raw filename type patch-file for
@@ -84,18 +85,14 @@ function reach(world: World, talos: TalosLab, call: ToolCall, parsed: Parsed): C
   if (!kubernetes || clusterId === undefined) {
     throw new ToolFailure(`Unable to connect to the server: dial tcp ${new URL(host).host}: connect: no route to host`);
   }
-  if (!talos.clusters.hasApi(clusterId)) {
-    throw new ToolFailure(`Unable to connect to the server: net/http: TLS handshake timeout`);
-  }
-  const target = lastOf(parsed, "server");
-  // IPv6 addresses in URLs have brackets.
-  const address = target && new URL(target).hostname.replace(/^\[|\]$/g, "");
-  const server = talos.clusters
-    .runningNodes(clusterId)
-    .filter(({ apiServer }) => apiServer?.isReady)
-    .find(({ addresses }) => address === undefined || addresses.includes(address));
-  if (!server) throw new ToolFailure(`The connection to the server ${target} was refused`);
-  return { world, parsed, files: call.files, kubernetes, clusterId, server: server.name };
+  return {
+    world,
+    parsed,
+    files: call.files,
+    kubernetes,
+    clusterId,
+    server: serverOf(talos, clusterId, host, lastOf(parsed, "server")),
+  };
 }
 
 /**

@@ -29,9 +29,14 @@ export function etcdCommand(api: TalosApi, session: Session, [verb, argument = "
 
 function members(api: TalosApi, { node, machine }: Session): string {
   const cluster = explain("error getting members", () => api.etcdOf(machine));
-  const rows = cluster.members.map(({ id, name, address }) => {
+  if (!api.etcd.votes(machine)) {
+    throw new ToolFailure(
+      "error getting members: rpc error: code = Unknown desc = etcdserver: rpc not supported for learner",
+    );
+  }
+  const rows = cluster.members.map(({ id, name, address, isLearner = false }) => {
     const host = address.includes(":") ? `[${address}]` : address;
-    return [node, id, name, `https://${host}:2380`, `https://${host}:2379`, false];
+    return [node, id, name, `https://${host}:2380`, `https://${host}:2379`, isLearner];
   });
   return table([["NODE", "ID", "HOSTNAME", "PEER URLS", "CLIENT URLS", "LEARNER"], ...rows]);
 }
@@ -49,7 +54,7 @@ function status(api: TalosApi, { node, machine }: Session): string {
     "RAFT INDEX": index,
     "RAFT TERM": term,
     "RAFT APPLIED INDEX": index,
-    LEARNER: false,
+    LEARNER: !api.etcd.votes(machine),
     PROTOCOL: "3.6.4",
     STORAGE: "3.6.0",
     ERRORS: leader ? "" : "etcdserver: no leader",

@@ -1,4 +1,5 @@
 import { TalosError } from "../../talos/errors.ts";
+import { kubeletServiceOf } from "../../talos/kubelets.ts";
 import { talosVersionOf } from "../../talos/machines.ts";
 import type { TalosLab } from "../../talos/open.ts";
 import type { World } from "../../world/world.ts";
@@ -9,19 +10,19 @@ import { connect, explain, type Session } from "./client.ts";
 import { etcdCommand } from "./etcd.ts";
 import { getResources } from "./resources.ts";
 import { etcdServiceOf } from "./services.ts";
-import { upgrade } from "./upgrade.ts";
+import { pull, upgrade } from "./upgrade.ts";
 import { upgradeKubernetes } from "./upgrade-k8s.ts";
 
 const flags: FlagSet = {
-  values: "talosconfig nodes endpoints output file mode timeout image to system-labels-to-wipe",
-  switches: "insecure dry-run wait graceful reboot drain with-docs with-examples",
+  values: "talosconfig nodes endpoints output file mode timeout image to system-labels-to-wipe namespace",
+  switches: "insecure dry-run wait graceful reboot drain with-docs with-examples no-reboot manifests-no-prune",
   short: { n: "nodes", e: "endpoints", o: "output", f: "file", m: "mode", i: "insecure" },
 };
 
 /** Time to wait for a node that restarts. */
 const restartMs = 1_800_000;
 
-/** `talosctl` for the lab's nodes, with the flags, output, errors and exit codes of v1.11.5. */
+/** `talosctl` for the lab's nodes, with the flags, output, errors and exit codes of v1.13.9. */
 export function talosctlTool(world: World, talos: TalosLab): Tool {
   const { api } = talos;
 
@@ -60,6 +61,8 @@ export function talosctlTool(world: World, talos: TalosLab): Tool {
       case "reboot":
       case "reset":
         return restart(verb, parsed, session(`error executing ${verb}`));
+      case "image":
+        return pull(world, talos, words, session("error pulling image"));
       case "upgrade":
         return upgrade(world, talos, parsed, session("error during upgrade"));
       case "upgrade-k8s":
@@ -76,13 +79,20 @@ export function talosctlTool(world: World, talos: TalosLab): Tool {
   }
 
   function service({ node, machine }: Session, [id, action]: string[]): string {
-    if (id !== "etcd" || action) throw new ToolFailure("the lab only supports the status of the service etcd");
-    if (machine.active?.role !== "controlplane") {
+    if ((id !== "etcd" && id !== "kubelet") || action) {
+      throw new ToolFailure("the lab only supports the status of the services etcd and kubelet");
+    }
+    if (!machine.active || (id === "etcd" && machine.active.role !== "controlplane")) {
       throw new ToolFailure(`service "${id}" is not registered on any nodes`);
     }
-    const { state, health, event } = etcdServiceOf(api, machine);
-    const events = `[${state}]: ${event} (${goDuration(world.clock.nowMs - machine.phaseSinceMs)} ago)`;
-    return table(Object.entries({ NODE: node, ID: id, STATE: state, HEALTH: health, EVENTS: events }));
+    const { nowMs } = world.clock;
+    const status = id === "etcd" ? etcdServiceOf(api, machine) : kubeletServiceOf(machine, nowMs);
+    const age = `(${goDuration(nowMs - machine.phaseSinceMs)} ago)`;
+    const { state, health, event } = status;
+    return table([
+      ...Object.entries({ NODE: node, ID: id, STATE: state, HEALTH: health, EVENTS: `[${state}]: ${event} ${age}` }),
+      ...("earlier" in status ? [["", `[Running]: ${status.earlier} ${age}`]] : []),
+    ]);
   }
 
   /** Lists the folder of etcd's data. It exists on control planes, and is empty until they have joined a cluster. */

@@ -1,11 +1,13 @@
 import type { TalosApi } from "../../talos/api.ts";
+import { staticPods } from "../../talos/components.ts";
 import { configVersion } from "../../talos/configuration.ts";
 import { schematicOfInstaller } from "../../talos/installers.ts";
+import { addressesOf } from "../../talos/machines.ts";
 import type { Machine } from "../../talos/state.ts";
 import { timestamp } from "../../world/clock.ts";
 import { ToolFailure } from "../tool.ts";
 import type { Session } from "./client.ts";
-import { machineStatusOf } from "./services.ts";
+import { heldVip, machineStatusOf } from "./services.ts";
 
 interface Kind {
   type: string;
@@ -41,11 +43,24 @@ const kinds: Record<string, Kind> = {
   staticpods: {
     type: "StaticPods.kubernetes.talos.dev",
     namespace: "k8s",
-    // The lab does not list other components.
-    items: (_api, machine) => {
-      const { role, apiServer } = machine.active ?? {};
-      const metadata = { name: "kube-apiserver", annotations: { [configVersion]: apiServer } };
-      return role === "controlplane" ? { "kube-apiserver": { kind: "Pod", metadata } } : {};
+    items: (_api, { active }) => {
+      const podOf = (name: string) => {
+        const annotations = { [configVersion]: active?.components?.[name]?.version ?? "" };
+        return [name, { kind: "Pod", metadata: { name, annotations } }];
+      };
+      return active?.role === "controlplane" ? Object.fromEntries(staticPods.map(podOf)) : {};
+    },
+  },
+  addresses: {
+    type: "AddressStatuses.net.talos.dev",
+    namespace: "network",
+    // The lab lists all addresses as single hosts on the first interface.
+    items: (api, machine) => {
+      const { networkInterface: linkName = "eth0" } = machine.hardware;
+      const prefixes = [...addressesOf(machine), heldVip(api, machine) ?? []]
+        .flat()
+        .map((each) => `${each}/${each.includes(":") ? 128 : 32}`);
+      return Object.fromEntries(prefixes.map((address) => [`${linkName}/${address}`, { address, linkName }]));
     },
   },
   extensions: {

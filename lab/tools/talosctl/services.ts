@@ -28,3 +28,10 @@ export function machineStatusOf(api: TalosApi, machine: Machine) {
   const stage = bootFinished ? "running" : "booting";
   return { stage, status: { ready: bootFinished && unmetConditions.length === 0, unmetConditions } };
 }
+
+/** Returns the address of the cluster's endpoint if the machine holds it. */
+export function heldVip({ etcd }: TalosApi, machine: Machine): string | undefined {
+  const cluster = etcd.at(machine);
+  if (!cluster || !machine.active || etcd.vipOf(cluster) !== machine.hardware.key) return undefined;
+  return new URL(machine.active.endpoint).hostname.replace(/^\[|\]$/g, "");
+}

@@ -7,10 +7,14 @@ import type { World } from "../../world/world.ts";
 import { lastOf, type Parsed } from "../flags.ts";
 import { ToolFailure } from "../tool.ts";
 import type { Session } from "./client.ts";
+import { heldVip } from "./services.ts";
 
 /** Virtual time to restart a component with another version, and to pull the images on all nodes. */
 const componentMs = 15_000;
 const pullMs = 30_000;
+
+/** Time until Linux gives up a connection whose source address no longer exists. */
+const connectionMs = 16 * 60_000;
 
 /** Control-plane components in upgrade order. */
 const components = ["kube-apiserver", "kube-controller-manager", "kube-scheduler"];
@@ -66,6 +70,8 @@ export async function upgradeKubernetes(
     }
   }
   await world.clock.sleep(pullMs);
+  // The node forwards all requests. With an IPv6 VIP, that is the source address of its connections to the others.
+  const source = heldVip(api, first);
 
   const change = async (machine: Machine, component: string, stage: string) => {
     const [address = ""] = addressesOf(machine);
@@ -73,6 +79,12 @@ export async function upgradeKubernetes(
     const step = { provider: "talosctl", operation: "upgrade-k8s", token: component, subject: name };
     try {
       await world.faults.before(step, world.clock);
+      if (source?.includes(":") && machine !== first && heldVip(api, first) === undefined) {
+        await world.clock.sleep(connectionMs);
+        throw new Error(
+          `rpc error: code = Unavailable desc = read tcp [${source}]:50412->[${address}]:50000: read: connection timed out`,
+        );
+      }
       const text = api.activeConfiguration(machine);
       if (text === undefined || machine.phase !== "running") {
         throw new Error("error building Talos API client: context deadline exceeded");
@@ -94,6 +106,12 @@ export async function upgradeKubernetes(
   }
   const manifests = { provider: "talosctl", operation: "upgrade-k8s", token: "manifests", subject: "" };
   await world.faults.before(manifests, world.clock);
+  if (
+    members.every((machine) => minorNumber(talosVersionOf(machine)) >= 13) &&
+    !parsed.switches["manifests-no-prune"]
+  ) {
+    world.record("kubernetes.pruned", first.active?.clusterName ?? "");
+  }
   world.record("kubernetes.upgrade", first.active?.clusterName ?? "", { from, to });
   return `upgraded Kubernetes from ${from} to ${to}\n`;
 }

@@ -1,7 +1,7 @@
 import { minorNumber } from "../../../config/compatibility.ts";
 import { parseDuration } from "../../talos/duration.ts";
 import { TalosError } from "../../talos/errors.ts";
-import { pullInstaller } from "../../talos/installers.ts";
+import { pullImage } from "../../talos/image-store.ts";
 import { talosVersionOf } from "../../talos/machines.ts";
 import type { TalosLab } from "../../talos/open.ts";
 import type { Machine } from "../../talos/state.ts";
@@ -10,38 +10,67 @@ import { lastOf, type Parsed } from "../flags.ts";
 import { ToolFailure, type ToolResult } from "../tool.ts";
 import type { Session } from "./client.ts";
 
-/** Virtual time to pull an installer, and to write the new system. */
-const pullMs = 20_000;
+/** Virtual time to write the new system. */
 const writeMs = 15_000;
 
+/** `talosctl image pull`, for installers. */
+export async function pull(world: World, { api }: TalosLab, [verb, image]: string[], { node, machine }: Session) {
+  if (verb !== "pull" || image === undefined)
+    throw new ToolFailure('the lab only supports "talosctl image pull <image>"');
+  try {
+    const { storedAs } = await pullImage(world, api.part, machine, image);
+    return { stdout: "", stderr: `${node}: pulled image ${storedAs}\n`, code: 0 };
+  } catch (error) {
+    if (!(error instanceof TalosError)) throw error;
+    throw new ToolFailure(`error from node ${node}: ${error.message}`);
+  }
+}
+
 /**
- * `talosctl upgrade`. Versions before 1.13 check etcd; newer ones leave that to the caller. The exit code is 0 once the
- * node has rebooted and is ready, even if it rolled back to the old system.
+ * `talosctl upgrade`. Nodes before 1.13 check etcd, pull the installer into another store than `image pull`, and always
+ * reboot. The exit code is 0 once the node has rebooted and is ready, even if it rolled back to the old system.
  * Source: github.com/siderolabs/talos, v1.13.9: cmd/talosctl/cmd/talos/upgrade.go, internal/pkg/etcd/etcd.go
- * (`ValidateForUpgrade`).
+ * (`ValidateForUpgrade`), internal/app/lifecycle/container.go.
  */
 export async function upgrade(
   world: World,
   { api }: TalosLab,
   parsed: Parsed,
-  { machine }: Session,
+  { node, machine }: Session,
 ): Promise<ToolResult> {
   const image = lastOf(parsed, "image");
   if (image === undefined) throw new ToolFailure("the lab requires the flag --image");
   const mark = world.state.records.length;
   const { boots } = machine;
+  const isLegacy = minorNumber(talosVersionOf(machine)) < 13;
+  // The error is the last line of the error output, after the progress.
+  const output = isLegacy ? ["New upgrade API is not available, falling back to legacy"] : [];
+  const failure = (...lines: string[]) => new ToolFailure([...output, ...lines].join("\n"));
   try {
-    const installation = pullInstaller(world, api.part, machine, image);
-    await world.clock.sleep(pullMs);
-    checkVersions(talosVersionOf(machine), installation.talosVersion);
-    const problem = minorNumber(talosVersionOf(machine)) < 13 && etcdProblem(api, machine);
+    if (isLegacy) machine.images = undefined;
+    const { installation, storedAs } = await pullImage(world, api.part, machine, image);
+    if (!isLegacy) output.push(`${node}: pulled image ${storedAs}`);
+    if (!isLegacy && storedAs !== image) {
+      throw new TalosError("Unknown", `installer image "${image}" not found in containerd store`);
+    }
+    const refusal = versionProblem(talosVersionOf(machine), installation.talosVersion);
+    if (refusal && isLegacy) throw new TalosError("Unknown", refusal);
+    if (refusal) {
+      const ended = "upgrade failed with exit code 1";
+      throw failure(`${node}: Error: ${refusal}`, `${node}: ${ended}`, `error during upgrade: node ${node}: ${ended}`);
+    }
+    const problem = isLegacy && etcdProblem(api, machine);
     if (problem) throw new TalosError("Unknown", `error validating etcd for upgrade: ${problem}`);
     await world.clock.sleep(writeMs);
-    api.machines.upgrade(machine, installation);
+    api.machines.write(machine, installation);
   } catch (error) {
     if (!(error instanceof TalosError)) throw error;
-    throw new ToolFailure(`error during upgrade: ${error.message}`);
+    throw failure(`error during upgrade: ${error.message}`);
   }
+  if (!isLegacy && parsed.switches["no-reboot"]) {
+    return { stdout: "", stderr: `${[...output, `${node}: upgrade completed`].join("\n")}\n`, code: 0 };
+  }
+  api.machines.reboot(machine, "upgrade");
   const isDone = () => machine.boots > boots && machine.bootFinished && machine.ready;
   const within = parseDuration(lastOf(parsed, "timeout") ?? "30m") ?? 0;
   if (await world.clock.until(isDone, within)) {
@@ -51,17 +80,17 @@ export async function upgrade(
     );
     return { stdout: "", stderr: [...lines, "post check passed\n"].join(""), code: 0 };
   }
-  throw new ToolFailure("error during upgrade: context deadline exceeded");
+  throw failure("error during upgrade: context deadline exceeded");
 }
 
 /**
  * An installer accepts nodes from two minor versions before its own to one after it.
  * Source: github.com/siderolabs/talos, v1.13.9: pkg/machinery/compatibility.
  */
-function checkVersions(from: string, to: string): void {
+function versionProblem(from: string, to: string): string | undefined {
   const steps = minorNumber(to) - minorNumber(from);
-  if (steps <= 2 && steps >= -1) return;
-  throw new TalosError("Unknown", `host version ${from} is too ${steps > 0 ? "old" : "new"} to upgrade to Talos ${to}`);
+  if (steps <= 2 && steps >= -1) return undefined;
+  return `host version ${from} is too ${steps > 0 ? "old" : "new"} to upgrade to Talos ${to}`;
 }
 
 function etcdProblem({ etcd }: TalosLab["api"], machine: Machine): string | undefined {

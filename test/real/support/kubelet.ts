@@ -59,20 +59,26 @@ export async function keepNodes(api: Api, all: readonly TestNode[], signal: Abor
 }
 
 /**
- * Creates the pods of API servers in Kubernetes, as kubelets do for static pods, and updates them after a change.
- * @param configurations of the API servers, by node
+ * Mirrors the static pods of the control planes in Kubernetes, as kubelets do, and updates them after a change.
+ * @param configurations of the pods, by `<component>/<node>`
  */
 export async function showApiServers(api: Api, configurations: Readonly<Record<string, string>>): Promise<void> {
   const folder = "/api/v1/namespaces/kube-system/pods";
-  for (const [nodeName, version] of Object.entries(configurations)) {
-    const name = `kube-apiserver-${nodeName}`;
+  for (const [place, version] of Object.entries(configurations)) {
+    const [component, nodeName] = place.split("/");
+    const name = `${component}-${nodeName}`;
     const annotations = { "kubernetes.io/config.mirror": name, [configVersion]: version };
     const found = await api.get(`${folder}/${name}`);
     if (found?.metadata.annotations?.[configVersion] === version) continue;
     if (found) await api.patch(`${folder}/${name}`, { metadata: { annotations } });
     else {
-      const spec = { nodeName, containers: [{ name: "kube-apiserver", image: "kube-apiserver" }] };
-      await api.create(folder, { apiVersion: "v1", kind: "Pod", metadata: { name, annotations }, spec });
+      const spec = { nodeName, containers: [{ name: component, image: component }] };
+      await api.create(folder, {
+        apiVersion: "v1",
+        kind: "Pod",
+        metadata: { name, annotations, labels: { tier: "control-plane" } },
+        spec,
+      });
     }
   }
 }

@@ -4,6 +4,7 @@ import { chartsFolder } from "../../../catalogue/charts/archive.ts";
 import { readStackFiles } from "../../../config/load.ts";
 import type { FleetOutcome } from "../../../fleet/outcome.ts";
 import type { Display } from "../../../fleet/progress/display.ts";
+import { staticPods } from "../../../lab/talos/components.ts";
 import { type ClusterPlan, planCluster } from "../../../stacks/plan/plan.ts";
 import { fetchDefinitions } from "../../../tools/charts/api/api-sources.ts";
 import { definitionUrls } from "../../../tools/charts/api/definition-sources.ts";
@@ -42,12 +43,14 @@ export class RealSite extends TestSite {
     return found.flat().filter(({ kind }) => kind === "CustomResourceDefinition");
   }
 
-  /** Returns the configurations of all API servers, by node. */
+  /** Returns the configurations of all static pods, by `<component>/<node>`. */
   apiServers(): Record<string, string> {
     const machines = Object.values(this.world().parts.talos?.machines ?? {});
     return Object.fromEntries(
       machines.flatMap(({ active }) =>
-        active?.role === "controlplane" ? [[active.nodeName, active.apiServer ?? ""]] : [],
+        active?.role === "controlplane"
+          ? staticPods.map((name) => [`${name}/${active.nodeName}`, active.components?.[name]?.version ?? ""])
+          : [],
       ),
     );
   }

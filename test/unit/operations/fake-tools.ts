@@ -71,7 +71,11 @@ export class FakeTools {
   }
 
   private next(address: string, verb: string): Response {
-    const responses = this.responses.get(`${address} ${verb}`) ?? [];
+    // All API servers respond in the same way, unless a test has set another response for one.
+    const responses =
+      this.responses.get(`${address} ${verb}`) ??
+      this.responses.get(`${address} ${verb.replace(/ --server .*/, "")}`) ??
+      [];
     const [first] = responses.length > 1 ? responses.splice(0, 1) : responses;
     if (first !== undefined) return first;
     return verb.startsWith("annotate ") ? "" : { code: 9, stderr: `no answer for ${address} ${verb}` };
@@ -92,4 +96,12 @@ export function etcdService(address: string, state: string): string {
 export function prepareEtcd(tools: FakeTools, address: string, hasData = false): void {
   tools.answer(address, "service etcd", etcdService(address, "Preparing"));
   tools.answer(address, "list /var/lib/etcd", `NODE   NAME\n${address}   .${hasData ? `\n${address}   member` : ""}`);
+}
+
+/** Returns the output of `talosctl service kubelet` for a kubelet that runs, or crashes without a process. */
+export function kubeletService(pid?: number): string {
+  return pid === undefined
+    ? "ID       kubelet\nSTATE    Waiting\nHEALTH   Fail\nEVENTS   [Waiting]: going to restart forever (1s ago)"
+    : "ID       kubelet\nSTATE    Running\nHEALTH   OK\nEVENTS   [Running]: Health check successful (2m3s ago)\n" +
+        `         [Running]: Started task kubelet (PID ${pid}) for container kubelet (2m5s ago)`;
 }

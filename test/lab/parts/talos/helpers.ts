@@ -149,7 +149,7 @@ export async function cluster(
   for (const suffix of suffixes) await addNode(lab, suffix, "controlplane", more);
   const { clientConfiguration } = await testSecrets(lab);
   await bootstrap(lab, suffixes[0] ?? 0);
-  await lab.world.clock.sleep(60_000);
+  await lab.world.clock.sleep(120_000);
   return clientConfiguration;
 }
 

@@ -145,24 +145,28 @@ describe("lab/talos machines", () => {
     );
   });
 
-  it("reboots nodes that are not ready ten minutes after there is an API, and leaves ready ones alone", async () => {
+  it("does not reboot a node without a CNI", async () => {
     let cni = false;
     lab.talos.connectKubernetes(kubernetesWithCni(() => cni));
     await cluster(lab, [11]);
-    await lab.world.clock.sleep(500_000);
-    assert.deepEqual(lab.records("node.reboot"), []);
-    await lab.world.clock.sleep(100_000);
-    assert.deepEqual(
-      lab.records("node.reboot").map(({ details }) => details?.reason),
-      ["node did not become ready"],
-    );
+    await lab.world.clock.sleep(2 * 3_600_000);
+    assert.deepEqual(lab.records("node.reboot", "node.ready"), []);
     cni = true;
-    await lab.world.clock.sleep(120_000);
+    await lab.world.clock.sleep(10_000);
     assert.deepEqual(
       lab.records("node.ready").map(({ subject }) => subject),
       ["node11"],
     );
-    await lab.world.clock.sleep(3_600_000);
-    assert.equal(lab.records("node.reboot").length, 1);
+  });
+
+  it("reboots a control plane whose etcd has not started after 70 minutes", async () => {
+    await addNode(lab, 11, "controlplane");
+    await lab.world.clock.sleep(70 * 60_000);
+    assert.deepEqual(lab.records("node.reboot"), []);
+    await lab.world.clock.sleep(120_000);
+    assert.deepEqual(
+      lab.records("node.reboot").map(({ details }) => details?.reason),
+      ["services did not start"],
+    );
   });
 });

@@ -35,6 +35,8 @@ describe("an upgrade that fails", () => {
       suffix,
     }),
   );
+  /** The first control plane holds the VIP. */
+  const order = [12, 13, 11, 21].flatMap((suffix) => nodes.filter((node) => node.suffix === suffix));
   const environment = { ...process.env };
   let lab: TestLab;
   let tools: ToolServer;
@@ -189,7 +191,7 @@ describe("an upgrade that fails", () => {
 
   it("stops with a working cluster, whatever fails, and continues there", async () => {
     const mark = lab.world.state.records.length;
-    for (const [position, node] of nodes.entries()) {
+    for (const [position, node] of order.entries()) {
       for (const [index, [what, arrange, reason]] of failures.entries()) {
         if (!isRun(position, index)) continue;
         const repair = arrange(node);
@@ -242,7 +244,7 @@ describe("an upgrade that fails", () => {
 
   it("continues after the program was killed, at any node", async () => {
     const mark = lab.world.state.records.length;
-    for (const { name, address } of nodes) {
+    for (const { name, address } of order) {
       for (const command of [`drain ${name}`, `-e ${address} upgrade`, `uncordon ${name}`]) {
         await upgradeUntil(command);
         await lab.world.clock.sleep(120_000);

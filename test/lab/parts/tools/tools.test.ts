@@ -504,7 +504,7 @@ describe("lab/tools", () => {
           (await client.etcdMembers(node)).map(({ id: _, ...member }) => member),
           [{ hostname: "node11", address: address(11), learner: false }],
         );
-        assert.equal((await client.machineStatus(node)).stage, "booting");
+        assert.equal((await client.machineStatus(node)).stage, "running");
         assert.match(await client.kubeconfig(node), /^apiVersion: v1$/m);
         const file = join(folder, "machine.yaml");
         writeFileSync(file, await configuration(lab, 11, "controlplane", "machine: {env: {FOO: bar}}"));

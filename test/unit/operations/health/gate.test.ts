@@ -4,7 +4,7 @@ import { join } from "node:path";
 import type { RunningCluster } from "../../../../operations/clients/cluster-tools.ts";
 import { Gate, type GateOptions } from "../../../../operations/health/gate.ts";
 import type { GateNode } from "../../../../operations/health/health.ts";
-import { etcdService, FakeTools, fails, prepareEtcd } from "../fake-tools.ts";
+import { etcdService, FakeTools, fails, kubeletService, prepareEtcd } from "../fake-tools.ts";
 
 const nodes: GateNode[] = [
   { name: "solcp01", role: "controlplane", address: "10.0.0.11" },
@@ -20,18 +20,26 @@ const cluster: RunningCluster = {
   talosconfig: async () => "talosconfig-secret",
 };
 const controlPlanes = nodes.filter(({ role }) => role === "controlplane");
+const components = ["kube-apiserver", "kube-controller-manager", "kube-scheduler"];
 const changes = /cordon|drain|apply-config/;
 
 describe("gate for changes to running nodes", () => {
   let tools: FakeTools;
   let logged: string[];
+  let pods: Map<string, object>;
 
   beforeEach(() => {
     tools = new FakeTools();
     logged = [];
+    pods = new Map();
+    tools.answer("cluster", "get --raw /readyz", "ok");
+    tools.answer("cluster", "get pods --namespace kube-system --selector tier=control-plane -o json", () =>
+      JSON.stringify({ items: [...pods.values()] }),
+    );
     for (const { address, name } of nodes) {
       machine(address, "running", "boot-1");
       dryRun(address, name, "without");
+      tools.answer(address, "service kubelet", kubeletService(100));
       tools.answer(address, "get machineconfig v1alpha1 -o json", JSON.stringify({ spec: "machine: {}" }));
       tools.answer("cluster", `cordon ${name}`, "");
       tools.answer("cluster", `uncordon ${name}`, "");
@@ -43,8 +51,9 @@ describe("gate for changes to running nodes", () => {
       tools.answer(address, "etcd members", etcdMembers(address));
       tools.answer(address, "kubeconfig -", "kubeconfig-secret");
       const metadata = { annotations: { "talos.dev/config-version": "2" } };
-      tools.answer(address, "get staticpods kube-apiserver -o json", JSON.stringify({ spec: { metadata } }));
-      apiServer(name, "2");
+      const wanted = components.map((id) => JSON.stringify({ metadata: { id }, spec: { metadata } }, null, 4));
+      tools.answer(address, "get staticpods -o json", wanted.join("\n"));
+      for (const component of components) staticPod(component, name, "2");
     }
     kubernetes({});
   });
@@ -70,12 +79,15 @@ describe("gate for changes to running nodes", () => {
     tools.answer(address, "get machinestatus -o json", JSON.stringify(status, null, 4));
   }
 
-  /** Sets the pod of an API server. @param version of its configuration */
+  /** Sets a static pod in Kubernetes. @param version of its configuration */
+  function staticPod(component: string, node: string, version: string, isReady = true, containerID = "first"): void {
+    const metadata = { name: `${component}-${node}`, annotations: { "talos.dev/config-version": version } };
+    const conditions = [{ type: "Ready", status: isReady ? "True" : "False" }];
+    pods.set(metadata.name, { metadata, status: { conditions, containerStatuses: [{ containerID }] } });
+  }
+
   function apiServer(node: string, version: string, isReady = true): void {
-    const metadata = { annotations: { "talos.dev/config-version": version } };
-    const status = { conditions: [{ type: "Ready", status: isReady ? "True" : "False" }] };
-    const request = `get pods kube-apiserver-${node} --namespace kube-system --ignore-not-found -o json`;
-    tools.answer("cluster", request, JSON.stringify({ metadata, status }));
+    staticPod("kube-apiserver", node, version, isReady);
   }
 
   function dryRun(address: string, name: string, reboot: "with" | "without"): void {
@@ -138,6 +150,87 @@ describe("gate for changes to running nodes", () => {
     );
     await gate().before("solcp01");
     await gate({ requireReady: false }).before("solcp02");
+  });
+
+  for (const [component, what] of [
+    ["kube-controller-manager", "controller manager"],
+    ["kube-scheduler", "scheduler"],
+  ] as const) {
+    it(`changes no other control plane while a ${what} does not start, in this run and the next`, async () => {
+      const through = gate();
+      await through.before("solcp01");
+      staticPod(component, "solcp01", "2", false);
+      await assert.rejects(
+        through.after("solcp01"),
+        new RegExp(`the ${what} on solcp01 is not ready with its current`),
+      );
+      await assert.rejects(gate().before("solcp02"), new RegExp(`the ${what} on solcp01 is not ready;`));
+      await gate().before("solcp01");
+    });
+  }
+
+  for (const [what, responses, reason] of [
+    [
+      "crashes after the first check",
+      [kubeletService(100), kubeletService()],
+      /the kubelet on solwk01 is not healthy \(Waiting: going to restart forever\)/,
+    ],
+    [
+      "is healthy between its crashes",
+      Array.from({ length: 20 }, (_, pid) => kubeletService(pid)),
+      /the kubelet on solwk01 has restarted/,
+    ],
+  ] as const) {
+    it(`does not pass a node that Kubernetes shows as ready while its kubelet ${what}`, async () => {
+      const through = gate();
+      await through.before("solwk01");
+      tools.answer("10.0.0.21", "service kubelet", ...responses);
+      await assert.rejects(through.after("solwk01"), reason);
+    });
+  }
+
+  it("refuses the next node in a later run while a kubelet crashes that Kubernetes still shows as ready", async () => {
+    tools.answer("10.0.0.21", "service kubelet", kubeletService());
+    await assert.rejects(gate().before("solwk02"), /the kubelet on solwk01 is not healthy/);
+    await gate().before("solwk01");
+  });
+
+  it("does not count pods from before a reboot, and asks the node's own API server", async () => {
+    dryRun("10.0.0.11", "solcp01", "with");
+    const through = gate();
+    await through.before("solcp01");
+    machine("10.0.0.11", "running", "boot-2");
+    await assert.rejects(through.after("solcp01"), /the API server on solcp01 is not ready with its current/);
+    for (const component of components) staticPod(component, "solcp01", "2", true, "second");
+    const readyz = "get --raw /readyz --server https://10.0.0.11:6443 --request-timeout=10s";
+    tools.answer("cluster", readyz, fails("[-]etcd failed: reason withheld"));
+    await assert.rejects(
+      through.before("solcp02"),
+      /the API server on solcp01 does not report `\/readyz` at 10\.0\.0\.11/,
+    );
+    tools.answer("cluster", readyz, "ok");
+    await through.before("solcp02");
+  });
+
+  it("reports what it waits for, once for each reason", async () => {
+    const reported: string[] = [];
+    kubernetes({ solwk02: { ready: false, message: "kubelet stopped" } });
+    await assert.rejects(gate({ progress: (message) => void reported.push(message) }).before("solwk01"));
+    assert.deepEqual(reported, ["waiting to change solwk01: solwk02 is not ready: kubelet stopped"]);
+  });
+
+  it("does not count a learner of etcd as a healthy member", async () => {
+    tools.answer("10.0.0.13", "etcd status", etcdStatus("10.0.0.13").replace("false", "true "));
+    const members = (address: string, count: number) => etcdMembers(address, count).replace(/false$/, "true");
+    tools.answer("10.0.0.12", "etcd members", members("10.0.0.12", 3));
+    await assert.rejects(gate().before("solcp01"), /etcd has 2 members and needs 2; without solcp01 only 1/);
+    const through = gate();
+    tools.answer("10.0.0.11", "etcd members", members("10.0.0.11", 3));
+    await through.before("solcp03");
+    await assert.rejects(through.after("solcp03"), /etcd on solcp03 is not a healthy voting member/);
+    tools.answer("10.0.0.12", "etcd status", etcdStatus("10.0.0.12").replace("false", "true "));
+    tools.answer("10.0.0.11", "etcd members", members("10.0.0.11", 2));
+    await assert.rejects(gate().before("solcp01"), /solcp02 is still a learner of etcd/);
   });
 
   it("allows a change of the machine whose node is not ready, because it can repair the node", async () => {
@@ -224,7 +317,7 @@ describe("gate for changes to running nodes", () => {
       () => {
         dryRun("10.0.0.21", "solwk01", "with");
         tools.answer("cluster", drain("solwk01"), fails("error: cannot evict pod"));
-        tools.answer("cluster", "uncordon solwk01", fails("connection refused"));
+        tools.answer("cluster", "uncordon solwk01", fails("forbidden"));
       },
       /kubectl drain solwk01 failed: error: cannot evict pod; solwk01 is still cordoned, run `kubectl uncordon solwk01`/,
     ],

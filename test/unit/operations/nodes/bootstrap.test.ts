@@ -16,6 +16,12 @@ const request = { cluster: "sol", talos: "v1.11.5", controlPlanes, timeoutSecond
 const project = join(import.meta.dirname, "../../../..");
 const bootstraps = /^talosctl \S+ bootstrap/;
 
+/** Returns the output of `talosctl etcd members`, with a row for each member that has joined. */
+function members(...learners: boolean[]): string {
+  const rows = learners.map((learner, index) => `solcp0${index + 1}    ${learner}`);
+  return ["HOSTNAME   LEARNER", ...rows].join("\n");
+}
+
 describe("bootstrap", () => {
   let tools: FakeTools;
   beforeEach(() => {
@@ -23,6 +29,7 @@ describe("bootstrap", () => {
     for (const { address } of controlPlanes) {
       prepareEtcd(tools, address);
       tools.answer(address, "bootstrap", "");
+      tools.answer(address, "etcd members", members(false, false, false));
       tools.answer(address, "kubeconfig -", "kubeconfig-secret");
     }
     tools.answer("cluster", "get --raw /readyz", "ok");
@@ -33,6 +40,24 @@ describe("bootstrap", () => {
     assert.equal(await bootstrap(request, "talosconfig-secret"), "bootstrapped");
     assert.deepEqual(tools.calls(bootstraps), ["talosctl 10.0.0.11 bootstrap"]);
     assert.equal(tools.calls(/service etcd/).length, 3);
+  });
+
+  it("waits until all control planes vote", async () => {
+    tools.answer(
+      "10.0.0.11",
+      "etcd members",
+      members(false),
+      members(false, false, true),
+      members(false, false, false),
+    );
+    await bootstrap(request, "talosconfig-secret");
+    assert.equal(tools.calls(/etcd members/).length, 3);
+    tools.answer("10.0.0.11", "etcd members", members(false, true));
+    await assert.rejects(bootstrap(request, "talosconfig-secret"), {
+      message:
+        "cluster sol is bootstrapped, but not all control planes are voting members of etcd after 15 seconds: " +
+        "solcp02 is still a learner; solcp03 has not joined; check `talosctl logs etcd` on them, then run `up` again",
+    });
   });
 
   it("does nothing if any control plane has a cluster", async () => {
@@ -144,7 +169,7 @@ describe("bootstrap", () => {
   /** Writes real tools for separate programs: etcd always has this state. */
   function installTools(state: string): void {
     const commands = {
-      talosctl: `case $7 in list) echo "."; ;; *) echo "${etcdService("", state)}"; ;; esac`,
+      talosctl: `case $7 in list) echo "."; ;; etcd) echo "${members(false, false, false)}"; ;; *) echo "${etcdService("", state)}"; ;; esac`,
       kubectl: "echo ok",
     };
     for (const [tool, command] of Object.entries(commands)) {

@@ -1,6 +1,11 @@
 import assert from "node:assert/strict";
 import type { Deployed, NodePlan } from "../../../../facts/facts.ts";
-import { describeReboots, rolloutPredecessors, rolloutWaves } from "../../../../operations/nodes/rollout.ts";
+import {
+  controlPlanePredecessors,
+  describeReboots,
+  rolloutPredecessors,
+  rolloutWaves,
+} from "../../../../operations/nodes/rollout.ts";
 
 describe("the order of a rollout", () => {
   const controlPlanes = ["cp01", "cp02", "cp03"];
@@ -65,29 +70,51 @@ describe("the order of a rollout", () => {
       "changes running control planes one at a time, then workers",
       [...controlPlanes, ...workers],
       1,
-      { cp02: "cp01", cp03: "cp02", wk01: "cp03", wk02: "wk01", wk03: "wk02", wk04: "wk03" },
+      { cp02: "cp01", cp03: "cp02", wk01: "cp01 cp02 cp03", wk02: "wk01", wk03: "wk02", wk04: "wk03" },
     ],
     [
       "waits for the whole wave before",
       [...controlPlanes, ...workers],
       2,
-      { cp02: "cp01", cp03: "cp02", wk01: "cp03", wk02: "cp03", wk03: "wk01 wk02", wk04: "wk01 wk02" },
+      {
+        cp02: "cp01",
+        cp03: "cp02",
+        wk01: "cp01 cp02 cp03",
+        wk02: "cp01 cp02 cp03",
+        wk03: "wk01 wk02",
+        wk04: "wk01 wk02",
+      },
     ],
     ["configures the nodes of a new cluster together", [], 1, {}],
     [
       "lets only new control planes wait",
       ["cp01", "wk01", "wk03"],
       1,
-      { cp02: "cp01", cp03: "cp02", wk01: "cp03", wk03: "wk01" },
+      { cp02: "cp01", cp03: "cp02", wk01: "cp01 cp02 cp03", wk03: "wk01" },
     ],
   ];
+  it("changes the holder of the VIP after the other running control planes, and before new ones join", () => {
+    const deployed = {
+      nodes: new Map(["cp01", "cp02"].map((name) => [name, { address: "10.0.0.1" }])),
+    } as unknown as Deployed;
+    const found = controlPlanePredecessors(
+      controlPlanes.map((name) => node(name)),
+      deployed,
+      "cp01",
+    );
+    assert.deepEqual(Object.fromEntries(found), { cp02: [], cp01: ["cp02"], cp03: ["cp01"] });
+  });
+
   for (const [what, configured, workersAtOnce, expected] of table) {
     it(what, () => {
       const deployed = {
         nodes: new Map(configured.map((name) => [name, { address: "10.0.0.1" }])),
       } as unknown as Deployed;
       const nodes = [...controlPlanes, ...workers].map((name) => node(name));
-      const found = [...rolloutPredecessors(rolloutWaves(nodes, workersAtOnce), deployed)]
+      const found = [
+        ...controlPlanePredecessors(nodes, deployed),
+        ...rolloutPredecessors(rolloutWaves(nodes, workersAtOnce), deployed),
+      ]
         .map(([name, before]) => [name, before.join(" ")])
         .filter(([, before]) => before);
       assert.deepEqual(Object.fromEntries(found), expected);

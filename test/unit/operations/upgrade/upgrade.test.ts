@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { Talosctl } from "../../../../operations/clients/talosctl.ts";
 import type { GateNode } from "../../../../operations/health/health.ts";
+import { upgradeKubernetes } from "../../../../operations/upgrade/kubernetes-upgrade.ts";
 import { Upgrade } from "../../../../operations/upgrade/upgrade.ts";
 import { FakeTools, fails } from "../fake-tools.ts";
 
@@ -59,9 +60,10 @@ describe("an upgrade that has no changed resource", () => {
     const row = (node: string) => `${node}    kube-apiserver   SizeMemoryBackedVolumes`;
     const table = ["", "NODE         COMPONENT        REMOVED FEATURE GATE", row("10.0.0.11"), row("10.0.0.12"), ""];
     const resources = ["REMOVED RESOURCE                 COUNT", "clustercidrs.v1alpha1.networking.k8s.io   2", ""];
-    const request = "upgrade-k8s --to 1.36.3 --with-docs=false --with-examples=false";
+    const request = "upgrade-k8s --to 1.36.3 --with-docs=false --with-examples=false --manifests-no-prune";
     tools.answer(plane.address, request, fails([...table, ...resources].join("\n")));
-    await assert.rejects(new Talosctl("v1.13.9", "talosconfig").upgradeKubernetes(plane, "1.36.3"), {
+    const upgrade = { version: "1.36.3", controlPlanes: [plane], endpoint: "", log: assert.fail };
+    await assert.rejects(upgradeKubernetes(new Talosctl("v1.13.9", "talosconfig"), upgrade), {
       message:
         "Kubernetes 1.36.3 has removed kube-apiserver SizeMemoryBackedVolumes, clustercidrs.v1alpha1.networking.k8s.io, which the cluster still uses; " +
         "to remove settings, first run `up` without them and with the previous Kubernetes version",

@@ -1,0 +1,40 @@
+/** What a machine configuration means for the kubelet and the static pods. Talos does not check their settings. */
+import { distance } from "fastest-levenshtein";
+import { sha256 } from "../../io/checksums.ts";
+import { mainDocumentOf } from "../../operations/configuration/configuration-diff.ts";
+import type { Yaml } from "./interface.ts";
+import type { ComponentFacts } from "./state.ts";
+
+export const staticPods = ["kube-apiserver", "kube-controller-manager", "kube-scheduler"] as const;
+
+export type StaticPod = (typeof staticPods)[number];
+
+/** The lab has no list of all flags. It refuses typos of these, and names that start with `no-such` or `unknown`. */
+const commonFlags = `bind-address feature-gates leader-elect profiling event-ttl max-pods node-monitor-grace-period
+  node-monitor-period terminated-pod-gc-threshold kube-api-qps kube-api-burst rotate-server-certificates
+  max-requests-inflight oidc-issuer-url`.split(/\s+/);
+
+export function componentsOf(text: string): Record<StaticPod | "kubelet", ComponentFacts> {
+  const { machine, cluster }: Yaml = mainDocumentOf(text);
+  const { evictionSoft = {}, evictionSoftGracePeriod = {} } = machine?.kubelet?.extraConfig ?? {};
+  // Source: kubernetes/kubernetes, pkg/kubelet/eviction/helpers.go: "grace period must be specified".
+  const lacksGracePeriod = Object.keys(evictionSoft).some((signal) => !(signal in evictionSoftGracePeriod));
+  // Source: kubernetes/kubernetes, staging/src/k8s.io/apiserver/pkg/apis/apiserver/validation: "URL scheme must be https".
+  const hasPlainIssuer = /^http:/.test(cluster?.apiServer?.extraArgs?.["oidc-issuer-url"] ?? "");
+  return {
+    kubelet: factsOf(machine?.kubelet, lacksGracePeriod),
+    "kube-apiserver": factsOf(cluster?.apiServer, hasPlainIssuer),
+    "kube-controller-manager": factsOf(cluster?.controllerManager),
+    "kube-scheduler": factsOf(cluster?.scheduler),
+  };
+}
+
+function factsOf(section: Yaml = {}, isInvalid = false): ComponentFacts {
+  const version = sha256(JSON.stringify(section)).slice(0, 16);
+  return { version, crashes: isInvalid || Object.keys(section.extraArgs ?? {}).some(isUnknownFlag) };
+}
+
+function isUnknownFlag(flag: string): boolean {
+  if (commonFlags.includes(flag)) return false;
+  return /^(no-such|unknown)/.test(flag) || commonFlags.some((known) => distance(known, flag) <= 2);
+}

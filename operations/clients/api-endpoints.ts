@@ -1,0 +1,49 @@
+import { ToolError, ToolTimeout } from "../../machines/tools/run-tool.ts";
+import { isConnectionError, reasonOf } from "../../machines/tools/tool-errors.ts";
+import type { Kubectl } from "./kubectl.ts";
+
+/**
+ * Returns the flags of kubectl for the API server of one control plane.
+ * Source: github.com/siderolabs/talos, internal/app/machined/pkg/controllers/secrets/kubernetes_cert_sans.go: the
+ * certificate of the API server contains all addresses of its node.
+ */
+export function serverFlags(address: string): string[] {
+  return ["--server", `https://${address.includes(":") ? `[${address}]` : address}:6443`];
+}
+
+/**
+ * The addresses of a cluster's Kubernetes API: the endpoint in its kubeconfig, and the control planes' own. The VIP
+ * follows etcd, so it stays on a control plane whose API server is down.
+ */
+export class ApiEndpoints {
+  /** Flags for each address. */
+  private readonly all: string[][];
+  private lastAnswered: string[] = [];
+
+  constructor(controlPlanes: string[]) {
+    this.all = [this.lastAnswered, ...controlPlanes.map(serverFlags)];
+  }
+
+  /** Returns a kubectl that tries the other addresses after a connection error, unless a command names its server. */
+  withFallback(kubectl: Kubectl): Kubectl {
+    return async (...args) => {
+      if (args.includes("--server")) return kubectl(...args);
+      let first: unknown;
+      for (const flags of new Set([this.lastAnswered, ...this.all])) {
+        try {
+          const output = await kubectl(...args, ...flags);
+          this.lastAnswered = flags;
+          return output;
+        } catch (error) {
+          if (!isUnreachable(error)) throw error;
+          first ??= error;
+        }
+      }
+      throw first;
+    };
+  }
+}
+
+function isUnreachable(error: unknown): boolean {
+  return error instanceof ToolTimeout || (error instanceof ToolError && isConnectionError(reasonOf(error.stderr)));
+}

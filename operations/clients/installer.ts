@@ -1,0 +1,48 @@
+/**
+ * Commands of `talosctl` that install another system on a running node.
+ * Source: github.com/siderolabs/talos, v1.11.5 and v1.13.9: cmd/talosctl/cmd/talos/{image,upgrade}.go.
+ */
+import { failure, type NodeAddress, type Talosctl } from "./talosctl.ts";
+
+/** Time for the upgrade of one node, in minutes: `talosctl`'s default. */
+const upgradeMinutes = 30;
+const limit = { timeoutSeconds: (upgradeMinutes + 1) * 60 };
+
+/** Talos stores a pulled `name:tag@digest` without the tag, and then does not find it under the full reference. */
+export function pullable(installer: string): string {
+  return installer.replace(/:[^:/@]+(?=@)/, "");
+}
+
+/** Pulls an installer. A node before Talos 1.13 pulls it again for the upgrade, into another store. */
+export async function pullInstaller(talosctl: Talosctl, node: NodeAddress, installer: string): Promise<void> {
+  await talosctl.call(node, ["image", "pull", "--namespace", "system", pullable(installer)], limit);
+}
+
+/**
+ * Writes the system that a node starts at its next boot. The node must run Talos 1.13 or newer: others reboot.
+ * @returns false if nothing was written, because `talosctl` is older than v1.13.7
+ */
+export async function writeSystem(talosctl: Talosctl, node: NodeAddress, installer: string): Promise<boolean> {
+  const answer = await talosctl.tryCall(node, ["upgrade", "--image", pullable(installer), "--no-reboot"], limit);
+  if (answer.code !== 0 && !lacksFlag(answer, "--no-reboot")) throw failure("talosctl upgrade --image", node, answer);
+  return answer.code === 0;
+}
+
+/**
+ * Writes another system and reboots the node. The node can return to the old system, although the command succeeds.
+ * @returns the last error that the node has reported during the upgrade; empty if there was none
+ */
+export async function writeAndReboot(talosctl: Talosctl, node: NodeAddress, installer: string): Promise<string> {
+  const args = ["upgrade", "--image", pullable(installer), "--timeout", `${upgradeMinutes}m`];
+  // Since 1.13, talosctl drains the node and uncordons it, even if a user has cordoned it.
+  let answer = await talosctl.tryCall(node, [...args, "--drain=false"], limit);
+  if (lacksFlag(answer, "--drain")) answer = await talosctl.tryCall(node, args, limit);
+  if (answer.code !== 0) throw failure("talosctl upgrade --image", node, answer);
+  const errors = answer.stderr.split("\n").filter((line) => /\berror\b/i.test(line));
+  return errors.at(-1)?.trim() ?? "";
+}
+
+/** Returns whether `talosctl` is too old for a flag. Its version can differ from the release if it is on the PATH. */
+export function lacksFlag({ code, stderr }: { code: number; stderr: string }, flag: string): boolean {
+  return code !== 0 && stderr.includes(`unknown flag: ${flag}`);
+}

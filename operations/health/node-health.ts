@@ -1,0 +1,141 @@
+/**
+ * Checks whether a node is healthy after a change. Talos' `ready` stays true while a static pod crashes, and Kubernetes
+ * shows a node and its pods as before for about a minute after its kubelet has stopped. Therefore each part is asked
+ * itself, what is left from before a reboot does not count, and the result must last.
+ */
+import { messageOf } from "../../facts/message.ts";
+import { pause } from "../../machines/wait.ts";
+import type { KubernetesNodes, MirrorPod } from "../clients/kubernetes-nodes.ts";
+import type { NodeAddress, ServiceStatus, Talosctl } from "../clients/talosctl.ts";
+import { type GateNode, waitsForNetwork } from "./health.ts";
+
+/** Seconds between the checks that a healthy node must pass. Talos restarts a crashed kubelet after 5 seconds. */
+const stablePauses = [5, 5];
+
+const components = {
+  "kube-apiserver": "API server",
+  "kube-controller-manager": "controller manager",
+  "kube-scheduler": "scheduler",
+};
+
+/** A node before its change. */
+export interface Before {
+  bootedAt: string;
+  /** Boot ID in Kubernetes. @default unknown */
+  bootId?: string;
+  /** Containers of its static pods. @default unknown */
+  containers?: string[];
+}
+
+interface Observation {
+  reasons: string[];
+  /** Identities of the running processes, by their description. */
+  processes?: Record<string, string>;
+}
+
+/**
+ * Returns why a node is not healthy; empty if it has been healthy for ten seconds without a restart of any part.
+ * @param rebooting whether it must have rebooted since `before`
+ */
+export async function nodeReasons(
+  node: GateNode,
+  before: Before | undefined,
+  rebooting: boolean,
+  talosctl: Talosctl,
+  kubectl: KubernetesNodes,
+): Promise<string[]> {
+  const check = () => observe(node, before, rebooting, talosctl, kubectl);
+  const first = await check();
+  if (first.reasons.length > 0) return first.reasons;
+  for (const seconds of stablePauses) {
+    await pause(seconds);
+    const { reasons, processes = {} } = await check();
+    if (reasons.length > 0) return reasons;
+    const restarted = Object.keys(processes).filter((what) => processes[what] !== first.processes?.[what]);
+    if (restarted.length > 0) return restarted.map((what) => `the ${what} on ${node.name} has restarted`);
+  }
+  return [];
+}
+
+async function observe(
+  node: GateNode,
+  before: Before | undefined,
+  rebooting: boolean,
+  talosctl: Talosctl,
+  kubectl: KubernetesNodes,
+): Promise<Observation> {
+  const { name } = node;
+  const isControlPlane = node.role === "controlplane";
+  // All requests run together, and the most basic problem is reported.
+  const asked = {
+    status: talosctl.machineStatus(node),
+    kubelet: talosctl.service(node, "kubelet"),
+    nodes: kubectl.nodes(),
+    etcd: isControlPlane && talosctl.etcdHealthy(node).catch(() => false),
+    wanted: isControlPlane ? talosctl.staticPods(node) : undefined,
+    pods: isControlPlane ? kubectl.mirrorPods() : [],
+    serves: isControlPlane && kubectl.ready(node.address),
+  };
+  await Promise.allSettled(Object.values(asked));
+  const because = (...reasons: string[]) => ({ reasons });
+  try {
+    const status = await asked.status;
+    const hasRebooted = before !== undefined && status.bootedAt !== before.bootedAt;
+    if (rebooting && before && !hasRebooted) return because(`${name} has not rebooted yet`);
+    if (status.stage !== "running") return because(`${name} is ${status.stage}`);
+    const kubelet = await asked.kubelet;
+    if (!kubelet.isHealthy) return because(kubeletReason(node, kubelet));
+    if (isControlPlane && !(await asked.etcd)) return because(`etcd on ${name} is not a healthy voting member`);
+    const stale = hasRebooted ? before : undefined;
+    const processes: Record<string, string> = { kubelet: kubelet.pid };
+    if (isControlPlane) {
+      // The only API server cannot list its own pod while it is down.
+      const [wanted, serves] = [await asked.wanted, await asked.serves];
+      const pods = serves ? await asked.pods : await Promise.resolve(asked.pods).catch(() => []);
+      for (const [component, what] of Object.entries(components)) {
+        const annotations = wanted?.get(component);
+        // The other two can be disabled.
+        if (!annotations && component !== "kube-apiserver") continue;
+        const pod = pods.find((each) => each.name === `${component}-${name}`);
+        if (!annotations || !pod || !runsWith(pod, annotations, stale)) {
+          return because(`the ${what} on ${name} is not ready with its current configuration${causeOf(pod)}`);
+        }
+        processes[what] = pod.container;
+      }
+      if (!serves) return because(`the API server on ${name} does not report \`/readyz\` at ${node.address}`);
+    }
+    const seen = (await asked.nodes).find((each) => each.name === name);
+    if (!seen) return because(`${name} is not registered in Kubernetes`);
+    if (stale?.bootId && seen.bootId === stale.bootId)
+      return because(`${name} has not reported to Kubernetes since its reboot`);
+    if (waitsForNetwork(seen)) return { reasons: [], processes };
+    if (!seen.ready) return because(`${name} is not ready in Kubernetes${seen.message ? `: ${seen.message}` : ""}`);
+    if (!status.ready) return because(`${name} waits for ${status.unmetConditions.join(", ") || "its conditions"}`);
+    return { reasons: [], processes };
+  } catch (error) {
+    return because(messageOf(error));
+  }
+}
+
+/** The annotations are counters that start again at a boot, so they can match a pod from before it. */
+function runsWith(pod: MirrorPod, annotations: Record<string, string>, stale: Before | undefined): boolean {
+  const isCurrent = Object.entries(annotations).every(([key, value]) => pod.annotations[key] === value);
+  return pod.ready && isCurrent && !(pod.container !== "" && stale?.containers?.includes(pod.container));
+}
+
+export function kubeletReason({ name, address }: NodeAddress, { state, event }: ServiceStatus): string {
+  return `the kubelet on ${name} is not healthy (${state}: ${event}), see \`talosctl -n ${address} logs kubelet\``;
+}
+
+/** Returns the static pods of a control plane that are not ready, with whichever configuration. */
+export function staticPodReasons(node: string, pods: MirrorPod[]): string[] {
+  return Object.entries(components).flatMap(([component, what]) => {
+    const pod = pods.find(({ name }) => name === `${component}-${node}`);
+    const isReady = pod?.ready ?? component !== "kube-apiserver";
+    return isReady ? [] : [`the ${what} on ${node} is not ready${causeOf(pod)}`];
+  });
+}
+
+function causeOf(pod: MirrorPod | undefined): string {
+  return pod?.problem ? ` (${pod.problem}), see \`kubectl -n kube-system logs ${pod.name}\`` : "";
+}

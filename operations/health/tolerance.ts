@@ -1,0 +1,89 @@
+import type { OperationOptions, Tools } from "../clients/cluster-tools.ts";
+import type { KubernetesNode, MirrorPod } from "../clients/kubernetes-nodes.ts";
+import type { Talosctl } from "../clients/talosctl.ts";
+import {
+  controlPlanesOf,
+  type EtcdHealth,
+  type GateNode,
+  quorumReasons,
+  readEtcdHealth,
+  readinessReasons,
+} from "./health.ts";
+import { kubeletReason, staticPodReasons } from "./node-health.ts";
+
+/** Result of a check, with what it has read. */
+export interface Verdict {
+  /** Why the cluster cannot lose the node now; empty if it can. */
+  reasons: string[];
+  /** Nodes in Kubernetes; empty if no pod can move. @default not read */
+  nodes?: KubernetesNode[];
+  /** @default not read */
+  pods?: MirrorPod[];
+}
+
+export interface Change {
+  node: GateNode;
+  /** Whether the node stops running pods or loses its network. */
+  interrupts: boolean;
+  /** Nodes that are changing, including this one. */
+  changing: ReadonlySet<string>;
+  /** Recent state of etcd. @default read from the nodes */
+  etcd?: EtcdHealth[];
+}
+
+/** Checks whether a cluster tolerates the absence of a node. */
+export class Tolerance {
+  private readonly options: Pick<OperationOptions, "cluster" | "requireReady">;
+  /** Nodes whose kubelet was asked in this run. */
+  private readonly asked = new Set<string>();
+
+  constructor(options: Tolerance["options"]) {
+    this.options = options;
+  }
+
+  /** @throws Error if etcd or Kubernetes does not answer */
+  async check({ node, interrupts, changing, etcd: known }: Change, { talosctl, kubectl }: Tools): Promise<Verdict> {
+    const { cluster, requireReady } = this.options;
+    const controlPlanes = controlPlanesOf(cluster.nodes);
+    const isOnly = controlPlanes.every(({ name }) => name === node.name);
+    const etcd = Promise.resolve(known ?? readEtcdHealth(cluster.nodes, talosctl));
+    const quorum = etcd.then((states) => quorumReasons(states, node, talosctl));
+    if (!requireReady) {
+      const reasons = await quorum;
+      // The change can repair the only control plane. Until then, no pod can move.
+      return isOnly && !(await etcd).some(({ healthy }) => healthy) ? { reasons: [], nodes: [] } : { reasons };
+    }
+    const others = cluster.nodes.filter(({ name }) => !changing.has(name));
+    const reading = kubectl().then((api) =>
+      Promise.all([api.nodes(), node.role === "controlplane" ? api.mirrorPods() : undefined]),
+    );
+    const kubelets = this.kubeletReasons(others, talosctl);
+    const [, kubernetes] = await Promise.allSettled([quorum, reading, kubelets]);
+    // The change can repair the only API server, and disturbs no pod.
+    if (kubernetes.status === "rejected" && isOnly && !interrupts) return { reasons: await quorum };
+    if (kubernetes.status === "rejected" && (await quorum).length > 0) return { reasons: await quorum };
+    const [nodes, pods] = await reading;
+    // An earlier run can have stopped a static pod. Its node stays ready, and the same change would stop the next one.
+    const joined = controlPlanesOf(others).filter(({ name }) => nodes.some((each) => each.name === name));
+    const stopped = pods ? joined.flatMap(({ name }) => staticPodReasons(name, pods)) : [];
+    const crashing = (await kubelets).filter(({ name }) => nodes.some((each) => each.name === name && each.ready));
+    const unready = readinessReasons(cluster.nodes, nodes, changing);
+    return {
+      reasons: [...(await quorum), ...unready, ...stopped, ...crashing.map(({ reason }) => reason)],
+      nodes,
+      pods,
+    };
+  }
+
+  /** Kubernetes shows a node as ready for a minute after an earlier run has made its kubelet crash. */
+  private async kubeletReasons(nodes: GateNode[], talosctl: Talosctl): Promise<{ name: string; reason: string }[]> {
+    const unknown = nodes.filter(({ name }) => !this.asked.has(name));
+    const problems = unknown.map(async (node) => {
+      const kubelet = await talosctl.service(node, "kubelet").catch(() => undefined);
+      if (kubelet && !kubelet.isHealthy) return [{ name: node.name, reason: kubeletReason(node, kubelet) }];
+      this.asked.add(node.name);
+      return [];
+    });
+    return (await Promise.all(problems)).flat();
+  }
+}

@@ -1,0 +1,120 @@
+/**
+ * Installs the release's Talos system on the nodes of a cluster, one wave after another through the gate.
+ *
+ * From Talos 1.13 on, a node writes the new system while it still runs pods, and is only drained for the reboot. The
+ * written system cannot be withdrawn, and with GRUB a second write replaces the system to fall back to. Therefore the node
+ * gets a mark in Kubernetes, which later runs read.
+ * Source: github.com/siderolabs/talos, v1.13.9: internal/app/lifecycle, and bootloader/grub (`flip`) of machined.
+ */
+import { messageOf } from "../../facts/message.ts";
+import type { OperationOptions, Tools } from "../clients/cluster-tools.ts";
+import { pullInstaller, writeAndReboot, writeSystem } from "../clients/installer.ts";
+import type { Gate } from "../health/gate.ts";
+import { runsSystem } from "./node-versions.ts";
+import { type UpgradeNode, versionsOf, writesWhileRunning } from "./survey.ts";
+
+/** Number of nodes that pull the installer together, which spares the registry and the uplink. */
+const pullsAtOnce = 10;
+
+/** Mark of a node whose installer may not have finished. */
+const unfinished = "unfinished";
+
+export interface TalosUpgradeOptions extends Pick<OperationOptions, "log" | "progress"> {
+  talos: string;
+  gate: Pick<Gate, "admit" | "restart">;
+}
+
+/** Pulls the installer on all nodes, so that a missing image stops the upgrade before any node is drained. */
+export async function pullInstallers(nodes: UpgradeNode[], { talosctl }: Tools): Promise<void> {
+  for (let done = 0; done < nodes.length; done += pullsAtOnce) {
+    const pulls = nodes
+      .slice(done, done + pullsAtOnce)
+      .map(({ node, next }) => pullInstaller(talosctl, node, next.installer));
+    const [failure] = await failuresOf(pulls);
+    if (failure) throw new Error(failure);
+  }
+}
+
+export class TalosUpgrade {
+  private readonly options: TalosUpgradeOptions;
+  private readonly tools: Tools;
+  /** Whether the new system is on the disk of a node, by its name. */
+  private readonly writes = new Map<string, Promise<boolean>>();
+  /** Nodes that have the new system on their disk and have not been asked to reboot. */
+  private readonly waiting = new Set<string>();
+
+  constructor(options: TalosUpgradeOptions, tools: Tools) {
+    this.options = options;
+    this.tools = tools;
+  }
+
+  async run(waves: UpgradeNode[][]): Promise<void> {
+    for (const [index, wave] of waves.entries()) {
+      // Once the new system has started on a node, the next workers write it while this wave reboots.
+      const ahead = index > 0 ? (waves[index + 1] ?? []).filter(({ node }) => node.role === "worker") : [];
+      const failures = await this.upgradeWave(wave, ahead).catch((error: unknown) => [messageOf(error)]);
+      if (failures.length === 0) continue;
+      await Promise.allSettled(this.writes.values());
+      const waiting = [...this.waiting].map((name) => `${name} starts the new system at its next reboot`);
+      throw new Error([...failures, ...waiting].join("; "));
+    }
+  }
+
+  /** Returns the failures of its nodes. */
+  private async upgradeWave(wave: UpgradeNode[], ahead: UpgradeNode[]): Promise<string[]> {
+    if (wave.some((each) => writesWhileRunning(each) && !this.writes.has(each.node.name))) {
+      await this.options.gate.admit(wave.map(({ node }) => node.name));
+    }
+    const failures = await failuresOf(wave.map((node) => this.write(node)));
+    if (failures.length > 0) return failures;
+    // A failure stops the upgrade when it is this node's turn.
+    for (const node of ahead) this.write(node).catch(() => {});
+    return failuresOf(wave.map((node) => this.upgradeNode(node)));
+  }
+
+  private async upgradeNode(upgrade: UpgradeNode): Promise<void> {
+    const { node, running, next } = upgrade;
+    const { talos, gate, log } = this.options;
+    const { talosctl } = this.tools;
+    log(`${node.name}: Talos ${running.talos} -> ${talos}`);
+    const isWritten = await this.write(upgrade);
+    let reason = "";
+    await gate.restart(node.name, "was upgraded", async () => {
+      if (isWritten) await talosctl.reboot(node);
+      else reason = await writeAndReboot(talosctl, node, next.installer);
+      this.waiting.delete(node.name);
+    });
+    const after = await versionsOf(node, this.tools);
+    if (runsSystem({ ...after, installer: next.installer }, talos, next)) return;
+    throw new Error(
+      `${node.name} returned to Talos ${after.talos}, because ${talos} did not start on it${reason ? `: ${reason}` : ""}; ` +
+        `check \`talosctl -n ${node.address} dmesg\` and the console of the machine`,
+    );
+  }
+
+  /** Writes the new system once, without a reboot. Returns false if the node or `talosctl` cannot do that. */
+  private write(upgrade: UpgradeNode): Promise<boolean> {
+    const writing = this.writes.get(upgrade.node.name) ?? this.writeOnce(upgrade);
+    this.writes.set(upgrade.node.name, writing);
+    return writing;
+  }
+
+  private async writeOnce(upgrade: UpgradeNode): Promise<boolean> {
+    const { node, next, seen } = upgrade;
+    if (!writesWhileRunning(upgrade) || !seen?.bootId) return false;
+    if (seen.pending?.system !== next.installer) {
+      const api = await this.tools.kubectl();
+      this.options.progress?.(`writing Talos ${this.options.talos} to the disk of ${node.name}`);
+      await api.markPending(seen, "system", unfinished);
+      if (!(await writeSystem(this.tools.talosctl, node, next.installer))) return false;
+      await api.markPending(seen, "system", next.installer);
+    }
+    this.waiting.add(node.name);
+    return true;
+  }
+}
+
+async function failuresOf(work: Promise<unknown>[]): Promise<string[]> {
+  const results = await Promise.allSettled(work);
+  return results.flatMap((result) => (result.status === "rejected" ? messageOf(result.reason) : []));
+}

@@ -1,0 +1,71 @@
+/** Describes in a preview what an upgrade will do. */
+import type { UpgradeTimes } from "../../facts/facts.ts";
+import { upgradePrefix } from "../../facts/message.ts";
+import type { Tools } from "../clients/cluster-tools.ts";
+import { controlPlanesOf } from "../health/health.ts";
+import { describeReboots } from "../nodes/rollout.ts";
+import { removedApis } from "./removed-apis.ts";
+import { existingNodes, type SurveyOptions, stepsOf, survey } from "./survey.ts";
+import { type ClusterVersions, isCiliumFirst, type UpgradeStep } from "./upgrade-order.ts";
+import { describeDuration } from "./upgrade-times.ts";
+
+export interface UpgradePreviewOptions extends SurveyOptions {
+  release: { name: string; kubernetes: string; cilium: string };
+  /** Versions of the last successful `up`. @default unknown */
+  before?: ClusterVersions;
+  /** Durations of the last upgrade. @default unknown */
+  times?: UpgradeTimes;
+}
+
+/** Returns an empty text if there is nothing to do. */
+export async function describeUpgrade(options: UpgradePreviewOptions, tools: Tools): Promise<string> {
+  const { cluster, release, times = {} } = options;
+  const found = await survey(options, tools, 0);
+  const { nodes, problems, waves, otherKubernetes: kubernetes } = found;
+  const talos = [...new Set(waves.flat().map(({ running }) => running.talos))].sort();
+  const reboots = describeReboots(waves.map((wave) => wave.map(({ node }) => node.name)));
+  const lines: Record<UpgradeStep, string[]> = {
+    talos: waves.length > 0 ? [`  Talos        ${talos.join(", ")} -> ${cluster.talos}   ${reboots}`] : [],
+    kubernetes:
+      kubernetes.length === 0
+        ? []
+        : [
+            `  Kubernetes   ${kubernetes.join(", ")} -> ${release.kubernetes}   ${await describeRemoved(options, tools)}`,
+          ],
+  };
+  const { first, last } = describeCilium(options);
+  const steps = [...first, ...stepsOf(found).flatMap((step) => lines[step]), ...last];
+  if (steps.length + problems.length === 0) return "";
+  const duration = describeDuration(times, {
+    talos: waves.length,
+    kubernetes: kubernetes.length === 0 ? 0 : nodes.length,
+  });
+  const title = `${upgradePrefix}${release.name}`;
+  const blockers = problems.map((problem) => `  Blocked by   ${problem}`);
+  return [title, ...steps, ...(duration ? [`  Duration     ${duration}`] : []), ...blockers].join("\n");
+}
+
+/** Describes the APIs in use that the new Kubernetes version removes, according to the API servers that answer. */
+async function describeRemoved(options: UpgradePreviewOptions, tools: Tools): Promise<string> {
+  const servers = controlPlanesOf(existingNodes(options));
+  const api = await tools.kubectl().catch(() => undefined);
+  const metrics = await Promise.all(servers.map(({ address }) => api?.metrics(address).catch(() => undefined)));
+  const silent = servers.filter((_, index) => metrics[index] === undefined).map(({ name }) => name);
+  const apis = removedApis(metrics.join("\n"), options.release.kubernetes);
+  const found =
+    apis.length > 0
+      ? `removes APIs that clients have used since the API server started; update the clients first: ${apis.join(", ")}`
+      : "no API in use is removed";
+  if (silent.length === 0) return found;
+  const unknown = `the API server of ${silent.join(", ")} does not report which APIs are in use`;
+  return apis.length > 0 ? `${found}; ${unknown}` : unknown;
+}
+
+/** Pulumi upgrades Cilium, before or after the nodes. */
+function describeCilium({ cluster, release, before }: UpgradePreviewOptions): { first: string[]; last: string[] } {
+  if (before?.cilium === undefined || before.cilium === release.cilium) return { first: [], last: [] };
+  const line = `  Cilium       ${before.cilium} -> ${release.cilium}`;
+  if (!isCiliumFirst(before, { ...release, talos: cluster.talos })) return { first: [], last: [line] };
+  const reason = `Cilium ${before.cilium} is not tested with Kubernetes ${release.kubernetes}`;
+  return { first: [`${line}   before the nodes: ${reason}`], last: [] };
+}
