@@ -56,3 +56,29 @@ jobs:
           key: tools-${{ runner.os }}-${{ runner.arch }}-${{ hashFiles('tools/pinned/**', 'lab/kubernetes/crossplane/functions/**', '.nvmrc', 'package.json') }}
       - run: test/real/kind.sh "$RUNNER_TEMP/kubeconfig"
       - run: npm run test:real -- --kubeconfig "$RUNNER_TEMP/kubeconfig"
+
+  real-talos:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-node@v5
+        with:
+          node-version-file: .nvmrc
+          cache: npm
+      - run: npm run test:talos
+      - name: Show the consoles of the nodes
+        if: failure()
+        run: docker ps --all --quiet --filter network=orrery-talos | xargs --no-run-if-empty -n 1 docker logs --tail 200
+
+  pulumi-cli:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-node@v5
+        with:
+          node-version-file: .nvmrc
+          cache: npm
+      # Without the cache of tools, so that set-up downloads the official release, which has the language host.
+      - run: npm run test:pulumi

@@ -30,11 +30,11 @@ create() {
     --env PLATFORM=container --privileged --security-opt seccomp=unconfined --read-only \
     --sysctl net.ipv6.conf.all.disable_ipv6=0 "$image"
 
-  # Cilium does not run, and a node without a CNI is never ready.
+  # Cilium does not run, and a node without a CNI is never ready. Talos ignores addresses in the pods' range.
   cni=$(mktemp -d)
   mkdir "$cni/net.d"
   echo '{ "cniVersion": "1.0.0", "name": "test",
-    "plugins": [{ "type": "bridge", "ipam": { "type": "host-local", "subnet": "172.31.0.0/24" } }] }' \
+    "plugins": [{ "type": "bridge", "ipam": { "type": "host-local", "subnet": "10.102.255.0/24" } }] }' \
     >"$cni/net.d/10-test.conflist"
   docker cp "$cni/net.d" "$container:/etc/cni"
   rm -r "$cni"
