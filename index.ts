@@ -6,6 +6,6 @@ enableCompileCache();
 
 /** Entry point for the Pulumi CLI. Runs the program of the current stack. */
 export default async () => {
-  const { program } = await import("./stacks/index.ts");
-  return program({ folder: import.meta.dirname, env: process.env });
+  const { program } = await import("./stacks/site-program.ts");
+  return program({ folder: import.meta.dirname });
 };

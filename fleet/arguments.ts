@@ -1,6 +1,8 @@
+import { readdirSync, statSync } from "node:fs";
 import { parseArgs } from "node:util";
 import { orrery } from "../config/command-name.ts";
 import { messageOf } from "../facts/message.ts";
+import { siteFolder } from "../tools/setup/places.js";
 
 interface EngineRequest {
   lab: boolean;
@@ -92,7 +94,7 @@ Usage
   ${orrery("start")}    try it in the simulated data center
 
 Commands
-  start      same as up --lab; deploys the cluster luna by default
+  start      same as up --lab; deploys luna by default, or else the first cluster
   up         deploy the stacks
   preview    show the changes that up would make
   destroy    delete clusters, and then the stack shared if it is named or no stack is named
@@ -164,7 +166,19 @@ export function parseArguments(argv: string[], others: Summaries = {}): CommandR
   if (only && named.length === 0) throw new UsageError("--only requires the names of stacks");
   const request = { ...engine, stacks: [...new Set(named)], only, refresh, yes };
   if (command !== "start") return { ...request, verb: command };
-  return { ...request, verb: "up", lab: true, stacks: named.length === 0 ? ["luna"] : request.stacks };
+  return {
+    ...request,
+    verb: "up",
+    lab: true,
+    stacks: named.length === 0 ? [firstCluster(values.folder)] : request.stacks,
+  };
+}
+
+/** Returns the cluster that `start` deploys by default. */
+function firstCluster(folder = siteFolder()): string {
+  const files = folder && statSync(folder, { throwIfNoEntry: false })?.isDirectory() ? readdirSync(folder).sort() : [];
+  const stacks = files.flatMap((file) => /^Pulumi\.([^.].*)\.yaml$/.exec(file)?.[1] ?? []);
+  return stacks.includes("luna") ? "luna" : (stacks.find((stack) => stack !== "shared") ?? "luna");
 }
 
 /** Returns the command's name, which can follow options. */

@@ -9,5 +9,6 @@ interface Entry {
 
 /** Commands with their own options. The commands that deploy stacks share theirs, and are in `arguments.ts`. */
 export const commandTable: Record<string, Entry> = {
+  init: { summary: "create a project with stack files", load: () => import("./commands/init.ts") },
   setup: { summary: "install the tools that the stack files need", load: () => import("./commands/setup.ts") },
 };

@@ -9,6 +9,7 @@ import { writeAtomically } from "../io/write-atomically.ts";
 import { sharedStack } from "../stacks/names.ts";
 import type { Purpose } from "../stacks/options.ts";
 import { deployedIn } from "../stacks/read/deployed.ts";
+import { runEntry } from "./entry.ts";
 import type { Folders } from "./folders.ts";
 import { watchPrograms } from "./language-server.ts";
 import { separateRejections } from "./rejections.ts";
@@ -139,8 +140,11 @@ export class Engine {
     };
     const workspace = await automation.LocalWorkspace.create({
       program: async () => {
-        const { program } = await loadProgram();
-        const made = await program({ folder: this.folders.work, files: this.settings.files, ...purpose });
+        const made = await runEntry(this.folders.project, {
+          folder: this.folders.work,
+          files: this.settings.files,
+          ...purpose,
+        });
         outputs = new Promise((resolve) => {
           output(made).apply((values) => resolve(JSON.parse(JSON.stringify(values))));
         });

@@ -1,5 +1,8 @@
-import { existsSync } from "node:fs";
+import { existsSync, statSync } from "node:fs";
 import { join, resolve } from "node:path";
+import { useAddonsOf } from "../catalogue/addon-folder.ts";
+import { orrery } from "../config/command-name.ts";
+import { siteFolder } from "../tools/setup/places.js";
 import { UsageError } from "./arguments.ts";
 
 /** Folders of the fleet program. Git ignores them. */
@@ -14,9 +17,17 @@ export interface Folders {
   state: string;
 }
 
-/** @throws UsageError if the folder does not exist */
-export function projectFolder({ folder = join(import.meta.dirname, "..") }: { folder?: string }): string {
+/**
+ * Returns the folder with the user's stack files, and adds its own add-ons to the catalogue.
+ * @throws UsageError if the folder does not exist
+ */
+export function projectFolder({ folder = siteFolder() }: { folder?: string }): string {
+  if (folder === undefined) {
+    throw new UsageError(`no Pulumi.yaml in this folder or above it; create a project with ${orrery("init")}`);
+  }
   if (!existsSync(folder)) throw new UsageError(`--folder ${folder} does not exist`);
+  if (!statSync(folder).isDirectory()) throw new UsageError(`--folder ${folder} is not a folder`);
+  useAddonsOf(resolve(folder));
   return resolve(folder);
 }
 

@@ -3,7 +3,7 @@
  * `up`. The fingerprint is stored as a tag of the stack, so it is available on every machine.
  */
 import { existsSync, globSync, readFileSync } from "node:fs";
-import { join } from "node:path";
+import { join, relative } from "node:path";
 import { chartsFolder } from "../catalogue/charts/archive.ts";
 import { imagesFolder, sha256 } from "../io/checksums.ts";
 import { sharedStack } from "../stacks/names.ts";
@@ -21,21 +21,43 @@ const root = join(import.meta.dirname, "..");
 /** Project files that affect the resources of a stack. */
 const programFiles = [
   "index.ts",
-  "package-lock.json",
+  "package{,-lock}.json",
   "{config,stacks,components,catalogue,machines,operations,facts,io,sdks}/**/*.{ts,js,json}",
 ];
 
 /** Computed at the start, because the files can change while the loaded program runs. */
-const programHash = sha256(
-  globSync(programFiles, { cwd: root })
-    .sort()
-    .map((file) => `${file}\n${textOf(join(root, file))}`)
-    .join("\n"),
-);
+const programHash = hashOf(root, programFiles);
+
+/** Hashes of the code in projects, by folder. Node.js loads that code once, too. */
+const siteHashes = new Map<string, string>();
+
+/** Returns the hash of a project's own code: its entry point, its add-ons, and the files that they can import. */
+function siteHash(project: string): string {
+  const code = "{ts,mts,cts,js,mjs,cjs,json}";
+  const patterns = project === root ? [`addons/**/*.${code}`] : [`**/*.${code}`, "{pnpm-lock.yaml,yarn.lock}"];
+  if (!siteHashes.has(project)) siteHashes.set(project, hashOf(project, patterns));
+  return siteHashes.get(project) ?? "";
+}
+
+function hashOf(cwd: string, patterns: string[]): string {
+  const found = globSync(patterns, { cwd, withFileTypes: true, exclude: ({ name }) => name === "node_modules" });
+  const files = found
+    .filter((each) => !each.isDirectory())
+    .map((each) => relative(cwd, join(each.parentPath, each.name)));
+  // The files for stored commands name the folder of the package, which differs between machines.
+  const own = files.filter((file) => cwd === root || !/^components.[^/\\]+.lifecycle./.test(file));
+  return sha256(
+    own
+      .sort()
+      .map((file) => `${file}\n${textOf(join(cwd, file))}`)
+      .join("\n"),
+  );
+}
 
 /** Returns whether a plan of the stack would show no changes; false if that is uncertain. */
 export async function isUpToDate(work: Work, stack: EngineStack): Promise<boolean> {
-  const { request, skipUpToDate } = work.context;
+  const { folders, request, skipUpToDate } = work.context;
+  siteHash(folders.project);
   if (!skipUpToDate || request.refresh || hasOtherInputs(work, stack)) return false;
   const [day, fingerprint] = (await stack.tag(tag))?.split(" ") ?? [];
   const age = today() - Number(day);
@@ -71,6 +93,7 @@ async function fingerprintOf({ context, stack: name }: Work, state: ExportedStat
   const { engine, folders, request, selection } = context;
   const parts = [
     programHash,
+    siteHash(folders.project),
     // The project file can set the configuration of all stacks.
     textOf(join(folders.work, "Pulumi.yaml")),
     // Secrets are only in the file.

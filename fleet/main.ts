@@ -1,6 +1,7 @@
 import { enableCompileCache } from "node:module";
 import { orrery } from "../config/command-name.ts";
 import { ConfigError } from "../config/problems.ts";
+import { SetupError } from "../tools/setup/run-quietly.js";
 import {
   type CommandRequest,
   commandIn,
@@ -12,6 +13,8 @@ import {
 import { commandHelp, exitCodes, parseCall } from "./command.ts";
 import { commandTable } from "./command-table.ts";
 import type { RunOptions } from "./commands/context.ts";
+import { projectFolder } from "./folders.ts";
+import { installTools } from "./install-tools.ts";
 import type { FleetOutcome } from "./outcome.ts";
 
 // Caches compiled code between runs. Only affects modules that are loaded later, which is most of the program.
@@ -26,10 +29,14 @@ async function main(argv: string[]): Promise<number> {
     if (name && entry) {
       const command = (await entry.load()).default;
       const call = parseCall(name, command, argv);
-      return call ? await command.run(call) : help(commandHelp(name, entry.summary, command));
+      if (!call) return help(commandHelp(name, entry.summary, command));
+      const { lab, folder } = call.options as { lab?: boolean; folder?: string };
+      if (command.needsTools !== false) await installTools({ lab, folder });
+      return await command.run(call);
     }
     const request = parseArguments(argv, commandTable);
     if (!request) return help(helpText(commandTable));
+    await installTools({ folder: request.folder, lab: request.verb === "render" || request.lab });
     return request.verb === "render" ? await performRender(request) : await perform(request);
   } catch (error) {
     return report(error, name);
@@ -69,7 +76,6 @@ async function run(
 }
 
 async function performRender(request: RenderRequest): Promise<number> {
-  const { projectFolder } = await import("./folders.ts");
   const { renderedText, renderStack } = await import("./commands/render.ts");
   const rendered = renderStack(request, projectFolder(request));
   process.stdout.write(`${request.json ? JSON.stringify(rendered, undefined, 2) : renderedText(rendered)}\n`);
@@ -80,6 +86,10 @@ function report(error: unknown, command?: string): number {
   if (error instanceof UsageError) {
     process.stderr.write(`error: ${error.message}\nsee ${orrery(command ? `${command} --help` : "--help")}\n`);
     return exitCodes.wrong;
+  }
+  if (error instanceof SetupError) {
+    process.stderr.write(`set-up: ${error.message}\n`);
+    return error.message === "interrupted" ? 130 : exitCodes.failed;
   }
   if (error instanceof ConfigError) {
     process.stderr.write(`error: ${error.message}\nnothing was started\n`);

@@ -8,6 +8,7 @@ import {
   renameSync,
   rmSync,
   symlinkSync,
+  unlinkSync,
   writeFileSync,
 } from "node:fs";
 import { dirname, join } from "node:path";
@@ -16,6 +17,8 @@ import { chartsFolder } from "../catalogue/charts/archive.ts";
 import { patchFilesIn, stackFileName, stackFilesIn } from "../config/load.ts";
 import { imagesFolder } from "../io/checksums.ts";
 import { writeAtomically } from "../io/write-atomically.ts";
+import { isCompiled } from "../tools/setup/places.js";
+import { entryOf } from "./entry.ts";
 import type { Folders } from "./folders.ts";
 
 /** Top-level keys that the engine writes into a stack file. */
@@ -47,7 +50,11 @@ export function copyStackFiles(folders: Folders, lab: boolean, source = folders.
   const [projectFile = ""] = [folders.project, program].map((folder) => join(folder, "Pulumi.yaml")).filter(existsSync);
   writeAtomically(join(folders.work, "Pulumi.yaml"), readFileSync(projectFile, "utf8"), 0o600);
   // The project file refers to the program, and commands refer to files and output folders of the project.
-  for (const name of ["index.ts", "components"]) link(join(folders.work, name), join(program, name));
+  link(join(folders.work, "index.ts"), entryOf(folders.project) ?? join(program, "index.ts"));
+  const components = join(folders.work, "components");
+  if (!isCompiled) link(components, join(program, "components"));
+  // A project that has moved to the package still has this link. The program writes the files of its commands there.
+  else if (lstatSync(components, { throwIfNoEntry: false })?.isSymbolicLink()) unlinkSync(components);
   link(join(folders.work, ".orrery"), folders.root);
   // The lab's charts are not real, so they stay in the working directory.
   if (lab) return;

@@ -1,6 +1,16 @@
 import type * as pulumi from "@pulumi/pulumi";
 import type { StackFiles } from "../config/load.ts";
 
+/** Returns inputs of a resource to add or replace and changes to ignore, or undefined to leave it unchanged. */
+export type Transform = (resource: {
+  /** Type of the resource, such as `proxmoxve:index/vmLegacy:VmLegacy`. */
+  type: string;
+  /** Name of the resource in the stack, which `pulumi preview` shows. */
+  name: string;
+  stack: string;
+  props: Readonly<pulumi.Inputs>;
+}) => { props?: pulumi.Inputs; ignoreChanges?: string[] } | undefined;
+
 export type Outputs = Record<string, pulumi.Input<unknown>>;
 
 export interface Purpose {

@@ -1,27 +1,38 @@
 import { readdirSync } from "node:fs";
 import { createRequire } from "node:module";
-import { basename, join } from "node:path";
+import { basename, extname, join } from "node:path";
 import { type Addon, deployments, isAddon } from "../addon.ts";
+import { addonFiles } from "../addon-folder.ts";
 import { valueKeysOf } from "../charts/value-keys.ts";
 
 const require = createRequire(import.meta.url);
 
-let entries: readonly Addon[] | undefined;
+let builtIn: readonly Addon[] | undefined;
+let all: { files: readonly string[]; entries: readonly Addon[] } | undefined;
 
 /**
- * Returns all add-ons, sorted by name. Each file in this folder, except this one, is an add-on. Loads the files on the
- * first call, with `require` so that callers stay synchronous.
+ * Returns all add-ons, sorted by name. Each file in this folder, except this one, is an add-on, and so is each
+ * file in the project's folder `addons`, which replaces an entry of the same name. Loads the files on the first call,
+ * with `require` so that callers stay synchronous.
  * @throws Error that names a file which is not an add-on
  */
 export function catalogue(): readonly Addon[] {
-  entries ??= readdirSync(import.meta.dirname)
-    .filter((file) => file.endsWith(".ts") && file !== "index.ts")
-    .map((file) => withDefaults(loadEntry(join(import.meta.dirname, file))))
-    .sort((a, b) => (a.name < b.name ? -1 : 1));
-  return entries;
+  // The package has the compiled files.
+  const extension = extname(import.meta.filename);
+  builtIn ??= readdirSync(import.meta.dirname)
+    .filter((file) => file.endsWith(extension) && file !== `index${extension}`)
+    .map((file) => withDefaults(loadEntry(join(import.meta.dirname, file))));
+  const files = addonFiles();
+  if (all?.files !== files) {
+    // The known values belong to the charts of the catalogue.
+    const own = files.map((file) => withDefaults({ valueKeys: undefined, ...loadEntry(file) }));
+    const byName = new Map([...builtIn, ...own].map((addon) => [addon.name, addon]));
+    all = { files, entries: [...byName.values()].sort((a, b) => (a.name < b.name ? -1 : 1)) };
+  }
+  return all.entries;
 }
 
-function withDefaults(addon: Addon): Addon {
+export function withDefaults(addon: Addon): Addon {
   const { name, beforeNetwork, needs = () => [] } = addon;
   return {
     valueKeys: valueKeysOf(name),
@@ -37,7 +48,11 @@ function withDefaults(addon: Addon): Addon {
 export function loadEntry(path: string): Addon {
   const addon = defaultExport(path);
   if (!isAddon(addon)) throw new Error(`${path} must have a default export created with defineAddon`);
-  return { ...addon, name: basename(path, ".ts") };
+  const name = basename(path, extname(path));
+  if (!/^[a-z]([a-z0-9-]{0,51}[a-z0-9])?$/.test(name)) {
+    throw new Error(`${path}: the name of an add-on must have up to 53 lower-case letters, digits and hyphens`);
+  }
+  return { ...addon, name };
 }
 
 /** Adds the file name to errors: Node.js only shows it in the stack trace. */

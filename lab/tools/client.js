@@ -5,7 +5,7 @@
 import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
+import { isCompiled, siteFolder } from "../../tools/setup/places.js";
 import { isOffline, realTalosctl } from "./offline.js";
 
 /** @typedef {import("./tool.ts").ToolResult} ToolResult */
@@ -22,9 +22,12 @@ function run() {
     const real = realTalosctl(process.env);
     return "file" in real ? replaceBy(real.file, args) : failed(127, real.problem);
   }
-  const folder = process.env.ORRERY_LAB_FOLDER ?? fileURLToPath(new URL("../../.orrery/lab", import.meta.url));
+  const folder = process.env.ORRERY_LAB_FOLDER ?? join(siteFolder() ?? ".", ".orrery", "lab");
   if (!existsSync(join(folder, "world.json"))) {
-    return failed(125, `${tool}: no lab in ${folder}; deploy one with "npm start"\n`);
+    return failed(
+      125,
+      `${tool}: no lab in ${folder}; deploy one with "${isCompiled ? "npx orrery start" : "npm start"}"\n`,
+    );
   }
   return process.features.typescript ? openFolder(folder) : runAgain();
 }
@@ -51,7 +54,11 @@ async function openFolder(folder) {
 async function runAgain() {
   const { oldestNode, planNode } = await import("../../tools/setup/node.js");
   const { file, task } = planNode(process.versions.node, process.env);
-  if (task) return failed(125, `${tool}: Node.js ${oldestNode} or newer is needed; run npm run setup\n`);
+  if (task)
+    return failed(
+      125,
+      `${tool}: Node.js ${oldestNode} or newer is needed; run ${isCompiled ? "npx orrery setup" : "npm run setup"}\n`,
+    );
   // Enables TypeScript if it is disabled by default; without the flag, this would repeat endlessly.
   return replaceBy(file, ["--experimental-strip-types", ...process.argv.slice(1)]);
 }

@@ -1,4 +1,4 @@
-import { statSync } from "node:fs";
+import { readFileSync, statSync } from "node:fs";
 import path from "node:path";
 import { npmCommand } from "./npm.js";
 import { runQuietly } from "./run-quietly.js";
@@ -6,7 +6,7 @@ import { runQuietly } from "./run-quietly.js";
 /** @import { Task } from "./progress.js" */
 
 /**
- * Installs the npm packages if they are missing or older than the lock file.
+ * Installs the npm packages if they are missing or differ from the lock file.
  * @param {string} folder of the project
  * @param {NodeJS.ProcessEnv} env
  * @returns {Task | undefined} undefined if they are up to date
@@ -15,6 +15,7 @@ export function dependenciesTask(folder, env) {
   // npm writes its own copy of the lock file last, so an interrupted installation has none.
   const installed = modified(path.join(folder, "node_modules", ".package-lock.json"));
   if (installed !== undefined && installed >= (modified(path.join(folder, "package-lock.json")) ?? 0)) return undefined;
+  if (installed !== undefined && hasLockedVersions(folder)) return undefined;
   return {
     title: "npm packages",
     async run(report, signal) {
@@ -24,6 +25,24 @@ export function dependenciesTask(folder, env) {
       await runQuietly(npm.file, args, { cwd: folder, env, signal, what: "npm ci" });
     },
   };
+}
+
+/**
+ * Returns whether the installed packages are those of the lock file, which Git also touches without changing a version.
+ * @param {string} folder
+ */
+function hasLockedVersions(folder) {
+  try {
+    const [locked, installed] = ["package-lock.json", "node_modules/.package-lock.json"].map(
+      (file) => JSON.parse(readFileSync(path.join(folder, file), "utf8")).packages,
+    );
+    return Object.keys({ ...locked, ...installed }).every(
+      (name) =>
+        name === "" || (name in installed ? installed[name].version === locked[name].version : locked[name].optional),
+    );
+  } catch {
+    return false;
+  }
 }
 
 /** @param {string} file */

@@ -1,10 +1,25 @@
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import os from "node:os";
 import path from "node:path";
 import { fileURLToPath } from "node:url";
 
-/** Folder of the project. */
+/** Folder of Orrery's code: its repository, or `dist` of the installed package. */
 export const projectFolder = path.resolve(path.dirname(fileURLToPath(import.meta.url)), "../..");
+
+/** Whether this is the compiled package, which has no sources and no `node_modules` of its own. */
+export const isCompiled = existsSync(path.join(projectFolder, "fleet", "main.js"));
+
+/**
+ * Returns the folder with the user's stack files: this repository or, for the package, the nearest folder with a
+ * `Pulumi.yaml`, which the Pulumi CLI would also use.
+ * @param {string} [from] folder in which the search begins
+ * @returns {string | undefined}
+ */
+export function siteFolder(from = process.cwd()) {
+  if (!isCompiled) return projectFolder;
+  if (existsSync(path.join(from, "Pulumi.yaml"))) return from;
+  return path.dirname(from) === from ? undefined : siteFolder(path.dirname(from));
+}
 
 /** Folder with the example's stack files, which tests and benchmarks use. */
 export const exampleFolder = path.join(projectFolder, "examples", "fleet");
@@ -64,7 +79,7 @@ export function pinnedNode() {
  */
 export function pinnedPulumi() {
   const manifest = JSON.parse(readFileSync(path.join(projectFolder, "package.json"), "utf8"));
-  return manifest.dependencies["@pulumi/pulumi"];
+  return manifest.peerDependencies["@pulumi/pulumi"];
 }
 
 /**

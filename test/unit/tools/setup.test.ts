@@ -79,11 +79,14 @@ describe("set-up", () => {
     const installed = () => path.join(folder, "node_modules", ".package-lock.json");
 
     it("are installed if they are missing or outdated", () => {
-      writeFileSync(lock(), "{}");
+      writeFileSync(lock(), '{"packages":{"node_modules/a":{"version":"1.0.0"}}}');
       assert.equal(dependenciesTask(folder, env)?.title, "npm packages");
       mkdirSync(path.dirname(installed()));
-      writeFileSync(installed(), "{}");
+      writeFileSync(installed(), '{"packages":{"node_modules/a":{"version":"1.0.0"}}}');
       assert.equal(dependenciesTask(folder, env), undefined);
+      utimesSync(lock(), new Date(), new Date(Date.now() + 60_000));
+      assert.equal(dependenciesTask(folder, env), undefined);
+      writeFileSync(lock(), '{"packages":{"node_modules/a":{"version":"2.0.0"}}}');
       utimesSync(lock(), new Date(), new Date(Date.now() + 60_000));
       assert.equal(dependenciesTask(folder, env)?.title, "npm packages");
     });

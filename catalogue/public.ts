@@ -1,0 +1,21 @@
+/** Exports of `orrery/addon`: everything that the file of an add-on needs. It does not load the providers. */
+export { z } from "zod";
+export type {
+  Addon,
+  Chart,
+  ClusterFacts,
+  ExpectedSecret,
+  KubernetesObject,
+  MachineRequirement,
+  Need,
+  NodePlan,
+  Platform,
+  PodSecurity,
+  Problem,
+  Values,
+  Workload,
+} from "./addon.ts";
+export { chartVersionFor, defineAddon, deployments, keptAnnotations, noSettings, secretPlaceholder } from "./addon.ts";
+export * from "./common-needs.ts";
+export * from "./placement.ts";
+export * from "./routes.ts";

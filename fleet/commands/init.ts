@@ -1,0 +1,71 @@
+import { existsSync, statSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { orrery } from "../../config/command-name.ts";
+import { stackFilesIn } from "../../config/load.ts";
+import { writeAtomically } from "../../io/write-atomically.ts";
+import { UsageError } from "../arguments.ts";
+import { defineCommand, exitCodes, type Option } from "../command.ts";
+import { type Answers, askAtTerminal, completeAnswers, questions } from "../init/answers.ts";
+
+const answerOptions = Object.fromEntries(
+  Object.entries(questions).map(([name, { description, value, suggest }]) => {
+    const fallback = suggest({});
+    return [
+      name,
+      { type: "string", value, description: fallback ? `${description} (default: ${fallback})` : description },
+    ];
+  }),
+) as Record<keyof Answers, Option & { type: "string" }>;
+
+export default defineCommand({
+  details:
+    "At a terminal, it asks for the values that you do not give as options. It never overwrites a file: in a folder with\nstack files, it only adds what is missing.",
+  needsTools: false,
+  options: {
+    name: { type: "string", value: "name", description: "name of the Pulumi project (default: that of the folder)" },
+    ...answerOptions,
+    yes: { type: "boolean", short: "y", description: "use the defaults instead of asking" },
+    folder: { type: "string", value: "path", description: "folder of the project (default: the current one)" },
+  },
+  async run({ options: { name, yes, folder: place, ...given } }) {
+    const { amendedFiles, projectFiles, stackFilesFor } = await import("../init/new-site.ts");
+    const folder = resolve(place ?? ".");
+    if (existsSync(folder) && !statSync(folder).isDirectory())
+      throw new UsageError(`--folder ${place} is not a folder`);
+    const [existing] = existsSync(folder) ? stackFilesIn(folder) : [];
+    const [unused] = Object.entries(given).find(([, value]) => value !== undefined) ?? [];
+    if (existing && unused)
+      throw new UsageError(`--${unused} has no effect, because ${existing} exists; edit the stack files`);
+    if (name !== undefined && existsSync(join(folder, "Pulumi.yaml")))
+      throw new UsageError("--name has no effect, because Pulumi.yaml exists");
+    const files = projectFiles(folder, name, existing !== undefined);
+    const amended = amendedFiles(folder);
+    const asks = process.stdin.isTTY && !yes;
+    const answers = existing ? undefined : await (asks ? askAtTerminal(given) : completeAnswers(given));
+    Object.assign(files, answers && stackFilesFor(answers));
+
+    const lines = Object.entries({ ...files, ...amended }).map(([file, text]) => {
+      const exists = existsSync(join(folder, file));
+      if (exists && !(file in amended)) return `kept     ${file}`;
+      writeAtomically(join(folder, file), text);
+      return `${exists ? "changed" : "created"}  ${file}`;
+    });
+    process.stdout.write(`${[...lines, ...(answers ? nextSteps(answers) : [])].join("\n")}\n`);
+    return exitCodes.ok;
+  },
+});
+
+function nextSteps({ cluster }: Answers): string[] {
+  return [
+    "",
+    "Try it in the lab, a simulated data center:",
+    `  ${orrery("start")}`,
+    "",
+    "Deploy it on your hosts (node_modules/orrery/docs/first-cluster.md describes the token and the network):",
+    "  export PROXMOX_VE_ENDPOINT=https://<host>:8006 PROXMOX_VE_API_TOKEN='<user>!<token>=<secret>'",
+    `  ${orrery("setup")}`,
+    "  pulumi login",
+    "  pulumi stack init shared && pulumi up -s shared",
+    `  pulumi stack init ${cluster} && pulumi up -s ${cluster}`,
+  ];
+}

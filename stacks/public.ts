@@ -1,0 +1,20 @@
+/** Exports of the package `orrery`. */
+export * from "../catalogue/public.ts";
+export { DownstreamClusters, type DownstreamClustersArgs } from "../components/downstream-clusters.ts";
+export { Network, type NetworkArgs } from "../components/network.ts";
+export { PlatformAddons, type PlatformAddonsArgs } from "../components/platform-addons.ts";
+export { writeStoredCommands } from "../components/stored-commands.ts";
+export { TalosCluster, type TalosClusterArgs } from "../components/talos-cluster.ts";
+export { TalosImage, type TalosImageArgs } from "../components/talos-image.ts";
+export {
+  type ClusterConfig,
+  ConfigError,
+  clusterSchema,
+  readStackFiles,
+  type SharedConfig,
+  type StackFiles,
+  sharedSchema,
+} from "../config/index.ts";
+export type { Outputs, Transform } from "./options.ts";
+export { type ClusterPlan, planCluster } from "./plan/plan.ts";
+export { program, type SiteOptions } from "./site-program.ts";

@@ -1,0 +1,126 @@
+import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { pathToFileURL } from "node:url";
+import { projectFolder } from "../../../tools/setup/places.js";
+import { TestSite } from "../support/site.ts";
+
+/** The environment of a user's shell, without the variables of `npm test`. */
+const env = Object.fromEntries(
+  Object.entries(process.env).filter(
+    ([name]) => !/^(npm_(?!config_(registry|cache))|INIT_CWD|NODE_COMPILE_CACHE)/.test(name),
+  ),
+);
+
+function run(cwd: string, line: string | string[]): string {
+  const [file = "", ...args] = typeof line === "string" ? line.split(" ") : line;
+  const { status, stdout, stderr } = spawnSync(file, args, { cwd, env, encoding: "utf8" });
+  assert.equal(status, 0, `${line} failed:\n${stdout}\n${stderr}`);
+  return stdout;
+}
+
+const orrery = (cwd: string, line: string) => run(cwd, `npx --no-install orrery ${line}`);
+const results = (cwd: string, line: string) =>
+  JSON.parse(orrery(cwd, `${line} --lab --json`)).stacks.map(({ stack, result }) => `${stack} ${result}`);
+
+describe("the installed package", function () {
+  this.timeout(900_000);
+  let root: string;
+  const site = (name: string) => join(root, name);
+
+  function install(name: string, spec: string): string {
+    mkdirSync(site(name));
+    writeFileSync(join(site(name), "package.json"), "{}");
+    run(site(name), ["npm", "install", "--prefer-offline", "--no-audit", "--no-fund", spec]);
+    return site(name);
+  }
+
+  before(() => {
+    root = mkdtempSync(join(tmpdir(), "orrery-package-"));
+  });
+  after(() => rmSync(root, { recursive: true, force: true }));
+
+  describe("from a tarball", () => {
+    let folder: string;
+    before(() => {
+      const tarball = run(projectFolder, ["npm", "pack", "--silent", "--pack-destination", root]).trim();
+      rmSync(join(projectFolder, "dist"), { recursive: true });
+      folder = install("home lab", join(root, tarball));
+    });
+
+    it("has a valid tree of dependencies, and help without tools", () => {
+      run(folder, "npm ls --all");
+      const tools = join(root, "tools");
+      const help = run(folder, ["env", `ORRERY_TOOLS=${tools}`, "npx", "--no-install", "orrery", "up", "--help"]);
+      assert.match(help, /^ {2}npx orrery <command>/m);
+      assert.equal(existsSync(tools), false);
+    });
+
+    it("deploys a cluster with own add-ons and a transform", () => {
+      orrery(folder, "init --hosts a,b --cluster home --network 192.168.4.0/24");
+      run(folder, "git init --quiet");
+      cpSync(join(projectFolder, "examples", "site"), folder, { recursive: true });
+      const file = join(folder, "Pulumi.home.yaml");
+      writeFileSync(file, `${readFileSync(file, "utf8")}      podinfo: { settings: { message: hello } }\n`);
+
+      assert.match(orrery(folder, "start"), /npx orrery preview home --lab/);
+      const kubectl = "node_modules/orrery/dist/lab/bin/kubectl --kubeconfig .orrery/lab/home.kubeconfig";
+      assert.equal(run(folder, `${kubectl} get nodes`).match(/ Ready /g)?.length, 3);
+      assert.match(run(folder, `${kubectl} get pods -n podinfo`), /podinfo.* Running/);
+      const state = readFileSync(join(folder, ".orrery/lab/state/.pulumi/stacks/home-lab/home.json"), "utf8");
+      assert.match(state, /"keyboardLayout": ?"de"/);
+      assert.deepEqual(results(join(folder, "addons"), "preview --refresh"), ["shared unchanged", "home unchanged"]);
+      assert.deepEqual(run(folder, "git ls-files --others --exclude-standard").trim().split("\n"), [
+        ...[".gitignore", "Pulumi.home.yaml", "Pulumi.shared.yaml", "Pulumi.yaml"],
+        ...["addons/podinfo.ts", "index.ts", "package-lock.json", "package.json"],
+      ]);
+    });
+
+    it("has types for a site's code", () => {
+      const wrong =
+        'import { program, TalosCluster } from "orrery";\nprogram({ folder: 1 });\nnew TalosCluster("a", {});\n';
+      writeFileSync(join(folder, "wrong.ts"), wrong);
+      const tsc = [join(projectFolder, "node_modules/typescript/bin/tsc"), "--noEmit", "--strict", "--skipLibCheck"];
+      const args = [...tsc, "--module", "nodenext", "--types", "node", "index.ts", "addons/podinfo.ts", "wrong.ts"];
+      const { stdout } = spawnSync(process.execPath, args, { cwd: folder, encoding: "utf8" });
+      assert.deepEqual(stdout.match(/^[^ (]+\(\d+/gm), ["wrong.ts(2", "wrong.ts(3"], stdout);
+    });
+
+    it("takes over the stacks of a fork without a change", async () => {
+      const fork = new TestSite(["shared", "luna"]);
+      try {
+        await fork.succeed("up luna");
+        for (const name of ["node_modules", "package.json"]) renameSync(join(folder, name), join(fork.folder, name));
+        rmSync(join(fork.folder, "Pulumi.yaml"));
+        orrery(fork.folder, "init");
+        assert.deepEqual(results(fork.folder, "preview"), ["shared unchanged", "luna unchanged"]);
+
+        // Another timeout updates the stored command, which then runs.
+        const mark = fork.mark();
+        fork.edit("luna", (config) => Object.assign(config, { rollout: { healthTimeoutSeconds: 600 } }));
+        assert.deepEqual(results(fork.folder, "up luna"), ["shared unchanged", "luna changed"]);
+        assert.equal(fork.recordsSince(mark, "command.update").length, 1);
+      } finally {
+        fork.remove();
+      }
+    });
+  });
+
+  it("deploys a cluster after an installation from Git", () => {
+    const repository = site("repository");
+    const files = run(projectFolder, "git ls-files --cached --others --exclude-standard").trim().split("\n");
+    for (const file of files.filter((each) => existsSync(join(projectFolder, each)))) {
+      cpSync(join(projectFolder, file), join(repository, file));
+    }
+    const git = "git -c user.name=Test -c user.email=test@example.net";
+    for (const line of ["init --quiet", "add --all", "commit --quiet --message copy"])
+      run(repository, `${git} ${line}`);
+
+    const folder = install("clusters", `git+${pathToFileURL(repository)}`);
+    orrery(folder, "init");
+    assert.deepEqual(results(folder, "start"), ["shared changed", "luna changed"]);
+    assert.match(orrery(folder, "status --lab"), /lunawk03/);
+  });
+});

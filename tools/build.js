@@ -1,0 +1,41 @@
+#!/usr/bin/env node
+/**
+ * Compiles the package to `dist`, because Node.js does not run TypeScript in `node_modules`. npm runs it before it packs
+ * Orrery, and when it installs Orrery from Git. `dist` has the same tree as the sources.
+ */
+import { spawnSync } from "node:child_process";
+import { chmodSync, cpSync, existsSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { createRequire } from "node:module";
+import path from "node:path";
+import { projectFolder } from "./setup/places.js";
+
+const { npm_command: command = "", npm_config_local_prefix: installedFolder } = process.env;
+
+// npm also runs `prepare` after it has installed this repository's packages. The repository runs from its sources.
+if (!(["install", "ci"].includes(command) && installedFolder === projectFolder && !existsSync(inProject("dist"))))
+  build();
+
+function build() {
+  const dist = inProject("dist");
+  rmSync(dist, { recursive: true, force: true });
+  const tsc = createRequire(import.meta.url).resolve("typescript/bin/tsc");
+  const { status } = spawnSync(process.execPath, [tsc, "-p", inProject("tsconfig.build.json")], { stdio: "inherit" });
+  if (status !== 0) process.exit(1);
+
+  // Data, shell scripts and the Go modules that pin tools.
+  const isCopied = (/** @type {string} */ file) => statSync(file).isDirectory() || !/\.[jt]s$/.test(file);
+  const { include } = JSON.parse(readFileSync(inProject("tsconfig.build.json"), "utf8"));
+  for (const name of [...include, "tools/pinned", ".nvmrc", "Pulumi.yaml"].filter((each) =>
+    existsSync(inProject(each)),
+  )) {
+    cpSync(inProject(name), path.join(dist, name), { recursive: true, filter: isCopied });
+  }
+  const { type, version, dependencies, peerDependencies } = JSON.parse(readFileSync(inProject("package.json"), "utf8"));
+  writeFileSync(path.join(dist, "package.json"), JSON.stringify({ type, version, dependencies, peerDependencies }));
+  chmodSync(path.join(dist, "tools", "orrery.js"), 0o755);
+}
+
+/** @param {string} name */
+function inProject(name) {
+  return path.join(projectFolder, name);
+}

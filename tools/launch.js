@@ -1,0 +1,56 @@
+/** Written in plain JavaScript for Node.js 20 or newer without dependencies, because it runs before anything is installed. */
+import { spawn } from "node:child_process";
+import { constants } from "node:os";
+import path from "node:path";
+import { nodeFlags } from "./node-flags.js";
+import { setUpNode, setUpTools } from "./setup/index.js";
+import { projectFolder } from "./setup/places.js";
+import { SetupError } from "./setup/run-quietly.js";
+
+/**
+ * Runs a file of Orrery with the supported Node.js, which is installed first if it is missing.
+ * @param {string} entry relative to Orrery's folder
+ * @param {string[]} args
+ * @param {string[]} [stackFolders] folders whose tools are installed; without them, the file installs its own
+ * @param {boolean} [forLab] whether the file never connects to real nodes
+ */
+export async function launch(entry, args, stackFolders, forLab = true) {
+  const stopped = new AbortController();
+  const stop = () => stopped.abort();
+  process.on("SIGINT", stop).on("SIGTERM", stop);
+  try {
+    const { node, env } = await setUpNode(process.env, stopped.signal);
+    const withTools = stackFolders ? await setUpTools(env, stopped.signal, stackFolders, forLab) : env;
+    run(node, path.resolve(projectFolder, entry), args, withTools);
+  } catch (error) {
+    if (!(error instanceof SetupError)) throw error;
+    console.error(stopped.signal.aborted ? "set-up: interrupted" : `set-up: ${error.message}`);
+    process.exitCode = stopped.signal.aborted ? 130 : 1;
+  } finally {
+    process.off("SIGINT", stop).off("SIGTERM", stop);
+  }
+}
+
+/**
+ * @param {string} node
+ * @param {string} file
+ * @param {string[]} rest
+ * @param {NodeJS.ProcessEnv} env
+ */
+function run(node, file, rest, env) {
+  // Long-running tools such as Mocha are slower with a small young generation.
+  const flags = path.relative(projectFolder, file).startsWith("node_modules")
+    ? nodeFlags.filter((flag) => !flag.startsWith("--max-semi-space"))
+    : nodeFlags;
+  const child = spawn(node, [...flags, file, ...rest], { stdio: "inherit", env });
+  // A terminal also sends Ctrl-C to the child process; this process waits until it has cleaned up.
+  process.on("SIGINT", () => {});
+  for (const signal of /** @type {const} */ (["SIGTERM", "SIGHUP"])) process.on(signal, () => child.kill(signal));
+  child.on("error", (error) => {
+    console.error(`${node}: ${error.message}`);
+    process.exitCode = 1;
+  });
+  child.on("close", (code, signal) => {
+    process.exitCode = code ?? 128 + (signal ? constants.signals[signal] : 0);
+  });
+}
