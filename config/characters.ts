@@ -19,6 +19,9 @@ const names: Record<string, string> = {
 /** Matches invisible characters, and those that look like others. */
 export const oddCharacters = new RegExp(`[${Object.keys(names).join("")}]`, "g");
 
+/** Japanese, Persian and other scripts need these characters. Schemas still refuse them in names. */
+const otherScript = /[^\P{L}\p{Script=Latin}]/u;
+
 const quoted = /^[\u201c\u201d\u201e\u2018\u2019](.*?)[\u201c\u201d\u2018\u2019]?$/;
 
 /** Returns `a no-break space (U+00A0)`. */
@@ -56,7 +59,7 @@ function cleanText(text: string, path: PropertyKey[]): { value: string; problems
   // Longer texts, such as manifests, can contain them intentionally.
   if (text.includes("\n")) return { value: text, problems: [] };
   const at = { path: pathOf(path), value: text };
-  const [odd] = text.match(oddCharacters) ?? [];
+  const [odd] = (!otherScript.test(text) && text.match(oddCharacters)) || [];
   if (odd) {
     const value = text.replace(oddCharacters, (character) => (/\s/.test(character) ? " " : "")).trim();
     const hint = "type it again; it was probably copied from a web page";

@@ -3,6 +3,7 @@ import { dirname, join } from "node:path";
 import { checkCluster, checkShared, clusterKey, namespace, sharedKey } from "./check-value.ts";
 import { type ClusterConfig, clusterSchema } from "./cluster.ts";
 import { isObject } from "./is-object.ts";
+import { limits } from "./limits.ts";
 import { largestPatch, type PatchReader, tooLarge } from "./patch-sources.ts";
 import type { Problem } from "./problems.ts";
 import { isPlainSecret } from "./secret-text.ts";
@@ -48,6 +49,8 @@ const unreadable: Record<string, string> = {
 
 function readText(path: string): { text?: string; problem?: string } {
   try {
+    const { size } = statSync(path);
+    if (size > limits.fileBytes) return { problem: `has ${size} bytes; a stack file can have ${limits.fileBytes}` };
     const text = new TextDecoder("utf-8", { fatal: true }).decode(readFileSync(path));
     if (/\r(?!\n)/.test(text)) return { problem: "has line endings that YAML does not support; save it with LF" };
     return text.includes("\0") ? { problem: notUtf8 } : { text };

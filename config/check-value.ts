@@ -11,6 +11,7 @@ import { plainSecretProblems } from "./plain-secrets.ts";
 import { locate, type Problem, pathOf, problemIf } from "./problems.ts";
 import { type SharedConfig, sharedSchema } from "./shared.ts";
 import { sharedProblems } from "./shared-rules.ts";
+import { withUsualSpellings } from "./spellings.ts";
 import { indexedPart, withWrittenIndexes } from "./valid-part.ts";
 import { clusterName } from "./values.ts";
 
@@ -70,7 +71,8 @@ function check<S extends z.ZodType>(
   written: Written,
   other: { key: string; shape: object },
 ): Checked<z.output<S>> {
-  const { value, problems } = withoutOddCharacters(found);
+  const { value: cleaned, problems } = withoutOddCharacters(found);
+  const value = withUsualSpellings(cleaned, written);
   problems.push(...secretsIn(value, []), ...plainSecretProblems(value), ...placeholderProblems(value));
   problems.push(...numberProblems(schema, value, written));
   const result = schema.safeParse(value);

@@ -5,7 +5,7 @@ import { type Problem, pathOf } from "./problems.ts";
 /** Talos, charts and add-ons can have templates of their own. */
 const freeText = /atches|annotations|addons/;
 
-const placeholder = /\$\{(?!\s*secrets?\s*[:.])[^}]*\}|\{\{.*\}\}|<%.*%>|^<[\w .-]+>$/;
+const placeholder = /\$\{(?!\s*secrets?\s*[:.])[^}]{0,200}\}|\{\{.{0,200}\}\}|<%.{0,200}%>|^<[\w .-]+>$/;
 
 export function placeholderProblems(value: unknown): Problem[] {
   return leavesOf(value).flatMap(({ leaf, path }) => {

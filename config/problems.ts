@@ -1,4 +1,5 @@
-import { isSecretName, redacted } from "./secret-text.ts";
+import { printable } from "./printable.ts";
+import { canContainSecret, redacted } from "./secret-text.ts";
 
 export interface Problem {
   /** Path in the object, such as `workers.gpu.suffixes[1]`. Empty for the object itself or the whole file. */
@@ -32,14 +33,16 @@ export class ConfigError extends Error {
 
 /** Formats a problem as one line: file, path, message, and in brackets the value, allowed values and a hint. */
 export function describe(problem: Problem): string {
-  const isSecret = isSecretName(problem.path.match(/[\w-]+$/)?.[0] ?? "");
+  const isSecret = canContainSecret(problem.path.match(/[\w-]+$/)?.[0] ?? "");
   const facts = [
     "value" in problem && !isSecret ? `found ${problem.written ?? show(problem.value)}` : undefined,
     problem.allowed ? `expected ${problem.allowed}` : undefined,
   ].filter((fact) => fact !== undefined);
-  const details = [facts.join(", "), problem.hint ?? ""].filter((detail) => detail !== "").join("; ");
+  const found = problem.written ?? (typeof problem.value === "object" ? "" : String(problem.value ?? ""));
+  const hint = isSecret && found.length > 3 ? problem.hint?.replaceAll(found, "[secret]") : problem.hint;
+  const details = [facts.join(", "), hint ?? ""].filter((detail) => detail !== "").join("; ");
   const place = [problem.file, problem.path].filter(Boolean).join(": ");
-  return `${place ? `${place}: ` : ""}${problem.message}${details ? ` (${details})` : ""}`;
+  return printable(`${place ? `${place}: ` : ""}${problem.message}${details ? ` (${details})` : ""}`);
 }
 
 /** Returns the problem as a list, which is empty if the condition is false. */
@@ -90,5 +93,5 @@ function show(value: unknown): string {
 }
 
 function withoutSecrets(key: string, value: unknown): unknown {
-  return typeof value === "string" && isSecretName(key) ? "[secret]" : value;
+  return typeof value === "string" && canContainSecret(key) ? "[secret]" : value;
 }

@@ -15,12 +15,16 @@ const secretForms = [
   /![\w.-]+=[0-9a-f]{8}-[0-9a-f-]{27}/i,
 ];
 
-const userInUrl = /([a-z][a-z0-9+.-]{0,30}:\/\/[^\s/:@]*):[^\s/@]+@/gi;
+const userInUrl = /(:\/\/[^\s/:@]*):[^\s/@]+@/gi;
 const userWithoutScheme = /(^|[\s"'])([\w.-]+):[^\s/@"']+@(?!sha\d+:)/g;
 const tokenOfProxmox = /(![\w.-]+=)[^\s"']+/g;
 const parameterInUrl = /([?&](?:token|password|secret|key|apikey|access_token)=)[^&\s]+/gi;
-const assignments = /^[ \t-]*["']?([\w.-]+)["']?[ \t]*[:=][ \t]*["']?([^\s"'#].*?)["']?$/gm;
-const secretObject = /^\s*kind: Secret$[\s\S]*^\s*(string)?[dD]ata:\s*(\{|$)/m;
+const assignments = /^[ \t-]*["']?([\w.][\w.-]*)["']?[ \t]*[:=][ \t]*["']?([^\s"'#].*?)["']?$/gm;
+const secretKind = /^[ \t]*kind: Secret$/m;
+const secretData = /^[ \t]*(string)?[dD]ata:[ \t]*(\{|$)/m;
+
+/** Keys beside those for secrets, into which users paste a secret by mistake. */
+const credentialNames = /token|secret$|secret[-_]?(id|key)|access[-_]?key|(client|role)[-_]?id|credentials?$/i;
 
 /** Removes passwords and tokens from a text, so that a message can contain it. */
 export function redacted(text: string): string {
@@ -42,13 +46,19 @@ export function isPlainSecret(key: string, value: string): boolean {
     (isSecretName(key) && isLiteral(text)) ||
     lines.some(([, name = "", assigned = ""]) => isSecretName(name) && isLiteral(assigned)) ||
     // Values of a Secret are in base64, and its keys can have any name.
-    (text === value && secretObject.test(text))
+    (text === value && secretKind.test(text) && secretData.test(text.slice(text.search(secretKind))))
   );
 }
 
 /** Returns whether a key usually contains a secret, such as `password` and `apiToken`. */
 export function isSecretName(key: string): boolean {
-  return secretNames.test(key);
+  // Only the end decides, and the expression is slow for long texts.
+  return secretNames.test(key.slice(-64));
+}
+
+/** Returns whether messages must not contain the value of a key: `password`, and also `tokenId`. */
+export function canContainSecret(key: string): boolean {
+  return isSecretName(key) || credentialNames.test(key);
 }
 
 /**

@@ -1,6 +1,8 @@
 import { type Document, isMap, isScalar, type Node, parseAllDocuments, visit, type YAMLParseError } from "yaml";
 import { describeCharacter, oddCharacters } from "./characters.ts";
+import { exceededLimit, type Finding } from "./limits.ts";
 import type { Problem } from "./problems.ts";
+import { unreadableForPulumi } from "./pulumi-yaml.ts";
 
 interface YamlText {
   /** Undefined for an empty file or if there are problems. */
@@ -18,8 +20,13 @@ export function readYaml(text: string): YamlText {
     const hint = "resolve the conflict and remove the lines with <<<<<<<, ======= and >>>>>>>";
     return { ...nothing, problems: [{ path: placeOf(text, conflict.index), message: "is a merge conflict", hint }] };
   }
-  const [document, second] = parseAllDocuments(text, { merge: true, logLevel: "error" }) as Document.Parsed[];
+  // The library compares each key with all others.
+  const options = { merge: true, logLevel: "error", uniqueKeys: false } as const;
+  const [document, second] = parseAllDocuments(text, options) as Document.Parsed[];
   if (!document) return { ...nothing, problems: [] };
+  const placed = ({ offset, ...rest }: Finding): Problem => ({ path: placeOf(text, offset), ...rest });
+  const exceeded = exceededLimit(document);
+  if (exceeded) return { ...nothing, problems: [placed(exceeded)] };
   const problems = syntaxProblems(document, text);
   // A file of another tool is reported as such.
   const isOther = isMap(document.contents) && !document.has("config");
@@ -33,6 +40,8 @@ export function readYaml(text: string): YamlText {
   }
   if (problems.length === 0) problems.push(...aliasProblems(document, text));
   if (problems.length > 0) return { ...nothing, problems: withCharacters(problems, text) };
+  const unreadable = isOther ? undefined : unreadableForPulumi(document, text);
+  if (unreadable) return { ...nothing, problems: [placed(unreadable)] };
   try {
     const written = (path: readonly PropertyKey[]) => {
       const node = document.getIn(path, true);
@@ -96,24 +105,37 @@ function placeOf(text: string, position = 0): string {
 }
 
 /** Reports duplicate keys, unquoted tags, and the first other error, because it usually causes those after it. */
-function syntaxProblems({ errors, warnings }: Document.Parsed, text: string): Problem[] {
-  const duplicates = errors.filter(({ code }) => code === "DUPLICATE_KEY");
-  const [first] = errors.filter(({ code }) => code !== "DUPLICATE_KEY");
-  const tags = warnings.filter(({ code }) => code === "TAG_RESOLVE_FAILED");
+function syntaxProblems(document: Document.Parsed, text: string): Problem[] {
+  const tags = document.warnings.filter(({ code }) => code === "TAG_RESOLVE_FAILED");
   return [
-    ...[...duplicates, ...(first ? [first] : [])].map((error) => syntaxProblem(error, text)),
+    ...duplicateKeys(document, text),
+    ...document.errors.slice(0, 1).map((error) => syntaxProblem(error, text)),
     ...tags.map(({ pos }) => tagProblem(pos, text)),
   ];
+}
+
+function duplicateKeys(document: Document.Parsed, text: string): Problem[] {
+  const problems: Problem[] = [];
+  visit(document, {
+    Map(_key, { items }) {
+      const seen = new Set<string>();
+      for (const { key } of items) {
+        if (!isScalar(key) || !key.range) continue;
+        const name = String(key.source ?? key.value);
+        const message = `the key ${text.slice(key.range[0], key.range[1])} is set twice in the same object`;
+        if (seen.has(name))
+          problems.push({ path: placeOf(text, key.range[0]), message, hint: "remove one of the two" });
+        seen.add(name);
+      }
+    },
+  });
+  return problems;
 }
 
 function syntaxProblem({ code, message, pos: [start] }: YAMLParseError, text: string): Problem {
   const path = placeOf(text, start);
   const rest = text.slice(start).split("\n")[0] ?? "";
   switch (code) {
-    case "DUPLICATE_KEY": {
-      const [key] = rest.match(/^("[^"]*"|'[^']*'|[^:]+)/) ?? [];
-      return { path, message: `the key ${key} is set twice in the same object`, hint: "remove one of the two" };
-    }
     case "TAB_AS_INDENT":
       return { path, message: "is indented with a tab", allowed: "spaces" };
     case "BAD_SCALAR_START":

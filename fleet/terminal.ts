@@ -1,4 +1,5 @@
 import { createInterface } from "node:readline/promises";
+import { printable } from "../config/printable.ts";
 import { UsageError } from "./arguments.ts";
 import { exitCodes } from "./command.ts";
 import type { RunOptions } from "./commands/context.ts";
@@ -17,7 +18,7 @@ export interface Terminal {
 /** Connects a run to the terminal, or to the pipes, of this process. */
 export function openTerminal({ json, lab }: { json: boolean; lab: boolean }): Terminal {
   const isTerminal = process.stdout.isTTY && process.stdout.columns > 0 && !json;
-  const log = (line: string) => void (json ? process.stderr : process.stdout).write(`${line}\n`);
+  const log = (line: string) => void (json ? process.stderr : process.stdout).write(`${printable(line)}\n`);
   const screen = { notice: "", columns: () => process.stdout.columns };
   const notify = (text: string) => {
     if (isTerminal) screen.notice = text;

@@ -1,4 +1,5 @@
 import Table from "cli-table3";
+import { printable } from "../../config/printable.ts";
 import { renderFailure } from "../failure.ts";
 import { countChanges, describeChanges, type FleetOutcome, type StackOutcome } from "../outcome.ts";
 import { duration } from "../progress/format.ts";
@@ -12,7 +13,7 @@ export function renderOutcome(outcome: FleetOutcome, folder: string): string {
   if (outcome.state) parts.push(`state: ${shortPath(outcome.state, folder)}`);
   const next = nextSteps(outcome, folder);
   if (next.length > 0) parts.push(["next steps:", ...next.map((line) => `  ${line}`)].join("\n"));
-  return `${parts.filter((part) => part !== "").join("\n\n")}\n`;
+  return printable(`${parts.filter((part) => part !== "").join("\n\n")}\n`);
 }
 
 function renderStack(outcome: FleetOutcome, stack: StackOutcome, folder: string): string {

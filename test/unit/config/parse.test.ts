@@ -120,7 +120,7 @@ describe("parseCluster", () => {
       value: { rollout: null },
       says: ["rollout: must be keys and values (found null; set a value or remove the key)"],
     },
-    { value: { labels: { "a.b/c": 1 } }, says: ['labels["a.b/c"]: must be text (found 1; write it in quotes: "1")'] },
+    { value: { purpose: 1 }, says: ['purpose: must be text (found 1; write it in quotes: "1")'] },
     {
       value: { machine: { scheduleOnControlPlanes: "true" } },
       says: ['machine.scheduleOnControlPlanes: must be true or false (found "true"; write it without quotes)'],
@@ -372,8 +372,8 @@ describe("parseShared", () => {
       says: ['releases.stable.kubernetes: must be text (found 1.3; write a version such as "1.31.4")'],
     },
     {
-      value: release({ talos: "1.12.0" }),
-      says: ['releases.stable.talos: is not valid (found "1.12.0", expected a Talos version such as "v1.11.5")'],
+      value: release({ talos: "v1.12" }),
+      says: ['releases.stable.talos: is not valid (found "v1.12", expected a Talos version such as "v1.11.5")'],
     },
     {
       value: release({ customExtensions: [{ name: "frr", image: "example.net/frr:1" }], bgpSpeaker: "frr" }),

@@ -71,8 +71,8 @@ const cluster: [value: Record<string, unknown>, says: string][] = [
     'metal[0].installDisk.size: is not valid (found "=> 100GB", expected a size such as ">= 100GB")',
   ],
   [
-    { metal: [{ ...metal, extensions: ["intel-ucode"] }] },
-    'metal[0].extensions[0]: is not valid (found "intel-ucode", expected an official extension such as "siderolabs/crun")',
+    { metal: [{ ...metal, extensions: ["intel/ucode"] }] },
+    'metal[0].extensions[0]: is not valid (found "intel/ucode", expected an official extension such as "siderolabs/crun")',
   ],
   [
     { machine: { ntpServers: ["https://time.example.net"] } },
