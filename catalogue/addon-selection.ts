@@ -3,6 +3,7 @@ import { type ClusterConfig, either, type Problem, pathOf, suggestion } from "..
 import { problemsOf } from "../config/issues.ts";
 import { valueAt } from "../config/schema-tree.ts";
 import type { Addon, Delivery, Values } from "./addon.ts";
+import { labelTypos } from "./label-typos.ts";
 
 /** An enabled add-on with its configuration from the stack file. */
 export interface Selected {
@@ -44,7 +45,9 @@ export function selectAddons(config: ClusterConfig, catalogue: readonly Addon[])
   });
   const invalid: Addon[] = [];
   const chosen = catalogue.filter((addon) => isChosen(addon, config));
-  problems.push(...labelProblems(config, catalogue), ...deliveryProblems(config, chosen));
+  const unselected = catalogue.filter((addon) => !chosen.includes(addon) && config.addons[addon.name] === undefined);
+  problems.push(...labelProblems(config, catalogue), ...labelTypos(config.labels, catalogue, unselected));
+  problems.push(...deliveryProblems(config, chosen));
   const selected = chosen.flatMap((addon): Selected[] => {
     const configured = detailsOf(config, addon.name);
     problems.push(...valueProblems(addon, configured.values ?? {}));

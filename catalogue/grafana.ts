@@ -6,11 +6,11 @@
  */
 import { z } from "zod";
 import { type ClusterFacts, type ExpectedSecret, keptAnnotations, secretPlaceholder, type Values } from "./addon.ts";
-import { issuerOf, loginSettings } from "./login.ts";
+import { issuerName, issuerOf, loginSettings } from "./login.ts";
 
 export const grafanaLoginSettings = loginSettings.extend({
   /** Group with full access; all other users have read-only access. @default grafana-admins */
-  adminGroup: z.string().min(1).default("grafana-admins"),
+  adminGroup: issuerName.default("grafana-admins"),
   /** Endpoints of the issuer. @default Zitadel's endpoints below the issuer's URL */
   endpoints: z
     .strictObject({
@@ -81,11 +81,20 @@ export function grafanaSecrets(namespace: string, login: LoginSettings | undefin
   return login ? [password, ofClient] : [password];
 }
 
+/** Characters that JMESPath, Grafana's INI file or the templates of its chart interpret. */
+const special = /['"`\\#;${}]/g;
+
+/** Returns a JSON string without these characters. */
+function jsonText(text: string): string {
+  return `"${text.replace(special, (character) => `\\u00${character.charCodeAt(0).toString(16)}`)}"`;
+}
+
 function loginValues(facts: ClusterFacts, wanted: LoginSettings): Values {
   const issuer = issuerOf(facts, wanted);
   const { clientId, adminGroup, groupsClaim, endpoints } = wanted;
   // JMESPath requires quotes around names such as `cognito:groups`.
-  const groups = /^\w+$/.test(groupsClaim) ? groupsClaim : JSON.stringify(groupsClaim);
+  const groups = /^\w+$/.test(groupsClaim) ? groupsClaim : jsonText(groupsClaim);
+  const group = adminGroup.search(special) < 0 ? `'${adminGroup}'` : `\`${jsonText(adminGroup)}\``;
   return {
     enabled: true,
     name: "OpenID Connect",
@@ -95,6 +104,6 @@ function loginValues(facts: ClusterFacts, wanted: LoginSettings): Values {
     token_url: endpoints?.token ?? `${issuer}/oauth/v2/token`,
     api_url: endpoints?.userinfo ?? `${issuer}/oidc/v1/userinfo`,
     use_pkce: true,
-    role_attribute_path: `contains(${groups}[*], '${adminGroup}') && 'Admin' || 'Viewer'`,
+    role_attribute_path: `contains(${groups}[*], ${group}) && 'Admin' || 'Viewer'`,
   };
 }

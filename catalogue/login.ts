@@ -2,14 +2,19 @@ import { z } from "zod";
 import type { Problem } from "../config/problems.ts";
 import type { ClusterFacts } from "../facts/facts.ts";
 
+/** A name of the issuer, such as a group. Line breaks would start another setting. */
+export const issuerName = z.string().regex(/^\P{Cc}+$/u, "one line of text");
+
 /** Common OpenID Connect settings of web interfaces; add-ons extend them. */
 export const loginSettings = z.strictObject({
   /** Issuer of the tokens, for example Zitadel's URL. @default the API server's issuer, `machine.oidc.issuerUrl` */
   issuer: z.url({ protocol: /^https$/ }).optional(),
   /** Client ID at the issuer; the client secret is a secret of the stack. */
-  clientId: z.string().min(1),
+  clientId: z
+    .string()
+    .regex(/^[^\s\p{Cc}"'`#;$\\{}]+$/u, "a client ID without spaces, quotes, braces and the characters # ; $ \\"),
   /** Claim with the groups. @default groups */
-  groupsClaim: z.string().min(1).default("groups"),
+  groupsClaim: issuerName.default("groups"),
 });
 export type LoginSettings = z.output<typeof loginSettings>;
 

@@ -11,12 +11,12 @@ import {
   type Values,
 } from "../addon.ts";
 import { sshProblems } from "../git-access.ts";
-import { issuerOf, issuerProblems, loginSettings } from "../login.ts";
+import { issuerName, issuerOf, issuerProblems, loginSettings } from "../login.ts";
 import { budgetValues, replicasOf } from "../placement.ts";
 
 const login = loginSettings.extend({
   /** Group with full access; all other users have read-only access. @default argocd-admins */
-  adminGroup: z.string().min(1).default("argocd-admins"),
+  adminGroup: issuerName.default("argocd-admins"),
 });
 
 const settings = z.strictObject({
@@ -170,8 +170,8 @@ const redisForAgents: KubernetesObject = {
 function oidcConfig(issuer: string, clientId: string): string {
   return [
     "name: OpenID Connect",
-    `issuer: ${issuer}`,
-    `clientID: ${clientId}`,
+    `issuer: ${yamlText(issuer)}`,
+    `clientID: ${yamlText(clientId)}`,
     `clientSecret: $${clientSecret.name}:client-secret`,
     "requestedScopes: [openid, profile, email, groups]",
     "",
@@ -181,9 +181,18 @@ function oidcConfig(issuer: string, clientId: string): string {
 function rbac({ adminGroup, groupsClaim }: z.output<typeof login>): Values {
   return {
     "policy.default": "role:readonly",
-    "policy.csv": `g, ${adminGroup}, role:admin\n`,
-    scopes: `[${groupsClaim}]`,
+    "policy.csv": `g, ${csvField(adminGroup)}, role:admin\n`,
+    scopes: `[${yamlText(groupsClaim)}]`,
   };
+}
+
+function yamlText(text: string): string {
+  return /^\w([\w@.:/-]*[\w/])?$/.test(text) ? text : JSON.stringify(text);
+}
+
+/** Argo CD reads each line of its policy as CSV, and removes spaces before a field. */
+function csvField(text: string): string {
+  return /[",]|^\s/.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
 }
 
 /** Restores Argo CD's former health check for Applications, without which sync waves do not wait for each other. */

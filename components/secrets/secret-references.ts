@@ -36,10 +36,23 @@ export function secretInputs({ configKey, name, namespace, labels, keys }: Expec
   // Missing values were reported before the first resource.
   const value = secrets[configKey] as pulumi.Output<string>;
   const stringData = pulumi.secret(value).apply((plain): Record<string, string> => {
-    const entries = Object.entries(keys).map(([key, text]) => [key, text.replaceAll(secretPlaceholder, () => plain)]);
+    const entries = Object.entries(keys).map(([key, text]) => [key, withSecret(text, plain)]);
     return Object.fromEntries(entries);
   });
   return { metadata: { name, namespace, labels }, stringData };
+}
+
+/** Replaces the placeholder. In a JSON document, it is inside a string, so the secret is escaped. */
+function withSecret(text: string, secret: string): string {
+  return text.replaceAll(secretPlaceholder, () => (isJson(text) ? JSON.stringify(secret).slice(1, -1) : secret));
+}
+
+function isJson(text: string): boolean {
+  try {
+    return typeof JSON.parse(text) === "object";
+  } catch {
+    return false;
+  }
 }
 
 function keysIn(text: string): string[] {

@@ -53,7 +53,7 @@ function preamble(...[base, releases, blocks]: Parameters<typeof tenantClusterCo
         talos: release.talos.split(".").slice(0, 2).join("."),
         installer,
         tags: templateTags,
-        image: base.downstream.harvester?.images[name] ?? "",
+        image: yamlScalar(base.downstream.harvester?.images[name] ?? ""),
       },
     ]),
   );
@@ -66,8 +66,8 @@ function preamble(...[base, releases, blocks]: Parameters<typeof tenantClusterCo
     }),
   );
   return [
-    `{{- $releases := fromJson \`${JSON.stringify(byRelease)}\` -}}`,
-    `{{- $blocks := fromJson \`${JSON.stringify(byId)}\` -}}`,
+    `{{- $releases := fromJson ${rawJson(byRelease)} -}}`,
+    `{{- $blocks := fromJson ${rawJson(byId)} -}}`,
     "{{- $xr := .observed.composite.resource -}}",
     "{{- $workers := $xr.spec.workers -}}",
     '{{- $most := dig "max" (dig "count" 0 $workers) $workers -}}',
@@ -84,6 +84,16 @@ function preamble(...[base, releases, blocks]: Parameters<typeof tenantClusterCo
   ].join("\n");
 }
 
+/** Returns JSON as a raw string of Go, which ends at the first backtick. */
+function rawJson(value: unknown): string {
+  return `\`${JSON.stringify(value).replaceAll("`", "\\u0060")}\``;
+}
+
+/** Returns a name as the template writes it into YAML. */
+function yamlScalar(name: string): string {
+  return /^([a-z][\w.-]*\/[\w.-]+)?$/.test(name) ? name : JSON.stringify(name);
+}
+
 /** Returns the documents of a cluster on one infrastructure, and the definitions that they use. */
 function documents(base: DownstreamCluster, infrastructure: Infrastructure): { definitions: string; body: string } {
   const plan = planDownstreamCluster(withPlaceholders(base, infrastructure, placeholders.workers));
@@ -97,7 +107,8 @@ function documents(base: DownstreamCluster, infrastructure: Infrastructure): { d
     ]),
     ...expressions(),
   ];
-  const text = (value: unknown) => stringify(sorted(value), { lineWidth: 0, compat: "yaml-1.1" });
+  const text = (value: unknown) =>
+    stringify(sorted(value), { lineWidth: 0, compat: "yaml-1.1" }).replaceAll("{{", '{{ "{{" }}');
   const expressed = (value: unknown, kind: string) =>
     replacements.reduce((result, [from, to]) => result.replaceAll(from, to), withPatches(text(value), kind));
   const define = (name: string, content: string) =>

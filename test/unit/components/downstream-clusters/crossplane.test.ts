@@ -80,8 +80,11 @@ describe("Crossplane: TenantCluster", function () {
 
   const media = tenantCluster(exampleCluster("media"));
   const composition = compositionFor(exampleCluster("media"));
-  const compose = (resource: KubernetesObject, resources: Record<string, { resource: unknown }> = {}) =>
-    composed(composition, { ...resource, spec: { keep: false, ...(resource.spec as object) } }, resources);
+  const compose = (
+    resource: KubernetesObject,
+    resources: Record<string, { resource: unknown }> = {},
+    used = composition,
+  ) => composed(used, { ...resource, spec: { keep: false, ...(resource.spec as object) } }, resources);
 
   const table: [string, DownstreamCluster][] = [
     ["media", exampleCluster("media")],
@@ -106,12 +109,31 @@ describe("Crossplane: TenantCluster", function () {
         ],
       },
     ],
+    [
+      "one whose names on Harvester look like template syntax and YAML",
+      {
+        ...exampleCluster("dev"),
+        downstream: downstreamSchema.parse({
+          ...downstreamSettings,
+          harvester: {
+            ...downstreamSettings.harvester,
+            network: "default/{{ fail }}",
+            sshKeyPair: "default/a: `b` #c",
+            images: { stable: 'default/Talos: `1.11` "new" #{{ . }}' },
+          },
+        }),
+      },
+    ],
     ["one without workers", exampleCluster("media", { workers: 0, labels: { monitoring: "true", cni: "cilium" } })],
   ];
   for (const [what, args] of table) {
     it(`creates the same objects as the stack file: ${what}`, () => {
       const { cluster, steps } = planDownstreamCluster(args);
-      const objects = compose(tenantCluster(args));
+      const objects = compose(
+        tenantCluster(args),
+        {},
+        compositionFor({ ...exampleCluster("media"), downstream: args.downstream }),
+      );
       assert.deepEqual(sortedByName(manifests(objects)), sortedByName([cluster, ...steps.flat()]));
     });
   }

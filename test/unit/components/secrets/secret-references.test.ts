@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import * as pulumi from "@pulumi/pulumi";
 import { describe, it } from "mocha";
 import { parse } from "yaml";
-import { resolveTexts, resolveValues } from "../../../../components/secrets/secret-references.ts";
+import { resolveTexts, resolveValues, secretInputs } from "../../../../components/secrets/secret-references.ts";
 import { referenceTo } from "../../../../config/secret-text.ts";
 import { resolved } from "../../../support/mocks.ts";
 
@@ -16,6 +16,15 @@ describe("references to secret keys", () => {
     assert.equal(plain, "machine: {} # as it is\n");
     assert.deepEqual(parse(await resolved(text as pulumi.Input<string>)), { auth: { password: value } });
     assert.equal(await pulumi.isSecret(text as pulumi.Output<string>), true);
+  });
+
+  it("are escaped in a JSON document of a Secret, and unchanged elsewhere", async () => {
+    const secret = 'a"b\\c\n$&';
+    const keys = { "credentials.json": JSON.stringify({ TunnelSecret: "{value}" }), plain: "{value}" };
+    const expected = { configKey: "token", description: "", name: "a", namespace: "b", keys };
+    const data = await resolved(secretInputs(expected, { token: pulumi.secret(secret) }).stringData);
+    assert.deepEqual(JSON.parse(data["credentials.json"]), { TunnelSecret: secret });
+    assert.equal(data.plain, secret);
   });
 
   it("only make values secret that contain them", async () => {
