@@ -1,4 +1,4 @@
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { checkStackFiles, type StackFiles, stackFileName } from "../config/load.ts";
 import { ConfigError, type Problem } from "../config/problems.ts";
@@ -8,6 +8,8 @@ import { credentialProblems } from "../stacks/plan/credentials.ts";
 import { type ClusterPlan, checkCluster, problemsOfOthers } from "../stacks/plan/plan.ts";
 import { expectedSecrets, missingSecrets } from "../stacks/plan/secrets.ts";
 import { type FleetRequest, UsageError } from "./arguments.ts";
+import { foldersOf } from "./folders.ts";
+import { clusterFiles } from "./summary/cluster-files.ts";
 import { configKeys } from "./work-copy.ts";
 
 export interface Selection {
@@ -34,8 +36,10 @@ export function select(project: string, request: FleetRequest): Selection {
   const needsSecrets = !request.lab && request.verb !== "status";
   if (checked.shared) {
     const files = { shared: checked.shared, clusters: checked.clusters, created: checked.created };
+    const folders = foldersOf(project, request.lab);
+    const deployedStacks = clusters.filter((name) => existsSync(clusterFiles(folders, name).kubeconfig));
     for (const stack of stacks.filter((name) => name in checked.clusters)) {
-      const { plan, problems: own } = checkCluster(stack, files);
+      const { plan, problems: own } = checkCluster(stack, { ...files, deployedStacks });
       problems.push(...own);
       if (!plan) continue;
       plans[stack] = plan;

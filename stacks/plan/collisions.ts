@@ -15,6 +15,7 @@ import { nodesWithVms } from "../checks/vm-id-conflicts.ts";
 import { additionalRangeProblems, deviceProblems, sameMachineProblems } from "./device-collisions.ts";
 import { downstreamPairProblems, downstreamProblems } from "./downstream/collisions.ts";
 import { nodesOf } from "./host-capacity.ts";
+import { nameProblems } from "./name-collisions.ts";
 import { asnRanges } from "./network/bgp.ts";
 import { rangesOf, type Side, type Site, sidesOf } from "./site.ts";
 
@@ -32,6 +33,7 @@ export function collisionProblems(stack: string, site: Site): Problem[] {
       const problems = (one: Side, two: Side) => [
         ...pairProblems(one, two, site),
         ...downstreamPairProblems(one, two),
+        ...nameProblems(one, two, site.shared),
         ...deviceProblems(one, two, site),
       ];
       if (stackToChange(own, other, site) === own) return problems(own, other);
@@ -48,17 +50,20 @@ export function collisionProblems(stack: string, site: Site): Problem[] {
  * Returns the stack to change when two stacks collide, by the first rule that applies:
  *
  * 1. the stack without VMs, if the other one has VMs;
- * 2. the stack whose `name` is the name of the other stack;
- * 3. the stack with the newer file, if both have the same ID;
- * 4. the stack that is being planned.
+ * 2. the stack that is not deployed, if the other one is;
+ * 3. the stack whose `name` is the name of the other stack;
+ * 4. the stack with the newer file, if both have the same ID;
+ * 5. the stack that is being planned.
  *
  * Users often copy the file of a running cluster and forget to change a value. A change to the original would break the
  * running cluster.
  */
-function stackToChange(planned: Side, other: Side, { guests = [], created = {} }: Site): Side {
+function stackToChange(planned: Side, other: Side, { guests = [], created = {}, deployedStacks = [] }: Site): Side {
   const hasVms = ({ config, plan }: Side) =>
     guests.length > 0 && nodesWithVms(config, plan.clusterName, guests).length > 0;
   if (hasVms(planned) !== hasVms(other)) return hasVms(planned) ? other : planned;
+  const isDeployed = ({ stack }: Side) => deployedStacks.includes(stack);
+  if (isDeployed(planned) !== isDeployed(other)) return isDeployed(planned) ? other : planned;
   if (planned.config.name === other.stack) return planned;
   if (other.config.name === planned.stack) return other;
   const isNewer = (created[other.stack] ?? 0) > (created[planned.stack] ?? 0);

@@ -24,6 +24,7 @@ import { fixedDiskProblems } from "../checks/fixed-disks.ts";
 import { fixedSettingProblems, removedClusterProblems } from "../checks/fixed-settings.ts";
 import { interfaceProblems, replacementProblems, versionProblems } from "../checks/version-changes.ts";
 import { type Guest, takenVmProblems } from "../checks/vm-id-conflicts.ts";
+import { addonStorageProblems } from "./addon-storages.ts";
 import { collisionProblems } from "./collisions.ts";
 import { credentialProblems } from "./credentials.ts";
 import { type Downstream, planDownstream } from "./downstream/downstream.ts";
@@ -145,6 +146,8 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
   const shared = published ? withPublished(site.shared, published) : site.shared;
   const addresses = planAddresses(config, shared, stack);
   const { nodes, problems: nodeProblems } = planNodes(config, shared, addresses.plan, deployed?.nodes);
+  const fixed = deployed ? fixedSettingProblems(deployed, config, addresses.plan, nodes) : [];
+  const keepsItsId = deployed !== undefined && deployed.nodes.size > 0 && fixed.length === 0;
   const hasOwnId = !Object.entries(site.clusters).some(([name, { id }]) => name !== stack && id === config.id);
   let problems = [
     ...releaseProblems(config, site.shared, published),
@@ -153,9 +156,10 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
       : []),
     ...addresses.problems,
     ...routerProblems(config, site.shared, addresses.plan),
-    ...collisionProblems(stack, { ...site, guests }),
+    ...collisionProblems(stack, { ...site, guests, ...(keepsItsId ? { deployedStacks: [stack] } : {}) }),
+    ...addonStorageProblems(config, site.shared, deployed),
     ...nodeProblems,
-    ...(deployed ? fixedSettingProblems(deployed, config, addresses.plan, nodes) : []),
+    ...fixed,
     ...(deployed ? fixedDiskProblems(deployed, config, nodes) : []),
     ...(deployed ? removedClusterProblems(deployed, config) : []),
     // If another stack has the same ID, all VM IDs conflict too.

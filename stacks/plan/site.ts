@@ -9,6 +9,8 @@ import { planAddresses } from "./network/addresses.ts";
 export interface Site extends StackFiles {
   /** VMs and containers on the Proxmox hosts. @default unknown */
   guests?: readonly Guest[];
+  /** Stacks that are known to be deployed. @default none */
+  deployedStacks?: readonly string[];
 }
 
 export interface Side {

@@ -34,7 +34,11 @@ describe("two stacks cannot share", () => {
   });
   const makesClusters = (network: Values, id = 2) => ({
     addons: { "cert-manager": true, "cluster-api-operator": true, sveltos: true },
-    downstream: { proxmox: { url: "https://pve01.example.net:8006" }, clusters: { media: { id } }, network },
+    downstream: {
+      proxmox: { url: "https://pve01.example.net:8006" },
+      clusters: { [`media${id}v${network.vlanId ?? 40}`]: { id } },
+      network,
+    },
   });
   const otherNetwork = { nodeSubnet: "10.11.40.0/24", gateway: "10.11.40.1", loadBalancerRange: "10.11.50.0/24" };
 
