@@ -99,8 +99,19 @@ function moduleOf(version) {
  * @param {string[]} folders with stack files
  */
 export function requiredVersions(folders) {
-  const files = folders.map((folder) => path.join(folder, "Pulumi.shared.yaml")).filter((file) => existsSync(file));
-  return [...new Set(files.flatMap((file) => talosVersionsIn(readFileSync(file, "utf8"))))].sort();
+  return [...new Set(folders.flatMap((folder) => talosVersionsIn(sharedFileIn(folder))))].sort();
+}
+
+/**
+ * Returns the text of the shared stack file. It is empty if the file cannot be read, which the program reports.
+ * @param {string} folder
+ */
+function sharedFileIn(folder) {
+  try {
+    return readFileSync(path.join(folder, "Pulumi.shared.yaml"), "utf8");
+  } catch {
+    return "";
+  }
 }
 
 /**

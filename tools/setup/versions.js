@@ -30,8 +30,9 @@ export function isAtLeast(version, required) {
  */
 export function talosVersionsIn(text) {
   const found = new Set();
-  for (const match of text.matchAll(/^\s*(?:- )?["']?talos["']?\s*:\s*["']?(v\d+\.\d+\.\d+(?:-[a-z]+\.\d+)?)/gm)) {
-    found.add(match[1]);
+  const setting = /(?:^|[\s{,])["']?talos["']?\s*:\s*["']?v?(\d+\.\d+\.\d+(?:-[a-z]+\.\d+)?)/gi;
+  for (const match of text.replace(/(^|\s)#.*/g, "").matchAll(setting)) {
+    found.add(`v${match[1]}`);
   }
   return [...found].sort();
 }

@@ -117,6 +117,8 @@ describe("set-up", () => {
       assert.deepEqual(requiredVersions([exampleFolder]), ["v1.13.9"]);
       assert.deepEqual(requiredVersions([folder, frrFolder, folder]), ["v1.11.5", "v1.13.9"]);
       assert.deepEqual(requiredVersions([path.join(folder, "none")]), []);
+      mkdirSync(path.join(folder, "unreadable", "Pulumi.shared.yaml"), { recursive: true });
+      assert.deepEqual(requiredVersions([path.join(folder, "unreadable")]), []);
     });
 
     it("is copied from the PATH if it has exactly the version", async () => {

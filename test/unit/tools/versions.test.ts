@@ -48,6 +48,11 @@ describe("versions", () => {
 `;
     assert.deepEqual(talosVersionsIn(text), ["v1.11.5", "v1.12.0"]);
   });
+
+  it("finds versions without v, and in braces", () => {
+    const text = "a:\n  talos: 1.13.9\nb: { kubernetes: 1.34.1, talos: v1.12.4 } # talos: v1.11.0";
+    assert.deepEqual(talosVersionsIn(text), ["v1.12.4", "v1.13.9"]);
+  });
 });
 
 describe("pins", () => {
