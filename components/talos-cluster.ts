@@ -25,6 +25,7 @@ import {
 import { type NodeHooks, nodeHooks } from "../operations/nodes/node-hooks.ts";
 import { controlPlanePredecessors, rolloutPredecessors, rolloutWaves } from "../operations/nodes/rollout.ts";
 import { resolveTexts, type SecretKeys } from "./secrets/secret-references.ts";
+import { appliedConfiguration } from "./talos-cluster/applied-configuration.ts";
 
 export interface TalosClusterArgs extends MachineContext {
   /** Installers of bare-metal machines by node name. @default that of the release */
@@ -218,11 +219,11 @@ export class TalosCluster extends pulumi.ComponentResource {
   }
 
   private renderConfigurations(args: TalosClusterArgs, secrets: Secrets): Map<string, pulumi.Output<string>> {
-    const { image, metalInstallers, requirements = [], secretKeys = {}, facts } = args;
-    const patchesOf = clusterPatches({ ...args, requirements });
-    const configurations = facts.nodes.map((node) => {
-      const installer = metalInstallers?.[node.name] ?? image.installer;
-      const { machineConfiguration } = getMachineConfiguration(
+    const { image, metalInstallers, requirements = [], secretKeys = {}, facts, deployed } = args;
+    const current = clusterPatches({ ...args, requirements });
+    const first = clusterPatches({ ...args, requirements, isFirstForm: true });
+    const generate = (node: NodePlan, isFirstForm: boolean) =>
+      getMachineConfiguration(
         {
           clusterName: facts.name,
           clusterEndpoint: facts.addresses.endpoint,
@@ -231,14 +232,16 @@ export class TalosCluster extends pulumi.ComponentResource {
           talosVersion: facts.configurationVersion ?? facts.release.talos,
           kubernetesVersion: facts.release.kubernetes,
           configPatches: pulumi
-            .output(installer)
-            .apply((reference) => resolveTexts(patchesOf(node, reference), secretKeys)),
+            .output(metalInstallers?.[node.name] ?? image.installer)
+            .apply((installer) => resolveTexts((isFirstForm ? first : current)(node, installer), secretKeys)),
           docs: false,
           examples: false,
         },
         { parent: this },
-      );
-      return [node.name, pulumi.secret(machineConfiguration)] as const;
+      ).machineConfiguration;
+    const configurations = facts.nodes.map((node) => {
+      const text = appliedConfiguration(deployed?.nodes.get(node.name), (isFirstForm) => generate(node, isFirstForm));
+      return [node.name, pulumi.secret(text)] as const;
     });
     return new Map(configurations);
   }

@@ -39,7 +39,13 @@ export function detectedHardware(dataCenter: DataCenter, vm: VmState): MachineHa
     key: `vm/${vm.vmId}`,
     cores: (cpu?.cores ?? 1) * (cpu?.sockets ?? 1),
     memoryMiB: memory?.dedicated ?? 512,
-    disks: disks.map((disk, index) => ({ name: diskName(disk, index), sizeGiB: disk.size })),
+    // Linux names disks in the order in which they answer. In the lab, the system disk answers last.
+    disks: disks.map((disk, index) => ({
+      name: diskName(disk, disks.length - 1 - index),
+      sizeGiB: disk.size,
+      busPath: busPathOf(disk),
+      ...(index > 0 ? { isData: true } : {}),
+    })),
     addresses: cloudInitAddresses(config),
     devices: [...(config.agent?.enabled ? ["org.qemu.guest_agent.0"] : []), ...pciIds(dataCenter, vm)],
     bootImage: bootImageOf(dataCenter, vm),
@@ -54,6 +60,12 @@ function pciIds({ state }: DataCenter, { config, host }: VmState): string[] {
 
 function order(disk: Properties): number {
   return Number(String(disk.interface).replace(/^\D+/, ""));
+}
+
+/** Proxmox VE gives `scsiN` the LUN N on one VirtIO controller. */
+function busPathOf(disk: Properties): string {
+  const device = "/pci0000:00/0000:00:05.0/0000:01:01.0/virtio2";
+  return String(disk.interface).startsWith("scsi") ? `${device}/host2/target2:0:0/2:0:0:${order(disk)}` : device;
 }
 
 function diskName(disk: Properties, index: number): string {

@@ -1,5 +1,6 @@
 import { sha256 } from "../../io/checksums.ts";
 import { changedPaths, documentsOf } from "../../operations/configuration/configuration-diff.ts";
+import { filesError } from "./boot.ts";
 import type { Yaml } from "./interface.ts";
 import type { ConfigurationFacts } from "./state.ts";
 
@@ -28,6 +29,8 @@ export function factsOf(text: string, fallbackName: string, keep: (certificate: 
     kubernetesCa: keep(cluster.ca?.crt ?? ""),
     installDisk: install.disk || undefined,
     installSelector: install.diskSelector !== undefined,
+    installBusPath: install.diskSelector?.busPath,
+    filesError: filesError(machine.files),
     installImage: install.image,
     kubeletVersion: imageTag(machine.kubelet?.image) ?? "",
     labels: machine.nodeLabels ?? {},

@@ -9,8 +9,8 @@ export interface MachineHardware {
   key: string;
   cores: number;
   memoryMiB: number;
-  /** Device names and sizes: `sda`, 40. */
-  disks: { name: string; sizeGiB: number }[];
+  /** Device names and sizes: `sda`, 40. The firmware does not boot from a data disk. */
+  disks: { name: string; sizeGiB: number; busPath?: string; isData?: boolean }[];
   /** IDs of PCI devices, such as `10de:2504`, and names of ports to the hypervisor. @default none */
   devices?: string[];
   /** @default eth0 */

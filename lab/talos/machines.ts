@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import type { World } from "../world/world.ts";
+import { hasInstallDisk } from "./boot.ts";
 import { talosVersionOfImage } from "./configuration.ts";
 import type { Etcd } from "./etcd.ts";
 import type { MachineHardware } from "./interface.ts";
@@ -160,7 +161,7 @@ export function openMachines(world: World, part: TalosPart, etcd: Etcd) {
   function finishInstall(machine: Machine): void {
     const { persisted: facts, hardware } = machine;
     const image = facts?.installImage;
-    if (facts && image && hasInstallDisk(machine, facts)) {
+    if (facts && image && hasInstallDisk(hardware, facts)) {
       machine.installed = {
         talosVersion: talosVersionOfImage(image) ?? hardware.bootImage?.talosVersion ?? "",
         image,
@@ -190,6 +191,12 @@ export function openMachines(world: World, part: TalosPart, etcd: Etcd) {
       return;
     }
     const { encryptedVolumes: wanted = [], nodeName, clusterName, clusterId } = machine.active;
+    if (machine.active.filesError) {
+      // Talos pauses after the failed task, and reboots with the same result.
+      world.record("node.files-failed", nodeName, { reason: machine.active.filesError });
+      enter(machine, "booting");
+      return;
+    }
     machine.encryptedVolumes ??= wanted;
     // Talos only encrypts empty partitions. Otherwise, it does not find the expected file system, and the boot never
     // finishes.
@@ -239,9 +246,4 @@ export function addressesOf(machine: Machine): string[] {
 
 function nameOf(machine: Machine): string {
   return machine.active?.nodeName ?? machine.persisted?.nodeName ?? machine.hardware.key;
-}
-
-function hasInstallDisk(machine: Machine, facts: ConfigurationFacts): boolean {
-  if (facts.installSelector) return machine.hardware.disks.length > 0;
-  return machine.hardware.disks.some((disk) => `/dev/${disk.name}` === facts.installDisk);
 }

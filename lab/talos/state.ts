@@ -21,6 +21,10 @@ export interface ConfigurationFacts extends Pick<RunningNode, "role" | "kubeletV
   kubernetesCa: string;
   installDisk?: string;
   installSelector: boolean;
+  /** Pattern for the bus path in the selector. @default any */
+  installBusPath?: string;
+  /** Why Talos cannot write `machine.files`. @default none */
+  filesError?: string;
   installImage?: string;
   /** The kubelet and the static pods, by name. @default unknown */
   components?: Record<string, ComponentFacts>;

@@ -7,10 +7,8 @@ import { sorted } from "../../facts/downstream-names.ts";
 import type { NodePlan } from "../../facts/facts.ts";
 import type { ClusterApiMachines } from "../infrastructure.ts";
 import { commonPatches } from "./common.ts";
-import { mergeContainerdFiles } from "./containerd.ts";
-import { exemptionLists, removeDoubleEntries } from "./patch-lists.ts";
-import { patchTexts, requiredPatches } from "./patches.ts";
-import { type PlacedPatch, type Plain, placedPatches } from "./stack-patches.ts";
+import { leastMerged, patchTexts, requiredPatches } from "./patches.ts";
+import { type Plain, placedPatches } from "./stack-patches.ts";
 import { installPatch } from "./system.ts";
 import type { MachinePatch, Patch } from "./types.ts";
 
@@ -49,15 +47,7 @@ export function specificPatches({ config, requirements }: DownstreamCluster, rol
   const renewed: Patch[] =
     renewal === undefined ? [] : [{ machine: { nodeAnnotations: { [renewalAnnotation]: `${renewal}` } } }];
   const own = [...renewed, ...requiredPatches(requirements, { role })].map((patch) => ({ content: patch as Plain }));
-  return patchTexts(mergedForClusterApi([...own, ...placedPatches("patches", patches)]).map(({ content }) => content));
-}
-
-/** Merges only double entries with which no machine runs, because another text of a patch replaces all machines. */
-export function mergedForClusterApi(patches: readonly PlacedPatch[]): readonly PlacedPatch[] {
-  const copies = patches.map((patch) => structuredClone(patch));
-  mergeContainerdFiles(copies);
-  removeDoubleEntries(copies, [exemptionLists]);
-  return copies;
+  return patchTexts(leastMerged([...own, ...placedPatches("patches", patches)]).map(({ content }) => content));
 }
 
 /** Joins patches of different sections. Existing machines have them as one text, with the keys in this order. */

@@ -1,6 +1,5 @@
 /** All patches of a node in order: for all nodes, for the role, for the node, for add-ons, and from the stack file. */
 import { stringify } from "yaml";
-import type { ClusterConfig } from "../../config/index.ts";
 import type { MachineRequirement, NodePlan } from "../../facts/facts.ts";
 import { machinesOf } from "../infrastructures.ts";
 import { bgpDocument } from "./bgp.ts";
@@ -10,17 +9,17 @@ import { apiServerPatch, certificatesPatch, etcdPatch, managersPatch, scheduling
 import { encryptionPatches, userVolumePatches } from "./disk-volumes.ts";
 import { nodeObjectPatch } from "./kubelet.ts";
 import { hostnamePatch, interfacesPatch, resolverOf } from "./node-network.ts";
-import { removeDoubleEntries, replaceDefaults } from "./patch-lists.ts";
+import { exemptionLists, removeDoubleEntries, replaceDefaults } from "./patch-lists.ts";
 import { isWritten, type PlacedPatch, type Plain, stackPatches, volumePath } from "./stack-patches.ts";
 import { featuresPatch, installPatch, selectedDiskPatch, sysctlsPatch, watchdogPatch } from "./system.ts";
 import type { Patch, PatchContext } from "./types.ts";
 
 /** Returns a function for the patches of a node, as YAML. Common patches are only formatted once. */
 export function clusterPatches(context: PatchContext): (node: NodePlan, installer: string) => string[] {
-  const patchesOf = placedClusterPatches({ isFirstForm: true, ...context });
+  const patchesOf = placedClusterPatches(context);
   const texts = new WeakMap<object, string>();
   return (node, installer) =>
-    mergedPatches(patchesOf(node, installer), context.config).map(({ content }) => {
+    mergedPatches(patchesOf(node, installer), context).map(({ content }) => {
       const [text = ""] = texts.has(content) ? [texts.get(content)] : patchTexts([content]);
       texts.set(content, text);
       return text;
@@ -48,13 +47,25 @@ export function placedClusterPatches(context: PatchContext): (node: NodePlan, in
  * Returns the patches that Talos gets: those of the stack file replace the default name and time servers, add to the
  * settings of containerd, and double no entry of a list.
  */
-export function mergedPatches(patches: readonly PlacedPatch[], { machine }: ClusterConfig): readonly PlacedPatch[] {
+export function mergedPatches(
+  patches: readonly PlacedPatch[],
+  { config: { machine }, isFirstForm }: PatchContext,
+): readonly PlacedPatch[] {
   if (!patches.some(isWritten)) return patches;
+  if (isFirstForm) return leastMerged(patches);
   const copies = patches.map((patch) => structuredClone(patch));
   if (!machine.dnsServers) replaceDefaults(copies, "machine.network.nameservers");
   if (!machine.ntpServers) replaceDefaults(copies, "machine.time.servers");
   mergeContainerdFiles(copies);
   removeDoubleEntries(copies);
+  return copies;
+}
+
+/** Merges only the double entries with which no machine runs, so that running machines keep their configuration. */
+export function leastMerged(patches: readonly PlacedPatch[]): readonly PlacedPatch[] {
+  const copies = patches.map((patch) => structuredClone(patch));
+  mergeContainerdFiles(copies);
+  removeDoubleEntries(copies, [exemptionLists]);
   return copies;
 }
 

@@ -86,7 +86,7 @@ export interface PatchContext {
   requirements: readonly MachineRequirement[];
   /** Cluster in the state of the stack. @default none */
   deployed?: Deployed;
-  /** Whether VMs install to `/dev/sda`, and name servers keep their order, as on nodes of version 0.1. @default false */
+  /** Whether VMs install to `/dev/sda`, name servers keep their order, and lists keep harmless double entries. @default false */
   isFirstForm?: boolean;
 }
 

@@ -38,7 +38,7 @@ export interface Candidate extends Omit<Subject, "documents" | "main"> {
  * @param reported problems of the plan. Their patches are left out, because Talos would report them again
  */
 export function checkConfigurations(context: PatchContext, reported: readonly Problem[] = []): CheckedConfigurations {
-  const { facts, config } = context;
+  const { facts } = context;
   const { nodes, addresses, release } = facts;
   const patchesOf = placedClusterPatches(context);
   const ofRelease = [...release.extensions, ...release.customExtensions].map(({ name }) => name);
@@ -50,7 +50,7 @@ export function checkConfigurations(context: PatchContext, reported: readonly Pr
     generation: generationOf(facts, node),
     extensions: node.image?.extensions ?? ofRelease,
   }));
-  return checkCandidates(candidates, (patches) => mergedPatches(patches, config));
+  return checkCandidates(candidates, (patches) => mergedPatches(patches, context));
 }
 
 export function generationOf(facts: ClusterFacts, { role }: NodePlan): Generation {

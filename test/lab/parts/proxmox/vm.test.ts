@@ -27,7 +27,14 @@ describe("virtual machines of the lab", () => {
       key: "vm/102011",
       cores: 2,
       memoryMiB: 4096,
-      disks: [{ name: "sda", sizeGiB: 40 }],
+      devices: [],
+      disks: [
+        {
+          name: "sda",
+          sizeGiB: 40,
+          busPath: "/pci0000:00/0000:00:05.0/0000:01:01.0/virtio2/host2/target2:0:0/2:0:0:0",
+        },
+      ],
       addresses: ["fd00:102::11", "10.102.0.11"],
       bootImage: {
         talosVersion: "v1.11.5",

@@ -113,7 +113,10 @@ machine:
 machine:
   install:
     image: registry.example.net/talos/installer:v1.13.9
-    disk: /dev/sda
+    disk:
+      $patch: delete
+    diskSelector:
+      busPath: "*/virtio*:0:0:0"
 ---
 machine:
   nodeLabels:

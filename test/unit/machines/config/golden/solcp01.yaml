@@ -29,8 +29,8 @@ machine:
 machine:
   network:
     nameservers:
-      - 2606:4700:4700::1111
       - 1.1.1.1
+      - 2606:4700:4700::1111
     disableSearchDomain: true
   time:
     servers:
@@ -116,7 +116,10 @@ machine:
 machine:
   install:
     image: registry.example.net/talos/installer:v1.11.5
-    disk: /dev/sda
+    disk:
+      $patch: delete
+    diskSelector:
+      busPath: "*/virtio*:0:0:0"
 ---
 machine:
   nodeLabels:
