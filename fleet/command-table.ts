@@ -11,4 +11,8 @@ interface Entry {
 export const commandTable: Record<string, Entry> = {
   init: { summary: "create a project with stack files", load: () => import("./commands/init.ts") },
   setup: { summary: "install the tools that the stack files need", load: () => import("./commands/setup.ts") },
+  "machine-config": {
+    summary: "print the machine configuration of a node, without secrets",
+    load: () => import("./commands/machine-config.ts"),
+  },
 };

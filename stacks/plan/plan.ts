@@ -15,6 +15,7 @@ import {
 } from "../../config/index.ts";
 import { secretReferences } from "../../config/plain-secrets.ts";
 import { ConfigError, type Problem, problemIf } from "../../config/problems.ts";
+import { withWrittenIndexes } from "../../config/valid-part.ts";
 import type { ClusterFacts, Deployed, NodePlan, SharedFacts } from "../../facts/facts.ts";
 import { contains, parseRange } from "../../facts/ranges.ts";
 import { podsOnControlPlanes } from "../../facts/scheduling.ts";
@@ -122,7 +123,8 @@ interface Checked {
  */
 export function checkCluster(stack: string, site: Site, existing: Existing = {}): Checked {
   try {
-    return tryCluster(stack, site, existing);
+    const checked = tryCluster(stack, site, existing);
+    return { ...checked, problems: withWrittenIndexes(checked.problems, site.clusters[stack], clusterKey) };
   } catch (error) {
     const { message, stack: trace = "" } = error instanceof Error ? error : new Error(String(error));
     const [place] = trace.match(/[\w./-]+\.ts:\d+/) ?? [];

@@ -109,4 +109,16 @@ describe("patches in files and as text", () => {
     assert.match(problem, /^machine\.patches\[0\]\.machine\.registries.*\.password: is a secret in plain text/);
     assert.deepEqual([problem.includes("hunter2"), others], [false, []]);
   });
+
+  it("keep their indexes after an invalid entry of another list", () => {
+    const machine = {
+      role: "worker",
+      suffix: 41,
+      interface: "eth0",
+      installDisk: "/dev/sda",
+      patches: [{ machin: {} }],
+    };
+    const paths = problems({ metal: ["box", machine] }).map((line) => line.split(":")[0]);
+    assert.deepEqual(paths, ["metal[0]", "metal[1].patches[0].machin"]);
+  });
 });

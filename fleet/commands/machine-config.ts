@@ -1,0 +1,40 @@
+import { machineRequirements } from "../../catalogue/addon-plan.ts";
+import { installerOf } from "../../components/talos-image/image-plan.ts";
+import { checkStackFiles, stackFileName } from "../../config/load.ts";
+import { ConfigError } from "../../config/problems.ts";
+import { either } from "../../config/suggest.ts";
+import { printedConfiguration } from "../../machines/config/printed-configuration.ts";
+import { parseDocuments } from "../../operations/configuration/configuration-diff.ts";
+import { planCluster } from "../../stacks/plan/plan.ts";
+import { UsageError } from "../arguments.ts";
+import { commonOptions, defineCommand, exitCodes } from "../command.ts";
+import { projectFolder } from "../folders.ts";
+
+export default defineCommand({
+  names: "<cluster> <node>",
+  details: `Generates the configuration from the stack files, with all patches, and does not connect to the cluster.
+The keys of the cluster are replaced by "[secret]", and references to secret keys stay as they are.
+The installer has no digest, and a cluster that was created with an earlier Talos keeps the format of that version.`,
+  options: commonOptions,
+  async run({ names: [stack = "", name = ""], options }) {
+    const { shared, clusters, problems } = checkStackFiles(projectFolder(options));
+    if (!shared || problems.length > 0) throw new ConfigError(problems);
+    if (!(stack in clusters)) {
+      const available = Object.keys(clusters).join(", ");
+      const reason = stack === "shared" ? "it has no nodes" : `${stackFileName(stack)} does not exist`;
+      throw new UsageError(`unknown cluster "${stack}": ${reason}; available: ${available}`);
+    }
+    const plan = planCluster(stack, { shared, clusters });
+    const node = plan.facts.nodes.find((each) => each.name === name);
+    if (!node) {
+      throw new UsageError(
+        `cluster ${stack} has no node "${name}"; use ${either(plan.facts.nodes.map((each) => each.name))}`,
+      );
+    }
+    const context = { ...plan, requirements: machineRequirements(plan.addons) };
+    const text = printedConfiguration(context, node, installerOf(plan.facts.release, node));
+    for (const warning of plan.patchWarnings ?? []) process.stderr.write(`warning: ${warning}\n`);
+    process.stdout.write(options.json ? `${JSON.stringify(parseDocuments(text), undefined, 2)}\n` : text);
+    return exitCodes.ok;
+  },
+});
