@@ -1,3 +1,4 @@
+# yaml-language-server: $schema=config/stack.schema.json
 config:
   orrery:cluster:
     id: 101

@@ -9,6 +9,7 @@ import { templateFacts } from "./delivery/sveltos-templates.ts";
 import { allowDataLossProblems } from "./lost-volumes.ts";
 import { mergeValues, withoutUndefined } from "./merge.ts";
 import { inOrder, withoutTransitive } from "./order.ts";
+import { builtInGroups, withOwnAddons } from "./own-addons.ts";
 import { unavailableServices } from "./service-urls.ts";
 import { fixedValueProblems, otherKinds } from "./value-types.ts";
 
@@ -16,7 +17,7 @@ export type { AddonPlan, Delivery, ExpectedSecret } from "./addon.ts";
 
 /**
  * Plans a cluster's add-ons with their values and their order.
- * @param entries the catalogue; tests use another one
+ * @param known the catalogue; tests use another one
  * @param target of the add-ons; for a Git repository, the engine can already be installed by another tool
  * @returns the add-ons in the order in which they are applied, and all problems with paths below `orrery:cluster`. Do
  * not use the add-ons if there are problems
@@ -24,10 +25,12 @@ export type { AddonPlan, Delivery, ExpectedSecret } from "./addon.ts";
 export function planAddons(
   config: ClusterConfig,
   facts: ClusterFacts,
-  entries: readonly Addon[] = catalogue(),
+  known: readonly Addon[] = catalogue(),
   target: "cluster" | "repository" = "cluster",
 ): { addons: AddonPlan[]; problems: Problem[] } {
+  const { entries, problems: ofOwn } = withOwnAddons(config.addons, known);
   const { selected, invalid, hasUnknown, problems } = selectAddons(config, entries);
+  problems.push(...ofOwn);
   const chosen = [...selected.map(({ addon }) => addon), ...invalid];
   problems.push(...allowDataLossProblems(config, chosen, entries));
   const {
@@ -242,14 +245,6 @@ function unknownValues(addon: Addon, values: Record<string, unknown>): Problem[]
       hint: suggestion(key, known) ?? `known are ${either(known)}`,
     }));
 }
-
-/** API groups of Kubernetes itself; the core group has no name. */
-const builtInGroups = new Set([
-  "",
-  ...`admissionregistration.k8s.io apiextensions.k8s.io apiregistration.k8s.io apps autoscaling batch certificates.k8s.io
-  coordination.k8s.io discovery.k8s.io flowcontrol.apiserver.k8s.io networking.k8s.io node.k8s.io policy
-  rbac.authorization.k8s.io scheduling.k8s.io storage.k8s.io`.split(/\s+/),
-]);
 
 /** Returns the custom kinds that add-ons define, as `<apiVersion> <Kind>`. */
 function kindsOf(addons: readonly Addon[]): Set<string> {

@@ -3,6 +3,7 @@ import { type ClusterConfig, either, type Problem, problemIf, suggestion } from 
 import { groupOf } from "../facts/facts.ts";
 import type { Volume } from "../operations/clients/persistent-volumes.ts";
 import { type Addon, type AddonPlan, chartKinds } from "./addon.ts";
+import { builtInNamespaces } from "./own-addons.ts";
 
 /** A resource that Pulumi is about to delete. */
 export interface Deletion {
@@ -39,8 +40,12 @@ export interface DeletionRisk {
 
 /** Returns what the deletion of a resource means for the data; undefined if no volume can be lost. */
 export function deletionRiskOf(deletion: Deletion, context: Context): DeletionRisk | undefined {
-  const { cluster, catalogue } = context;
-  const found = catalogue.filter(({ name }) => `${deletion.resource}-`.startsWith(`${cluster}-${name}-`));
+  const { cluster, catalogue, addons } = context;
+  // Add-ons that the stack file defines are only in the plan.
+  const own = addons.filter(({ name }) => !catalogue.some((entry) => entry.name === name));
+  const found = [...catalogue, ...own.map(({ name, namespace }) => ({ name, namespace }) as Addon)].filter(({ name }) =>
+    `${deletion.resource}-`.startsWith(`${cluster}-${name}-`),
+  );
   // `rook-ceph-cluster` begins with `rook-ceph`.
   const [addon] = found.sort((a, b) => b.name.length - a.name.length);
   return addon ? addonThreat(deletion, addon, context) : namespaceThreat(deletion, context);
@@ -50,7 +55,8 @@ export function deletionRiskOf(deletion: Deletion, context: Context): DeletionRi
 function namespaceThreat(deletion: Deletion, { addons, catalogue, allowDataLoss }: Context): DeletionRisk | undefined {
   const namespace = deletion.kind === "Namespace" ? deletion.name : deletion.namespace;
   const isPlanned = addons.some((addon) => addon.namespace.name === namespace);
-  if (isPlanned && deletion.kind !== "Namespace") return undefined;
+  const isKept = isPlanned || builtInNamespaces.includes(namespace ?? "");
+  if (isKept && deletion.kind !== "Namespace") return deletion.kind === "Secret" ? undefined : unknownThreat(deletion);
   const removed = isPlanned ? [] : catalogue.filter((addon) => addon.namespace.name === namespace);
   return {
     subject: `namespace ${namespace}`,
@@ -60,6 +66,33 @@ function namespaceThreat(deletion: Deletion, { addons, catalogue, allowDataLoss 
     isLost: ({ isBound, claim }) => isBound && claim.namespace === namespace,
     deletedTypes: [],
   };
+}
+
+/** Deletion of a part of a user's own add-on whose definition was removed, in a namespace that stays. */
+function unknownThreat({ kind, group, name, namespace }: Deletion): DeletionRisk {
+  const isChart = Object.values(chartKinds).includes(kind);
+  return {
+    subject: `${kind ?? "chart"} ${name}`,
+    isPlanned: false,
+    isAllowed: false,
+    remedy: partialDeletionHint,
+    isLost: (volume) =>
+      volume.isBound &&
+      // The object of an engine is not in the namespace of its chart.
+      (isChart
+        ? volume.release === name && (kind !== undefined || volume.claim.namespace === namespace)
+        : volume.claim.namespace === namespace && belongsTo(volume, { kind, group, name })),
+    deletedTypes: [],
+  };
+}
+
+/** Returns whether the claim of a volume is an object, or is deleted with it. */
+function belongsTo(
+  { claim, owner }: Volume,
+  { kind, group, name }: Pick<Deletion, "kind" | "group" | "name">,
+): boolean {
+  if (kind === "PersistentVolumeClaim") return claim.name === name;
+  return owner !== undefined && owner.kind === kind && owner.group === group && owner.name === name;
 }
 
 function addonThreat(deletion: Deletion, addon: Addon, { addons, allowDataLoss }: Context): DeletionRisk | undefined {
@@ -103,12 +136,13 @@ function isLostWithAddon(
 }
 
 /** The add-on stays, and one of its resources is deleted or replaced. */
-function isLostWithPart(volume: Volume, { kind, group, name }: Deletion, addon: AddonPlan): boolean {
-  const { claim, isBound, release, owner } = volume;
-  if (!isBound || claim.namespace !== addon.namespace.name) return false;
+function isLostWithPart(volume: Volume, deletion: Deletion, addon: AddonPlan): boolean {
+  const { claim, isBound, release } = volume;
+  const { kind, namespace = addon.namespace.name } = deletion;
+  if (!isBound) return false;
   // The chart of an add-on that moves to another delivery stays.
-  if (kind === chartKinds[addon.delivery]) return release === addon.name;
-  return owner !== undefined && owner.kind === kind && owner.group === group && owner.name === name;
+  if (kind === chartKinds[addon.delivery]) return claim.namespace === addon.namespace.name && release === addon.name;
+  return claim.namespace === namespace && belongsTo(volume, deletion);
 }
 
 /** Entry in `allowDataLoss` for a downstream cluster with its machines. */

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { addonSettings, delivery, providedElsewhere } from "./addons.ts";
+import { clusterAddon, delivery, providedElsewhere } from "./addons.ts";
 import { downstreamSchema } from "./downstream.ts";
 import { controlPlanes, metalNode, nodeOverride, nodeSettings, workerPool } from "./node.ts";
 import { referenceTo } from "./secret-text.ts";
@@ -228,19 +228,11 @@ export const clusterSchema = z.strictObject({
     .prefault({}),
   /** Labels that select add-ons; also on the cluster's objects. */
   labels: labels.default({}),
-  /** Add-ons by name. True or settings enable one; false disables one that a label selects. */
-  addons: z
-    .record(
-      z.string(),
-      z.union([
-        z.boolean(),
-        addonSettings.extend({
-          /** Delivery of this add-on. @default the cluster's `delivery` */
-          delivery: delivery.optional(),
-        }),
-      ]),
-    )
-    .default({}),
+  /**
+   * Add-ons by name. True or settings enable one; false disables one that a label selects. With `chart` or `manifests`,
+   * it is your own.
+   */
+  addons: z.record(z.string(), z.union([z.boolean(), clusterAddon])).default({}),
   /**
    * Removed add-ons whose volumes can be permanently deleted. By default, `up` refuses to remove an add-on with bound
    * claims. `downstream/<name>` allows the deletion of a downstream cluster with all its machines. @default none

@@ -163,7 +163,7 @@ export const downstreamSchema = z.strictObject({
   provided: providedElsewhere.default([]),
   /**
    * Add-on of the management cluster that delivers their platform. Argo CD also needs the add-on `external-secrets`,
-   * and the output of `npm run fleet -- render` in its repository.
+   * and the output of `orrery render` in its repository.
    * @default sveltos
    */
   platform: z.enum(["sveltos", "argocd"]).default("sveltos"),
@@ -195,7 +195,7 @@ export const downstreamSchema = z.strictObject({
    */
   crossplane: z.boolean().default(false),
   /**
-   * Delivery of the objects of Cluster API: Pulumi, or an engine that reads the output of `npm run fleet -- render`
+   * Delivery of the objects of Cluster API: Pulumi, or an engine that reads the output of `orrery render`
    * from Git.
    * @default direct
    */

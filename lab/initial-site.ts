@@ -1,3 +1,6 @@
+import type { Addon } from "../catalogue/addon.ts";
+import { catalogue } from "../catalogue/addons/index.ts";
+import { ownAddons } from "../catalogue/own-addons.ts";
 import { schematicId, schematicOf } from "../components/talos-image/schematic.ts";
 import type { ClusterConfig, Release, SharedConfig } from "../config/index.ts";
 import type { NodePlan } from "../facts/facts.ts";
@@ -20,6 +23,8 @@ export interface Site extends Pick<ProxmoxState, "hosts" | "storages" | "bridges
   repositories: string[];
   /** Releases of all clusters, which determine the available chart versions. */
   releases: Release[];
+  /** Add-ons that the stack files define. @default none */
+  ownAddons?: Addon[];
   /** VyOS routers by their address. */
   routers: Record<string, RouterState>;
 }
@@ -57,6 +62,7 @@ export function siteOf(files: { shared: SharedConfig; clusters: Record<string, C
     ...(clonePools.includes(false) ? { clonesAnywhere: true } : {}),
     repositories: [...new Set(clusters.flatMap(repositoriesOf))].sort(),
     releases: Object.values(files.shared.releases),
+    ownAddons: clusters.flatMap(({ addons }) => ownAddons(addons, catalogue())),
     routers: Object.fromEntries(
       Object.values(files.shared.routers).map(({ host, port, user, hostKey, version, asn }) => [
         host,

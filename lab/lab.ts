@@ -3,6 +3,7 @@ import { fileURLToPath } from "node:url";
 import { openChartRepositories } from "./charts/chart-repositories.ts";
 import { openCommand } from "./command/index.ts";
 import type { Site } from "./initial-site.ts";
+import { publishOwnCharts } from "./kubernetes/charts.ts";
 import { realKubectl } from "./kubernetes/real-cluster.ts";
 import { openClusters } from "./open-clusters.ts";
 import type { LabProvider } from "./protocol/provider.ts";
@@ -74,6 +75,7 @@ export async function openLab(options: LabOptions): Promise<Lab> {
 }
 
 async function openParts(world: World, { folder, site, kubeconfig }: LabOptions, store: Store): Promise<Lab> {
+  publishOwnCharts(site.ownAddons ?? []);
   const { talos, repositories, kubernetes, dataCenter } = openClusters(world, folder, kubeconfig);
   for (const url of site.repositories) repositories.create(url);
   const proxmox = openProxmox(dataCenter, site, talos.power);

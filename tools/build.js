@@ -4,7 +4,7 @@
  * Orrery, and when it installs Orrery from Git. `dist` has the same tree as the sources.
  */
 import { spawnSync } from "node:child_process";
-import { chmodSync, cpSync, existsSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { chmodSync, cpSync, existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import path from "node:path";
 import { projectFolder } from "./setup/places.js";
@@ -21,6 +21,13 @@ function build() {
   const tsc = createRequire(import.meta.url).resolve("typescript/bin/tsc");
   const { status } = spawnSync(process.execPath, [tsc, "-p", inProject("tsconfig.build.json")], { stdio: "inherit" });
   if (status !== 0) process.exit(1);
+
+  // TypeScript 6.0 does not rewrite every dynamic import.
+  for (const name of readdirSync(dist, { recursive: true, encoding: "utf8" }).filter((each) => each.endsWith(".js"))) {
+    const text = readFileSync(path.join(dist, name), "utf8");
+    const rewritten = text.replace(/(import\(\s*"\.[^"]*)\.ts"/g, '$1.js"');
+    if (rewritten !== text) writeFileSync(path.join(dist, name), rewritten);
+  }
 
   // Data, shell scripts and the Go modules that pin tools.
   const isCopied = (/** @type {string} */ file) => statSync(file).isDirectory() || !/\.[jt]s$/.test(file);

@@ -12,7 +12,7 @@ import { sshProblems, usesSsh } from "../git-access.ts";
 
 const settings = z.strictObject({
   /**
-   * Git repository with the output of `npm run fleet -- render`.
+   * Git repository with the output of `orrery render`.
    * @default none: Pulumi creates the objects that Flux applies
    */
   repository: z

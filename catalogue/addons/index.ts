@@ -32,7 +32,7 @@ export function catalogue(): readonly Addon[] {
   return all.entries;
 }
 
-export function withDefaults(addon: Addon): Addon {
+function withDefaults(addon: Addon): Addon {
   const { name, beforeNetwork, needs = () => [] } = addon;
   return {
     valueKeys: valueKeysOf(name),

@@ -1,5 +1,7 @@
 /** Rejects deletions that would lose data, or delete objects that only Git manages now. */
+
 import * as pulumi from "@pulumi/pulumi";
+import { orrery } from "../../config/command-name.ts";
 import { groupOf } from "../../facts/facts.ts";
 import { readNames, readVolumes, type Volume } from "../../operations/clients/persistent-volumes.ts";
 import type { DeployedStack } from "../../operations/guards/deployed-stack.ts";
@@ -48,7 +50,7 @@ export function keepHook(name: string, args: PlatformHookArgs): pulumi.ResourceH
         once(info, gitWarning);
       } else if (isManagedByGit) {
         throw new Error(
-          `only Git manages it now, so it must be kept; remove it from Pulumi's state instead: run npm run fleet -- up, or pulumi state delete '${urn}' --target-dependents`,
+          `only Git manages it now, so it must be kept; remove it from Pulumi's state instead: run ${orrery("up")}, or pulumi state delete '${urn}' --target-dependents`,
         );
       } else {
         const deletion = deletionOf(resource, oldInputs);
@@ -75,8 +77,7 @@ export function keepHook(name: string, args: PlatformHookArgs): pulumi.ResourceH
   );
 }
 
-const gitWarning =
-  "`pulumi up` rejects the deletion of objects that only Git manages now; `npm run fleet -- up` removes them from Pulumi's state instead";
+const gitWarning = `\`pulumi up\` rejects the deletion of objects that only Git manages now; \`${orrery("up")}\` removes them from Pulumi's state instead`;
 
 /**
  * Returns a function that describes which data a deletion would lose; undefined if none. Deletions that are checked at

@@ -2,7 +2,9 @@
  * Git can still contain objects that were removed from the stack file. An engine would recreate objects that Pulumi
  * deletes, and overwrite those of another delivery. Therefore nothing is moved or deleted while Git still contains it.
  */
+
 import type * as pulumi from "@pulumi/pulumi";
+import { orrery } from "../../config/command-name.ts";
 import { engineTypes } from "../../operations/addons/engines.ts";
 import {
   engineNames,
@@ -138,7 +140,7 @@ export function deletionProblem(
 }
 
 function remedy(cluster: string, file: string | undefined, engine: string, options = ""): string {
-  return `delete ${file ?? "it"} from the repository (npm run fleet -- render ${cluster} --to <folder>${options}, then commit and push), and retry after ${engine} has synchronized`;
+  return `delete ${file ?? "it"} from the repository (${orrery("render")} ${cluster} --to <folder>${options}, then commit and push), and retry after ${engine} has synchronized`;
 }
 
 function fileOf(cluster: string, addons: readonly AddonPlan[], delivery: string, name: string): string {

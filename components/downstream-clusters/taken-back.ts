@@ -2,8 +2,10 @@
  * Checks whether Pulumi can take downstream clusters back from Git. It cannot while an engine would still delete a
  * cluster and its machines when its file is deleted from the repository.
  */
+
 import type * as pulumi from "@pulumi/pulumi";
 import type { AddonPlan } from "../../catalogue/addon.ts";
+import { orrery } from "../../config/command-name.ts";
 import { groupOf, type KubernetesObject } from "../../facts/facts.ts";
 import {
   engineNames,
@@ -70,7 +72,7 @@ export function takeBackProblem(
   if (!worst) return undefined;
   const { engine, name: place } = worst.reader;
   const others = inDanger.length > 1 ? ` and ${inDanger.length - 1} more` : "";
-  return `the ${worst.object.kind} ${placeOf(worst.object)}${others}: the ${place} would delete it when its file is removed from Git, because it lacks ${unpruned[engine].join(": ")}. If the file was already removed, restore it. Run npm run fleet -- render ${name} --to <folder>, commit and push, wait until ${engineNames[engine]} has synced that revision, then run the same command again`;
+  return `the ${worst.object.kind} ${placeOf(worst.object)}${others}: the ${place} would delete it when its file is removed from Git, because it lacks ${unpruned[engine].join(": ")}. If the file was already removed, restore it. Run ${orrery("render")} ${name} --to <folder>, commit and push, wait until ${engineNames[engine]} has synced that revision, then run the same command again`;
 }
 
 function isCluster({ kind }: KubernetesObject): boolean {

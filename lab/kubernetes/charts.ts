@@ -30,16 +30,24 @@ const autoscaler: ChartSource = {
   workloads: ({ fullnameOverride }) => [{ kind: "Deployment", name: String(fullnameOverride) }],
 };
 
-/** All charts of the lab: the catalogue's, and the autoscaler of downstream clusters. */
+let ownCharts: readonly ChartSource[] = [];
+
+/** Publishes the charts that stack files name. The lab cannot know their content, so they have no workloads. */
+export function publishOwnCharts(charts: readonly ChartSource[]): void {
+  ownCharts = charts;
+}
+
+/** All charts of the lab: the catalogue's, the autoscaler of downstream clusters, and those of the stack files. */
 export function chartSources(): ChartSource[] {
-  return [...catalogue(), autoscaler];
+  return [...catalogue(), autoscaler, ...ownCharts];
 }
 
 /** @throws Error with Helm's message if the chart or version does not exist in the repository: `https://`, `oci://` */
 export function findChart(name: string, version = "", repository = ""): LabChart {
-  const addon = chartSources().find(
+  const published = chartSources().filter(
     ({ chart }) => chart?.name === name && withoutSlash(chart.repository) === withoutSlash(repository),
   );
+  const addon = published.find(({ chart }) => chart?.version === version) ?? published[0];
   const known = addon?.chart?.version;
   // The release decides the version, so the lab accepts every valid version number.
   const exists = typeof known === "string" ? version === known : /^v?\d+\.\d+\.\d+$/.test(version);

@@ -1,6 +1,7 @@
 import { existsSync, readdirSync } from "node:fs";
 import { homedir } from "node:os";
 import { delimiter, join } from "node:path";
+import { orrery } from "../../config/command-name.ts";
 import { minorNumber } from "../../config/compatibility.ts";
 import { ToolError } from "./run-tool.ts";
 
@@ -16,7 +17,7 @@ export function requireTools(talos: string): void {
   if (missing.length === 0) return;
   throw new ToolError(
     `${missing.join(" and ")} not found on the PATH; install ${missing.length > 1 ? "them" : "it"} ` +
-      "(`npm run setup` installs talosctl for every release), then run `up` again",
+      `(\`${orrery("setup")}\` installs talosctl for every release), then run \`up\` again`,
   );
 }
 

@@ -66,7 +66,7 @@ describe("the installed package", function () {
       writeFileSync(file, `${readFileSync(file, "utf8")}      podinfo: { settings: { message: hello } }\n`);
 
       assert.match(orrery(folder, "start"), /npx orrery preview home --lab/);
-      const kubectl = "node_modules/orrery/dist/lab/bin/kubectl --kubeconfig .orrery/lab/home.kubeconfig";
+      const kubectl = "node_modules/orrery/dist/lab/bin/kubectl --kubeconfig .orrery/lab/home/kubeconfig";
       assert.equal(run(folder, `${kubectl} get nodes`).match(/ Ready /g)?.length, 3);
       assert.match(run(folder, `${kubectl} get pods -n podinfo`), /podinfo.* Running/);
       const state = readFileSync(join(folder, ".orrery/lab/state/.pulumi/stacks/home-lab/home.json"), "utf8");

@@ -34,6 +34,7 @@ function problemsOf(configured: Fields, schema: typeof clusterSchema | typeof sh
 function addonProblems(addons: Fields): string[] {
   return Object.entries(addons).flatMap(([name, configured]) => {
     const addon = catalogue().find((one) => one.name === name);
+    if (!addon && ["chart", "manifests"].some((key) => key in Object(configured))) return [];
     if (!addon) return [`addons.${name}: is not in the catalogue`];
     const { settings } = (typeof configured === "object" && configured !== null ? configured : {}) as {
       settings?: Fields;

@@ -114,7 +114,7 @@ describe("bootstrap", () => {
         name: "ToolError",
         message:
           "kubectl and talosctl not found on the PATH; install them " +
-          "(`npm run setup` installs talosctl for every release), then run `up` again",
+          "(`npm run fleet -- setup` installs talosctl for every release), then run `up` again",
       });
     } finally {
       process.env.PATH = path;

@@ -1,0 +1,44 @@
+import assert from "node:assert/strict";
+import { globSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { Ajv, type ValidateFunction } from "ajv";
+import { parse } from "yaml";
+import { stackSchema, stackSchemaFile } from "../../../tools/docs/stack-schema.ts";
+import { projectFolder } from "../../../tools/setup/places.js";
+
+const read = (file: string) => readFileSync(join(projectFolder, file), "utf8");
+
+describe("JSON schema of stack files", function () {
+  this.timeout(60_000);
+  let validate: ValidateFunction;
+  before(() => {
+    validate = new Ajv({ strict: false, validateFormats: false }).compile(JSON.parse(read(stackSchemaFile)));
+  });
+  const cluster = (more: object) => ({ config: { "orrery:cluster": { id: 1, release: "a", ...more } } });
+
+  it("is up to date; `npm run docs` writes it", () => {
+    assert.ok(read(stackSchemaFile) === stackSchema(projectFolder));
+  });
+
+  it("accepts all examples, secrets and own add-ons", () => {
+    const files = globSync("examples/*/Pulumi.*.yaml", { cwd: projectFolder });
+    assert.ok(files.length > 5);
+    for (const file of files) assert.ok(validate(parse(read(file))), `${file}: ${JSON.stringify(validate.errors)}`);
+    assert.ok(validate({ encryptionsalt: "x", config: { ...cluster({}).config, "orrery:token": { secure: "x" } } }));
+    assert.ok(validate(cluster({ addons: { web: { chart: { repository: "oci://r.example", version: "1.0.0" } } } })));
+  });
+
+  it("refuses wrong keys and values, also in the settings of add-ons", () => {
+    const addons = [{ reloader: { settings: { al: true } } }, { reloader: { delivery: "post" } }];
+    for (const wrong of [{ id: 300 }, { worker: {} }, ...addons.map((each) => ({ addons: each }))]) {
+      assert.equal(validate(cluster(wrong)), false, JSON.stringify(wrong));
+    }
+  });
+
+  it("has the descriptions of the reference", () => {
+    const { properties } = JSON.parse(read(stackSchemaFile)).properties.config.properties["orrery:cluster"];
+    const { all } = properties.addons.properties.reloader.anyOf[1].properties.settings.properties;
+    assert.match(all.description, /^Restarts all workloads .* Default: false\.$/);
+    assert.ok(read("docs/configuration.md").includes(properties.release.description));
+  });
+});
