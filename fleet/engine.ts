@@ -1,24 +1,18 @@
-import { execFile } from "node:child_process";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import { promisify } from "node:util";
 import type { automation } from "@pulumi/pulumi";
 import type { StackFiles } from "../config/load.ts";
 import type { Deployed } from "../facts/facts.ts";
+import { messageOf } from "../facts/message.ts";
 import { writeAtomically } from "../io/write-atomically.ts";
 import { sharedStack } from "../stacks/names.ts";
 import type { Purpose } from "../stacks/options.ts";
 import { deployedIn } from "../stacks/read/deployed.ts";
+import { noUpdateCheck, runCli } from "./cli.ts";
 import { runEntry } from "./entry.ts";
 import type { Folders } from "./folders.ts";
-import { watchPrograms } from "./language-server.ts";
-import { separateRejections } from "./rejections.ts";
 import type { Bag } from "./resume/identities.ts";
 import { type ExportedState, plainOutputs } from "./resume/repair.ts";
-import { isStateMissing, setTagInFile, stateInFile, tagsInFile } from "./resume/state-file.ts";
-
-/** The project's name, as in `Pulumi.yaml`. */
-export const projectName = "orrery";
 
 export type EngineEvent = automation.EngineEvent;
 
@@ -30,12 +24,6 @@ export interface OperationOptions {
   signal: AbortSignal;
 }
 
-/** Prevents unnecessary network requests of the engine. */
-const quietEngine = {
-  PULUMI_SKIP_UPDATE_CHECK: "1",
-  PULUMI_AUTOMATION_API_SKIP_VERSION_CHECK: "1",
-};
-
 export interface EngineEnvironment {
   /** Environment variables of the engine and its providers. */
   env: Record<string, string>;
@@ -44,27 +32,29 @@ export interface EngineEnvironment {
 }
 
 interface EngineSettings {
-  /** Folder of the state files, for a file backend. @default undefined for other backends */
-  stateFolder?: string;
   /** Allows protected clusters to be destroyed, as in the lab. @default false */
   unprotected?: boolean;
   /** Stack files to deploy, even if they are edited meanwhile. @default read each time the program runs */
   files?: StackFiles;
 }
 
+/** Secrets provider in a state. Those of clouds and of Vault have a URL. */
+interface SecretsProvider {
+  type?: string;
+  state?: { url?: string };
+}
+
 /** Options of every operation of the engine. */
 const quiet = { color: "never", suppressOutputs: true } as const;
 
-/**
- * Opens stacks with the Pulumi engine. The program runs in this process. Reading a state file requires neither the engine
- * nor its SDK.
- */
+/** Opens stacks with the Pulumi CLI, in any backend. The program runs in this process. */
 export class Engine {
   readonly folders: Folders;
   readonly settings: EngineSettings;
   /** Prepares the environment before the first use. */
   readonly environment: () => Promise<EngineEnvironment>;
   private shared?: Promise<Bag | undefined>;
+  private command?: Promise<automation.PulumiCommand>;
 
   constructor(folders: Folders, environment: () => Promise<EngineEnvironment>, settings: EngineSettings = {}) {
     this.folders = folders;
@@ -79,17 +69,11 @@ export class Engine {
 
   async create(name: string): Promise<EngineStack> {
     const stack = new EngineStack(this, name, {});
-    await (await stack.stack()).workspace.createStack(name);
+    await stack.stack("create");
     return stack;
   }
 
   async readState(stack: string): Promise<ExportedState | undefined> {
-    const { stateFolder } = this.settings;
-    if (stateFolder !== undefined) {
-      if (isStateMissing(stateFolder, projectName, stack)) return undefined;
-      const kept = stateInFile(stateFolder, projectName, stack);
-      if (kept) return kept;
-    }
     try {
       return JSON.parse(await this.run(stack, ["stack", "export"]));
     } catch (error) {
@@ -109,62 +93,27 @@ export class Engine {
 
   async run(stack: string, args: string[]): Promise<string> {
     const { env } = await this.environment();
-    const running = promisify(execFile)("pulumi", [...args, "--non-interactive", "--stack", stack], {
-      cwd: this.folders.work,
-      env: { ...process.env, ...quietEngine, ...env },
-      maxBuffer: Number.POSITIVE_INFINITY,
-    });
-    running.child.stdin?.end();
-    const { stdout } = await running.catch(({ stderr, message }: Error & { stderr?: string }) => {
-      throw new Error(`pulumi ${args.slice(0, 2).join(" ")} failed: ${stderr?.trim() || message}`);
-    });
-    return stdout;
+    return runCli([...args, "--stack", stack], this.folders.work, env);
   }
 
   /** @param purpose is read each time the program runs */
   async workspace(purpose: Purpose): Promise<automation.LocalWorkspace> {
-    const { automation, output } = await import("@pulumi/pulumi");
-    const { version } = await import("@pulumi/pulumi/version.js");
+    // Imported on demand, because many commands start no engine.
+    const { automation } = await import("@pulumi/pulumi");
+    (await import("../stacks/sdk-patches/inline-programs.ts")).guardInlinePrograms();
     const { env, secretsProvider } = await this.environment();
-    separateRejections();
-    watchPrograms();
-    let outputs = Promise.resolve<StackOutputs>({});
-    // The set-up provides a CLI of at least this version. `PulumiCommand.get` would start a process to check it.
-    const pulumiCommand = Reflect.construct(automation.PulumiCommand, ["pulumi", version]);
-    const { run } = pulumiCommand;
-    pulumiCommand.run = (...call: unknown[]) => {
-      const running = run.apply(pulumiCommand, call);
-      // Loads the program while the engine starts. If this fails, the program reports the reason.
-      loadProgram().catch(() => {});
-      return running;
-    };
-    const workspace = await automation.LocalWorkspace.create({
-      program: async () => {
-        const made = await runEntry(this.folders.project, {
-          folder: this.folders.work,
-          files: this.settings.files,
-          ...purpose,
-        });
-        outputs = new Promise((resolve) => {
-          output(made).apply((values) => resolve(JSON.parse(JSON.stringify(values))));
-        });
-        return made;
-      },
+    this.command ??= automation.PulumiCommand.get();
+    const pulumiCommand = await this.command;
+    return automation.LocalWorkspace.create({
+      program: () =>
+        runEntry(this.folders.project, { folder: this.folders.work, files: this.settings.files, ...purpose }),
       workDir: this.folders.work,
-      envVars: { ...quietEngine, ...env },
+      envVars: { ...noUpdateCheck, ...env },
       secretsProvider,
       pulumiCommand,
     });
-    // The Automation API requests the outputs after every `up`. The program that just ran in this process has them,
-    // including secrets.
-    workspace.stackOutputs = async () =>
-      Object.fromEntries(Object.entries(await outputs).map(([key, value]) => [key, { value, secret: true }]));
-    return workspace;
   }
 }
-
-/** Imported on demand: it loads the SDKs of all providers, and some commands do not need it. */
-const loadProgram = () => import("../stacks/index.ts");
 
 export class EngineStack {
   readonly name: string;
@@ -173,6 +122,7 @@ export class EngineStack {
   private readonly engine: Engine;
   private readonly purpose: Purpose;
   private selected?: Promise<automation.Stack>;
+  private tags?: Record<string, string | undefined>;
 
   constructor(engine: Engine, name: string, opened: ExportedState) {
     this.engine = engine;
@@ -181,21 +131,13 @@ export class EngineStack {
     this.purpose = { unprotected: engine.settings.unprotected ?? false };
   }
 
-  /** The stack in the Automation API, without the processes that it starts for unused results. */
-  stack(): Promise<automation.Stack> {
-    this.selected ??= this.select();
+  /** The stack in the Automation API. */
+  stack(how: "select" | "create" = "select"): Promise<automation.Stack> {
+    this.selected ??= this.engine.workspace(this.purpose).then(async (workspace) => {
+      const { automation } = await import("@pulumi/pulumi");
+      return automation.Stack[how](this.name, workspace);
+    });
     return this.selected;
-  }
-
-  private async select(): Promise<automation.Stack> {
-    const workspace = await this.engine.workspace(this.purpose);
-    const { automation } = await import("@pulumi/pulumi");
-    // Commands contain the stack's name, so no stack must be selected.
-    workspace.selectStack = async () => {};
-    const stack = await automation.Stack.select(this.name, workspace);
-    // The Automation API requests this after every operation; the result is not used.
-    stack.info = async () => undefined;
-    return stack;
   }
 
   /** Cluster in the state when the stack was opened. */
@@ -250,9 +192,22 @@ export class EngineStack {
     await (await this.stack()).refresh({ ...options, ...quiet, target: urns });
   }
 
+  /**
+   * Takes and releases the stack's lock, and returns the answer of the CLI, which lists the locks of other processes. The
+   * CLI has no command for this, but it locks a stack before it refuses to create it a second time.
+   * Source: github.com/pulumi/pulumi, v3.279.0: pkg/backend/diy/backend.go (`CreateStack`).
+   */
+  async tryLock(): Promise<string> {
+    const { type, state } = (this.opened.deployment?.secrets_providers ?? {}) as SecretsProvider;
+    // Only Pulumi Cloud has this provider.
+    if (!this.opened.deployment || type === "service") return "";
+    const provider = state?.url ?? type ?? (await this.engine.environment()).secretsProvider ?? "default";
+    return this.run(["stack", "init", "--no-select", "--secrets-provider", provider]).catch(messageOf);
+  }
+
   /** Removes locks and marks a running update as cancelled. */
   async cancel(): Promise<void> {
-    await (await this.stack()).cancel();
+    await this.run(["cancel", "--yes"]);
   }
 
   async outputs(): Promise<StackOutputs> {
@@ -276,17 +231,16 @@ export class EngineStack {
     }
   }
 
+  /** Reads the tags once. */
   async tag(name: string): Promise<string | undefined> {
-    const { stateFolder } = this.engine.settings;
-    if (stateFolder !== undefined) return tagsInFile(stateFolder, projectName, this.name)[name];
-    return JSON.parse(await this.run(["stack", "tag", "ls", "--json"]))[name];
+    this.tags ??= JSON.parse(await this.run(["stack", "tag", "ls", "--json"])) ?? {};
+    return this.tags?.[name];
   }
 
   /** @param value undefined removes the tag */
   async setTag(name: string, value: string | undefined): Promise<void> {
-    const { stateFolder } = this.engine.settings;
-    if (stateFolder !== undefined && setTagInFile(stateFolder, projectName, this.name, [name, value])) return;
     await this.run(["stack", "tag", ...(value === undefined ? ["rm", name] : ["set", name, value])]);
+    if (this.tags) this.tags[name] = value;
   }
 
   private run(args: string[]): Promise<string> {

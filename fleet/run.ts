@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
 import { sharedStack } from "../stacks/names.ts";
 import { type FleetRequest, fleetCommand, type Verb } from "./arguments.ts";
+import { backendFolder } from "./cli.ts";
 import { type Context, type RunOptions, Work } from "./commands/context.ts";
 import { destroy } from "./commands/destroy.ts";
 import { preview } from "./commands/preview.ts";
@@ -12,7 +13,6 @@ import { type Folders, foldersOf, projectFolder } from "./folders.ts";
 import { openLabSession } from "./lab/session.ts";
 import { countChanges, describeChanges, type FleetOutcome, type StackOutcome } from "./outcome.ts";
 import type { LineResult } from "./progress/display.ts";
-import { backendFolder } from "./resume/state-file.ts";
 import { orderOf, runSteps, type Steps } from "./schedule.ts";
 import { select } from "./stack-selection.ts";
 import type { Stop } from "./stop.ts";
@@ -41,14 +41,13 @@ export async function runFleet(request: FleetRequest, options: RunOptions): Prom
     lab ??= openLabSession(folders, selection.files, options);
     return lab;
   };
-  // A preview without changes only needs the state files. All other commands also connect to the clusters.
-  if (request.verb !== "preview") await environment();
+  await environment();
   const steps = orderOf(request.verb, selection.stacks);
   const display = options.display(steps.flat());
   try {
-    const stateFolder = request.lab ? folders.state : backendFolder(folders.work);
+    const stateFolder = request.lab ? folders.state : await backendFolder(folders.work);
     const { files } = selection;
-    const engine = new Engine(folders, environment, { stateFolder, unprotected: request.lab, files });
+    const engine = new Engine(folders, environment, { unprotected: request.lab, files });
     const stacks = await workOn(steps, {
       skipUpToDate: true,
       previewFirst: true,

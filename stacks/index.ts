@@ -2,22 +2,20 @@ import * as pulumi from "@pulumi/pulumi";
 import type { StackFiles } from "../config/load.ts";
 import { ConfigError, type Problem } from "../config/problems.ts";
 import { guardedStack } from "./guards/stack-guard.ts";
-import { registerAllResources } from "./guards/whole-program.ts";
 import type { Outputs, ProgramOptions } from "./options.ts";
 import { checkCluster, problemsOfOthers, readSite } from "./plan/plan.ts";
 import { expectedSecrets } from "./plan/secrets.ts";
 import { readExistingImages } from "./read/existing-images.ts";
 import { readSecrets } from "./read/read-secrets.ts";
-import { omitSourcePositions } from "./source-positions.ts";
-import { replaceStructCodec } from "./struct-codec.ts";
+import { checkSdk } from "./sdk-patches/supported-sdk.ts";
+import { registerAllResources } from "./sdk-patches/whole-program.ts";
 
 /**
  * Runs the program of the current stack: `shared`, or a cluster.
  * @throws pulumi.RunError with all problems of all stack files; it is shown without a stack trace
  */
 export async function program(options: ProgramOptions): Promise<Outputs> {
-  omitSourcePositions();
-  replaceStructCodec();
+  checkSdk();
   const stack = pulumi.getStack();
   let files: StackFiles | undefined;
   try {

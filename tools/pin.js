@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 /**
- * `npm run pin -- talosctl v1.13.9`, `npm run pin -- pulumi 3.259.0`: creates a Go module in tools/pinned that pins a
+ * `npm run pin -- talosctl v1.13.9`, `npm run pin -- pulumi 3.279.0`: creates a Go module in tools/pinned that pins a
  * tool with all its dependencies. Further arguments raise dependencies whose version the Go module proxy does not have:
  * `github.com/siderolabs/go-kubernetes@v0.2.39`.
  */

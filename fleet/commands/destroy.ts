@@ -1,4 +1,4 @@
-import { projectName } from "../engine.ts";
+import { projectSettings } from "../project-settings.ts";
 import { setLabSecrets } from "../lab/random-secrets.ts";
 import { settle } from "../resume/settle.ts";
 import { removeTornSidecars } from "../resume/sidecars.ts";
@@ -8,11 +8,11 @@ import type { Work } from "./context.ts";
 export async function destroy(work: Work): Promise<void> {
   const { engine, folders, request, selection, stateFolder } = work.context;
   const opening = work.begin("opening");
-  if (stateFolder) removeTornSidecars(stateFolder, projectName, work.stack);
+  if (stateFolder) removeTornSidecars(stateFolder, String(projectSettings(folders.work).name), work.stack);
   const stack = await engine.open(work.stack);
   work.outcome.result = "absent";
   if (!stack) return;
-  work.note(await settle(stack, stateFolder, opening, selection.files.shared.proxmox.endpoint));
+  work.note(await settle(stack, opening, selection.files.shared.proxmox.endpoint));
   const resources = (await stack.exportState()).deployment?.resources ?? [];
   if (resources.length === 0) return;
   // The program runs during a destroy and requires all secrets, including new ones.

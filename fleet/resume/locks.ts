@@ -1,20 +1,41 @@
-import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { hostname } from "node:os";
-import { join } from "node:path";
-import { z } from "zod";
+import type { EngineStack } from "../engine.ts";
 
-const lockFile = z.object({ pid: z.number().int(), hostname: z.string(), username: z.string().default("") });
+/** A lock of a self-managed backend, such as files or S3. Pulumi Cloud ends the updates of lost engines itself. */
+export interface Lock {
+  pid: number;
+  hostname: string;
+  username: string;
+}
 
-export function locksOf(folder: string, project: string, stack: string) {
-  const locks = join(folder, ".pulumi", "locks", "organization", project, stack);
-  if (!existsSync(locks)) return [];
-  return readdirSync(locks)
-    .filter((name) => name.endsWith(".json"))
-    .map((name) => lockFile.parse(JSON.parse(readFileSync(join(locks, name), "utf8"))));
+/**
+ * Returns the locks in an error message of the CLI.
+ * Source: github.com/pulumi/pulumi, v3.279.0: pkg/backend/diy/lock.go (`checkForLock`).
+ */
+export function locksIn(message: string): Lock[] {
+  const lines = message.matchAll(/: created by (.*)@([^@\s]*) \(pid (\d+)\) at /g);
+  return [...lines].map(([, username = "", hostname = "", pid]) => ({ pid: Number(pid), hostname, username }));
+}
+
+/**
+ * Removes the locks of ended processes.
+ * @throws Error if a process can still be working on the stack
+ */
+export async function breakStaleLocks(stack: EngineStack): Promise<void> {
+  const locks = locksIn(await stack.tryLock());
+  const alive = locks.find((lock) => !isStale(lock));
+  if (alive) {
+    throw new Error(
+      `stack "${stack.name}" is locked by process ${alive.pid} of ${alive.username} on ${alive.hostname}; ` +
+        `wait for it, or if it has ended, run: pulumi cancel --stack ${stack.name}`,
+    );
+  }
+  if (locks.length > 0) await stack.cancel();
 }
 
 /** Returns whether the process with the lock has ended. Processes on other machines are treated as running. */
-export function isStale(lock: z.output<typeof lockFile>): boolean {
+export function isStale(lock: Lock): boolean {
   if (lock.hostname !== hostname()) return false;
   const command = `/proc/${lock.pid}/comm`;
   if (existsSync("/proc/self/comm")) {

@@ -1,7 +1,7 @@
 import { rmSync } from "node:fs";
-import { type EngineStack, type OperationOptions, projectName } from "../engine.ts";
+import type { EngineStack, OperationOptions } from "../engine.ts";
 import { type DeploymentResource, marksOf } from "./identities.ts";
-import { isStale, locksOf } from "./locks.ts";
+import { breakStaleLocks } from "./locks.ts";
 import { readNotes, withNotes, writeNotes } from "./pending-creations.ts";
 import { type ExportedState, type Repair, removeForeignObjects, repair, withEndpoint } from "./repair.ts";
 
@@ -18,16 +18,10 @@ const nothing: Settled = { adopted: [], cleared: [], refused: [] };
 /**
  * Prepares a stack after a killed run: removes the lock of the ended process, and searches for objects that may have
  * been created but not recorded.
- * @param stateFolder folder of the state files; undefined for other backends
  * @param configured endpoint of Proxmox VE in the stack file, which the environment overrides
  */
-export async function settle(
-  stack: EngineStack,
-  stateFolder: string | undefined,
-  options: OperationOptions,
-  configured?: string,
-): Promise<Settled> {
-  if (stateFolder) await breakStaleLocks(stack, stateFolder);
+export async function settle(stack: EngineStack, options: OperationOptions, configured?: string): Promise<Settled> {
+  await breakStaleLocks(stack);
   const endpoint = process.env.PROXMOX_VE_ENDPOINT || configured;
   const notes = readNotes(stack.notesFile);
   if (notes.length === 0 && isSettled(repair(stack.opened)) && !withEndpoint(stack.opened, endpoint)) return nothing;
@@ -106,16 +100,4 @@ async function settleState(stack: EngineStack, before: ExportedState, options: O
 
 function isSettled({ adopted, cleared, outdated }: Repair): boolean {
   return adopted.length + cleared.length + outdated.length === 0;
-}
-
-async function breakStaleLocks(stack: EngineStack, folder: string): Promise<void> {
-  const locks = locksOf(folder, projectName, stack.name);
-  const alive = locks.find((lock) => !isStale(lock));
-  if (alive) {
-    throw new Error(
-      `stack "${stack.name}" is locked by process ${alive.pid} of ${alive.username} on ${alive.hostname}; ` +
-        `wait for it, or if it has ended, run: pulumi cancel --stack ${stack.name}`,
-    );
-  }
-  if (locks.length > 0) await stack.cancel();
 }

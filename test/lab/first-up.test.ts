@@ -1,11 +1,8 @@
 import assert from "node:assert/strict";
 import { readFileSync, rmSync, utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { readStackFiles } from "../../config/load.ts";
 import { referenceTo } from "../../config/secret-text.ts";
-import { Engine } from "../../fleet/engine.ts";
-import { foldersOf } from "../../fleet/folders.ts";
-import { openLabSession } from "../../fleet/lab/session.ts";
+import { withPulumi } from "./support/automation.ts";
 import { argumentsSeen, holds, secretsOf } from "./support/secrets.ts";
 import { TestSite } from "./support/site.ts";
 
@@ -90,19 +87,6 @@ describe("first up in the lab", () => {
     assert.equal(luna.summary.nodes.filter(({ state }) => state === "ready").length, 6);
   });
 
-  it("has a state file that the fleet program reads in the engine's format", async () => {
-    const folders = foldersOf(site.folder, true);
-    const session = await openLabSession(folders, readStackFiles(site.folder));
-    try {
-      const printed = await new Engine(folders, async () => session).open("luna");
-      const read = await new Engine(folders, async () => session, { stateFolder: folders.state }).open("luna");
-      assert.ok(printed?.opened.deployment?.resources?.length);
-      assert.deepEqual(read?.opened, printed.opened);
-    } finally {
-      await session.close();
-    }
-  });
-
   describe("the secrets of the cluster", () => {
     let canaries: string[] = [];
     before(() => {
@@ -150,6 +134,20 @@ describe("first up in the lab", () => {
       for (const text of [output, site.read("Pulumi.luna.yaml"), JSON.stringify(records)]) {
         for (const canary of canaries) assert.ok(!holds(text, canary));
       }
+    });
+
+    it("are not in debug logs", async () => {
+      let log = "";
+      const onOutput = (text: string) => {
+        log += text;
+      };
+      const onEvent = (event: object) => onOutput(JSON.stringify(event));
+      const errors = await withPulumi(site, "luna", (stack) =>
+        stack.up({ debug: true, onEvent, onOutput, onError: onOutput }),
+      );
+      assert.deepEqual(errors, []);
+      assert.match(log, /Invoke RPC finished: tok=talos:machine\/getConfiguration/);
+      for (const canary of canaries) assert.ok(!holds(log, canary));
     });
 
     it("are not in the arguments of processes", () => {

@@ -1,7 +1,6 @@
 /** Runs programs with Pulumi's mocks and returns all registered resources with their options. */
 import { createRequire } from "node:module";
 import * as pulumi from "@pulumi/pulumi";
-import { omitSourcePositions } from "../../stacks/source-positions.ts";
 
 const settings = createRequire(import.meta.url)("@pulumi/pulumi/runtime/settings.js");
 
@@ -64,7 +63,6 @@ export async function runMocked<T>(
     return { id: answer.id ?? `${args.name}-id`, state: { ...args.inputs, ...answer.state } };
   };
   const call = ({ token, inputs }: pulumi.runtime.MockCallArgs) => functions[token]?.(inputs) ?? inputs;
-  omitSourcePositions();
   await pulumi.runtime.setMocks({ newResource, call }, "orrery", stack, preview, "organization");
   const resources = watch(settings.getMonitor());
   const result = await program();

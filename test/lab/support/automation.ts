@@ -1,4 +1,3 @@
-import assert from "node:assert/strict";
 import type { automation } from "@pulumi/pulumi";
 import { readStackFiles } from "../../../config/load.ts";
 import { Engine } from "../../../fleet/engine.ts";
@@ -19,7 +18,6 @@ export type Operation = (
 
 /**
  * Uses a stack with the Automation API alone, without the fleet program. The engine does the same for `pulumi up`.
- * Asserts that no debug message contains the results of functions, which contain secrets.
  */
 export async function withPulumi(
   site: TestSite,
@@ -31,13 +29,11 @@ export async function withPulumi(
   copyStackFiles(folders, true);
   const session = await openLabSession(folders, readStackFiles(site.folder), { faults });
   const errors: Errors = [];
-  let results = 0;
   const onEvent = ({ diagnosticEvent: event }: automation.EngineEvent) => {
-    if (event?.message.includes("Invoke RPC finished")) results += 1;
     if (event?.severity === "error") errors.push(event.message.replaceAll(/<\{%.*?%\}>/g, "").trim());
   };
   try {
-    const engine = new Engine(folders, async () => session, { stateFolder: folders.state });
+    const engine = new Engine(folders, async () => session);
     const stack = (await engine.open(name)) ?? (await engine.create(name));
     await operation(await stack.stack(), { onEvent });
   } catch (error) {
@@ -45,6 +41,5 @@ export async function withPulumi(
   } finally {
     await session.close();
   }
-  assert.equal(results, 0);
   return errors;
 }

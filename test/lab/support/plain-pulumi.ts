@@ -1,10 +1,10 @@
 import { readStackFiles } from "../../../config/load.ts";
-import { Engine, type EngineStack, type OperationOptions, projectName } from "../../../fleet/engine.ts";
+import { Engine, type EngineStack, type OperationOptions } from "../../../fleet/engine.ts";
 import { failureOf } from "../../../fleet/failure.ts";
 import { foldersOf } from "../../../fleet/folders.ts";
 import { openLabSession } from "../../../fleet/lab/session.ts";
 import { type Change, Tracker } from "../../../fleet/progress/tracker.ts";
-import { locksOf } from "../../../fleet/resume/locks.ts";
+import { locksIn } from "../../../fleet/resume/locks.ts";
 import { copyStackFiles } from "../../../fleet/work-copy.ts";
 import type { Mishaps } from "./site.ts";
 
@@ -42,10 +42,10 @@ export async function runPulumi(
   const session = await openLabSession(folders, readStackFiles(folder), mishaps);
   const tracker = new Tracker();
   try {
-    const engine = new Engine(folders, async () => session, { stateFolder: folders.state });
+    const engine = new Engine(folders, async () => session);
     const opened = (await engine.open(stack)) ?? (await engine.create(stack));
     // Pulumi requires this after a killed run.
-    if (locksOf(folders.state, projectName, stack).length > 0) await opened.cancel();
+    if (locksIn(await opened.tryLock()).length > 0) await opened.cancel();
     await commands[command](opened, {
       onEvent: (event) => tracker.take(event),
       signal: new AbortController().signal,

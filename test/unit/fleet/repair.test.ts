@@ -169,6 +169,7 @@ describe("fleet/resume: repair", () => {
       const stack = {
         opened: state,
         notesFile: join(tmpdir(), `orrery-${process.pid}.pending.json`),
+        tryLock: async () => "",
         exportState: async () => state,
         importState: async ({ deployment }: ExportedState) => {
           state = { deployment: { ...deployment, pending_operations: [] } };
@@ -176,7 +177,7 @@ describe("fleet/resume: repair", () => {
         refresh: async () => {},
       };
       const options = { onEvent: () => {}, signal: AbortSignal.timeout(1000) };
-      const { adopted } = await settle(stack as unknown as EngineStack, undefined, options, "https://pve02:8006");
+      const { adopted } = await settle(stack as unknown as EngineStack, options, "https://pve02:8006");
       return [state.deployment?.resources?.[0]?.inputs?.endpoint, adopted];
     };
     assert.deepEqual(await settled([[vm, "creating"]]), ["https://pve02:8006", [vm.urn]]);

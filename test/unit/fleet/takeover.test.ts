@@ -114,6 +114,9 @@ describe("fleet/resume: creations with a lost response", () => {
     get opened() {
       return this.state;
     }
+    async tryLock() {
+      return "";
+    }
     async exportState() {
       return structuredClone(this.state);
     }
@@ -188,12 +191,12 @@ describe("fleet/resume: creations with a lost response", () => {
     stack.reachable = false;
     await assert.rejects(settleFailed(stack.engine, [failed], options), /no route/);
     assert.deepEqual(stack.ids, ["vnet102"]);
-    await assert.rejects(settle(stack.engine, undefined, options), /no route/);
+    await assert.rejects(settle(stack.engine, options), /no route/);
     stack.reachable = true;
-    assert.deepEqual((await settle(stack.engine, undefined, options)).adopted, [failed.urn]);
+    assert.deepEqual((await settle(stack.engine, options)).adopted, [failed.urn]);
     assert.deepEqual(stack.ids, ["vnet102", "102013"]);
     stack.refreshed = [];
-    assert.deepEqual((await settle(stack.engine, undefined, options)).adopted, []);
+    assert.deepEqual((await settle(stack.engine, options)).adopted, []);
     assert.deepEqual(stack.refreshed, []);
   });
 

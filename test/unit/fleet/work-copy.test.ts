@@ -12,12 +12,11 @@ import {
   rmSync,
   writeFileSync,
 } from "node:fs";
-import { hostname, tmpdir } from "node:os";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse, stringify } from "yaml";
 import { stackFilesIn } from "../../../config/load.ts";
 import { foldersOf } from "../../../fleet/folders.ts";
-import { isStale, locksOf } from "../../../fleet/resume/locks.ts";
 import { removeTornSidecars } from "../../../fleet/resume/sidecars.ts";
 import { clusterFiles, writeClusterFiles } from "../../../fleet/summary/cluster-files.ts";
 import {
@@ -169,26 +168,6 @@ describe("fleet/work-copy", () => {
   it("lists configuration keys", () => {
     assert.deepEqual(configKeys(source), ["orrery:cluster"]);
     assert.deepEqual(configKeys(""), []);
-  });
-});
-
-describe("fleet/resume: locks", () => {
-  const folder = mkdtempSync(join(tmpdir(), "orrery-locks-"));
-  after(() => rmSync(folder, { recursive: true }));
-
-  it("finds the locks of a stack, and detects ended processes, but not those on other machines", () => {
-    const locks = join(folder, ".pulumi", "locks", "organization", "orrery", "luna");
-    mkdirSync(locks, { recursive: true });
-    writeFileSync(join(locks, "a.json"), JSON.stringify({ pid: 2 ** 22 + 1, username: "me", hostname: hostname() }));
-    const [lock] = locksOf(folder, "orrery", "luna");
-    assert.ok(lock);
-    assert.equal(isStale(lock), true);
-    assert.equal(isStale({ ...lock, hostname: "elsewhere" }), false);
-    assert.deepEqual(locksOf(folder, "orrery", "sol"), []);
-  });
-
-  it("treats a process as ended if another program has its ID", () => {
-    assert.equal(isStale({ pid: process.pid, username: "me", hostname: hostname() }), true);
   });
 });
 

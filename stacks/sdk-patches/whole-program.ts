@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { messageOf } from "../../facts/message.ts";
 import { lostEngine } from "../names.ts";
-import { currentRun, type RunStore } from "../run-store.ts";
+import { currentRun, type RunStore } from "./run-store.ts";
 
 /**
  * Ensures that a program only succeeds if every resource has reached the engine. When a program succeeds, the engine

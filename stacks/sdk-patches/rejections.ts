@@ -1,4 +1,4 @@
-import { inlineRun } from "../stacks/run-store.ts";
+import { inlineRun } from "./run-store.ts";
 
 type Handler = (...args: unknown[]) => void;
 

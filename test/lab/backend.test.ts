@@ -1,0 +1,68 @@
+import assert from "node:assert/strict";
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { hostname, tmpdir } from "node:os";
+import { join } from "node:path";
+import { backendFolder } from "../../fleet/cli.ts";
+import { isStale } from "../../fleet/resume/locks.ts";
+import { silent, TestSite } from "./support/site.ts";
+
+describe("a backend, through the Pulumi CLI", () => {
+  const site = new TestSite(["shared"]);
+  const backend = join(site.folder, ".orrery/lab/state/.pulumi");
+  const locks = join(backend, "locks/organization/orrery/shared");
+  const lock = (pid: number, host: string) => {
+    mkdirSync(locks, { recursive: true });
+    const content = { pid, username: "kim@example.net", hostname: host, timestamp: new Date() };
+    writeFileSync(join(locks, "a.json"), JSON.stringify(content));
+  };
+  const up = async () => (await site.run("up shared", silent, { skipUpToDate: true })).stacks[0];
+
+  before(async () => {
+    // Only the CLI can read this state.
+    process.env.PULUMI_DIY_BACKEND_ZSTD = "true";
+    assert.equal((await up())?.result, "changed");
+  });
+  after(() => {
+    delete process.env.PULUMI_DIY_BACKEND_ZSTD;
+    site.remove();
+  });
+
+  it("has the record of the last `up`, and loses the lock of an ended process", async () => {
+    assert.ok(!readdirSync(join(backend, "stacks/orrery")).includes("shared.json"));
+    lock(2 ** 22 + 1, hostname());
+    assert.equal((await up())?.upToDate, true);
+    assert.deepEqual(readdirSync(locks), []);
+  });
+
+  it("keeps the lock of another machine", async () => {
+    lock(4711, "elsewhere");
+    assert.deepEqual((await up())?.failure?.causes, [
+      {
+        message:
+          'stack "shared" is locked by process 4711 of kim@example.net on elsewhere; wait for it, or if it has ended, run: pulumi cancel --stack shared',
+      },
+    ]);
+    assert.deepEqual(readdirSync(locks), ["a.json"]);
+  });
+
+  it("treats a process as ended if another program has its ID", () => {
+    assert.equal(isStale({ pid: process.pid, username: "kim", hostname: hostname() }), true);
+  });
+
+  it("is reported with the folder that the project file names", async () => {
+    const project = mkdtempSync(join(tmpdir(), "orrery-backend-"));
+    const usual = { ...process.env };
+    try {
+      Object.assign(process.env, { PULUMI_HOME: join(project, "home"), PULUMI_BACKEND_URL: "" });
+      writeFileSync(
+        join(project, "Pulumi.yaml"),
+        `name: site\nruntime: nodejs\nbackend: { url: "file://${project}?metadata=skip" }`,
+      );
+      assert.equal(await backendFolder(project), project);
+    } finally {
+      for (const name of ["PULUMI_HOME", "PULUMI_BACKEND_URL"]) delete process.env[name];
+      Object.assign(process.env, usual);
+      rmSync(project, { recursive: true });
+    }
+  });
+});

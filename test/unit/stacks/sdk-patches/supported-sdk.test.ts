@@ -1,0 +1,54 @@
+import assert from "node:assert/strict";
+import { globSync, readFileSync } from "node:fs";
+import { createRequire } from "node:module";
+import { resolve } from "node:path";
+import { checkSdk, type LoadSdk } from "../../../../stacks/sdk-patches/supported-sdk.ts";
+
+const require = createRequire(import.meta.url);
+const remedy = "run: npm install --save-exact @pulumi/pulumi@3.279.0";
+
+/** The installed SDK as version 3.300.0, with other exports in some files. */
+function sdkWith(changes: Record<string, object>): LoadSdk {
+  const all: Record<string, object> = { "package.json": { version: "3.300.0" }, ...changes };
+  return (file) => ({ ...require(`@pulumi/pulumi/${file}`), ...all[file] });
+}
+
+describe("the check of Pulumi's SDK", () => {
+  it("accepts the installed version, and later ones that work in the same way", () => {
+    assert.doesNotThrow(() => checkSdk(true));
+    assert.doesNotThrow(() => checkSdk(true, sdkWith({})));
+  });
+
+  it("refuses a version that logs the results of functions", () => {
+    assert.throws(() => checkSdk(false, sdkWith({ "package.json": { version: "3.259.0" } })), {
+      message: `@pulumi/pulumi 3.259.0 is not supported, because its debug logs contain secrets; ${remedy}`,
+    });
+  });
+
+  it("names the functions that were changed or removed", () => {
+    const changes = { "runtime/settings.js": { terminateRpcs() {} }, "runtime/index.js": { waitForRPCs: undefined } };
+    assert.throws(() => checkSdk(false, sdkWith(changes)), {
+      message:
+        "@pulumi/pulumi 3.300.0 is not supported, because parts have changed that Orrery needs to prevent deletions after " +
+        `a lost connection (terminateRpcs in runtime/settings.js, waitForRPCs in runtime/index.js); ${remedy}`,
+    });
+  });
+
+  it("needs the server of the Automation API only for inline programs", () => {
+    const moved: LoadSdk = (file) => sdkWith({})(file.replace("automation/server", "automation/moved"));
+    assert.doesNotThrow(() => checkSdk(false, moved));
+    assert.throws(() => checkSdk(true, moved), /\(LanguageServer in automation\/server\.js\)/);
+  });
+
+  it("covers the only folder that loads private files of the SDK", () => {
+    const root = resolve(import.meta.dirname, "../../../..");
+    const files = globSync("{stacks,components,catalogue,operations,machines,fleet,tools}/**/*.{ts,js}", { cwd: root });
+    const loading = files.filter((file) =>
+      /["'`]@pulumi\/pulumi\/(?!package\.json)/.test(readFileSync(resolve(root, file), "utf8")),
+    );
+    assert.deepEqual(
+      loading.filter((file) => !file.startsWith("stacks/sdk-patches/")),
+      [],
+    );
+  });
+});
