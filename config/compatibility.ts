@@ -1,3 +1,5 @@
+import semver from "semver";
+
 /**
  * Kubernetes minor versions that each Talos minor version supports. Source: pkg/machinery/compatibility of
  * siderolabs/talos. This program refuses other Talos versions.
@@ -58,9 +60,7 @@ export function minorNumber(version: string): number {
 
 /** Compares versions such as `v1.11.5` and `1.31`. The result is negative if the first one is older. */
 export function compareVersions(a: string, b: string): number {
-  const [left = [], right = []] = [a, b].map((version) => version.replace(/^v/, "").split(/[.-]/).map(Number));
-  const differences = [0, 1, 2].map((index) => (left[index] ?? 0) - (right[index] ?? 0));
-  return differences.find((difference) => difference !== 0) ?? 0;
+  return semver.compare(semver.coerce(a) ?? "0.0.0", semver.coerce(b) ?? "0.0.0");
 }
 
 /** Returns the Kubernetes versions that a Talos version supports; undefined for an unsupported Talos version. */

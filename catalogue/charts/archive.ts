@@ -1,4 +1,5 @@
-import { gunzipSync, gzipSync } from "node:zlib";
+import { gzipSync } from "node:zlib";
+import { entriesSync } from "tar";
 import { parse } from "yaml";
 
 export interface Chart {
@@ -36,8 +37,8 @@ export function manifestsUrl({ repository, version, manifests }: Chart): string 
 }
 
 /**
- * Packs a chart with these files. The same files always give the same bytes. Source: POSIX.1-2017, pax, "ustar
- * Interchange Format".
+ * Packs a chart with these files. The bytes must never change, because `vendor/charts/SHA256SUMS` has their hash; the
+ * package `tar` writes other headers. Source: POSIX.1-2017, pax, "ustar Interchange Format".
  */
 export function packChart(name: string, version: string, files: Readonly<Record<string, string>> = {}): Buffer {
   const about = `apiVersion: v2\nname: ${name}\nversion: ${version}\n`;
@@ -72,24 +73,12 @@ export function readArchive(content: Buffer): { name: string; version: string } 
   return typeof name === "string" ? { name, version: String(version ?? "") } : undefined;
 }
 
-function unpacked(content: Buffer): Buffer {
-  try {
-    return gunzipSync(content);
-  } catch {
-    return Buffer.alloc(0);
-  }
-}
-
-/** Returns the texts of the files whose path matches. Source: POSIX.1-2017, pax, "ustar Interchange Format". */
+/** Returns the texts of the files whose path matches; none if the content is not an archive. */
 export function filesIn(archive: Buffer, path: RegExp): string[] {
-  const tar = unpacked(archive);
-  const texts: string[] = [];
-  for (let at = 0; at + 512 <= tar.length; ) {
-    const field = (from: number, length: number) =>
-      tar.toString("utf8", at + from, at + from + length).replace(/\0.*$/s, "");
-    const size = Number.parseInt(field(124, 12), 8) || 0;
-    if (path.test(field(0, 100))) texts.push(tar.toString("utf8", at + 512, at + 512 + size));
-    at += 512 * (1 + Math.ceil(size / 512));
+  try {
+    // The content of an entry is only available until the next one is read.
+    return Array.from(entriesSync(archive, { filter: (name) => path.test(name) }), (entry) => entry.text());
+  } catch {
+    return [];
   }
-  return texts;
 }

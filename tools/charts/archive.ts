@@ -1,8 +1,9 @@
 /** Chart archives, as created by `helm package`: one folder with the chart. */
-import { spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { extractSync } from "tar";
+import { messageOf } from "../../facts/message.ts";
 import { Unavailable } from "../../io/download.ts";
 
 /**
@@ -14,12 +15,19 @@ export function withUnpacked<T>(archive: string, use: (folder: string) => T, pla
   mkdirSync(place, { recursive: true });
   const work = mkdtempSync(join(place, ".orrery-charts-"));
   try {
-    const { status, stderr } = spawnSync("tar", ["-xzf", archive, "-C", work], { encoding: "utf8" });
-    if (status !== 0) throw new Unavailable(`cannot unpack ${archive}: ${stderr}`);
+    unpack(archive, work);
     const [inside] = readdirSync(work);
     if (!inside) throw new Unavailable(`${archive} is empty`);
     return use(join(work, inside));
   } finally {
     rmSync(work, { recursive: true, force: true });
+  }
+}
+
+function unpack(file: string, cwd: string): void {
+  try {
+    extractSync({ file, cwd, strict: true });
+  } catch (error) {
+    throw new Unavailable(`cannot unpack ${file}: ${messageOf(error)}`);
   }
 }

@@ -8,7 +8,8 @@ export function versionIn(text) {
 }
 
 /**
- * Returns whether a version is at least the required one. A pre-release is older than its release.
+ * Returns whether a version is at least the required one. A pre-release is older than its release. The package `semver`
+ * cannot be used, because the set-up runs before the packages are installed.
  * @param {string | undefined} version
  * @param {string} required
  */

@@ -1,8 +1,14 @@
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import { gunzipSync } from "node:zlib";
 import { describe, it } from "mocha";
 import { catalogue } from "../../../../catalogue/addons/index.ts";
-import { archiveFile, packChart, readArchive } from "../../../../catalogue/charts/archive.ts";
+import { archiveFile, filesIn, packChart, readArchive } from "../../../../catalogue/charts/archive.ts";
 import { autoscalerChart } from "../../../../components/downstream-clusters/autoscaler.ts";
+import { sha256 } from "../../../../io/checksums.ts";
 import { factsOf } from "../facts.ts";
 
 describe("archives of charts", () => {
@@ -20,5 +26,22 @@ describe("archives of charts", () => {
   it("contain name and version", () => {
     assert.deepEqual(readArchive(packChart("app", "1.2.0")), { name: "app", version: "1.2.0" });
     assert.equal(readArchive(Buffer.from("text")), undefined);
+  });
+
+  it("keep their bytes, because projects have recorded their hashes", () => {
+    assert.equal(sha256(gunzipSync(packChart("app", "1.2.0", { "values.yaml": "a: 1\n" }))), "f557c4616ae2f9f4c38b5229488da68d90100503665d9e73eb77f12d0eec9bb3");
+  });
+
+  it("can have paths of more than 100 characters", () => {
+    const folder = mkdtempSync(join(tmpdir(), "orrery-archive-"));
+    const path = `app/charts/${"long".repeat(20)}/crds/${"name".repeat(10)}.yaml`;
+    try {
+      mkdirSync(dirname(join(folder, path)), { recursive: true });
+      writeFileSync(join(folder, path), "kind: CustomResourceDefinition");
+      const archive = execFileSync("tar", ["-cz", "app"], { cwd: folder });
+      assert.deepEqual(filesIn(archive, /^app\/.*\/crds\/.*\.yaml$/), ["kind: CustomResourceDefinition"]);
+    } finally {
+      rmSync(folder, { recursive: true });
+    }
   });
 });
