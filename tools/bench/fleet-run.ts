@@ -5,20 +5,16 @@ import { join, resolve } from "node:path";
 import { text } from "node:stream/consumers";
 import type { FleetOutcome } from "../../fleet/outcome.ts";
 import { nodeFlags } from "../node-flags.js";
-import { endedChildrenCpuMs, TreeMemory } from "./processes.ts";
+import { TreeMemory } from "./processes.ts";
 import type { Scenario } from "./scenario.ts";
 
 const project = resolve(import.meta.dirname, "../..");
 
 export interface FleetRun {
   wallMs: number;
-  /** CPU time of all processes; mostly independent of the machine's load. */
-  cpuMs: number;
   /** Peak memory of all processes: fleet program, lab, Pulumi CLI and tools. */
   peakMiB: number;
   outcome: FleetOutcome;
-  /** Calls to the lab, by counter name. */
-  calls: Record<string, number>;
 }
 
 /**
@@ -31,8 +27,6 @@ export async function runFleet(
   stacks: string[],
   env: Record<string, string> = {},
 ): Promise<FleetRun> {
-  const before = counters(scenario);
-  const cpuBefore = endedChildrenCpuMs();
   const args = [...nodeFlags, join(project, "fleet/main.ts"), verb, ...stacks];
   const started = performance.now();
   const child = spawn(process.execPath, [...args, "--lab", "--json", "--yes", "--folder", scenario.folder], {
@@ -50,13 +44,7 @@ export async function runFleet(
   process.off("exit", stop);
   if (code !== 0)
     throw new Error(`fleet ${verb} ${stacks.join(" ")} exited with code ${code}:\n${errors}${output.slice(-4000)}`);
-  return {
-    wallMs,
-    cpuMs: endedChildrenCpuMs() - cpuBefore,
-    peakMiB,
-    outcome: JSON.parse(output),
-    calls: increase(before, counters(scenario)),
-  };
+  return { wallMs, peakMiB, outcome: JSON.parse(output) };
 }
 
 /** Deletes the records of the last `up`, so that the engine runs although nothing has changed. */
@@ -76,9 +64,4 @@ export function stateBytes(scenario: Scenario, stack: string): number {
 export function counters(scenario: Scenario): Record<string, number> {
   const [file] = globSync(".orrery/lab/**/world.json", { cwd: scenario.folder });
   return file ? JSON.parse(readFileSync(join(scenario.folder, file), "utf8")).counters : {};
-}
-
-function increase(before: Record<string, number>, after: Record<string, number>): Record<string, number> {
-  const changed = Object.entries(after).map(([name, count]) => [name, count - (before[name] ?? 0)] as const);
-  return Object.fromEntries(changed.filter(([, count]) => count > 0));
 }

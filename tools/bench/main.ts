@@ -1,23 +1,22 @@
-/** Measures the program in the lab and compares the results with their limits: `npm run bench`. */
+/** Measures the program in the lab and compares the results with their aims: `npm run bench`. */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { type Measurement, measure } from "./measure.ts";
 import { resultText, writePage } from "./page.ts";
-import { measureStartUp } from "./startup.ts";
 
-const help = `Measures the program in the lab.
+const help = `Measures the program in the lab. Takes about ten minutes on two cores.
 
 Usage
   npm run bench [-- options]
 
 Options
   --quick               6 nodes and 3 clusters, one run each; writes no page
-  --nodes <list>        sizes of one cluster (default 6,30,120)
-  --clusters <list>     numbers of clusters (default 1,3,10,100)
-  --cluster-nodes <n>   nodes of each of these clusters (default 6)
-  --runs <n>            number of runs; the result is the median (default 5)
+  --nodes <list>        sizes of one cluster (default 6,30,60)
+  --clusters <list>     numbers of clusters (default 3,10,100)
+  --cluster-nodes <n>   nodes of each of these clusters (default 1)
+  --runs <n>            number of runs; the result is the median (default 3)
   --keep                keeps the folder with stack files, state and lab data
   --no-page             does not write docs/benchmarks.md
   --help                show this text`;
@@ -25,10 +24,10 @@ Options
 const { values } = parseArgs({
   options: {
     quick: { type: "boolean" },
-    nodes: { type: "string", default: "6,30,120" },
-    clusters: { type: "string", default: "1,3,10,100" },
-    "cluster-nodes": { type: "string", default: "6" },
-    runs: { type: "string", default: "5" },
+    nodes: { type: "string", default: "6,30,60" },
+    clusters: { type: "string", default: "3,10,100" },
+    "cluster-nodes": { type: "string", default: "1" },
+    runs: { type: "string", default: "3" },
     keep: { type: "boolean" },
     "no-page": { type: "boolean" },
     help: { type: "boolean", short: "h" },
@@ -51,11 +50,9 @@ async function run(): Promise<void> {
   const nodes: Measurement[] = [];
   const clusters: Measurement[] = [];
   try {
-    print("start-up of the program");
-    const startUp = measureStartUp(quick ? 3 : 15);
     // Results are kept even if a later size fails.
     const keep = () => {
-      const results = { startUp, nodes, clusters };
+      const results = { nodes, clusters };
       if (!quick && !values["no-page"]) writePage(resolve(import.meta.dirname, "../../docs/benchmarks.md"), results);
       return results;
     };

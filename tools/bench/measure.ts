@@ -9,16 +9,13 @@ export interface Measurement {
   nodesPerCluster: number;
   /** First `up` of all stacks. */
   up: Cost;
-  /** `up` of one cluster without changes, by the engine. */
-  upWithRetry: Cost;
-  /** `preview` of one cluster without changes, by the engine. */
-  preview: Cost;
+  /** `preview` without changes, by the engine; only for a single cluster. */
+  preview?: Cost;
   /** Median duration of the bare engine's preview, with the same number of resources; only for a single cluster. */
   floorMs: number;
   /** `preview` of all stacks that have not changed since their last `up`. */
   skipped: Cost;
   stateBytes: number;
-  stateBytesPerNode: number;
   resources: number;
   /** Boot images that hosts downloaded or received, in all runs. */
   downloads: number;
@@ -31,14 +28,12 @@ export interface Measurement {
 export interface Cost {
   /** Median duration of the whole command. */
   wallMs: number;
-  /** Median CPU time of all processes. */
-  cpuMs: number;
   /** Median duration for the cluster alone: opening the stack and the engine's work. */
   stackMs: number;
   peakMiB: number;
   unchangedResources: number;
-  /** Calls to the lab in one run. */
-  calls: Record<string, number>;
+  /** Number of stacks for which an engine ran, in all runs. */
+  engines: number;
 }
 
 /** Deploys a fleet of the given size in its own folder and measures it. */
@@ -50,24 +45,22 @@ export async function measure(
 ): Promise<Measurement> {
   const scenario = writeScenario(folder, size.clusters, size.nodes);
   const stack = scenario.stacks[0] ?? "";
-  const repeat = async (verb: string, stacks: string[], times = runs, withEngine = true): Promise<Cost> => {
+  const repeat = async (verb: string, stacks: string[], times: number): Promise<Cost> => {
     const all: FleetRun[] = [];
     for (let run = 0; run < times; run += 1) {
       report(`${verb} ${stacks.join(" ") || "everything"}, run ${run + 1} of ${times}`);
-      if (withEngine) clearLastUps(scenario);
       all.push(await runFleet(scenario, verb, stacks));
     }
     return costOf(all, stack);
   };
   const up = await repeat("up", [], 1);
-  const skipped = await repeat("preview", [], runs, false);
+  const skipped = await repeat("preview", [], size.clusters === 1 ? 1 : runs);
   const { preview, floorMs } =
     size.clusters === 1
       ? await comparePreviews(scenario, stack, runs, report)
-      : { preview: await repeat("preview", [stack]), floorMs: Number.NaN };
-  const upWithRetry = await repeat("up", [stack]);
+      : { preview: undefined, floorMs: Number.NaN };
   const bytes = stateBytes(scenario, stack);
-  const resources = preview.unchangedResources;
+  const resources = preview?.unchangedResources ?? 0;
   const downloads = downloadsOf(scenario);
   const isUpgraded = size.clusters === 1 && size.nodes <= 30;
   if (isUpgraded) report(`upgrade ${stack}`);
@@ -75,12 +68,10 @@ export async function measure(
     clusters: size.clusters,
     nodesPerCluster: size.nodes,
     up,
-    upWithRetry,
     preview,
     floorMs,
     skipped,
     stateBytes: bytes,
-    stateBytesPerNode: bytes / size.nodes,
     resources,
     downloads,
     images: scenario.images,
@@ -95,7 +86,7 @@ async function comparePreviews(scenario: Scenario, stack: string, runs: number, 
   clearLastUps(scenario);
   for (let run = 0; run < runs; run += 1) {
     report(`preview ${stack} and the bare engine, run ${run + 1} of ${runs}`);
-    previews.push(await runFleet(scenario, "preview", [stack]));
+    previews.push(await runFleet(scenario, "preview", [stack, "--only"]));
     floorsMs.push(measureFloorMs(`${scenario.folder}-floor`, costOf(previews, stack).unchangedResources));
   }
   return { preview: costOf(previews, stack), floorMs: median(floorsMs) };
@@ -105,11 +96,10 @@ function costOf(runs: FleetRun[], stack: string): Cost {
   const outcomeIn = (run?: FleetRun) => run?.outcome.stacks.find((outcome) => outcome.stack === stack);
   return {
     wallMs: median(runs.map(({ wallMs }) => wallMs)),
-    cpuMs: median(runs.map(({ cpuMs }) => cpuMs)),
     stackMs: median(runs.map((run) => (outcomeIn(run)?.seconds ?? Number.NaN) * 1000)),
     peakMiB: Math.max(...runs.map(({ peakMiB }) => peakMiB)),
     unchangedResources: outcomeIn(runs.at(-1))?.unchangedResources ?? 0,
-    calls: runs.at(-1)?.calls ?? {},
+    engines: runs.flatMap(({ outcome }) => outcome.stacks).filter(({ upToDate }) => !upToDate).length,
   };
 }
 

@@ -1,6 +1,7 @@
+import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { cpus, totalmem } from "node:os";
-import { barsTable, linesOf, type Results, sizesTable } from "./report.ts";
+import { aimsTable, linesOf, type Results, sizesTable } from "./report.ts";
 
 const begin = "<!-- results: begin -->";
 const end = "<!-- results: end -->";
@@ -17,13 +18,12 @@ export function writePage(file: string, results: Results): void {
 
 export function resultText(results: Results): string {
   const machine = `${cpus().length} cores, ${Math.round(totalmem() / 2 ** 30)} GiB of memory, Node.js ${process.versions.node}`;
+  const commit = spawnSync("git", ["rev-parse", "--short", "HEAD"], { cwd: import.meta.dirname, encoding: "utf8" });
   return [
-    `Measured on ${machine}.`,
-    "## Bars",
-    barsTable(linesOf(results)),
-    "## One cluster, more nodes",
-    sizesTable(results.nodes),
-    "## More clusters",
-    results.clusters.length > 0 ? sizesTable(results.clusters) : "Not measured in this run.",
+    `Measured ${commit.status === 0 ? `at commit ${commit.stdout.trim()} ` : ""}on ${machine}.`,
+    "## Aims",
+    aimsTable(linesOf(results)),
+    "## Sizes",
+    sizesTable([...results.nodes, ...results.clusters]),
   ].join("\n\n");
 }

@@ -27,13 +27,6 @@ export class TreeMemory {
   }
 }
 
-/** Returns the CPU time of finished child processes and their descendants, in milliseconds. */
-export function endedChildrenCpuMs(): number {
-  // Fields after the program's name: 0 is the state; 13 and 14 are cutime and cstime, in hundredths of a second.
-  const fields = readProc(process.pid, "stat")?.split(") ").at(-1)?.split(" ") ?? [];
-  return (Number(fields[13]) + Number(fields[14])) * 10;
-}
-
 function tree(root: number): number[] {
   const children = new Map<number, number[]>();
   for (const name of readdirSync("/proc")) {

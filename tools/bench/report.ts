@@ -1,92 +1,114 @@
 import type { Cost, Measurement } from "./measure.ts";
 import { bytes, duration, slope } from "./numbers.ts";
-import type { StartUp } from "./startup.ts";
 
-/** One result with its limit, and whether it is within the limit. */
+/** One result with its aim. */
 export interface Line {
   what: string;
-  bar: string;
+  aim: string;
   measured: string;
-  holds: boolean;
+  isMet: boolean;
 }
 
 export interface Results {
-  startUp: StartUp;
   /** A single cluster with a growing number of nodes. */
   nodes: Measurement[];
   /** A growing number of clusters of the same size. */
   clusters: Measurement[];
 }
 
-const mostToolCalls = 40;
-
-export function linesOf({ startUp, nodes, clusters }: Results): Line[] {
-  const lines: Line[] = [];
-  const [smallest] = nodes;
-  const add = (what: string, bar: string, measured: string, holds: boolean) =>
-    lines.push({ what, bar, measured, holds });
-  if (smallest) {
-    const { stackMs, peakMiB } = smallest.preview;
-    const size = `${smallest.nodesPerCluster} nodes, no changes`;
-    add(`preview, ${size}`, "1.0 s", duration(stackMs), stackMs <= 1000);
-    add(`memory over all processes, preview, ${size}`, "300 MB", `${inMB(peakMiB)} MB`, inMB(peakMiB) <= 300);
-  }
-  const perResource = slope(nodes.map((at) => ({ x: at.resources, y: at.preview.stackMs })));
-  if (Number.isFinite(perResource)) {
-    const limit = 1.5 * slope(nodes.map((at) => ({ x: at.resources, y: at.floorMs })));
-    const bar = `${limit.toFixed(1)} ms: 1.5 times the bare engine`;
-    add("preview, each additional resource", bar, `${perResource.toFixed(1)} ms`, perResource <= limit);
-    add("growth of preview with nodes", "linear or better", ...growth(nodes, (at) => at.nodesPerCluster));
-  }
-  const stateOfNode = slope(nodes.map((at) => ({ x: at.nodesPerCluster, y: at.stateBytes })));
-  if (Number.isFinite(stateOfNode)) {
-    add("state, each additional node", "25 kB", bytes(stateOfNode), stateOfNode <= 25_000);
-  }
-  for (const { clusters: count, skipped } of clusters) {
-    const limitMs = count > 10 ? 10_000 : 1000;
-    const what = `preview of all, nothing changed since the last up, ${clustersOf(count)}`;
-    add(what, duration(limitMs), duration(skipped.wallMs), skipped.wallMs <= limitMs);
-  }
-  if (clusters.length > 1) {
-    add("growth of one cluster's preview with clusters", "linear or better", ...growth(clusters, (at) => at.clusters));
-  }
-  for (const at of clusters) {
-    const what = `image transfers, ${clustersOf(at.clusters)} (one per release and storage)`;
-    add(what, String(at.images), String(at.downloads), at.downloads === at.images);
-  }
-  if (smallest) {
-    const perVm = sum(smallest.up, /^proxmox\..*\/(qemu|cluster\/resources)/) / smallest.nodesPerCluster;
-    add("Proxmox API calls for a VM, first up", "counted", perVm.toFixed(1), true);
-    // Each poll of a node or of Kubernetes is a call, so a slower start shows here on any machine.
-    const calls = toolCalls(smallest.up);
-    const what = `calls of talosctl and kubectl, first up, ${smallest.nodesPerCluster} nodes`;
-    add(what, String(mostToolCalls), String(calls), calls <= mostToolCalls);
-  }
-  for (const { nodesPerCluster, upgrade } of nodes) {
-    if (!upgrade) continue;
-    const minutes = (ms: number) => `${Math.round(ms / 60_000)} min`;
-    const measured = `${minutes(upgrade.totalMs)}; drains, installations and reboots alone: ${minutes(upgrade.leastMs)}`;
-    add(`upgrade of ${nodesPerCluster} nodes, in the lab's time`, "counted", measured, true);
-  }
-  const added = startUp.programMs - startUp.bareMs;
-  add(`start-up above bare @pulumi/pulumi (${duration(startUp.bareMs)})`, "130 ms", duration(added), added <= 130);
-  return lines;
+/** Compares the results with the aims. Durations are ratios within one run, so that they apply to other machines. */
+export function linesOf({ nodes, clusters }: Results): Line[] {
+  return [
+    ...nodes.flatMap(upgradeLine),
+    ...unchangedFleetLines(clusters),
+    ...additionalCostLines(nodes),
+    ...growthLines("nodes", nodes, (at) => at.nodesPerCluster),
+    ...growthLines("clusters", clusters, (at) => at.clusters),
+    ...clusters.slice(-1).map(({ clusters: count, images, downloads }) => ({
+      what: `image downloads, ${count} clusters`,
+      aim: `${images}: one for each storage and image`,
+      measured: String(downloads),
+      isMet: downloads === images,
+    })),
+  ];
 }
 
-function clustersOf(count: number): string {
-  return count === 1 ? "1 cluster" : `${count} clusters`;
+function upgradeLine({ nodesPerCluster, upgrade }: Measurement): Line[] {
+  if (!upgrade) return [];
+  const { totalMs, leastMs } = upgrade;
+  const what = `upgrade of ${nodesPerCluster} nodes, in the lab's time`;
+  return [ratioLine(what, 1.3, "what drains, installations and reboots need", [totalMs, leastMs], duration)];
 }
 
-export function barsTable(lines: Line[]): string {
+function unchangedFleetLines(clusters: Measurement[]): Line[] {
+  const [first, last] = [clusters[0], clusters.at(-1)];
+  if (!first || !last) return [];
+  const engines = clusters.reduce((total, { skipped }) => total + skipped.engines, 0);
+  const started = {
+    what: "engines that a `preview` of an unchanged fleet starts",
+    aim: "0",
+    measured: String(engines),
+  };
+  const what = `\`preview\` of ${last.clusters} unchanged clusters`;
+  const times = [last.skipped.wallMs, first.skipped.wallMs] as const;
+  return [
+    { ...started, isMet: engines === 0 },
+    ...(first === last ? [] : [ratioLine(what, 5, `that of ${first.clusters}`, times, duration)]),
+  ];
+}
+
+function additionalCostLines(nodes: Measurement[]): Line[] {
+  if (nodes.length < 2) return [];
+  const perResource = (y: (at: Measurement) => number) => slope(nodes.map((at) => ({ x: at.resources, y: y(at) })));
+  const times = [perResource((at) => at.preview?.stackMs ?? Number.NaN), perResource((at) => at.floorMs)] as const;
+  const state = slope(nodes.map((at) => ({ x: at.nodesPerCluster, y: at.stateBytes })));
+  return [
+    ratioLine(
+      "each further resource in a preview",
+      2,
+      "what the bare engine needs",
+      times,
+      (ms) => `${ms.toFixed(1)} ms`,
+    ),
+    { what: "state for each further node", aim: "25 kB", measured: bytes(state), isMet: state <= 25_000 },
+  ];
+}
+
+/** Compares the first `up` of the largest size with that of a tenth of it, or else of the smallest. */
+function growthLines(unit: string, points: Measurement[], size: (at: Measurement) => number): Line[] {
+  const large = points.at(-1);
+  const small = large && (points.find((at) => size(at) * 10 === size(large)) ?? points[0]);
+  if (!large || !small || large === small) return [];
+  const factor = size(large) / size(small);
+  const [what, base] = [`first \`up\` of ${size(large)} ${unit}`, `that of ${size(small)}`];
+  return [
+    ratioLine(`time for the ${what}`, factor, base, [large.up.wallMs, small.up.wallMs], duration),
+    ratioLine(`memory for the ${what}`, factor, base, [large.up.peakMiB, small.up.peakMiB], megabytes),
+  ];
+}
+
+function ratioLine(
+  what: string,
+  factor: number,
+  base: string,
+  [value, baseValue]: readonly [number, number],
+  format: (value: number) => string,
+): Line {
+  const ratio = value / baseValue;
+  return {
+    what,
+    aim: `${Number(factor.toFixed(1))} times ${base}`,
+    measured: `${ratio.toFixed(2)} times (${format(value)}, ${format(baseValue)})`,
+    // Other load can make the bare engine's cost negative.
+    isMet: baseValue > 0 && ratio <= factor,
+  };
+}
+
+export function aimsTable(lines: Line[]): string {
   return table(
-    ["what", "bar", "measured", ""],
-    lines.map(({ what, bar, measured, holds }) => [what, bar, measured, verdict(bar, holds)]),
+    ["what", "aim: at most", "measured", ""],
+    lines.map(({ what, aim, measured, isMet }) => [what, aim, measured, isMet ? "met" : "missed"]),
   );
-}
-
-function verdict(bar: string, holds: boolean): string {
-  if (bar === "counted") return "";
-  return holds ? "holds" : "misses";
 }
 
 /** Formats all values as a Markdown table with one row per size. */
@@ -94,65 +116,29 @@ export function sizesTable(measurements: Measurement[]): string {
   const head = [
     "clusters",
     "nodes each",
-    "resources each",
-    "first up",
-    "up again",
-    "preview",
-    "preview, CPU",
-    "preview of all, skipped",
-    "most memory",
-    "state",
-    "calls, first up",
-    "calls, preview",
+    "first `up`",
+    "memory",
+    "`preview`, unchanged",
+    "`preview` by the engine",
+    "state each",
   ];
+  const previewOf = (cost?: Cost) => (cost ? `${duration(cost.stackMs)} (${cost.unchangedResources} resources)` : "");
   return table(
     head,
     measurements.map((at) => [
       String(at.clusters),
       String(at.nodesPerCluster),
-      String(at.resources),
       duration(at.up.wallMs),
-      duration(at.upWithRetry.wallMs),
-      `${duration(at.preview.stackMs)} (${duration(at.preview.wallMs)})`,
-      duration(at.preview.cpuMs),
+      megabytes(at.up.peakMiB),
       duration(at.skipped.wallMs),
-      `${inMB(Math.max(at.up.peakMiB, at.preview.peakMiB, at.skipped.peakMiB))} MB`,
-      `${bytes(at.stateBytes)} (${bytes(at.stateBytesPerNode)} a node)`,
-      calls(at.up),
-      calls(at.preview),
+      previewOf(at.preview),
+      bytes(at.stateBytes),
     ]),
   );
 }
 
-/** Doubling the size may at most double the cost, with a tolerance of 10 %. */
-function growth(points: Measurement[], size: (at: Measurement) => number): [string, boolean] {
-  const text = points.map((at) => `${size(at)}: ${duration(at.preview.stackMs)}`).join(", ");
-  const linear = points.slice(1).every((at, index) => {
-    const before = points[index];
-    return before === undefined || at.preview.stackMs / before.preview.stackMs <= (size(at) / size(before)) * 1.1;
-  });
-  return [text, linear];
-}
-
-/**
- * Formats the calls to providers, the Proxmox API and command-line tools. Counters by type are already included in
- * others.
- */
-function calls(cost: Cost): string {
-  const providers = sum(cost, /^(proxmoxve|talos|kubernetes|command)\.[a-z]+$/i);
-  return `${providers} / ${sum(cost, /^proxmox\./)} / ${toolCalls(cost)}`;
-}
-
-function toolCalls(cost: Cost): number {
-  return sum(cost, /^(talosctl|kubectl)\.[^:]+$/);
-}
-
-function sum({ calls: counters }: Cost, pattern: RegExp): number {
-  return Object.entries(counters).reduce((total, [name, count]) => (pattern.test(name) ? total + count : total), 0);
-}
-
-function inMB(mib: number): number {
-  return Math.round(mib * 1.048576);
+function megabytes(mib: number): string {
+  return `${Math.round(mib * 1.048576)} MB`;
 }
 
 function table(head: string[], rows: string[][]): string {

@@ -28,7 +28,7 @@ export function writeScenario(folder: string, clusters: number, nodes: number): 
   writeFileSync(join(folder, "Pulumi.shared.yaml"), stringify(shared));
   const stacks = Array.from({ length: clusters }, (_, index) => `c${String(index + 1).padStart(3, "0")}`);
   for (const [index, stack] of stacks.entries()) {
-    writeFileSync(join(folder, `Pulumi.${stack}.yaml`), clusterFile(index + 1, nodes));
+    writeFileSync(join(folder, `Pulumi.${stack}.yaml`), clusterFile(index + 1, nodes, clusters === 1));
   }
   const { proxmox, releases } = sharedSchema.parse(shared.config["orrery:shared"]);
   const images = Object.keys(releases).length * imageLocations(proxmox).length;
@@ -45,13 +45,15 @@ function sharedFile() {
   return file;
 }
 
-function clusterFile(id: number, nodes: number): string {
+/** @param hasAddons is false for fleets, whose first `up` would take most of the benchmark's time */
+function clusterFile(id: number, nodes: number, hasAddons: boolean): string {
   const controlPlanes = nodes >= 4 ? 3 : 1;
   const cluster = {
     ...parse(readFileSync(join(stackFiles, "Pulumi.luna.yaml"), "utf8")).config["orrery:cluster"],
     id,
     controlPlanes: { count: controlPlanes },
-    workers: { wk: { count: nodes - controlPlanes } },
+    workers: nodes > controlPlanes ? { wk: { count: nodes - controlPlanes } } : {},
+    ...(hasAddons ? {} : { addons: {} }),
   };
   return stringify({ config: { "orrery:cluster": cluster } });
 }

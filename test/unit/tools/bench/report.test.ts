@@ -1,0 +1,43 @@
+import assert from "node:assert/strict";
+import type { Measurement } from "../../../../tools/bench/measure.ts";
+import { linesOf } from "../../../../tools/bench/report.ts";
+
+const cost = (ms: number, engines = 0) => ({ wallMs: ms, stackMs: ms, peakMiB: 500, unchangedResources: 0, engines });
+const at = (clusters: number, nodesPerCluster: number, rest: Partial<Measurement>): Measurement => ({
+  ...{ clusters, nodesPerCluster, up: cost(1000), skipped: cost(1000), floorMs: 0 },
+  ...{ stateBytes: 0, resources: 0, downloads: 1, images: 1, ...rest },
+});
+const results = (lines: ReturnType<typeof linesOf>) =>
+  lines.map(({ what, measured, isMet }) => [what, measured, isMet]);
+
+describe("the report of the benchmark", () => {
+  it("compares clusters of several sizes with the aims", () => {
+    const upgrade = { totalMs: 14_000, leastMs: 10_000 };
+    const small = at(1, 6, { resources: 30, preview: cost(1000), floorMs: 500, stateBytes: 200_000, upgrade });
+    const large = at(1, 60, {
+      resources: 130,
+      preview: cost(2500),
+      floorMs: 1500,
+      stateBytes: 1_604_000,
+      up: cost(9000),
+    });
+    assert.deepEqual(results(linesOf({ nodes: [small, large], clusters: [] })), [
+      ["upgrade of 6 nodes, in the lab's time", "1.40 times (14.0 s, 10.0 s)", false],
+      ["each further resource in a preview", "1.50 times (15.0 ms, 10.0 ms)", true],
+      ["state for each further node", "26.0 kB", false],
+      ["time for the first `up` of 60 nodes", "9.00 times (9.0 s, 1.0 s)", true],
+      ["memory for the first `up` of 60 nodes", "1.00 times (524 MB, 524 MB)", true],
+    ]);
+  });
+
+  it("compares fleets with the aims", () => {
+    const large = at(100, 1, { skipped: cost(6000, 2), up: cost(22_000), downloads: 3 });
+    assert.deepEqual(results(linesOf({ nodes: [], clusters: [at(3, 1, {}), at(10, 1, { up: cost(2000) }), large] })), [
+      ["engines that a `preview` of an unchanged fleet starts", "2", false],
+      ["`preview` of 100 unchanged clusters", "6.00 times (6.0 s, 1.0 s)", false],
+      ["time for the first `up` of 100 clusters", "11.00 times (22.0 s, 2.0 s)", false],
+      ["memory for the first `up` of 100 clusters", "1.00 times (524 MB, 524 MB)", true],
+      ["image downloads, 100 clusters", "3", false],
+    ]);
+  });
+});
