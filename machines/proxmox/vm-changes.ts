@@ -96,7 +96,6 @@ const changedInPlace = [
   "started",
   "stopOnDestroy",
   "tags",
-  "timeoutShutdownVm",
 ];
 
 /**
@@ -107,7 +106,8 @@ export function hardwareDiffers(before: unknown, after: unknown): boolean {
   const [old, next] = [before, after].map((inputs) => (inputs ?? {}) as Record<string, unknown>) as [Device, Device];
   const names = new Set([...Object.keys(old), ...Object.keys(next)]);
   for (const name of ["__defaults", ...changedInPlace]) names.delete(name);
-  return [...names].some((name) => !isDeepStrictEqual(withoutDefaults(old[name]), withoutDefaults(next[name])));
+  const differs = (name: string) => !isDeepStrictEqual(withoutDefaults(old[name]), withoutDefaults(next[name]));
+  return [...names].some((name) => !name.startsWith("timeout") && differs(name));
 }
 
 /**
@@ -133,9 +133,9 @@ function hardwareOf({ cpu, memory, hostpcis, usbs }: Device = {}) {
   return [(cpu as Device | undefined)?.cores, (memory as Device | undefined)?.dedicated, ...mappings];
 }
 
-/** Removes the engine's lists of properties with default values. */
+/** Removes the engine's lists of properties with default values, and values that the provider treats as missing. */
 function withoutDefaults(value: unknown): unknown {
-  return JSON.parse(JSON.stringify(value ?? null, (key, inner) => (key === "__defaults" ? undefined : inner)));
+  return JSON.parse(JSON.stringify([value], (key, inner) => (key === "__defaults" ? undefined : inner || undefined)));
 }
 
 /** Returns why an update cannot add or remove a TPM; undefined if it does neither. */
