@@ -1,0 +1,86 @@
+import assert from "node:assert/strict";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { extractSync } from "tar";
+import type { StackOutcome } from "../../fleet/outcome.ts";
+import { TestSite } from "./support/site.ts";
+
+/** Events that interrupt a node or a downstream machine. */
+const interruptions =
+  /^(node\.(reboot|upgrade|reset|install|drain|delete)|vm\.(create|clone|start|delete|renew)|machine\.(create|delete)|etcd\.(bootstrap|leave)|volume\.delete|helm\.uninstall)$/;
+
+const releases = [
+  {
+    commit: "ab304d04",
+    // Values of a chart that the Gateway API's own release has replaced.
+    deleted: ["delete sol-configmap-downstream-gateway-api-values"],
+    // The stack file has an extension without a digest.
+    edit: (text: string) => text.replace("frr-talos-extension:v1.0.18", `$&@sha256:${"a".repeat(64)}`),
+  },
+  { commit: "87616047", deleted: [] },
+];
+
+/** Sets the clock of this process to another time, from which it continues. Returns a function that restores it. */
+function setClock(timeMs: number): () => void {
+  const RealDate = Date;
+  const offsetMs = timeMs - RealDate.now();
+  const now = () => RealDate.now() + offsetMs;
+  globalThis.Date = new Proxy(RealDate, {
+    construct: (target, args) => Reflect.construct(target, args.length > 0 ? args : [now()]),
+    get: (target, key) => (key === "now" ? now : Reflect.get(target, key)),
+  });
+  return () => {
+    globalThis.Date = RealDate;
+  };
+}
+
+function namesOf(stacks: Record<string, StackOutcome>, ...operations: string[]): string[] {
+  return Object.values(stacks)
+    .flatMap(({ changes }) => changes.filter(({ operation }) => operations.includes(operation)))
+    .map(({ urn, operation }) => `${operation} ${urn.split("::").at(-1)}`)
+    .sort();
+}
+
+for (const { commit, deleted, edit } of releases) {
+  describe(`the stacks that ${commit} has stored`, () => {
+    const site = new TestSite([]);
+    let restoreClock = () => {};
+    let mark = 0;
+    const interrupted = () =>
+      site.recordsSince(mark).flatMap(({ kind, subject }) => (interruptions.test(kind) ? `${kind} ${subject}` : []));
+
+    before(async () => {
+      extractSync({ file: join(import.meta.dirname, "stored", `${commit}.tgz`), cwd: site.folder });
+      const { manifest } = JSON.parse(site.read(".orrery/lab/state/.pulumi/stacks/orrery/sol.json")).checkpoint.latest;
+      restoreClock = setClock(Date.parse(manifest.time) + 3_600_000);
+      // The controllers finish the downstream clusters.
+      await site.pass(1800);
+      mark = site.mark();
+    });
+    after(() => {
+      restoreClock();
+      site.remove();
+    });
+
+    it("are deployed without a replacement or a reboot", async () => {
+      const stacks = await site.succeed("up sol");
+      await site.pass(1800);
+      assert.deepEqual(namesOf(stacks, "replace", "delete"), deleted);
+      assert.deepEqual(interrupted(), []);
+      const summary = stacks.sol?.summary;
+      assert.ok(summary?.kind === "cluster");
+      assert.deepEqual(
+        summary.nodes.map(({ state }) => state),
+        Array(6).fill("ready"),
+      );
+    });
+
+    it(`have no changes afterwards${edit ? ", even if an extension gets a digest" : ""}`, async () => {
+      const text = site.read("Pulumi.shared.yaml");
+      if (edit) assert.notEqual(edit(text), text);
+      writeFileSync(join(site.folder, "Pulumi.shared.yaml"), edit?.(text) ?? text);
+      const stacks = await site.succeed("preview sol");
+      assert.deepEqual(namesOf(stacks, "create", "update", "replace", "delete"), []);
+    });
+  });
+}
