@@ -29,7 +29,10 @@ describe("archives of charts", () => {
   });
 
   it("keep their bytes, because projects have recorded their hashes", () => {
-    assert.equal(sha256(gunzipSync(packChart("app", "1.2.0", { "values.yaml": "a: 1\n" }))), "f557c4616ae2f9f4c38b5229488da68d90100503665d9e73eb77f12d0eec9bb3");
+    assert.equal(
+      sha256(gunzipSync(packChart("app", "1.2.0", { "values.yaml": "a: 1\n" }))),
+      "f557c4616ae2f9f4c38b5229488da68d90100503665d9e73eb77f12d0eec9bb3",
+    );
   });
 
   it("can have paths of more than 100 characters", () => {
