@@ -36,6 +36,8 @@ describe("index.ts with the Pulumi CLI and its language host", () => {
       symlinkSync(join(project, name), join(folder, name));
     }
     mkdirSync(join(folder, "state"));
+    // The lab's providers run in this process, and read the charts in the project's folder.
+    process.chdir(folder);
     lab = await openLab({ folder: join(folder, "lab"), site: siteOf(readStackFiles(folder)) });
     for (const stack of ["shared", "luna"])
       await pulumi(`stack init ${stack} --secrets-provider ${lab.secretsProvider}`);
@@ -43,6 +45,7 @@ describe("index.ts with the Pulumi CLI and its language host", () => {
 
   after(async () => {
     await lab.close();
+    process.chdir(project);
     site.remove();
   });
 
