@@ -26,10 +26,13 @@ import { type NodeHooks, nodeHooks } from "../operations/nodes/node-hooks.ts";
 import { controlPlanePredecessors, rolloutPredecessors, rolloutWaves } from "../operations/nodes/rollout.ts";
 import { resolveTexts, type SecretKeys } from "./secrets/secret-references.ts";
 import { appliedConfiguration } from "./talos-cluster/applied-configuration.ts";
+import { nodeRecords } from "./talos-cluster/node-records.ts";
 
 export interface TalosClusterArgs extends MachineContext {
   /** Installers of bare-metal machines by node name. @default that of the release */
   metalInstallers?: Record<string, pulumi.Input<string>>;
+  /** Installers of VMs with their own extensions, by node name. @default that of the release */
+  vmInstallers?: Record<string, pulumi.Input<string>>;
   /** Resources that must exist before VMs are created and bare-metal machines are configured. */
   network: pulumi.Resource[];
   /** Requirements of add-ons for the machines. @default none */
@@ -113,6 +116,7 @@ export class TalosCluster extends pulumi.ComponentResource {
     this.registerOutputs({
       talosconfig: this.talosconfig,
       release: hooks.revert ? bootstrap.urn.apply(() => ({ ...release, ...hooks.revertedUpgrade() })) : release,
+      nodes: nodeRecords(args.facts, args.deployed),
       ...(args.cilium ? { isCiliumFirst: true } : {}),
     });
   }
@@ -219,7 +223,7 @@ export class TalosCluster extends pulumi.ComponentResource {
   }
 
   private renderConfigurations(args: TalosClusterArgs, secrets: Secrets): Map<string, pulumi.Output<string>> {
-    const { image, metalInstallers, requirements = [], secretKeys = {}, facts, deployed } = args;
+    const { image, metalInstallers, vmInstallers, requirements = [], secretKeys = {}, facts, deployed } = args;
     const current = clusterPatches({ ...args, requirements });
     const first = clusterPatches({ ...args, requirements, isFirstForm: true });
     const generate = (node: NodePlan, isFirstForm: boolean) =>
@@ -232,7 +236,7 @@ export class TalosCluster extends pulumi.ComponentResource {
           talosVersion: facts.configurationVersion ?? facts.release.talos,
           kubernetesVersion: facts.release.kubernetes,
           configPatches: pulumi
-            .output(metalInstallers?.[node.name] ?? image.installer)
+            .output(metalInstallers?.[node.name] ?? vmInstallers?.[node.name] ?? image.installer)
             .apply((installer) => resolveTexts((isFirstForm ? first : current)(node, installer), secretKeys)),
           docs: false,
           examples: false,

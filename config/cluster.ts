@@ -124,11 +124,14 @@ export const clusterSchema = z.strictObject({
   controlPlanes: controlPlanes.default({ count: 3 }),
   /** Worker pools by name; the pool `wk` starts at suffix 21. */
   workers: z
-    .record(z.string().regex(/^[a-z]{2,6}$/, "2 to 6 lower-case letters"), workerPool)
+    .record(
+      z.string().regex(/^[a-z]([a-z0-9-]{0,30}[a-z0-9])?$/, "up to 32 lower-case letters, digits and dashes"),
+      workerPool,
+    )
     .default({ wk: { count: 3 } }),
   /** Bare-metal nodes of both roles. */
   metal: z.array(metalNode).default([]),
-  /** Settings of single nodes, by node name. */
+  /** Settings of single VMs, by their derived names such as `lunawk02`. */
   overrides: z.record(z.string(), nodeOverride).default({}),
   /** Settings of every node. */
   nodes: nodeSettings.default({}),

@@ -37,7 +37,10 @@ export function problemsOf(
 function unnamed({ path }: Issue, schema: z.core.$ZodType, value: unknown): Problem[] | undefined {
   const depth = path.findIndex((key, index) => {
     const isEntry = schemasAt(schema, value, path.slice(0, index)).some((parent) => definitionOf(parent).valueType);
-    return isEntry && knownKeys(schemasAt(schema, value, path.slice(0, index + 1))).includes(String(key));
+    const known = knownKeys(schemasAt(schema, value, path.slice(0, index + 1)));
+    // A pool can have the name of a setting, such as `storage`.
+    const isPool = path[0] === "workers" && known.some((name) => valueAt(value, ["workers", key, name]) !== undefined);
+    return isEntry && !isPool && known.includes(String(key));
   });
   if (depth < 0) return undefined;
   const names = path.slice(0, depth);

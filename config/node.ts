@@ -25,6 +25,14 @@ export const officialExtensionName = extensionName.refine(
 /** Size of a data disk, in GiB. */
 const diskSize = z.number().int().min(1).max(65_536);
 
+/** A data disk on its own storage. */
+const dataDisk = z.strictObject({
+  /** Size, in GiB. */
+  sizeGiB: diskSize,
+  /** Storage of this disk. @default that of the VM */
+  storage: z.string().optional(),
+});
+
 const userVolume = z
   .strictObject({
     /** 1 to 34 characters; mounted at `/var/mnt/<name>`. */
@@ -108,8 +116,11 @@ export const nodeSettings = machineSettings.extend({
   // The upper bound catches sizes in MiB, because Talos needs 10 GiB.
   /** System disk, in GiB. @default 32 for control planes, 64 for workers */
   diskGiB: z.number().int().min(1).max(9999).optional(),
-  /** Additional disks, in GiB, for the interfaces scsi1, scsi2, and so on. */
-  dataDisksGiB: z.array(diskSize).max(30).optional(),
+  /** Additional disks for the interfaces scsi1, scsi2, and so on: `[100, { sizeGiB: 400, storage: tank }]`. */
+  dataDisksGiB: z
+    .array(z.union([diskSize, dataDisk]))
+    .max(30)
+    .optional(),
   /** Storage of the VM's disks. @default the host's or the shared storage */
   storage: z.string().optional(),
   /** CPU type of the VM. @default host */
@@ -133,8 +144,23 @@ const gpu = z.strictObject({
   primary: z.boolean().default(false),
 });
 
-/** Settings of one node, by node name. */
+/** Settings of one VM, by the name that is derived from cluster, pool and number. */
 export const nodeOverride = nodeSettings.extend({
+  /** Name of the node and its VM, such as `ctrl-00`. It cannot change later. @default the key in `overrides` */
+  name: z
+    .string()
+    .regex(
+      /^(?!\d+$)[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/,
+      "a host name: up to 63 lower-case letters, digits and dashes",
+    )
+    .optional(),
+  /** ID of the VM, such as `800`. It cannot change later. @default id * 1000 + suffix */
+  vmId: z.number().int().min(100).max(999_999_999).optional(),
+  /**
+   * MAC address of the VM's first network device, such as `bc:24:11:00:00:01`. It cannot change later.
+   * @default derived from `id` and suffix
+   */
+  macAddress: macAddress.optional(),
   /** Proxmox host of the VM. @default spread over the hosts of the pool */
   host: z.string().optional(),
   /** GPU that is passed through to the VM. `pciDevices` adds other devices. */

@@ -46,12 +46,14 @@ export default defineAddon({
 
 /**
  * Returns a regular expression for the names of the cluster's nodes: generated names such as `solcp01`, and custom
- * names of bare-metal nodes. Machines that Cluster API creates have the name of their group and a random suffix.
+ * names of nodes. Machines that Cluster API creates have the name of their group and a random suffix.
  */
 function nameRule({ addresses, nodes, clusterApi }: ClusterFacts): string {
   const cluster = addresses.clusterName;
   const rule = clusterApi ? `${cluster}-(control-plane|workers)-[a-z0-9-]+` : `${cluster}[a-z]{2,6}[0-9]{2,3}`;
   const ruled = new RegExp(`^${rule}$`);
-  const given = nodes.filter(({ metal, name }) => metal && !ruled.test(name)).map(({ name }) => name);
-  return `^(${[rule, ...given.sort()].join("|")})$`;
+  const given = nodes
+    .filter(({ name }) => !clusterApi && !ruled.test(name))
+    .map(({ name, pool, metal, derivedName }) => (metal || derivedName ? name : `${cluster}${pool}[0-9]{2,3}`));
+  return `^(${[rule, ...new Set(given.sort())].join("|")})$`;
 }

@@ -36,6 +36,7 @@ export function openTalosApi(
     connectInsecure,
     connectEither,
     apply,
+    stage,
     patch,
     activeConfiguration,
     bootstrap,
@@ -97,6 +98,15 @@ export function openTalosApi(
     contents.put(text);
     machines.configure(machine, factsFor(machine, text));
     return "";
+  }
+
+  /** Stores a configuration for the next boot. */
+  async function stage(machine: Machine, text: string): Promise<string> {
+    const problem = await validate(machine, text);
+    if (problem) throw new TalosError("InvalidArgument", problem);
+    contents.put(text);
+    machines.reconfigure(machine, factsFor(machine, text), "next-boot");
+    return "Staged configuration to be applied after the next reboot";
   }
 
   function applyRunning(machine: Machine, text: string, dryRun: boolean): string {

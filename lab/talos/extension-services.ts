@@ -8,9 +8,6 @@ import type { World } from "../world/world.ts";
 import { schematicOfInstaller } from "./installers.ts";
 import type { Machine } from "./state.ts";
 
-/** Time after which Talos stops waiting for its services, and reboots. */
-export const servicesTimeoutMs = 70 * 60_000;
-
 type Condition = (machine: Machine) => boolean;
 
 const device =

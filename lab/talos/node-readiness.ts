@@ -1,5 +1,6 @@
 import type { World } from "../world/world.ts";
 import type { Etcd } from "./etcd.ts";
+import { waitingServices } from "./extension-services.ts";
 import { isSilent } from "./kubelets.ts";
 import type { Machines } from "./machines.ts";
 import type { Machine } from "./state.ts";
@@ -44,7 +45,7 @@ export function openReadiness(
     const facts = machine.active;
     if (!facts) return;
     const hasEtcd = facts.role === "worker" || (etcd.at(machine) !== undefined && etcd.hasQuorum(facts.clusterId));
-    if (hasKubelet(machine) && hasEtcd) machine.bootFinished = true;
+    machine.bootFinished ||= hasKubelet(machine) && hasEtcd && waitingServices(world, machine).length === 0;
     const ready = hasKubelet(machine) && !machine.disconnected && (!facts.externalCni || cniRunning(facts.clusterId));
     if (ready && machine.bootFinished && !machine.written) delete machine.fallback;
     // Without a quorum, the node's status cannot change.

@@ -1,7 +1,7 @@
 /** Devices of the hosts that are passed through to VMs with resource mappings. */
 import { type ClusterConfig, type SharedConfig, unknownName } from "../../config/index.ts";
-import type { Problem } from "../../config/problems.ts";
-import { type NodeIdentity, settingsLayers, settingsPath } from "./node-settings.ts";
+import { type Problem, uniqueByPath } from "../../config/problems.ts";
+import { type NodeIdentity, overrideKey, settingsLayers, settingsPath } from "./node-settings.ts";
 
 type Proxmox = SharedConfig["proxmox"];
 
@@ -21,10 +21,11 @@ const lists = { pciDevices: "PCI", usbDevices: "USB" } as const;
 const mappings = { PCI: "pciMappings", USB: "usbMappings" } as const;
 
 export function devicesOf(config: ClusterConfig, node: NodeIdentity): Device[] {
-  const gpu = config.overrides[node.name]?.gpu;
+  const name = overrideKey(node);
+  const gpu = config.overrides[name]?.gpu;
   const layers = settingsLayers(config, node);
   return [
-    ...(gpu ? [{ kind: "PCI" as const, mapping: gpu.mapping, path: `overrides.${node.name}.gpu.mapping` }] : []),
+    ...(gpu ? [{ kind: "PCI" as const, mapping: gpu.mapping, path: `overrides.${name}.gpu.mapping` }] : []),
     ...(["pciDevices", "usbDevices"] as const).flatMap((key) => {
       const names = layers.findLast(({ settings }) => settings[key])?.settings[key] ?? [];
       const path = settingsPath(config, node, key);
@@ -53,22 +54,57 @@ export function unknownMappings(devices: readonly Device[], proxmox: Proxmox): P
   );
 }
 
-/** Reports devices that more nodes use than a host has. */
+/** A device of a node, with the PCI addresses or USB ports that Proxmox VE can choose from. */
+export interface DeviceUse {
+  node: string;
+  device: Device;
+  host: string;
+  paths: string[];
+}
+
+export function deviceUses(placed: readonly Placed[], config: ClusterConfig, proxmox: Proxmox): DeviceUse[] {
+  return placed.flatMap(({ member, host }) =>
+    devicesOf(config, member).flatMap((device): DeviceUse[] => {
+      const paths = [...new Set(devicesOn(host, device, proxmox))];
+      return paths.length > 0 ? [{ node: member.name, device, host, paths }] : [];
+    }),
+  );
+}
+
+/**
+ * Returns whether one use can only get devices that another one can get. Two mappings can contain the same device, and a
+ * PCI address without a function, such as `0000:01:00`, stands for all functions.
+ */
+export function competesWith(use: DeviceUse, other: DeviceUse): boolean {
+  if (use.device.kind !== other.device.kind || use.host !== other.host) return false;
+  const isPci = use.device.kind === "PCI";
+  const isSame = (a: string, b: string) => a === b || (isPci && (a.startsWith(`${b}.`) || b.startsWith(`${a}.`)));
+  return use.paths.every((path) => other.paths.some((each) => isSame(path, each)));
+}
+
+/** Reports devices that are used more often than a host has them, by several nodes or by one. */
 export function sharedDeviceProblems(placed: readonly Placed[], config: ClusterConfig, proxmox: Proxmox): Problem[] {
-  const users = new Map<string, string[]>();
-  const problems = new Map<string, Problem>();
-  for (const { member, host } of placed) {
-    for (const device of devicesOf(config, member)) {
-      const { kind, mapping, path } = device;
-      const key = `${kind} ${mapping} ${host}`;
-      const names = [...(users.get(key) ?? []), member.name];
-      users.set(key, names);
-      const count = devicesOn(host, device, proxmox)?.length ?? 0;
-      if (count === 0 || names.length <= count) continue;
-      const message = `${names.join(" and ")} use the ${kind} mapping "${mapping}" on ${host}, which has ${count} such device${count === 1 ? "" : "s"}`;
-      // The last problem contains all nodes.
-      problems.set(key, { path, value: mapping, message, allowed: "one node per device" });
-    }
-  }
-  return [...problems.values()];
+  const uses = deviceUses(placed, config, proxmox);
+  return uniqueByPath(
+    uses.flatMap((use): Problem | [] => {
+      const users = uses.filter((other) => competesWith(other, use));
+      const { host, paths, device } = use;
+      const last = users.at(-1)?.device;
+      if (!last || users.length <= paths.length) return [];
+      const names = [...new Set(users.map(({ node }) => node))];
+      const used = [...new Set(users.map((each) => `"${each.device.mapping}"`))];
+      const who = names.length > 1 ? `${names.join(" and ")} use` : `${names[0]} uses`;
+      const count = `${paths.length} such device${paths.length === 1 ? "" : "s"}`;
+      const message =
+        used.length > 1
+          ? `${who} the ${device.kind} mappings ${used.join(" and ")}, which both contain ${paths.join(" and ")} on ${host}`
+          : `${who} the ${device.kind} mapping ${used[0]}${names.length > 1 ? "" : ` ${users.length} times`} on ${host}, which has ${count}`;
+      return {
+        path: last.path,
+        value: last.mapping,
+        message,
+        allowed: names.length > 1 ? "one node per device" : "each device once",
+      };
+    }),
+  );
 }

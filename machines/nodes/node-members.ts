@@ -6,7 +6,7 @@ import type { ClusterConfig, MetalNode } from "../../config/index.ts";
 import { type Problem, problemIf, uniqueByPath } from "../../config/problems.ts";
 import type { NodePlan } from "../../facts/facts.ts";
 
-export interface Member extends Pick<NodePlan, "name" | "role" | "suffix"> {
+export interface Member extends Pick<NodePlan, "name" | "derivedName" | "role" | "suffix"> {
   /** Name of the pool; `cp` for virtual control planes, `metal` for bare-metal workers. */
   pool: string;
   /** Path of the setting that defines the node: `workers.gpu.suffixes[1]`. */
@@ -26,9 +26,25 @@ export function planMembers(config: ClusterConfig, clusterName: string): { membe
     ...controlPlaneMembers(config, clusterName, problems),
     ...Object.keys(config.workers).flatMap((pool) => poolMembers(config, clusterName, pool, problems)),
     ...config.metal.map((metal, index) => metalMember(metal, clusterName, `metal[${index}]`)),
-  ].sort((a, b) => a.suffix - b.suffix || a.name.localeCompare(b.name));
+  ]
+    .map((member) => withOwnName(member, config))
+    .sort((a, b) => a.suffix - b.suffix || a.name.localeCompare(b.name));
   problems.push(...rangeProblems(members), ...duplicateProblems(members.filter(inRange)), ...quorumProblems(members));
+  problems.push(...lengthProblems(members));
   return { members, problems };
+}
+
+function withOwnName(member: Member, { overrides }: ClusterConfig): Member {
+  const name = member.metal ? undefined : overrides[member.name]?.name;
+  return name === undefined || name === member.name ? member : { ...member, name, derivedName: member.name };
+}
+
+function lengthProblems(members: Member[]): Problem[] {
+  const long = members.filter(({ name }) => name.length > 63);
+  const allowed = "at most 63 characters, with the names of the cluster and the pool";
+  return uniqueByPath(
+    long.map(({ name, path }) => ({ path, value: name, message: "is too long for a node", allowed })),
+  );
 }
 
 function controlPlaneMembers(config: ClusterConfig, clusterName: string, problems: Problem[]): Member[] {
@@ -153,7 +169,8 @@ function rangeProblems(members: Member[]): Problem[] {
 }
 
 function duplicateProblems(members: Member[]): Problem[] {
-  return members.flatMap(({ name, suffix, path }, index): Problem | [] => {
+  return members.flatMap((member, index): Problem | [] => {
+    const { name, suffix, path } = member;
     const earlier = members.slice(0, index);
     const same = earlier.find((member) => member.suffix === suffix);
     if (same) {
@@ -162,8 +179,10 @@ function duplicateProblems(members: Member[]): Problem[] {
     }
     const other = earlier.find((member) => member.name === name);
     if (!other) return [];
-    const message = `two nodes are called ${name}: the other one is at ${other.path}`;
-    return { path, value: name, message, allowed: "each name once" };
+    const [named, rest] = other.derivedName && !member.derivedName ? [other, member] : [member, other];
+    const pathOfName = (each: Member) => (each.derivedName ? `overrides.${each.derivedName}.name` : each.path);
+    const message = `two nodes are called ${name}: the other one is at ${pathOfName(rest)}`;
+    return { path: pathOfName(named), value: name, message, allowed: "each name once" };
   });
 }
 

@@ -3,9 +3,10 @@ import { type ClusterConfig, type SharedConfig, unknownName } from "../../config
 import type { Problem } from "../../config/problems.ts";
 import { devicesOf, hostsWith, type Placed, unknownMappings } from "./node-devices.ts";
 import { type Member, rangeOf } from "./node-members.ts";
+import { overrideKey } from "./node-settings.ts";
 
 type Proxmox = SharedConfig["proxmox"];
-type Node = Pick<Member, "name" | "role" | "pool" | "suffix">;
+type Node = Pick<Member, "name" | "derivedName" | "role" | "pool" | "suffix">;
 
 /**
  * Selects the hosts of control planes in a deployed cluster: each stays on its host unless too many others are there. New
@@ -23,14 +24,15 @@ export function controlPlaneHosts(
   const most = Math.ceil(virtual.length / names.length);
   const placed = new Map<string, string>();
   const hasSpace = (host: string) => [...placed.values()].filter((each) => each === host).length < most;
-  for (const { name } of virtual) {
+  for (const member of virtual) {
+    const { name } = member;
     const { host = "" } = deployed.get(name) ?? {};
-    if (!overrides[name]?.host && names.includes(host) && hasSpace(host)) placed.set(name, host);
+    if (!overrides[overrideKey(member)]?.host && names.includes(host) && hasSpace(host)) placed.set(name, host);
   }
   if (placed.size === 0) return placed;
-  for (const { name } of virtual) {
-    const { host } = overrides[name] ?? {};
-    if (host) placed.set(name, host);
+  for (const member of virtual) {
+    const { host } = overrides[overrideKey(member)] ?? {};
+    if (host) placed.set(member.name, host);
   }
   for (const { name } of virtual) if (!placed.has(name)) placed.set(name, names.find(hasSpace) ?? "");
   return placed;
@@ -47,10 +49,11 @@ export function placeNode(
   proxmox: Proxmox,
   preferred?: string,
 ): { host?: string; problems: Problem[] } {
-  const { host } = config.overrides[member.name] ?? {};
+  const key = overrideKey(member);
+  const { host } = config.overrides[key] ?? {};
   const devices = devicesOf(config, member);
   const problems = [
-    ...(host ? unknownName(`overrides.${member.name}.host`, host, "host", Object.keys(proxmox.hosts)) : []),
+    ...(host ? unknownName(`overrides.${key}.host`, host, "host", Object.keys(proxmox.hosts)) : []),
     ...unknownMappings(devices, proxmox),
   ];
   const lacks = (name: string) => devices.find((device) => hostsWith(device, proxmox)?.includes(name) === false);
@@ -58,7 +61,7 @@ export function placeNode(
     const device = problems.length === 0 ? lacks(host) : undefined;
     if (device) {
       problems.push({
-        path: `overrides.${member.name}.host`,
+        path: `overrides.${key}.host`,
         value: host,
         message: `${member.name} uses the ${device.kind} mapping "${device.mapping}", which ${host} does not have`,
         allowed: hostsWith(device, proxmox)?.join(", "),
@@ -106,9 +109,10 @@ export function poolHostProblems(config: ClusterConfig, proxmox: Proxmox): Probl
   );
 }
 
-/** Reports control planes that would share a host although another one has fewer. */
+/** Reports control planes that would share a host although another one has fewer, unless each has its host set. */
 export function sharedHostProblems(placed: readonly Placed[], config: ClusterConfig, proxmox: Proxmox): Problem[] {
   const controlPlanes = placed.filter(({ member }) => member.role === "controlplane");
+  if (controlPlanes.every(({ member }) => config.overrides[overrideKey(member)]?.host)) return [];
   const hosts = config.controlPlanes.hosts ?? Object.keys(proxmox.hosts);
   const most = Math.ceil(controlPlanes.length / Math.max(1, hosts.length));
   return Object.entries(Object.groupBy(controlPlanes, ({ host }) => host)).flatMap(
@@ -116,7 +120,7 @@ export function sharedHostProblems(placed: readonly Placed[], config: ClusterCon
       if (group.length <= most) return [];
       const names = group.map(({ member }) => member.name);
       return {
-        path: `overrides.${names.at(-1)}.host`,
+        path: `overrides.${group.map(({ member }) => overrideKey(member)).at(-1)}.host`,
         value: host,
         message: `${names.join(" and ")} would run on ${host} together, so they would fail together`,
         allowed: `at most ${most} control plane${most === 1 ? "" : "s"} on each of ${hosts.join(", ")}`,

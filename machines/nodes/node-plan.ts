@@ -1,14 +1,15 @@
-import type { ClusterConfig, SharedConfig } from "../../config/index.ts";
+import type { ClusterConfig, NodeOverride, SharedConfig } from "../../config/index.ts";
 import { type Problem, problemIf, uniqueByPath } from "../../config/problems.ts";
 import { storageProblem } from "../../config/shared-rules.ts";
 import { either, suggestion } from "../../config/suggest.ts";
-import { loopbacks, macAddress, nodeAsn, vmId, withPrefixLength } from "../../facts/addressing.ts";
+import { loopbacks, nodeAsn, withPrefixLength } from "../../facts/addressing.ts";
 import type { AddressPlan, Deployed, NodePlan } from "../../facts/facts.ts";
 import { patchProblems } from "../config/patch-problems.ts";
 import { sysctlProblems } from "../config/reserved-settings.ts";
 import { addressProblems, planNodeAddresses, smallSubnetProblems } from "./node-addresses.ts";
 import { sharedDeviceProblems } from "./node-devices.ts";
 import { extensionProblems } from "./node-extensions.ts";
+import { identifierProblems, macAddressOf, overrideOf, vmIdOf } from "./node-identities.ts";
 import { restrictedLabelProblems, taintProblems } from "./node-labels.ts";
 import { inRange, type Member, planMembers } from "./node-members.ts";
 import {
@@ -18,7 +19,15 @@ import {
   sharedHostProblems,
   virtualPoolProblems,
 } from "./node-placement.ts";
-import { mergeSettings, settingsLayers, settingsPlaces, sizeProblems, sizesOf } from "./node-settings.ts";
+import {
+  disksOf,
+  mergeSettings,
+  overrideKey,
+  settingsLayers,
+  settingsPlaces,
+  sizeProblems,
+  sizesOf,
+} from "./node-settings.ts";
 import { volumeSizeProblems } from "./volume-sizes.ts";
 
 /**
@@ -45,7 +54,7 @@ export function planNodes(
     ...addressProblems(
       addresses,
       numbered.map(({ member, node: { name, addresses } }) => {
-        const isGiven = member.metal?.addresses ?? config.overrides[name]?.addresses;
+        const isGiven = member.metal?.addresses ?? overrideOf(config, member).addresses;
         return { name, addresses, ...(isGiven ? { path: addressPath(member) } : {}) };
       }),
     ),
@@ -58,6 +67,7 @@ export function planNodes(
     ...extensionProblems(config, shared.releases[config.release]),
     ...volumeSizeProblems(config, nodes),
     ...overrideProblems(config, members),
+    ...identifierProblems(config, members.filter(inRange)),
     ...capacityProblems(nodes, addresses),
   );
   return { nodes, problems };
@@ -65,9 +75,9 @@ export function planNodes(
 
 function planNode(member: Member, config: ClusterConfig, shared: SharedConfig, plan: AddressPlan, preferred?: string) {
   const { name, role, pool, suffix, metal } = member;
-  const override = config.overrides[name];
+  const override = overrideOf(config, member);
   const settings = mergeSettings(...settingsLayers(config, member).map((layer) => layer.settings));
-  const given = metal ? metal.addresses : override?.addresses;
+  const given = metal ? metal.addresses : override.addresses;
   const { addresses, problems } = planNodeAddresses(plan, suffix, given, addressPath(member));
   const placement = metal ? { host: undefined, problems: [] } : placeNode(member, config, shared.proxmox, preferred);
   problems.push(...placement.problems);
@@ -86,6 +96,7 @@ function planNode(member: Member, config: ClusterConfig, shared: SharedConfig, p
     loopbacks: plan.bgp ? loopbacks(plan, suffix) : [],
     settings,
   };
+  if (member.derivedName) node.derivedName = member.derivedName;
   if (plan.bgp) node.asn = nodeAsn(plan.clusterId, suffix);
   if (metal) {
     if (metal.macAddress) node.macAddress = metal.macAddress;
@@ -97,21 +108,19 @@ function planNode(member: Member, config: ClusterConfig, shared: SharedConfig, p
       ...(metal.interface ? { interface: metal.interface } : {}),
     };
   } else if (placement.host) {
-    const { diskGiB, ...sizes } = sizesOf(settings, role);
+    const { diskGiB: _, ...sizes } = sizesOf(settings, role);
     const { hosts, diskStorage } = shared.proxmox;
-    const storage = settings.storage ?? hosts[placement.host]?.diskStorage ?? diskStorage;
-    const gibs = [diskGiB, ...(settings.dataDisksGiB ?? [])];
-    const disks = gibs.map((sizeGiB, index) => ({ interface: `scsi${index}`, sizeGiB, storage }));
-    node.macAddress = macAddress(plan.clusterId, suffix);
-    node.vm = { vmId: vmId(plan.clusterId, suffix), host: placement.host, ...sizes, disks };
-    if (override?.gpu) node.gpu = override.gpu;
+    const disks = disksOf(settings, role, hosts[placement.host]?.diskStorage ?? diskStorage);
+    node.macAddress = macAddressOf(config, member);
+    node.vm = { vmId: vmIdOf(config, member), host: placement.host, ...sizes, disks };
+    if (override.gpu) node.gpu = override.gpu;
   }
   return { member, node, problems };
 }
 
 function addressPath(member: Member): string {
   if (member.metal) return member.path.replace(/suffix$/, "addresses");
-  return `overrides.${member.name}.addresses`;
+  return `overrides.${overrideKey(member)}.addresses`;
 }
 
 /** Validates settings where the stack file contains them, so that a problem in common settings is reported once. */
@@ -127,6 +136,13 @@ function settingsProblems(config: ClusterConfig, shared: SharedConfig, members: 
     ...places.flatMap(({ path, settings }) =>
       storageProblem(`${path}.storage`, settings.storage, "images", shared.proxmox),
     ),
+    ...places.flatMap(({ path, settings }) =>
+      (settings.dataDisksGiB ?? []).flatMap((disk, index) =>
+        typeof disk === "number"
+          ? []
+          : storageProblem(`${path}.dataDisksGiB[${index}].storage`, disk.storage, "images", shared.proxmox),
+      ),
+    ),
     ...places.flatMap(({ path, settings }) => sysctlProblems(`${path}.sysctls`, settings.sysctls)),
     ...restrictedLabelProblems(config, members),
     ...uniqueByPath(members.filter(({ metal }) => !metal).flatMap((member) => sizeProblems(config, member))),
@@ -136,17 +152,24 @@ function settingsProblems(config: ClusterConfig, shared: SharedConfig, members: 
 }
 
 function overrideProblems(config: ClusterConfig, members: Member[]): Problem[] {
-  const names = members.map(({ name }) => name);
+  const names = members.map(overrideKey);
   return Object.keys(config.overrides).flatMap((name): Problem | [] => {
-    const member = members.find((candidate) => candidate.name === name);
+    const member = members.find((candidate) => overrideKey(candidate) === name);
     if (member && !member.metal) return [];
+    const key = members.find((candidate) => candidate.name === name)?.derivedName;
+    if (key)
+      return { path: `overrides.${name}`, message: `is the own name of a VM; set its values in overrides.${key}` };
     return {
       path: `overrides.${name}`,
       message: member ? `${name} is bare metal; set its values in metal` : `there is no node called "${name}"`,
       allowed: member ? member.path.replace(/\.suffix$/, "") : either(names),
-      hint: member ? undefined : suggestion(name, names),
+      hint: member ? undefined : (suggestion(name, names) ?? ownNameHint(config.overrides[name], name)),
     };
   });
+}
+
+function ownNameHint(override: NodeOverride | undefined, name: string): string | undefined {
+  return override?.vmId === undefined ? undefined : `use the derived name as the key, and set name: ${name} in it`;
 }
 
 function capacityProblems(nodes: NodePlan[], plan: AddressPlan): Problem[] {

@@ -3,7 +3,7 @@ import type { ClusterConfig, NodeSettings } from "../../config/index.ts";
 import { nodeSettings } from "../../config/node.ts";
 import type { Problem } from "../../config/problems.ts";
 import { definitionOf } from "../../config/schema-tree.ts";
-import type { NodePlan } from "../../facts/facts.ts";
+import type { NodePlan, VmPlan } from "../../facts/facts.ts";
 
 type Role = NodePlan["role"];
 
@@ -30,13 +30,17 @@ interface SettingsLayer {
 }
 
 /** A planned node, or a member that is about to be planned. */
-export type NodeIdentity = Pick<NodePlan, "name" | "role" | "pool" | "suffix"> & { metal?: object };
+export type NodeIdentity = Pick<NodePlan, "name" | "derivedName" | "role" | "pool" | "suffix"> & { metal?: object };
+
+/** Returns the key of a node in `overrides`. */
+export function overrideKey({ name, derivedName = name }: Pick<NodePlan, "name" | "derivedName">): string {
+  return derivedName;
+}
 
 /** Returns the places of a node's settings, from general to specific: all nodes, its pool, the node, its machine. */
-export function settingsLayers(
-  config: ClusterConfig,
-  { name, role, pool, suffix, metal }: NodeIdentity,
-): SettingsLayer[] {
+export function settingsLayers(config: ClusterConfig, node: NodeIdentity): SettingsLayer[] {
+  const { role, pool, suffix, metal } = node;
+  const name = overrideKey(node);
   const ofPool =
     role === "controlplane"
       ? { path: "controlPlanes", settings: config.controlPlanes }
@@ -54,9 +58,9 @@ export function settingsLayers(
 /** Returns all settings of nodes in the stack file, with the roles of the nodes that they affect. */
 export function settingsPlaces(
   { nodes, controlPlanes, workers, overrides, metal }: ClusterConfig,
-  members: readonly Pick<NodePlan, "name" | "role">[],
+  members: readonly Pick<NodePlan, "name" | "derivedName" | "role">[],
 ): (SettingsLayer & { roles: Role[] })[] {
-  const roleOf = (node: string) => members.flatMap(({ name, role }) => (name === node ? [role] : []));
+  const roleOf = (key: string) => members.flatMap((member) => (overrideKey(member) === key ? [member.role] : []));
   return [
     { path: "nodes", settings: nodes, roles: [...new Set(members.map(({ role }) => role))] },
     { path: "controlPlanes", settings: controlPlanes, roles: ["controlplane"] },
@@ -106,6 +110,15 @@ function mergeExtensions(layers: readonly NodeSettings[]): NodeSettings {
   }
   const names = (isWanted: boolean) => [...wanted.keys()].filter((name) => wanted.get(name) === isWanted);
   return wanted.size === 0 ? {} : { extensions: names(true), excludedExtensions: names(false) };
+}
+
+/** Returns the disks of a VM, system disk first. @param usual storage of the VM, if it sets none */
+export function disksOf(settings: NodeSettings, role: Role, usual: string): VmPlan["disks"] {
+  const { storage = usual, dataDisksGiB = [] } = settings;
+  return [sizesOf(settings, role).diskGiB, ...dataDisksGiB].map((disk, index) => {
+    const own = typeof disk === "number" ? { sizeGiB: disk } : disk;
+    return { interface: `scsi${index}`, sizeGiB: own.sizeGiB, storage: own.storage ?? storage };
+  });
 }
 
 export function sizesOf(settings: NodeSettings, role: Role) {

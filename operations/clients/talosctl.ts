@@ -231,6 +231,11 @@ export class Talosctl {
     return { reboot: details[1] === "with" };
   }
 
+  /** Stores a configuration that the node uses from its next boot on. */
+  async applyAtNextBoot(node: NodeAddress, file: string): Promise<void> {
+    await this.call(node, ["apply-config", "--mode", "staged", "--file", file]);
+  }
+
   async kubeconfig(node: NodeAddress): Promise<string> {
     return (await this.call(node, ["kubeconfig", "-"])).stdout;
   }

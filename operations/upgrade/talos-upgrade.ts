@@ -10,6 +10,7 @@ import { messageOf } from "../../facts/message.ts";
 import type { OperationOptions, Tools } from "../clients/cluster-tools.ts";
 import { pullInstaller, writeAndReboot, writeSystem } from "../clients/installer.ts";
 import type { Gate } from "../health/gate.ts";
+import { withExtensionSettings } from "./extension-settings.ts";
 import { runsSystem } from "./node-versions.ts";
 import { type UpgradeNode, versionsOf, writesWhileRunning } from "./survey.ts";
 
@@ -19,7 +20,7 @@ const pullsAtOnce = 10;
 /** Mark of a node whose installer may not have finished. */
 const unfinished = "unfinished";
 
-export interface TalosUpgradeOptions extends Pick<OperationOptions, "log" | "progress"> {
+export interface TalosUpgradeOptions extends Pick<OperationOptions, "log" | "progress" | "machineConfiguration"> {
   talos: string;
   gate: Pick<Gate, "admit" | "restart">;
 }
@@ -101,6 +102,7 @@ export class TalosUpgrade {
 
   private async writeOnce(upgrade: UpgradeNode): Promise<boolean> {
     const { node, next, seen } = upgrade;
+    await this.stageExtensionSettings(upgrade);
     if (!writesWhileRunning(upgrade) || !seen?.bootId) return false;
     if (seen.pending?.system !== next.installer) {
       const api = await this.tools.kubectl();
@@ -111,6 +113,13 @@ export class TalosUpgrade {
     }
     this.waiting.add(node.name);
     return true;
+  }
+
+  private async stageExtensionSettings({ node }: UpgradeNode): Promise<void> {
+    const { talosctl, write } = this.tools;
+    const next = await this.options.machineConfiguration(node.name);
+    const staged = withExtensionSettings(await talosctl.machineConfiguration(node), next);
+    if (staged) await talosctl.applyAtNextBoot(node, await write(`${node.name}-staged.yaml`, staged));
   }
 }
 

@@ -26,8 +26,12 @@ export function fixedDiskProblems({ nodes: before }: Deployed, config: ClusterCo
         };
       }
       if (disk.storage === present.storage) return [];
+      const own = node.settings.dataDisksGiB?.[index - 1];
       return {
-        path: settingsPath(config, node, "storage"),
+        path:
+          typeof own === "object"
+            ? `${settingsPath(config, node, "dataDisksGiB")}[${index - 1}].storage`
+            : settingsPath(config, node, "storage"),
         value: disk.storage,
         message: `cannot move the disk ${disk.interface} of ${node.name} to another storage while the VM runs`,
         allowed: present.storage,

@@ -4,6 +4,7 @@ import { downstreamData } from "../../catalogue/lost-volumes.ts";
 import { type ClusterConfig, type Problem, problemIf, uniqueByPath } from "../../config/index.ts";
 import type { AddressPlan, Deployed, DeployedNode, NodePlan } from "../../facts/facts.ts";
 import { type Member, planMembers } from "../../machines/nodes/node-members.ts";
+import { fixedIdentityProblems, numberOf } from "./fixed-identities.ts";
 
 /** A planned node whose VM ID, address or role differs from the state. */
 interface MovedNode {
@@ -27,15 +28,24 @@ export function fixedSettingProblems(
   }
   const members = new Map(planMembers(config, clusterName).members.map((member) => [member.name, member]));
   const moved = movedNodes(deployed, members, nodes);
-  const idBefore = moved.map(({ before }) => idOf(before, config)).find((id) => id !== undefined && id !== config.id);
+  const recorded = [...deployed.nodes.values()].flatMap(({ number, vmId }) => (vmId && number?.clusterId) || []);
+  const idBefore = [...recorded, ...moved.map(({ before }) => idOf(before, config))].find(
+    (id) => id !== undefined && id !== config.id,
+  );
   if (idBefore !== undefined) {
     return [keeps("id", config.id, idBefore, "its VM IDs and addresses are derived from it")];
   }
+  const identities = fixedIdentityProblems(deployed, config, nodes);
   const problems = [
     ...networkProblems(deployed, addresses),
     ...endpointProblems(deployed, addresses),
-    ...moved.map((each) => movedProblem(each, config)),
-    ...takenAddressProblems(deployed, members, nodes),
+    ...identities.values(),
+    ...moved.filter(({ node }) => !identities.has(node.name)).map((each) => movedProblem(each, config)),
+    ...takenAddressProblems(
+      deployed,
+      members,
+      nodes.filter(({ name }) => !identities.has(name)),
+    ),
   ];
   return uniqueByPath(problems);
 }
@@ -84,11 +94,16 @@ function movedNodes({ nodes }: Deployed, members: ReadonlyMap<string, Member>, p
     const before = nodes.get(node.name);
     const member = members.get(node.name);
     if (!before || !member) return [];
-    const hasOtherVm = isOtherMachine(before, node);
+    const hasOtherVm = isOtherMachine(before, node) || hasOtherSuffix(before, node);
     const hasOtherAddress = before.address !== undefined && before.address !== node.addresses[0];
     const hasOtherRole = before.role !== undefined && before.role !== node.role;
     return hasOtherVm || hasOtherAddress || hasOtherRole ? [{ node, member, before }] : [];
   });
+}
+
+/** The suffix also determines the addresses of additional network devices, and the node's ASN. */
+function hasOtherSuffix({ vmId, number }: DeployedNode, { suffix }: NodePlan): boolean {
+  return vmId !== undefined && number !== undefined && number.suffix !== suffix;
 }
 
 function isOtherMachine(before: DeployedNode, { vm }: NodePlan): boolean {
@@ -116,8 +131,9 @@ function takenAddressProblems({ nodes }: Deployed, members: ReadonlyMap<string, 
 }
 
 /** Returns the cluster ID that a node was deployed with; undefined if its VM ID and address do not show it. */
-function idOf({ vmId, address }: DeployedNode, { network }: ClusterConfig): number | undefined {
-  if (vmId !== undefined) return Math.floor(vmId / 1000);
+function idOf(node: DeployedNode, { network }: ClusterConfig): number | undefined {
+  const { vmId, address } = node;
+  if (vmId !== undefined) return numberOf(node)?.clusterId;
   const derived = network.mode === "external" ? null : address?.match(/^fd00:(\d+)::/);
   return derived ? Number(derived[1]) : undefined;
 }
@@ -135,14 +151,17 @@ function movedProblem({ node, member, before }: MovedNode, config: ClusterConfig
     const [old, next] = vm ? ["a bare-metal machine", "a VM"] : [`VM ${before.vmId}`, "a bare-metal machine"];
     return { path: member.path, message: `${name} is deployed as ${old} and cannot become ${next} in one step`, hint };
   }
-  if (before.vmId !== undefined && before.vmId !== vm?.vmId) {
-    // The number at the end of the name: 3 for `lunawk03`.
-    const first = suffix - Number(name.match(/\d+$/)?.[0] ?? 1) + 1;
+  if (before.vmId !== undefined && (before.vmId !== vm?.vmId || hasOtherSuffix(before, node))) {
+    // The number after the name of the pool: 3 for `lunawk03`.
+    const first =
+      suffix -
+      Number(name.slice(name.lastIndexOf(member.pool, name.length - 2 - member.pool.length) + member.pool.length)) +
+      1;
     return {
       path: `workers.${member.pool}.firstSuffix`,
       value: first,
       message: `cannot change while the pool has nodes, because VM IDs and addresses are derived from it: ${name} would be replaced`,
-      allowed: String(first + (before.vmId % 1000) - suffix),
+      allowed: String(first + (numberOf(before)?.suffix ?? suffix) - suffix),
       hint: "to use other suffixes, add a pool with another name, deploy it, then remove this one",
     };
   }

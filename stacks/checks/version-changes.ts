@@ -10,6 +10,7 @@ import { machinesOf } from "../../machines/infrastructures.ts";
 import { controlPlaneRange } from "../../machines/nodes/node-members.ts";
 import { upgradeOrder } from "../../operations/upgrade/upgrade-order.ts";
 import { sharedStack } from "../names.ts";
+import { numberOf } from "./fixed-identities.ts";
 
 /** Components of a release that change by one minor version at a time. */
 const parts = { talos: "Talos", kubernetes: "Kubernetes", cilium: "Cilium" } as const;
@@ -105,8 +106,10 @@ export function replacementProblems(
   const names = nodes.filter(({ role }) => role === "controlplane").map(({ name }) => name);
   const added = names.filter((name) => deployed.get(name)?.address === undefined);
   const removed = [...deployed].filter(
-    ([name, { role, vmId = 0 }]) =>
-      role !== "worker" && vmId % 1000 <= controlPlaneRange.last && !nodes.some((node) => node.name === name),
+    ([name, before]) =>
+      before.role !== "worker" &&
+      (numberOf(before)?.suffix ?? 0) <= controlPlaneRange.last &&
+      !nodes.some((node) => node.name === name),
   );
   return problemIf(added.length > 0 && removed.length > 0 && names.length - added.length <= 2, {
     path: "controlPlanes",

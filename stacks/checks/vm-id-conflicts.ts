@@ -2,9 +2,10 @@
 
 import { isDeepStrictEqual } from "node:util";
 import type { ClusterConfig, Problem } from "../../config/index.ts";
-import { vmId } from "../../facts/addressing.ts";
 import type { Deployed, NodePlan } from "../../facts/facts.ts";
+import { identifiersOf, vmIdOf } from "../../machines/nodes/node-identities.ts";
 import { planMembers } from "../../machines/nodes/node-members.ts";
+import { overrideKey } from "../../machines/nodes/node-settings.ts";
 import type { MachineTemplate } from "../../machines/proxmox/vm-template.ts";
 import { lostVm } from "../names.ts";
 
@@ -39,7 +40,7 @@ export function hasVms(config: ClusterConfig | undefined, stack: string): boolea
 export function nodesWithVms(config: ClusterConfig, clusterName: string, guests: readonly Guest[]): string[] {
   const names = new Map(guests.filter(({ kind }) => kind === "VM").map((guest) => [guest.vmId, guest.name]));
   const { members } = planMembers(config, clusterName);
-  return members.flatMap(({ name, suffix }) => (names.get(vmId(config.id, suffix)) === name ? [name] : []));
+  return members.flatMap((member) => (names.get(vmIdOf(config, member)) === member.name ? [member.name] : []));
 }
 
 /**
@@ -55,10 +56,21 @@ export function takenVmProblems(
   deployed?: Deployed,
 ): Problem[] {
   if (guests.length === 0) return [];
+  const ids = new Map(
+    planMembers(config, clusterName)
+      .members.flatMap((member) => identifiersOf(config, member))
+      .flatMap((identifier) => (identifier.kind === "VM ID" ? [[identifier.node, identifier]] : [])),
+  );
+  // A name of the user's choice can belong to any VM, which must not pass for one that an interrupted `up` has left.
+  const isOwnVm = ({ name, derivedName }: NodePlan, guest: Guest) =>
+    isVmOf(name, guest) &&
+    (derivedName === undefined ||
+      deployed?.nodes.get(name)?.vmId === guest.vmId ||
+      guest.tags?.includes(clusterName) === true);
   // An empty state has no VMs. The names count, because the cluster ID in the stack file may have changed as well.
   const unknown =
     deployed && !deployed.hasSecrets
-      ? nodes.filter(({ name, vm }) => vm && guests.some((guest) => isVmOf(name, guest)))
+      ? nodes.filter((node) => node.vm && guests.some((guest) => isOwnVm(node, guest)))
       : [];
   if (unknown.length > 0) {
     // The secrets of a cluster are created before its VMs, so a state without secrets cannot belong to them.
@@ -67,21 +79,21 @@ export function takenVmProblems(
     return [{ path: "", message, hint: wrongBackendHint }];
   }
   const byId = new Map(guests.map((guest) => [guest.vmId, guest]));
-  const { members } = planMembers(config, clusterName);
-  const paths = new Map(members.map(({ name, path }) => [name, path]));
-  return nodes.flatMap(({ name, vm }): Problem[] => {
+  return nodes.flatMap((node): Problem[] => {
+    const { name, vm } = node;
     const guest = vm && byId.get(vm.vmId);
     // A deployed node that would get another VM ID is reported with its pool.
-    if (!guest || isVmOf(name, guest) || deployed?.nodes.get(name)?.vmId !== undefined) return [];
+    if (!guest || isOwnVm(node, guest) || deployed?.nodes.get(name)?.vmId !== undefined) return [];
+    // Without the state, such a VM can be the deployed one.
+    if (!deployed && isVmOf(name, guest)) return [];
     const problem = {
-      path: paths.get(name) ?? "id",
+      path: ids.get(name)?.path ?? "id",
       value: vm.vmId,
       message: `the VM ID of ${name} is used by the ${guest.kind} "${guest.name}" on host ${guest.host}`,
     };
-    if (deployed?.nodes.get(guest.name)?.vmId === vm.vmId) {
-      const hint = `${guest.name} is a node of this cluster: remove it, deploy the cluster, then add ${name}`;
-      return [{ ...problem, hint }];
-    }
+    // The ID of a deployed node is reported as a change of that node.
+    if (deployed?.nodes.get(guest.name)?.vmId === vm.vmId) return [];
+    if (ids.get(name)?.isOwn) return [{ ...problem, allowed: "an unused VM ID" }];
     // A deployed cluster keeps its ID.
     const id = deployed?.nodes.size ? "" : "another ID for the cluster, or ";
     return [
@@ -135,14 +147,15 @@ export function lostVmWarnings(nodes: NodePlan[], guests: Guest[], deployed: Dep
 
 /** Returns warnings for VMs that another tool has moved. The provider would not find them on the host in the state. */
 export function movedVmWarnings(nodes: NodePlan[], guests: Guest[], deployed: Deployed, stack: string): string[] {
-  return nodes.flatMap(({ name, role, vm }) => {
+  return nodes.flatMap((node) => {
+    const { name, role, vm } = node;
     const { vmId, host } = deployed.nodes.get(name) ?? {};
     const guest = guests.find((each) => each.vmId === vmId && isVmOf(name, each));
     if (!vm || !guest || host === undefined || guest.host === host) return [];
     const next =
       role === "worker" || vm.host === guest.host
         ? ""
-        : `; \`up\` can then move it to ${vm.host}, unless \`overrides.${name}.host\` is ${guest.host}`;
+        : `; \`up\` can then move it to ${vm.host}, unless \`overrides.${overrideKey(node)}.host\` is ${guest.host}`;
     return [
       `VM ${vmId} of ${name} was moved from ${host} to ${guest.host}, and Pulumi cannot change it there; run \`pulumi refresh -s ${stack}\`${next}`,
     ];

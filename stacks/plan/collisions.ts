@@ -15,6 +15,7 @@ import { nodesWithVms } from "../checks/vm-id-conflicts.ts";
 import { additionalRangeProblems, deviceProblems, sameMachineProblems } from "./device-collisions.ts";
 import { downstreamPairProblems, downstreamProblems } from "./downstream/collisions.ts";
 import { nodesOf } from "./host-capacity.ts";
+import { reservedIdProblems } from "./identifier-collisions.ts";
 import { nameProblems } from "./name-collisions.ts";
 import { asnRanges } from "./network/bgp.ts";
 import { rangesOf, type Side, type Site, sidesOf } from "./site.ts";
@@ -40,6 +41,7 @@ export function collisionProblems(stack: string, site: Site): Problem[] {
       return locate(problems(other, own), stackFileName(other.stack), clusterKey);
     }),
     ...sameMachineProblems(own),
+    ...reservedIdProblems(own, own, site),
     ...additionalRangeProblems(own, site),
     ...siteProblems(own, site.shared),
     ...downstreamProblems(own, own),

@@ -4,14 +4,16 @@ import { type MetalNode, type NodeOverride, pathOf } from "../../config/index.ts
 import { type Problem, problemIf } from "../../config/problems.ts";
 import { canonicalAddress, overlap, parseRange } from "../../facts/ranges.ts";
 import { additionalAddresses } from "../../machines/nodes/node-addresses.ts";
-import { type Device, devicesOf, devicesOn } from "../../machines/nodes/node-devices.ts";
+import { competesWith, type DeviceUse, deviceUses } from "../../machines/nodes/node-devices.ts";
 import { virtualNodesOf } from "./host-capacity.ts";
+import { identifierCollisions } from "./identifier-collisions.ts";
 import { rangesOf, type Side, type Site } from "./site.ts";
 
 /** Returns the machines and devices of a stack that another stack uses; paths are relative to `orrery:cluster`. */
 export function deviceProblems(own: Side, other: Side, site: Site): Problem[] {
   return [
     ...machineProblems(own, other),
+    ...identifierCollisions(own, other, site),
     // Without the existing VMs, the hosts of nodes are unknown.
     ...(site.guests ? passedThroughProblems(own, other, site) : []),
     ...additionalAddressProblems(own, other, site),
@@ -96,9 +98,9 @@ export function additionalRangeProblems(own: Side, site: Site): Problem[] {
 function passedThroughProblems(own: Side, other: Side, site: Site): Problem[] {
   const theirs = usesOf(other, site);
   const mine = usesOf(own, site);
-  return mine.flatMap(({ device, host, paths }): Problem[] => {
-    const isWithin = (use: Use) =>
-      use.device.kind === device.kind && use.host === host && use.paths.every((path) => paths.includes(path));
+  return mine.flatMap((use): Problem[] => {
+    const { device, host, paths } = use;
+    const isWithin = (each: DeviceUse) => competesWith(each, use);
     const users = theirs.filter(isWithin);
     const names = users.map(({ node }) => node).join(" and ");
     return problemIf(users.length > 0 && users.length + mine.filter(isWithin).length > paths.length, {
@@ -110,22 +112,10 @@ function passedThroughProblems(own: Side, other: Side, site: Site): Problem[] {
   });
 }
 
-interface Use {
-  node: string;
-  device: Device;
-  host: string;
-  /** PCI addresses or USB ports that Proxmox can choose from. */
-  paths: string[];
-}
-
-function usesOf(side: Side, site: Site): Use[] {
-  return nodesWith(["gpu", "pciDevices", "usbDevices"], side, site).flatMap((node) =>
-    devicesOf(side.config, node).flatMap((device): Use[] => {
-      const { host } = node.vm;
-      const paths = devicesOn(host, device, site.shared.proxmox) ?? [];
-      return paths.length > 0 ? [{ node: node.name, device, host, paths }] : [];
-    }),
-  );
+function usesOf(side: Side, site: Site): DeviceUse[] {
+  const nodes = nodesWith(["gpu", "pciDevices", "usbDevices"], side, site);
+  const placed = nodes.map((member) => ({ member, host: member.vm.host }));
+  return deviceUses(placed, side.config, site.shared.proxmox);
 }
 
 /**

@@ -48,9 +48,10 @@ function nodeNameProblems(own: Side, other: Side, shared: SharedConfig): Problem
   return nodesOf(own.stack, own.config, shared).flatMap((node) => {
     const twin = theirs.find(({ name }) => name === node.name);
     const index = own.config.metal.findIndex(({ name }) => name === node.name);
+    const owner = node.derivedName ? ["overrides", node.derivedName] : index < 0 ? [] : ["metal", index];
     return problemIf(twin && (hasSameRouter || node.vm || twin.vm), {
-      path: index < 0 ? "name" : pathOf(["metal", index, "name"]),
-      value: index < 0 ? own.plan.clusterName : node.name,
+      path: pathOf([...owner, "name"]),
+      value: owner.length === 0 ? own.plan.clusterName : node.name,
       message: `gives a node the name ${node.name}, which a node of stack ${other.stack} has`,
       allowed: "another name",
     });

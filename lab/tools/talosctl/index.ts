@@ -122,9 +122,13 @@ export function talosctlTool(world: World, talos: TalosLab): Tool {
     if (text === undefined) {
       throw new ToolFailure(`failed to read configuration from "${path}": open ${path}: no such file or directory`);
     }
-    if ((lastOf(parsed, "mode") ?? "auto") !== "auto") throw new ToolFailure("the lab only supports --mode auto");
+    const mode = lastOf(parsed, "mode") ?? "auto";
+    const isStaged = mode === "staged" && machine.phase === "running" && !parsed.switches["dry-run"];
+    if (mode !== "auto" && !isStaged) throw new ToolFailure("the lab only supports --mode auto");
     try {
-      const details = await world.clock.hold(api.apply(machine, text, parsed.switches["dry-run"]));
+      const details = await world.clock.hold(
+        isStaged ? api.stage(machine, text) : api.apply(machine, text, parsed.switches["dry-run"]),
+      );
       return { stdout: "", stderr: details && `${details}\n`, code: 0 };
     } catch (error) {
       if (!(error instanceof TalosError)) throw error;

@@ -110,7 +110,9 @@ describe("parseCluster", () => {
     },
     {
       value: { workers: { GPU: { count: 1 } } },
-      says: ['workers.GPU: is not a valid name here (found "GPU", expected 2 to 6 lower-case letters)'],
+      says: [
+        'workers.GPU: is not a valid name here (found "GPU", expected up to 32 lower-case letters, digits and dashes)',
+      ],
     },
     {
       value: { contacts: "me@example.net" },

@@ -61,6 +61,19 @@ describe("schematic", () => {
     });
   }
 
+  // IDs from go.yaml.in/yaml/v4, the encoder of the Image Factory.
+  for (const [options, id] of [
+    [{}, "ee21ef4a5ef808a9"],
+    [{ configTxtAppend: "dtoverlay=disable-bt" }, "a9bb9192c453714a"],
+    [{ configTxtAppend: "# fan\ndtparam=a=1\n\n  x: y\n", configTxt: "a\nb" }, "0f1d3c4acad7103b"],
+    [{ configTxt: "[pi4]" }, "396966bc9faf332b"],
+  ] as [Record<string, string>, string][]) {
+    it(`has the factory's ID with an overlay and the options ${JSON.stringify(options)}`, () => {
+      const overlay = { name: "rpi_generic", image: "siderolabs/sbc-raspberrypi", options };
+      assert.equal(schematicId({ ...nothing, overlay }).slice(0, 16), id);
+    });
+  }
+
   it("depends on the order of kernel arguments, but not on that of extensions", () => {
     const one = release();
     const other = { ...one, extensions: [...one.extensions].reverse() };

@@ -260,7 +260,7 @@ describe("fixed settings of a deployed cluster", () => {
     const guests: Guest[] = [{ kind: "VM", vmId: 102_041, name: "lunadb01", host: "pve01" }];
     const workers = { wk: { count: 1 }, sql: { count: 1, firstSuffix: 41 } };
     assert.deepEqual(problems({ workers }, deployed, guests), [
-      '.workers.sql.count: the VM ID of lunasql01 is used by the VM "lunadb01" on host pve01 (found 102041; lunadb01 is a node of this cluster: remove it, deploy the cluster, then add lunasql01)',
+      '.workers.sql: lunasql01 would take the place of lunadb01, but a deployed node cannot be renamed: its VM would be deleted (found "lunasql01"; keep it with overrides.lunasql01: { name: lunadb01 }, or remove lunadb01, deploy the cluster, then add lunasql01)',
     ]);
   });
 });
