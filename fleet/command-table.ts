@@ -10,6 +10,7 @@ interface Entry {
 /** Commands with their own options. The commands that deploy stacks share theirs, and are in `arguments.ts`. */
 export const commandTable: Record<string, Entry> = {
   init: { summary: "create a project with stack files", load: () => import("./commands/init.ts") },
+  reboot: { summary: "drain, reboot and uncordon nodes, one at a time", load: () => import("./commands/reboot.ts") },
   setup: { summary: "install the tools that the stack files need", load: () => import("./commands/setup.ts") },
   "machine-config": {
     summary: "print the machine configuration of a node, without secrets",

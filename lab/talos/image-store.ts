@@ -5,7 +5,7 @@ import type { World } from "../world/world.ts";
 import { pullInstaller } from "./installers.ts";
 import type { Installation, Machine, TalosPart } from "./state.ts";
 
-const pullMs = 20_000;
+export const pullMs = 20_000;
 
 /**
  * Pulls an installer into the store of a machine, unless it is there. The store drops the tag of a reference with a

@@ -1,6 +1,7 @@
 import { type PrivateFolder, withPrivateFolder } from "../../machines/tools/private-folder.ts";
 import { requireTools } from "../../machines/tools/required-tools.ts";
 import { controlPlanesOf, type GateNode, queryControlPlanes } from "../health/health.ts";
+import type { RecoveryOptions } from "../health/recovery.ts";
 import { bootstrapState } from "../nodes/bootstrap.ts";
 import { ApiEndpoints } from "./api-endpoints.ts";
 import { kubectlFor } from "./kubectl.ts";
@@ -17,7 +18,7 @@ export interface RunningCluster {
   talosconfig: () => Promise<string>;
 }
 
-export interface OperationOptions {
+export interface OperationOptions extends RecoveryOptions {
   cluster: RunningCluster;
   machineConfiguration: (node: string) => Promise<string>;
   healthTimeoutSeconds: number;

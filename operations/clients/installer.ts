@@ -38,7 +38,10 @@ export async function writeAndReboot(talosctl: Talosctl, node: NodeAddress, inst
   let answer = await talosctl.tryCall(node, [...args, "--drain=false"], limit);
   if (lacksFlag(answer, "--drain")) answer = await talosctl.tryCall(node, args, limit);
   if (answer.code !== 0) throw failure("talosctl upgrade --image", node, answer);
-  const errors = answer.stderr.split("\n").filter((line) => /\berror\b/i.test(line));
+  // talosctl also reports the end of a sequence as an error.
+  const errors = answer.stderr
+    .split("\n")
+    .filter((line) => /\berror\b/i.test(line) && !/sequence completed$/.test(line));
   return errors.at(-1)?.trim() ?? "";
 }
 

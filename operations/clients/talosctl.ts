@@ -70,7 +70,7 @@ export class Talosctl {
     return {
       state,
       isHealthy: state === "Running" && /^HEALTH\s+OK/m.test(stdout),
-      event: stdout.match(/^EVENTS\s+\[\w+\]: (.*?)(?: \(\S+ ago\))?$/m)?.[1] ?? "",
+      event: summaryOf(stdout.match(/^EVENTS\s+\[\w+\]: (.*?)(?: \(\S+ ago\))?$/m)?.[1] ?? ""),
       pid: stdout.match(/\(PID (\d+)\)/)?.[1] ?? "",
     };
   }
@@ -271,6 +271,12 @@ function parseTable(text: string): Record<string, string>[] {
       columns.map(({ name, start }, index) => [name, row.slice(start, columns[index + 1]?.start).trim()]),
     ),
   );
+}
+
+/** The event of a crash quotes the last lines of the log, which can contain the error as JSON. */
+function summaryOf(event: string): string {
+  const [text = "", log = ""] = event.split(' (last log "');
+  return [...log.matchAll(/\\"err\\":\\"(.*?)\\"[,}]/g)].at(-1)?.[1] ?? text;
 }
 
 /** Parses the output of `talosctl get`, which contains one object after another instead of a list. */

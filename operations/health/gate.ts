@@ -26,6 +26,8 @@ export interface GateOptions extends OperationOptions {
   upgrade: () => Promise<void>;
   /** True if the last successful `up` had another Kubernetes version. @default false */
   isUpgrade?: boolean;
+  /** Command that tries again after a failure, for messages. @default "up" */
+  retry?: string;
 }
 
 /** State of a node between the two hooks. */
@@ -251,6 +253,7 @@ export class Gate extends Operation<GateOptions> {
       const missing = await nodeReasons(node, passage.before, passage.reboot, talosctl, api);
       if (missing.length > 0) return missing;
       if (passage.cordoned) await api.uncordon(node.name, passage.reboot);
+      if (passage.before) this.tolerance.recovery.restart();
       this.unhealthy.delete(node.name);
       return [];
     } catch (error) {
@@ -311,7 +314,7 @@ export class Gate extends Operation<GateOptions> {
     const seconds = this.options.healthTimeoutSeconds;
     return new Error(
       `${name} ${change} but is not healthy after ${seconds} seconds: ${missing.join("; ")}; ` +
-        `check \`talosctl -n ${address} dmesg\` and \`talosctl -n ${address} services\`, then run \`up\` again` +
+        `check \`talosctl -n ${address} dmesg\` and \`talosctl -n ${address} services\`, then run ${this.retry} again` +
         `${cordoned ? ` and \`kubectl uncordon ${name}\`` : ""}`,
     );
   }
@@ -319,8 +322,12 @@ export class Gate extends Operation<GateOptions> {
   private refusal(name: string, error: unknown): Error {
     return new Error(
       `${name} was not changed, because cluster ${this.options.cluster.name} cannot lose it now: ${messageOf(error)}; ` +
-        "fix the cause, then run `up` again; if this change fixes the other nodes, set `rollout.requireReady: false`",
+        `fix the cause, then run ${this.retry} again; if this change fixes the other nodes, set \`rollout.requireReady: false\``,
     );
+  }
+
+  private get retry(): string {
+    return `\`${this.options.retry ?? "up"}\``;
   }
 
   private node(name: string): GateNode {

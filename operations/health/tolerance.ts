@@ -10,6 +10,7 @@ import {
   readinessReasons,
 } from "./health.ts";
 import { kubeletReason, staticPodReasons } from "./node-health.ts";
+import { Recovery, type RecoveryOptions } from "./recovery.ts";
 
 /** Result of a check, with what it has read. */
 export interface Verdict {
@@ -33,12 +34,14 @@ export interface Change {
 
 /** Checks whether a cluster tolerates the absence of a node. */
 export class Tolerance {
-  private readonly options: Pick<OperationOptions, "cluster" | "requireReady">;
+  private readonly options: Pick<OperationOptions, "cluster" | "requireReady"> & RecoveryOptions;
+  readonly recovery: Recovery;
   /** Nodes whose kubelet was asked in this run. */
   private readonly asked = new Set<string>();
 
   constructor(options: Tolerance["options"]) {
     this.options = options;
+    this.recovery = new Recovery(options);
   }
 
   /** @throws Error if etcd or Kubernetes does not answer */
@@ -58,7 +61,8 @@ export class Tolerance {
       Promise.all([api.nodes(), node.role === "controlplane" ? api.mirrorPods() : undefined]),
     );
     const kubelets = this.kubeletReasons(others, talosctl);
-    const [, kubernetes] = await Promise.allSettled([quorum, reading, kubelets]);
+    const recovery = interrupts ? kubectl().then((api) => this.recovery.reasons(api.kubectl)) : [];
+    const [, kubernetes] = await Promise.allSettled([quorum, reading, kubelets, recovery]);
     // The change can repair the only API server, and disturbs no pod.
     if (kubernetes.status === "rejected" && isOnly && !interrupts) return { reasons: await quorum };
     if (kubernetes.status === "rejected" && (await quorum).length > 0) return { reasons: await quorum };
@@ -68,11 +72,10 @@ export class Tolerance {
     const stopped = pods ? joined.flatMap(({ name }) => staticPodReasons(name, pods)) : [];
     const crashing = (await kubelets).filter(({ name }) => nodes.some((each) => each.name === name && each.ready));
     const unready = readinessReasons(cluster.nodes, nodes, changing);
-    return {
-      reasons: [...(await quorum), ...unready, ...stopped, ...crashing.map(({ reason }) => reason)],
-      nodes,
-      pods,
-    };
+    // Replicas on a node that is down cannot recover before it is repaired.
+    const recovering = nodes.some(({ name, ready }) => name === node.name && ready) ? await recovery : [];
+    const reasons = [await quorum, unready, stopped, crashing.map(({ reason }) => reason), recovering];
+    return { reasons: reasons.flat(), nodes, pods };
   }
 
   /** Kubernetes shows a node as ready for a minute after an earlier run has made its kubelet crash. */

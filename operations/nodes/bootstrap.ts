@@ -137,14 +137,25 @@ async function waitForKubernetes(
 
 /** New members are learners, which Talos promotes one at a time. Until then, the cluster survives no failure. */
 async function waitForVoters({ cluster, controlPlanes, timeoutSeconds }: BootstrapRequest, talosctl: Talosctl) {
-  const missing = await tryUntil(async () => {
+  const ask = async () => {
     const members = await queryControlPlanes(controlPlanes, (node) => talosctl.etcdMembers(node));
     return controlPlanes.flatMap(({ name, address }) => {
       const member = members.find((each) => each.hostname === name || each.address === address);
       if (!member) return [`${name} has not joined`];
       return member.learner ? [`${name} is still a learner`] : [];
     });
-  }, timeoutSeconds);
+  };
+  // Each promotion can take minutes, so each gets the whole timeout.
+  let missing: string[] = [];
+  let waiting = controlPlanes.length;
+  while (waiting > 0 && missing.length === 0) {
+    missing = await tryUntil(async () => {
+      const left = await ask();
+      if (left.length >= waiting) return left;
+      waiting = left.length;
+      return [];
+    }, timeoutSeconds);
+  }
   if (missing.length === 0) return;
   throw new Error(
     `cluster ${cluster} is bootstrapped, but not all control planes are voting members of etcd after ${timeoutSeconds} seconds: ` +

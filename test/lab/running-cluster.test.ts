@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
+import { rebootNodes } from "../../fleet/reboot.ts";
 import { changed, fewestApiServers, fewestMembers, rebootOrder } from "./support/judge.ts";
-import { TestSite } from "./support/site.ts";
+import { silent, TestSite } from "./support/site.ts";
 
 describe("changes to a running cluster in the lab", () => {
   const site = new TestSite(["shared", "luna"], "frr");
@@ -189,6 +190,32 @@ describe("changes to a running cluster in the lab", () => {
     assert.deepEqual(luna?.warnings, []);
     assert.ok(luna?.summary?.kind === "cluster");
     assert.ok(luna.summary.nodes.every(({ state }) => state === "ready"));
+  });
+
+  it("reboots named nodes, or those of a host, through the gate", async () => {
+    const { signal } = new AbortController();
+    const reboot = (request: object, faults?: [{ provider: string; operation: string; kind: "error" }]) =>
+      rebootNodes(
+        { nodes: [], lab: true, folder: site.folder, ...request },
+        { display: () => silent, stop: { run: signal, engine: signal }, faults },
+        () => {},
+      );
+    const mark = site.mark();
+    await assert.rejects(reboot({ cluster: "luna", nodes: ["lunawk09"] }), /"lunawk09" is not a node of cluster luna/);
+    await assert.rejects(reboot({ host: "pve09" }), /"pve09" is not a host; available: pve01/);
+    const refused = await reboot({ cluster: "luna", nodes: ["lunawk02"] }, [
+      { provider: "kubectl", operation: "drain", kind: "error" },
+    ]);
+    assert.deepEqual([refused.ok, refused.remaining], [false, ["lunawk02"]]);
+    assert.match(refused.error ?? "", /^lunawk02 was not changed.* then run `reboot` again/);
+    const onHost = ["lunacp01", "lunawk01"];
+    assert.deepEqual(await reboot({ host: "pve01" }), { ok: true, rebooted: onHost, remaining: [] });
+    assert.deepEqual(rebootOrder(site.recordsSince(mark)), onHost);
+    assert.deepEqual(
+      site.recordsSince(mark, "node.drain").map(({ subject }) => subject),
+      onHost,
+    );
+    assert.deepEqual(nodes(), { known: nodeNames, cordoned: [] });
   });
 
   it("restarts workers with more cores one at a time, after draining them, even if Proxmox VE rejected the change before", async () => {

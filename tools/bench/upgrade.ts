@@ -1,6 +1,8 @@
 import { globSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse, stringify } from "yaml";
+import { pullMs } from "../../lab/talos/image-store.ts";
+import { writeMs } from "../../lab/tools/talosctl/upgrade.ts";
 import type { WorldRecord } from "../../lab/world/state.ts";
 import { runFleet } from "./fleet-run.ts";
 import type { Scenario } from "./scenario.ts";
@@ -8,7 +10,10 @@ import type { Scenario } from "./scenario.ts";
 /** Duration of an upgrade of all nodes, in the virtual time of the lab. */
 export interface UpgradeTime {
   totalMs: number;
-  /** Time in which at least one node was drained, installed or rebooted. The rest are checks between the nodes. */
+  /**
+   * Time for the first installation, and in which a node was drained or rebooted, or an API server was starting. All other
+   * installations could run in the meantime.
+   */
   leastMs: number;
 }
 
@@ -27,17 +32,17 @@ export async function measureUpgrade(scenario: Scenario, stack: string): Promise
 
 /** Reads the duration of an upgrade from the records of the lab. */
 function upgradeTime(records: WorldRecord[]): UpgradeTime {
-  const first = records.find(({ kind }) => kind === "etcd.snapshot")?.atMs ?? 0;
+  const first = (records.find(({ kind }) => kind === "node.pull")?.atMs ?? 0) - pullMs;
   const last = records.findLast(({ kind }) => kind === "node.uncordon")?.atMs ?? 0;
-  let leastMs = 0;
+  let leastMs = pullMs + writeMs;
   let sinceMs = 0;
   const busy = new Set<string>();
-  for (const { kind, subject, atMs } of records) {
-    if (kind === "node.cordon") {
+  for (const { kind, subject, atMs, details } of records) {
+    const isApi = kind === "kubernetes.api";
+    if (kind === "node.cordon" || (isApi && details?.servers !== details?.controlPlanes)) {
       if (busy.size === 0) sinceMs = atMs;
       busy.add(subject);
-    }
-    if (kind === "node.ready" && busy.delete(subject) && busy.size === 0) leastMs += atMs - sinceMs;
+    } else if ((isApi || kind === "node.ready") && busy.delete(subject) && busy.size === 0) leastMs += atMs - sinceMs;
   }
   return { totalMs: last - first, leastMs };
 }

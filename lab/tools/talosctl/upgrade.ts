@@ -11,7 +11,7 @@ import { ToolFailure, type ToolResult } from "../tool.ts";
 import type { Session } from "./client.ts";
 
 /** Virtual time to write the new system. */
-const writeMs = 15_000;
+export const writeMs = 15_000;
 
 /** `talosctl image pull`, for installers. */
 export async function pull(world: World, { api }: TalosLab, [verb, image]: string[], { node, machine }: Session) {
@@ -78,7 +78,11 @@ export async function upgrade(
     const lines = failures.map(
       ({ subject, details }) => `${subject}: error: boot sequence failed: ${details?.reason}\n`,
     );
-    return { stdout: "", stderr: [...lines, "post check passed\n"].join(""), code: 0 };
+    return {
+      stdout: "",
+      stderr: [...lines, `"${node}": error: reboot sequence completed\n`, "post check passed\n"].join(""),
+      code: 0,
+    };
   }
   throw failure("error during upgrade: context deadline exceeded");
 }

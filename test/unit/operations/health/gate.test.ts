@@ -189,6 +189,13 @@ describe("gate for changes to running nodes", () => {
     });
   }
 
+  it("shows why a kubelet crashes, without the rest of its log", async () => {
+    const lines = [{ msg: "Adding pod source" }, { msg: "command failed", err: "grace period must be specified" }];
+    const log = JSON.stringify(lines.map((line) => JSON.stringify(line)).join("\n"));
+    tools.answer("10.0.0.21", "service kubelet", kubeletService().replace("forever", `forever (last log ${log})`));
+    await assert.rejects(gate().before("solwk02"), /is not healthy \(Waiting: grace period must be specified\), see/);
+  });
+
   it("refuses the next node in a later run while a kubelet crashes that Kubernetes still shows as ready", async () => {
     tools.answer("10.0.0.21", "service kubelet", kubeletService());
     await assert.rejects(gate().before("solwk02"), /the kubelet on solwk01 is not healthy/);

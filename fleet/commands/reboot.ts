@@ -1,0 +1,33 @@
+import { UsageError } from "../arguments.ts";
+import { commonOptions, defineCommand, exitCodes } from "../command.ts";
+
+export default defineCommand({
+  names: "[cluster] [nodes...]",
+  details:
+    "Drains, reboots and uncordons one node at a time, and only while its cluster can lose it. Name a cluster and its\n" +
+    "nodes, or use --host for the nodes on a Proxmox VE host: those of all clusters, unless you name one.",
+  options: {
+    host: { type: "string", value: "name", description: "reboot all nodes on this host" },
+    ...commonOptions,
+  },
+  async run({ names: [cluster, ...nodes], options }) {
+    if ((options.host === undefined) === (nodes.length === 0)) {
+      throw new UsageError("reboot expects either a cluster and its nodes, or --host");
+    }
+    const [{ openTerminal, print }, { rebootNodes }] = await Promise.all([
+      import("../terminal.ts"),
+      import("../reboot.ts"),
+    ]);
+    const terminal = openTerminal(options);
+    // The first interrupt finishes the current node.
+    terminal.options.stop.run.addEventListener("abort", () => process.once("SIGINT", () => process.exit(130)));
+    const outcome = await rebootNodes({ ...options, cluster, nodes }, terminal.options, terminal.log);
+    if (options.json) await print(`${JSON.stringify(outcome, undefined, 2)}\n`);
+    else if (outcome.ok) await print(`rebooted ${outcome.rebooted.join(", ")}\n`);
+    else {
+      const remaining = outcome.remaining.length > 0 ? `not finished: ${outcome.remaining.join(", ")}\n` : "";
+      process.stderr.write(`error: ${outcome.error}\n${remaining}`);
+    }
+    return outcome.ok ? exitCodes.ok : exitCodes.failed;
+  },
+});

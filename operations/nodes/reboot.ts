@@ -1,0 +1,58 @@
+import { Operation, type OperationOptions } from "../clients/cluster-tools.ts";
+import { Gate } from "../health/gate.ts";
+import { controlPlanesOf, type GateNode } from "../health/health.ts";
+import { holderLast, vipHolder } from "../health/vip.ts";
+
+export interface RebootOptions extends Omit<OperationOptions, "machineConfiguration"> {
+  endpoint: string;
+  /** Command that tries again after a failure, for messages. */
+  retry: string;
+}
+
+/** Reboots nodes on request, outside of an `up`. */
+export class Reboot extends Operation<RebootOptions> {
+  private readonly gate = new Gate({
+    ...this.options,
+    // Only changes of configurations and machines use these.
+    machineConfiguration: async () => "",
+    rejoin: async () => {},
+    upgrade: async () => {},
+  });
+
+  /**
+   * Returns the nodes in the order of their reboots: one that an interrupted run has left cordoned, control planes with
+   * the holder of the VIP last, then workers.
+   * @throws Error if another run is changing a node, or if a reboot would start another system
+   */
+  order(names: readonly string[]): Promise<string[]> {
+    const { cluster, endpoint } = this.options;
+    return this.tools.use(async ({ talosctl, kubectl }) => {
+      const controlPlanes = controlPlanesOf(cluster.nodes);
+      // The gate decides what an unavailable Kubernetes API means.
+      const reading = kubectl().then((api) => api.nodes());
+      const [seen, holder] = await Promise.all([reading.catch(() => []), vipHolder(controlPlanes, endpoint, talosctl)]);
+      const busy = seen.find(({ name, cordonedByRun }) => cordonedByRun && !names.includes(name));
+      if (busy) {
+        throw new Error(
+          `no node of cluster ${cluster.name} was rebooted, because another run has cordoned ${busy.name}; ` +
+            "wait for that run, or repeat it if it was interrupted",
+        );
+      }
+      const written = seen.find(({ name, pending }) => pending?.system && names.includes(name));
+      if (written) {
+        throw new Error(
+          `no node of cluster ${cluster.name} was rebooted, because ${written.name} would start the system of an ` +
+            "interrupted upgrade; run `up` to finish the upgrade",
+        );
+      }
+      const isLeft = ({ name }: GateNode) => seen.some((node) => node.name === name && node.cordonedByRun);
+      const all = [...cluster.nodes.filter(isLeft), ...holderLast(controlPlanes, holder), ...cluster.nodes];
+      return [...new Set(all.map(({ name }) => name))].filter((name) => names.includes(name));
+    });
+  }
+
+  /** Drains, reboots and uncordons a node. @throws Error if the gate refuses it, or it does not become healthy */
+  run(name: string): Promise<void> {
+    return this.gate.reboot(name);
+  }
+}
