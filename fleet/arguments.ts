@@ -34,7 +34,7 @@ export interface RenderRequest extends Pick<EngineRequest, "json" | "folder"> {
 
 export type UpgradeRequest = EngineRequest & { verb: "upgrade"; stack: string };
 export type ImagesRequest = EngineRequest & { verb: "images"; prune: boolean };
-export type ReplaceRequest = EngineRequest & { verb: "replace"; stack: string; node: string };
+export type ReplaceRequest = EngineRequest & { verb: "replace"; stack: string; node: string; yes?: boolean };
 
 export type CommandRequest = FleetRequest | RenderRequest | UpgradeRequest | ReplaceRequest | ImagesRequest;
 
@@ -64,7 +64,7 @@ const options = {
 const usersOf: Partial<Record<string, Command[]>> = {
   lab: withEngine,
   parallel: withEngine,
-  yes: ["start", "up", "preview", "destroy", "status"],
+  yes: ["start", "up", "preview", "destroy", "status", "replace"],
   only: ["start", "up", "preview"],
   refresh: ["start", "up", "preview"],
   to: ["render"],
@@ -117,7 +117,7 @@ Options
   --refresh        compare the state with the running resources first, and do not skip stacks without changes since the last up
   --parallel <n>   number of clusters to process in parallel (default 2)
   --json           print a single JSON document to standard output
-  --yes            do not ask for confirmation before destroying
+  --yes            do not ask for confirmation before destroying a stack or replacing a node
   --to <folder>    folder of the Git repository, for render
   --taken-back     for render, after up has taken over downstream clusters from Git: delete their files
   --folder <path>  folder with the stack files (default: this project)
@@ -158,7 +158,7 @@ export function parseArguments(argv: string[], others: Summaries = {}): CommandR
     case "upgrade":
       return { verb: command, stack, ...engine };
     case "replace":
-      return { verb: command, stack, node, ...engine };
+      return { verb: command, stack, node, ...(values.yes ? { yes: true } : {}), ...engine };
     case "images":
       return { verb: command, prune: values.prune === true, ...engine };
   }

@@ -54,7 +54,7 @@ async function perform(request: Exclude<CommandRequest, RenderRequest>): Promise
   const { options, log } = openTerminal(request);
   const outcome = await run(request, options, log);
   if (outcome) return printOutcome(outcome, request.json);
-  process.stderr.write("nothing was destroyed\n");
+  process.stderr.write(`nothing was ${request.verb === "replace" ? "replaced" : "destroyed"}\n`);
   return exitCodes.failed;
 }
 

@@ -28,6 +28,8 @@ export function openTerminal({ json, lab }: { json: boolean; lab: boolean }): Te
     display: (stacks) => (isTerminal ? terminalDisplay(stacks, screen) : plainDisplay(log)),
     stop: stopOn(process, process.stdin.isTTY || process.stderr.isTTY, notify),
     confirm: lab ? undefined : confirmDestroy,
+    // Scripts have never needed --yes for a replacement.
+    confirmReplace: process.stdin.isTTY && process.stderr.isTTY ? confirmReplace : undefined,
   };
   return { options, log };
 }
@@ -50,11 +52,16 @@ export async function printOutcome(outcome: FleetOutcome, json: boolean): Promis
 export async function confirm(consequence: string, word: string): Promise<boolean> {
   if (!process.stdin.isTTY) throw new UsageError("cannot ask for confirmation without a terminal; add --yes");
   const prompt = createInterface({ input: process.stdin, output: process.stderr });
-  const answer = await prompt.question(`${consequence} Type "${word}" to continue: `);
+  // Ctrl-C and Ctrl-D reject the question.
+  const answer = await prompt.question(`${consequence} Type "${word}" to continue: `).catch(() => "");
   prompt.close();
   return answer.trim() === word;
 }
 
 function confirmDestroy(stacks: string[]): Promise<boolean> {
   return confirm(`This permanently destroys ${stacks.join(", ")}.`, "destroy");
+}
+
+function confirmReplace(node: string): Promise<boolean> {
+  return confirm(`This permanently deletes everything on the system disk of ${node}.`, node);
 }

@@ -16,6 +16,8 @@ export interface RunOptions {
   stop: Stop;
   /** Asks for confirmation before stacks are destroyed; false stops the run. @default always yes */
   confirm?: (stacks: string[]) => Promise<boolean>;
+  /** Asks for confirmation before a node loses its system disk; false stops the run. @default always yes */
+  confirmReplace?: (node: string) => Promise<boolean>;
   /** Folder with the stack files to use instead of those of the project. @default the project's folder */
   stackFiles?: string;
   /** Command that continues after a failure. @default that of the request */

@@ -1,14 +1,22 @@
 import { type FleetRequest, fleetCommand, type ReplaceRequest } from "../arguments.ts";
+import { projectFolder } from "../folders.ts";
 import type { FleetOutcome } from "../outcome.ts";
 import { runFleet } from "../run.ts";
+import { select } from "../stack-selection.ts";
 import type { RunOptions } from "./context.ts";
 
 /**
  * Creates a broken node again, with the same name, addresses and data disks. The node leaves its cluster first. After
  * an interruption, `up` continues.
+ * @returns undefined if the user did not confirm it
  */
-export function runReplace(request: ReplaceRequest, options: RunOptions): Promise<FleetOutcome | undefined> {
+export async function runReplace(request: ReplaceRequest, options: RunOptions): Promise<FleetOutcome | undefined> {
   const { stack, node, ...rest } = request;
   const up: FleetRequest = { ...rest, verb: "up", stacks: [stack], only: true };
+  if (options.confirmReplace && !request.yes) {
+    // The run reports a name that is not a VM.
+    const isVm = select(projectFolder(up), up).plans[stack]?.facts.nodes.some(({ name, vm }) => vm && name === node);
+    if (isVm && !(await options.confirmReplace(node))) return undefined;
+  }
   return runFleet(up, { ...options, replacedNode: node, command: fleetCommand("replace", [stack, node], request) });
 }

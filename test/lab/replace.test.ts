@@ -1,0 +1,54 @@
+import assert from "node:assert/strict";
+import { runReplace } from "../../fleet/commands/replace.ts";
+import { silent, TestSite } from "./support/site.ts";
+
+describe("the replacement of a node in the lab", () => {
+  const site = new TestSite();
+  before(async () => {
+    site.edit("luna", (config) => {
+      Object.assign(config, { controlPlanes: { count: 1 }, workers: { wk: { count: 1 } }, addons: {} });
+    });
+    await site.succeed("up luna");
+    site.changeWorld(({ parts }) => {
+      const [cluster] = Object.values(parts.kubernetes?.clusters ?? {});
+      const matchExpressions = [{ key: "kubernetes.io/hostname", operator: "In", values: ["lunawk01"] }];
+      const nodeAffinity = { required: { nodeSelectorTerms: [{ matchExpressions }] } };
+      const claimRef = { name: "data", namespace: "shop" };
+      const claim = { metadata: claimRef, spec: { volumeName: "local" }, status: { phase: "Bound" } };
+      const volume = {
+        metadata: { name: "local" },
+        spec: { nodeAffinity, claimRef, local: { path: "/var/openebs/a" } },
+      };
+      Object.assign(cluster?.objects ?? assert.fail(), {
+        "PersistentVolumeClaim./shop/data": { apiVersion: "v1", kind: "PersistentVolumeClaim", ...claim },
+        "PersistentVolume.//local": { apiVersion: "v1", kind: "PersistentVolume", ...volume },
+      });
+    });
+  });
+  after(() => site.remove());
+
+  function replace(yes: boolean, asked: string[]) {
+    const { signal } = new AbortController();
+    const request = { stack: "luna", node: "lunawk01", lab: true, json: false, parallel: 1, folder: site.folder };
+    const confirmReplace = async (node: string) => asked.push(node) < 0;
+    const options = { display: () => silent, stop: { run: signal, engine: signal }, confirmReplace };
+    return runReplace({ ...request, verb: "replace", yes }, options);
+  }
+
+  it("starts nothing if the user does not confirm it", async () => {
+    const [asked, mark] = [[], site.mark()];
+    assert.equal(await replace(false, asked), undefined);
+    assert.deepEqual([asked, site.recordsSince(mark)], [["lunawk01"], []]);
+  });
+
+  it("does not ask with --yes, but keeps a system disk with the only copy of a volume", async () => {
+    const asked: string[] = [];
+    const outcome = await replace(true, asked);
+    assert.equal(
+      outcome?.stacks[0]?.failure?.causes[0]?.message,
+      "lunawk01 was not replaced, because its system disk has the only copy of the volumes of shop/data: back up the data, then delete these claims",
+    );
+    assert.deepEqual(asked, []);
+    assert.equal(site.world().parts.proxmox?.vms[102021]?.status, "running");
+  });
+});
