@@ -7,12 +7,18 @@
  * templates/cilium-operator/deployment.yaml, templates/cilium-envoy/daemonset.yaml: labels and ports by name;
  * github.com/cilium/cilium, v1.18.4: Documentation/observability/metrics.rst: metrics of Hubble.
  */
-import type { ClusterFacts, MachineRequirement, Values } from "./addon.ts";
+import {
+  type ClusterFacts,
+  type ExpectedSecret,
+  type MachineRequirement,
+  secretPlaceholder,
+  type Values,
+} from "./addon.ts";
 import { canMoveReplicas } from "./placement.ts";
 
 interface PrometheusSettings {
   /** Target for the metrics. @default none: this is the central instance */
-  report?: { url: string } | undefined;
+  report?: { url: string; privateAuthority?: boolean } | undefined;
   /** Secret with the agent's user name and password. */
   reportSecret: string;
   replicas: number;
@@ -20,6 +26,14 @@ interface PrometheusSettings {
   storageGiB: number;
   storageClass?: string | undefined;
 }
+
+export const metricsAuthority: ExpectedSecret = {
+  configKey: "metricsAuthority",
+  description: "CA certificate of the server that receives the metrics, in PEM",
+  name: "metrics-authority",
+  namespace: "monitoring",
+  keys: { "ca.crt": secretPlaceholder },
+};
 
 export function prometheusValues(facts: ClusterFacts, chosen: PrometheusSettings): Values {
   const { name } = facts;
@@ -48,6 +62,9 @@ export function prometheusValues(facts: ClusterFacts, chosen: PrometheusSettings
           remoteWrite: [
             {
               url: report.url,
+              ...(report.privateAuthority
+                ? { tlsConfig: { ca: { secret: { name: metricsAuthority.name, key: "ca.crt" } } } }
+                : {}),
               basicAuth: {
                 username: { name: chosen.reportSecret, key: "username" },
                 password: { name: chosen.reportSecret, key: "password" },

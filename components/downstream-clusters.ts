@@ -5,7 +5,7 @@ import { Secret } from "@pulumi/kubernetes/core/v1/secret.js";
 import { Release } from "@pulumi/kubernetes/helm/v3/release.js";
 import * as pulumi from "@pulumi/pulumi";
 import { archivePath } from "../catalogue/charts/archive.ts";
-import type { KubernetesObject } from "../facts/facts.ts";
+import type { ExpectedSecret, KubernetesObject } from "../facts/facts.ts";
 import { type MachineTemplate, vmTemplateArguments } from "../machines/proxmox/vm-template.ts";
 import { replaceProgram } from "../operations/downstream/replace-request.ts";
 import { type AutoscalerPlan, autoscalerChart } from "./downstream-clusters/autoscaler.ts";
@@ -13,6 +13,7 @@ import type { DownstreamObjects, DownstreamPlan } from "./downstream-clusters/cl
 import type { RemovalHooks } from "./downstream-clusters/deletion-hooks.ts";
 import { KubernetesResource } from "./downstream-clusters/kubernetes-object.ts";
 import { awaited, awaitedTenant } from "./downstream-clusters/readiness.ts";
+import { servicesNamespace } from "./downstream-clusters/services/objects.ts";
 import { type SecretKeys, secretInputs } from "./secrets/secret-references.ts";
 
 export interface DownstreamClustersArgs extends DownstreamObjects {
@@ -26,6 +27,8 @@ export interface DownstreamClustersArgs extends DownstreamObjects {
   removal: RemovalHooks;
   /** Resources that must exist first: Cluster API with its providers, and the engine that installs the platform. */
   after: pulumi.Resource[];
+  /** Add-ons whose namespaces and kinds the services use. @default none */
+  servicesAfter?: pulumi.Resource[];
   wait: boolean;
 }
 
@@ -46,7 +49,8 @@ export class DownstreamClusters extends pulumi.ComponentResource {
 
     const templates = args.templates.map((template) => this.createTemplate(template));
     const interfaces = args.delivery === "direct" ? this.createPlatform() : [];
-    for (const plan of args.clusters) this.createCluster(plan, [...templates, ...interfaces]);
+    const services = this.createServices();
+    for (const plan of args.clusters) this.createCluster(plan, [...templates, ...interfaces], services);
 
     this.registerOutputs({});
   }
@@ -83,21 +87,44 @@ export class DownstreamClusters extends pulumi.ComponentResource {
     return [...others, ...definitions];
   }
 
-  private createCluster(plan: DownstreamPlan, before: pulumi.Resource[]): void {
+  /** Creates what the services of all clusters share. Returns their namespace, if they need one. */
+  private createServices(): pulumi.Resource[] {
+    const { services, after, servicesAfter = [], delivery } = this.args;
+    if (!services) return [];
+    const labels = { "pod-security.kubernetes.io/enforce": "restricted" };
+    const namespace = new Namespace(
+      `${this.name}-${servicesNamespace}`,
+      { metadata: { name: servicesNamespace, labels } },
+      { ...this.opts, dependsOn: [...after, ...servicesAfter] },
+    );
+    for (const secret of services.secrets) this.createSecret(secret, { dependsOn: [namespace] });
+    if (delivery === "direct") for (const object of services.objects) this.createObject(object, [namespace]);
+    return [namespace];
+  }
+
+  private createSecret(secret: ExpectedSecret, opts: pulumi.CustomResourceOptions): pulumi.Resource {
+    const inputs = secretInputs(secret, this.args.secrets);
+    return new Secret(`${this.name}-secret-${secret.namespace}-${secret.name}`, inputs, { ...this.opts, ...opts });
+  }
+
+  private createCluster(plan: DownstreamPlan, before: pulumi.Resource[], services: pulumi.Resource[]): void {
+    const { after, removal, delivery } = this.args;
+    if (plan.fromGit) {
+      this.createHelpers({ ...plan, autoscaler: undefined }, after);
+      return;
+    }
     const namespace = new Namespace(
       `${this.name}-${plan.name}`,
       { metadata: { name: plan.name } },
-      { ...this.opts, dependsOn: this.args.after, hooks: this.args.removal.namespace },
+      { ...this.opts, dependsOn: after, hooks: removal.namespace },
     );
-    const secretOpts = { ...this.opts, dependsOn: [namespace], hooks: this.args.removal.secret };
-    const secrets = plan.secrets.map((secret) => {
-      const inputs = secretInputs(secret, this.args.secrets);
-      return new Secret(`${this.name}-secret-${secret.namespace}-${secret.name}`, inputs, secretOpts);
-    });
-    if (this.args.delivery === "git") {
+    const secretOpts = { dependsOn: [namespace], hooks: removal.secret };
+    const secrets = plan.secrets.map((secret) => this.createSecret(secret, secretOpts));
+    if (delivery === "git") {
       this.createHelpers(plan, [namespace]);
       return;
     }
+    for (const object of plan.services ?? []) this.createObject(object, [namespace, ...services]);
     const ready = [namespace, ...secrets, ...before];
     const last = plan.tenant ? this.createTenant(plan, plan.tenant, ready) : this.createObjects(plan, ready);
     this.createHelpers(plan, last);

@@ -31,13 +31,19 @@ const downstreamNetwork = z.strictObject({
   router: z.string().optional(),
   /** ASN of the router. @default 4200001000 */
   routerAsn: z.number().int().min(1).max(4_294_967_294).default(4_200_001_000),
+  /**
+   * How Cilium announces load-balancer addresses: to the gateway with BGP, or with ARP. For `l2`, `loadBalancerRange`
+   * must be in `nodeSubnet`, after its first 256 addresses.
+   * @default bgp
+   */
+  announcements: z.enum(["bgp", "l2"]).default("bgp"),
   /** Name servers of the nodes. @default `dns.servers` of `orrery:shared` that are IPv4 */
   dnsServers: z.array(nameServer).min(1).optional(),
 });
 
 const poolValues = "the name of a resource pool, or false";
 
-const pemCertificate = z
+export const pemCertificate = z
   .string()
   .regex(/^-----BEGIN CERTIFICATE-----[\s\S]+-----END CERTIFICATE-----\s*$/, "a certificate in PEM");
 
@@ -80,6 +86,23 @@ const downstreamHarvester = z.strictObject({
   /** Key pair on Harvester. Its provider requires one; Talos does not use it. */
   sshKeyPair: z.string().min(1),
 });
+
+const mountPath = z.string().regex(/^[\w-]+(\/[\w-]+)*$/, 'a path such as "secret"');
+
+const downstreamVault = z.strictObject({
+  /** URL of the server, for the management cluster and its downstream clusters. */
+  url: urlWithoutPath("https://vault.example.net:8200"),
+  /** CA certificate of the server in PEM. @default a public authority */
+  authority: pemCertificate.optional(),
+  /** Namespace inside the server. @default none */
+  namespace: z.string().min(1).optional(),
+  /** Mount path of the key-value store, version 2. @default secret */
+  path: mountPath.default("secret"),
+  /** Mount path of the certificate authority. @default pki */
+  pki: mountPath.default("pki"),
+});
+
+const apps = z.enum(["none", "push", "agent"]);
 
 const scaledWorkers = z.strictObject({
   /** Smallest number of workers. */
@@ -139,6 +162,8 @@ const downstreamCluster = z.strictObject({
    * @default none
    */
   addons: downstreamAddons,
+  /** How its applications are deployed from Git. @default `downstream.apps` */
+  apps: apps.optional(),
   /** Patches for the machine configuration of all its nodes. */
   patches: z.array(patch).default([]),
 });
@@ -159,6 +184,24 @@ export const downstreamSchema = z.strictObject({
   domain: dnsName.optional(),
   /** Add-ons of all downstream clusters by name. Labels of a cluster select more. */
   addons: downstreamAddons,
+  /**
+   * Gives each cluster a login to OpenBAO or Vault, the ClusterSecretStore `vault` and the ClusterIssuer `vault`. `true`
+   * uses the add-on openbao of the management cluster.
+   * @default false
+   */
+  vault: z.union([z.boolean(), downstreamVault]).default(false),
+  /**
+   * Deploys `clusters/<name>/apps` of the repository of Argo CD to each cluster. With `push`, the management cluster's
+   * Argo CD does it. With `agent`, each cluster runs Argo CD and reports to it through Argo CD Agent.
+   * @default none
+   */
+  apps: apps.default("none"),
+  /**
+   * Creates records below `<cluster>.<domain>` for the services and routes of each cluster, in the server of the
+   * management cluster's add-on external-dns-powerdns.
+   * @default false
+   */
+  dns: z.boolean().default(false),
   /** Objects that another tool installs in each cluster, as in `provided` of a cluster. @default none */
   provided: providedElsewhere.default([]),
   /**
@@ -200,6 +243,12 @@ export const downstreamSchema = z.strictObject({
    * @default direct
    */
   delivery: z.enum(["direct", "git"]).default("direct"),
+  /**
+   * With the delivery `git`, Git also manages the namespaces, credentials and autoscalers of the clusters, so that a commit
+   * creates and deletes one without `up`.
+   * @default false
+   */
+  takesOver: z.boolean().default(false),
   /** Makes `up` wait until all machines of a cluster are up to date. @default true */
   wait: z.boolean().default(true),
 });

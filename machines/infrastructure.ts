@@ -44,12 +44,12 @@ export interface ClusterApiMachines {
   selfManaged: boolean;
   requiredSettings: string;
   objects: (cluster: DownstreamCluster) => ClusterApiObjects;
+  /** Returns the Secret with which the provider creates the machines of a cluster. */
+  credentials: (cluster: string, downstream: DownstreamCluster["downstream"]) => ExpectedSecret;
   /** Reads the settings that cannot change from its objects, by kind. @param at returns a value of an object's spec */
   deployed: (at: (...path: PropertyKey[]) => string) => Record<string, Partial<DeployedDownstream>>;
   /** Returns the problems of its settings; paths are relative to `orrery:cluster`. */
   problems: (downstream: DownstreamConfig, shared: SharedConfig, clusters: readonly ReleaseOf[]) => Problem[];
-  /** Returns limitations of the provider that users must know. @default none */
-  warnings?: (clusters: readonly string[]) => string[];
 }
 
 export interface ReleaseOf {

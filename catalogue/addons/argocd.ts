@@ -1,4 +1,5 @@
 import { z } from "zod";
+import { problemIf } from "../../config/problems.ts";
 import { dnsName } from "../../config/values.ts";
 import type { ClusterFacts } from "../../facts/facts.ts";
 import {
@@ -10,6 +11,7 @@ import {
   secretPlaceholder,
   type Values,
 } from "../addon.ts";
+import { clusterApps } from "../cluster-apps.ts";
 import { sshProblems } from "../git-access.ts";
 import { issuerName, issuerOf, issuerProblems, loginSettings } from "../login.ts";
 import { budgetValues, replicasOf } from "../placement.ts";
@@ -29,9 +31,10 @@ const settings = z.strictObject({
     path: z.string().regex(/^[^/]/, "a folder without a slash before it").optional(),
     /**
      * Layout of the folder: `manifests` at any depth, which form one application, or `folders`, each of which becomes
-     * an application and a namespace of the same name through an ApplicationSet. @default manifests
+     * an application and a namespace of the same name through an ApplicationSet. `downstream.apps` sets `downstream`.
+     * @default manifests
      */
-    layout: z.enum(["manifests", "folders"]).default("manifests"),
+    layout: z.enum(["manifests", "folders", "downstream"]).default("manifests"),
     /** Branch, tag or commit. @default HEAD */
     revision: z.string().min(1).default("HEAD"),
     /**
@@ -73,7 +76,13 @@ export default defineAddon({
   namespace: { name: namespace, podSecurity: "restricted" },
   settings,
   example: { repository: { url: "https://git.example.net/clusters.git", username: "argocd" } },
-  check: (facts, { login: wanted, repository: { url, username } }, _, existingSecrets = false) => [
+  check: (facts, { login: wanted, repository: { url, username, layout } }, _, existingSecrets = false) => [
+    ...problemIf(layout === "downstream" && !facts.clusterApi, {
+      path: "repository.layout",
+      value: layout,
+      message: "is only for downstream clusters",
+      allowed: "manifests or folders",
+    }),
     ...(wanted ? issuerProblems(facts, wanted) : []),
     ...(username ? sshProblems("argocd", url, "sshPrivateKey", existingSecrets) : []),
   ],
@@ -114,10 +123,7 @@ export default defineAddon({
       notifications: { enabled: false },
     };
   },
-  objects: (facts, chosen) => [
-    chosen.repository.layout === "folders" ? appOfFolders(facts, chosen) : appOfApps(facts, chosen),
-    redisForAgents,
-  ],
+  objects: (facts, chosen) => [layouts[chosen.repository.layout](facts, chosen), redisForAgents],
   after: ["dns", "crd:cert-manager.io", "crd:external-secrets.io"],
   provides: (_, { repository }) => [
     "delivery:argocd",
@@ -231,6 +237,12 @@ const addedFinalizers = {
   jqPathExpressions: [
     '.metadata.finalizers[]? | select(test("^(pre|post)-delete-finalizer[.]argocd[.]argoproj[.]io"))',
   ],
+};
+
+const layouts = {
+  manifests: appOfApps,
+  folders: appOfFolders,
+  downstream: ({ name }: ClusterFacts, { repository }: Settings) => clusterApps([name], repository, true),
 };
 
 function folderOf({ name }: ClusterFacts, { repository }: Settings): string {

@@ -2,13 +2,17 @@ import { z } from "zod";
 import type { ClusterFacts } from "../../facts/facts.ts";
 import { acmeIssuer, acmeSettings, cloudflareToken } from "../acme.ts";
 import { chartVersionFor, defineAddon, deployments, type KubernetesObject, type Problem } from "../addon.ts";
-import { appRoleAccess, appRoleProblems, appRoleSecret, appRoleSettings } from "../app-role.ts";
+import { appRoleAccess, appRoleProblems, appRoleSettings, vaultSecrets } from "../app-role.ts";
 import { authorityNeed } from "../common-needs.ts";
 import { budgetValues, replicaSettings, replicasOf, spreadOverNodes } from "../placement.ts";
 import { gatewayApiNeed, gatewayNeed } from "../routes.ts";
+import { kubernetesLogin, loginAccount, tokenRequester, vaultAuthority } from "../vault-login.ts";
 
 const vault = appRoleSettings.extend({
-  /** Path that signs certificates: mount and role. @default pki/sign/cluster-<name of the cluster> */
+  /**
+   * Path that signs certificates: mount and role.
+   * @default pki/sign/cluster-<name of the cluster>, or pki/sign/downstream-<name of the cluster> for a service account
+   */
   path: z.string().min(1).optional(),
 });
 
@@ -80,7 +84,10 @@ export default defineAddon({
   objects: (facts, chosen) => [
     ...(chosen.clusterCa ? clusterCa(facts.name) : []),
     ...(chosen.acme ? [acmeIssuer(chosen.acme)] : []),
-    ...(chosen.vault ? [vaultIssuer(facts.name, chosen.vault)] : []),
+    ...(chosen.vault?.login === "kubernetes"
+      ? [...loginAccount(namespace), ...tokenRequester(namespace, "cert-manager")]
+      : []),
+    ...(chosen.vault ? [vaultIssuer(facts, chosen.vault)] : []),
   ],
   needs: (_, { gatewayApi, acme: account, vault: server }) => [
     ...(gatewayApi ? [gatewayApiNeed("or set addons.cert-manager.settings.gatewayApi to false")] : []),
@@ -107,7 +114,7 @@ export default defineAddon({
   workloads: () => deployments("cert-manager", "cert-manager-cainjector", "cert-manager-webhook"),
   secrets: (_, chosen) => [
     ...(chosen.acme?.solver.type === "cloudflare" ? [cloudflareToken] : []),
-    ...(chosen.vault ? [appRoleSecret(namespace)] : []),
+    ...vaultSecrets(namespace, chosen.vault),
   ],
 });
 
@@ -149,13 +156,19 @@ function clusterCa(cluster: string): KubernetesObject[] {
   ];
 }
 
-function vaultIssuer(cluster: string, chosen: z.output<typeof vault>): KubernetesObject {
-  const { authoritySecret, path = `pki/sign/cluster-${cluster}` } = chosen;
-  const caBundleSecretRef = authoritySecret ? { name: authoritySecret, key: "tls.crt" } : undefined;
+function vaultIssuer({ name: cluster, addresses }: ClusterFacts, chosen: z.output<typeof vault>): KubernetesObject {
+  const isAppRole = chosen.login === "approle";
+  const role = isAppRole ? `cluster-${cluster}` : kubernetesLogin.mountOf(cluster);
+  const { authoritySecret, privateAuthority, path = `pki/sign/${role}`, mount = role } = chosen;
+  const own = privateAuthority ? { name: vaultAuthority(namespace).name, key: "ca.crt" } : undefined;
+  const caBundleSecretRef = authoritySecret ? { name: authoritySecret, key: "tls.crt" } : own;
+  // The server presents the token to the cluster's API, whose audience in Talos is its endpoint.
+  const serviceAccountRef = { name: kubernetesLogin.account, audiences: [addresses.endpoint] };
+  const auth = { kubernetes: { mountPath: `/v1/auth/${mount}`, role: namespace, serviceAccountRef } };
   return {
     apiVersion,
     kind: "ClusterIssuer",
     metadata: { name: "vault" },
-    spec: { vault: appRoleAccess(cluster, chosen, { path, caBundleSecretRef }) },
+    spec: { vault: appRoleAccess(cluster, chosen, { path, caBundleSecretRef, ...(isAppRole ? {} : { auth }) }) },
   };
 }

@@ -7,9 +7,10 @@ import {
   type Platform,
   secretPlaceholder,
 } from "../addon.ts";
-import { appRoleAccess, appRoleProblems, appRoleSecret, appRoleSettings } from "../app-role.ts";
+import { appRoleAccess, appRoleProblems, appRoleSettings, vaultSecrets } from "../app-role.ts";
 import { authorityNeed } from "../common-needs.ts";
 import { budgetValues, replicaSettings, replicasOf, spreadOverNodes } from "../placement.ts";
+import { kubernetesLogin, loginAccount, vaultAuthority } from "../vault-login.ts";
 
 const infisical = z.strictObject({
   /** URL of the Infisical API. @default https://app.infisical.com/api */
@@ -77,6 +78,7 @@ export default defineAddon({
   },
   objects: (facts, { infisical: project, vault: server }, platform) => [
     ...(project ? [store("infisical", infisicalAccess(project), platform)] : []),
+    ...(server?.login === "kubernetes" ? loginAccount(namespace) : []),
     ...(server ? [store("vault", vaultAccess(facts.name, server), platform)] : []),
   ],
   needs: (_, { vault: server }) => authorityNeed(server?.authoritySecret, "vault.authoritySecret"),
@@ -87,11 +89,12 @@ export default defineAddon({
       clusterWide: ["ClusterExternalSecret", "ClusterSecretStore"],
     },
     "external-secrets.io/v1alpha1": { namespaced: ["PushSecret"], clusterWide: ["ClusterPushSecret"] },
+    "generators.external-secrets.io/v1alpha1": { namespaced: ["Password"] },
   },
   workloads: () => deployments("external-secrets", "external-secrets-cert-controller", "external-secrets-webhook"),
   secrets: (_, { infisical: project, vault: server }) => [
     ...(project ? [clientSecret(project)] : []),
-    ...(server ? [appRoleSecret(namespace)] : []),
+    ...vaultSecrets(namespace, server),
   ],
 });
 
@@ -135,7 +138,13 @@ function infisicalAccess(chosen: NonNullable<Settings["infisical"]>): Record<str
 }
 
 function vaultAccess(cluster: string, chosen: NonNullable<Settings["vault"]>): Record<string, unknown> {
-  const { path, authoritySecret: name } = chosen;
-  const caProvider = name ? { type: "Secret", name, namespace: "cert-manager", key: "tls.crt" } : undefined;
-  return appRoleAccess(cluster, chosen, { path, version: "v2", caProvider }, { namespace });
+  const { path, authoritySecret: name, privateAuthority, login, mount = kubernetesLogin.mountOf(cluster) } = chosen;
+  const own = privateAuthority
+    ? { type: "Secret", name: vaultAuthority(namespace).name, namespace, key: "ca.crt" }
+    : undefined;
+  const caProvider = name ? { type: "Secret", name, namespace: "cert-manager", key: "tls.crt" } : own;
+  const serviceAccountRef = { name: kubernetesLogin.account, namespace };
+  const auth =
+    login === "kubernetes" ? { auth: { kubernetes: { mountPath: mount, role: namespace, serviceAccountRef } } } : {};
+  return appRoleAccess(cluster, chosen, { path, version: "v2", caProvider, ...auth }, { namespace });
 }

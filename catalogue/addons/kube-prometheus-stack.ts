@@ -19,7 +19,14 @@ import { issuerProblems } from "../login.ts";
 import { mergeValues } from "../merge.ts";
 import { metricsReceiver, missingClusterAlert, receiverSettings, reportersSecret } from "../metrics-receiver.ts";
 import { canMoveReplicas, replicasOf } from "../placement.ts";
-import { controlPlaneListens, controlPlaneTargets, networkMetrics, prometheusValues, volumeOf } from "../prometheus.ts";
+import {
+  controlPlaneListens,
+  controlPlaneTargets,
+  metricsAuthority,
+  networkMetrics,
+  prometheusValues,
+  volumeOf,
+} from "../prometheus.ts";
 import { gatewayNeed } from "../routes.ts";
 
 const settings = z.strictObject({
@@ -33,6 +40,8 @@ const settings = z.strictObject({
       url: z.url({ protocol: /^https?$/ }),
       /** User name; the password is `orrery:metricsPassword`. @default the cluster's name */
       username: z.string().min(1).optional(),
+      /** Uses the CA certificate in `orrery:metricsAuthority`. @default false */
+      privateAuthority: z.boolean().default(false),
     })
     .optional(),
   /** Receivers of alerts. @default none: alerts are only visible in the web interface */
@@ -141,7 +150,7 @@ export default defineAddon({
   ],
   secrets: ({ name }, { report, alerts, receive: taken, login: wanted }) =>
     report
-      ? [receiverSecret(report.username ?? name, report.url)]
+      ? [receiverSecret(report.username ?? name, report.url), ...(report.privateAuthority ? [metricsAuthority] : [])]
       : [
           ...grafanaSecrets(namespace, wanted),
           ...(alerts ? alertSecrets(alerts, namespace) : []),

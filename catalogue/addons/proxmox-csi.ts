@@ -1,4 +1,5 @@
 import { z } from "zod";
+import { pemCertificate } from "../../config/downstream.ts";
 import { objectName } from "../../config/values.ts";
 import { defineAddon, type Problem, secretPlaceholder } from "../addon.ts";
 import { classProblems, storageClass as storageClassOf } from "../common-needs.ts";
@@ -25,6 +26,8 @@ const settings = z.strictObject({
   url: z.url({ protocol: /^https$/ }),
   /** Skips verification of the API's certificate. @default false */
   insecure: z.boolean().default(false),
+  /** CA certificate of the API in PEM: `/etc/pve/pve-root-ca.pem` of any host. @default a public authority */
+  authority: pemCertificate.optional(),
   /** ID of the API token, whose secret is `orrery:proxmoxCsiToken`. @default kubernetes-csi@pve!csi */
   tokenId: z
     .string()
@@ -45,6 +48,14 @@ const noHosts: Problem = {
 
 const configSecret = "proxmox-csi-plugin";
 
+const authorityMap = { name: "proxmox-authority", namespace: "csi-proxmox" };
+
+/** The plugin has no setting for an authority. Go trusts every file in this folder. */
+const trustedAuthority = {
+  extraVolumes: [{ name: "authority", configMap: { name: authorityMap.name } }],
+  extraVolumeMounts: [{ name: "authority", mountPath: "/etc/ssl/certs/proxmox.crt", subPath: "proxmox.crt" }],
+};
+
 export default defineAddon({
   description: "persistent volumes as disks on Proxmox storages",
   sources: [
@@ -60,8 +71,9 @@ export default defineAddon({
     url: "https://pve01.example.net:8006/api2/json",
     storageClasses: [{ name: "fast", storage: "rbd-vm" }],
   },
-  check: ({ nodes }, { storageClasses }) => [
-    ...(nodes.some(({ vm }) => vm) ? [] : [noHosts]),
+  check: ({ nodes, clusterApi }, { storageClasses }) => [
+    // The management cluster labels the nodes of a downstream cluster.
+    ...(clusterApi || nodes.some(({ vm }) => vm) ? [] : [noHosts]),
     ...classProblems("storageClasses", storageClasses),
   ],
   values: ({ nodes }, { region, ...chosen }) => ({
@@ -69,6 +81,7 @@ export default defineAddon({
     fullnameOverride: "proxmox-csi-plugin",
     existingConfigSecret: configSecret,
     existingConfigSecretKey: "config.yaml",
+    ...(chosen.authority ? trustedAuthority : {}),
     // Every firewall allows control planes to reach the Proxmox API.
     nodeSelector: { [controlPlaneToleration.key]: "" },
     tolerations: [controlPlaneToleration],
@@ -89,6 +102,10 @@ export default defineAddon({
       ...(entry.default ? { annotations: { "storageclass.kubernetes.io/is-default-class": "true" } } : {}),
     })),
   }),
+  objectsBefore: (_, { authority }) =>
+    authority
+      ? [{ apiVersion: "v1", kind: "ConfigMap", metadata: authorityMap, data: { "proxmox.crt": authority } }]
+      : [],
   provides: (_, { storageClasses }) => [
     ...new Set(storageClasses.flatMap((entry) => storageClassOf(entry.name, entry.default))),
   ],
@@ -104,7 +121,7 @@ export default defineAddon({
     { kind: "Deployment", name: "proxmox-csi-plugin-controller" },
     { kind: "DaemonSet", name: "proxmox-csi-plugin-node" },
   ],
-  secrets: (_, { url, insecure, tokenId, region }) => [
+  secrets: ({ clusterApi }, { url, insecure, tokenId, region }) => [
     {
       configKey: "proxmoxCsiToken",
       description: `secret of the Proxmox API token ${tokenId}`,
@@ -114,6 +131,8 @@ export default defineAddon({
         // JSON is valid YAML and needs no special quoting.
         "config.yaml": JSON.stringify({
           clusters: [{ url, insecure, token_id: tokenId, token_secret: secretPlaceholder, region }],
+          // Finds VMs by their UUID: those of control planes do not have the name of their node.
+          ...(clusterApi ? { features: { provider: "capmox" } } : {}),
         }),
       },
     },

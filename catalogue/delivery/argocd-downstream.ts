@@ -148,7 +148,9 @@ function objectSource(
     endpoint: inSet.endpoint,
     pods: addresses.podSubnets.map((_, index) => inSet.pods(index)),
     ...Object.fromEntries(
-      Object.entries(downstreamAnnotations).map(([key, value]) => [key, `{{ ${annotation(value)} }}`]),
+      Object.entries(downstreamAnnotations)
+        .filter(([key]) => key !== "asn" || addresses.bgp)
+        .map(([key, value]) => [key, `{{ ${annotation(value)} }}`]),
     ),
   };
   return {

@@ -7,7 +7,9 @@
  * the Secret `<cluster>-kubeconfig` with the key `value`. cluster-autoscaler/README.md: the version must match the
  * scaled cluster, because the autoscaler simulates its scheduler.
  */
+import { cascade } from "../../catalogue/delivery/argocd.ts";
 import type { DownstreamCluster } from "../../facts/downstream-cluster.ts";
+import type { KubernetesObject } from "../../facts/facts.ts";
 
 export const autoscalerChart = {
   repository: "https://kubernetes.github.io/autoscaler",
@@ -63,6 +65,23 @@ export function autoscaler({ name, config, release }: DownstreamCluster): Autosc
         readOnlyRootFilesystem: true,
         capabilities: { drop: ["ALL"] },
       },
+    },
+  };
+}
+
+/** Returns the autoscaler for Argo CD. */
+export function autoscalerApplication({ name, namespace, values }: AutoscalerPlan): KubernetesObject {
+  const { repository: repoURL, name: chart, version: targetRevision } = autoscalerChart;
+  const metadata = { name, namespace: "argocd", finalizers: [cascade] };
+  return {
+    apiVersion: "argoproj.io/v1alpha1",
+    kind: "Application",
+    metadata,
+    spec: {
+      project: "default",
+      source: { repoURL, chart, targetRevision, helm: { releaseName: name, valuesObject: values } },
+      destination: { server: "https://kubernetes.default.svc", namespace },
+      syncPolicy: { automated: { prune: true, selfHeal: true }, retry: { limit: -1 } },
     },
   };
 }

@@ -2,7 +2,7 @@ import type { DownstreamCluster } from "../../facts/downstream-cluster.ts";
 import type { ExpectedSecret, KubernetesObject } from "../../facts/facts.ts";
 import { clusterApiMachines } from "../../machines/infrastructures.ts";
 import type { ReplaceRequest } from "../../operations/downstream/replace-request.ts";
-import { type AutoscalerPlan, autoscaler } from "./autoscaler.ts";
+import { type AutoscalerPlan, autoscaler, autoscalerApplication } from "./autoscaler.ts";
 import { clusterObject, healthCheck, machineDeployment } from "./cluster-api.ts";
 import { registration } from "./registration.ts";
 import { controlPlane, workerConfig } from "./talos.ts";
@@ -24,6 +24,10 @@ export interface DownstreamPlan {
   steps: KubernetesObject[][];
   /** Objects that register the cluster with its platform's engine; empty if those of Cluster API are enough. */
   registration: KubernetesObject[];
+  /** What the management cluster runs for it. The objects do not wait for the cluster. @default none */
+  services?: KubernetesObject[];
+  /** Its namespace and autoscaler, if Git manages them. Pulumi then creates nothing for the cluster. */
+  fromGit?: KubernetesObject[];
   replace?: ReplaceRequest;
   /** Undefined if the stack file sets the number of workers. */
   autoscaler?: AutoscalerPlan;
@@ -31,10 +35,18 @@ export interface DownstreamPlan {
   tenant?: KubernetesObject;
 }
 
+/** Content of the namespace of the services that all clusters share. Pulumi always creates the Secrets. */
+export interface SharedServices {
+  secrets: ExpectedSecret[];
+  objects: KubernetesObject[];
+}
+
 export interface DownstreamObjects {
   clusters: DownstreamPlan[];
   /** Objects that all clusters share, such as those that install their platform. */
   platform: KubernetesObject[];
+  /** @default none */
+  services?: SharedServices;
   /** Definitions of `TenantCluster` and `PlatformService` with their compositions; empty if no cluster uses them. */
   interfaces: KubernetesObject[];
   /**
@@ -44,13 +56,26 @@ export interface DownstreamObjects {
   delivery: "direct" | "git";
 }
 
-/** Returns the objects of a cluster, or the one that represents them, and its registration. */
-export function clusterObjects({ cluster, steps, tenant, registration }: DownstreamPlan): KubernetesObject[] {
-  return [...(tenant ? [tenant] : [cluster, ...steps.flat()]), ...registration];
+/** Returns the objects of a cluster, or the one that represents them, with its registration and its services. */
+export function clusterObjects(plan: DownstreamPlan): KubernetesObject[] {
+  const { cluster, steps, tenant, registration, services = [], fromGit = [] } = plan;
+  return [...fromGit, ...(tenant ? [tenant] : [cluster, ...steps.flat()]), ...registration, ...services];
 }
 
-export function repositoryObjects({ platform, interfaces, clusters }: DownstreamObjects): KubernetesObject[] {
-  return [...platform, ...interfaces, ...clusters.flatMap(clusterObjects)];
+export function sharedObjects({ platform, interfaces, services }: DownstreamObjects): KubernetesObject[] {
+  return [...platform, ...interfaces, ...(services?.objects ?? [])];
+}
+
+export function repositoryObjects(downstream: DownstreamObjects): KubernetesObject[] {
+  return [...sharedObjects(downstream), ...downstream.clusters.flatMap(clusterObjects)];
+}
+
+/** Returns the objects that Git needs to create a cluster without Pulumi. */
+export function objectsFromGit({ name, autoscaler: scaler }: DownstreamPlan): KubernetesObject[] {
+  return [
+    { apiVersion: "v1", kind: "Namespace", metadata: { name } },
+    ...(scaler ? [autoscalerApplication(scaler)] : []),
+  ];
 }
 
 export function planDownstreamCluster(args: DownstreamCluster): DownstreamPlan {

@@ -9,9 +9,11 @@
 import { catalogue } from "../../catalogue/addons/index.ts";
 import { managementNamespace } from "../../catalogue/delivery/sveltos-cluster.ts";
 import { type Problem, problemIf } from "../../config/problems.ts";
+import { servicesNamespace } from "./services/objects.ts";
 
 const createdNamespaces: ReadonlyMap<string, string> = new Map([
   [managementNamespace, "the add-on sveltos"],
+  [servicesNamespace, "the services for downstream clusters"],
   ["cilium-secrets", "the add-on cilium"],
 ]);
 

@@ -5,7 +5,7 @@ import { fluxNamespace, fluxNamespaceName, fluxObjects, fluxRelease } from "../.
 import { manifestText } from "../../catalogue/delivery/manifests.ts";
 import { type RepositoryFolders, repositoryFolders } from "../../catalogue/delivery/repository-folders.ts";
 import { sveltosAddons, sveltosProfiles } from "../../catalogue/delivery/sveltos.ts";
-import { clusterObjects } from "../../components/downstream-clusters/cluster-plan.ts";
+import { clusterObjects, sharedObjects } from "../../components/downstream-clusters/cluster-plan.ts";
 import type { ClusterFacts } from "../../facts/facts.ts";
 import type { Downstream } from "../../stacks/plan/downstream/downstream.ts";
 
@@ -71,21 +71,23 @@ function lastObject(path: string, cluster: string, namespace: string): [string, 
 }
 
 /**
- * Returns a file for each downstream cluster, and one for shared objects. Pulumi manages their Secrets and namespaces.
+ * Returns a file for each downstream cluster, and one for shared objects. None contains a secret.
  */
 function downstreamFiles(folder: string, downstream: Downstream | undefined): [string, KubernetesObject[]][] {
   if (downstream?.delivery !== "git") return [];
   const clusters = downstream.clusters.map((plan): [string, KubernetesObject[]] => [
     `${folder}/${plan.name}.yaml`,
-    clusterObjects(plan).map(afterPlatform),
+    clusterObjects(plan).map((object) => inWave(object, waveOf(object, plan.tenant !== undefined))),
   ]);
-  const shared = [...downstream.platform, ...downstream.interfaces];
-  return [...clusters, [`${folder}/platform.yaml`, shared.map(afterPlatform)]];
+  return [...clusters, [`${folder}/platform.yaml`, sharedObjects(downstream).map((object) => inWave(object, 1000))]];
 }
 
-/** The definition of TenantCluster is among the other objects. */
-function afterPlatform(object: KubernetesObject): KubernetesObject {
-  return inWave(object, object.kind === "TenantCluster" ? 1001 : 1000);
+/**
+ * Clusters come after the platform, and a TenantCluster after its definition. Objects that wait for a cluster must not
+ * be in an earlier wave. Argo CD prunes in reverse, so the credentials in a namespace outlive the machines.
+ */
+function waveOf({ kind }: KubernetesObject, isTenant: boolean): number {
+  return kind === "Namespace" ? 999 : isTenant ? 1001 : 1000;
 }
 
 /**

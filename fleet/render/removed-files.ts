@@ -63,20 +63,21 @@ function hasData({ volumeDrivers, dataTypes, after = [], needs, settings, exampl
 }
 
 /**
- * Rejects changes to the kind of object that describes a cluster, because Argo CD would prune the old one with all
+ * Rejects changes to the kind of object that describes a cluster, or to the owner of its namespace, because Argo CD would prune the old one with all
  * machines.
  */
 export function rejectMoves(before: Files, after: Files): void {
-  const moved = Object.entries(before).flatMap(([path, text]) => {
+  const leaving = Object.entries(before).flatMap(([path, text]) => {
     if (!/\/downstream\/[^/]+\.yaml$/.test(path)) return [];
     const next = objectsIn(after[path] ?? "").map(identity);
-    return objectsIn(text)
-      .filter((object) => isCluster(object) && !next.includes(identity(object)))
-      .map(({ metadata }) => metadata.name);
+    return objectsIn(text).filter((object) => !next.includes(identity(object)));
   });
+  const namespaces = leaving.filter((object) => object.kind === "Namespace" && !isPruneDisabled("argocd", object));
+  const [setting, objects] = namespaces.length > 0 ? ["takesOver", namespaces] : ["writeAs", leaving.filter(isCluster)];
+  const moved = objects.map(({ metadata }) => metadata.name);
   if (moved.length === 0) return;
   throw new Error(
-    `cannot change writeAs of ${moved.join(", ")} while Git applies it, because Argo CD would delete all machines; first return to \`delivery: direct\`: docs/downstream-clusters.md, By Git. Nothing was written`,
+    `cannot change ${setting} of ${moved.join(", ")} while Git applies it, because Argo CD would delete all machines; first return to \`delivery: direct\`: docs/downstream-clusters.md, By Git. Nothing was written`,
   );
 }
 

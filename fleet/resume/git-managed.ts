@@ -52,7 +52,10 @@ export async function leftToGit(stack: EngineStack, plan: ClusterPlan): Promise<
 
 function ownedBy({ addons, downstream }: Pick<ClusterPlan, "addons" | "downstream">): KubernetesObject[] {
   if (downstream?.delivery !== "git") return ownedByGit(addons);
-  return [...ownedByGit(addons), ...repositoryObjects(downstream)];
+  const credentials = downstream.clusters
+    .flatMap(({ fromGit, secrets }) => (fromGit ? secrets : []))
+    .map(({ name, namespace }) => ({ apiVersion: "v1", kind: "Secret", metadata: { name, namespace } }));
+  return [...ownedByGit(addons), ...repositoryObjects(downstream), ...credentials];
 }
 
 type Lists = Record<string, readonly string[]>;

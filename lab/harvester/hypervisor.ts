@@ -1,6 +1,6 @@
 /**
- * Simulated Harvester for Cluster API. Machines get their configuration unchanged. The real provider converts it to a
- * cloud-config, which Talos does not support (docs/downstream-clusters.md).
+ * Simulated Harvester for Cluster API. The provider converts a machine's configuration to a cloud-config, which Talos
+ * ignores.
  * Source: github.com/rancher-sandbox/cluster-api-provider-harvester, v0.10.1: api/v1beta1/harvestermachine_types.go,
  * internal/controller/harvestermachine_controller.go (a VM is an object of the target namespace).
  */
@@ -19,6 +19,7 @@ export function harvesterHypervisor(world: World): Hypervisor {
   return {
     clusterKind: "HarvesterCluster",
     templateKind: "HarvesterMachineTemplate",
+    startsInMaintenance: true,
 
     create({ name, spec, cluster }) {
       const [volume] = spec.volumes as { imageName?: string }[];

@@ -20,6 +20,7 @@ export function noteBootstrap({ state }: ClusterApi, controlPlane: KubernetesObj
   const texts: string[] = controlPlane?.spec.controlPlaneConfig?.controlplane?.strategicPatches ?? [];
   const patches: Yaml[] = texts.filter((text) => text.includes("cluster:")).map((text) => parse(text));
   state.bootstrap = {
+    cluster: controlPlane?.metadata.namespace,
     hasDns: !patches.some(({ cluster }) => cluster?.coreDNS?.disabled),
     hasCloudProvider: patches.some(({ cluster }) => cluster?.externalCloudProvider?.enabled),
   };

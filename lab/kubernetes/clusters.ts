@@ -7,9 +7,11 @@ import { reconcileClusters } from "./cluster-api/controllers.ts";
 import { assignAddresses, forwardEvents } from "./cluster-api/events.ts";
 import type { Hypervisor } from "./cluster-api/hypervisor.ts";
 import { runCrossplane } from "./crossplane/crossplane.ts";
+import { runInside } from "./downstream/controllers.ts";
 import { argocdFor } from "./engines/argocd.ts";
 import { sveltosFor } from "./engines/sveltos.ts";
 import { deliver, deliverInto } from "./engines.ts";
+import { pushSecrets } from "./external-secrets.ts";
 import { registeredClusters } from "./gitops/application-sets.ts";
 import { nodesOf } from "./nodes.ts";
 import { podsOf } from "./pods.ts";
@@ -68,8 +70,12 @@ export class Clusters {
     runCrossplane(api);
     const made = reconcileClusters(api, this.hypervisors, (name) => this.api(`${clusterId}/${name}`));
     for (const { cluster, nodes } of made) {
-      if (nodes.length > 0) refreshDownstream(api, this.api(`${clusterId}/${cluster.metadata.name}`), cluster, nodes);
+      if (nodes.length === 0) continue;
+      const { name } = cluster.metadata;
+      refreshDownstream(api, this.api(`${clusterId}/${name}`), cluster, nodes);
+      runInside(api, this.api(`${clusterId}/${name}`), name, this.repositories);
     }
+    pushSecrets(api, (name) => this.api(`${clusterId}/${name}`));
     const names = new Set(made.map(({ cluster }) => cluster.metadata.name));
     this.forget((home, name) => home === clusterId && name !== undefined && !names.has(name));
     const { clock, state } = this.world;

@@ -1,29 +1,26 @@
 /**
- * The external-secrets operator, for stores that are a namespace of the same cluster. The lab stores only digests of
- * secret values, so it does not evaluate their templates: the result changes with the template and the Secret.
+ * The external-secrets operator. The lab stores only digests of secret values, so it does not evaluate their templates:
+ * the result changes with the template and the Secret.
  * Source: github.com/external-secrets/external-secrets, v2.9.0: apis/externalsecrets/v1 (conditions, `SecretSynced`,
  * `SecretSyncedError`), docs/provider/kubernetes.md (permissions of the service account),
- * docs/guides/ownership-deletion-policy.md.
+ * docs/guides/ownership-deletion-policy.md, providers/v1/kubernetes/client.go (a push creates no namespace).
  */
 import { isDeepStrictEqual } from "node:util";
-import { recordsIn } from "../protocol/properties.ts";
+import { valueAt } from "../../config/schema-tree.ts";
 import type { KubernetesObject, Yaml } from "../talos/interface.ts";
+import { readSecret } from "../vault/openbao.ts";
 import { type ClusterApi, withoutSecrets } from "./api.ts";
 import { condition } from "./fields.ts";
+import { isAllowed } from "./rbac.ts";
 
 const apiVersion = "external-secrets.io/v1";
+const controller = "Deployment.apps/external-secrets/external-secrets";
 
 /** Creates the requested Secrets, and deletes those that are no longer requested. */
 export function makeSecrets(api: ClusterApi): void {
-  if (!api.runs("Deployment.apps/external-secrets/external-secrets")) return;
+  if (!api.runs(controller)) return;
   const requests = api.all("externalsecrets.external-secrets.io");
-  for (const desired of requests) {
-    const problem = makeSecret(api, desired);
-    const why = problem
-      ? { reason: "SecretSyncedError", message: problem }
-      : { reason: "SecretSynced", message: "secret synced" };
-    api.setStatus(desired, { conditions: [condition("Ready", !problem, why)] });
-  }
+  for (const desired of requests) report(api, desired, () => makeSecret(api, desired));
   const owners = new Set(requests.map(({ metadata }) => metadata.uid));
   for (const { metadata } of api.all("secrets")) {
     const [owner] = metadata.ownerReferences ?? [];
@@ -32,56 +29,122 @@ export function makeSecrets(api: ClusterApi): void {
   }
 }
 
-/** Creates a Secret. Returns the reason if it cannot. */
-function makeSecret(api: ClusterApi, desired: KubernetesObject): string | undefined {
-  const { secretStoreRef, target, data } = desired.spec;
-  const store = api.get(apiVersion, secretStoreRef.kind, secretStoreRef.name);
-  if (!store) return `${secretStoreRef.kind} "${secretStoreRef.name}" not found`;
-  const { conditions = [], provider } = store.spec;
-  if (!provider.kubernetes) return "the lab does not support other secret stores";
-  const { namespace } = desired.metadata;
-  if (conditions.length > 0 && !conditions.some(({ namespaces }: Yaml) => namespaces?.includes(String(namespace)))) {
-    return `using cluster store "${store.metadata.name}" is not allowed from namespace "${namespace}": denied by spec.condition`;
-  }
-  const { remoteNamespace, auth } = provider.kubernetes;
-  const sources: KubernetesObject[] = [];
-  for (const { remoteRef } of data) {
-    if (!canRead(api, auth.serviceAccount, remoteNamespace, remoteRef.key))
-      return "client is not allowed to get secrets";
-    const source = api.get("v1", "Secret", remoteRef.key, remoteNamespace);
-    if (!source) return `error retrieving secret at .data[0], key: ${remoteRef.key}, err: Secret does not exist`;
-    sources.push(source);
-  }
-  const before = JSON.stringify(sources.map((source) => source.data));
-  const { metadata = {}, data: templates = {} } = target.template ?? {};
-  const { kind, metadata: own } = desired;
-  const secret = withoutSecrets({
-    apiVersion: "v1",
-    kind: "Secret",
-    metadata: {
-      ...metadata,
-      name: target.name,
-      namespace: String(namespace),
-      ownerReferences: [{ apiVersion, kind, name: own.name, uid: own.uid, controller: true }],
-    },
-    stringData: Object.fromEntries(Object.entries(templates).map(([key, text]) => [key, `${text} of ${before}`])),
-  });
-  const present = api.get("v1", "Secret", target.name, namespace);
-  const looks = ({ metadata, data: content }: KubernetesObject) => [metadata.labels, metadata.annotations, content];
-  if (!present || !isDeepStrictEqual(looks(present), looks(secret))) api.apply(secret);
-  return undefined;
+/** @param inside returns the API of a downstream cluster that has a kubeconfig */
+export function pushSecrets(api: ClusterApi, inside: (cluster: string) => ClusterApi): void {
+  if (!api.runs(controller)) return;
+  for (const push of api.all("pushsecrets.external-secrets.io")) report(api, push, () => pushSecret(api, push, inside));
 }
 
-/** Returns whether a role in the namespace allows a service account to read a Secret. */
-function canRead(api: ClusterApi, account: Yaml, namespace: string, secret: string): boolean {
-  if (!api.get("v1", "ServiceAccount", account.name, account.namespace)) return false;
-  const isAccount = ({ name, namespace: of }: Yaml) => name === account.name && of === account.namespace;
-  return api.all("rolebindings.rbac.authorization.k8s.io").some(({ metadata, roleRef, subjects }: Yaml) => {
-    if (metadata.namespace !== namespace || !subjects.some(isAccount)) return false;
-    const role = api.get("rbac.authorization.k8s.io/v1", roleRef.kind, roleRef.name, namespace);
-    return recordsIn(role?.rules).some(
-      ({ resources, verbs, resourceNames }: Yaml) =>
-        resources.includes("secrets") && verbs.includes("get") && (resourceNames?.includes(secret) ?? true),
-    );
-  });
+function report(api: ClusterApi, object: KubernetesObject, work: () => void): void {
+  let problem: string | undefined;
+  try {
+    work();
+  } catch (error) {
+    problem = (error as Error).message;
+  }
+  const why = problem
+    ? { reason: "SecretSyncedError", message: problem }
+    : { reason: "SecretSynced", message: "secret synced" };
+  api.setStatus(object, { conditions: [condition("Ready", !problem, why)] });
+}
+
+function makeSecret(api: ClusterApi, { kind, metadata: own, spec }: KubernetesObject): void {
+  const { secretStoreRef, target = {}, data = [], dataFrom = [] } = spec;
+  const namespace = String(own.namespace);
+  const values: Record<string, string> = {};
+  for (const { sourceRef, rewrite } of dataFrom) {
+    const { apiVersion: version, kind: generator, name } = sourceRef.generatorRef;
+    if (!api.get(version, generator, name, namespace)) throw new Error(`${generator} "${name}" not found`);
+    values[rewrite?.[0].regexp.target ?? "password"] = `password of ${own.uid}`;
+  }
+  for (const { secretKey, remoteRef } of data) {
+    const { provider } = storeOf(api, secretStoreRef, namespace).spec;
+    values[secretKey] = provider.vault
+      ? readSecret(api, provider.vault, remoteRef.key)
+      : localValue(api, provider.kubernetes, remoteRef, namespace);
+  }
+  const { metadata = {}, data: templates } = target.template ?? {};
+  const ownerReferences = [{ apiVersion, kind, name: own.name, uid: own.uid, controller: true }];
+  const name = target.name ?? own.name;
+  write(api, { ...metadata, name, namespace, ownerReferences }, templates ? filled(templates, values) : values);
+}
+
+function pushSecret(api: ClusterApi, { metadata, spec }: KubernetesObject, inside: (name: string) => ClusterApi): void {
+  const own = String(metadata.namespace);
+  const source = api.get("v1", "Secret", spec.selector.secret.name, own);
+  if (!source) throw new Error("could not get source secret");
+  const store = storeOf(api, spec.secretStoreRefs[0], own).spec.provider.kubernetes;
+  const { remoteNamespace: namespace, authRef } = store;
+  const name = spec.data[0].match.remoteRef.remoteKey;
+  if (!authRef) for (const verb of ["get", "create", "update"]) assertAllowed(api, store, own, verb, name);
+  const keys = filled(spec.template.data, source.data);
+  const target = authRef ? inside(clusterOf(api, authRef, own)) : api;
+  write(target, { name, namespace, labels: spec.data[0].metadata?.spec.labels }, keys);
+}
+
+/** Returns the cluster whose kubeconfig a Secret contains, from the object that has copied it. */
+export function clusterOf(api: ClusterApi, { name, key }: { name: string; key: string }, namespace: string): string {
+  if (!valueAt(api.get("v1", "Secret", name, namespace), ["data", key])) throw new Error(`secrets "${name}" not found`);
+  const { data } = api.get(apiVersion, "ExternalSecret", name, namespace)?.spec ?? {};
+  return String(data[0].remoteRef.key).replace(/-kubeconfig$/, "");
+}
+
+function storeOf(api: ClusterApi, { kind, name }: Yaml, namespace: string): KubernetesObject {
+  const store = api.get(apiVersion, kind, name, namespace);
+  if (!store) throw new Error(`${kind} "${name}" not found`);
+  const { conditions = [], provider } = store.spec;
+  if (!provider.kubernetes && !provider.vault?.auth.kubernetes) {
+    throw new Error("the lab does not support other secret stores");
+  }
+  if (conditions.length === 0 || conditions.some(({ namespaces }: Yaml) => namespaces?.includes(namespace) ?? true)) {
+    return store;
+  }
+  throw new Error(
+    `using cluster store "${name}" is not allowed from namespace "${namespace}": denied by spec.condition`,
+  );
+}
+
+function localValue(api: ClusterApi, store: Yaml, { key, property }: Yaml, own: string): string {
+  assertAllowed(api, store, own, "get", key);
+  const value = valueAt(api.get("v1", "Secret", key, store.remoteNamespace), ["data", property]);
+  if (value !== undefined) return String(value);
+  if (property === "ca.crt" && isIssued(api, key, store.remoteNamespace)) return `authority of ${key}`;
+  throw new Error(`error retrieving secret at .data[0], key: ${key}, err: Secret does not exist`);
+}
+
+/** Returns whether cert-manager would create a Secret. The lab does not store certificates. */
+function isIssued(api: ClusterApi, secret: string, namespace: string): boolean {
+  const requests = [...api.all("certificates.cert-manager.io"), ...api.all("gateways.gateway.networking.k8s.io")];
+  const names = ({ secretName, listeners = [] }: Yaml) => [
+    secretName,
+    ...listeners.map(({ tls }: Yaml) => tls?.certificateRefs[0].name),
+  ];
+  return requests.some(({ metadata, spec }) => metadata.namespace === namespace && names(spec).includes(secret));
+}
+
+function assertAllowed(
+  api: ClusterApi,
+  { auth, remoteNamespace }: Yaml,
+  own: string,
+  verb: string,
+  name: string,
+): void {
+  const account = { namespace: own, ...auth.serviceAccount };
+  if (isAllowed(api, account, { verb, resource: "secrets", namespace: remoteNamespace, name })) return;
+  throw new Error(`client is not allowed to ${verb} secrets`);
+}
+
+function filled(templates: Record<string, string>, values: unknown): Record<string, string> {
+  return Object.fromEntries(
+    Object.entries(templates).map(([key, text]) => [key, `${text} of ${JSON.stringify(values)}`]),
+  );
+}
+
+function write(api: ClusterApi, metadata: KubernetesObject["metadata"], stringData: Record<string, string>): void {
+  const secret = withoutSecrets({ apiVersion: "v1", kind: "Secret", metadata, stringData });
+  const present = api.live(secret);
+  const looks = ({ metadata: { labels, annotations }, data }: KubernetesObject) => [labels, annotations, data];
+  if (!present || !isDeepStrictEqual(looks(present), looks(secret))) {
+    api.apply({ apiVersion: "v1", kind: "Secret", metadata, stringData });
+  }
 }

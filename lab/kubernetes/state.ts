@@ -78,7 +78,7 @@ export interface MachineState {
   revision: string;
   createdMs: number;
   /** VM on the hypervisor; absent until it is created. */
-  vm?: { hypervisor: string; id: string; sinceMs: number };
+  vm?: { hypervisor: string; id: string; sinceMs: number; isUnconfigured?: boolean };
   problem?: string;
   /** Time since when the node has not been ready. */
   unreadySinceMs?: number;
@@ -106,7 +106,7 @@ export interface ClusterState {
   git?: Record<string, GitState>;
   clusterApi?: ClusterApiState;
   /** What Talos has deployed at the first start of a downstream cluster. */
-  bootstrap?: { hasDns: boolean; hasCloudProvider: boolean };
+  bootstrap?: { cluster?: string | undefined; hasDns: boolean; hasCloudProvider: boolean };
   /** Last applied manifests of provider-kubernetes, by the key of their `Object`. */
   crossplane?: { applied: Record<string, KubernetesObject> };
   /** Fields of managers whose names begin with `kubectl`, by object key; Flux reverts them. */

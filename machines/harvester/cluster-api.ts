@@ -21,6 +21,7 @@ export const harvester: ClusterApiMachines = {
   selfManaged: false,
   requiredSettings: "server, network, images and sshKeyPair",
   objects,
+  credentials,
   deployed: (at) => ({
     HarvesterCluster: {
       vip: at("loadBalancerConfig", "ipPool", "rangeStart"),
@@ -30,11 +31,10 @@ export const harvester: ClusterApiMachines = {
     },
   }),
   problems,
-  warnings,
 };
 
 function objects(args: DownstreamCluster): ClusterApiObjects {
-  const secret = identity(args);
+  const secret = credentials(args.name);
   const cluster = clusterSpec(args, secret);
   return { ...providerObjects(args.name, apiVersion, "Harvester", cluster, () => machineSpec(args)), secret };
 }
@@ -78,7 +78,7 @@ function machineSpec({ config, releaseName, downstream }: DownstreamCluster) {
   };
 }
 
-function identity({ name }: DownstreamCluster): ExpectedSecret {
+function credentials(name: string): ExpectedSecret {
   return {
     configKey: "downstreamHarvesterKubeconfig",
     description: "kubeconfig for Harvester, with which Cluster API creates VMs",
@@ -104,16 +104,4 @@ function problems({ harvester }: DownstreamConfig, _shared: SharedConfig, cluste
       message: `is missing, but ${name} uses this release`,
       allowed: "an image on Harvester, as namespace/name",
     }));
-}
-
-/**
- * Warns that Talos ignores user data in the format of cloud-config, which Harvester's provider uses.
- * Source: github.com/rancher-sandbox/cluster-api-provider-harvester, v0.10.1: util/cloudinit.go (`MergeCloudInitData`);
- * github.com/siderolabs/talos, v1.11.5 and v1.12.0:
- * internal/app/machined/pkg/runtime/v1alpha1/platform/nocloud/nocloud.go (`Configuration`).
- */
-function warnings(clusters: readonly string[]): string[] {
-  return [
-    `outside the lab, the machines of ${clusters.join(" and ")} wait until you apply their configurations manually: docs/downstream-clusters.md, Machines on Harvester`,
-  ];
 }

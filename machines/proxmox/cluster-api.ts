@@ -27,7 +27,7 @@ export function vmIdRange(managementId: number, id: number): { start: number; en
 }
 
 export function proxmoxObjects(args: DownstreamCluster): ClusterApiObjects {
-  const secret = credentials(args);
+  const secret = proxmoxCredentials(args.name, args.downstream);
   const cluster = clusterSpec(args, secret.name);
   return { ...providerObjects(args.name, apiVersion, "Proxmox", cluster, (role) => machineSpec(args, role)), secret };
 }
@@ -71,7 +71,7 @@ function machineSpec(args: DownstreamCluster, role: string) {
   };
 }
 
-function credentials({ name, downstream }: DownstreamCluster): ExpectedSecret {
+export function proxmoxCredentials(name: string, downstream: DownstreamCluster["downstream"]): ExpectedSecret {
   const { url = "", tokenId = "" } = downstream.proxmox ?? {};
   const access = accessFields(downstream.proxmox ?? {});
   return {

@@ -1,7 +1,7 @@
 /** VMs on Proxmox VE. */
 import { createRequire } from "node:module";
 import type { ClusterApiMachines, OwnMachines } from "../infrastructure.ts";
-import { proxmoxObjects, proxmoxProblems } from "./cluster-api.ts";
+import { proxmoxCredentials, proxmoxObjects, proxmoxProblems } from "./cluster-api.ts";
 
 const require = createRequire(import.meta.url);
 
@@ -31,6 +31,7 @@ export const proxmox: { own: OwnMachines; clusterApi: ClusterApiMachines } = {
     selfManaged: true,
     requiredSettings: "url and tokenId",
     objects: proxmoxObjects,
+    credentials: proxmoxCredentials,
     deployed: (at) => ({
       ProxmoxMachineTemplate: {
         vlanId: Number(at("template", "spec", "network", "networkDevices", 0, "vlan")) || undefined,

@@ -126,6 +126,7 @@ export function downstreamArgs(
       ...platform.resourcesOf("cluster-api-operator", "sveltos", "argocd", "external-secrets", "crossplane"),
       ...network.downstreamReady,
     ],
+    servicesAfter: platform.resourcesOf(...addons.map(({ name }) => name)),
   };
 }
 

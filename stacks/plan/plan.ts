@@ -208,6 +208,7 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
     facts,
     taken: { names: others.map(([name, other]) => other.name ?? name), ids: others.map(([, { id }]) => id) },
     hasOlderTemplates: others.some(([, other]) => other.id < config.id && hasMachineTemplates(other)),
+    addons,
     addonNames: addons.map(({ name }) => name),
     provided: addons.flatMap(({ provides }) => provides),
     ...(deployed?.downstream ? { running: deployed.downstream } : {}),

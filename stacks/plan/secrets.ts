@@ -25,6 +25,7 @@ export function expectedSecrets(plan: Pick<ClusterPlan, "addons" | "downstream" 
     })),
     ...[...routers].map((router) => ({ ...key, neededBy: `the router ${router}` })),
     ...addons.flatMap(({ name, secrets }) => neededBy(`the add-on ${name}`, secrets)),
+    ...neededBy("the management of downstream clusters", downstream?.services?.secrets ?? []),
     ...(downstream?.clusters ?? []).flatMap(({ name, secrets }) => neededBy(`the downstream cluster ${name}`, secrets)),
   ];
 }

@@ -49,7 +49,17 @@ export function reconcileClusters(
   installProviders(api);
   const clusters = api.all(`clusters.${group}`);
   for (const cluster of clusters) reconcileCluster(context, cluster);
-  return api.all(`clusters.${group}`).map((cluster) => ({ cluster, nodes: nodesOf(context, cluster) }));
+  return api
+    .all(`clusters.${group}`)
+    .map((cluster) => ({ cluster: withEndpoint(api, cluster), nodes: nodesOf(context, cluster) }));
+}
+
+/** Cluster API copies the address of the API from the infrastructure to the `Cluster`. */
+function withEndpoint(api: ClusterApi, cluster: KubernetesObject): KubernetesObject {
+  const { spec = {} } =
+    infrastructureOf(api, cluster.spec.infrastructureRef?.kind, String(cluster.metadata.namespace)) ?? {};
+  const host = spec.controlPlaneEndpoint?.host ?? spec.loadBalancerConfig?.ipPool.rangeStart;
+  return { ...cluster, spec: { ...cluster.spec, controlPlaneEndpoint: { host, port: 6443 } } };
 }
 
 /** Returns the nodes of a downstream cluster; empty if it has no control plane yet. */

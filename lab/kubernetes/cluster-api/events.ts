@@ -18,18 +18,22 @@ const libraryApi = "lib.projectsveltos.io/v1beta1";
 /** Assigns addresses to services of type LoadBalancer. */
 export function assignAddresses(api: ClusterApi): void {
   const [pool] = api.all("ciliumloadbalancerippools.cilium.io");
-  if (!api.runs(`Deployment.apps/${proxy.namespace}/${proxy.name}`) || !pool) return;
-  if (api.get("v1", "Service", proxy.name, proxy.namespace)) return;
-  const blocks = pool.spec.blocks;
-  const service = api.create({
-    apiVersion: "v1",
-    kind: "Service",
-    metadata: { ...proxy },
-    spec: { type: "LoadBalancer", ports: [{ name: "proxy", port: 9001 }] },
-  });
-  // The first address of a range is reserved.
-  const ip = nthAddress(parseRange(String(blocks[0]?.cidr)), 1);
-  api.setStatus(service, { loadBalancer: { ingress: [{ ip }] } });
+  if (!pool) return;
+  if (
+    api.runs(`Deployment.apps/${proxy.namespace}/${proxy.name}`) &&
+    !api.get("v1", "Service", proxy.name, proxy.namespace)
+  ) {
+    const spec = { type: "LoadBalancer", ports: [{ name: "proxy", port: 9001 }] };
+    api.create({ apiVersion: "v1", kind: "Service", metadata: { ...proxy }, spec });
+  }
+  const services = api.all("services").filter(({ spec }) => spec?.type === "LoadBalancer");
+  const range = parseRange(String(pool.spec.blocks[0]?.cidr));
+  for (const service of services.filter(({ status }) => !status)) {
+    const taken = services.map(({ status }) => status?.loadBalancer.ingress[0].ip);
+    // The first address of a range is reserved.
+    const ip = services.map((_, index) => nthAddress(range, index + 1)).find((each) => !taken.includes(each));
+    api.setStatus(service, { loadBalancer: { ingress: [{ ip }] } });
+  }
 }
 
 /** Creates the objects of triggers in the management cluster after their event has occurred in a downstream cluster. */

@@ -11,6 +11,8 @@ export interface Hypervisor {
   /** Kinds of its infrastructure clusters and its machine templates. */
   clusterKind: string;
   templateKind: string;
+  /** Whether Talos ignores the configuration that the provider passes on, and waits for one. @default false */
+  startsInMaintenance?: boolean;
   /** Creates a VM and starts it; returns the reason if it cannot. */
   create(request: MachineRequest): { id: string } | { problem: string };
   runs(id: string): boolean;

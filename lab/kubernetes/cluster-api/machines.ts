@@ -4,6 +4,7 @@ import type { KubernetesObject } from "../../talos/interface.ts";
 import type { World } from "../../world/world.ts";
 import type { ClusterApi } from "../api.ts";
 import { isInitialized } from "../cluster-dns.ts";
+import { hasMachineLoop } from "../downstream/services.ts";
 import type { ClusterApiState, MachineState } from "../state.ts";
 import { networkRuns } from "../workloads.ts";
 import type { Hypervisor } from "./hypervisor.ts";
@@ -92,6 +93,10 @@ export function advance(context: Context, name: string, machine: MachineState, g
     if (group && now - machine.createdMs >= durationMs.clone) createVm(context, name, machine, group);
     return;
   }
+  if (machine.vm.isUnconfigured && hasMachineLoop(context.api, machine.cluster.split("/").at(-1) ?? "", "JOB")) {
+    machine.vm = { hypervisor: machine.vm.hypervisor, id: machine.vm.id, sinceMs: now };
+    world.record("machine.configure", name);
+  }
   const ready = phaseOf(context, machine) !== "Running" || isReady(context, machine);
   const unreadySinceMs = ready ? undefined : (machine.unreadySinceMs ?? now);
   if (unreadySinceMs !== machine.unreadySinceMs) world.touch();
@@ -109,7 +114,7 @@ export function remove({ world, state }: Context, name: string): void {
 export function phaseOf({ world }: Context, { vm, deletingSinceMs }: MachineState) {
   if (deletingSinceMs !== undefined) return "Deleting";
   if (!vm) return "Pending";
-  return world.clock.nowMs - vm.sinceMs < durationMs.start ? "Provisioned" : "Running";
+  return vm.isUnconfigured || world.clock.nowMs - vm.sinceMs < durationMs.start ? "Provisioned" : "Running";
 }
 
 /** Returns whether a machine is a ready node: its VM must run, and the cluster must have a network. */
@@ -138,13 +143,18 @@ function createVm(context: Context, name: string, machine: MachineState, { objec
   machine.problem = problem;
   if ("problem" in made) return;
   machine.vm = { hypervisor: hypervisor.clusterKind, id: made.id, sinceMs: world.clock.nowMs };
+  if (hypervisor.startsInMaintenance) machine.vm.isUnconfigured = true;
   world.touch();
 }
 
 function forget(context: Context, name: string, machine: MachineState): void {
   const { world, state, hypervisors } = context;
   const { vm } = machine;
-  const held = vm && hypervisors.find(({ clusterKind }) => clusterKind === vm.hypervisor)?.remove(vm.id);
+  const hypervisor = hypervisors.find(({ clusterKind }) => clusterKind === vm?.hypervisor);
+  const [, namespace = ""] = machine.cluster.split("/");
+  // The credentials are deleted with the namespace.
+  const isLocked = context.api.state.terminating?.[namespace] !== undefined;
+  const held = vm && (isLocked ? "credentials secret not found" : hypervisor?.remove(vm.id));
   if (held !== undefined) {
     if (machine.problem !== held) world.touch();
     machine.problem = held;

@@ -35,7 +35,8 @@ function generate(api: ClusterApi, object: KubernetesObject, repositories: Repos
   if (!secretsChanged && !isDue(api.world, state, requeueMs)) return;
   state.lastPollMs = api.world.clock.nowMs;
   try {
-    const parameters = generators.flatMap(({ git, clusters }): unknown[] => {
+    const parameters = generators.flatMap(({ git, clusters, merge }): unknown[] => {
+      if (merge) return repositories ? merged(merge, repositories) : [];
       if (!clusters) return git && repositories ? directoriesOf(git, repositories) : [];
       const matching = registeredClusters(api).filter(({ metadata }) =>
         selects(clusters.selector ?? {}, metadata.labels),
@@ -56,10 +57,24 @@ function generate(api: ClusterApi, object: KubernetesObject, repositories: Repos
   api.world.touch();
 }
 
-/** Returns parameters for each folder that matches a generator. */
-function directoriesOf({ repoURL, revision = "HEAD", directories = [] }: Yaml, repositories: Repositories) {
+/** Returns the flat parameters of the first Git generator, overridden by those of the others with the same keys. */
+function merged({ mergeKeys, generators }: Yaml, repositories: Repositories): Record<string, string>[] {
+  const [base = [], ...others] = (generators as Yaml[]).map(({ git }) =>
+    directoriesOf(git, repositories).map(({ path: { path, segments } }) => ({
+      path,
+      ...Object.fromEntries(segments.map((segment, index) => [`path[${index}]`, segment])),
+    })),
+  );
+  const keyOf = (parameters: Yaml) => JSON.stringify(mergeKeys.map((key: string) => parameters[key]));
+  return base.map((one) => Object.assign(one, ...others.flat().filter((other) => keyOf(other) === keyOf(one))));
+}
+
+/** Returns parameters for each folder that matches a generator, or that contains one of its files. */
+function directoriesOf({ repoURL, revision = "HEAD", ...generator }: Yaml, repositories: Repositories) {
   const files = repositories.files(repoURL, repositories.commitOf(repoURL, revision), "");
   const folders = new Set([...files.keys()].flatMap(foldersAbove));
+  const present = (generator.files ?? []).filter(({ path }: Yaml) => files.has(path));
+  const directories = generator.directories ?? present.map(({ path }: Yaml) => ({ path: foldersAbove(path).at(-1) }));
   const matches = (folder: string, exclude: boolean) =>
     directories.some((each: Yaml) => (each.exclude ?? false) === exclude && patternOf(each.path).test(folder));
   return [...folders]
@@ -102,7 +117,9 @@ function patternOf(glob: string): RegExp {
 }
 
 function applicationOf({ apiVersion, kind, metadata: set, spec }: KubernetesObject, parameters: unknown) {
-  const { metadata, ...rest } = withParameters(spec.template, parameters) as Yaml;
+  const { metadata, ...rest } = withParameters(spec.template, (text) =>
+    fill(text, parameters, spec.goTemplate),
+  ) as Yaml;
   const { name, namespace, uid } = set;
   return {
     apiVersion,
@@ -117,9 +134,15 @@ function applicationOf({ apiVersion, kind, metadata: set, spec }: KubernetesObje
   };
 }
 
-function withParameters(template: unknown, parameters: unknown): unknown {
-  if (typeof template === "string") return instantiate(template, parameters);
-  if (Array.isArray(template)) return template.map((each) => withParameters(each, parameters));
+/** Without Go templates, Argo CD replaces the names of parameters, and keeps unknown ones. */
+function fill(text: string, parameters: unknown, isGo: boolean): string {
+  if (isGo) return instantiate(text, parameters);
+  return text.replace(/\{\{\s*(.*?)\s*\}\}/g, (whole, name) => (parameters as Yaml)[name] ?? whole);
+}
+
+function withParameters(template: unknown, filled: (text: string) => string): unknown {
+  if (typeof template === "string") return filled(template);
+  if (Array.isArray(template)) return template.map((each) => withParameters(each, filled));
   if (!isRecord(template)) return template;
-  return Object.fromEntries(Object.entries(template).map(([key, value]) => [key, withParameters(value, parameters)]));
+  return Object.fromEntries(Object.entries(template).map(([key, value]) => [key, withParameters(value, filled)]));
 }

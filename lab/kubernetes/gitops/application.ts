@@ -5,6 +5,7 @@
  */
 import { annotated } from "../../../facts/annotated.ts";
 import { groupOf } from "../../../facts/facts.ts";
+import { kustomized } from "../../git/kustomize.ts";
 import { manifestsIn } from "../../git/manifests.ts";
 import type { Repositories } from "../../git/repositories.ts";
 import type { KubernetesObject } from "../../talos/interface.ts";
@@ -52,10 +53,14 @@ export function treeOf(
   const path = source.path.replace(/^\.\/|\/$/g, "");
   const all = repositories.files(source.repoURL, commit, path);
   if (all.size === 0) throw new Error(`${path}: app path does not exist`);
+  const namespace = namespaceOf(application);
+  const place = (object: KubernetesObject, name: string) => inNamespace(api, object, name);
+  // An explicit type of source disables the detection of Kustomize.
+  const built = source.directory ? undefined : kustomized(all, path, place);
+  if (built) return built.map((object) => tracked(application, place(object, namespace)));
   const files = all.has(`${path}/Chart.yaml`)
     ? templated(application, all, `${path}/templates/`)
     : [...all].filter(([file]) => source.directory?.recurse || !file.slice(path.length + 1).includes("/"));
-  const namespace = namespaceOf(application);
   return manifestsIn(new Map(files)).map((object) => tracked(application, inNamespace(api, object, namespace)));
 }
 

@@ -221,7 +221,13 @@ function reconcile(home: ClusterApi, object: KubernetesObject, repositories: Rep
       }
     }
     const pruned = toPrune(desired);
-    for (const each of pruned) remove(api, each);
+    // Waves are pruned in reverse, each after the objects of the one before no longer exist.
+    const waves = wavesOf(pruned.flatMap((each) => find(api, each) ?? []));
+    for (const wave of waves.toReversed()) {
+      for (const each of wave) remove(api, referenceTo(each));
+      state.syncing = wave !== waves[0] && wave.some((each) => api.live(each));
+      if (state.syncing) return;
+    }
     drop(state, pruned);
     const done = { applied: state.commit, syncing: false, failures: 0 };
     Object.assign(state, { ...done, retryAtMs: undefined, problem: undefined });

@@ -3,7 +3,12 @@
  * registered.
  */
 
-import { type DownstreamObjects, planDownstreamCluster } from "../../../components/downstream-clusters/cluster-plan.ts";
+import type { AddonPlan } from "../../../catalogue/addon.ts";
+import {
+  type DownstreamObjects,
+  objectsFromGit,
+  planDownstreamCluster,
+} from "../../../components/downstream-clusters/cluster-plan.ts";
 import { tenantClusterComposition } from "../../../components/downstream-clusters/crossplane/composition.ts";
 import {
   platformServiceComposition,
@@ -18,6 +23,7 @@ import { reservedNameProblems } from "../../../components/downstream-clusters/re
 import { type VyosPlan, vyosCommands } from "../../../components/network/router-vyos.ts";
 import { publishedInstaller } from "../../../components/talos-image/image-names.ts";
 import { type ImagePlan, planImage } from "../../../components/talos-image/image-plan.ts";
+import { downstreamSchema } from "../../../config/downstream.ts";
 import {
   type DownstreamClusterConfig,
   type DownstreamConfig,
@@ -37,11 +43,15 @@ import { addonWarnings, downstreamVersionProblems } from "../../checks/version-c
 import { planDownstreamAddresses } from "../network/downstream.ts";
 import { downstreamRouterOf, downstreamRouterProblems } from "../network/router-access.ts";
 import { downstreamVyosPlan } from "../network/router-downstream.ts";
+import { metricsWarnings, type Site } from "./implied-addons.ts";
+import { offersOf } from "./management.ts";
 import { annotationsOf, type Platform, type PlatformPart, type PlatformTarget, planPlatform } from "./platform.ts";
 import { type RouteSite, routeProblems } from "./route.ts";
+import { serviceProblems } from "./service-problems.ts";
+import { planServices } from "./services.ts";
 
 export interface Downstream extends DownstreamObjects, Pick<Platform, "addons" | "files"> {
-  /** VM templates on Proxmox, one for each release in use. Tenants can use all releases. */
+  /** VM templates on Proxmox, one for each release in use. Tenants and commits can use all releases. */
   templates: MachineTemplate[];
   /** Commands for a VyOS router that connects them, for the user. */
   router: string;
@@ -53,6 +63,7 @@ export interface Downstream extends DownstreamObjects, Pick<Platform, "addons" |
 
 interface Management extends RouteSite {
   shared: SharedConfig;
+  addons: readonly AddonPlan[];
   /** Names and IDs of clusters with their own stacks. */
   taken: { names: readonly string[]; ids: readonly number[] };
   /** Whether a management cluster with a smaller ID also has VM templates. */
@@ -69,7 +80,11 @@ interface Management extends RouteSite {
 export function planDownstream(management: Management): { downstream?: Downstream; problems: Problem[] } {
   const { config, shared } = management;
   const downstream = config.downstream && withAccess(config.downstream, shared, management.access);
-  if (!downstream || Object.keys(downstream.clusters).length === 0) {
+  // If Git takes over, a commit can add the first cluster.
+  if (
+    !downstream ||
+    (Object.keys(downstream.clusters).length === 0 && (!downstream.takesOver || downstream.crossplane))
+  ) {
     const problems = problemIf(downstream?.crossplane, {
       path: "downstream.crossplane",
       value: true,
@@ -88,7 +103,7 @@ export function planDownstream(management: Management): { downstream?: Downstrea
     ...nameServerProblems(downstream, shared),
     ...infrastructures.flatMap(({ machines, clusters }) => machines.problems(downstream, shared, clusters)),
   );
-  const targets = Object.entries(downstream.clusters).flatMap(([name, cluster]): Target[] => {
+  const targets = Object.entries(downstream.clusters).flatMap(([name, cluster]): PlatformTarget[] => {
     const path = pathOf(["downstream", "clusters", name]);
     problems.push(...clusterProblems(name, cluster, path, management));
     const releaseName = cluster.release ?? config.release;
@@ -101,7 +116,9 @@ export function planDownstream(management: Management): { downstream?: Downstrea
     if (!addresses) return [];
     return [{ name, config: cluster, labels: cluster.labels, release, releaseName, addresses }];
   });
-  const platform = planPlatform(targets, config, management.facts);
+  const site: Site = { ...management, downstream, offers: offersOf(config), ...placeOf(downstream, shared) };
+  const platform = planPlatform(targets, config, site);
+  problems.push(...serviceProblems(site, platform.addons));
   const withCapsuleProxy = targets.filter(({ name }) =>
     platform.addons[name]?.some((addon) => addon.name === "capsule-proxy"),
   );
@@ -111,12 +128,13 @@ export function planDownstream(management: Management): { downstream?: Downstrea
   );
   const configurations = planned.map(checkDownstreamConfigurations);
   problems.push(...configurations.flatMap((checked) => checked.problems));
+  const services = planServices(planned, platform.addons, site);
   const [base] = planned;
   const isNeeded = downstream.crossplane || tenantsOf(downstream).length > 0;
   const router = downstreamRouterOf(config, shared);
   const { network } = downstream;
   const usedIds = Object.values(plans).map(({ clusterId }) => clusterId);
-  const free = Object.entries(downstream.crossplane && base ? tenantAddresses(base, downstream) : {}).filter(
+  const free = Object.entries(downstream.crossplane || downstream.takesOver ? tenantAddresses(downstream) : {}).filter(
     ([, { clusterId }]) => !usedIds.includes(clusterId),
   );
   const routerPlan = downstreamVyosPlan({
@@ -127,13 +145,19 @@ export function planDownstream(management: Management): { downstream?: Downstrea
   });
   return {
     downstream: {
-      clusters: planned.map((args) => ({
-        ...planDownstreamCluster(args),
-        ...(apiOf(args.config, downstream) === "tenant-cluster" ? { tenant: tenantCluster(args) } : {}),
-      })),
+      clusters: planned.map((args) => {
+        const plan = planDownstreamCluster(args);
+        return {
+          ...plan,
+          services: services.byCluster[args.name],
+          ...(downstream.takesOver ? { fromGit: objectsFromGit(plan) } : {}),
+          ...(apiOf(args.config, downstream) === "tenant-cluster" ? { tenant: tenantCluster(args) } : {}),
+        };
+      }),
+      services: services.shared,
       addons: platform.addons,
-      templates: base ? machineTemplates(base, planned, downstream, management) : [],
-      platform: platform.objects,
+      templates: machineTemplates(planned, downstream, management),
+      platform: [...platform.objects, ...services.apps],
       files: platform.files,
       interfaces: isNeeded && base ? tenantInterfaces(base, management, downstream) : [],
       router: vyosCommands(routerPlan),
@@ -143,9 +167,7 @@ export function planDownstream(management: Management): { downstream?: Downstrea
       warnings: [
         ...configurations.flatMap((checked) => checked.warnings),
         ...accessWarnings(downstream, shared),
-        ...infrastructures.flatMap(
-          ({ machines, clusters }) => machines.warnings?.(clusters.map(({ name }) => name)) ?? [],
-        ),
+        ...targets.flatMap(({ name }) => metricsWarnings(name, site)),
         ...targets.flatMap(({ name, release }) =>
           addonWarnings(platform.addons[name] ?? [], release.kubernetes).map((text) => `cluster ${name}: ${text}`),
         ),
@@ -215,10 +237,12 @@ function infrastructuresOf({ clusters }: DownstreamConfig, usual: string) {
   }));
 }
 
-type Target = PlatformTarget & { config: DownstreamClusterConfig };
+function placeOf({ proxmox }: DownstreamConfig, { proxmox: site }: SharedConfig) {
+  return { hosts: proxmox?.hosts ?? Object.keys(site.hosts), storage: proxmox?.storage ?? site.diskStorage };
+}
 
 function argsOf(
-  { labels: _, ...target }: Target,
+  { labels: _, ...target }: PlatformTarget,
   image: ImagePlan,
   downstream: DownstreamConfig,
   management: Management,
@@ -231,8 +255,7 @@ function argsOf(
     installer: installerOf(image, installers),
     templateTags: tagsOf(image, management),
     managementId: config.id,
-    hosts: downstream.proxmox?.hosts ?? Object.keys(shared.proxmox.hosts),
-    storage: downstream.proxmox?.storage ?? shared.proxmox.diskStorage,
+    ...placeOf(downstream, shared),
     dnsServers: downstream.network.dnsServers ?? shared.dns.servers.filter((address) => !address.includes(":")),
     ntpServers: shared.ntpServers,
     registryMirrors: shared.registryMirrors,
@@ -241,14 +264,15 @@ function argsOf(
 }
 
 function machineTemplates(
-  { hosts, storage }: DownstreamCluster,
   clusters: readonly DownstreamCluster[],
-  { crossplane, proxmox }: DownstreamConfig,
+  downstream: DownstreamConfig,
   management: Management,
 ): MachineTemplate[] {
+  const { crossplane, takesOver, proxmox } = downstream;
+  const { hosts, storage } = placeOf(downstream, management.shared);
   const { releases, proxmox: site } = management.shared;
   const used = clusters.filter(({ config }) => config.infrastructure === "proxmox").map(({ release }) => release);
-  const all = crossplane && proxmox ? Object.values(releases) : used;
+  const all = (crossplane || takesOver) && proxmox ? Object.values(releases) : used;
   const templates = all.map((release): MachineTemplate => {
     const image = planImage(release, site);
     const tags = tagsOf(image, management);
@@ -291,7 +315,7 @@ function tenantInterfaces(base: DownstreamCluster, management: Management, downs
     }),
   );
   const blocks = Object.fromEntries(
-    Object.values(tenantAddresses(base, downstream)).map((addresses) => [
+    Object.values(tenantAddresses(downstream)).map((addresses) => [
       addresses.clusterId,
       { addresses, annotations: annotationsOf(addresses, downstream, facts) },
     ]),
@@ -306,8 +330,10 @@ function tenantInterfaces(base: DownstreamCluster, management: Management, downs
 }
 
 /** Returns the addresses of every ID that a tenant's cluster can have. */
-function tenantAddresses({ config }: DownstreamCluster, downstream: DownstreamConfig) {
-  const clusters = Object.fromEntries(ids.map((id) => [`tenant-${id}`, { ...config, id }]));
+function tenantAddresses(downstream: DownstreamConfig) {
+  const { clusters } = downstreamSchema.parse({
+    clusters: Object.fromEntries(ids.map((id) => [`tenant-${id}`, { id }])),
+  });
   return planDownstreamAddresses({ ...downstream, clusters }).plans;
 }
 

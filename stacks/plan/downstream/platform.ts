@@ -25,9 +25,11 @@ import {
 import type { DownstreamAddresses, DownstreamCluster } from "../../../facts/downstream-cluster.ts";
 import { clusterLabel } from "../../../facts/downstream-names.ts";
 import type { ClusterFacts, KubernetesObject, NodePlan } from "../../../facts/facts.ts";
-import { addonPaths, mergeAddons } from "./addons.ts";
+import { addonPaths } from "./addons.ts";
+import { addonsOf, appsOf, type Site } from "./implied-addons.ts";
 
-export interface PlatformTarget extends Pick<DownstreamCluster, "name" | "release" | "releaseName" | "addresses"> {
+export interface PlatformTarget
+  extends Pick<DownstreamCluster, "name" | "config" | "release" | "releaseName" | "addresses"> {
   labels: Record<string, string>;
 }
 
@@ -47,13 +49,8 @@ export interface Platform {
 const entries = () => catalogue().map((addon) => ({ ...addon, directOnly: undefined }));
 
 /** Plans the add-ons of downstream clusters. Paths of problems are relative to `orrery:cluster`. */
-export function planPlatform(
-  targets: readonly PlatformTarget[],
-  config: ClusterConfig,
-  management: ClusterFacts,
-): Platform {
-  const { downstream } = config;
-  if (!downstream) return { addons: {}, objects: [], files: {}, parts: {}, problems: [] };
+export function planPlatform(targets: readonly PlatformTarget[], config: ClusterConfig, site: Site): Platform {
+  const { downstream, facts: management } = site;
   const problems: Problem[] = [];
   const parts: Record<string, PlatformPart> = {};
   const platforms: DownstreamPlatform[] = [];
@@ -61,22 +58,23 @@ export function planPlatform(
   for (const target of targets) {
     const facts = factsOf(target, downstream, management);
     const platformFacts = downstreamFacts(facts);
-    const { addons, problems: own } = planAddons(configOf(target, downstream), platformFacts, entries(), "repository");
+    const { addons, problems: own } = planAddons(configOf(target, site), platformFacts, entries(), "repository");
     const { relocate, pathOfAddon, isOwn } = places(target.name);
     problems.push(...own.map(relocate));
-    for (const addon of addons.filter(({ secrets }) => secrets.length > 0)) {
+    for (const addon of addons.filter(({ secrets }) => secrets.length > 0 && !site.offers["external-secrets"])) {
       const place = pathOfAddon(addon.name);
       problems.push({
         path: isOwn(addon.name) ? place : pathOf(["downstream", "clusters", target.name, "labels"]),
-        message: `the add-on ${addon.name} expects a Secret in ${target.name}, and ${engineNames[downstream.platform]} does not know its value`,
-        hint: `create it with external-secrets and set ${place}.existingSecrets to true, or disable the add-on: ${place}: false`,
+        message: `the add-on ${addon.name} expects a Secret in ${target.name}, which external-secrets in the management cluster creates`,
+        hint: `enable addons.external-secrets, or create the Secret yourself and set ${place}.existingSecrets to true`,
       });
     }
     const selecting = selectingLabels(addons);
     // The templates of Argo CD also need the values that Sveltos reads from the `Cluster` itself.
     const registered = { ...downstreamValues(facts), ...managementCluster(facts).metadata.annotations };
+    const isPushed = appsOf(target.config, downstream) === "push";
     parts[target.name] = {
-      ...(downstream.platform === "argocd" ? { registered } : {}),
+      ...(downstream.platform === "argocd" || isPushed ? { registered } : {}),
       selection: { labels: selecting, annotations: downstreamValues(facts) },
       requirements: machineRequirements(addons),
     };
@@ -89,12 +87,15 @@ export function planPlatform(
     });
   }
   const { objects: engine, files } = enginePart(platforms, config, management);
-  const objects = [...engine, ...routes(platforms, downstream, management)];
+  const isRegistered = Object.values(parts).some(({ registered }) => registered);
+  const objects = [
+    ...(isRegistered ? [kubeconfigReader()] : []),
+    ...engine,
+    ...routes(platforms, downstream, management),
+  ];
   const addons = Object.fromEntries(platforms.map((platform) => [platform.name, platform.addons]));
   return { addons, objects, files, parts, problems };
 }
-
-const engineNames = { sveltos: "Sveltos", argocd: "Argo CD" } as const;
 
 function enginePart(
   platforms: readonly DownstreamPlatform[],
@@ -105,8 +106,7 @@ function enginePart(
   const { argocd } = config.addons;
   const repository = typeof argocd === "object" ? argocd.settings?.repository : undefined;
   const { url = "", revision = "HEAD" } = (repository ?? {}) as { url?: string; revision?: string };
-  const { objects, files } = argoPlatform(platforms, { url, revision, folder: `clusters/${name}/downstream` });
-  return { objects: [kubeconfigReader(), ...objects], files };
+  return argoPlatform(platforms, { url, revision, folder: `clusters/${name}/downstream` });
 }
 
 function routes(
@@ -125,12 +125,10 @@ function routes(
   return kubeRoute(zone, way, managementReference);
 }
 
-function configOf(
-  { name, addresses, labels, releaseName }: PlatformTarget,
-  downstream: DownstreamConfig,
-): ClusterConfig {
-  const { gateway, routerAsn } = downstream.network;
-  const addons = mergeAddons(downstream.addons, downstream.clusters[name]?.addons ?? {});
+function configOf({ name, addresses, labels, releaseName }: PlatformTarget, site: Site): ClusterConfig {
+  const { downstream } = site;
+  const { gateway, routerAsn, announcements } = downstream.network;
+  const addons = addonsOf(name, site);
   const { cilium } = addons;
   const configured = typeof cilium === "object" ? cilium : {};
   const router = { address: gateway, asn: routerAsn };
@@ -145,7 +143,7 @@ function configOf(
       // Each node announces load-balancer addresses to the router. Pod addresses are not announced.
       cilium: cilium !== false && {
         ...configured,
-        settings: { router, announcePods: false, ...configured.settings },
+        settings: { ...(announcements === "bgp" ? { router } : {}), announcePods: false, ...configured.settings },
         values: mergeValues(downstream.platform === "argocd" ? stableCertificates : {}, configured.values ?? {}),
       },
     },
@@ -168,6 +166,7 @@ function withBgp(
   { network }: DownstreamConfig,
   management: ClusterFacts,
 ): ClusterFacts["addresses"] {
+  if (network.announcements === "l2") return addresses;
   const bgp = {
     peer: network.gateway,
     peerAsn: network.routerAsn,

@@ -105,7 +105,9 @@ function networkProblems(network: DownstreamConfig["network"]): Problem[] {
   const free = [0, 15].flatMap((index) => nthSubnet(subnet, blockPrefixLength, index) ?? []);
   const gateway = { path: "downstream.network.gateway", value: network.gateway };
   const ranges = ["nodeSubnet", "loadBalancerRange", "clusterRange"] as const;
+  const isOnLink = network.announcements === "l2";
   return [
+    ...(isOnLink ? onLinkProblems(network) : []),
     ...problemIf(!isWithin(network.nodeSubnet), {
       ...gateway,
       message: "is outside the network of the nodes",
@@ -117,7 +119,8 @@ function networkProblems(network: DownstreamConfig["network"]): Problem[] {
       allowed: `an address in ${free.join(" or ")}`,
     }),
     ...ranges.flatMap((key, index) => {
-      const isTaken = (other: (typeof ranges)[number]) => overlap(parseRange(network[key]), parseRange(network[other]));
+      const isTaken = (other: (typeof ranges)[number]) =>
+        !(isOnLink && key === "loadBalancerRange") && overlap(parseRange(network[key]), parseRange(network[other]));
       const taken = ranges.slice(0, index).filter(isTaken).slice(0, 1);
       return taken.map((other) => ({
         path: `downstream.network.${key}`,
@@ -127,4 +130,17 @@ function networkProblems(network: DownstreamConfig["network"]): Problem[] {
       }));
     }),
   ];
+}
+
+/** The gateway only sends ARP requests for addresses of its subnet, whose first 256 addresses belong to nodes. */
+function onLinkProblems({ nodeSubnet, loadBalancerRange }: DownstreamConfig["network"]): Problem[] {
+  const [subnet, range] = [parseRange(nodeSubnet), parseRange(loadBalancerRange)];
+  const nodes = block(nodeSubnet, 24, 0) ?? nodeSubnet;
+  return problemIf(!contains(subnet, range) || overlap(parseRange(nodes), range), {
+    path: "downstream.network.loadBalancerRange",
+    value: loadBalancerRange,
+    message: "cannot be announced with ARP",
+    allowed: `a range in ${nodeSubnet} outside of ${nodes}`,
+    hint: "for example nodeSubnet: 10.10.40.0/23 and loadBalancerRange: 10.10.41.0/24",
+  });
 }

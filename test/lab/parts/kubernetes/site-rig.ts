@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
+import { catalogue } from "../../../../catalogue/addons/index.ts";
 import { repositoryObjects } from "../../../../components/downstream-clusters/cluster-plan.ts";
+import { repositoryPart } from "../../../../fleet/render/git-repository.ts";
 import { harvesterHypervisor } from "../../../../lab/harvester/hypervisor.ts";
 import type { ClusterApi } from "../../../../lab/kubernetes/api.ts";
-import { findChart } from "../../../../lab/kubernetes/charts.ts";
+import { definitionsOf, findChart } from "../../../../lab/kubernetes/charts.ts";
 import type { Hypervisor } from "../../../../lab/kubernetes/cluster-api/hypervisor.ts";
 import { Clusters } from "../../../../lab/kubernetes/clusters.ts";
 import { applyChart } from "../../../../lab/kubernetes/helm.ts";
@@ -27,6 +29,7 @@ export class SiteRig {
     { hasApi: () => true, runningNodes: () => [nodeOf("solcp01", "controlplane")] },
     this.git.repositories,
   );
+  private rendered: string[] = [];
   private readonly applied = new Map<string, KubernetesObject>();
 
   constructor() {
@@ -56,7 +59,8 @@ export class SiteRig {
       this.namespace(namespace.name, labels);
       for (const secret of secrets) this.secret(secret);
       await this.apply(objectsBefore);
-      if (chart && !chart.manifests) {
+      if (chart?.manifests) this.api.define(definitionsOf(catalogue().find((entry) => entry.name === name) ?? {}));
+      else if (chart) {
         const release = { name, namespace: namespace.name, chart: chart.name, values };
         applyChart(this.api, release, findChart(chart.name, chart.version, chart.repository));
       }
@@ -65,12 +69,22 @@ export class SiteRig {
     await this.pass(150);
     const { downstream } = plan;
     assert.ok(downstream);
-    for (const { name, secrets } of downstream.clusters) {
+    if (downstream.services) this.namespace("downstream-services");
+    for (const secret of downstream.services?.secrets ?? []) this.secret(secret);
+    for (const { name, secrets } of downstream.clusters.filter(({ fromGit }) => !fromGit)) {
       this.namespace(name);
       for (const secret of secrets) this.secret(secret);
     }
     if (downstream.delivery === "direct") await this.apply(repositoryObjects(downstream));
     return plan;
+  }
+
+  /** Commits what `render` writes for the stack file. */
+  render(config: Record<string, unknown>): void {
+    const { facts, addons, downstream } = SiteRig.plan(config);
+    const { files } = repositoryPart(facts, addons, downstream);
+    this.git.push({ ...Object.fromEntries(this.rendered.map((path) => [path, undefined])), ...files });
+    this.rendered = Object.keys(files);
   }
 
   /** Runs the controllers for a while. */
@@ -106,7 +120,6 @@ export class SiteRig {
   private async apply(objects: readonly object[]): Promise<void> {
     for (const object of objects as KubernetesObject[]) {
       if (!this.api.kinds.find(object.apiVersion, object.kind)) await this.pass(90);
-      if (!this.api.kinds.find(object.apiVersion, object.kind) && object.apiVersion.startsWith("gateway.")) continue;
       const key = this.api.keyFor(object);
       this.api.apply(serverSideApplied(this.api.live(object), this.applied.get(key), object));
       this.applied.set(key, object);

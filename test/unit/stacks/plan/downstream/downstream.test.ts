@@ -316,24 +316,6 @@ describe("downstream clusters of a stack", () => {
     assert.deepEqual(problems(storages(false, false), { hosts: ["pve02"] }), []);
   });
 
-  it("show a warning on Harvester, because Talos does not read the provider's configuration", () => {
-    const harvester = {
-      server: "https://harvester.example.net:6443",
-      network: "default/vlan40",
-      images: { stable: "default/talos" },
-      sshKeyPair: "default/unused",
-    };
-    const both = { "cluster-api-operator": { settings: { infrastructure: ["proxmox", "harvester"] } } };
-    const warnings = (clusters: object) =>
-      planCluster("sol", filesOf({ proxmox, harvester, clusters }, { addons: { ...addons, ...both } })).downstream
-        ?.warnings;
-    assert.deepEqual(warnings({ media: { id: 1 } }), []);
-    const games = { id: 3, infrastructure: "harvester" };
-    assert.deepEqual(warnings({ media: { id: 1 }, games, lab: { ...games, id: 4 } }), [
-      "outside the lab, the machines of games and lab wait until you apply their configurations manually: docs/downstream-clusters.md, Machines on Harvester",
-    ]);
-  });
-
   it("require one secret each, with a single key", () => {
     const plan = planCluster("sol", filesOf({ proxmox, clusters: { media: { id: 1 }, dev: { id: 3 } } }));
     assert.deepEqual(
@@ -530,7 +512,7 @@ describe("downstream clusters of a stack", () => {
     const problems = (configured: object) =>
       problemsOf({ proxmox, clusters, addons: { "external-dns-cloudflare": configured } });
     assert.deepEqual(problems({}), [
-      "downstream.clusters.media.labels: the add-on external-dns-cloudflare expects a Secret in media, and Sveltos does not know its value (create it with external-secrets and set downstream.addons.external-dns-cloudflare.existingSecrets to true, or disable the add-on: downstream.addons.external-dns-cloudflare: false)",
+      "downstream.clusters.media.labels: the add-on external-dns-cloudflare expects a Secret in media, which external-secrets in the management cluster creates (enable addons.external-secrets, or create the Secret yourself and set downstream.addons.external-dns-cloudflare.existingSecrets to true)",
     ]);
     assert.deepEqual(problems({ existingSecrets: true }), []);
   });
@@ -700,11 +682,11 @@ describe("downstream clusters of a stack", () => {
       const problems = (configured: object) =>
         problemsOf({ proxmox, provided: ["default-storage-class"], ...configured });
       assert.deepEqual(problems({ clusters: { media: { id: 1 }, games: { id: 4, labels } } }), [
-        "downstream.clusters.games.labels: the add-on kube-prometheus-stack expects a Secret in games, and Sveltos does not know its value (create it with external-secrets and set downstream.clusters.games.addons.kube-prometheus-stack.existingSecrets to true, or disable the add-on: downstream.clusters.games.addons.kube-prometheus-stack: false)",
+        "downstream.clusters.games.labels: the add-on kube-prometheus-stack expects a Secret in games, which external-secrets in the management cluster creates (enable addons.external-secrets, or create the Secret yourself and set downstream.clusters.games.addons.kube-prometheus-stack.existingSecrets to true)",
       ]);
       const games = { id: 4, addons: { "kube-prometheus-stack": true } };
       assert.deepEqual(problems({ clusters: { media: { id: 1 }, games } }), [
-        "downstream.clusters.games.addons.kube-prometheus-stack: the add-on kube-prometheus-stack expects a Secret in games, and Sveltos does not know its value (create it with external-secrets and set downstream.clusters.games.addons.kube-prometheus-stack.existingSecrets to true, or disable the add-on: downstream.clusters.games.addons.kube-prometheus-stack: false)",
+        "downstream.clusters.games.addons.kube-prometheus-stack: the add-on kube-prometheus-stack expects a Secret in games, which external-secrets in the management cluster creates (enable addons.external-secrets, or create the Secret yourself and set downstream.clusters.games.addons.kube-prometheus-stack.existingSecrets to true)",
       ]);
       assert.deepEqual(
         problemsOf({

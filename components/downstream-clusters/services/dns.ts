@@ -1,0 +1,51 @@
+/**
+ * external-dns for a downstream cluster. It runs in the management cluster, because the API of PowerDNS has one key for
+ * all zones.
+ * Source: github.com/kubernetes-sigs/external-dns, v0.21.0: provider/pdns/pdns.go (`partitionZones`: the filter must also
+ * match the name of the zone), endpoint/domain_filter.go, docs/flags.md.
+ */
+import type { KubernetesObject } from "../../../facts/facts.ts";
+import { deployment, podSpec, servicesNamespace } from "./objects.ts";
+import { accessSecret } from "./secrets.ts";
+
+const image = "registry.k8s.io/external-dns/external-dns:v0.21.0";
+
+export interface DnsServer {
+  url: string;
+  serverId: string;
+  insecure: boolean;
+  /** Source of the API key. */
+  apiKey: string;
+}
+
+/** @param zone of PowerDNS that contains the cluster's domain */
+export function clusterDns(
+  { name, domain, hasRoutes }: { name: string; domain: string; hasRoutes: boolean },
+  zone: string,
+  { url, serverId, insecure, apiKey }: DnsServer,
+): KubernetesObject {
+  const literal = (text: string) => text.replaceAll(".", "[.]");
+  const names = [`(.+[.])?${literal(domain)}`, ...(zone === domain ? [] : [literal(zone)])];
+  const container = {
+    name: "external-dns",
+    image,
+    args: [
+      "--kubeconfig=/cluster/kubeconfig",
+      ...["service", "ingress", ...(hasRoutes ? ["gateway-httproute"] : [])].map((source) => `--source=${source}`),
+      `--regex-domain-filter=^(${names.join("|")})$`,
+      ...["--policy=sync", "--events", "--interval=5m"],
+      ...["--registry=txt", `--txt-owner-id=${name}`, "--txt-prefix=%{record_type}-owner."],
+      "--txt-wildcard-replacement=_wildcard",
+      ...["--provider=pdns", `--pdns-server=${url}`, `--pdns-server-id=${serverId}`],
+      ...(insecure ? ["--pdns-skip-tls-verify"] : []),
+    ],
+    env: [{ name: "EXTERNAL_DNS_PDNS_API_KEY", valueFrom: { secretKeyRef: { name: apiKey, key: "value" } } }],
+    volumeMounts: [{ name: "cluster", mountPath: "/cluster", readOnly: true }],
+  };
+  const volumes = [{ name: "cluster", secret: { secretName: accessSecret(name) } }];
+  return deployment(
+    `${name}-dns`,
+    servicesNamespace,
+    podSpec(container, { automountServiceAccountToken: false, volumes }),
+  );
+}

@@ -1,0 +1,53 @@
+/** What the add-ons of a management cluster offer to its downstream clusters. */
+import type { z } from "zod";
+import type { AddonPlan } from "../../../catalogue/addon.ts";
+import { selectAddons } from "../../../catalogue/addon-selection.ts";
+import { catalogue } from "../../../catalogue/addons/index.ts";
+import type { receiverSettings } from "../../../catalogue/metrics-receiver.ts";
+import type { ClusterConfig } from "../../../config/index.ts";
+import type { ClusterFacts } from "../../../facts/facts.ts";
+
+/** Settings of the enabled add-ons, with their defaults. */
+export interface Offers {
+  openbao?: { host?: string; selfSetUp?: object };
+  argocd?: { repository: { url: string; revision: string; username?: string } };
+  "argocd-agent-principal"?: { host?: string };
+  "external-dns-powerdns"?: { url: string; serverId: string; insecure: boolean; domains?: string[] };
+  powerdns?: { zones: string[] };
+  "kube-prometheus-stack"?: { receive?: z.output<typeof receiverSettings> };
+  "external-secrets"?: object;
+  "network-policies"?: object;
+}
+
+export interface ManagementCluster {
+  facts: ClusterFacts;
+  offers: Offers;
+  addons: readonly AddonPlan[];
+}
+
+export function offersOf(config: ClusterConfig): Offers {
+  const { selected } = selectAddons(config, catalogue());
+  return Object.fromEntries(selected.map(({ addon, settings }) => [addon.name, settings]));
+}
+
+/** Returns where the central Prometheus receives metrics; undefined if it does not. */
+export function metricsReceiverOf(management: ManagementCluster) {
+  const { receive } = management.offers["kube-prometheus-stack"] ?? {};
+  if (!receive) return undefined;
+  const { gateway, host = `metrics.${management.facts.domain}` } = receive;
+  return { host, gateway, authority: gatewayAuthority(management, gateway) };
+}
+
+/** Returns the Secret with the private authority of a gateway; undefined for a public one, or another tool's gateway. */
+export function gatewayAuthority(
+  { addons }: ManagementCluster,
+  { name, namespace }: { name: string; namespace: string },
+) {
+  const gateway = addons
+    .flatMap(({ objects }) => objects)
+    .find(({ kind, metadata }) => kind === "Gateway" && metadata.name === name && metadata.namespace === namespace);
+  if (!gateway || gateway.metadata.annotations?.["cert-manager.io/cluster-issuer"] === "acme") return undefined;
+  const { listeners } = gateway.spec as { listeners: { tls?: { certificateRefs: { name: string }[] } }[] };
+  const [secret] = listeners.flatMap(({ tls }) => tls?.certificateRefs ?? []);
+  return secret && { namespace, name: secret.name, key: "ca.crt" };
+}

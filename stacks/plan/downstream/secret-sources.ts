@@ -1,0 +1,41 @@
+/** Where the values of the Secrets in downstream clusters come from. */
+import { agentAuthority } from "../../../catalogue/argocd-agents.ts";
+import { openbaoNames } from "../../../catalogue/openbao-server.ts";
+import { metricsPath } from "../../../components/downstream-clusters/services/metrics.ts";
+import {
+  copiedSource,
+  generatedSource,
+  type Source,
+  stackSource,
+} from "../../../components/downstream-clusters/services/secrets.ts";
+import type { ExpectedSecret } from "../../../facts/facts.ts";
+import type { Site } from "./implied-addons.ts";
+import { metricsReceiverOf } from "./management.ts";
+
+export function openbaoAuthority(): Source {
+  return copiedSource("vault-authority", { namespace: "openbao", name: openbaoNames.tlsSecret, key: "ca.crt" });
+}
+
+/** Returns whether a Secret is the login of a cluster to the central Prometheus. */
+export function isMetricsLogin({ configKey, description }: ExpectedSecret): boolean {
+  return configKey === "metricsPassword" && description.endsWith(metricsPath);
+}
+
+/**
+ * Returns the source for a Secret of an add-on. Certificates are copied, and passwords that nobody must choose are
+ * generated. For others the stack has a secret of its own, so that no cluster gets a credential of the management cluster.
+ */
+export function sourceOf(cluster: string, secret: ExpectedSecret, site: Site): Source {
+  const { configKey, description } = secret;
+  const metrics = metricsReceiverOf(site)?.authority;
+  if (configKey === "vaultAuthority" && site.downstream.vault === true) return openbaoAuthority();
+  if (configKey === "metricsAuthority" && metrics) return copiedSource("metrics-authority", metrics);
+  if (configKey === agentAuthority.configKey && site.offers["argocd-agent-principal"]) {
+    const { namespace, name } = agentAuthority;
+    return copiedSource("argocd-agent-authority", { namespace, name, key: "ca.crt" });
+  }
+  if (isMetricsLogin(secret)) return generatedSource(`${cluster}-metrics-password`);
+  if (configKey === "grafanaPassword") return generatedSource(`${cluster}-grafana-password`);
+  const key = `downstream${configKey.charAt(0).toUpperCase()}${configKey.slice(1)}`;
+  return stackSource({ configKey: key, description });
+}

@@ -1,0 +1,109 @@
+import assert from "node:assert/strict";
+import { repositoryObjects } from "../../../../../components/downstream-clusters/cluster-plan.ts";
+import { describe as sentence } from "../../../../../config/problems.ts";
+import { repositoryPart } from "../../../../../fleet/render/git-repository.ts";
+import { rejectMoves } from "../../../../../fleet/render/removed-files.ts";
+import { checkCluster, planCluster } from "../../../../../stacks/plan/plan.ts";
+import { expectedSecrets } from "../../../../../stacks/plan/secrets.ts";
+import { platformConfig } from "../../../../support/platform.ts";
+import { testCluster, testShared } from "../../../../support/site.ts";
+
+const filesOf = (downstream: object, addons = {}) => ({
+  shared: testShared(),
+  clusters: { sol: testCluster(platformConfig({ clusters: { media: { id: 1 } }, ...downstream }, addons)) },
+});
+const planned = (downstream: object, addons = {}) => planCluster("sol", filesOf(downstream, addons));
+const withLabels = (...labels: string[]) => ({
+  clusters: { media: { id: 1, labels: Object.fromEntries(labels.map((label) => [label, "true"])) } },
+});
+
+describe("services of downstream clusters", () => {
+  for (const [downstream, addons, problem] of [
+    [
+      { vault: true },
+      { openbao: { settings: { replicas: 1, selfSetUp: {} } } },
+      "vault: requires the add-on openbao in the management cluster, with the settings host and selfSetUp (found true; set them, or set downstream.vault.url to another server)",
+    ],
+    [{ apps: "agent" }, {}, 'apps: requires certificates for the agents (found "agent"; set downstream.vault)'],
+    [
+      { clusters: { media: { id: 1, apps: "push" } } },
+      { argocd: false, "argocd-agent-principal": false },
+      'clusters.media.apps: requires argocd in the management cluster (found "push"; enable addons.argocd)',
+    ],
+    [
+      { dns: true, domain: "example.org" },
+      {},
+      "dns: no zone of PowerDNS contains media.example.org (found true; add example.org to addons.powerdns.settings.zones)",
+    ],
+    [{ takesOver: true }, {}, "takesOver: requires the delivery git (found true; set downstream.delivery to git)"],
+    [
+      withLabels("harvester-csi"),
+      {},
+      'clusters.media.infrastructure: the add-on harvester-csi cannot attach volumes to machines there (found "proxmox"; use proxmox-csi in media)',
+    ],
+    [
+      { network: { announcements: "l2" } },
+      {},
+      'network.loadBalancerRange: cannot be announced with ARP (found "10.10.50.0/24", expected a range in 10.10.40.0/24 outside of 10.10.40.0/24; for example nodeSubnet: 10.10.40.0/23 and loadBalancerRange: 10.10.41.0/24)',
+    ],
+  ] as const) {
+    it(`reject ${JSON.stringify(downstream)}`, () => {
+      const problems = checkCluster("sol", filesOf(downstream, addons)).problems.map(sentence);
+      assert.ok(problems.includes(`Pulumi.sol.yaml: orrery:cluster.downstream.${problem}`), problems.join("\n"));
+    });
+  }
+
+  it("do not exist unless the stack file asks for one", () => {
+    const { services, clusters } = planned({}).downstream ?? assert.fail();
+    assert.deepEqual([services, clusters[0]?.services], [undefined, []]);
+  });
+
+  it("replace no machine when they are enabled", () => {
+    const steps = (downstream: object) => planned(downstream).downstream?.clusters[0]?.steps;
+    const all = { vault: true, dns: true, apps: "agent", ...withLabels("proxmox-csi", "openbao-injector") };
+    assert.deepEqual(steps(all), steps({}));
+  });
+
+  it("have a name for each resource of Pulumi, which does not contain the namespace", () => {
+    const labels = withLabels("proxmox-csi", "openbao-injector", "monitoring", "fluxcd").clusters.media.labels;
+    const clusters = { media: { id: 1, labels, apps: "push" }, games: { id: 2, labels } };
+    const { downstream } = planned({ vault: true, dns: true, apps: "agent", clusters });
+    const names = repositoryObjects(downstream ?? assert.fail()).map(
+      ({ kind, metadata }) => `${kind} ${metadata.name}`,
+    );
+    assert.deepEqual(names, [...new Set(names)]);
+  });
+
+  it("give no cluster a credential of the management cluster", () => {
+    const plan = planned({
+      ...withLabels("proxmox-csi", "external-dns-cloudflare"),
+      vault: { url: "https://vault.example.net" },
+    });
+    const keys = expectedSecrets(plan).filter(({ neededBy }) => neededBy.includes("management"));
+    assert.deepEqual(keys.map(({ configKey }) => configKey).sort(), [
+      "downstreamCloudflareToken",
+      "downstreamProxmoxCsiToken",
+      "downstreamRegistrarSecretId",
+    ]);
+  });
+
+  it("warn if a cluster has no place for its metrics", () => {
+    const warnings = (...labels: string[]) =>
+      planned(withLabels("monitoring", "fluxcd", ...labels), { "kube-prometheus-stack": false }).downstream?.warnings;
+    assert.deepEqual(warnings(), [
+      "cluster media: its metrics are lost with Prometheus' pod, because it has no volumes; enable proxmox-csi or harvester-csi there, or set addons.kube-prometheus-stack.settings.receive in the management cluster",
+    ]);
+    assert.deepEqual(warnings("proxmox-csi"), []);
+  });
+
+  it("cannot give the namespace of a cluster back to Pulumi while Git would prune it", () => {
+    const rendered = (takesOver: boolean) => {
+      const { facts, addons, downstream } = planned({ delivery: "git", takesOver });
+      return repositoryPart(facts, addons, downstream).files;
+    };
+    rejectMoves(rendered(false), rendered(true));
+    assert.throws(() => rejectMoves(rendered(true), rendered(false)), {
+      message: /^cannot change takesOver of media while Git applies it, because Argo CD would delete all machines/,
+    });
+  });
+});
