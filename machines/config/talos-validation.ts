@@ -8,6 +8,8 @@ export interface Validated {
   /** Configuration without the rejected patches; undefined without `talosctl`. */
   text?: string;
   problems: Problem[];
+  /** Whether no suitable `talosctl` is installed. @default false */
+  isSkipped?: boolean;
 }
 
 /**
@@ -31,7 +33,7 @@ export function validate(
   };
   for (;;) {
     const { text, error } = attempt(suspects.length);
-    if (error === undefined) return { text, problems };
+    if (error === undefined) return { text, problems, isSkipped: text === undefined };
     // A patch can be incomplete until a later one is applied, so only the reasons of the whole list count.
     const reasons = reasonsIn(error);
     let [low, high] = [0, suspects.length];

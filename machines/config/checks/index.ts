@@ -1,5 +1,6 @@
 /** Checks the machine configurations that the patches of a stack file produce. */
 import { parseAllDocuments } from "yaml";
+import { orrery } from "../../../config/command-name.ts";
 import { describe, type Problem } from "../../../config/problems.ts";
 import type { ClusterFacts, NodePlan } from "../../../facts/facts.ts";
 import { patchWarnings } from "../patch-placeholders.ts";
@@ -13,12 +14,14 @@ import { missingFiles, unwritableMounts } from "./files.ts";
 import { closedPorts } from "./firewall.ts";
 import { evictionThresholds, kubeletConflicts, kubeletKeys } from "./kubelet.ts";
 import { nodeLink } from "./links.ts";
+import { otherDns, overridingFlags, taintsOfWorkers, unreachableEtcd, unusedServices } from "./overrides.ts";
 import type { Check, Finding, Subject } from "./subject.ts";
 import { partitionedDisks, systemDiskVolumes } from "./volumes.ts";
 
 const checks: Check[] = [
   ...[missingFiles, unwritableMounts, kubeletKeys, evictionThresholds, kubeletConflicts, componentFlags],
   ...[unregisteredNodes, closedPorts, systemDiskVolumes, partitionedDisks, nodeLink],
+  ...[overridingFlags, otherDns, taintsOfWorkers, unreachableEtcd],
 ];
 
 export interface CheckedConfigurations {
@@ -71,7 +74,9 @@ export function checkCandidates(
     if (patches.every(({ path }) => path === undefined)) return [];
     const shape = shapeOf(candidate);
     if (!generated.has(shape)) {
-      const { text, problems } = validate(generation, patches, merge);
+      const { text, problems, isSkipped } = validate(generation, patches, merge);
+      const message = `patches and volumes are not checked, because talosctl ${generation.talos} is not installed`;
+      if (isSkipped) findings.push({ path: "", message, hint: `run \`${orrery("setup")}\``, isWarning: true });
       findings.push(...problems, ...patches.filter(isWritten).flatMap(patchWarnings));
       generated.set(shape, text === undefined ? undefined : parseAllDocuments(text).map((each) => each.toJS()));
     }
@@ -82,6 +87,7 @@ export function checkCandidates(
   for (const subject of subjects) {
     findings.push(...checks.flatMap((check) => check(subject)));
     findings.push(...missingDependencies(subject, manifests), ...missingModules(subject, subject.extensions));
+    findings.push(...unusedServices(subject, subject.extensions));
   }
   const unique = [...new Map(findings.map((finding) => [`${finding.path} ${finding.message}`, finding])).values()];
   return {

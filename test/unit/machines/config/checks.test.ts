@@ -152,6 +152,56 @@ describe("patches that need something else", () => {
   ]);
 });
 
+describe("patches that no longer fit the cluster", () => {
+  check([
+    [
+      { cluster: { apiServer: { extraArgs: { "secure-port": 443, "bind-address": "0.0.0.0" } } } },
+      [
+        "warning: [0].cluster.apiServer.extraArgs.secure-port: moves the Kubernetes API away from its endpoint (remove it from the patch)",
+      ],
+    ],
+    [
+      kubelet({ clusterDNS: ["10.96.0.10"] }),
+      [
+        "warning: [0].machine.kubelet.clusterDNS: sends the DNS queries of pods to another address than that of CoreDNS, 172.17.0.10 (remove it from the patch, unless a DNS server runs there)",
+      ],
+    ],
+    [kubelet({ clusterDNS: ["172.17.0.10"] }), []],
+    [
+      { machine: { nodeTaints: { gpu: "true:NoSchedule" } } },
+      [
+        "warning: [0].machine.nodeTaints: has no effect, because Kubernetes does not allow a worker to change its taints (set taints of the pool instead)",
+      ],
+      { workers: { wk: { count: 1 } } },
+    ],
+    [
+      { cluster: { etcd: { listenSubnets: ["10.0.0.0/8"] } } },
+      [
+        "[0].cluster.etcd.listenSubnets: keeps etcd from listening on the address that it advertises (add 192.168.1.0/24)",
+      ],
+    ],
+    [
+      document("ExtensionServiceConfig", { name: "tailscale", environment: ["TS_ROUTES=10.0.0.0/8"] }),
+      [
+        'warning: [0].name: configures a service that no extension of the node provides (found "tailscale"; add its extension to extensions)',
+      ],
+    ],
+  ]);
+
+  it("are reported as not checked without talosctl", () => {
+    const { PATH, ORRERY_TOOLS } = process.env;
+    Object.assign(process.env, { PATH: "", ORRERY_TOOLS: import.meta.dirname });
+    try {
+      assert.match(
+        findings([{ machine: { env: { UNCHECKED: "1" } } }]).join(),
+        /^warning: patches and volumes are not checked, because talosctl v1.13.9 is not installed \(run /,
+      );
+    } finally {
+      Object.assign(process.env, { PATH, ORRERY_TOOLS });
+    }
+  });
+});
+
 describe("ingress firewalls", () => {
   const block = document("NetworkDefaultActionConfig", { ingress: "block" });
   const rule = (name: string, ports: unknown[], ingress: object[] = [{ subnet: "192.168.1.0/24" }]) =>
@@ -241,7 +291,10 @@ describe("patches for the link of a node", () => {
       ],
     ],
     [
-      link({ deviceSelector: { hardwareAddr: "BC:24:11:*" }, routes: [{ network: "0.0.0.0/0", gateway: "192.168.1.2" }] }),
+      link({
+        deviceSelector: { hardwareAddr: "BC:24:11:*" },
+        routes: [{ network: "0.0.0.0/0", gateway: "192.168.1.2" }],
+      }),
       [
         `${place}.routes[0]: is a second default route with the same metric on ${own} (set network.gateways, or give it another metric)`,
       ],
