@@ -902,6 +902,18 @@ describe("downstream clusters of a stack", () => {
     ]);
   });
 
+  it("check their configurations after all patches", () => {
+    const problemsWith = (patch: object) => problemsOf({ proxmox, clusters: { media: { id: 1, patches: [patch] } } });
+    const deletion = (flag: string) => ({ machine: { kubelet: { extraArgs: { [flag]: { $patch: "delete" } } } } });
+    assert.deepEqual(problemsWith(deletion("rotate-server-certificates")), []);
+    assert.match(
+      problemsWith(deletion("v")).join(),
+      /^downstream.clusters.media.patches\[0\]: Talos rejects it: cannot delete /,
+    );
+    const eviction = { machine: { kubelet: { extraConfig: { evictionSoft: { "memory.available": "1Gi" } } } } };
+    assert.match(problemsWith(eviction).join(), /evictionSoft\["memory.available"\]: has no grace period/);
+  });
+
   describe("cannot have the name of another namespace", () => {
     for (const [name, reason] of [
       ["kube-system", "a namespace of Kubernetes"],
