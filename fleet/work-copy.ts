@@ -50,7 +50,10 @@ export function copyStackFiles(folders: Folders, lab: boolean, source = folders.
   const [projectFile = ""] = [folders.project, program].map((folder) => join(folder, "Pulumi.yaml")).filter(existsSync);
   writeAtomically(join(folders.work, "Pulumi.yaml"), readFileSync(projectFile, "utf8"), 0o600);
   // The project file refers to the program, and commands refer to files and output folders of the project.
-  link(join(folders.work, "index.ts"), entryOf(folders.project) ?? join(program, "index.ts"));
+  link(
+    join(folders.work, "index.ts"),
+    entryOf(folders.project) ?? join(program, isCompiled ? "stacks/site-program.js" : "index.ts"),
+  );
   const components = join(folders.work, "components");
   if (!isCompiled) link(components, join(program, "components"));
   // A project that has moved to the package still has this link. The program writes the files of its commands there.

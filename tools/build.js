@@ -22,10 +22,10 @@ function build() {
   const { status } = spawnSync(process.execPath, [tsc, "-p", inProject("tsconfig.build.json")], { stdio: "inherit" });
   if (status !== 0) process.exit(1);
 
-  // TypeScript 6.0 does not rewrite every dynamic import.
+  // TypeScript 6.0 rewrites neither `require` nor every dynamic import.
   for (const name of readdirSync(dist, { recursive: true, encoding: "utf8" }).filter((each) => each.endsWith(".js"))) {
     const text = readFileSync(path.join(dist, name), "utf8");
-    const rewritten = text.replace(/(import\(\s*"\.[^"]*)\.ts"/g, '$1.js"');
+    const rewritten = text.replace(/((?:import|require)\(\s*"\.[^"]*)\.ts"/g, '$1.js"');
     if (rewritten !== text) writeFileSync(path.join(dist, name), rewritten);
   }
 
