@@ -19,6 +19,10 @@ export interface FleetRequest extends EngineRequest {
   /** Compares the state with the running resources first, and does not skip unchanged stacks. */
   refresh?: boolean;
   only?: boolean;
+  /** Prints a preview for a pull request. @default false */
+  markdown?: true;
+  /** Whether CI ensures that no other run with this option works on the stacks. @default false */
+  exclusive?: true;
   yes?: boolean;
 }
 
@@ -51,6 +55,8 @@ const options = {
   only: { type: "boolean" },
   refresh: { type: "boolean" },
   json: { type: "boolean" },
+  format: { type: "string" },
+  exclusive: { type: "boolean" },
   parallel: { type: "string" },
   yes: { type: "boolean", short: "y" },
   folder: { type: "string" },
@@ -67,6 +73,8 @@ const usersOf: Partial<Record<string, Command[]>> = {
   yes: ["start", "up", "preview", "destroy", "status", "replace"],
   only: ["start", "up", "preview"],
   refresh: ["start", "up", "preview"],
+  format: ["preview"],
+  exclusive: ["up"],
   to: ["render"],
   "taken-back": ["render"],
   prune: ["images"],
@@ -117,6 +125,8 @@ Options
   --refresh        compare the state with the running resources first, and do not skip stacks without changes since the last up
   --parallel <n>   number of clusters to process in parallel (default 2)
   --json           print a single JSON document to standard output
+  --format <name>  for preview: text (default), or markdown for a pull request, with exit code 1 for whatever up refuses
+  --exclusive      for up in CI jobs that never overlap: remove the lock of a cancelled job
   --yes            do not ask for confirmation before destroying a stack or replacing a node
   --to <folder>    folder of the Git repository, for render
   --taken-back     for render, after up has taken over downstream clusters from Git: delete their files
@@ -164,7 +174,8 @@ export function parseArguments(argv: string[], others: Summaries = {}): CommandR
   }
   const { only = false, refresh = false, yes = false } = values;
   if (only && named.length === 0) throw new UsageError("--only requires the names of stacks");
-  const request = { ...engine, stacks: [...new Set(named)], only, refresh, yes };
+  const forCi = { ...formatOf(values), ...(values.exclusive ? { exclusive: true as const } : {}) };
+  const request = { ...engine, stacks: [...new Set(named)], only, refresh, yes, ...forCi };
   if (command !== "start") return { ...request, verb: command };
   return {
     ...request,
@@ -199,6 +210,13 @@ export function asUsageError<T>(parse: () => T): T {
     // The second sentence is about names that begin with a dash.
     throw new UsageError(messageOf(error).replace(/\. To specify .*$/s, ""));
   }
+}
+
+function formatOf({ format, json }: { format?: string; json?: boolean }): { markdown?: true } {
+  if (format !== undefined && json) throw new UsageError("--format cannot be used with --json");
+  if (format === undefined || format === "text") return {};
+  if (format !== "markdown") throw new UsageError(`--format must be one of text, markdown, got "${format}"`);
+  return { markdown: true };
 }
 
 function parallelOf(text: string | undefined): number {

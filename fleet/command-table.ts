@@ -11,6 +11,14 @@ interface Entry {
 export const commandTable: Record<string, Entry> = {
   init: { summary: "create a project with stack files", load: () => import("./commands/init.ts") },
   reboot: { summary: "drain, reboot and uncordon nodes, one at a time", load: () => import("./commands/reboot.ts") },
+  drift: {
+    summary: "compare the stack files with what runs, and list newer versions",
+    load: () => import("./commands/drift.ts"),
+  },
+  stages: {
+    summary: "list the clusters that CI deploys before and after an approval",
+    load: () => import("./commands/stages.ts"),
+  },
   setup: { summary: "install the tools that the stack files need", load: () => import("./commands/setup.ts") },
   "machine-config": {
     summary: "print the machine configuration of a node, without secrets",

@@ -12,7 +12,10 @@ export async function installTools({ folder, lab = false }: { folder?: string; l
   const stop = () => stopped.abort();
   process.on("SIGINT", stop).on("SIGTERM", stop);
   try {
-    Object.assign(process.env, await setUpTools(process.env, stopped.signal, [project], lab));
+    Object.assign(
+      process.env,
+      await setUpTools(process.env, stopped.signal, [project], lab || "ORRERY_LAB" in process.env),
+    );
   } catch (error) {
     if (!stopped.signal.aborted) throw error;
   } finally {

@@ -36,6 +36,7 @@ async function main(argv: string[]): Promise<number> {
     }
     const request = parseArguments(argv, commandTable);
     if (!request) return help(helpText(commandTable));
+    if ("markdown" in request) return await (await import("./review/print.ts")).printReview(request);
     await installTools({ folder: request.folder, lab: request.verb === "render" || request.lab });
     return request.verb === "render" ? await performRender(request) : await perform(request);
   } catch (error) {

@@ -1,6 +1,7 @@
 import type { Verb } from "./arguments.ts";
 import type { Failure } from "./failure.ts";
 import type { Change } from "./progress/tracker.ts";
+import type { Comparison } from "./review/comparison.ts";
 import type { Move } from "./summary/moves.ts";
 import type { ClusterSummary, SharedSummary } from "./summary/stack-summary.ts";
 
@@ -12,6 +13,10 @@ export interface StackOutcome {
   changes: Change[];
   /** Steps of the planned upgrade; only in a preview. */
   upgrade?: string;
+  /** Those warnings that make `up` fail; only in a preview. @default none */
+  refusals?: string[];
+  /** Versions, nodes and add-ons before and after the changes; only in a preview that has run the engine. */
+  comparison?: Comparison;
   /** Whether the engine did not run, because nothing has changed since the last `up`. @default false */
   upToDate?: true;
   unchangedResources: number;

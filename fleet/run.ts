@@ -123,6 +123,7 @@ async function workOnStack(work: Work): Promise<boolean> {
   try {
     context.stop.run.throwIfAborted();
     await verbs[context.request.verb](work);
+    await context.afterStack?.(work);
   } catch (error) {
     outcome.result = "failed";
     outcome.failure = failureOf(error, {

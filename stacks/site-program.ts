@@ -5,6 +5,8 @@ import { messageOf } from "../facts/message.ts";
 import { fleetRun } from "./fleet-run.ts";
 import { program as stackProgram } from "./index.ts";
 import type { Outputs, Transform } from "./options.ts";
+import { isEmpty } from "./read/deployed.ts";
+import { readState } from "./read/read-state.ts";
 
 export interface SiteOptions {
   /** Folder with `Pulumi.yaml`, the stack files and `addons`. @default the working directory, which Pulumi sets */
@@ -28,7 +30,15 @@ export async function program({ folder = process.cwd(), transforms = [] }: SiteO
     throw new pulumi.RunError(messageOf(error));
   }
   for (const transform of transforms) pulumi.runtime.registerStackTransformation(asTransformation(transform));
-  return stackProgram(options);
+  const outputs = await stackProgram(options);
+  return run || !pulumi.runtime.isDryRun() ? outputs : shortened(outputs);
+}
+
+/** The CLI prints all outputs of a new stack below the plan. The long ones are therefore left out of its first preview. */
+async function shortened(outputs: Outputs): Promise<Outputs> {
+  if (!isEmpty(await readState(pulumi.getStack()))) return outputs;
+  const long = ["nodes", "release", "addons", "routerConfiguration", "downstream", "releases", "images"];
+  return Object.fromEntries(Object.entries(outputs).filter(([name]) => !long.includes(name)));
 }
 
 /** Only inputs and `ignoreChanges` can change. The other options contain the hooks and the order that guard a cluster. */

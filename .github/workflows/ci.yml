@@ -15,7 +15,7 @@ concurrency:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 45
+    timeout-minutes: 60
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-node@v5
@@ -33,6 +33,8 @@ jobs:
             ~/.orrery/tools
             ~/.pulumi/versions
           key: tools-${{ runner.os }}-${{ runner.arch }}-${{ hashFiles('tools/pinned/**', 'lab/kubernetes/crossplane/functions/**', '.nvmrc', 'package.json') }}
+      # For SeaweedFS and actionlint.
+      - uses: mamba-org/setup-micromamba@v2
       - run: .ci/run
 
   real-kubernetes:

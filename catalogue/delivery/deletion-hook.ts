@@ -5,7 +5,7 @@ import { orrery } from "../../config/command-name.ts";
 import { groupOf } from "../../facts/facts.ts";
 import { readNames, readVolumes, type Volume } from "../../operations/clients/persistent-volumes.ts";
 import type { DeployedStack } from "../../operations/guards/deployed-stack.ts";
-import { hookLog, resourceHook, valueForHook } from "../../operations/hooks/hooks.ts";
+import { hookLog, refusalLog, resourceHook, valueForHook } from "../../operations/hooks/hooks.ts";
 import type { KubernetesObject } from "../addon.ts";
 import { catalogue } from "../addons/index.ts";
 import {
@@ -30,6 +30,7 @@ export interface PlatformHookArgs extends Omit<Context, "catalogue"> {
 export function keepHook(name: string, args: PlatformHookArgs): pulumi.ResourceHook {
   const preview = pulumi.runtime.isDryRun();
   const warn = hookLog("warn");
+  const refuse = refusalLog();
   const info = hookLog("info");
   const logged = new Set<string>();
   const once = (log: typeof warn, message: string, subject = message) => {
@@ -70,7 +71,7 @@ export function keepHook(name: string, args: PlatformHookArgs): pulumi.ResourceH
         }
         const problem = `cannot delete ${risk.subject}: ${loss}; ${risk.remedy}`;
         if (!preview) throw new Error(problem);
-        once(warn, problem, loss);
+        once(refuse, problem, loss);
       }
     },
     { onDryRun: true },

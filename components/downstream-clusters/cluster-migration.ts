@@ -13,7 +13,7 @@ import {
   tenantType,
   waitUntilReleased,
 } from "../../operations/downstream/tenant-clusters.ts";
-import { hookLog, resourceHook, whenKnown } from "../../operations/hooks/hooks.ts";
+import { hookLog, refusalLog, resourceHook, whenKnown } from "../../operations/hooks/hooks.ts";
 import type { ClusterDeletion, DeletionArgs } from "./cluster-deletion.ts";
 import type { DownstreamObjects } from "./cluster-plan.ts";
 
@@ -86,13 +86,15 @@ function newFormOf(name: string, before: Form, { planned, deployed }: Args): For
 /** Warns in a preview that machines will be deleted. The engine only reports retained objects. */
 function warnOfMachines(name: string, form: Form, args: Args): pulumi.ResourceHook {
   const warn = hookLog("warn");
+  const refuse = refusalLog();
   return resourceHook(
     name,
     async ({ oldInputs }) => {
       const { metadata } = oldInputs as { metadata: { name: string } };
       if (newFormOf(metadata.name, form, args) !== "deleted") return;
       const problem = await args.deletion.preview(metadata.name, form === "tenant-cluster");
-      warn(problem ?? `the cluster ${metadata.name} will be deleted with all of its machines`);
+      if (problem) refuse(problem);
+      else warn(`the cluster ${metadata.name} will be deleted with all of its machines`);
     },
     { onDryRun: true },
   );

@@ -24,6 +24,8 @@ export interface RunOptions {
   command?: string;
   /** Node to replace before the `up` of its cluster. @default none */
   replacedNode?: string;
+  /** Further work on each stack after the command has succeeded for it. @default none */
+  afterStack?: (work: Work) => Promise<void>;
   /** Simulated failures in the lab. @default none */
   faults?: FaultRule[];
   /** Seed for failures with a probability. @default 0 */

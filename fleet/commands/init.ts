@@ -6,6 +6,7 @@ import { writeAtomically } from "../../io/write-atomically.ts";
 import { UsageError } from "../arguments.ts";
 import { defineCommand, exitCodes, type Option } from "../command.ts";
 import { type Answers, askAtTerminal, completeAnswers, questions } from "../init/answers.ts";
+import { githubWorkflows } from "../init/workflows.ts";
 
 const answerOptions = Object.fromEntries(
   Object.entries(questions).map(([name, { description, value, suggest }]) => {
@@ -24,10 +25,11 @@ export default defineCommand({
   options: {
     name: { type: "string", value: "name", description: "name of the Pulumi project (default: that of the folder)" },
     ...answerOptions,
+    ci: { type: "string", choices: ["github"], description: "also write workflows for review, deployment and drift" },
     yes: { type: "boolean", short: "y", description: "use the defaults instead of asking" },
     folder: { type: "string", value: "path", description: "folder of the project (default: the current one)" },
   },
-  async run({ options: { name, yes, folder: place, ...given } }) {
+  async run({ options: { name, ci, yes, folder: place, ...given } }) {
     const { amendedFiles, projectFiles, stackFilesFor } = await import("../init/new-site.ts");
     const folder = resolve(place ?? ".");
     if (existsSync(folder) && !statSync(folder).isDirectory())
@@ -42,7 +44,7 @@ export default defineCommand({
     const amended = amendedFiles(folder);
     const asks = process.stdin.isTTY && !yes;
     const answers = existing ? undefined : await (asks ? askAtTerminal(given) : completeAnswers(given));
-    Object.assign(files, answers && stackFilesFor(answers));
+    Object.assign(files, answers && stackFilesFor(answers), ci && githubWorkflows());
 
     const lines = Object.entries({ ...files, ...amended }).map(([file, text]) => {
       const exists = existsSync(join(folder, file));
@@ -50,7 +52,9 @@ export default defineCommand({
       writeAtomically(join(folder, file), text);
       return `${exists ? "changed" : "created"}  ${file}`;
     });
-    process.stdout.write(`${[...lines, ...(answers ? nextSteps(answers) : [])].join("\n")}\n`);
+    if (answers) lines.push(...nextSteps(answers));
+    if (ci) lines.push("", "The workflows need a runner, secrets and environments: node_modules/orrery/docs/ci.md");
+    process.stdout.write(`${lines.join("\n")}\n`);
     return exitCodes.ok;
   },
 });

@@ -4,13 +4,16 @@ import type { EngineStack } from "../engine.ts";
 import { setLabSecrets } from "../lab/random-secrets.ts";
 import { isUpToDate } from "../last-up.ts";
 import { managedByGitIn } from "../resume/git-managed.ts";
+import { plainOutputs } from "../resume/repair.ts";
+import { viewOf } from "../review/comparison.ts";
 import type { Work } from "./context.ts";
 
 /** Shows the changes that `up` would make. Creates an empty stack to plan in if there is none. */
 export async function preview(work: Work): Promise<void> {
   const { engine, folders, request, selection } = work.context;
   work.begin("opening");
-  if (work.stack !== sharedStack && !(await engine.sharedOutputs())) {
+  const afterShared = selection.stacks.includes(sharedStack);
+  if (!afterShared && !(await engine.sharedOutputs())) {
     work.outcome.result = "skipped";
     const deploy = fleetCommand("up", [sharedStack], { ...request, only: false });
     work.outcome.skipped = `because clusters need the images of ${sharedStack}; deploy it first: ${deploy}`;
@@ -23,8 +26,15 @@ export async function preview(work: Work): Promise<void> {
   }
   const plan = selection.plans[work.stack];
   if (request.lab && plan) await setLabSecrets(work.stack, folders, plan);
-  await previewStack(work, stack, selection.stacks.includes(sharedStack));
+  await previewStack(work, stack, afterShared);
   const { outcome } = work;
+  const { refusals, outputs } = work.tracker;
+  if (refusals.length > 0) outcome.refusals = refusals;
+  outcome.comparison = {
+    cluster: plan?.facts.name,
+    before: viewOf(plainOutputs(stack.opened)),
+    after: viewOf(outputs),
+  };
   if (plan) outcome.leftToGit = managedByGitIn(stack.opened, plan);
   outcome.result = !work.tracker.unchanged || outcome.leftToGit.length > 0 ? "planned" : "unchanged";
   outcome.unchangedResources = work.tracker.unchangedResources;

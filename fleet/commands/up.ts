@@ -11,6 +11,7 @@ import { clearLastUp, isUpToDate, recordUp } from "../last-up.ts";
 import { projectSettings } from "../project-settings.ts";
 import { leftToGit } from "../resume/git-managed.ts";
 import { plainOutputs } from "../resume/repair.ts";
+import { handBack, takeOver } from "../resume/runner-tag.ts";
 import { settle, settleFailed } from "../resume/settle.ts";
 import { removeTornSidecars } from "../resume/sidecars.ts";
 import { clusterFiles, hasClusterFiles, writeClusterFiles } from "../summary/cluster-files.ts";
@@ -24,6 +25,7 @@ export async function up(work: Work): Promise<void> {
   const opening = work.begin("opening");
   if (stateFolder) removeTornSidecars(stateFolder, String(projectSettings(folders.work).name), work.stack);
   const stack = (await engine.open(work.stack)) ?? (await engine.create(work.stack));
+  if (request.exclusive) await takeOver(stack);
   work.note(await settle(stack, opening, selection.files.shared.proxmox.endpoint));
   const plan = selection.plans[work.stack];
   if (request.lab && plan) await setLabSecrets(work.stack, folders, plan);
@@ -40,6 +42,7 @@ export async function up(work: Work): Promise<void> {
   writeClusterFiles(folders, work.stack, outputs);
   if (plan && work.touched) await reportUnreadyNodes(work, plan);
   if (!work.outcome.upToDate) await recordUp(work, stack);
+  if (request.exclusive) await handBack(stack);
   work.begin("reading the result");
   work.outcome.summary = await summaryOf(folders, work.stack, outputs);
   const { summary, warnings } = work.outcome;

@@ -1,4 +1,4 @@
-import { effectPrefix, upgradePrefix } from "../../facts/message.ts";
+import { effectPrefix, refusalPrefix, upgradePrefix } from "../../facts/message.ts";
 import type { EngineEvent } from "../engine.ts";
 import type { DeploymentResource } from "../resume/identities.ts";
 import { nameOf, typeOf } from "./urn.ts";
@@ -52,6 +52,10 @@ const messageMs = 45_000;
 export class Tracker {
   readonly errors: Message[] = [];
   readonly warnings: Message[] = [];
+  /** Those warnings of a preview that `up` refuses. */
+  readonly refusals: string[] = [];
+  /** Outputs of the stack after the operation, without secrets. */
+  outputs?: Record<string, unknown>;
   /** Planned upgrade of the cluster; only in a preview. */
   upgrade?: string;
   readonly failed = new Set<string>();
@@ -123,6 +127,7 @@ export class Tracker {
 
   private end(step: Step): void {
     if (step.type === "pulumi:pulumi:Stack") {
+      this.outputs = step.new?.outputs;
       this.outputsDiffer = JSON.stringify(step.old?.outputs ?? {}) !== JSON.stringify(step.new?.outputs ?? {});
     }
     // New settings of a provider must reach the state, because refreshes and deletions read them there.
@@ -162,6 +167,7 @@ export class Tracker {
   private listen(event: NonNullable<EngineEvent["diagnosticEvent"]>): void {
     // Without color tags such as `<{%fg 1%}>`.
     const text = event.message.replace(/<\{%.*?%\}>/g, "").trim();
+    if (text.startsWith(refusalPrefix)) this.refusals.push(text.slice(refusalPrefix.length));
     if (event.severity === "info" && event.urn) {
       if (text.startsWith(upgradePrefix)) this.upgrade = text;
       else if (isComponent(event.urn)) this.recentMessages.set(event.urn, { text, atMs: performance.now() });

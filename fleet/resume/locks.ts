@@ -20,11 +20,12 @@ export function locksIn(message: string): Lock[] {
 
 /**
  * Removes the locks of ended processes.
+ * @param endedHost machine whose processes are known to have ended
  * @throws Error if a process can still be working on the stack
  */
-export async function breakStaleLocks(stack: EngineStack): Promise<void> {
+export async function breakStaleLocks(stack: EngineStack, endedHost?: string): Promise<void> {
   const locks = locksIn(await stack.tryLock());
-  const alive = locks.find((lock) => !isStale(lock));
+  const alive = locks.find((lock) => !isStale(lock) && (lock.hostname !== endedHost || endedHost === hostname()));
   if (alive) {
     throw new Error(
       `stack "${stack.name}" is locked by process ${alive.pid} of ${alive.username} on ${alive.hostname}; ` +

@@ -24,7 +24,7 @@ function renderStack(outcome: FleetOutcome, stack: StackOutcome, folder: string)
   lines.push(...renderMoves(stack.moves, stack.result === "planned"));
   for (const warning of stack.warnings) lines.push(`  warning: ${warning.replaceAll("\n", "\n    ")}`);
   if (stack.upgrade) lines.push(`  ${stack.upgrade.replaceAll("\n", "\n  ")}`);
-  if (stack.result === "planned") lines.push(...renderChanges(stack));
+  if (stack.result === "planned") lines.push(...changeLines(stack));
   if (stack.summary?.kind === "cluster") lines.push(renderCluster(stack.summary, folder));
   if (stack.summary?.kind === "shared") lines.push(renderShared(stack.summary));
   if (stack.failure) lines.push(renderFailure(stack.failure));
@@ -71,7 +71,7 @@ const marks = { create: "+", update: "~", replace: "±", delete: "-" };
 /**
  * Formats one line per change, with the names of properties but no values. Sorted, because the engine's order varies.
  */
-function renderChanges(stack: StackOutcome): string[] {
+export function changeLines(stack: StackOutcome): string[] {
   const order = Object.keys(marks);
   const sorted = stack.changes.toSorted(
     (a, b) =>

@@ -1,7 +1,7 @@
 /** Common parts of resource hooks: log messages, previews and waiting for values. */
 import { AsyncResource } from "node:async_hooks";
 import * as pulumi from "@pulumi/pulumi";
-import { effectPrefix, messageOf } from "../../facts/message.ts";
+import { effectPrefix, messageOf, refusalPrefix } from "../../facts/message.ts";
 import { endsWithEngine } from "./ends-with-engine.ts";
 
 /** Logs a message for the user. @param about another resource that the message is about */
@@ -15,6 +15,14 @@ export type HookLog = (message: string, about?: pulumi.Resource) => void;
 export function hookLog(level: "info" | "warn", resource?: pulumi.Resource): HookLog {
   return AsyncResource.bind((message: string, about?: pulumi.Resource) => {
     void pulumi.log[level](message, about ?? resource);
+  });
+}
+
+/** Creates a log function for a preview's warnings of what `up` refuses. The fleet program tells them from other warnings. */
+export function refusalLog(): HookLog {
+  return AsyncResource.bind((message: string) => {
+    void pulumi.log.warn(message);
+    void pulumi.log.debug(`${refusalPrefix}${message}`);
   });
 }
 
@@ -82,15 +90,21 @@ export function refusalHook(
 ): pulumi.ResourceHook {
   const preview = pulumi.runtime.isDryRun() && atPreview === "warns";
   const warn = hookLog("warn");
+  const refuse = refusalLog();
   const warned = new Set<string>();
   return resourceHook(
     name,
     async (args) => {
-      // Previews often run without access to the cluster.
-      const problem = await (preview ? problemOf(args).catch(messageOf) : problemOf(args));
+      let log = refuse;
+      const problem = await problemOf(args).catch((error: unknown) => {
+        if (!preview) throw error;
+        // Previews often run without access to the cluster.
+        log = warn;
+        return messageOf(error);
+      });
       if (problem === undefined) return;
       if (!preview) throw new Error(problem);
-      if (!warned.has(problem)) warn(problem);
+      if (!warned.has(problem)) log(problem);
       warned.add(problem);
     },
     { onDryRun: true },

@@ -20,11 +20,11 @@ export async function readSurroundings(
 ): Promise<Surroundings> {
   const usesHosts = hasVms(files.clusters[stack], stack) || vmsOf(deployed).length > 0;
   const [outputs, guests] = await Promise.all([
-    readShared(),
+    readShared(afterShared ? { releases: {}, images: {} } : undefined),
     usesHosts ? listGuests(providers.proxmoxve, deployed.nodes) : [],
   ]);
   const { releases } = files.shared;
-  const { sdn } = outputs;
+  const sdn = outputs.sdn ?? (files.shared.sdn && { zone: files.shared.sdn.zone, mtu: files.shared.sdn.mtu });
   const available = afterShared
     ? {
         ...outputs,

@@ -19,8 +19,8 @@ describe("first up in the lab", () => {
     }),
   );
 
-  it("names the command that deploys shared, because a cluster cannot be previewed before", async () => {
-    const { stacks } = await site.run("preview luna");
+  it("names the command that deploys shared, because a cluster cannot be previewed without it", async () => {
+    const { stacks } = await site.run("preview luna --only");
     assert.equal(
       stacks.find(({ stack }) => stack === "luna")?.skipped,
       "because clusters need the images of shared; deploy it first: " +

@@ -1,0 +1,32 @@
+import type { ClusterConfig } from "../../config/cluster.ts";
+import { readStackFiles } from "../../config/load.ts";
+import { commonOptions, defineCommand, exitCodes } from "../command.ts";
+import { projectFolder } from "../folders.ts";
+
+const { json, folder } = commonOptions;
+
+/** Every cluster is production unless its stack file clearly says otherwise, so that a typo does not skip an approval. */
+export function stagesOf(clusters: Record<string, ClusterConfig>): Record<"staging" | "production", string[]> {
+  const isStaging = (stack: string): boolean => {
+    const { purpose = "", after } = clusters[stack] ?? {};
+    return (
+      /^(staging|development|dev|test|testing)$/i.test(purpose.trim()) && (after === undefined || isStaging(after))
+    );
+  };
+  const stacks = Object.keys(clusters);
+  return { staging: stacks.filter(isStaging), production: stacks.filter((stack) => !isStaging(stack)) };
+}
+
+export default defineCommand({
+  details: `A cluster is in the stage staging if its purpose is staging, development, dev, test or testing, and it does not wait
+for a production cluster with "after". All others are in the stage production.`,
+  needsTools: false,
+  options: { json, folder },
+  async run({ options }) {
+    const stages = stagesOf(readStackFiles(projectFolder(options)).clusters);
+    const lines = Object.entries(stages).map(([stage, stacks]) => `${stage}: ${stacks.join(" ") || "no cluster"}`);
+    // One line, because CI systems pass outputs of steps in lines.
+    process.stdout.write(`${options.json ? JSON.stringify(stages) : lines.join("\n")}\n`);
+    return exitCodes.ok;
+  },
+});

@@ -1,0 +1,73 @@
+import { sharedStack } from "../../stacks/names.ts";
+import type { FleetRequest } from "../arguments.ts";
+import type { RunOptions, Work } from "../commands/context.ts";
+import type { StackOutcome } from "../outcome.ts";
+import { resourceOf } from "../progress/urn.ts";
+import { sorted } from "../review/stack-review.ts";
+import { runFleet } from "../run.ts";
+import { clusterFiles, writeClusterFiles } from "../summary/cluster-files.ts";
+import { expiryNotice } from "../summary/differences.ts";
+import { machineDrift } from "./machine-drift.ts";
+import { newerVersions } from "./newer-versions.ts";
+
+/** Result of `drift`; `--json` prints it. Findings begin with the name of their stack. */
+export interface Drift {
+  /** Reasons why stacks could not be checked. */
+  failures: string[];
+  /** Differences between the stack files and what runs, and certificates that `up` must renew now. */
+  drift: string[];
+  /** Certificates that expire within 60 days. */
+  certificates: string[];
+  newerVersions: string[];
+}
+
+/** `up` renews certificates in their last 30 days, which is this much later than they are reported. */
+const untilRenewalMs = 30 * 86_400_000;
+
+const verbs = { create: "is missing", update: "differs", replace: "differs", delete: "is no longer in the stack file" };
+
+/** Compares the stack files with the running resources and nodes. Changes neither them nor the state. */
+export async function findDrift(request: Omit<FleetRequest, "verb">, options: RunOptions): Promise<Drift> {
+  const found: Drift = { failures: [], drift: [], certificates: [], newerVersions: [] };
+  const afterStack = async (work: Work) => {
+    const { releases } = work.context.selection.files.shared;
+    if (work.stack === sharedStack) found.newerVersions = await newerVersions(releases);
+    else await checkNodes(work, found);
+  };
+  const outcome = await runFleet({ ...request, verb: "preview", refresh: true }, { ...options, afterStack });
+  for (const each of outcome?.stacks ?? []) {
+    const causes = each.failure?.causes.map(({ resource, message }) =>
+      resource ? `${resource}: ${message}` : message,
+    );
+    const failures = each.skipped ? [`skipped, ${each.skipped}`] : (causes ?? []);
+    found.failures.push(...failures.map((text) => `${each.stack}: ${text}`));
+    if (each.result === "planned") found.drift.push(...differencesOf(each).map((text) => `${each.stack}: ${text}`));
+  }
+  return { ...found, drift: sorted(found.drift), certificates: sorted(found.certificates) };
+}
+
+function differencesOf({ changes, comparison, unchangedResources }: StackOutcome): string[] {
+  if (comparison?.after.release && !comparison.before.release && unchangedResources === 0) return ["is not deployed"];
+  if (changes.length === 0) return ["`up` has not finished, or would change the stack's outputs"];
+  return changes.map(({ urn, operation, properties, effect = properties.join(", ") }) =>
+    [`${resourceOf(urn)} ${verbs[operation]}`, effect].filter(Boolean).join(": "),
+  );
+}
+
+async function checkNodes(work: Work, found: Drift): Promise<void> {
+  const { engine, folders } = work.context;
+  work.begin("reading the nodes");
+  const stack = await engine.open(work.stack);
+  const talos = stack?.deployed.release?.talos;
+  const outputs = stack && talos ? await stack.outputs() : {};
+  if (!talos || outputs.talosconfig === undefined) return;
+  writeClusterFiles(folders, work.stack, outputs);
+  const files = clusterFiles(folders, work.stack);
+  const state = JSON.parse(await engine.run(work.stack, ["stack", "export", "--show-secrets"]));
+  const expiring = (nowMs: number) => Object.entries(files).flatMap(([name, path]) => expiryNotice(name, path, nowMs));
+  const named = (texts: string[]) => texts.map((text) => `${work.stack}: ${text}`);
+  found.certificates.push(...named(expiring(Date.now())));
+  found.drift.push(
+    ...named([...(await machineDrift(state, talos, files.talosconfig)), ...expiring(Date.now() - untilRenewalMs)]),
+  );
+}

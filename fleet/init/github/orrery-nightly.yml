@@ -1,0 +1,22 @@
+name: Orrery nightly
+
+on:
+  schedule:
+    - cron: "17 3 * * *"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  drift:
+    runs-on: ${{ vars.ORRERY_RUNNER || 'self-hosted' }}
+    environment: review
+    timeout-minutes: 120
+    # <credentials>
+    steps:
+      # <check>
+      # <install>
+      - name: Check for drift, expiring certificates and newer versions
+        shell: bash
+        run: npx orrery drift --format markdown | tee "$GITHUB_STEP_SUMMARY"

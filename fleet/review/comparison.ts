@@ -1,0 +1,27 @@
+import { z } from "zod";
+
+const versions = z.object({ talos: z.string(), kubernetes: z.string(), cilium: z.string().optional() });
+
+/** The outputs of a stack that a review compares. None is secret. In a preview, some can be unknown. */
+const view = z.object({
+  release: versions.optional().catch(undefined),
+  releases: z.record(z.string(), versions).catch({}),
+  nodes: z.array(z.object({ name: z.string(), role: z.string(), host: z.string().optional() })).catch([]),
+  addons: z.array(z.object({ name: z.string(), version: z.string(), delivery: z.string() })).catch([]),
+  downstream: z.object({ clusters: z.array(z.string()) }).catch({ clusters: [] }),
+});
+
+export type Versions = z.output<typeof versions>;
+export type StackView = z.output<typeof view>;
+
+/** A stack as it is deployed, and as it will be. */
+export interface Comparison {
+  /** Name of the cluster, with which the names of its resources begin; absent for `shared`. */
+  cluster?: string;
+  before: StackView;
+  after: StackView;
+}
+
+export function viewOf(outputs: unknown): StackView {
+  return view.parse(outputs ?? {});
+}

@@ -1,0 +1,25 @@
+import type { StackOutcome } from "../outcome.ts";
+import type { StackReview } from "./stack-review.ts";
+
+/** Assumed minutes for each kind of work. Nodes are created at the same time, and change one at a time. */
+const assumed = { image: 2, newNodes: 5, reboot: 4, kubernetes: 1, removal: 2, nodeChange: 0.5, addon: 1 };
+
+/** Returns how long `up` takes: as measured on the cluster's last upgrade, or else a rough estimate. */
+export function durationOf({ upgrade = "", changes, comparison }: StackOutcome, review: StackReview): string {
+  const measured = /^ +Duration +(about .*)$/m.exec(upgrade)?.[1];
+  if (measured) return measured;
+  const { before, after } = comparison ?? {};
+  const hasNewKubernetes = before?.release && before.release.kubernetes !== after?.release?.kubernetes;
+  const count = (pattern: RegExp) => changes.filter(({ urn, operation }) => pattern.test(`${operation} ${urn}`)).length;
+  const minutes = Math.ceil(
+    assumed.image * Math.min(1, count(/^create .*TalosImage\$/)) +
+      assumed.newNodes * Math.min(1, review.newNodes.length) +
+      assumed.reboot * review.reboots.length +
+      assumed.kubernetes * (hasNewKubernetes ? before.nodes.length : 0) +
+      assumed.removal * count(/^delete .*:ConfigurationApply::/) +
+      assumed.nodeChange * count(/^update .*:ConfigurationApply::/) +
+      assumed.addon * review.addons.length,
+  );
+  if (minutes <= 1) return "roughly 1 minute";
+  return `roughly ${minutes < 10 ? minutes : Math.round(minutes / 5) * 5} minutes`;
+}

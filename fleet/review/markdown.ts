@@ -1,0 +1,108 @@
+/** Formats a preview for a pull request. The text has no times, paths or values, so the same plan gives the same text. */
+import { ConfigError, describe } from "../../config/problems.ts";
+import { messageOf } from "../../facts/message.ts";
+import { describeChanges, type FleetOutcome, type StackOutcome } from "../outcome.ts";
+import { changeLines } from "../summary/outcome-text.ts";
+import { durationOf } from "./duration.ts";
+import { codeBlock, item, sentence, table } from "./markdown-text.ts";
+import { reviewOf, type StackReview } from "./stack-review.ts";
+
+/** GitHub accepts comments of 65,536 characters. */
+const longest = 60_000;
+
+const lists: [keyof StackReview, string][] = [
+  ["refusals", "❌ Refused"],
+  ["deletions", "⚠️ Deleted"],
+  ["versions", "Versions"],
+  ["newNodes", "New nodes"],
+  ["nodeChanges", "Changed nodes"],
+  ["addons", "Add-ons"],
+  ["downstream", "Downstream clusters"],
+  ["warnings", "Warnings"],
+];
+
+interface Reviewed {
+  outcome: StackOutcome;
+  review: StackReview;
+}
+
+/** @returns `ok` is false if a preview has failed, or shows something that `up` refuses */
+export function previewMarkdown({ stacks, ok }: FleetOutcome): { text: string; ok: boolean } {
+  const all = stacks.map((outcome) => ({ outcome, review: reviewOf(outcome) }));
+  const refused = all.filter(({ review }) => review.refusals.length > 0);
+  const shown = all.filter(({ outcome }) => outcome.result !== "unchanged");
+  const unchanged = all.filter(({ outcome }) => outcome.result === "unchanged");
+  const title =
+    refused.length > 0
+      ? `❌ ${namesOf(refused)} cannot be deployed`
+      : shown.length > 0
+        ? `${namesOf(shown)} will change`
+        : "no changes";
+  const head = [
+    `## Orrery: ${title}`,
+    ...(shown.length > 0 ? [table(["stack", "resources", "reboots", "duration"], shown.map(rowOf))] : []),
+    ...(shown.length > 0 && unchanged.length > 0 ? [`No changes: ${namesOf(unchanged, 30)}.`] : []),
+  ];
+  const detailed = all.filter(
+    ({ outcome, review }) => /planned|failed/.test(outcome.result) || review.warnings.length > 0,
+  );
+  const sections = [...refused, ...detailed.filter((each) => !refused.includes(each))];
+  return { text: fitted(head, sections), ok: ok && refused.length === 0 };
+}
+
+/** Formats a problem that has stopped the preview before any stack. */
+export function problemMarkdown(error: unknown): string {
+  const isConfig = error instanceof ConfigError;
+  const lines = isConfig ? error.problems.map(describe) : [messageOf(error)];
+  const title = isConfig
+    ? `${lines.length} ${lines.length === 1 ? "problem" : "problems"} in the configuration`
+    : "the preview has failed";
+  const items = lines.slice(0, 50).map((line) => item(line.slice(0, 500)));
+  const more = lines.length > items.length ? [`- ${lines.length - items.length} more`] : [];
+  return `## Orrery: ❌ ${title}\n\n${[...items, ...more].join("\n")}\n`;
+}
+
+/** Omits the lists of resources and then whole stacks, if the text would be too long for a comment. */
+function fitted(head: string[], stacks: Reviewed[]): string {
+  const join = (parts: string[]) => `${parts.join("\n\n")}\n`;
+  const full = join([...head, ...stacks.flatMap((each) => [sectionOf(each), ...resourcesOf(each.outcome)])]);
+  if (full.length <= longest) return full;
+  const parts = [...head, ...stacks.map(sectionOf)];
+  while (join(parts).length > longest && parts.length > 1) parts.pop();
+  return join([...parts, "This text is shortened. `orrery preview` shows all changes."]);
+}
+
+function namesOf(stacks: Reviewed[], most = 4): string {
+  return stacks.length > most
+    ? `${stacks.length} stacks`
+    : stacks.map(({ outcome }) => sentence(outcome.stack)).join(", ");
+}
+
+function rowOf({ outcome, review }: Reviewed): string[] {
+  const name = sentence(outcome.stack);
+  if (outcome.result === "skipped") return [name, sentence(`skipped, ${outcome.skipped}`), "", ""];
+  if (review.refusals.length > 0) return [name, "❌ refused", "", ""];
+  const mark = review.deletions.length > 0 ? "⚠️ " : "";
+  return [name, mark + describeChanges(outcome), String(review.reboots.length || "none"), durationOf(outcome, review)];
+}
+
+function sectionOf({ outcome, review }: Reviewed): string {
+  const { after, before } = outcome.comparison ?? {};
+  const isNew = after?.release && !before?.release;
+  const parts = [`### ${sentence(outcome.stack)}${isNew ? " (new cluster)" : ""}`];
+  for (const [key, title] of lists) {
+    if (review[key].length > 0) parts.push(`**${title}**`, review[key].map(item).join("\n"));
+    if (key === "versions" && review.reboots.length > 0)
+      parts.push("**Nodes that reboot**", item(review.reboots.join(", ")));
+  }
+  if (outcome.upgrade)
+    parts.push("**Steps of the upgrade**", codeBlock(outcome.upgrade.replace(/^.*\n/, "").replace(/^ {2}/gm, "")));
+  return parts.join("\n\n");
+}
+
+function resourcesOf(outcome: StackOutcome): string[] {
+  const { length } = outcome.changes;
+  if (outcome.result !== "planned" || length === 0) return [];
+  const lines = codeBlock(changeLines(outcome).join("\n").replace(/^ {2}/gm, ""), "diff");
+  return [`<details><summary>${length} ${length === 1 ? "resource" : "resources"}</summary>\n\n${lines}\n\n</details>`];
+}

@@ -1,0 +1,128 @@
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { createServer } from "node:http";
+import { parse } from "yaml";
+import { stagesOf } from "../../../fleet/commands/stages.ts";
+import { newerVersions } from "../../../fleet/drift/newer-versions.ts";
+import { githubWorkflows } from "../../../fleet/init/workflows.ts";
+import { emptyOutcome } from "../../../fleet/outcome.ts";
+import { viewOf } from "../../../fleet/review/comparison.ts";
+import { previewMarkdown } from "../../../fleet/review/markdown.ts";
+import { codeBlock, item, sentence } from "../../../fleet/review/markdown-text.ts";
+
+const nodes = ["lunacp01", "lunawk01"].map((name) => ({ name, role: "worker", host: "pve01" }));
+const view = viewOf({ nodes, release: { talos: "v1.13.9", kubernetes: "1.35.12" } });
+const planned = (more: object, stack = "luna") => ({
+  ...emptyOutcome(stack),
+  result: "planned",
+  comparison: { cluster: stack, before: view, after: view },
+  ...more,
+});
+const update = (name: string, effect?: string) => ({
+  urn: `urn:pulumi:luna::p::talos:machine/configurationApply:ConfigurationApply::${name}`,
+  operation: "update",
+  properties: [],
+  effect,
+});
+const markdown = (...stacks: object[]) => previewMarkdown({ ok: true, stacks });
+
+describe("fleet/review", () => {
+  for (const [text, expected] of [
+    ["run `up` again (or not): a -> b", "run `up` again (or not): a → b"],
+    ["ping @all, see #12 and www.example.net", "ping `@all`, see `#12` and `www.example.net`"],
+    ["[a](https://example.net) <b>x</b> *y* :tada:", "`[a](https://example.net`) `<b>x</b>` `*y*` `:tada`:"],
+    ["` <img> a`b @c", "`` ` `` `<img>` `` a`b `` `@c`"],
+    ["`a`@b`", "`` `a`@b` ``"],
+    ["1. first", "`1.` first"],
+  ]) {
+    it(`keeps ${text} as text`, () => assert.equal(sentence(text), expected));
+  }
+
+  it("keeps lines and fences inside their block", () => {
+    assert.equal(codeBlock("```\n@all"), "````text\n```\n@all\n````");
+    assert.equal(item("failed:\n# @all"), "- failed:\n  ```text\n  # @all\n  ```");
+  });
+
+  it("lists the nodes that reboot, in any order of the engine's events", () => {
+    const changes = [
+      update("lunawk01", "machine.udev, with a reboot"),
+      update("lunacp01", "machine.sysctls, without a reboot"),
+    ];
+    const warnings = (hours: number) => ["b", `a must run the new release for 24h; ${hours} hours remaining`];
+    const { text, ok } = markdown(planned({ changes, warnings: warnings(3) }));
+    assert.match(text, /\*\*Nodes that reboot\*\*\n\n- lunawk01\n/);
+    assert.equal(ok, true);
+    assert.equal(
+      markdown(planned({ changes: changes.toReversed(), warnings: warnings(2).reverse(), seconds: 9 })).text,
+      text,
+    );
+  });
+
+  for (const refused of [
+    { changes: [update("lunawk01", "machine.install, which `up` rejects: the disk is in use")] },
+    { upgrade: "upgrade to release stable\n  Blocked by   lunawk01 is not ready" },
+    { refusals: ["no"], warnings: ["no"] },
+  ]) {
+    it(`fails for ${JSON.stringify(refused)}`, () => {
+      const { text, ok } = markdown(planned(refused));
+      assert.deepEqual([ok, text.split("\n")[0]], [false, "## Orrery: ❌ luna cannot be deployed"]);
+    });
+  }
+
+  it("fits 100 clusters into a comment, and keeps the refusals", () => {
+    const changes = Array.from({ length: 60 }, (_, index) => update(`node${index}`));
+    const stacks = Array.from({ length: 100 }, (_, index) =>
+      planned({ changes, warnings: ["x ".repeat(400)] }, `c${index}`),
+    );
+    const { text } = markdown(...stacks, planned({ refusals: ["the last one"] }));
+    assert.ok(text.length < 65_000);
+    assert.match(text, /- the last one[\s\S]*This text is shortened/);
+  });
+
+  it("deploys a cluster without an approval only if it is clearly not production", () => {
+    const clusters = {
+      a: { purpose: "Staging" },
+      b: { purpose: "" },
+      c: { purpose: "dev", after: "b" },
+      d: { purpose: "stagin" },
+    };
+    assert.deepEqual(stagesOf(clusters), { staging: ["a"], production: ["b", "c", "d"] });
+  });
+
+  it("has workflows without expressions in scripts, and without credentials for forks", () => {
+    const workflows = Object.values(githubWorkflows()).map((text) => parse(text));
+    const steps = workflows.flatMap(({ jobs }) => Object.values(jobs).flatMap((job) => job.steps));
+    assert.deepEqual(
+      steps.filter((step) => `${step.run}${step.with?.script}`.match(/\$\{\{/)),
+      [],
+    );
+    const { preview, lab } = workflows.find(({ on }) => on === "pull_request").jobs;
+    assert.match(preview.if, /^github.event.pull_request.head.repo.full_name == github.repository /);
+    assert.doesNotMatch(JSON.stringify(lab), /secrets\.|self-hosted|write/);
+  });
+
+  it("finds the newest patch and the newest version, without pre-releases", async () => {
+    const files = {
+      "/factory.talos.dev/versions": '["v1.13.9","v1.13.10","v1.14.1","v1.15.0-alpha.1"]',
+      "/dl.k8s.io/release/stable.txt": "v1.35.12\n",
+      "/dl.k8s.io/release/stable-1.35.txt": "v1.35.12\n",
+    };
+    const server = createServer(({ url }, response) => response.writeHead(url in files ? 200 : 404).end(files[url]));
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    const mirror = `http://127.0.0.1:${server.address().port}`;
+    Object.assign(process.env, { ORRERY_CHART_MIRROR: mirror, ORRERY_IMAGE_MIRROR: mirror });
+    try {
+      const releases = { stable: { talos: "v1.13.9", kubernetes: "1.35.12", cilium: "1.19.11" } };
+      assert.deepEqual(await newerVersions(releases), [
+        "release stable: Talos v1.13.9 -> v1.13.10 or v1.14.1",
+        "the newest version of Cilium is not known: https://helm.cilium.io/index.yaml: HTTP status 404",
+      ]);
+      files["/helm.cilium.io/index.yaml"] = "urls: [cilium-1.19.12.tgz, cilium-1.20.0-rc.1.tgz, tetragon-2.0.0.tgz]";
+      assert.equal((await newerVersions(releases))[1], "release stable: Cilium 1.19.11 -> 1.19.12");
+    } finally {
+      server.close();
+      delete process.env.ORRERY_CHART_MIRROR;
+      delete process.env.ORRERY_IMAGE_MIRROR;
+    }
+  });
+});
