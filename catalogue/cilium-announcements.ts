@@ -4,6 +4,7 @@
  * l2-announcements.rst.
  */
 import { z } from "zod";
+import { otherSubnetsOf } from "../facts/addressing.ts";
 import type { ClusterFacts, KubernetesObject, Platform } from "./addon.ts";
 
 export const announcementSettings = z.strictObject({
@@ -61,9 +62,14 @@ function loadBalancerPool({ addresses }: ClusterFacts): KubernetesObject[] {
       apiVersion: "cilium.io/v2",
       kind: "CiliumLoadBalancerIPPool",
       metadata: { name: "default" },
-      spec: { blocks: addresses.loadBalancerRanges.map((cidr) => ({ cidr })), allowFirstLastIPs: "No" },
+      spec: { blocks: addresses.loadBalancerRanges.map(blockOf), allowFirstLastIPs: "No" },
     },
   ];
+}
+
+function blockOf(range: string): object {
+  const [start, stop] = range.split("-");
+  return stop ? { start, stop } : { cidr: range };
 }
 
 function bgpObjects({ addresses }: ClusterFacts, { announcePods, router }: Announcements): KubernetesObject[] {
@@ -112,13 +118,22 @@ function bgpObjects({ addresses }: ClusterFacts, { announcePods, router }: Annou
   ];
 }
 
-function l2Policy({ nodes }: ClusterFacts): KubernetesObject {
-  const hasWorkers = nodes.some(({ role }) => role === "worker");
-  const onWorkers = { matchExpressions: [{ key: "node-role.kubernetes.io/control-plane", operator: "DoesNotExist" }] };
+function l2Policy({ nodes, addresses }: ClusterFacts): KubernetesObject {
+  // Requests for an address do not cross a router.
+  const remote = nodes.filter((node) => otherSubnetsOf(addresses, node).length > 0).map(({ name }) => name);
+  const hasWorkers = nodes.some(({ name, role }) => role === "worker" && !remote.includes(name));
+  const matchExpressions = [
+    ...(hasWorkers ? [{ key: "node-role.kubernetes.io/control-plane", operator: "DoesNotExist" }] : []),
+    ...(remote.length > 0 ? [{ key: "kubernetes.io/hostname", operator: "NotIn", values: remote }] : []),
+  ];
   return {
     apiVersion: "cilium.io/v2alpha1",
     kind: "CiliumL2AnnouncementPolicy",
     metadata: { name: "default" },
-    spec: { loadBalancerIPs: true, externalIPs: false, nodeSelector: hasWorkers ? onWorkers : {} },
+    spec: {
+      loadBalancerIPs: true,
+      externalIPs: false,
+      nodeSelector: matchExpressions.length > 0 ? { matchExpressions } : {},
+    },
   };
 }

@@ -4,6 +4,7 @@ import { downstreamSchema } from "./downstream.ts";
 import { controlPlanes, metalNode, nodeOverride, nodeSettings, workerPool } from "./node.ts";
 import { referenceTo } from "./secret-text.ts";
 import {
+  addressRange,
   auditPolicy,
   bridgeName,
   certificateName,
@@ -37,6 +38,11 @@ const sdnNetwork = z.strictObject({
   /** A VNet with its subnets in the shared EVPN zone. */
   mode: z.literal("sdn"),
   /**
+   * Family of the addresses that nodes, etcd, pods and services use first. With `ipv4`, your machine needs no IPv6. It
+   * cannot change while the cluster is deployed. @default ipv6, if the cluster has it
+   */
+  primaryFamily: z.enum(["ipv4", "ipv6"]).optional(),
+  /**
    * Exit nodes translate source addresses of traffic that leaves the zone. Nodes then reach the Internet even if your
    * routers have no routes to the cluster.
    * @default true
@@ -51,6 +57,11 @@ const sdnNetwork = z.strictObject({
 const vlanNetwork = z.strictObject({
   /** A VLAN on a bridge, with an external router as the gateway. */
   mode: z.literal("vlan"),
+  /**
+   * Family of the addresses that nodes, etcd, pods and services use first. With `ipv4`, your machine needs no IPv6. It
+   * cannot change while the cluster is deployed. @default ipv6, if the cluster has it
+   */
+  primaryFamily: z.enum(["ipv4", "ipv6"]).optional(),
   /** Bridge on every host. @default vmbr0 */
   bridge: bridgeName.default("vmbr0"),
   /** 802.1Q tag. @default the cluster ID */
@@ -66,9 +77,14 @@ const vlanNetwork = z.strictObject({
 const externalNetwork = z.strictObject({
   /** Existing networks. */
   mode: z.literal("external"),
+  /**
+   * Family of the addresses that nodes, etcd, pods and services use first. With `ipv4`, your machine needs no IPv6. It
+   * cannot change while the cluster is deployed. @default ipv6, if the cluster has it
+   */
+  primaryFamily: z.enum(["ipv4", "ipv6"]).optional(),
   /** Bridge on every host, for VMs. @default vmbr0 */
   bridge: bridgeName.default("vmbr0"),
-  /** 802.1Q tag on the bridge. @default untagged */
+  /** 802.1Q tag of VMs on the bridge. Bare-metal machines have their own `vlanId`. @default untagged */
   vlanId: z.number().int().min(1).max(4094).optional(),
   /** Largest packet of the network. @default 1500 */
   mtu: z.number().int().min(1280).max(65_520).default(1500),
@@ -76,14 +92,25 @@ const externalNetwork = z.strictObject({
   nodeSubnets: z.array(cidr).min(1).max(2),
   /** One per range of `nodeSubnets`. */
   gateways: z.array(ipAddress).min(1).max(2),
-  /** Address of the Kubernetes API, in one of `nodeSubnets`. */
-  vip: ipAddress,
+  /** Subnets behind a router, for bare-metal workers with `addresses` in them. Pods then use tunnels. @default none */
+  otherSubnets: z
+    .array(
+      z.strictObject({
+        /** Range, such as `192.168.8.0/24`. */
+        cidr: cidr,
+        /** Gateway of the nodes in it. */
+        gateway: ipAddress,
+      }),
+    )
+    .optional(),
+  /** Address of the Kubernetes API, in one of `nodeSubnets`. @default that of the control plane, if there is only one */
+  vip: ipAddress.optional(),
   /** One range per address family. */
   podSubnets: z.array(cidr).min(1).max(2),
   /** One range per address family. */
   serviceSubnets: z.array(cidr).min(1).max(2),
-  /** Addresses for services of the type LoadBalancer. */
-  loadBalancerRanges: z.array(cidr).max(2).default([]),
+  /** Addresses for services of the type LoadBalancer: `192.168.1.224/27` or `192.168.1.200-192.168.1.220`. */
+  loadBalancerRanges: z.array(addressRange).max(16).default([]),
 });
 
 /** Schema of `orrery:cluster` in `Pulumi.<name>.yaml`. Only `id` and `release` are required, and `network` if `orrery:shared` has no `sdn`. */

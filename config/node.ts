@@ -228,6 +228,28 @@ export const metalNode = machineSettings.extend({
   macAddress: macAddress.optional(),
   /** Name of the network interface. BGP needs it. */
   interface: interfaceName.optional(),
+  /** Bond that gets the node's addresses. Its name is `interface`, or `bond0`. @default none */
+  bond: z
+    .strictObject({
+      /** Names or MAC addresses of its ports. */
+      links: z
+        .array(z.union([macAddress, interfaceName], { error: "the name or the MAC address of a port" }))
+        .min(1)
+        .refine((links) => new Set(links).size === links.length, "each port once")
+        .refine(
+          (links) => new Set(links.map((link) => link.includes(":"))).size < 2,
+          "only names or only MAC addresses",
+        ),
+      /** Mode. `802.3ad` needs LACP on the switch. @default active-backup */
+      mode: z
+        .enum(["active-backup", "802.3ad", "balance-rr", "balance-xor", "broadcast", "balance-tlb", "balance-alb"])
+        .default("active-backup"),
+    })
+    .optional(),
+  /** 802.1Q tag of the node's addresses, on the interface or the bond. @default untagged */
+  vlanId: z.number().int().min(1).max(4094).optional(),
+  /** Gets the IPv4 address and route from DHCP. The server must reserve the node's address for it. @default false */
+  dhcp: z.boolean().optional(),
   /** Addresses, at most one per address family. @default derived from the suffix */
   addresses: nodeAddresses.optional(),
   /** Address in maintenance mode, if it differs from the final one. Remove it once the node runs. */

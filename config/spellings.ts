@@ -11,7 +11,8 @@ const spellings: [RegExp, Spelling][] = [
   [/^releases \S+ (kubernetes|cilium)$/, text((version) => version.replace(/^v(?=\d+\.\d+\.\d)/i, ""))],
   [/^releases \S+ extensions #$/, (value) => (typeof value === "string" ? { name: value } : value)],
   [/(^| )extensions #( name)?$/, text((name) => name.replace(/^(?=[a-z0-9-]+$)/, "siderolabs/"))],
-  [/ macAddress(es #)?$/, text(macAddress)],
+  [/ (macAddress|bond links #)$/, text(macAddress)],
+  [/^network loadBalancerRanges #$/, text((range) => range.replace(" - ", "-"))],
   [/^proxmox (pci|usb)Mappings \S+ # (id|path|subsystemId)$/, text((id) => id.toLowerCase())],
   [/(^| )(domain|searchDomains #)$/, text((name) => name.toLowerCase().replace(/(?<=\w)\.$/, ""))],
   // Talos also registers a node with the first label of its host name.

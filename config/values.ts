@@ -47,6 +47,24 @@ export const cidr = z
   .union([z.cidrv4(), z.cidrv6()], { error: 'a range in CIDR notation such as "10.101.0.0/24"' })
   .refine(startsRange, 'the first address of the range, such as "10.101.0.0/24"');
 
+const spanForm = 'a range such as "192.168.1.224/27" or "192.168.1.200-192.168.1.220"';
+
+/** A range in CIDR notation, or its first and last address. */
+export const addressRange = z.string().superRefine((range, context) => {
+  const message = range.includes("/") ? cidr.safeParse(range).error?.issues[0]?.message : spanProblem(range);
+  if (message) context.addIssue({ code: "custom", message });
+});
+
+function spanProblem(range: string): string | undefined {
+  const ends = range.split("-");
+  const isValid = (end: string) => ipAddress.safeParse(end).success && end.includes(":") === range.includes(":");
+  if (ends.length !== 2 || !ends.every(isValid)) return spanForm;
+  const [first = 0n, last = 0n] = ends.map((end) =>
+    (end.includes(":") ? new Address6(end) : new Address4(end)).bigInt(),
+  );
+  return first > last ? "the lower address first" : undefined;
+}
+
 const globalRange = 'a global IPv6 range such as "2001:db8:1200::/48"';
 
 export const globalCidr = z
@@ -113,7 +131,10 @@ export const registryMirrors = z.record(registry, z.array(z.url({ protocol: /^ht
 /** A network interface. Linux allows 15 characters. */
 export const interfaceName = z
   .string()
-  .regex(/^(?!lo$)[A-Za-z][\w-]{0,14}$/, "an interface name of up to 15 letters and digits");
+  .regex(
+    /^(?!lo$)(?=.{1,15}$)[A-Za-z][\w-]*(\.\d+)?$/,
+    'an interface name of up to 15 characters, such as "eth0" or "bond0.30"',
+  );
 
 /** A Linux bridge on the hosts, without VLAN. */
 export const bridgeName = z.string().regex(/^[A-Za-z]\w{0,14}$/, 'a bridge such as "vmbr0", without VLAN');

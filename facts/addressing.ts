@@ -1,6 +1,6 @@
 /** Calculates addresses, IDs and numbers from a cluster's ID and a node's suffix. */
-import type { AddressPlan, NodePlan } from "./facts.ts";
-import { nthAddress, parseRange } from "./ranges.ts";
+import type { AddressPlan, NodePlan, Subnet } from "./facts.ts";
+import { contains, familyOf, nthAddress, parseRange } from "./ranges.ts";
 
 /** Results of {@link addressInRange}: a plan needs the same addresses in several places. */
 const addresses = new Map<string, string>();
@@ -26,9 +26,27 @@ function calculate(cidr: string, number: number): string {
 
 /** Adds the prefix length of the address's node subnet: `fd00:101::11/64`. */
 export function withPrefixLength(plan: AddressPlan, address: string): string {
-  const subnet = plan.nodeSubnets.find(({ cidr }) => cidr.includes(":") === address.includes(":"));
+  return `${address}/${subnetOf(plan, address).cidr.split("/")[1]}`;
+}
+
+/** Returns the subnet of a node's address. */
+export function subnetOf(plan: AddressPlan, address: string): Subnet {
+  const other = plan.otherSubnets?.find(({ cidr }) => contains(parseRange(cidr), parseRange(address)));
+  const subnet = other ?? plan.nodeSubnets.find(({ family }) => family === familyOf(address));
   if (!subnet) throw new RangeError(`the cluster has no node subnet with the address family of ${address}`);
-  return `${address}/${subnet.cidr.split("/")[1]}`;
+  return subnet;
+}
+
+/** Returns the ranges of all subnets that nodes can be in. */
+export function nodeRanges({ nodeSubnets, otherSubnets = [] }: AddressPlan): string[] {
+  return [...nodeSubnets, ...otherSubnets].map(({ cidr }) => cidr);
+}
+
+/** Returns the subnets of a node that are behind a router. */
+export function otherSubnetsOf(plan: AddressPlan, { addresses }: Pick<NodePlan, "addresses">): Subnet[] {
+  return (plan.otherSubnets ?? []).filter(({ cidr }) =>
+    addresses.some((address) => contains(parseRange(cidr), parseRange(address))),
+  );
 }
 
 /** Returns a node's loopback addresses, which BGP announces; empty if the plan has no loopback ranges. */

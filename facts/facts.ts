@@ -2,7 +2,7 @@
  * Plain values that stacks pass from one component to the next. All of them are known before Pulumi registers the first
  * resource, so that a preview shows names, counts and addresses.
  */
-import type { BgpConfig, NodeSettings, Release } from "../config/index.ts";
+import type { BgpConfig, MetalNode, NodeSettings, Release } from "../config/index.ts";
 import type { NodeImage } from "./node-image.ts";
 
 export type Family = "ipv6" | "ipv4";
@@ -16,15 +16,16 @@ export interface Subnet {
 }
 
 /**
- * Addresses, numbers and names of a cluster. In lists of ranges, the primary family is first: IPv6, if the cluster has
- * it.
+ * Addresses, numbers and names of a cluster. In lists of ranges, the primary family is first.
  */
 export interface AddressPlan {
   clusterId: number;
   clusterName: string;
   mode: "sdn" | "vlan" | "external";
   nodeSubnets: Subnet[];
-  /** Virtual IP address of the Kubernetes API, which moves between control planes. */
+  /** Subnets behind a router, for bare-metal workers. @default none */
+  otherSubnets?: Subnet[];
+  /** Address of the Kubernetes API: a virtual one that moves between control planes, or that of the only one. */
   vip: string;
   /** `https://[fd00:101::10]:6443` */
   endpoint: string;
@@ -34,6 +35,7 @@ export interface AddressPlan {
   serviceSubnets: string[];
   /** Addresses of the cluster's DNS service: number 10 of each service range. */
   dnsServiceAddresses: string[];
+  /** In CIDR notation, or as `first-last`. */
   loadBalancerRanges: string[];
   /** Empty in mode `external`. */
   loopbackRanges: string[];
@@ -76,21 +78,30 @@ export interface NodePlan {
   macAddress?: string;
   vm?: VmPlan;
   /** Set for bare metal. */
-  metal?: {
+  metal?: MetalLink & {
     /** Address for the first configuration, while Talos is in maintenance mode. */
     maintenanceAddress: string;
     installDisk: string | Record<string, string>;
     extensions: string[];
     /** False if the node does not use the release's extensions. @default true */
     releaseExtensions?: false;
-    /** Name of the network interface, if configured. */
-    interface?: string;
   };
   /** Other settings, merged from pool, role and node. */
   settings: NodeSettings;
   gpu?: { mapping: string; primary: boolean };
   /** System that the node runs. @default that of the release, with the extensions of a bare-metal machine */
   image?: NodeImage;
+}
+
+/** Link of a bare-metal machine that has the node's addresses. */
+export interface MetalLink {
+  /** Name of the port or bond, if configured. */
+  interface?: string;
+  bond?: MetalNode["bond"];
+  /** Tag of a VLAN on the port or bond. @default untagged */
+  vlanId?: number;
+  /** Whether the IPv4 address is leased. @default false */
+  dhcp?: true;
 }
 
 export interface VmPlan {

@@ -4,7 +4,7 @@ import type { Family } from "./facts.ts";
 
 export interface Range {
   readonly family: Family;
-  /** Canonical CIDR notation. */
+  /** Canonical CIDR notation, or `first-last`. */
   readonly cidr: string;
   readonly prefixLength: number;
   readonly first: bigint;
@@ -19,7 +19,7 @@ export function familyOf(address: string): Family {
 /** Parsed ranges by CIDR notation, because the checks of a fleet compare the same ranges many times. */
 const parsedRanges = new Map<string, Range>();
 
-/** Parses CIDR notation. An address without a prefix length is a range of one address. */
+/** Parses CIDR notation or `first-last`. An address without a prefix length is a range of one address. */
 export function parseRange(cidr: string): Range {
   const range = parsedRanges.get(cidr) ?? parse(cidr);
   parsedRanges.set(cidr, range);
@@ -27,6 +27,8 @@ export function parseRange(cidr: string): Range {
 }
 
 function parse(cidr: string): Range {
+  const [from, to] = cidr.includes("-") ? cidr.split("-").map(parse) : [];
+  if (from && to) return { ...from, cidr: `${nthAddress(from, 0)}-${nthAddress(to, 0)}`, last: to.last };
   const family = familyOf(cidr);
   const parsed = family === "ipv6" ? new Address6(cidr) : new Address4(cidr);
   const start = parsed.startAddress();
@@ -67,8 +69,8 @@ export function nthSubnet(range: Range, prefixLength: number, index: number): st
   return `${address.correctForm()}/${prefixLength}`;
 }
 
-/** Moves IPv6 items to the front and otherwise keeps the order. Kubernetes uses the first family as the primary one. */
-export function primaryFirst<T>(items: readonly T[], addressOf: (item: T) => string): T[] {
-  const rank = (item: T) => (familyOf(addressOf(item)) === "ipv6" ? 0 : 1);
+/** Moves items of the primary family to the front and otherwise keeps the order. Kubernetes uses the first family as the primary one. */
+export function primaryFirst<T>(items: readonly T[], addressOf: (item: T) => string, primary: Family = "ipv6"): T[] {
+  const rank = (item: T) => (familyOf(addressOf(item)) === primary ? 0 : 1);
   return items.toSorted((one, other) => rank(one) - rank(other));
 }

@@ -84,9 +84,10 @@ function values(facts: ClusterFacts, chosen: z.output<typeof settings>): Values 
     ipam: { mode: "kubernetes" },
     ipv4: { enabled: podRange(false) !== undefined },
     ipv6: { enabled: podRange(true) !== undefined },
-    // The nodes share a link, so pods do not need tunnels.
-    routingMode: "native",
-    autoDirectNodeRoutes: true,
+    // Pods only need tunnels if a router is between the nodes.
+    routingMode: addresses.otherSubnets ? "tunnel" : "native",
+    autoDirectNodeRoutes: !addresses.otherSubnets,
+    ...(addresses.otherSubnets && !podRange(false) ? { underlayProtocol: "ipv6" } : {}),
     ipv4NativeRoutingCIDR: podRange(false),
     ipv6NativeRoutingCIDR: podRange(true),
     MTU: addresses.mtu,

@@ -1,4 +1,5 @@
 import { stringify } from "yaml";
+import { nodeRanges } from "../../facts/addressing.ts";
 import { type ClusterFacts, defineAddon, noSettings } from "../addon.ts";
 import { disruptionBudgetOf, replicasOf } from "../placement.ts";
 
@@ -24,7 +25,7 @@ export default defineAddon({
   values: (facts) => ({
     // Contains the naming rule instead of the names, so that a new node does not change the release.
     providerRegex: nameRule(facts),
-    providerIpPrefixes: [...facts.addresses.nodeSubnets.map(({ cidr }) => cidr), ...facts.addresses.globalSubnets],
+    providerIpPrefixes: [...nodeRanges(facts.addresses), ...facts.addresses.globalSubnets],
     // Node names have no DNS records.
     bypassDnsResolution: true,
     // Also runs on control planes.

@@ -77,7 +77,8 @@ export default defineAddon({
 });
 
 function check({ addresses }: ClusterFacts, { address, artifactsAddress }: z.output<typeof settings>): Problem[] {
-  const range = addresses.loadBalancerRanges.find(isIpv4);
+  const ranges = addresses.loadBalancerRanges.filter(isIpv4);
+  const range = ranges.join(" or ");
   return [
     ...problemIf(!addresses.serviceSubnets.some(isIpv4), {
       path: "address",
@@ -91,7 +92,7 @@ function check({ addresses }: ClusterFacts, { address, artifactsAddress }: z.out
       allowed: `another address of ${range}`,
     }),
     ...Object.entries({ address, artifactsAddress }).flatMap(([path, value]) =>
-      problemIf(range && !contains(parseRange(range), parseRange(value)), {
+      problemIf(range && !ranges.some((each) => contains(parseRange(each), parseRange(value))), {
         path,
         value,
         message: "is not a load-balancer address of the cluster",

@@ -1,5 +1,6 @@
 /** Firewall rules for the nodes of a cluster, as one Proxmox security group per cluster. */
 
+import { nodeRanges } from "../../facts/addressing.ts";
 import type { AddressPlan, Family } from "../../facts/facts.ts";
 import { familyOf } from "../../facts/ranges.ts";
 
@@ -58,7 +59,7 @@ function managementRules(managementRanges: string[]): FirewallRule[] {
 
 /** Traffic between nodes is not restricted: etcd, kubelet, tunnels and add-ons with host networking. */
 function internalRules(plan: AddressPlan): FirewallRule[] {
-  const nodes = [...plan.nodeSubnets.map(({ cidr }) => cidr), ...plan.loopbackRanges];
+  const nodes = [...nodeRanges(plan), ...plan.loopbackRanges];
   const dport = [...managementPorts, ...podPorts].join(",");
   return [
     ...byFamily(nodes, (source) => accept({ source, comment: "nodes among themselves" })),
@@ -78,12 +79,18 @@ function bgpRules({ bgp }: AddressPlan): FirewallRule[] {
 
 /** Pod addresses are routed. Kubernetes network policies control this traffic and that of load balancers. */
 function trafficRules(plan: AddressPlan): FirewallRule[] {
-  const own = [...plan.nodeSubnets.map(({ cidr }) => cidr), ...plan.loopbackRanges, ...plan.podSubnets];
+  const own = [...nodeRanges(plan), ...plan.loopbackRanges, ...plan.podSubnets];
   const pods = plan.podSubnets.flatMap((dest) => {
     const sources = own.filter((cidr) => familyOf(cidr) === familyOf(dest));
     return [accept({ source: sources.join(","), dest, comment: "pods" })];
   });
-  return [...pods, ...byFamily(plan.loadBalancerRanges, (dest) => accept({ dest, comment: "load balancers" }))];
+  // Proxmox VE accepts `first-last` only outside of lists.
+  const spans = plan.loadBalancerRanges.filter((range) => range.includes("-"));
+  const lists = byFamily(
+    plan.loadBalancerRanges.filter((range) => !spans.includes(range)),
+    String,
+  );
+  return [...pods, ...[...lists, ...spans].map((dest) => accept({ dest, comment: "load balancers" }))];
 }
 
 /** Source: github.com/proxmox/pve-firewall, src/PVE/Firewall.pm: the lists of a rule have up to 512 characters. */

@@ -24,6 +24,9 @@ export function factsOf(text: string, fallbackName: string, keep: (certificate: 
     clusterName: cluster.clusterName ?? "",
     endpoint: cluster.controlPlane?.endpoint ?? "",
     addresses: addressesOf(machine, documents),
+    ...((machine.network?.interfaces ?? []).flatMap(withVlans).some(({ dhcp }: Yaml) => dhcp === true)
+      ? { usesDhcp: true }
+      : {}),
     etcdSubnets: cluster.etcd?.advertisedSubnets ?? [],
     osCa: keep(machine.ca?.crt ?? ""),
     kubernetesCa: keep(cluster.ca?.crt ?? ""),
@@ -57,13 +60,21 @@ function taintsOf(machine: Yaml): Record<string, string> {
   return { ...Object.fromEntries(taints), ...(machine.type === "worker" ? {} : machine.nodeTaints) };
 }
 
+function withVlans(link: Yaml): Yaml[] {
+  return [link, ...(link.vlans ?? [])];
+}
+
 /** Returns the addresses of ordinary interfaces first, then those of loopbacks and dummies, without prefix lengths. */
 function addressesOf(machine: Yaml, documents: Yaml[]): string[] {
   const ordinary: string[] = [];
   const loopbacks: string[] = [];
   for (const item of machine.network?.interfaces ?? []) {
     const list = item.dummy === true || item.interface === "lo" ? loopbacks : ordinary;
-    list.push(...(item.addresses ?? []).map(String));
+    list.push(
+      ...withVlans(item)
+        .flatMap((link) => link.addresses ?? [])
+        .map(String),
+    );
   }
   for (const document of documents) {
     if (!Array.isArray(document.addresses) || !/(Link|Dummy|Bond|VLAN|Bridge)Config$/.test(document.kind ?? ""))

@@ -241,7 +241,8 @@ export function platformModeOf(machine: Machine): "cloud" | "metal" {
 /** Returns the current addresses of a machine, without prefix lengths. */
 export function addressesOf(machine: Machine): string[] {
   const configured = machine.phase === "running" ? (machine.active?.addresses ?? []) : [];
-  return configured.length > 0 ? configured : machine.hardware.addresses;
+  const leased = machine.active?.usesDhcp ? machine.hardware.addresses.filter((address) => !address.includes(":")) : [];
+  return configured.length > 0 ? [...new Set([...configured, ...leased])] : machine.hardware.addresses;
 }
 
 function nameOf(machine: Machine): string {

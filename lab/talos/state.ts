@@ -13,6 +13,8 @@ export interface ConfigurationFacts extends Pick<RunningNode, "role" | "kubeletV
   endpoint: string;
   /** Without prefix lengths; empty if the configuration contains none. */
   addresses: string[];
+  /** Whether the machine keeps the IPv4 address that it had in maintenance mode. @default false */
+  usesDhcp?: boolean;
   /** Ranges from which etcd advertises addresses; empty for all. */
   etcdSubnets: string[];
   /** Key of the Talos API's CA in `authorities`. */

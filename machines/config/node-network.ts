@@ -1,6 +1,6 @@
 /** Addresses, host name and name servers of a node. */
 import { minorNumber } from "../../config/compatibility.ts";
-import { additionalMacAddress, addressInRange } from "../../facts/addressing.ts";
+import { additionalMacAddress, addressInRange, otherSubnetsOf, subnetOf } from "../../facts/addressing.ts";
 import type { ClusterFacts, DeployedNode, NodePlan } from "../../facts/facts.ts";
 import { familyOf } from "../../facts/ranges.ts";
 import type { ConfigDocument, MachinePatch, NetworkInterface, PatchContext } from "./types.ts";
@@ -12,33 +12,42 @@ import type { ConfigDocument, MachinePatch, NetworkInterface, PatchContext } fro
  */
 export function interfacesPatch({ addresses }: ClusterFacts, node: NodePlan, before?: DeployedNode): MachinePatch {
   const { bootGateway } = before?.address !== undefined && !before.isEmptied ? before : {};
+  const { dhcp = false, vlanId } = node.metal ?? {};
+  const isStatic = (address: string) => !dhcp || familyOf(address) === "ipv6";
   const link: NetworkInterface = {
-    ...linkOf(node),
     addresses: [
-      ...node.interfaceAddresses,
+      ...node.interfaceAddresses.filter(isStatic),
       // Global addresses are for access from outside; nodes use the others for each other.
       ...addresses.globalSubnets.map((cidr) => `${addressInRange(cidr, node.suffix)}/${cidr.split("/")[1]}`),
     ],
-    routes: addresses.nodeSubnets.map(({ family, gateway }) => ({
-      network: family === "ipv6" ? "::/0" : "0.0.0.0/0",
-      gateway,
-      // Talos also has the route of the cloud-init drive, whose gateway does not change. It cannot add a second IPv4
-      // route with the same metric, which is 1024 by default.
-      ...(family === "ipv4" && bootGateway && bootGateway !== gateway ? { metric: 512 } : {}),
-    })),
+    routes: node.addresses
+      .filter(isStatic)
+      .map((address) => subnetOf(addresses, address))
+      .map(({ family, gateway }) => ({
+        network: family === "ipv6" ? "::/0" : "0.0.0.0/0",
+        gateway,
+        // Talos also has the route of the cloud-init drive, whose gateway does not change. It cannot add a second IPv4
+        // route with the same metric, which is 1024 by default.
+        ...(family === "ipv4" && bootGateway && bootGateway !== gateway ? { metric: 512 } : {}),
+      })),
     mtu: addresses.mtu,
-    dhcp: false,
+    dhcp,
   };
   // Talos assigns the virtual IP of a link to one of the control planes, once etcd has elected it.
-  if (node.role === "controlplane") link.vip = { ip: addresses.vip };
-  const interfaces = [link, ...additionalLinks(addresses.clusterId, node)];
+  if (node.role === "controlplane" && !node.addresses.includes(addresses.vip)) link.vip = { ip: addresses.vip };
+  const tagged = vlanId === undefined ? link : { mtu: addresses.mtu, dhcp: false, vlans: [{ vlanId, ...link }] };
+  const interfaces = [{ ...linkOf(node), ...tagged }, ...additionalLinks(addresses.clusterId, node)];
   if (node.loopbacks.length > 0) {
     interfaces.push({
       interface: "lo",
       addresses: node.loopbacks.map((address) => `${address}/${address.includes(":") ? 128 : 32}`),
     });
   }
-  return { machine: { network: { interfaces } } };
+  const validSubnets = otherSubnetsOf(addresses, node).map(({ cidr }) => cidr);
+  // Talos appends them to the subnets of all nodes.
+  return {
+    machine: { network: { interfaces }, ...(validSubnets.length > 0 ? { kubelet: { nodeIP: { validSubnets } } } : {}) },
+  };
 }
 
 /**
@@ -55,7 +64,18 @@ function additionalLinks(clusterId: number, { suffix, settings }: NodePlan): Net
 }
 
 /** Talos configures all links that a selector matches, so VLANs and bridges with the same MAC address are excluded. */
-function linkOf({ macAddress, metal }: NodePlan): Pick<NetworkInterface, "interface" | "deviceSelector"> {
+function linkOf({ macAddress, metal }: NodePlan): Pick<NetworkInterface, "interface" | "deviceSelector" | "bond"> {
+  if (metal?.bond) {
+    const { mode, links } = metal.bond;
+    // A port gets the MAC address of its bond, but keeps its permanent one.
+    const ports = links[0]?.includes(":")
+      ? { deviceSelectors: links.map((permanentAddr) => ({ permanentAddr })) }
+      : { interfaces: links };
+    // Without monitoring, Linux does not notice that a port is down.
+    return { interface: metal.interface, bond: { mode, miimon: 100, ...ports } };
+  }
+  // A VLAN that a patch defines has the MAC address of its port.
+  if (metal?.interface?.includes(".")) return { interface: metal.interface };
   if (macAddress) return { deviceSelector: { hardwareAddr: macAddress, physical: true } };
   return metal?.interface ? { interface: metal.interface } : { deviceSelector: { physical: true } };
 }

@@ -71,6 +71,13 @@ export interface NetworkInterface {
   mtu?: number;
   dhcp?: boolean;
   vip?: { ip: string };
+  bond?: {
+    mode: string;
+    miimon: number;
+    interfaces?: string[];
+    deviceSelectors?: { permanentAddr: string }[];
+  };
+  vlans?: (Omit<NetworkInterface, "interface" | "deviceSelector" | "bond" | "vlans"> & { vlanId: number })[];
 }
 
 /** A separate document of the machine configuration. */

@@ -1,10 +1,11 @@
 /** Bare-metal machines. They exist already, and nothing deletes them. */
 import type { OwnMachines } from "../infrastructure.ts";
+import { linkName } from "../nodes/metal-link.ts";
 
 export const metal: OwnMachines = {
   describe: ({ metal }) => ({
     installDisk: metal?.installDisk ?? "/dev/sda",
-    networkInterface: metal?.interface ?? "eth0",
+    networkInterface: (metal && linkName(metal)) ?? "eth0",
     labels: {},
   }),
 };

@@ -8,18 +8,23 @@ import { settingsPath } from "./node-settings.ts";
 
 /** Returns the addresses of a node, primary family first, and the problems of configured ones. */
 export function planNodeAddresses(
-  plan: AddressPlan,
+  plan: Pick<AddressPlan, "nodeSubnets" | "otherSubnets">,
   suffix: number,
   given: string[] | undefined,
   path: string,
+  isMetalWorker = false,
 ): { addresses: string[]; problems: Problem[] } {
   const cidrs = plan.nodeSubnets.map(({ cidr }) => cidr);
+  // Control planes share the link of the VIP, and VMs that of the bridge.
+  const allowed = [...cidrs, ...(isMetalWorker ? (plan.otherSubnets ?? []).map(({ cidr }) => cidr) : [])];
+  const hint = "bare-metal workers can be in network.otherSubnets of mode external";
   const problems = (given ?? []).flatMap((address, index) =>
-    problemIf(!cidrs.some((cidr) => contains(parseRange(cidr), parseRange(address))), {
+    problemIf(!allowed.some((cidr) => contains(parseRange(cidr), parseRange(address))), {
       path: `${path}[${index}]`,
       value: address,
       message: `address ${address} is outside the node subnets`,
-      allowed: cidrs.join(", "),
+      allowed: allowed.join(", "),
+      ...(isMetalWorker ? { hint } : {}),
     }),
   );
   const addresses = cidrs.flatMap((cidr) => {
@@ -35,13 +40,17 @@ export function planNodeAddresses(
  */
 export function addressProblems(
   plan: AddressPlan,
-  nodes: { name: string; addresses: string[]; path?: string }[],
+  nodes: { name: string; role: NodePlan["role"]; addresses: string[]; path?: string }[],
 ): Problem[] {
   const taken = new Map([
     [canonicalAddress(plan.vip), { is: "the address of the Kubernetes API", path: "network.vip" }],
   ]);
-  for (const { gateway, cidr, family } of plan.nodeSubnets) {
+  // A single control plane needs no virtual address.
+  const [only, second] = nodes.filter(({ role }) => role === "controlplane");
+  if (!second && only?.addresses.includes(canonicalAddress(plan.vip))) taken.clear();
+  for (const { gateway, cidr, family } of [...plan.nodeSubnets, ...(plan.otherSubnets ?? [])]) {
     const range = parseRange(cidr);
+    taken.set(nthAddress(range, 0), { is: `the network address of ${cidr}`, path: "network.nodeSubnets" });
     if (family === "ipv4") {
       const last = nthAddress(range, Number(range.last - range.first));
       taken.set(last, { is: `the broadcast address of ${cidr}`, path: "network.nodeSubnets" });

@@ -6,6 +6,7 @@ import { loopbacks, nodeAsn, withPrefixLength } from "../../facts/addressing.ts"
 import type { AddressPlan, Deployed, NodePlan } from "../../facts/facts.ts";
 import { patchProblems } from "../config/patch-problems.ts";
 import { sysctlProblems } from "../config/reserved-settings.ts";
+import { metalLinkProblems, planMetalLink } from "./metal-link.ts";
 import { addressProblems, planNodeAddresses, smallSubnetProblems } from "./node-addresses.ts";
 import { sharedDeviceProblems } from "./node-devices.ts";
 import { extensionProblems } from "./node-extensions.ts";
@@ -53,9 +54,9 @@ export function planNodes(
     ...planned.flatMap((plan) => plan.problems),
     ...addressProblems(
       addresses,
-      numbered.map(({ member, node: { name, addresses } }) => {
+      numbered.map(({ member, node: { name, role, addresses } }) => {
         const isGiven = member.metal?.addresses ?? overrideOf(config, member).addresses;
-        return { name, addresses, ...(isGiven ? { path: addressPath(member) } : {}) };
+        return { name, role, addresses, ...(isGiven ? { path: addressPath(member) } : {}) };
       }),
     ),
     ...virtualPoolProblems(members, shared.proxmox),
@@ -78,10 +79,10 @@ function planNode(member: Member, config: ClusterConfig, shared: SharedConfig, p
   const override = overrideOf(config, member);
   const settings = mergeSettings(...settingsLayers(config, member).map((layer) => layer.settings));
   const given = metal ? metal.addresses : override.addresses;
-  const { addresses, problems } = planNodeAddresses(plan, suffix, given, addressPath(member));
+  const { addresses, problems } = planNodeAddresses(plan, suffix, given, addressPath(member), metal?.role === "worker");
   const placement = metal ? { host: undefined, problems: [] } : placeNode(member, config, shared.proxmox, preferred);
   problems.push(...placement.problems);
-  if (metal && plan.bgp && !metal.interface) {
+  if (metal && plan.bgp && !metal.interface && !metal.bond) {
     const message = `${name} uses BGP, but its network interface is not set`;
     const allowed = 'the name of its network interface, such as "enp1s0"';
     problems.push({ path: member.path.replace(/suffix$/, "interface"), message, allowed });
@@ -100,12 +101,14 @@ function planNode(member: Member, config: ClusterConfig, shared: SharedConfig, p
   if (plan.bgp) node.asn = nodeAsn(plan.clusterId, suffix);
   if (metal) {
     if (metal.macAddress) node.macAddress = metal.macAddress;
+    const link = planMetalLink(metal, config);
+    problems.push(...metalLinkProblems(metal, link, addresses, plan, member.path.replace(/\.suffix$/, "")));
     node.metal = {
       maintenanceAddress: metal.maintenanceAddress ?? addresses[0] ?? "",
       installDisk: metal.installDisk,
       extensions: metal.extensions ?? [],
       ...(settings.releaseExtensions === false ? { releaseExtensions: false } : {}),
-      ...(metal.interface ? { interface: metal.interface } : {}),
+      ...link,
     };
   } else if (placement.host) {
     const { diskGiB: _, ...sizes } = sizesOf(settings, role);

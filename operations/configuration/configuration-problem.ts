@@ -103,6 +103,8 @@ interface Link {
   interface?: string;
   deviceSelector?: { hardwareAddr?: string };
   addresses?: string[];
+  dhcp?: boolean;
+  vlans?: Link[];
   bond?: object;
   bridge?: object;
 }
@@ -132,7 +134,9 @@ function selectedBy(link: Link | undefined): string | undefined {
 
 function linkWith(address: string, configuration: string): Link | undefined {
   const { network }: { network?: { interfaces?: Link[] } } = mainDocumentOf(configuration).machine ?? {};
-  return network?.interfaces?.find(({ addresses }) => addresses?.some((each) => each.startsWith(`${address}/`)));
+  const find = (has: (link: Link) => boolean | undefined) =>
+    network?.interfaces?.find((link) => [link, ...(link.vlans ?? [])].some(has));
+  return find(({ addresses }) => addresses?.some((each) => each.startsWith(`${address}/`))) ?? find(({ dhcp }) => dhcp);
 }
 
 type Network = Partial<Record<"podSubnets" | "serviceSubnets", string[]>>;

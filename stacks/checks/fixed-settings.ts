@@ -3,6 +3,7 @@
 import { downstreamData } from "../../catalogue/lost-volumes.ts";
 import { type ClusterConfig, type Problem, problemIf, uniqueByPath } from "../../config/index.ts";
 import type { AddressPlan, Deployed, DeployedNode, NodePlan } from "../../facts/facts.ts";
+import { familyOf } from "../../facts/ranges.ts";
 import { type Member, planMembers } from "../../machines/nodes/node-members.ts";
 import { fixedIdentityProblems, numberOf } from "./fixed-identities.ts";
 
@@ -25,6 +26,15 @@ export function fixedSettingProblems(
   const [nameBefore] = deployed.clusterNames;
   if (nameBefore !== undefined && !deployed.clusterNames.includes(clusterName)) {
     return [keeps("name", clusterName, nameBefore, "the names of its nodes and their machines are derived from it")];
+  }
+  const [address] = [...deployed.nodes.values()].flatMap((node) => node.address ?? []);
+  const family = address === undefined ? undefined : familyOf(address);
+  if (family && addresses.nodeSubnets[1]?.family === family) {
+    const message =
+      "cannot change while the cluster is deployed, because etcd and all services have addresses of this family";
+    return [
+      { path: "network.primaryFamily", value: addresses.nodeSubnets[0]?.family, message, hint: `set it to ${family}` },
+    ];
   }
   const members = new Map(planMembers(config, clusterName).members.map((member) => [member.name, member]));
   const moved = movedNodes(deployed, members, nodes);

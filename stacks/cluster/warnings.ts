@@ -4,6 +4,7 @@ import { removedRouterWarnings, schedulingWarnings } from "../checks/fixed-setti
 import { addonWarnings, releaseWarnings } from "../checks/version-changes.ts";
 import { type Guest, lostVmWarnings, movedVmWarnings, templateWarnings } from "../checks/vm-id-conflicts.ts";
 import { threadWarnings } from "../plan/host-capacity.ts";
+import { networkWarnings } from "../plan/network/warnings.ts";
 import type { ClusterPlan } from "../plan/plan.ts";
 
 interface Found {
@@ -22,6 +23,7 @@ export function clusterWarnings(stack: string, plan: ClusterPlan, found: Found):
   return [
     ...threadWarnings(facts.nodes, shared),
     ...(heldBecause ? [heldBecause] : releaseWarnings(config, shared, published)),
+    ...networkWarnings(config, facts.nodes),
     ...(plan.patchWarnings ?? []),
     ...(plan.imageWarnings ?? []),
     ...addonWarnings(addons, facts.release.kubernetes),

@@ -158,7 +158,7 @@ function rangeProblems(own: Side, other: Side, shared: SharedConfig): Problem[] 
 /** Returns whether two clusters are on the same existing network, where each only has some of the addresses. */
 function sharesSubnet(one: AddressPlan, other: AddressPlan): boolean {
   const network = ({ mode, bridge, vlanId, nodeSubnets }: AddressPlan) =>
-    [mode, bridge, vlanId, ...nodeSubnets.map(({ cidr }) => cidr)].join();
+    [mode, bridge, vlanId, ...nodeSubnets.map(({ cidr }) => cidr).sort()].join();
   return one.mode === "external" && network(one) === network(other);
 }
 

@@ -7,6 +7,7 @@ import { isIP } from "node:net";
 import type { NodePlan } from "../../../facts/facts.ts";
 import { canonicalAddress, contains, parseRange } from "../../../facts/ranges.ts";
 import { machinesOf } from "../../infrastructures.ts";
+import { linkName } from "../../nodes/metal-link.ts";
 import { isDeletion, isWritten, listAt, type Plain, settingAt } from "../stack-patches.ts";
 import type { Check, Finding, Subject } from "./subject.ts";
 
@@ -109,7 +110,10 @@ function addressIn(value: unknown): string | undefined {
 
 /** Returns whether an entry certainly selects the link with the node's addresses. */
 function isLinkOf(node: NodePlan, { release }: Subject, { interface: name, deviceSelector }: Plain): boolean {
-  const { macAddress, metal, settings } = node;
+  const { metal, settings } = node;
+  // The MAC address of a VLAN or a bond also belongs to a port, which has no addresses.
+  const macAddress = metal?.bond || metal?.interface?.includes(".") ? undefined : node.macAddress;
+  if (metal?.vlanId !== undefined) return name !== undefined && name === linkName(metal);
   if (typeof name === "string") {
     const own = metal ? metal.interface : machinesOf(node).describe(node, release).networkInterface;
     if (name === own || name === `enx${macAddress?.replaceAll(":", "")}`) return true;

@@ -2,10 +2,14 @@
 import type { ClusterConfig, NetworkConfig, SharedConfig } from "../../../config/index.ts";
 import { type Problem, problemIf } from "../../../config/problems.ts";
 import { addressInRange } from "../../../facts/addressing.ts";
-import type { AddressPlan, Subnet } from "../../../facts/facts.ts";
+import type { AddressPlan, Family, Subnet } from "../../../facts/facts.ts";
 import { canonicalAddress, contains, nthAddress, nthSubnet, parseRange, primaryFirst } from "../../../facts/ranges.ts";
+import { planNodeAddresses } from "../../../machines/nodes/node-addresses.ts";
+import { overrideOf } from "../../../machines/nodes/node-identities.ts";
+import { type Member, planMembers } from "../../../machines/nodes/node-members.ts";
 import { planBgp } from "./bgp.ts";
 import { externalProblems } from "./external.ts";
+import { otherSubnetProblems } from "./other-subnets.ts";
 
 /** Prefix lengths of each node's pod ranges, which are the defaults of the controller manager. */
 const podPrefixLength = { ipv6: 64, ipv4: 24 } as const;
@@ -20,7 +24,8 @@ export function planAddresses(
   stack: string,
 ): { plan: AddressPlan; problems: Problem[] } {
   const { id, network } = config;
-  const ranges = network.mode === "external" ? givenRanges(network) : derivedRanges(id);
+  const ranges =
+    network.mode === "external" ? givenRanges(network, config, stack) : derivedRanges(id, network.primaryFamily);
   const bgp = planBgp(config, shared.releases[config.release]?.bgpSpeaker);
   const globals = globalSubnets(id, shared);
   const plan: AddressPlan = {
@@ -37,6 +42,12 @@ export function planAddresses(
   };
   const problems = [
     ...(network.mode === "external" ? externalProblems(network) : []),
+    ...otherSubnetProblems(config, plan),
+    ...problemIf(network.mode === "external" && !network.vip && controlPlanesOf(config, stack).length > 1, {
+      path: "network.vip",
+      message: "is missing",
+      allowed: "a free address in the node subnets, because the cluster has several control planes",
+    }),
     ...problemIf(network.mode === "sdn" && !shared.sdn, {
       path: "network.mode",
       value: "sdn",
@@ -51,42 +62,62 @@ export function planAddresses(
 }
 
 /** IPv6 addresses contain the decimal digits of the ID as hexadecimal text, so that both families look alike. */
-function derivedRanges(id: number) {
+function derivedRanges(id: number, primary: Family = "ipv6") {
   const ipv6 = `fd00:${id}::/64`;
   const ipv4 = `10.${id}.0.0/24`;
+  const ordered = <T>(six: T, four: T): [T, T] => (primary === "ipv6" ? [six, four] : [four, six]);
+  const [vip, reserved] = ordered(addressInRange(ipv6, vipNumber), addressInRange(ipv4, vipNumber));
   return {
-    nodeSubnets: [
+    nodeSubnets: ordered<Subnet>(
       { family: "ipv6", cidr: ipv6, gateway: `fd00:${id}::fffe` },
       { family: "ipv4", cidr: ipv4, gateway: `10.${id}.0.254` },
-    ],
-    vip: addressInRange(ipv6, vipNumber),
+    ),
+    vip,
     // Talos moves one address per network interface between control planes. The address of the other family is reserved
     // for the future.
-    reservedAddresses: [addressInRange(ipv4, vipNumber)],
-    podSubnets: [`fd00:${id}:240::/56`, `10.${id}.128.0/17`],
-    serviceSubnets: [`fd00:${id}:96::/112`, `10.${id}.96.0/24`],
-    loadBalancerRanges: [`fd00:${id}:1b::/120`, `10.${id}.27.0/24`],
-    loopbackRanges: [`fd00:255:${id}::/48`, `10.255.${id}.0/24`],
+    reservedAddresses: [reserved],
+    podSubnets: ordered(`fd00:${id}:240::/56`, `10.${id}.128.0/17`),
+    serviceSubnets: ordered(`fd00:${id}:96::/112`, `10.${id}.96.0/24`),
+    loadBalancerRanges: ordered(`fd00:${id}:1b::/120`, `10.${id}.27.0/24`),
+    loopbackRanges: ordered(`fd00:255:${id}::/48`, `10.255.${id}.0/24`),
   } satisfies Partial<AddressPlan>;
 }
 
-function givenRanges(network: Extract<NetworkConfig, { mode: "external" }>) {
-  const canonical = (cidrs: string[]) => primaryFirst(cidrs, String).map((cidr) => parseRange(cidr).cidr);
+function givenRanges(network: Extract<NetworkConfig, { mode: "external" }>, config: ClusterConfig, stack: string) {
+  const canonical = (cidrs: string[]) =>
+    primaryFirst(cidrs, String, network.primaryFamily).map((cidr) => parseRange(cidr).cidr);
   const subnets = canonical(network.nodeSubnets).flatMap((cidr): Subnet[] => {
     const range = parseRange(cidr);
     // Returns the gateway of the same family. An invalid one is reported with its own path.
     const gateway = network.gateways.find((address) => parseRange(address).family === range.family);
     return [{ family: range.family, cidr, gateway: gateway ? canonicalAddress(gateway) : "" }];
   });
+  const otherSubnets = (network.otherSubnets ?? []).map(({ cidr, gateway }): Subnet => {
+    const range = parseRange(cidr);
+    return { family: range.family, cidr: range.cidr, gateway: canonicalAddress(gateway) };
+  });
   return {
     nodeSubnets: subnets,
-    vip: canonicalAddress(network.vip),
+    ...(otherSubnets.length > 0 ? { otherSubnets } : {}),
+    vip: network.vip ? canonicalAddress(network.vip) : controlPlaneAddress(config, stack, subnets),
     reservedAddresses: [],
     podSubnets: canonical(network.podSubnets),
     serviceSubnets: canonical(network.serviceSubnets),
     loadBalancerRanges: canonical(network.loadBalancerRanges),
     loopbackRanges: [],
   } satisfies Partial<AddressPlan>;
+}
+
+function controlPlanesOf(config: ClusterConfig, stack: string): Member[] {
+  return planMembers(config, config.name ?? stack).members.filter(({ role }) => role === "controlplane");
+}
+
+/** Returns the address of the first control plane. The plan of the nodes reports it if there is none. */
+function controlPlaneAddress(config: ClusterConfig, stack: string, nodeSubnets: Subnet[]): string {
+  const [member] = controlPlanesOf(config, stack);
+  const given = member && (member.metal ?? overrideOf(config, member)).addresses;
+  const [address] = planNodeAddresses({ nodeSubnets }, member?.suffix ?? vipNumber, given, "").addresses;
+  return address ?? nthAddress(parseRange(nodeSubnets[0]?.cidr ?? "0.0.0.0"), 0);
 }
 
 function attachment(

@@ -19,7 +19,8 @@ export function externalProblems(network: ExternalNetwork): Problem[] {
     ...specialProblems(network),
     ...gatewayProblems(network),
     ...balancerProblems(network),
-    ...vipProblems(network),
+    ...(network.vip ? vipProblems({ ...network, vip: network.vip }) : []),
+    ...primaryProblems(network),
     ...named(network, "podSubnets").flatMap(podProblems),
     ...named(network, "serviceSubnets").flatMap(serviceProblems),
     ...overlapProblems(network),
@@ -62,7 +63,8 @@ function familyProblems(network: ExternalNetwork): Problem[] {
     const found = values.map(familyOf);
     const allowed = `one entry for each address family of the node subnets: ${wanted}`;
     const twice = found.some((family, index) => found.indexOf(family) !== index);
-    if (twice) return [{ path, value: values, message: "has two entries of the same address family", allowed }];
+    if (twice && list !== "loadBalancerRanges")
+      return [{ path, value: values, message: "has two entries of the same address family", allowed }];
     const strange = found.find((family) => !families.includes(family));
     if (strange) return [{ path, value: values, message: `has an ${familyNames[strange]} entry`, allowed }];
     const missing = families.find((family) => !found.includes(family));
@@ -70,6 +72,18 @@ function familyProblems(network: ExternalNetwork): Problem[] {
       return [{ path, value: values, message: `has no ${familyNames[missing]} entry`, allowed }];
     return [];
   });
+}
+
+function primaryProblems({ primaryFamily, nodeSubnets }: ExternalNetwork): Problem[] {
+  if (!primaryFamily || nodeSubnets.some((cidr) => familyOf(cidr) === primaryFamily)) return [];
+  return [
+    {
+      path: "network.primaryFamily",
+      value: primaryFamily,
+      message: "is not a family of the node subnets",
+      hint: "remove it",
+    },
+  ];
 }
 
 function gatewayProblems(network: ExternalNetwork): Problem[] {
@@ -96,7 +110,7 @@ function balancerProblems(network: ExternalNetwork): Problem[] {
   });
 }
 
-function vipProblems(network: ExternalNetwork): Problem[] {
+function vipProblems(network: ExternalNetwork & { vip: string }): Problem[] {
   const path = "network.vip";
   const subnet = subnetFor(network, network.vip);
   const vip = parseRange(network.vip);

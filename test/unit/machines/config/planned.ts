@@ -42,12 +42,12 @@ export function findings(patches: object[], value: Record<string, unknown> = {})
   );
 }
 
-/** Returns the main document of the first node, from the texts that the provider gets. */
+/** Returns the main document of a node, by default the first one, from the texts that the provider gets. */
 // biome-ignore lint/suspicious/noExplicitAny: tests read any part of it
-export function generated(value: Record<string, unknown>): any {
+export function generated(value: Record<string, unknown>, name?: string): any {
   const { plan, problems } = planned(value);
   assert.deepEqual(problems, []);
-  const [node] = plan?.facts.nodes ?? [];
+  const node = plan?.facts.nodes.find((each) => each.name === (name ?? each.name));
   assert.ok(plan && node);
   const texts = clusterPatches({ ...plan, requirements: machineRequirements(plan.addons) })(node, "installer:v1");
   const patches = texts.map((text) => parseAllDocuments(text)[0]?.toJS());
