@@ -27,6 +27,9 @@ import { controlPlanePredecessors, rolloutPredecessors, rolloutWaves } from "../
 import { resolveTexts, type SecretKeys } from "./secrets/secret-references.ts";
 import { appliedConfiguration } from "./talos-cluster/applied-configuration.ts";
 import { nodeRecords } from "./talos-cluster/node-records.ts";
+import { type NodeSummary, summaryOf } from "./talos-cluster/node-summary.ts";
+
+export type { NodeSummary };
 
 export interface TalosClusterArgs extends MachineContext {
   /** Installers of bare-metal machines by node name. @default that of the release */
@@ -45,6 +48,8 @@ export interface TalosClusterArgs extends MachineContext {
   cilium?: Promise<pulumi.Resource[]>;
   /** State of the stack. @default empty */
   deployedStack?: DeployedStack;
+  /** @deprecated Use `deployedStack`. */
+  destroying?: boolean;
   /** Runs once before the first node gets another configuration, and can reject all changes. @default nothing */
   beforeChanges?: () => Promise<void>;
 }
@@ -61,6 +66,10 @@ export class TalosCluster extends pulumi.ComponentResource {
   readonly talosconfig: pulumi.Output<string>;
   /** Password of the snapshots of etcd that `up` saves before an upgrade; secret. */
   readonly snapshotPassword: pulumi.Output<string>;
+  /** @deprecated Use `facts.addresses.endpoint`. */
+  readonly endpoint: string;
+  /** @deprecated Use `facts.nodes`, or {@link configurations} for dependencies. */
+  readonly nodes: NodeSummary[];
   /** Exists once etcd and Kubernetes are available. */
   readonly ready: pulumi.Resource;
 
@@ -85,7 +94,7 @@ export class TalosCluster extends pulumi.ComponentResource {
       snapshots: { folder: args.snapshotFolder ?? ".orrery/snapshots", password: this.snapshotPassword },
       talosconfig: this.talosconfig,
       configurations,
-      deployedStack: args.deployedStack ?? new DeployedStack(),
+      deployedStack: args.deployedStack ?? new DeployedStack([], args.destroying),
       beforeChanges: args.beforeChanges ?? (async () => {}),
       resourceOf: (resource) => this.configured.get(resource) ?? this.ready,
       machineOf: (node) => this.machines.get(node),
@@ -95,6 +104,8 @@ export class TalosCluster extends pulumi.ComponentResource {
     const bootstrap = this.bootstrap(args, hooks.revert);
 
     this.kubeconfig = this.createKubeconfig(args, secrets, bootstrap);
+    this.endpoint = args.facts.addresses.endpoint;
+    this.nodes = args.facts.nodes.map((node) => summaryOf(node, this.configured.get(node.name)));
     this.ready = bootstrap;
     this.isUpgraded = hooks.isUpgraded;
     this.upgradeTimes = hooks.upgradeTimes;
@@ -122,7 +133,7 @@ export class TalosCluster extends pulumi.ComponentResource {
   }
 
   /** Configurations of the nodes. */
-  get nodes(): pulumi.Resource[] {
+  get configurations(): pulumi.Resource[] {
     return [...this.configured.values()];
   }
 

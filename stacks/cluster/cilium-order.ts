@@ -7,7 +7,7 @@ import type { CheckedPlan } from "./checked-plan.ts";
 /** Arguments that reverse the usual order of nodes and Cilium; empty if the nodes go first. */
 interface CiliumOrder {
   forNodes: { cilium?: Promise<pulumi.Resource[]> };
-  forAddons(talos: TalosCluster): { nodes?: TalosCluster["nodes"] };
+  forAddons(talos: TalosCluster): { nodes?: pulumi.Resource[] };
   /** Passes the resources of Cilium to the nodes that wait for them. */
   resolve(platform: PlatformAddons): void;
 }
@@ -25,7 +25,7 @@ export function ciliumOrder({ addons, deployed, facts, emptiedNode }: CheckedPla
   const cilium = Promise.withResolvers<pulumi.Resource[]>();
   return {
     forNodes: isNetworkFirst ? { cilium: cilium.promise } : {},
-    forAddons: (talos) => (isNetworkFirst ? { nodes: talos.nodes } : {}),
+    forAddons: (talos) => (isNetworkFirst ? { nodes: talos.configurations } : {}),
     resolve: (platform) => cilium.resolve(platform.resourcesOf("cilium")),
   };
 }

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
+import { resourceOf } from "../../../components/talos-cluster/node-summary.ts";
 import { TalosCluster } from "../../../components/talos-cluster.ts";
 import type { Deployed } from "../../../facts/facts.ts";
 import { deployedIn } from "../../../stacks/read/deployed.ts";
@@ -92,6 +93,19 @@ function named(resources: Registered[], name: string): Registered {
 }
 
 describe("TalosCluster", () => {
+  it("has the deprecated properties `endpoint` and `nodes`", async () => {
+    const { result: cluster } = await usualCluster();
+    assert.equal(cluster.endpoint, "https://[fd00:101::10]:6443");
+    assert.deepEqual(cluster.nodes[0], {
+      name: "solcp01",
+      role: "controlplane",
+      host: "pve01",
+      vmId: 101011,
+      addresses: ["fd00:101::11", "10.101.0.11"],
+    });
+    assert.deepEqual(new Set(cluster.nodes.map(resourceOf)), new Set(cluster.configurations));
+  });
+
   it("registers one tree of resources below the cluster", async () => {
     const { resources } = await usualCluster();
     const nodes = ["solcp01", "solcp02", "solcp03", "solwk01", "solwk02", "solwk03"];
