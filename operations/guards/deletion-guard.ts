@@ -1,6 +1,9 @@
 import { AsyncResource } from "node:async_hooks";
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { Command } from "@pulumi/command/local/command.js";
 import * as pulumi from "@pulumi/pulumi";
-import { refusalHook } from "../hooks/hooks.ts";
+import { hookLog, refusalHook, whenRegistered } from "../hooks/hooks.ts";
+import type { DeployedStack } from "./deployed-stack.ts";
 
 interface DeletionGuardArgs {
   /** Returns why the stack must not be destroyed; undefined if it may be. */
@@ -8,8 +11,16 @@ interface DeletionGuardArgs {
   /** Whether Pulumi protects the guard as well. @default false */
   protect?: boolean;
   /** Resources that are deleted after the guard. */
-  before: pulumi.Resource[];
+  before: Promise<pulumi.Resource[]>;
+  /** Is notified that the whole stack is destroyed. */
+  deployed: DeployedStack;
+  /** Whether a destroy of only some resources is refused. */
+  isIndivisible: boolean;
 }
+
+const partialDestroy =
+  "a cluster can only be destroyed as a whole, without --target, --exclude and --exclude-protected; " +
+  "to delete a node or an add-on, remove it from the stack file and run `up`";
 
 /**
  * Decides whether its stack can be destroyed. It exists only in the state and depends on all other resources, so the
@@ -19,7 +30,15 @@ interface DeletionGuardArgs {
  * destroy that does not run the program is rejected once a resource has such a hook).
  */
 export class DeletionGuard extends pulumi.ComponentResource {
-  constructor({ problem, protect = false, before }: DeletionGuardArgs) {
+  constructor({ problem, protect = false, before, deployed, isIndivisible }: DeletionGuardArgs) {
+    const problemOf = AsyncResource.bind(problem);
+    const beginDestroy = async () => {
+      const reason = await problemOf();
+      deployed.isDestroyed = reason === undefined;
+      return reason;
+    };
+    // A replacement also deletes the old resource, and the rest of that `up` would pass for a destroy.
+    const keep = deployed.refuseReplacement("keep-guard", () => "the deletion guard cannot be replaced", "fails");
     super(
       "orrery:index:DeletionGuard",
       // A fixed name, so that a renamed stack keeps the resource: without its hook, the engine could not delete the old
@@ -29,26 +48,78 @@ export class DeletionGuard extends pulumi.ComponentResource {
       {
         dependsOn: before,
         protect,
-        hooks: { beforeDelete: [refusalHook("may-be-destroyed", AsyncResource.bind(problem), "fails")] },
+        hooks: { beforeCreate: [keep], beforeDelete: [refusalHook("may-be-destroyed", beginDestroy, "fails")] },
       },
     );
+    if (isIndivisible) this.refusePartialDestroy(problemOf, keep, deployed);
     this.registerOutputs();
+  }
+
+  /**
+   * Creates the resource that is deleted before the guard, and whose deletion fails unless the whole stack is destroyed.
+   * Pulumi does not tell programs or hooks which resources a destroy includes. But it only runs the `delete` command if
+   * the resource in `deletedWith` stays, and the stack's own resource stays as long as any of its children does.
+   * Source: github.com/pulumi/pulumi, v3.279.0: pkg/resource/deploy/step.go, `DeleteStep.Apply`; step_generator.go,
+   * `getTargetDependents` and `getExcludeDependencies`.
+   */
+  private refusePartialDestroy(
+    problemOf: DeletionGuardArgs["problem"],
+    keep: pulumi.ResourceHook,
+    deployed: DeployedStack,
+  ): void {
+    const report = hookLog("info");
+    // A preview runs no commands, so it can only state the rule.
+    const isUndecided = pulumi.runtime.isDryRun() && !deployed.isDestroyed;
+    const check = async () => {
+      const reason = await problemOf();
+      if (reason === undefined && isUndecided) report(partialDestroy);
+      return reason;
+    };
+    new Command(
+      "whole-stack",
+      {
+        delete: 'echo "$REFUSAL"; exit 1',
+        environment: { REFUSAL: `nothing was deleted: ${partialDestroy}` },
+        logging: "none",
+        addPreviousOutputInEnv: false,
+      },
+      {
+        parent: this,
+        deletedWith: pulumi.runtime.getStackResource(),
+        hooks: { beforeCreate: [keep], beforeDelete: [refusalHook("may-begin-destroy", check, "fails")] },
+      },
+    );
   }
 }
 
 /**
  * Collects all resources that are registered from now on.
- * @returns a function that filters them by the types and names in a state; returns all of them without a state
+ * @returns a function that returns those that exist: they are in the state, or this run has created them. A destroy
+ * and an `up --target` skip new resources, and also everything that depends on them
  */
-export function collectResources(): (state: readonly string[]) => pulumi.Resource[] {
+export function collectResources(): (state: readonly string[]) => Promise<pulumi.Resource[]> {
   const resources: { resource: pulumi.Resource; key: string }[] = [];
   pulumi.runtime.registerStackTransformation(({ resource, type, name }) => {
     resources.push({ resource, key: `${type}::${name}` });
     return undefined;
   });
-  return (state) => {
+  return async (state) => {
     // A URN also contains the types of the parents: `urn:pulumi:luna::orrery::parent$type::name`.
     const keys = new Set(state.map((urn) => urn.split("::").slice(2).join("::").split("$").at(-1)));
-    return resources.filter(({ key }) => keys.size === 0 || keys.has(key)).map(({ resource }) => resource);
+    const existing = resources.filter(({ key }) => keys.has(key)).map(({ resource }) => resource);
+    const added = resources.filter(({ key }) => !keys.has(key)).map(({ resource }) => resource);
+    // A component stands for all its children, including skipped ones.
+    return [...existing, ...(await created(added))].filter(pulumi.CustomResource.isInstance);
   };
+}
+
+/** Returns the resources that have got an ID. */
+async function created(resources: pulumi.Resource[]): Promise<pulumi.Resource[]> {
+  const withId = new Set<pulumi.Resource>();
+  for (const resource of resources.filter(pulumi.CustomResource.isInstance)) {
+    resource.id.apply((id) => id && withId.add(resource));
+  }
+  await whenRegistered(resources);
+  await nextTurn();
+  return resources.filter((resource) => withId.has(resource));
 }

@@ -5,7 +5,7 @@ import { refusalHook } from "../hooks/hooks.ts";
 const guardType = "orrery:index:DeletionGuard";
 
 /** Returns whether the state has a deletion guard. The first `up` creates it last. */
-export function hasGuard(urns: readonly string[]): boolean {
+function hasGuard(urns: readonly string[]): boolean {
   return urns.some((urn) => urn.includes(`${guardType}::`));
 }
 
@@ -46,9 +46,13 @@ export class DeployedStack {
    * Creates a `beforeCreate` hook that rejects the replacement of a resource.
    * @param reasonOf returns the reason and an alternative for the resource's inputs
    */
-  refuseReplacement(name: string, reasonOf: (inputs: Record<string, unknown>) => string): pulumi.ResourceHook {
-    return refusalHook(name, async ({ urn, newInputs }) =>
-      this.urns.has(urn) ? reasonOf((newInputs ?? {}) as Record<string, unknown>) : undefined,
-    );
+  refuseReplacement(
+    name: string,
+    reasonOf: (inputs: Record<string, unknown>) => string,
+    atPreview: "fails" | "warns" = "warns",
+  ): pulumi.ResourceHook {
+    const problemOf = async ({ urn, newInputs }: pulumi.ResourceHookArgs) =>
+      this.urns.has(urn) ? reasonOf((newInputs ?? {}) as Record<string, unknown>) : undefined;
+    return refusalHook(name, problemOf, atPreview);
   }
 }

@@ -5,7 +5,8 @@ import { describe } from "../../config/problems.ts";
 import { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { Leftovers } from "../../machines/proxmox/leftovers.ts";
 import { collectResources, DeletionGuard } from "../../operations/guards/deletion-guard.ts";
-import { DeployedStack, hasGuard } from "../../operations/guards/deployed-stack.ts";
+import { DeployedStack } from "../../operations/guards/deployed-stack.ts";
+import { ignoredSettings } from "../checks/ignored-settings.ts";
 import { cluster } from "../cluster.ts";
 import { sharedStack } from "../names.ts";
 import type { Outputs, ProgramOptions } from "../options.ts";
@@ -13,6 +14,7 @@ import { problemsOfOthers } from "../plan/plan.ts";
 import { proxmoxProvider } from "../proxmox-provider.ts";
 import { deployedIn, isEmpty, scriptsIn } from "../read/deployed.ts";
 import { readState } from "../read/read-state.ts";
+import { writtenConfig } from "../read/stack-config.ts";
 import {
   filesInDrives,
   keepUnknownImages,
@@ -20,6 +22,7 @@ import {
   refuseForeignVms,
   refuseLostResources,
 } from "../shared/dependent-clusters.ts";
+import { refusedReleases } from "../shared/refused-releases.ts";
 import { shared } from "../shared.ts";
 
 /**
@@ -28,6 +31,8 @@ import { shared } from "../shared.ts";
  */
 export async function guardedStack(stack: string, files: StackFiles, options: ProgramOptions): Promise<Outputs> {
   const { folder, destroying = false, afterShared = false, unprotected = false, emptiedNode } = options;
+  const ignored = ignoredSettings(stack, pulumi.runtime.allConfig(), (name) => writtenConfig(folder, name));
+  for (const warning of ignored) pulumi.log.warn(warning);
   const resources = collectResources();
   const providers = proxmoxProvider(files.shared);
   const state = await readState(stack);
@@ -44,12 +49,6 @@ export async function guardedStack(stack: string, files: StackFiles, options: Pr
   if (refusal !== undefined) throw new pulumi.RunError(refusal);
 
   const deployedStack = new DeployedStack(urns, destroying);
-  /** The engine runs this hook before all others when it destroys the stack, and never otherwise. */
-  const beforeDestroy = async () => {
-    const reason = await problem();
-    deployedStack.isDestroyed = reason === undefined;
-    return reason;
-  };
   const leftovers = new Leftovers(isEmpty(state) ? [] : urns, new ProxmoxApi(files.shared.proxmox));
   let outputs: Outputs;
   if (stack === sharedStack) {
@@ -57,6 +56,8 @@ export async function guardedStack(stack: string, files: StackFiles, options: Pr
     if (!destroying) {
       await refuseLostResources(state, files, providers.proxmoxve);
       warnOfClusters(files);
+      const refused = await refusedReleases(state, files);
+      if (refused) pulumi.log.warn(refused);
     }
     const kept = await keepUnknownImages(files, providers.proxmoxve);
     const usedFiles = kept.retiredImages === "remove" ? await filesInDrives(files.clusters) : [];
@@ -76,8 +77,8 @@ export async function guardedStack(stack: string, files: StackFiles, options: Pr
     };
     outputs = await cluster(stack, { ...files, clusters }, args);
   }
-  // An interrupted first `up` has left resources without a guard, which then depends on all of them.
-  new DeletionGuard({ problem: beforeDestroy, protect, before: resources(hasGuard(urns) ? urns : []) });
+  const isIndivisible = stack !== sharedStack;
+  new DeletionGuard({ problem, protect, before: resources(urns), deployed: deployedStack, isIndivisible });
   const { nodeChanges, ...others } = outputs;
   // Nothing can be registered after the nodes have changed, because the engine may have stopped in the meantime.
   return { ...others, ...((await nodeChanges) as Outputs | undefined) };

@@ -1,0 +1,33 @@
+/** Finds deployed clusters that would refuse a release of the stack `shared`. */
+import { isDeepStrictEqual } from "node:util";
+import { clusterKey, locate, type SharedConfig, type StackFiles, stackFileName } from "../../config/index.ts";
+import { describe } from "../../config/problems.ts";
+import { versionProblems } from "../checks/version-changes.ts";
+import { deployedIn, type State } from "../read/deployed.ts";
+import { readStateOf } from "../read/read-state.ts";
+
+/**
+ * Returns a warning about downgrades and skipped versions; undefined without any. Only reads the states of clusters
+ * whose release changes. Those can be encrypted with another key, and are skipped then.
+ * @param state of the stack `shared`
+ */
+export async function refusedReleases(state: State, { shared, clusters }: StackFiles): Promise<string | undefined> {
+  const { releases } = Object.values(state).find(({ type }) => type === "pulumi:pulumi:Stack")?.outputs ?? {};
+  const published = (releases ?? {}) as SharedConfig["releases"];
+  const affected = Object.entries(clusters).filter(
+    ([, { release }]) => !isDeepStrictEqual(versionsOf(published[release]), versionsOf(shared.releases[release])),
+  );
+  const problems = await Promise.all(
+    affected.map(async ([stack, config]) => {
+      const deployed = deployedIn(await readStateOf(stack).catch(() => ({})));
+      return locate(versionProblems(deployed, config, config.name ?? stack, shared), stackFileName(stack), clusterKey);
+    }),
+  );
+  const lines = problems.flat().map(describe);
+  if (lines.length === 0) return undefined;
+  return ["deployed clusters will refuse these versions, so that their next `up` would fail:", ...lines].join("\n  ");
+}
+
+function versionsOf(release?: SharedConfig["releases"][string]): unknown[] {
+  return [release?.talos, release?.kubernetes, release?.cilium];
+}
