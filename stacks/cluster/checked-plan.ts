@@ -5,6 +5,7 @@ import type { SharedFacts } from "../../facts/facts.ts";
 import type { UnfinishedVm } from "../../machines/proxmox/leftovers.ts";
 import { rejectUnlessDestroyed } from "../../operations/guards/rejection.ts";
 import { withRunningVersions } from "../../operations/nodes/deployed-nodes.ts";
+import { refuseOutdatedState } from "../checks/outdated-state.ts";
 import { checkRunningNodes } from "../checks/running-nodes.ts";
 import { holdRelease } from "../checks/staging.ts";
 import { reusedIdProblems } from "../checks/vm-id-conflicts.ts";
@@ -57,6 +58,7 @@ export async function checkedPlan(
 
   // The deployed resources can differ from the stack file.
   const plan = planCluster(stack, files, destroying ? existing : { ...existing, deployed: running });
+  await refuseOutdatedState(plan, deployed, guests);
   if (!destroying) {
     const start = isPreview ? undefined : (vm: UnfinishedVm) => leftovers.start(vm);
     leftovers.vms = await checkRunningNodes(stack, plan, deployed, guests, start);

@@ -1,0 +1,47 @@
+/** Detects a state that does not describe the running cluster: an old copy, or that of an earlier cluster with its name. */
+import { RunError } from "@pulumi/pulumi";
+import type { Deployed } from "../../facts/facts.ts";
+import { membersAt, ownershipOf } from "../../operations/guards/state-owner.ts";
+import type { ClusterPlan } from "../plan/plan.ts";
+import type { Guest } from "./vm-id-conflicts.ts";
+
+const remedy =
+  "`pulumi whoami --verbose` shows the backend in use; log in to the one that has the current state, or restore that state with `pulumi stack import`";
+
+/** @throws RunError if Pulumi would change another cluster, or create a second one next to the running one */
+export async function refuseOutdatedState({ facts }: ClusterPlan, deployed: Deployed, guests: Guest[]): Promise<void> {
+  const { talosconfig, isBootstrapped, nodes } = deployed;
+  if (!talosconfig || !isBootstrapped) return;
+  const cluster = { name: facts.name, talos: facts.release.talos, talosconfig: async () => talosconfig() };
+  const controlPlanes = [...nodes].flatMap(([name, { address, role }]) =>
+    address === undefined || role === "worker" ? [] : { name, address },
+  );
+  const answers = await ownershipOf(cluster, controlPlanes);
+  const namesOf = (wanted: string) => [...answers].flatMap(([name, ownership]) => (ownership === wanted ? name : []));
+  if (namesOf("own").length > 0) return;
+  if (namesOf("foreign").length > 0) {
+    throw new RunError(
+      `the state of this stack belongs to another cluster than the one that runs, probably an earlier ${facts.name}: ` +
+        `its credentials are not accepted by ${namesOf("foreign").join(", ")}; nothing was changed; ${remedy}`,
+    );
+  }
+
+  const isLost = facts.nodes.some(
+    ({ name, role, vm }) =>
+      role === "controlplane" && (vm ? !guests.some(({ vmId }) => vmId === vm.vmId) : answers.get(name) === "empty"),
+  );
+  if (!isLost && namesOf("empty").length === 0) return;
+  const vms = guests.filter(({ isOff, tags = [] }) => !isOff && hasTags(tags, facts.name)).map(({ name }) => name);
+  const members = await membersAt(cluster, new URL(facts.addresses.endpoint).hostname.replace(/[[\]]/g, ""));
+  const isKnown = (name: string) => nodes.has(name) || facts.nodes.some((node) => node.name === name);
+  const others = [...new Set([...vms, ...members])].filter((name) => !isKnown(name)).sort();
+  if (others.length === 0) return;
+  throw new RunError(
+    `the state of this stack is older than cluster ${facts.name}, which runs on control planes that neither the state nor the stack file has ` +
+      `(${others.join(", ")}); nothing was changed; do not bootstrap it again; ${remedy}, and use the current stack file`,
+  );
+}
+
+function hasTags(tags: readonly string[], cluster: string): boolean {
+  return ["talos", "controlplane", cluster].every((tag) => tags.includes(tag));
+}
