@@ -32,10 +32,14 @@ function wrapHandlersOf(event: string): void {
     // Wrapped handlers are also reported when they are added.
     if (run === undefined || added !== event || seen.has(listener)) return;
     seen.add(listener);
+    let isNotified = false;
     const own = Object.assign(
       (...args: unknown[]) => {
         const cause = inlineRun();
-        if (cause === undefined || cause === run) listener(...args);
+        // The first error ends the program, and usually causes many more.
+        if (isNotified || (cause !== undefined && cause !== run)) return;
+        isNotified = cause === run;
+        listener(...args);
       },
       // Allows `process.off` to find the wrapped handler.
       { listener },
@@ -44,7 +48,8 @@ function wrapHandlersOf(event: string): void {
     queueMicrotask(() => {
       if (!process.listeners(event as "unhandledRejection").includes(listener as never)) return;
       process.off(event, listener);
-      process.on(event, own);
+      // The listener of a program must see an error before the SDK's earlier one reports it.
+      process.prependListener(event as "unhandledRejection", own);
     });
   });
 }

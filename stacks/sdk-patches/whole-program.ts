@@ -1,46 +1,44 @@
 import * as pulumi from "@pulumi/pulumi";
-import { messageOf } from "../../facts/message.ts";
+import { hideLaterRejections, withoutStackTrace } from "../guards/failed-calls.ts";
 import { lostEngine } from "../names.ts";
-import { currentRun, type RunStore } from "./run-store.ts";
+import { currentRun, inlineRun, type RunStore } from "./run-store.ts";
 
 /**
  * Ensures that a program only succeeds if every resource has reached the engine. When a program succeeds, the engine
  * deletes all resources that it did not register. The SDK also lets a program succeed if a call was lost: it treats a
  * broken connection as the end of the engine, and only checks failed registrations after the engine has started to
  * delete.
- * @throws pulumi.RunError if the connection broke, or a resource could not be registered
+ * @throws pulumi.RunError as soon as the connection breaks, a call fails or an output is rejected
  */
 export async function registerAllResources<T>(build: () => Promise<T>): Promise<T> {
   const store = currentRun();
   const { promise: lost, reject } = Promise.withResolvers<never>();
   lost.catch(() => {});
-  const lose = () => {
-    // Resources that depend on the lost one are never registered, and the SDK would wait for them.
+  const end = (reason: unknown) => {
+    // Resources that depend on a failed call are never registered, and the program and the SDK would wait for them.
     if (store.settings) store.settings.rpcDone = Promise.resolve();
-    reject(new pulumi.RunError(`${lostEngine}; not all resources were registered`));
+    reject(reason);
   };
-  const rejections: unknown[] = [];
+  const lostMessage = `${lostEngine}; not all resources were registered; run the command again to continue`;
+  const lose = () => end(new pulumi.RunError(lostMessage));
   const note = (reason: unknown) => {
     if (currentRun() !== store) return;
-    rejections.push(reason);
-    if (isOfConnection(reason)) lose();
+    end(withoutStackTrace(reason, isOfConnection(reason) ? lostMessage : undefined));
+    if (!inlineRun()) hideLaterRejections();
   };
   const forget = watchTermination(store, lose);
-  process.on("unhandledRejection", note);
+  process.prependListener("unhandledRejection", note);
   try {
     const outputs = await Promise.race([build(), lost]);
     // Waits until the engine has answered every call. The types of the SDK do not include this function.
     const { waitForRPCs } = pulumi.runtime as unknown as { waitForRPCs(): Promise<void> };
     await Promise.race([waitForRPCs(), lost]);
     // Rejections are reported after the microtasks that cause them.
-    await new Promise(setImmediate);
-    if (rejections.length > 0)
-      throw new pulumi.RunError(
-        `not all resources were registered: ${[...new Set(rejections.map(messageOf))].join("; ")}`,
-      );
+    await Promise.race([new Promise(setImmediate), lost]);
     return outputs;
   } finally {
-    process.off("unhandledRejection", note);
+    // In its own process, calls of the program can still fail after it has ended.
+    if (inlineRun()) process.off("unhandledRejection", note);
     forget();
   }
 }

@@ -1,0 +1,21 @@
+/** Reports a failed call of the program, such as a function of a provider, once and without a stack trace. */
+import { RunError } from "@pulumi/pulumi";
+import { messageOf } from "../../facts/message.ts";
+
+/** Turns an error into one that Pulumi reports as a message. Programming errors keep their stack trace. */
+export function withoutStackTrace(reason: unknown, message = messageOf(reason)): unknown {
+  if (!(reason instanceof Error) || [TypeError, ReferenceError, RangeError].some((type) => reason instanceof type)) {
+    return reason;
+  }
+  // Pulumi reports each error object once, and has already got this one if it was an unhandled rejection.
+  return Object.assign(reason, new RunError(message), { message });
+}
+
+/**
+ * Hides all further unhandled rejections of a process whose program has failed. One cause usually rejects many outputs,
+ * such as the configurations of all nodes.
+ */
+export function hideLaterRejections(): void {
+  process.removeAllListeners("unhandledRejection");
+  process.on("unhandledRejection", () => {});
+}
