@@ -106,7 +106,12 @@ export class Engine {
     const pulumiCommand = await this.command;
     return automation.LocalWorkspace.create({
       program: () =>
-        runEntry(this.folders.project, { folder: this.folders.work, files: this.settings.files, ...purpose }),
+        runEntry(this.folders.project, {
+          folder: this.folders.work,
+          files: this.settings.files,
+          env: process.env,
+          ...purpose,
+        }),
       workDir: this.folders.work,
       envVars: { ...noUpdateCheck, ...env },
       secretsProvider,

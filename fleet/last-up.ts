@@ -2,6 +2,7 @@
  * Detects stacks that can be skipped, because nothing that affects their plan has changed since their last successful
  * `up`. The fingerprint is stored as a tag of the stack, so it is available on every machine.
  */
+
 import { existsSync, globSync, readFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import { chartsFolder } from "../catalogue/charts/archive.ts";
@@ -10,6 +11,7 @@ import { sharedStack } from "../stacks/names.ts";
 import type { Work } from "./commands/context.ts";
 import type { EngineStack } from "./engine.ts";
 import type { ExportedState } from "./resume/repair.ts";
+import { usesEsc } from "./stack-secrets.ts";
 
 const tag = "orrery:last-up";
 
@@ -67,6 +69,8 @@ export async function isUpToDate(work: Work, stack: EngineStack): Promise<boolea
 /** Returns whether the plan depends on more than the fingerprint. */
 function hasOtherInputs({ context, stack: name }: Work, stack: EngineStack): boolean {
   const { shared, clusters } = context.selection.files;
+  // Environments of Pulumi ESC change without any change of the files.
+  if (usesEsc(context.selection.texts[name] ?? "")) return true;
   // Former images are deleted as soon as no VM of any cluster uses them.
   if (name === sharedStack) return shared.retiredImages === "remove";
   // A delayed release becomes due without any change of the files.

@@ -4,13 +4,11 @@ import { checkStackFiles, type StackFiles, stackFileName } from "../config/load.
 import { ConfigError, type Problem } from "../config/problems.ts";
 import { suggestion } from "../config/suggest.ts";
 import { sharedStack } from "../stacks/names.ts";
-import { credentialProblems } from "../stacks/plan/credentials.ts";
 import { type ClusterPlan, checkCluster, problemsOfOthers } from "../stacks/plan/plan.ts";
-import { expectedSecrets, missingSecrets } from "../stacks/plan/secrets.ts";
 import { type FleetRequest, UsageError } from "./arguments.ts";
 import { foldersOf } from "./folders.ts";
+import { environmentProblems, secretProblems } from "./stack-secrets.ts";
 import { clusterFiles } from "./summary/cluster-files.ts";
-import { configKeys } from "./work-copy.ts";
 
 export interface Selection {
   files: StackFiles;
@@ -43,14 +41,12 @@ export function select(project: string, request: FleetRequest): Selection {
       problems.push(...own);
       if (!plan) continue;
       plans[stack] = plan;
-      const keys = configKeys(textOf(project, stack)).map((key) => key.replace(/^orrery:/, ""));
-      if (needsSecrets) problems.push(...missingSecrets(expectedSecrets(plan), stack, keys));
+      if (needsSecrets) problems.push(...secretProblems(stack, textOf(project, stack), plan));
     }
-    if (needsSecrets) problems.push(...credentialProblems(process.env, checked.shared));
-    if (problems.length === 0) {
-      const texts = Object.fromEntries(stacks.map((stack) => [stack, textOf(project, stack)]));
-      return { files, stacks, plans, texts };
-    }
+    const readable = stacks.filter((name) => name === sharedStack || name in checked.clusters);
+    const texts = Object.fromEntries(readable.map((stack) => [stack, textOf(project, stack)]));
+    if (needsSecrets) problems.push(...environmentProblems(process.env, checked.shared, Object.values(texts)));
+    if (problems.length === 0) return { files, stacks, plans, texts };
     problems.push(...problemsOfOthers(stacks, files));
   }
   throw new ConfigError(problems);

@@ -99,9 +99,11 @@ export function mergeStackFile(source: string, earlier: string, keepSecrets: boo
 export function withoutSecrets(source: string): string {
   const file = contentOf(source);
   const config = record(file.config);
-  if (!engineKeys.some((key) => key in file) && !Object.values(config).some(isSecret)) return source;
+  // The lab's backend cannot open environments of Pulumi ESC.
+  const secretKeys = [...engineKeys, "environment"];
+  if (!secretKeys.some((key) => key in file) && !Object.values(config).some(isSecret)) return source;
   const plain = Object.entries(config).filter(([, value]) => !isSecret(value));
-  const kept = Object.entries(file).filter(([key]) => !engineKeys.includes(key));
+  const kept = Object.entries(file).filter(([key]) => !secretKeys.includes(key));
   return stringify({ ...Object.fromEntries(kept), config: Object.fromEntries(plain) });
 }
 

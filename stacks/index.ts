@@ -1,8 +1,10 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { StackFiles } from "../config/load.ts";
 import { ConfigError, type Problem } from "../config/problems.ts";
+import { withoutStackTrace } from "./guards/failed-calls.ts";
 import { guardedStack } from "./guards/stack-guard.ts";
 import type { Outputs, ProgramOptions } from "./options.ts";
+import { credentialProblems } from "./plan/credentials.ts";
 import { checkCluster, problemsOfOthers, readSite } from "./plan/plan.ts";
 import { expectedSecrets } from "./plan/secrets.ts";
 import { readExistingImages } from "./read/existing-images.ts";
@@ -19,13 +21,16 @@ export async function program(options: ProgramOptions): Promise<Outputs> {
   const stack = pulumi.getStack();
   let files: StackFiles | undefined;
   try {
-    const site = options.files ?? readSite(stack, options.folder, options.env);
+    const settings = options.env && { ...pulumi.runtime.allConfig(), ...options.env };
+    const site = options.files ?? readSite(stack, options.folder, settings);
     files = site;
+    const missing = options.files && settings ? credentialProblems(settings, site.shared) : [];
+    if (missing.length > 0) throw new ConfigError(missing);
     return await registerAllResources(async () =>
       guardedStack(stack, await readExistingImages(stack, site, options.folder), options),
     );
   } catch (error) {
-    if (!(error instanceof ConfigError)) throw error;
+    if (!(error instanceof ConfigError)) throw withoutStackTrace(error);
     const others = files ? [...missingSecretsOf(stack, files), ...problemsOfOthers([stack], files)] : [];
     throw new pulumi.RunError(new ConfigError([...error.problems, ...others]).message);
   }

@@ -1,6 +1,8 @@
-/** Requests to Proxmox VE that its Pulumi provider does not offer, with the provider's settings from the environment. */
+/** Requests to Proxmox VE that its Pulumi provider does not offer, with the provider's settings. */
+import { runtime } from "@pulumi/pulumi";
 import { useSystemNetwork } from "../../io/system-network.ts";
 import { waitUntil } from "../wait.ts";
+import { stackVariables, type Variables } from "./credentials.ts";
 
 interface ProxmoxServer {
   /** `https://pve01.example.net:8006`; the environment variable PROXMOX_VE_ENDPOINT takes precedence. */
@@ -16,10 +18,13 @@ const taskTimeoutSeconds = 120;
 /** Client for the REST API. Source: pve.proxmox.com/wiki/Proxmox_VE_API. */
 export class ProxmoxApi {
   private readonly server: ProxmoxServer;
+  private readonly env: Variables;
   private headers?: Promise<Headers>;
 
-  constructor(server: ProxmoxServer) {
+  /** @param env variables of the provider. @default those of this process and of the current stack, which hooks cannot read */
+  constructor(server: ProxmoxServer, env: Variables = currentVariables(server)) {
     this.server = server;
+    this.env = env;
   }
 
   /** @param path below `/api2/json` @throws Error with the status and the message of Proxmox VE, without credentials */
@@ -43,7 +48,7 @@ export class ProxmoxApi {
   }
 
   private async authenticate(): Promise<Headers> {
-    const { env } = process;
+    const { env } = this;
     if (env.PROXMOX_VE_API_TOKEN) return { authorization: `PVEAPIToken=${env.PROXMOX_VE_API_TOKEN}` };
     const given = { ticket: env.PROXMOX_VE_AUTH_TICKET, CSRFPreventionToken: env.PROXMOX_VE_CSRF_PREVENTION_TOKEN };
     const login = { username: env.PROXMOX_VE_USERNAME ?? "", password: env.PROXMOX_VE_PASSWORD ?? "" };
@@ -54,7 +59,7 @@ export class ProxmoxApi {
   }
 
   private send(method: string, path: string, headers: Headers, body = ""): Promise<unknown> {
-    const { PROXMOX_VE_ENDPOINT, PROXMOX_VE_INSECURE, ORRERY_PROXMOX_MIRROR } = process.env;
+    const { PROXMOX_VE_ENDPOINT, PROXMOX_VE_INSECURE, ORRERY_PROXMOX_MIRROR } = this.env;
     const endpoint = ORRERY_PROXMOX_MIRROR || PROXMOX_VE_ENDPOINT || this.server.endpoint || "";
     const url = new URL(`${endpoint.replace(/\/$/, "")}/api2/json${path}`);
     // `import` would evaluate all exports of the module, including another HTTP client.
@@ -76,12 +81,21 @@ export class ProxmoxApi {
         response.on("end", () => {
           // Proxmox VE returns the reason of an error as the status message.
           if (response.statusCode !== 200) return fail(`${response.statusCode} ${response.statusMessage}`);
-          return resolve(JSON.parse(Buffer.concat(chunks).toString("utf8")).data);
+          try {
+            return resolve(JSON.parse(Buffer.concat(chunks).toString("utf8")).data);
+          } catch {
+            return fail("the response is not from the API of Proxmox VE");
+          }
         });
+        response.on("error", (error) => fail(error.message));
       });
       sent.on("timeout", () => sent.destroy(new Error("no response")));
-      sent.on("error", (error) => fail(error.message));
+      sent.on("error", (error) => fail(error.message || String((error as NodeJS.ErrnoException).code)));
       sent.end(body);
     });
   }
+}
+
+function currentVariables({ endpoint }: ProxmoxServer): Variables {
+  return { ...process.env, ...stackVariables(process.env, runtime.allConfig(), endpoint) };
 }

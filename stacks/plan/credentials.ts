@@ -1,13 +1,24 @@
-/** Checks the credentials for Proxmox VE, which the provider reads from the environment. */
+/** Checks the credentials for Proxmox VE. */
 import { type Problem, problemIf, type SharedConfig, usesProxmox } from "../../config/index.ts";
+import {
+  credentialKeys,
+  endpointKey,
+  hasCredentials,
+  stackVariables,
+  type Variables,
+} from "../../machines/proxmox/credentials.ts";
 
-/** Returns problems of the endpoint and the credentials. Messages never contain credentials. */
-export function credentialProblems(env: Record<string, string | undefined>, shared: SharedConfig): Problem[] {
+/**
+ * Returns problems of the endpoint and the credentials. Messages never contain credentials.
+ * @param settings environment variables, and keys of the stack's configuration
+ */
+export function credentialProblems(settings: Variables, shared: SharedConfig): Problem[] {
   if (!usesProxmox(shared)) return [];
+  const own = stackVariables(settings, settings, shared.proxmox.endpoint);
+  const env = { ...settings, ...own };
+  const keys = { ...credentialKeys, PROXMOX_VE_ENDPOINT: endpointKey };
+  const sourceOf = (name: keyof typeof keys) => (name in own ? keys[name] : name);
   const { PROXMOX_VE_ENDPOINT: endpoint, PROXMOX_VE_API_TOKEN: token, PROXMOX_VE_USERNAME: username } = env;
-  const hasPassword = username && env.PROXMOX_VE_PASSWORD;
-  const hasTicket = env.PROXMOX_VE_AUTH_TICKET && env.PROXMOX_VE_CSRF_PREVENTION_TOKEN;
-  const hasCredentials = token || hasPassword || hasTicket;
   return [
     ...problemIf(!endpoint && !shared.proxmox.endpoint, {
       path: "PROXMOX_VE_ENDPOINT",
@@ -16,24 +27,24 @@ export function credentialProblems(env: Record<string, string | undefined>, shar
       hint: "or set proxmox.endpoint in orrery:shared",
     }),
     ...problemIf(endpoint && !/^https:\/\/[^/@]+\/?$/.test(endpoint), {
-      path: "PROXMOX_VE_ENDPOINT",
+      path: sourceOf("PROXMOX_VE_ENDPOINT"),
       value: endpoint,
       message: "is not valid",
       allowed: "a URL with https://, without path and password",
     }),
-    ...problemIf(!hasCredentials, {
+    ...problemIf(!hasCredentials(env), {
       path: "PROXMOX_VE_API_TOKEN",
       message: "environment variable is missing",
       allowed: "a token such as orrery@pve!pulumi=<uuid>",
-      hint: "or set PROXMOX_VE_USERNAME and PROXMOX_VE_PASSWORD",
+      hint: `or set PROXMOX_VE_USERNAME and PROXMOX_VE_PASSWORD, or in each stack the secret ${keys.PROXMOX_VE_API_TOKEN}`,
     }),
     ...problemIf(token && !/^[^@\s'"=]+@[^!\s]+![^=\s]+=[^\s'"=]+$/.test(token), {
-      path: "PROXMOX_VE_API_TOKEN",
+      path: sourceOf("PROXMOX_VE_API_TOKEN"),
       message: "does not look like a token",
       allowed: "user@realm!token=<uuid>, without quotes and without PVEAPIToken=",
     }),
-    ...problemIf(!token && hasCredentials && username && !/^[^@\s]+@[\w.-]+$/.test(username), {
-      path: "PROXMOX_VE_USERNAME",
+    ...problemIf(!token && hasCredentials(env) && username && !/^[^@\s]+@[\w.-]+$/.test(username), {
+      path: sourceOf("PROXMOX_VE_USERNAME"),
       value: username,
       message: "has no realm",
       allowed: "user@realm, such as root@pam",

@@ -12,10 +12,11 @@ import { resourceHook, whenKnown } from "../../operations/hooks/hooks.ts";
  * other VMs may need it. Allows traffic between hosts and from administrators before it sets the input policy.
  */
 export function clusterFirewall(config: SharedConfig, opts: pulumi.CustomResourceOptions): void {
+  const api = new ProxmoxApi(config.proxmox);
   // The provider does not reset the options when it deletes them. Without the rules and the IP set that are deleted next,
   // the hosts would reject administrators.
   const accept = new pulumi.ResourceHook("firewall-accepts", () =>
-    new ProxmoxApi(config.proxmox).call("PUT", "/cluster/firewall/options", { policy_in: "ACCEPT" }),
+    api.call("PUT", "/cluster/firewall/options", { policy_in: "ACCEPT" }),
   );
   if (!config.firewall.enabled) return;
   const { inputPolicy, managementRanges } = config.firewall;

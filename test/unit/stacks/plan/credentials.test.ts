@@ -14,12 +14,29 @@ function problemLines(env: Record<string, string>, shared = testShared()): strin
 const noEndpoint =
   "PROXMOX_VE_ENDPOINT: environment variable is missing (expected the URL of any host, such as https://pve01.example.net:8006; or set proxmox.endpoint in orrery:shared)";
 const noToken =
-  "PROXMOX_VE_API_TOKEN: environment variable is missing (expected a token such as orrery@pve!pulumi=<uuid>; or set PROXMOX_VE_USERNAME and PROXMOX_VE_PASSWORD)";
+  "PROXMOX_VE_API_TOKEN: environment variable is missing (expected a token such as orrery@pve!pulumi=<uuid>; or set PROXMOX_VE_USERNAME and PROXMOX_VE_PASSWORD, or in each stack the secret proxmoxve:apiToken)";
 
 describe("credentialProblems", () => {
   const cases: { name: string; env: Record<string, string>; problems: string[] }[] = [
     { name: "an empty environment", env: {}, problems: [noEndpoint, noToken] },
     { name: "a token", env: { PROXMOX_VE_ENDPOINT: endpoint, PROXMOX_VE_API_TOKEN: token }, problems: [] },
+    {
+      name: "keys of the stack",
+      env: { "proxmoxve:endpoint": endpoint, "proxmoxve:apiToken": `${token}\n` },
+      problems: [],
+    },
+    {
+      name: "a wrong token in the stack",
+      env: { PROXMOX_VE_ENDPOINT: endpoint, "proxmoxve:apiToken": "11111111" },
+      problems: [
+        "proxmoxve:apiToken: does not look like a token (expected user@realm!token=<uuid>, without quotes and without PVEAPIToken=)",
+      ],
+    },
+    {
+      name: "a token in the environment, which replaces that of the stack",
+      env: { PROXMOX_VE_ENDPOINT: endpoint, PROXMOX_VE_API_TOKEN: token, "proxmoxve:apiToken": "11111111" },
+      problems: [],
+    },
     {
       name: "user and password",
       env: { PROXMOX_VE_ENDPOINT: endpoint, PROXMOX_VE_USERNAME: "root@pam", PROXMOX_VE_PASSWORD: "x" },
