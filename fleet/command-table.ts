@@ -20,6 +20,10 @@ export const commandTable: Record<string, Entry> = {
     load: () => import("./commands/stages.ts"),
   },
   setup: { summary: "install the tools that the stack files need", load: () => import("./commands/setup.ts") },
+  doctor: {
+    summary: "check tools, privileges, hosts and addresses before the first up",
+    load: () => import("./commands/doctor.ts"),
+  },
   "machine-config": {
     summary: "print the machine configuration of a node, without secrets",
     load: () => import("./commands/machine-config.ts"),

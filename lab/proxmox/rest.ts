@@ -5,6 +5,7 @@ import { type LoopbackServer, serveHttp } from "../loopback.ts";
 import type { DataCenter } from "./datacenter.ts";
 import { ProxmoxError } from "./errors.ts";
 import { scopeOf } from "./firewall.ts";
+import { inventory } from "./inventory.ts";
 import { deleteSdn, readSdn } from "./sdn.ts";
 import type { VirtualMachines } from "./vm.ts";
 import { bridgeMtu } from "./vm-network.ts";
@@ -26,7 +27,9 @@ async function respond(dataCenter: DataCenter, vms: VirtualMachines, request: In
   if (headers.authorization !== `PVEAPIToken=${dataCenter.state.apiToken}`) {
     throw new ProxmoxError(401, "authentication failure");
   }
-  const { pathname } = new URL(url, "http://lab");
+  const { pathname, searchParams } = new URL(url, "http://lab");
+  const listed = method === "GET" ? inventory(dataCenter.state, pathname, searchParams) : undefined;
+  if (listed !== undefined) return listed;
   if (pathname.startsWith("/api2/json/cluster/sdn/")) return respondSdn(dataCenter, method, pathname);
   if (method === "PUT" && pathname === "/api2/json/cluster/firewall/options") {
     const inputPolicy = new URLSearchParams(await text(request)).get("policy_in");
@@ -34,7 +37,7 @@ async function respond(dataCenter: DataCenter, vms: VirtualMachines, request: In
     return null;
   }
   if (/^\/api2\/json\/nodes\/[^/]+\/network$/.test(pathname)) {
-    return dataCenter.state.bridges.map((iface) => ({ iface, type: "bridge", mtu: bridgeMtu }));
+    return dataCenter.state.bridges.map((iface) => ({ iface, type: "bridge", active: 1, mtu: bridgeMtu }));
   }
   const [, host = "", id = "", rest = ""] = /^\/api2\/json\/nodes\/([^/]+)\/qemu\/(\d+)(.*)$/.exec(pathname) ?? [];
   if (/\/tasks\/[^/]+\/status$/.test(pathname)) return { status: "stopped", exitstatus: "OK" };

@@ -1,0 +1,25 @@
+import { commonOptions, defineCommand, exitCodes } from "../command.ts";
+
+export default defineCommand({
+  names: "[stacks...]",
+  details: [
+    "Checks tools, the Pulumi backend, secrets, the privileges of the API token, hosts, storages, bridges, VM IDs and",
+    "addresses, and changes nothing. It opens one connection to port 50000 of each address that a new node gets.",
+    "The exit code is 1 if a check finds an error; warnings do not count.",
+  ].join("\n"),
+  options: commonOptions,
+  async run({ names, options: { lab, json, folder } }) {
+    // Imported on demand, so that help is shown immediately.
+    const [{ examine }, { renderResults }, { print }] = await Promise.all([
+      import("../doctor/examine.ts"),
+      import("../doctor/findings.ts"),
+      import("../terminal.ts"),
+    ]);
+    const checks = await examine({ stacks: names, lab, folder });
+    const ok = checks.every(({ result }) => result !== "failed");
+    await print(
+      json ? `${JSON.stringify({ verb: "doctor", lab, ok, checks }, undefined, 2)}\n` : renderResults(checks),
+    );
+    return ok ? exitCodes.ok : exitCodes.failed;
+  },
+});

@@ -1,0 +1,78 @@
+/** Runs the checks that need the API of Proxmox VE. None of them changes anything. */
+import { messageOf } from "../../facts/message.ts";
+import type { Guest } from "../../stacks/checks/vm-id-conflicts.ts";
+import {
+  type CheckResult,
+  error,
+  type Finding,
+  type Get,
+  type Planned,
+  plannedVms,
+  resultOf,
+  skipped,
+} from "./findings.ts";
+import { checkBridges, checkHosts, checkPool, checkStorages, type Host } from "./hosts.ts";
+import { checkPrivileges } from "./privileges.ts";
+import { checkVmIds, readGuests } from "./vm-ids.ts";
+
+export const dataCenterChecks = ["privileges", "hosts", "storages", "bridges", "VM IDs"];
+
+const remedies: [RegExp, string][] = [
+  [/: 401 /, "check the name and the secret of the token; `pveum user token list <user>` shows whether it has expired"],
+  [
+    /altnames|hostname/i,
+    "use a name from the host's certificate in the endpoint, or set proxmox.insecure: true in Pulumi.shared.yaml",
+  ],
+  [
+    /certificate/,
+    "add /etc/pve/pve-root-ca.pem of a host to the trusted certificates of this machine, or set proxmox.insecure: true in Pulumi.shared.yaml",
+  ],
+];
+const reachEndpoint = "check the endpoint, which usually has the port 8006, and that this machine can reach it";
+
+/** @param account of the credentials: `user@realm`, or `user@realm!token` */
+export async function checkDataCenter(
+  planned: Planned,
+  get: Get,
+  account: string,
+): Promise<{ results: CheckResult[]; guests?: Guest[] }> {
+  let found: [{ version: string }, Host[], Guest[]];
+  try {
+    // One request first: Proxmox VE delays and counts failed logins.
+    const release = await get<{ version: string }>("/version");
+    found = [release, ...(await Promise.all([get<Host[]>("/nodes"), readGuests(get)]))];
+  } catch (reason) {
+    const message = messageOf(reason);
+    const fix = remedies.find(([pattern]) => pattern.test(message))?.[1] ?? reachEndpoint;
+    return { results: withoutApi([error(message, fix)]) };
+  }
+  const [{ version }, hosts, guests] = found;
+  const [major = 0, minor = 0] = version.split(".").map(Number);
+  const isOld = major < 8 || (major === 8 && minor < 2);
+  const online = Object.keys(planned.files.shared.proxmox.hosts).filter((name) =>
+    hosts.some(({ node, status }) => node === name && status === "online"),
+  );
+  const vms = plannedVms(planned);
+  const added = vms.filter(
+    ({ vmId, node }) => !guests.some((guest) => guest.vmId === vmId && guest.name === node.name),
+  );
+  const checks: (() => Promise<Finding[]>)[] = [
+    () => checkPrivileges(planned, get, account, [major, minor]),
+    async () => [...checkHosts(planned, hosts, added), ...(await checkPool(planned, get))],
+    () => checkStorages(planned, get, online, added),
+    () => checkBridges(get, online, vms),
+    () => checkVmIds(planned, get, guests),
+  ];
+  const failed = (reason: unknown) => [error(messageOf(reason), "check `systemctl status pveproxy` on the hosts")];
+  const findings = await Promise.all(checks.map((check) => check().catch(failed)));
+  const results = [
+    resultOf("API", isOld ? [error(`Proxmox VE ${version} is too old`, "upgrade the hosts to 8.2 or newer")] : []),
+    ...dataCenterChecks.map((name, index) => resultOf(name, findings[index] ?? [])),
+  ];
+  return { results, guests };
+}
+
+/** Returns the results for an API that cannot be used. */
+export function withoutApi(findings: Finding[]): CheckResult[] {
+  return [resultOf("API", findings), ...dataCenterChecks.map((name) => skipped(name, "needs the API"))];
+}

@@ -1,0 +1,88 @@
+/** Checks before the first `up` what would otherwise fail halfway. */
+import { describe, type Problem, usesProxmox } from "../../config/index.ts";
+import { messageOf } from "../../facts/message.ts";
+import { ProxmoxApi } from "../../machines/proxmox/api.ts";
+import { hasCredentials, stackVariables, type Variables } from "../../machines/proxmox/credentials.ts";
+import { sharedStack } from "../../stacks/names.ts";
+import { credentialProblems } from "../../stacks/plan/credentials.ts";
+import type { FleetRequest } from "../arguments.ts";
+import { foldersOf, projectFolder } from "../folders.ts";
+import { openLabSession } from "../lab/session.ts";
+import { hasProxmoxKeys, secretProblems } from "../stack-secrets.ts";
+import { type Selection, select } from "../stack-selection.ts";
+import { copyStackFiles } from "../work-copy.ts";
+import { checkAddresses, probeInLab, probePort } from "./addresses.ts";
+import { checkDataCenter, withoutApi } from "./data-center.ts";
+import { type CheckResult, error, type Finding, resultOf, skipped } from "./findings.ts";
+import { checkBackend, checkTools, pulumiJson } from "./workstation.ts";
+
+/** @throws UsageError or ConfigError if the command line or a stack file is invalid */
+export async function examine(request: Pick<FleetRequest, "stacks" | "lab" | "folder">): Promise<CheckResult[]> {
+  const project = projectFolder(request);
+  const stacks = request.stacks.length > 0 ? [...new Set([sharedStack, ...request.stacks])] : [];
+  // Like `status`, it accepts missing secrets and credentials. They are findings.
+  const selection = select(project, { ...request, stacks, verb: "status", json: false, parallel: 1 });
+  if (!request.lab) return runChecks(selection, project, false);
+  const folders = foldersOf(project, true);
+  copyStackFiles(folders, true);
+  const lab = await openLabSession(folders, selection.files);
+  try {
+    return await runChecks(selection, folders.work, true);
+  } finally {
+    await lab.close();
+  }
+}
+
+async function runChecks(selection: Selection, folder: string, lab: boolean): Promise<CheckResult[]> {
+  const { plans, texts } = selection;
+  const hasKeyService = lab || Object.values(texts).every((text) => /^secretsprovider: *(?!passphrase)\S/m.test(text));
+  const [backend, { results, guests }] = await Promise.all([
+    checkBackend(folder, hasKeyService),
+    checkProxmox(selection, folder),
+  ]);
+  const secrets = Object.entries(plans).flatMap(([stack, plan]) => secretProblems(stack, texts[stack] ?? "", plan));
+  const addresses = Object.values(plans).map((plan) => checkAddresses(plan, guests, lab ? probeInLab : probePort));
+  const found = (await Promise.all(addresses)).flat();
+  const isUnknown = guests === undefined && found.length === 0;
+  return [
+    resultOf("tools", checkTools(selection)),
+    resultOf("backend", backend),
+    lab ? skipped("secrets", "the lab has its own") : resultOf("secrets", secrets.map(findingOf)),
+    ...results,
+    isUnknown ? skipped("addresses", "needs the API") : resultOf("addresses", found),
+  ];
+}
+
+async function checkProxmox(selection: Selection, folder: string): ReturnType<typeof checkDataCenter> {
+  const { shared } = selection.files;
+  if (!usesProxmox(shared)) return { results: [], guests: [] };
+  let config: Variables;
+  try {
+    config = await stackConfig(selection, folder);
+  } catch (reason) {
+    const fix = "create the stack with `pulumi stack init`, and set its passphrase or log in to its backend";
+    return { results: withoutApi([error(`the credentials of the stack cannot be read: ${messageOf(reason)}`, fix)]) };
+  }
+  const problems = credentialProblems({ ...config, ...process.env }, shared);
+  if (problems.length > 0) return { results: withoutApi(problems.map(findingOf)) };
+  const env = { ...process.env, ...stackVariables(process.env, config, shared.proxmox.endpoint) };
+  const api = new ProxmoxApi(shared.proxmox, env);
+  const account = env.PROXMOX_VE_API_TOKEN?.split("=")[0] || env.PROXMOX_VE_USERNAME || "<user>";
+  return checkDataCenter(selection, (path) => api.call("GET", path), account);
+}
+
+/** Returns the configuration of the first stack that can have credentials, unless the environment has all settings. */
+async function stackConfig({ texts, files }: Selection, folder: string): Promise<Variables> {
+  const [stack] = Object.entries(texts).find(([, text]) => hasProxmoxKeys(text)) ?? [];
+  const hasEndpoint = process.env.PROXMOX_VE_ENDPOINT || files.shared.proxmox.endpoint;
+  if (stack === undefined || (hasEndpoint && hasCredentials(process.env))) return {};
+  const args = ["config", "--show-secrets", "--stack", stack];
+  const config = await pulumiJson<Record<string, { value?: string }>>(args, folder);
+  return Object.fromEntries(Object.entries(config).map(([key, { value }]) => [key, value]));
+}
+
+function findingOf({ hint, allowed, ...problem }: Problem): Finding {
+  const isCommand = hint?.startsWith("pulumi ");
+  const fix = isCommand ? hint : [allowed && `set it to ${allowed}`, hint].filter(Boolean).join(", ");
+  return error(describe(problem), fix ?? "");
+}

@@ -1,0 +1,69 @@
+import type { StackFiles } from "../../config/index.ts";
+import type { NodePlan, VmPlan } from "../../facts/facts.ts";
+import type { ClusterPlan } from "../../stacks/plan/plan.ts";
+
+export interface Finding {
+  /** An error makes `up` fail. A warning concerns later operations, or is not certain. */
+  severity: "error" | "warning";
+  message: string;
+  fix: string;
+}
+
+export interface CheckResult {
+  name: string;
+  result: "passed" | "warned" | "failed" | "skipped";
+  /** Why the check was skipped. */
+  reason?: string;
+  findings: Finding[];
+}
+
+/** The stack files, and the plans of the clusters to check by stack name. */
+export interface Planned {
+  files: StackFiles;
+  plans: Record<string, ClusterPlan>;
+}
+
+/** Reads from the API of Proxmox VE. @param path below `/api2/json` */
+export type Get = <T>(path: string) => Promise<T>;
+
+export function error(message: string, fix: string): Finding {
+  return { severity: "error", message, fix };
+}
+
+export function warning(message: string, fix: string): Finding {
+  return { severity: "warning", message, fix };
+}
+
+export function resultOf(name: string, found: readonly Finding[]): CheckResult {
+  const findings = [...new Map(found.map((finding) => [finding.message, finding])).values()];
+  const isFailed = findings.some(({ severity }) => severity === "error");
+  return { name, result: isFailed ? "failed" : findings.length > 0 ? "warned" : "passed", findings };
+}
+
+export function skipped(name: string, reason: string): CheckResult {
+  return { name, result: "skipped", reason, findings: [] };
+}
+
+export interface PlannedVm extends VmPlan {
+  node: NodePlan;
+  plan: ClusterPlan;
+}
+
+export function plannedVms({ plans }: Pick<Planned, "plans">): PlannedVm[] {
+  return Object.values(plans).flatMap((plan) =>
+    plan.facts.nodes.flatMap((node) => (node.vm ? { ...node.vm, node, plan } : [])),
+  );
+}
+
+/** Returns the report for people: a line for each check, followed by its findings. */
+export function renderResults(results: readonly CheckResult[]): string {
+  const lines = results.flatMap(({ name, result, reason, findings }) => [
+    `${result.padEnd(8)} ${name}${reason ? `: ${reason}` : ""}`,
+    ...findings.flatMap(({ severity, message, fix }) => [`  ${severity}: ${message}`, `    fix: ${fix}`]),
+  ]);
+  const count = (severity: Finding["severity"]) => {
+    const { length } = results.flatMap(({ findings }) => findings).filter((each) => each.severity === severity);
+    return `${length} ${severity}${length === 1 ? "" : "s"}`;
+  };
+  return `${lines.join("\n")}\n\n${count("error")}, ${count("warning")}\n`;
+}

@@ -1,0 +1,161 @@
+/**
+ * Compares hosts, storages and bridges with the stack files. The API omits storages and bridges that the credentials
+ * have no privileges for.
+ * Sources: github.com/proxmox/pve-manager: PVE/API2/Nodes.pm, Network.pm and Pool.pm (`index`);
+ * github.com/proxmox/pve-storage: src/PVE/API2/Storage/Status.pm (`index`).
+ */
+import { suggestion } from "../../config/index.ts";
+import { messageOf } from "../../facts/message.ts";
+import { type HostInterface, mtuOf } from "../../machines/proxmox/vm-changes.ts";
+import { error, type Finding, type Get, type Planned, type PlannedVm, warning } from "./findings.ts";
+
+export interface Host {
+  node: string;
+  status: "online" | "offline" | "unknown";
+  /** Threads. Absent without `Sys.Audit`, like the memory. */
+  maxcpu?: number;
+  maxmem?: number;
+  mem?: number;
+}
+
+interface Storage {
+  storage: string;
+  content: string;
+  enabled?: 0 | 1;
+  active?: 0 | 1;
+  shared?: 0 | 1;
+  avail?: number;
+}
+
+interface Bridge extends HostInterface {
+  active?: 0 | 1;
+  bridge_vlan_aware?: 0 | 1;
+  bridge_vids?: string;
+}
+
+const gib = 1024 ** 3;
+const sum = (numbers: number[]) => numbers.reduce((total, each) => total + each, 0);
+
+function correct(key: string, name: string, existing: string[]): string {
+  return `correct ${key} (${suggestion(name, existing) ?? `found: ${existing.join(", ") || "none"}`})`;
+}
+
+/** @param added VMs that do not exist yet */
+export function checkHosts({ files }: Planned, hosts: Host[], added: PlannedVm[]): Finding[] {
+  const names = hosts.map(({ node }) => node).sort();
+  return Object.keys(files.shared.proxmox.hosts).flatMap((name): Finding | Finding[] => {
+    const host = hosts.find(({ node }) => node === name);
+    if (!host) return error(`host ${name} does not exist`, correct("proxmox.hosts in Pulumi.shared.yaml", name, names));
+    if (host.status !== "online") {
+      return error(`host ${name} is not online`, "start it, or remove it from proxmox.hosts in Pulumi.shared.yaml");
+    }
+    const { maxcpu = Infinity, maxmem = Infinity, mem = 0 } = host;
+    const vms = added.filter((vm) => vm.host === name);
+    // Source: github.com/proxmox/qemu-server, src/PVE/QemuServer.pm: "MAX n vcpus allowed per VM on this node".
+    const findings = vms
+      .filter(({ cores }) => cores > maxcpu)
+      .map(({ node, cores }) =>
+        error(`${node.name} has ${cores} cores, but ${name} has ${maxcpu} threads`, `set cores to ${maxcpu} or less`),
+      );
+    const [needed, free] = [sum(vms.map(({ memoryMiB }) => memoryMiB)), Math.floor((maxmem - mem) / 1024 ** 2)];
+    if (needed <= free) return findings;
+    const message = `new VMs on ${name} have ${needed} MiB of memory, but ${free} MiB are free`;
+    return [...findings, warning(message, "lower memoryMiB, or place nodes on other hosts")];
+  });
+}
+
+export async function checkPool({ files }: Planned, get: Get): Promise<Finding[]> {
+  const { pool } = files.shared.proxmox;
+  if (pool === undefined) return [];
+  const refusal = await get(`/pools?${new URLSearchParams({ poolid: pool })}`).then(() => "", messageOf);
+  if (!refusal.includes("does not exist")) return [];
+  return [error(`resource pool ${pool} does not exist`, `pveum pool add ${pool}`)];
+}
+
+/** @param online hosts of the stack file that can be asked */
+export async function checkStorages({ files }: Planned, get: Get, online: string[], added: PlannedVm[]) {
+  const { hosts, storages, imageStorage } = files.shared.proxmox;
+  const ofHost = async (host: string): Promise<Finding[]> => {
+    const found = await get<Storage[]>(`/nodes/${host}/storage`);
+    const names = found.map(({ storage }) => storage).sort();
+    const disks = added.filter((vm) => vm.host === host).flatMap((vm) => vm.disks);
+    const uses = [
+      { name: hosts[host]?.imageStorage ?? imageStorage, content: "iso" },
+      ...disks.map(({ storage }) => ({ name: storage, content: "images" })),
+    ];
+    return uses.flatMap(({ name, content }): Finding | [] => {
+      const storage = found.find((each) => each.storage === name);
+      if (!storage) {
+        const fix = correct("proxmox.storages in Pulumi.shared.yaml", name, names);
+        return error(`storage ${name} does not exist, or the credentials have no privileges for it`, fix);
+      }
+      if (!storage.enabled || !storage.active) {
+        const state = storage.enabled ? "not available" : "disabled";
+        return error(`storage ${name} is ${state} on ${host}`, `enable it there; \`pvesm status\` on ${host} shows it`);
+      }
+      if (!storage.content.split(",").includes(content)) {
+        const fix = `pvesm set ${name} --content ${[storage.content, content].filter(Boolean).join(",")}`;
+        return error(`storage ${name} does not accept the content ${content}`, fix);
+      }
+      const isShared = storage.shared === 1;
+      if (isShared !== storages[name]?.shared && Object.keys(hosts).length > 1) {
+        return (content === "iso" ? error : warning)(
+          `storage ${name} is ${isShared ? "" : "not "}shared, unlike in the stack file`,
+          `set proxmox.storages.${name}.shared to ${isShared} in Pulumi.shared.yaml`,
+        );
+      }
+      const stored = isShared ? added.flatMap((vm) => vm.disks) : disks;
+      const needed = sum(stored.filter((disk) => disk.storage === name).map(({ sizeGiB }) => sizeGiB));
+      const free = Math.floor((storage.avail ?? Infinity) / gib);
+      if (needed <= free) return [];
+      return warning(
+        `new disks on storage ${name}${isShared ? "" : ` of ${host}`} have ${needed} GiB, but ${free} GiB are free`,
+        "use smaller disks or another storage, unless this one allocates space on demand",
+      );
+    });
+  };
+  return (await Promise.all(online.map(ofHost))).flat();
+}
+
+export async function checkBridges(get: Get, online: string[], vms: PlannedVm[]): Promise<Finding[]> {
+  const ofHost = async (host: string): Promise<Finding[]> => {
+    const cards = vms
+      .filter((vm) => vm.host === host)
+      .flatMap(({ node, plan: { facts } }) => [
+        // The cluster's stack creates its VNet.
+        ...(facts.addresses.sdn ? [] : [facts.addresses]),
+        ...(node.settings.networkDevices ?? []),
+      ]);
+    if (cards.length === 0) return [];
+    // Only the second list has VNets, and only the first one the ports of bridges.
+    const [interfaces, bridges] = await Promise.all([
+      get<Bridge[]>(`/nodes/${host}/network`),
+      get<Bridge[]>(`/nodes/${host}/network?type=any_bridge`),
+    ]);
+    return cards.flatMap(({ bridge: name, vlanId, mtu = 0 }): Finding | [] => {
+      const bridge = bridges.find(({ iface }) => iface === name);
+      if (!bridge) {
+        const fix = correct("bridge in the cluster's stack file", name, bridges.map(({ iface }) => iface).sort());
+        return error(`bridge ${name} does not exist on ${host}, or the credentials have no privileges for it`, fix);
+      }
+      if (!bridge.active) return error(`bridge ${name} is not active on ${host}`, `run \`ifreload -a\` on ${host}`);
+      if (vlanId !== undefined && bridge.bridge_vlan_aware && !hasVlan(vlanId, bridge.bridge_vids)) {
+        const fix = `add ${vlanId} to bridge-vids of ${name} in /etc/network/interfaces on ${host}`;
+        return error(`bridge ${name} on ${host} does not forward VLAN ${vlanId}`, fix);
+      }
+      const limit = mtuOf(name, interfaces);
+      if (mtu <= limit) return [];
+      const fix = `set mtu to ${limit} in the cluster's stack file, or raise that of the bridge`;
+      return error(`bridge ${name} on ${host} has an MTU of ${limit}, but VMs have ${mtu}`, fix);
+    });
+  };
+  return (await Promise.all(online.map(ofHost))).flat();
+}
+
+/** @param list such as `2-100 200` */
+function hasVlan(vlanId: number, list = "2-4094"): boolean {
+  return list.split(/[\s,;]+/).some((range) => {
+    const [first = 0, last = first] = range.split("-").map(Number);
+    return first <= vlanId && vlanId <= last;
+  });
+}

@@ -1,0 +1,123 @@
+/**
+ * Compares the privileges of the credentials with those that the stack files need: docs/privileges.md.
+ * Source: github.com/proxmox/pve-access-control: src/PVE/API2/AccessControl.pm (`permissions`). Every user can read its
+ * own. The value of a privilege only says whether it propagates.
+ */
+import { error, type Finding, type Get, type Planned, plannedVms, warning } from "./findings.ts";
+
+interface Need {
+  privileges: string[];
+  /** Each privilege is needed on one of them. */
+  paths: string[];
+  /** Completes "needed to". */
+  purpose: string;
+  /** Path and role of the documented token. */
+  grant: [path: string, role: string];
+  /** Whether the first `up` succeeds without it. @default false */
+  isLater?: boolean;
+}
+
+const configuration = ["CDROM", "CPU", "Cloudinit", "Disk", "HWType", "Memory", "Network", "Options"];
+const ofVms = ["VM.Allocate", "VM.Audit", ...configuration.map((part) => `VM.Config.${part}`), "VM.PowerMgmt"];
+
+/**
+ * @param account `user@realm`, or `user@realm!token`
+ * @param version of Proxmox VE, such as `[9, 2]`
+ */
+export async function checkPrivileges(planned: Planned, get: Get, account: string, version: number[]) {
+  const [user, token] = account.split("!");
+  if (token && Object.keys(await get<object>("/access/permissions")).length === 0) {
+    return [
+      error(
+        `the token ${account} has no privileges`,
+        `create the roles of docs/first-cluster.md for ${user}, and give the token those of its user: pveum user token modify ${user} ${token} --privsep 0`,
+      ),
+    ];
+  }
+  const needs = [...vmNeeds(planned, version), ...hostNeeds(planned), ...networkNeeds(planned)];
+  const granted = new Map<string, object>();
+  for (const path of new Set(needs.flatMap(({ paths }) => paths))) {
+    const answer = await get<Record<string, object>>(`/access/permissions?${new URLSearchParams({ path })}`);
+    granted.set(path, answer[path] ?? {});
+  }
+  return needs.flatMap(({ privileges, paths, purpose, grant: [path, role], isLater }): Finding | [] => {
+    const missing = privileges.filter((privilege) => !paths.some((each) => privilege in (granted.get(each) ?? {})));
+    if (missing.length === 0) return [];
+    return (isLater ? warning : error)(
+      `${account} lacks ${missing.join(", ")} on ${path}, needed to ${purpose}`,
+      `pveum acl modify ${path} --users ${user} --roles ${role}${path === "/" ? " --propagate 0" : ""} (docs/privileges.md explains the role)`,
+    );
+  });
+}
+
+function vmNeeds(planned: Planned, [major = 0, minor = 0]: number[]): Need[] {
+  const { pool } = planned.files.shared.proxmox;
+  const inPool = pool === undefined ? [] : [`/pool/${pool}`];
+  const own: Need["grant"] = [inPool[0] ?? "/vms", "OrreryVMs"];
+  const guests: Need["grant"] = ["/vms", "OrreryGuests"];
+  const checksTagsFirst = major > 9 || (major === 9 && minor >= 2);
+  return plannedVms(planned).flatMap(({ vmId, disks }): Need[] => {
+    const paths = [...inPool, `/vms/${vmId}`];
+    return [
+      { privileges: ofVms, paths, purpose: "create VMs", grant: own },
+      { privileges: pool ? ["Pool.Audit"] : [], paths: inPool, purpose: "read the resource pool", grant: own },
+      {
+        privileges: pool && checksTagsFirst ? ["VM.Config.Options"] : [],
+        paths: [`/vms/${vmId}`],
+        purpose: "set the tags of new VMs",
+        grant: guests,
+      },
+      { privileges: ["VM.Audit"], paths: ["/vms"], purpose: "find used VM IDs", grant: guests, isLater: true },
+      { privileges: ["VM.Migrate"], paths, purpose: "move nodes", grant: own, isLater: true },
+      { privileges: ["Sys.Audit"], paths: ["/"], purpose: "move nodes", grant: ["/", "PVEAuditor"], isLater: true },
+      ...disks.map(({ storage }) =>
+        on(`/storage/${storage}`, ["Datastore.AllocateSpace", "Datastore.Audit"], "create disks", "OrreryDisks"),
+      ),
+    ];
+  });
+}
+
+function hostNeeds({ files: { shared } }: Planned): Need[] {
+  const { hosts, imageStorage, pciMappings, usbMappings } = shared.proxmox;
+  const isDownloaded = Object.values(shared.releases).some(({ image }) => image.source === "factory");
+  const ofHosts = Object.entries(hosts).flatMap(([name, host]): Need[] => {
+    const storage = `/storage/${host.imageStorage ?? imageStorage}`;
+    const node = { paths: [`/nodes/${name}`], grant: ["/nodes", "OrreryHosts"] as Need["grant"] };
+    return [
+      on(storage, ["Datastore.AllocateTemplate", "Datastore.Audit"], "store boot images", "OrreryImages"),
+      { ...on(storage, ["Datastore.Allocate"], "delete boot images", "OrreryImages"), isLater: true },
+      { ...node, privileges: ["Sys.Audit"], purpose: "read hosts" },
+      { ...node, privileges: isDownloaded ? ["Sys.AccessNetwork"] : [], purpose: "download boot images" },
+    ];
+  });
+  const ofDevices = Object.entries({ pci: pciMappings, usb: usbMappings })
+    .filter(([, mappings]) => Object.keys(mappings).length > 0)
+    .map(([kind]) =>
+      on(`/mapping/${kind}`, ["Mapping.Audit", "Mapping.Modify", "Mapping.Use"], "map devices", "OrreryMappings"),
+    );
+  return [...ofHosts, ...ofDevices];
+}
+
+function networkNeeds(planned: Planned): Need[] {
+  const { sdn, firewall } = planned.files.shared;
+  const ofCards = plannedVms(planned).flatMap(({ node, plan: { facts } }) =>
+    [facts.addresses, ...(node.settings.networkDevices ?? [])].map(({ bridge, vlanId }): Need => {
+      const zone = bridge === facts.addresses.sdn?.vnet ? sdn?.zone : "localnetwork";
+      return {
+        privileges: ["SDN.Use"],
+        paths: [`/sdn/zones/${zone}/${bridge}${vlanId === undefined ? "" : `/${vlanId}`}`],
+        purpose: `connect VMs to ${bridge}`,
+        grant: ["/sdn", "OrreryNetworks"],
+      };
+    }),
+  );
+  return [
+    ...ofCards,
+    ...(sdn ? [on("/sdn", ["SDN.Allocate", "SDN.Audit"], "create the SDN zone and its networks", "PVESDNAdmin")] : []),
+    ...(firewall.enabled ? [on("/", ["Sys.Audit", "Sys.Modify"], "configure the firewall", "OrreryFirewall")] : []),
+  ];
+}
+
+function on(path: string, privileges: string[], purpose: string, role: string): Need {
+  return { privileges, paths: [path], purpose, grant: [path, role] };
+}

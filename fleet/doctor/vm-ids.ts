@@ -1,0 +1,38 @@
+/** Source: github.com/proxmox/pve-manager: PVE/API2/Cluster.pm (`resources` omits guests without `VM.Audit`, `nextid`). */
+import { clusterKey, describe, locate, stackFileName } from "../../config/index.ts";
+import { messageOf } from "../../facts/message.ts";
+import { type Guest, takenVmProblems } from "../../stacks/checks/vm-id-conflicts.ts";
+import { error, type Finding, type Get, type Planned, plannedVms } from "./findings.ts";
+
+/** Returns the VMs and containers that the credentials can see. */
+export async function readGuests(get: Get): Promise<Guest[]> {
+  type Resource = { type: "qemu" | "lxc"; vmid: number; node: string; name?: string };
+  const resources = await get<Resource[]>("/cluster/resources?type=vm");
+  return resources.map(({ type, vmid, node, name = "" }) => ({
+    kind: type === "qemu" ? "VM" : "container",
+    vmId: vmid,
+    name,
+    host: node,
+  }));
+}
+
+export async function checkVmIds(planned: Planned, get: Get, guests: Guest[]): Promise<Finding[]> {
+  const otherId = "choose another id for the cluster, or other suffixes";
+  const findings = Object.entries(planned.plans).flatMap(([stack, { facts, config }]) =>
+    locate(takenVmProblems(facts.nodes, config, facts.name, guests), stackFileName(stack), clusterKey).map(
+      ({ hint = otherId, allowed: _, ...problem }) => error(describe(problem), hint),
+    ),
+  );
+  for (const { vmId, node } of plannedVms(planned)) {
+    if (guests.some((guest) => guest.vmId === vmId)) continue;
+    const isUsed = await get(`/cluster/nextid?vmid=${vmId}`).then(
+      () => false,
+      (reason: unknown) => (/: 400 /.test(messageOf(reason)) ? true : Promise.reject(reason)),
+    );
+    if (!isUsed) continue;
+    findings.push(
+      error(`the VM ID ${vmId} of ${node.name} is used by a guest that the credentials cannot see`, otherId),
+    );
+  }
+  return findings;
+}

@@ -1,0 +1,61 @@
+/** Checks the tools of this machine, and its access to the backend of Pulumi. */
+import { execFile } from "node:child_process";
+import { accessSync, constants } from "node:fs";
+import { delimiter, resolve } from "node:path";
+import { promisify } from "node:util";
+import { orrery } from "../../config/command-name.ts";
+import { talosctlProgram } from "../../machines/tools/required-tools.ts";
+import { error, type Finding, type Planned, warning } from "./findings.ts";
+
+export function checkTools({ files, plans }: Planned, path = process.env.PATH ?? ""): Finding[] {
+  const isBuilt = Object.values(files.shared.releases).some(({ image }) => image.source === "imager");
+  const forImages = (tool: string) => ({ tool, purpose: "builds own images", fix: `install ${tool}` });
+  const tools = [
+    { tool: "pulumi", purpose: "deploys the stacks", fix: orrery("setup") },
+    { tool: "kubectl", purpose: "checks and drains nodes", fix: "install it: kubernetes.io/docs/tasks/tools" },
+    ...Object.values(plans).map(({ facts: { release } }) => ({
+      tool: talosctlProgram(release.talos),
+      purpose: `operates nodes with Talos ${release.talos}`,
+      fix: orrery("setup"),
+    })),
+    ...(isBuilt ? ["docker", "crane"].map(forImages) : []),
+  ];
+  return tools
+    .filter(({ tool }) => !path.split(delimiter).some((folder) => isExecutable(resolve(folder, tool))))
+    .map(({ tool, purpose, fix }) => error(`${tool}, which ${purpose}, is not on the PATH`, fix));
+}
+
+function isExecutable(file: string): boolean {
+  try {
+    accessSync(file, constants.X_OK);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+/** @param hasKeyService whether all stacks name a secrets provider, so that none needs a passphrase */
+export async function checkBackend(folder: string, hasKeyService: boolean): Promise<Finding[]> {
+  let url: string;
+  try {
+    ({ url } = await pulumiJson<{ url: string }>(["whoami"], folder));
+  } catch (reason) {
+    const fix = "run `pulumi login` or `pulumi login file://<folder>`, or set PULUMI_BACKEND_URL";
+    return [error(`Pulumi has no backend for the state: ${(reason as Error).message}`, fix)];
+  }
+  const { PULUMI_CONFIG_PASSPHRASE: passphrase, PULUMI_CONFIG_PASSPHRASE_FILE: file } = process.env;
+  if (/^https?:/.test(url) || hasKeyService || passphrase !== undefined || file) return [];
+  const fix = "set PULUMI_CONFIG_PASSPHRASE_FILE to a file with the passphrase";
+  return [warning("the state is encrypted with a passphrase, which only the Pulumi CLI can ask for", fix)];
+}
+
+/** Runs the Pulumi CLI, which needs the passphrase and tokens that other tools do not get. @throws Error with its reason */
+export async function pulumiJson<T>(args: string[], cwd: string): Promise<T> {
+  const options = { cwd, env: { ...process.env, PULUMI_SKIP_UPDATE_CHECK: "1" }, timeout: 60_000 };
+  const { stdout } = await promisify(execFile)("pulumi", [...args, "--json", "--non-interactive"], options).catch(
+    ({ stderr, message }: Error & { stderr?: string }) => {
+      throw new Error((stderr?.trim() || message).replace(/^error: /, "").split("\n")[0]);
+    },
+  );
+  return JSON.parse(stdout);
+}

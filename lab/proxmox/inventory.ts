@@ -1,0 +1,61 @@
+/**
+ * Lists of Proxmox' REST API. The lab's token has the privileges of an administrator.
+ * Sources: github.com/proxmox/pve-manager: PVE/API2/{Cluster,Nodes,Pool}.pm; pve-storage: src/PVE/API2/Storage/Status.pm;
+ * pve-access-control: src/PVE/API2/AccessControl.pm.
+ */
+import { ProxmoxError } from "./errors.ts";
+import type { ProxmoxState } from "./state.ts";
+
+const privileges = Object.entries({
+  Datastore: "Allocate AllocateSpace AllocateTemplate Audit",
+  Mapping: "Audit Modify Use",
+  Pool: "Allocate Audit",
+  SDN: "Allocate Audit Use",
+  Sys: "AccessNetwork Audit Modify",
+  VM: "Allocate Audit Clone Migrate PowerMgmt",
+  "VM.Config": "CDROM CPU Cloudinit Disk HWType Memory Network Options",
+}).flatMap(([group, names]) => names.split(" ").map((name) => [`${group}.${name}`, 1]));
+
+/** Returns the data for a GET request; undefined for other paths. */
+export function inventory(state: ProxmoxState, pathname: string, query: URLSearchParams): unknown {
+  switch (pathname.replace(/^\/api2\/json/, "").replace(/^\/nodes\/[^/]+\//, "/nodes/{node}/")) {
+    case "/version":
+      return { version: "9.2.2", release: "9.2" };
+    case "/access/permissions":
+      return { [query.get("path") ?? "/"]: Object.fromEntries(privileges) };
+    case "/nodes":
+      return Object.entries(state.hosts).map(([node, { threads, memoryMiB }]) =>
+        state.offlineHosts?.includes(node)
+          ? { node, status: "offline" }
+          : { node, status: "online", maxcpu: threads, maxmem: memoryMiB * 1024 ** 2, mem: 0 },
+      );
+    case "/nodes/{node}/storage":
+      return Object.entries(state.storages).map(([storage, { shared, content, sizeGiB }]) => {
+        return { storage, content: content.join(), shared: +shared, enabled: 1, active: 1, avail: sizeGiB * 1024 ** 3 };
+      });
+    case "/pools": {
+      const poolid = query.get("poolid") ?? "";
+      if (!state.pools.includes(poolid)) throw new ProxmoxError(500, `pool '${poolid}' does not exist`);
+      return [{ poolid }];
+    }
+    case "/cluster/resources":
+      return guestsOf(state);
+    case "/cluster/nextid":
+      if (!guestsOf(state).some(({ vmid }) => String(vmid) === query.get("vmid"))) return query.get("vmid");
+      throw new ProxmoxError(400, "Parameter verification failed.");
+    default:
+      return undefined;
+  }
+}
+
+function guestsOf({ vms, containers = {} }: ProxmoxState) {
+  return [
+    ...Object.values(vms).map(({ vmId, host, config }) => ({
+      type: "qemu",
+      vmid: vmId,
+      node: host,
+      name: config.name,
+    })),
+    ...Object.entries(containers).map(([id, { host, name }]) => ({ type: "lxc", vmid: Number(id), node: host, name })),
+  ];
+}

@@ -1,0 +1,162 @@
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { type AddressInfo, createServer } from "node:net";
+import { describe, it } from "mocha";
+import { type Answer, checkAddresses, probePort } from "../../../fleet/doctor/addresses.ts";
+import { checkDataCenter } from "../../../fleet/doctor/data-center.ts";
+import { type Get, renderResults } from "../../../fleet/doctor/findings.ts";
+import { checkTools } from "../../../fleet/doctor/workstation.ts";
+import { planCluster } from "../../../stacks/plan/plan.ts";
+import { externalNetwork, testCluster, testShared } from "../../support/site.ts";
+
+const proxmox = {
+  hosts: { pve01: {}, pve02: {} },
+  storages: { local: { content: ["iso"] }, "local-lvm": { content: ["images"] } },
+  imageStorage: "local",
+  diskStorage: "local-lvm",
+  pool: "orrery",
+};
+const account = "orrery@pve!pulumi";
+
+function planned(network: object = { mode: "vlan" }) {
+  const sol = testCluster({ network, controlPlanes: { count: 1, cores: 4 }, workers: {} });
+  const files = { shared: testShared({ proxmox, sdn: undefined }), clusters: { sol } };
+  return { files, plans: { sol: planCluster("sol", files) } };
+}
+
+/** Returns the privileges that the manual's commands grant on a path. A deeper entry replaces those above it. */
+function documented(path: string, without = ""): Record<string, number> {
+  const manual = readFileSync(new URL("../../../docs/first-cluster.md", import.meta.url), "utf8");
+  const roles = new Map([...manual.matchAll(/role add (\w+) --privs "(.*)"/g)].map(([, role, all]) => [role, all]));
+  roles.set("PVEAuditor", "Sys.Audit VM.Audit");
+  const [entry] = [...manual.matchAll(/acl modify (\S+) --users orrery@pve --roles (\w+)( --propagate 0)?/g)]
+    .filter(([, at, role, only]) => role !== without && (at === path || (!only && path.startsWith(`${at}/`))))
+    .sort((a, b) => b[1].length - a[1].length);
+  return Object.fromEntries((roles.get(entry?.[2])?.split(" ") ?? []).map((name) => [name, entry[3] ? 0 : 1]));
+}
+
+const storage = { enabled: 1, active: 1, shared: 0, avail: 2 ** 40 };
+const local = { ...storage, storage: "local", content: "backup,iso" };
+const lvm = { ...storage, storage: "local-lvm", content: "images,rootdir" };
+const host = (node: string, more = {}) => ({ node, status: "online", maxcpu: 8, maxmem: 2 ** 36, mem: 0, ...more });
+const bridge = (more = {}) => [{ iface: "vmbr0", type: "bridge", active: 1, bridge_ports: "eno1", ...more }];
+
+/** Returns the findings for a healthy data center with some other answers. */
+async function findings(changes: Record<string, unknown> = {}, withoutRole = ""): Promise<string[]> {
+  const answers: Record<string, unknown> = {
+    "/version": { version: "9.2.2" },
+    "/access/permissions": { "/": {} },
+    "/nodes": [host("pve01"), host("pve02")],
+    "/nodes/*/storage": [local, lvm],
+    "/nodes/*/network": bridge(),
+    "/pools": [],
+    "/cluster/resources": [],
+    "/cluster/nextid": "101011",
+    ...changes,
+  };
+  const get = async (request: string) => {
+    const [path, query] = request.split("?");
+    const asked = new URLSearchParams(query).get("path");
+    if (asked) return { [asked]: documented(asked, withoutRole) };
+    const answer = answers[path.replace(/pve0\d/, "*")];
+    if (answer instanceof Error) throw answer;
+    return answer;
+  };
+  const { results } = await checkDataCenter(planned(), get as Get, account);
+  return results.flatMap(({ findings }) =>
+    findings.map(({ severity, message, fix }) => `${severity}: ${message}; ${fix}`),
+  );
+}
+
+describe("doctor", () => {
+  it("finds nothing with the token of the manual", async () => assert.deepEqual(await findings(), []));
+
+  it("names missing privileges and the command that grants them", async () => {
+    assert.deepEqual(await findings({}, "OrreryDisks"), [
+      "error: orrery@pve!pulumi lacks Datastore.AllocateSpace, Datastore.Audit on /storage/local-lvm, needed to create disks; " +
+        "pveum acl modify /storage/local-lvm --users orrery@pve --roles OrreryDisks (docs/privileges.md explains the role)",
+    ]);
+  });
+
+  for (const role of ["OrreryVMs", "OrreryGuests", "OrreryImages", "OrreryNetworks", "OrreryHosts", "PVEAuditor"]) {
+    it(`misses the role ${role}`, async () => {
+      const found = await findings({}, role);
+      assert.ok(found.length > 0 && found.every((line) => line.includes(`--roles ${role} `)), found.join("\n"));
+    });
+  }
+
+  const refusal = (text: string) => new Error(`Proxmox VE: GET /x: ${text}`);
+  const cases: [Record<string, unknown>, RegExp][] = [
+    [
+      { "/version": refusal("401 invalid token value!") },
+      /^error: .*401.*; check the name and the secret of the token/,
+    ],
+    [{ "/version": refusal("unable to verify the first certificate") }, /pve-root-ca\.pem/],
+    [{ "/version": { version: "8.1.4" } }, /^error: Proxmox VE 8\.1\.4 is too old/],
+    [{ "/access/permissions": {} }, /has no privileges; .*pveum user token modify orrery@pve pulumi --privsep 0$/],
+    [{ "/nodes": [host("pve01"), host("pve2")] }, /^error: host pve02 does not exist; correct proxmox\.hosts/],
+    [{ "/nodes": [host("pve01"), { node: "pve02", status: "offline" }] }, /^error: host pve02 is not online/],
+    [{ "/nodes": ["pve01", "pve02"].map((name) => host(name, { maxcpu: 2 })) }, /^error: solcp01 has 4 cores, but/],
+    [{ "/nodes": ["pve01", "pve02"].map((name) => host(name, { mem: 2 ** 36 })) }, /^warning: .* 0 MiB are free/],
+    [{ "/pools": refusal("500 pool 'orrery' does not exist") }, /; pveum pool add orrery$/],
+    [{ "/nodes/*/storage": [local] }, /^error: storage local-lvm does not exist/],
+    [{ "/nodes/*/storage": [local, { ...lvm, active: 0 }] }, /^error: storage local-lvm is not available on pve0/],
+    [{ "/nodes/*/storage": [{ ...local, content: "backup" }, lvm] }, /; pvesm set local --content backup,iso$/],
+    [
+      { "/nodes/*/storage": [{ ...local, shared: 1 }, lvm] },
+      /^error: .*; set proxmox\.storages\.local\.shared to true/,
+    ],
+    [{ "/nodes/*/storage": [local, { ...lvm, avail: 2 ** 30 }] }, /^warning: new disks .* 1 GiB are free/],
+    [{ "/nodes/*/network": bridge({ iface: "vmbr1" }) }, /^error: bridge vmbr0 does not exist on pve0.*vmbr1/],
+    [{ "/nodes/*/network": bridge({ bridge_vlan_aware: 1, bridge_vids: "2-100 102" }) }, /does not forward VLAN 101/],
+    [{ "/nodes/*/network": bridge({ mtu: "1400" }) }, /has an MTU of 1400, but VMs have 1500/],
+    [
+      { "/cluster/resources": [{ type: "lxc", vmid: 101011, node: "pve02", name: "dns" }] },
+      /the VM ID of solcp01 is used by the container "dns" on host pve02.*; choose another ID/,
+    ],
+    [{ "/cluster/nextid": refusal("400 Parameter verification failed.") }, /101011 of solcp01 is used by a guest that/],
+  ];
+  for (const [changes, expected] of cases) {
+    it(`finds ${expected.source.replace(/[\\^$]|\.\*/g, "")}`, async () => {
+      const found = await findings(changes);
+      assert.equal(found.length, 1, found.join("\n"));
+      assert.match(found[0], expected);
+    });
+  }
+
+  it("finds used addresses and a missing route, but not the addresses of existing nodes", async () => {
+    const { sol } = planned(externalNetwork).plans;
+    const messages = async (answers: Record<string, Answer>, guests = []) =>
+      (await checkAddresses(sol, guests, async (address) => answers[address] ?? "silent")).map(
+        ({ message }) => message,
+      );
+    const used: Record<string, Answer> = { "192.168.1.10": "open", "192.168.1.11": "refused" };
+    assert.deepEqual(await messages({}), []);
+    assert.deepEqual(await messages(used), [
+      "192.168.1.10 of the endpoint of sol is used by a machine that listens on Talos' port",
+      "192.168.1.11 of solcp01 is used by another machine, or a firewall rejects its port 50000",
+    ]);
+    assert.deepEqual(await messages(used, [{ kind: "VM", vmId: 101011, name: "solcp01", host: "pve01" }]), []);
+    assert.deepEqual(await messages({ "192.168.1.11": "no route" }), [
+      "this machine has no route to the nodes of cluster sol in 192.168.1.0/24",
+    ]);
+  });
+
+  it("tells an open port from a closed one", async () => {
+    const server = createServer((socket) => socket.destroy());
+    await new Promise<void>((listening) => server.listen(0, "127.0.0.1", listening));
+    const { port } = server.address() as AddressInfo;
+    assert.equal(await probePort("127.0.0.1", port), "open");
+    await new Promise((closed) => server.close(closed));
+    assert.equal(await probePort("127.0.0.1", port), "refused");
+  });
+
+  it("reports a missing tool with its fix", () => {
+    const findings = checkTools(planned(), "/nonexistent").filter(({ message }) => message.startsWith("kubectl"));
+    assert.equal(
+      renderResults([{ name: "tools", result: "failed", findings }]),
+      "failed   tools\n  error: kubectl, which checks and drains nodes, is not on the PATH\n" +
+        "    fix: install it: kubernetes.io/docs/tasks/tools\n\n1 error, 0 warnings\n",
+    );
+  });
+});
