@@ -3,7 +3,7 @@ import { requireWithin } from "../../machines/wait.ts";
 import { RealCluster } from "./support/cluster.ts";
 import { describeDriver, driver } from "./support/driver.ts";
 
-const cluster = new RealCluster(await describeDriver());
+const cluster = new RealCluster(await describeDriver(), process.env.ORRERY_TALOS_SITE);
 const { canReboot, kubernetes } = cluster.driver;
 const itWithReboot = canReboot ? it : it.skip;
 const up = "up luna --only --refresh";
@@ -44,14 +44,14 @@ async function breakAndRevert(text: string, change: Parameters<RealCluster["edit
 describe("luna on real Talos", () => {
   before("creates the cluster", async () => {
     await cluster.open();
-    await cluster.succeed("up luna");
+    if (!process.env.ORRERY_TALOS_SITE) await cluster.succeed("up luna");
     await cluster.saveCredentials();
   });
 
   after(async function () {
     await cluster.dataCenter.close();
     if (process.env.ORRERY_TALOS_KEEP || this.test?.parent?.tests.some((test) => test.isFailed())) {
-      console.log(`The nodes keep running. talosconfig and kubeconfig are in ${cluster.site.folder}.`);
+      console.log(`The nodes keep running; ORRERY_TALOS_SITE=${cluster.site.folder} continues with them.`);
       return;
     }
     for (const node of [...cluster.dataCenter.nodes(), metal]) await driver("remove", node);
@@ -123,7 +123,7 @@ describe("luna on real Talos", () => {
   it("brings the removed control planes back", async () => {
     cluster.edit((config) => Object.assign(config, { controlPlanes: { count: 3 } }));
     await cluster.succeed(up);
-    await cluster.assertComplete();
+    await cluster.assertComplete(900);
   });
 
   itWithReboot("restores a control plane whose removal was interrupted after it left etcd", async () => {

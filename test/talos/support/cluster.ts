@@ -20,8 +20,14 @@ export class RealCluster {
   readonly driver: Description;
   dataCenter!: DataCenter;
 
-  constructor(driver: Description) {
+  /** @param folder of an earlier run, whose nodes still run */
+  constructor(driver: Description, folder?: string) {
     this.driver = driver;
+    if (folder) {
+      this.site.remove();
+      Object.assign(this.site, { folder });
+      return;
+    }
     this.editRelease((release) => Object.assign(release, { kubernetes: driver.kubernetes[0] }));
     this.edit((config) =>
       Object.assign(config, { workers: { wk: { count: 2 } }, addons: {}, machine: driver.machine }),
@@ -94,8 +100,10 @@ export class RealCluster {
 
   /** Returns the members of etcd: `lunacp01`, or `lunacp01 (learner)`. */
   async members(): Promise<string[]> {
-    const [first] = this.facts.nodes;
-    const [, ...rows] = (await this.talosctl(first?.name ?? "", "etcd", "members")).trim().split("\n");
+    // Only a voting member answers.
+    const controlPlanes = this.facts.nodes.filter(({ role }) => role === "controlplane");
+    const table = await Promise.any(controlPlanes.map(({ name }) => this.talosctl(name, "etcd", "members")));
+    const [, ...rows] = table.trim().split("\n");
     return rows.map((row) => `${row.split(/\s+/)[2]}${row.trim().endsWith("true") ? " (learner)" : ""}`).sort();
   }
 
@@ -107,10 +115,11 @@ export class RealCluster {
   }
 
   /** Asserts that etcd and Kubernetes have exactly the planned nodes, and that all become ready for pods. */
-  async assertComplete(): Promise<void> {
+  async assertComplete(joinSeconds = 0): Promise<void> {
     const names = this.facts.nodes.map(({ name }) => name).sort();
     const controlPlanes = this.facts.nodes.filter(({ role }) => role === "controlplane").map(({ name }) => name);
-    assert.deepEqual(await this.members(), controlPlanes.sort());
+    // Talos takes minutes to promote a member that has joined a running cluster.
+    await requireWithin(joinSeconds, async () => assert.deepEqual(await this.members(), controlPlanes.sort()));
     await requireWithin(180, async () => {
       const states = Object.entries(await this.nodes()).map(([name, { spec, status }]) => {
         const isReady = status.conditions.some((each: Open) => each.type === "Ready" && each.status === "True");

@@ -54,8 +54,8 @@ export async function openDataCenter(folder: string, talos: string, canUpgrade: 
         stdio: ["ignore", "pipe", "inherit"],
       });
       const [output] = await Promise.all([text(child.stdout), once(child, "close")]);
-      const outcome = (JSON.parse(output) as FleetOutcome).stacks?.at(-1);
-      if (!outcome) throw new Error(`${line}: ${output}`);
+      const outcome = (JSON.parse(output || "{}") as FleetOutcome).stacks?.at(-1);
+      if (!outcome) throw new Error(`${line} ended without a result: ${output}`);
       return outcome;
     },
     /** Returns an output of a stack. */
