@@ -21,9 +21,9 @@ export const noWait: Timeouts = { answer: 0, boot: 0, registration: 0 };
 
 /**
  * Remedy for an absent node: apply its configuration, reboot it, or only uncordon it. A cluster without data is restored
- * by the user.
+ * by the user, who also decides to wipe a node that cannot join because of its data.
  */
-type Remedy = "configure" | "reboot" | "uncordon" | "restore";
+type Remedy = "configure" | "reboot" | "uncordon" | "restore" | "wipe";
 
 export interface Absence {
   node: GateNode;
@@ -90,14 +90,27 @@ export async function remedyFor(
   if (stage === "maintenance") return isNew ? undefined : "configure";
   if (stage === undefined) return undefined;
   const isMember = membership.members.some(({ hostname }) => hostname === node.name);
-  if (node.role === "controlplane" && !isMember) {
-    // After a node has left its cluster, Talos only starts etcd at the next boot.
-    return (await talosctl.etcdService(node)) === "Finished" ? "reboot" : undefined;
-  }
+  if (node.role === "controlplane" && !isMember) return remedyOutsideEtcd(node, membership.witness, talosctl);
   if (stage !== "running") return undefined;
   const seen = membership.nodes.find(({ name }) => name === node.name);
   if (seen) return seen.cordonedByRun ? "uncordon" : undefined;
   return (await registers(node, tools, timeouts.registration)) ? undefined : "reboot";
+}
+
+/**
+ * After a node has left its cluster, Talos only starts etcd at the next boot. A member that another one has removed keeps
+ * its data, with which etcd exits at every start.
+ */
+async function remedyOutsideEtcd(node: GateNode, witness: GateNode, talosctl: Talosctl): Promise<Remedy | undefined> {
+  const state = await talosctl.etcdService(node);
+  if (state === "Finished") return "reboot";
+  // The folder is missing early in a boot.
+  if (state === "Preparing" || !(await talosctl.hasEtcdData(node).catch(() => false))) return undefined;
+  // It can have joined in the meantime. A new member has no name yet.
+  const members = await talosctl.etcdMembers(witness);
+  return members.some(({ hostname, address }) => hostname === node.name || address === node.address)
+    ? undefined
+    : "wipe";
 }
 
 async function stageOf(node: GateNode, talosctl: Talosctl, timeoutSeconds: number): Promise<string | undefined> {

@@ -97,6 +97,7 @@ export class Rejoin extends Operation<RejoinOptions> {
       if (!isWanted(node, membership)) continue;
       const remedy = await remedyFor(node, membership, created, tools, timeouts);
       if (!remedy) continue;
+      if (remedy === "wipe") throw new RunError(describe({ node, remedy }, cluster.name));
       log(describe({ node, remedy }, cluster.name));
       try {
         if (remedy === "configure") await this.configure(node, membership, tools);
@@ -193,10 +194,17 @@ export class Rejoin extends Operation<RejoinOptions> {
   }
 }
 
-export function describe({ node: { name }, remedy }: Absence, cluster: string): string {
+export function describe({ node: { name, address }, remedy }: Absence, cluster: string): string {
   if (remedy === "configure")
     return `${name} has no configuration: \`up\` applies it, and the node joins cluster ${cluster} again`;
   if (remedy === "reboot") return `${name} has left cluster ${cluster}: \`up\` reboots it, and it joins again`;
+  if (remedy === "wipe") {
+    return (
+      `${name} is not a member of etcd in cluster ${cluster}, and cannot join with its old data: ` +
+      `\`talosctl -n ${address} -e ${address} reset --graceful=false --reboot --system-labels-to-wipe EPHEMERAL\` deletes it, ` +
+      "and all volumes on its system disk; then run `up` again"
+    );
+  }
   if (remedy === "restore") return `${name} has lost its etcd data: \`up\` explains how to restore a snapshot`;
   return `${name} was left cordoned by an interrupted run: \`up\` uncordons it`;
 }

@@ -14,6 +14,7 @@ import { type GateNode, memberStates, readEtcdHealth } from "../health/health.ts
 import { Lock } from "../health/lock.ts";
 import { bootstrapState } from "./bootstrap.ts";
 import { uncordonAfter, waitUntilDetached } from "./drain.ts";
+import { EtcdDepartures } from "./leave-etcd.ts";
 
 /** The cluster contains only planned nodes. */
 export type RemovalOptions = Omit<OperationOptions, "machineConfiguration">;
@@ -34,6 +35,7 @@ interface Membership {
 
 export class Removal extends Operation<RemovalOptions> {
   private readonly lock = new Lock();
+  private readonly departures = new EtcdDepartures(this.options);
 
   /**
    * Runs before the machine of a node is deleted. Planned nodes are only deleted with their cluster.
@@ -60,9 +62,11 @@ export class Removal extends Operation<RemovalOptions> {
       const loss = node.isReplaced ? undefined : await this.lossOf(node.name, tools);
       if (loss) throw new Error(loss);
       await this.drain(node, tools);
-      if (membership.member) await this.leaveEtcd(node, membership.member, membership.witness, tools);
+      const { member, witness } = membership;
+      const replacement = this.replacementOf(node)?.name;
+      if (member) await this.departures.leave({ node, id: member.id, witness, replacement }, tools.talosctl);
       await this.deleteFromKubernetes(node, tools);
-      if (node.keepsRunning && !this.replacementOf(node)) await this.reset(node);
+      if (node.keepsRunning && !replacement) await this.reset(node);
     } catch (error) {
       throw new Error(
         `${node.name} was not removed, because cluster ${this.options.cluster.name} cannot lose it now: ${messageOf(error)}; ` +
@@ -160,30 +164,6 @@ export class Removal extends Operation<RemovalOptions> {
   /** Returns the planned node with the address of a removed one: the renamed machine, or its replacement. */
   private replacementOf({ address }: NodeAddress): GateNode | undefined {
     return this.options.cluster.nodes.find((node) => node.address === address);
-  }
-
-  /**
-   * Removes a node from etcd, by itself or through another member if it is not available. Its address may belong to
-   * another machine now.
-   */
-  private async leaveEtcd(
-    node: NodeAddress,
-    { id }: EtcdMember,
-    witness: GateNode,
-    { talosctl }: Tools,
-  ): Promise<void> {
-    try {
-      const replacement = this.replacementOf(node);
-      if (replacement) throw new Error(`its address now belongs to ${replacement.name}`);
-      await talosctl.leaveEtcd(node);
-    } catch (error) {
-      this.options.log(`${node.name} could not leave etcd, so ${witness.name} removes it: ${messageOf(error)}`);
-      await talosctl.removeEtcdMember(witness, id);
-    }
-    await requireWithin(this.options.healthTimeoutSeconds, async () => {
-      const members = await talosctl.etcdMembers(witness);
-      return members.some((member) => member.id === id) ? [`${node.name} is still a member of etcd`] : [];
-    });
   }
 
   /**

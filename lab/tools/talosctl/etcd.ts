@@ -2,6 +2,7 @@ import type { TalosApi } from "../../talos/api.ts";
 import { table } from "../table.ts";
 import { ToolFailure } from "../tool.ts";
 import { explain, type Session } from "./client.ts";
+import { heldVip } from "./services.ts";
 
 export function etcdCommand(api: TalosApi, session: Session, [verb, argument = ""]: string[]): string {
   const { machine } = session;
@@ -11,9 +12,7 @@ export function etcdCommand(api: TalosApi, session: Session, [verb, argument = "
     case "status":
       return status(api, session);
     case "leave":
-      api.etcdOf(machine);
-      api.etcd.leave(machine);
-      return "";
+      return leave(api, session);
     case "forfeit-leadership": {
       const cluster = api.etcdOf(machine);
       if (cluster.leader === machine.etcd?.memberId) api.etcd.forfeit(cluster);
@@ -25,6 +24,20 @@ export function etcdCommand(api: TalosApi, session: Session, [verb, argument = "
     default:
       throw new ToolFailure(`the lab does not support "talosctl etcd ${verb ?? ""}"`);
   }
+}
+
+/**
+ * The holder of an IPv6 VIP uses it as the source address of its request, and loses it with its membership. The answer
+ * never arrives, and the node keeps its data. Seen with Talos v1.13.9.
+ */
+function leave(api: TalosApi, { machine }: Session): string {
+  const cluster = api.etcdOf(machine);
+  if (cluster.members.length > 1 && heldVip(api, machine)?.includes(":")) {
+    api.etcd.remove(cluster, machine.etcd?.memberId ?? "");
+    throw new ToolFailure("rpc error: code = Canceled desc = context canceled");
+  }
+  api.etcd.leave(machine);
+  return "";
 }
 
 function members(api: TalosApi, { node, machine }: Session): string {

@@ -79,6 +79,13 @@ export function talosctlTool(world: World, talos: TalosLab): Tool {
   }
 
   function service({ node, machine }: Session, [id, action]: string[]): string {
+    if (id === "kubelet" && action === "restart") {
+      api.etcd.releaseVip(machine);
+      return table([
+        ["NODE", "RESPONSE"],
+        [node, 'Service "kubelet" restarted'],
+      ]);
+    }
     if ((id !== "etcd" && id !== "kubelet") || action) {
       throw new ToolFailure("the lab only supports the status of the services etcd and kubelet");
     }

@@ -3,11 +3,18 @@ import type { Machine } from "../../talos/state.ts";
 
 /**
  * Returns the state of a control plane's etcd: it prepares until it has a cluster, fails its health check without a
- * quorum, and stops after it has left the cluster.
+ * quorum, and stops after it has left the cluster. With the data of a removed member, it restarts for ever.
  */
 export function etcdServiceOf({ etcd }: TalosApi, machine: Machine) {
   if (machine.etcdStopped) return { state: "Finished", health: "?", event: "Service finished successfully" };
   const cluster = etcd.at(machine);
+  if (!cluster && machine.etcd) {
+    return {
+      state: "Waiting",
+      health: "Fail",
+      event: "Runner Containerd(etcd) exited without error, going to restart it",
+    };
+  }
   if (!cluster) return { state: "Preparing", health: "?", event: "Running pre state" };
   return etcd.health(cluster).quorum
     ? { state: "Running", health: "OK", event: "Health check successful" }

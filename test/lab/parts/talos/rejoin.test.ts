@@ -101,6 +101,36 @@ describe("nodes that come back into a cluster of the lab", () => {
     assert.doesNotMatch(running ?? "", /:v1\.32/);
   });
 
+  const remove = async (suffix: number) => {
+    const removal = new Removal(await options(nodes.filter(({ name }) => name !== `node${suffix}`)));
+    await removal.leave({ name: `node${suffix}`, address: address(suffix), keepsRunning: false });
+  };
+
+  it("restores the holder of the VIP, which has given it up before it left", async () => {
+    await remove(11);
+    assert.deepEqual(logged, []);
+    await (await rejoin()).run();
+    assert.deepEqual(members(), ["node11", "node12", "node13"]);
+  });
+
+  it("finishes a removal whose request to leave got no answer", async () => {
+    // The first request is `forfeit-leadership`.
+    lab.world.faults.add({ operation: "etcd", subject: address(13), kind: "lost", skip: 1 });
+    await remove(13);
+    assert.match(logged.join(), /node13 could not leave etcd, so node11 removes it/);
+    assert.deepEqual(members(), ["node11", "node12"]);
+  });
+
+  it("explains how to wipe a removed member that still has its data", async () => {
+    const { etcd, machines } = lab.talos.api;
+    const machine = machines.get(hardware(13).key) ?? assert.fail();
+    etcd.remove(etcd.at(machine) ?? assert.fail(), machine.etcd?.memberId ?? "");
+    const [absence] = await (await rejoin()).preview(new AbortController().signal);
+    assert.equal(absence?.remedy, "wipe");
+    await assert.rejects((await rejoin()).run(), /node13 is not a member of etcd.* --system-labels-to-wipe EPHEMERAL/);
+    assert.ok(machine.etcd);
+  });
+
   it("reboots a control plane that has left etcd", async () => {
     const staying = nodes.filter(({ name }) => name !== "node13");
     const removal = new Removal(await options(staying));
