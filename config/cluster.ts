@@ -1,6 +1,7 @@
 import { z } from "zod";
 import { clusterAddon, delivery, providedElsewhere } from "./addons.ts";
 import { downstreamSchema } from "./downstream.ts";
+import { healthCheck } from "./health-check.ts";
 import { controlPlanes, metalNode, nodeOverride, nodeSettings, workerPool } from "./node.ts";
 import { referenceTo } from "./secret-text.ts";
 import {
@@ -250,10 +251,21 @@ export const clusterSchema = z.strictObject({
        * @default true
        */
       requireReady: z.boolean().default(true),
-      /** Time for a node to become healthy again, in seconds. @default 900 */
+      /** Time for a node to become healthy again, and for storage and `healthChecks` to recover, in seconds. @default 900 */
       healthTimeoutSeconds: z.number().int().min(30).max(86_400).default(900),
       /** Time for draining a node, in seconds. @default 300 */
       drainTimeoutSeconds: z.number().int().min(10).max(86_400).default(300),
+      /**
+       * Objects that must be healthy before a node reboots or loses its network:
+       * `[{ resource: clusters.postgresql.cnpg.io, condition: Ready }]`.
+       */
+      healthChecks: z.array(healthCheck).default([]),
+      /**
+       * Before a node reboots or loses its network, waits until Rook's Ceph clusters and Longhorn's volumes have all
+       * their copies.
+       * @default true
+       */
+      storageChecks: z.boolean().default(true),
     })
     .prefault({}),
   /** Labels that select add-ons; also on the cluster's objects. */

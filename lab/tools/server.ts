@@ -35,6 +35,8 @@ export function openTools(world: World, tools: Record<string, Tool>) {
   async function call(name: string, request: ToolCall): Promise<ToolResult> {
     const tool = tools[name];
     if (!tool) return { stdout: "", stderr: `${name}: command not found\n`, code: 127 };
+    // Calls that a program starts together arrive one after another, and must still take their virtual time together.
+    if (nextCallMs() > 0) void world.clock.hold(new Promise((resolve) => setTimeout(resolve, nextCallMs() / 2)));
     const [arrived] = expected;
     if (arrived) {
       expected.delete(arrived);

@@ -70,6 +70,8 @@ export function nodeHooks(component: pulumi.Resource, name: string, args: NodeHo
     healthTimeoutSeconds: config.rollout.healthTimeoutSeconds,
     drainTimeoutSeconds: config.rollout.drainTimeoutSeconds,
     requireReady: config.rollout.requireReady,
+    healthChecks: config.rollout.healthChecks,
+    storageChecks: config.rollout.storageChecks,
     log: hookLog("warn", component),
     // A status, which the engine does not repeat at the end. As with `hookLog`, it must come from the program itself.
     progress: AsyncResource.bind((message: string) => void pulumi.log.info(message, component, undefined, true)),
