@@ -3,12 +3,17 @@ import { RunError } from "@pulumi/pulumi";
 import { messageOf } from "../../facts/message.ts";
 
 /** Turns an error into one that Pulumi reports as a message. Programming errors keep their stack trace. */
-export function withoutStackTrace(reason: unknown, message = messageOf(reason)): unknown {
+export function withoutStackTrace(reason: unknown, message = causeOf(reason)): unknown {
   if (!(reason instanceof Error) || [TypeError, ReferenceError, RangeError].some((type) => reason instanceof type)) {
     return reason;
   }
   // Pulumi reports each error object once, and has already got this one if it was an unhandled rejection.
   return Object.assign(reason, new RunError(message), { message });
+}
+
+/** The SDK adds a prefix for each resource that a rejected output has reached. */
+function causeOf(reason: unknown): string {
+  return messageOf(reason).replace(/^(error serializing property "[^"]*": )+/, "");
 }
 
 /**
