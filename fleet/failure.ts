@@ -20,6 +20,8 @@ const generic = [
   new RegExp(lostEngine),
   // After a failure, the engine closes its providers while the program can still call their functions.
   /grpc: the client connection is closing/,
+  // A program that has failed no longer answers the hooks that were still running.
+  /^(before|after) hook "[^"]+" failed: rpc error: code = (Canceled|Unavailable)/,
 ];
 
 /** Messages of a stopped run that contain no further information. */
@@ -28,6 +30,9 @@ const stopped = [
   /^(update|preview|destroy|refresh) cancell?ed$/,
   /^the engine exited unexpectedly/,
   /^(interrupted|stop requested)$/,
+  // Calls between the engine, its providers and the program that were cut off.
+  /rpc error: code = Canceled|context canceled|code = Unavailable desc = error reading from server|Resource monitor is terminating/,
+  /\b(1 CANCELLED|14 UNAVAILABLE): /,
 ];
 
 /** Suggestions for errors without a useful suggestion from the engine. */

@@ -207,6 +207,23 @@ describe("fleet/progress", () => {
     for (const { causes, next } of silent) assert.deepEqual([causes, next], [[], "npm run fleet -- up luna"]);
   });
 
+  it("shows what to do next instead of the calls that an interruption has cut off", () => {
+    const refusal =
+      'before hook "luna-gate" failed: b is not ready: rpc error: code = Unavailable desc = no route to host';
+    const tracker = track([
+      say("error", 'before hook "luna-gate" failed: rpc error: code = Canceled desc = context canceled', vm("a")),
+      say("error", "rpc error: code = Unavailable desc = error reading from server: EOF", vm("c")),
+      say("error", "Unhandled exception: Error: 14 UNAVAILABLE: Channel closed before call started", root),
+      say("error", refusal, vm("b")),
+    ]);
+    const { causes, next } = failureOf(new Error("code: 255"), { ...failed, tracker, interrupted: true });
+    assert.deepEqual(
+      causes.map(({ resource }) => resource),
+      ["VmLegacy b"],
+    );
+    assert.equal(next, "npm run fleet -- up luna (continues from here)");
+  });
+
   it("counts deleted resources of a destroyed stack", () => {
     const tracker = track([end(vm("a"), "same"), end(vm("b"), "delete"), end(vm("c"), "delete")]);
     assert.equal(
