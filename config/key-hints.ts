@@ -45,6 +45,10 @@ export function keyHint(
       suggestion(key, ["settings", "values"]) ?? "values of the chart belong in values, everything else in settings"
     );
   }
+  const isPool =
+    path.length === (path[0] === "workers" ? 2 : 1) && /^(workers|controlPlanes|nodes)$/.test(String(path[0]));
+  const own = ["name", "vmId", "macAddress"].find((name) => new RegExp(`^(host)?${name}(e?s)?$`, "i").test(key));
+  if (isPool && own) return `set it for each VM in overrides.<node>.${own}`;
   if (key.startsWith("x-")) return "move anchors above config, to the beginning of the file";
   const schemas = schemasAt(root, value, path);
   const known = knownKeys(schemas);

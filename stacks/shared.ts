@@ -10,7 +10,7 @@ import type { PublishedImage } from "../facts/facts.ts";
 import type { Outputs } from "./options.ts";
 import { proxmoxProvider } from "./proxmox-provider.ts";
 import { clusterFirewall } from "./shared/firewall.ts";
-import { imagesToKeep, type PreviousImages } from "./shared/images.ts";
+import { imagesToKeep, otherFactories, type PreviousImages } from "./shared/images.ts";
 import { evpnZone } from "./shared/sdn.ts";
 
 /**
@@ -34,6 +34,11 @@ export async function shared(
   for (const [name, { releaseName, release }] of Object.entries({ ...current, ...retired })) {
     const args = { releaseName, release, use: "publish", proxmox: config.proxmox, records } as const;
     ready[name] = new TalosImage(`talos-${name}`, args, { providers: proxmoxve ? [proxmoxve] : [] }).ready;
+  }
+  for (const [name, image] of Object.entries(otherFactories(config, current))) {
+    // Without hosts, it only registers the schematic.
+    const args = { ...image, use: "publish", proxmox: { ...config.proxmox, hosts: {}, storages: {} } } as const;
+    ready[name] = new TalosImage(`talos-${name}`, args).ready;
   }
 
   const zone = evpnZone(config, opts);

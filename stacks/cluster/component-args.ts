@@ -11,6 +11,7 @@ import { ImageRecords } from "../../components/talos-image/image-checksums.ts";
 import { installedMachine, type MetalMachine, planMetalInstallers } from "../../components/talos-image/image-plan.ts";
 import type { TalosImage, TalosImageArgs } from "../../components/talos-image.ts";
 import type { ClusterFacts, Deployed } from "../../facts/facts.ts";
+import { withRevertedImages } from "../plan/images/reverted.ts";
 import { downstreamRouterOf, routerKey, routerOf } from "../plan/network/router-access.ts";
 import type { CheckedPlan } from "./checked-plan.ts";
 
@@ -78,7 +79,7 @@ export function talosArgs(plan: CheckedPlan, image: TalosImage, network: Network
     securityGroup: network.securityGroup,
     network: network.ready,
     requirements: machineRequirements(addons),
-    deployed,
+    deployed: withRevertedImages(deployed, facts),
     secretKeys: secrets,
     snapshotFolder: join(folder, ".orrery", "snapshots"),
     deployedStack,

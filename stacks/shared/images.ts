@@ -48,6 +48,20 @@ export function imagesToKeep(
   return { current, retired };
 }
 
+/** Returns releases that share the boot image of another release, but get their installer from another Image Factory. */
+export function otherFactories(config: SharedConfig, current: Record<string, KeptImage>): Record<string, KeptImage> {
+  const factoryOf = ({ image }: Release) => (image.source === "factory" ? new URL(image.url).host : undefined);
+  return Object.fromEntries(
+    Object.entries(config.releases).flatMap(([releaseName, release]) => {
+      const name = nameOf(release, config);
+      const [own, shared] = [release, current[name]?.release ?? release].map(factoryOf);
+      return own === undefined || own === shared
+        ? []
+        : [[`${name}-${own.replaceAll(":", "-")}`, { releaseName, release }]];
+    }),
+  );
+}
+
 function nameOf(release: Release, config: SharedConfig): string {
   return imageName(release, planImage(release, config.proxmox).published.schematic);
 }

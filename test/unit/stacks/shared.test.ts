@@ -46,6 +46,15 @@ describe("stack shared", () => {
     }
   });
 
+  it("registers a schematic with the factory of each release that has it, and downloads its image once", async () => {
+    const mirrored = { ...release(), image: { source: "factory", url: "https://images.example.net" } };
+    const { resources } = await run(sharedConfig({ releases: { stable: release(), mirrored } }));
+    const ofType = (end: string) => resources.filter(({ type }) => type.endsWith(end));
+    const factories = ofType(":Schematic").map(({ provider }) => provider.endsWith("images.example.net"));
+    assert.deepEqual(factories.sort(), [false, true]);
+    assert.equal(ofType(":File").length, 2, "one for each storage");
+  });
+
   it("has the images of all releases, the zone between its appliers, and mappings", async () => {
     const config = sharedConfig({
       sdn,

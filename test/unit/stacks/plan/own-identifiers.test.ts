@@ -42,6 +42,12 @@ describe("own names, VM IDs and MAC addresses", () => {
     assert.deepEqual(check({ controlPlanes: { count: 3 }, overrides }).problems, []);
   });
 
+  it("are not settings of a pool, and the hint names their place", () => {
+    const lines = problemLines(() => clusterWith({ controlPlanes: { name: "a" }, workers: { wk: { vmid: 800 } } }));
+    const hints = lines.map((line) => /overrides\.<node>\.(\w+)/.exec(line)?.[1]);
+    assert.deepEqual(hints, ["name", "vmId"]);
+  });
+
   it("report an error in a pool that has the name of a setting where it is", () => {
     const [line = ""] = problemLines(() => clusterWith({ workers: { storage: { count: -1, firstSuffix: 41 } } }));
     assert.match(line, /orrery:cluster\.workers\.storage\.count: /);

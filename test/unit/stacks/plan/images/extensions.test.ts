@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { describe, it } from "mocha";
 import { nodeRecords } from "../../../../../components/talos-cluster/node-records.ts";
 import { downstreamImageWarnings } from "../../../../../stacks/plan/images/node-images.ts";
+import { withRevertedImages } from "../../../../../stacks/plan/images/reverted.ts";
 import { agent, check, deploy, machine, nvidia } from "./site.ts";
 
 const loop = "Talos would wait for it and reboot every 70 minutes";
@@ -157,6 +158,16 @@ describe("extensions of deployed nodes", () => {
     const release = { extensions: [tailscale] };
     const deployed = deploy({ machine: { patches: [service("tailscale")] } }, release);
     assert.deepEqual(check({}, release, deployed).extensions.xcp01, []);
+  });
+
+  it("are restored if the stack file reverts a change that a failed run has started", () => {
+    const changed = { nodes: { extensions: ["siderolabs/crun"] } };
+    const failed = { ...deploy({}), nodes: deploy(changed).nodes };
+    const upgradeWith = (settings: Record<string, unknown>, deployed = failed) =>
+      withRevertedImages(deployed, check(settings, {}, deployed).plan.facts).upgradingTo;
+    assert.deepEqual(upgradeWith({}), { talos: "v1.13.9", kubernetes: "1.35.12" });
+    assert.equal(upgradeWith(changed), undefined, "the configuration changes, so the upgrade continues");
+    assert.equal(upgradeWith({}, deploy({})), undefined);
   });
 
   it("cannot get the guest agent before the VM has its port", () => {
