@@ -8,8 +8,8 @@ export const addonSettings = z.strictObject({
   /** Chart values; they override those of the catalogue. */
   values: z.record(z.string(), z.unknown()).optional(),
   /**
-   * Another tool, such as external-secrets, creates the add-on's Secrets instead of Pulumi. In downstream clusters,
-   * add-ons with Secrets require `true`. @default false
+   * Another tool, such as external-secrets, creates the add-on's Secrets instead of Pulumi or, in a downstream
+   * cluster, the management cluster. @default false
    */
   existingSecrets: z.boolean().optional(),
 });

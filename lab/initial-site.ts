@@ -21,6 +21,8 @@ export interface Site extends Pick<ProxmoxState, "hosts" | "storages" | "bridges
   metal: MachineHardware[];
   /** URLs of the Git repositories for engines. */
   repositories: string[];
+  /** Folder with the first content of new repositories, if it exists. @default none */
+  repositoryContent?: string;
   /** Releases of all clusters, which determine the available chart versions. */
   releases: Release[];
   /** Add-ons that the stack files define. @default none */

@@ -77,7 +77,7 @@ export async function openLab(options: LabOptions): Promise<Lab> {
 async function openParts(world: World, { folder, site, kubeconfig }: LabOptions, store: Store): Promise<Lab> {
   publishOwnCharts(site.ownAddons ?? []);
   const { talos, repositories, kubernetes, dataCenter } = openClusters(world, folder, kubeconfig);
-  for (const url of site.repositories) repositories.create(url);
+  for (const url of site.repositories) repositories.create(url, site.repositoryContent);
   const proxmox = openProxmox(dataCenter, site, talos.power);
   const tools = openLabTools(world, talos);
   const [transit, charts, rest] = await Promise.all([

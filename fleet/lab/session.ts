@@ -1,4 +1,5 @@
 import { mkdirSync } from "node:fs";
+import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { StackFiles } from "../../config/load.ts";
 import type { FaultRule } from "../../lab/world/faults.ts";
@@ -18,7 +19,7 @@ export async function openLabSession(
   const { siteOf } = await import("../../lab/initial-site.ts");
   const lab = await openLab({
     folder: folders.root,
-    site: siteOf(files),
+    site: { ...siteOf(files), repositoryContent: join(folders.project, "repository") },
     faults,
     seed,
     kubeconfig,

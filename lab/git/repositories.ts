@@ -28,12 +28,16 @@ export class Repositories {
     this.folder = folder;
   }
 
-  /** Creates an empty repository if there is none; returns its folder. */
-  create(url: string): string {
+  /**
+   * Creates a repository if there is none; returns its folder.
+   * @param content folder with the files of its first commit. @default none
+   */
+  create(url: string, content?: string): string {
     const folder = join(this.folder, repositoryPath(url));
     if (existsSync(folder)) return folder;
     try {
       execFileSync("git", ["init", "--quiet", "--bare", "--initial-branch", "main", folder], { stdio: "ignore" });
+      if (content !== undefined && existsSync(content)) commitFolder(folder, content);
     } catch (error) {
       // Without Git, there is no repository. Engines report that, and the rest of the lab works.
       if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
@@ -104,4 +108,15 @@ export class Repositories {
       maxBuffer: 64 * 1024 * 1024,
     });
   }
+}
+
+function commitFolder(repository: string, folder: string): void {
+  const options = ["--git-dir", repository, "--work-tree", folder];
+  const settings = ["user.name=lab", "user.email=lab@example.net", "commit.gpgSign=false"].flatMap((one) => [
+    "-c",
+    one,
+  ]);
+  const git = (...args: string[]) => execFileSync("git", [...options, ...settings, ...args], { stdio: "ignore" });
+  git("add", "--all");
+  git("commit", "--no-verify", "--allow-empty", "--message", "first commit");
 }

@@ -26,6 +26,11 @@ export function assignAddresses(api: ClusterApi): void {
     const spec = { type: "LoadBalancer", ports: [{ name: "proxy", port: 9001 }] };
     api.create({ apiVersion: "v1", kind: "Service", metadata: { ...proxy }, spec });
   }
+  for (const { metadata, spec } of api.all("gateways.gateway.networking.k8s.io")) {
+    const own = { name: `cilium-gateway-${metadata.name}`, namespace: metadata.namespace };
+    const service = { apiVersion: "v1", kind: "Service", metadata: own, spec: { type: "LoadBalancer" } };
+    if (spec.gatewayClassName === "cilium" && !api.live(service)) api.create(service);
+  }
   const services = api.all("services").filter(({ spec }) => spec?.type === "LoadBalancer");
   const range = parseRange(String(pool.spec.blocks[0]?.cidr));
   for (const service of services.filter(({ status }) => !status)) {

@@ -77,10 +77,18 @@ function publishRecords(home: ClusterApi, api: ClusterApi, args: readonly string
   const option = (name: string) => args.find((arg) => arg.startsWith(`--${name}=`))?.slice(name.length + 3) ?? "";
   const filter = new RegExp(option("regex-domain-filter"));
   const zones = zonesOf(home).filter((zone) => filter.test(zone));
-  const entries = api.all("services").flatMap(({ metadata, status }) => {
-    const names = metadata.annotations?.["external-dns.alpha.kubernetes.io/hostname"]?.split(",") ?? [];
-    const address = status?.loadBalancer?.ingress[0].ip;
-    const hasZone = (name: string) => filter.test(name) && zones.some((zone) => `.${name}`.endsWith(`.${zone}`));
+  const ofServices = api.all("services").map((service) => ({
+    names: service.metadata.annotations?.["external-dns.alpha.kubernetes.io/hostname"]?.split(",") ?? [],
+    service,
+  }));
+  const routes = args.includes("--source=gateway-httproute") ? api.all("httproutes") : [];
+  const ofRoutes = routes.map(({ metadata, spec }) => ({
+    names: (spec.hostnames ?? []) as string[],
+    service: api.get("v1", "Service", `cilium-gateway-${spec.parentRefs[0].name}`, metadata.namespace),
+  }));
+  const hasZone = (name: string) => filter.test(name) && zones.some((zone) => `.${name}`.endsWith(`.${zone}`));
+  const entries = [...ofServices, ...ofRoutes].flatMap(({ names, service }) => {
+    const address = service?.status?.loadBalancer?.ingress[0].ip;
     return address ? names.filter(hasZone).map((name) => [name, address]) : [];
   });
   const all = home.world.part("dns", () => ({}));

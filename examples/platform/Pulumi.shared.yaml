@@ -1,0 +1,42 @@
+# A management cluster in an EVPN network, with downstream clusters in a VLAN. In the lab: npm start -- sol --folder examples/platform
+config:
+  orrery:shared:
+    proxmox:
+      hosts:
+        # Addresses that the hosts use for EVPN among each other.
+        pve01: { addresses: [10.255.0.1] }
+        pve02: { addresses: [10.255.0.2] }
+        pve03: { addresses: [10.255.0.3] }
+      storages:
+        resources: { shared: true, content: [iso] }
+        rbd-vm: { shared: true, content: [images] }
+      imageStorage: resources
+      diskStorage: rbd-vm
+      pool: orrery
+
+    releases:
+      stable:
+        talos: v1.13.9
+        kubernetes: 1.35.12
+        cilium: 1.19.11
+        image: { source: factory }
+        extensions:
+          - name: siderolabs/qemu-guest-agent
+          - name: siderolabs/bird2
+        # BIRD on every node announces the addresses of the cluster to its host. docs/networks.md lists what the hosts need.
+        bgpSpeaker: bird
+      # Downstream clusters peer with their router through Cilium. Without a configuration, BIRD would keep their nodes from booting.
+      plain:
+        talos: v1.13.9
+        kubernetes: 1.35.12
+        cilium: 1.19.11
+        image: { source: factory }
+        extensions:
+          - name: siderolabs/qemu-guest-agent
+
+    sdn:
+      zone: evpnz1
+      vrfVni: 4096
+      mtu: 1450
+      exitNodes: [pve01, pve02, pve03]
+      primaryExitNode: pve01

@@ -1,0 +1,150 @@
+/** Real servers on loopback, from programs on the PATH. docs/contributing.md lists them. */
+import { type ChildProcess, execFileSync, spawn } from "node:child_process";
+import { generateKeyPairSync, randomUUID } from "node:crypto";
+import { once } from "node:events";
+import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { type AddressInfo, createServer } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setTimeout } from "node:timers/promises";
+
+type Variables = Record<string, string | undefined>;
+
+export class Servers {
+  readonly folder = mkdtempSync(join(tmpdir(), "orrery-services-"));
+  /** Environment of all programs. It contains no credentials of the user. */
+  readonly env: Variables = { PATH: `${this.folder}:${process.env.PATH}`, HOME: this.folder };
+  /** URL of the Kubernetes API. As in Talos, it is also the issuer and the audience of tokens. */
+  endpoint = "";
+  readonly authority = join(this.folder, "certificates/apiserver.crt");
+  private readonly processes: ChildProcess[] = [];
+
+  file(name: string, text: string, mode = 0o600): string {
+    writeFileSync(join(this.folder, name), text, { mode });
+    return join(this.folder, name);
+  }
+
+  run([program = "", ...args]: string[], env: Variables = {}, input = ""): string {
+    return execFileSync(program, args, { env: { ...this.env, ...env }, input, encoding: "utf8", stdio: "pipe" }).trim();
+  }
+
+  start([program = "", ...args]: string[], env: Variables = {}, user = {}): ChildProcess {
+    const child = spawn(program, args, { env: { ...this.env, ...env }, stdio: "ignore", cwd: this.folder, ...user });
+    this.processes.push(child);
+    return child;
+  }
+
+  kubectl(line: string): string {
+    return this.run(["kubectl", ...line.split(" ")]);
+  }
+
+  apply(...items: object[]): void {
+    this.run(
+      ["kubectl", "apply", "--server-side", "-f", "-"],
+      {},
+      JSON.stringify({ apiVersion: "v1", kind: "List", items }),
+    );
+  }
+
+  /** Returns the path of a kubeconfig with a token. */
+  kubeconfig(name: string, token: string, namespace = "default"): string {
+    const config = {
+      clusters: [{ name, cluster: { server: this.endpoint, "certificate-authority": this.authority } }],
+      users: [{ name, user: { token } }],
+      contexts: [{ name, context: { cluster: name, user: name, namespace } }],
+      "current-context": name,
+    };
+    return this.file(`${name}.kubeconfig`, JSON.stringify(config));
+  }
+
+  async startKubernetes(): Promise<void> {
+    const [client, peer, port] = [await freePort(), await freePort(), await freePort()];
+    const url = (own: number) => `http://127.0.0.1:${own}`;
+    const etcd = [`--listen-client-urls=${url(client)}`, `--advertise-client-urls=${url(client)}`];
+    this.start(["etcd", "--unsafe-no-fsync", `--listen-peer-urls=${url(peer)}`, ...etcd]);
+    const { privateKey } = generateKeyPairSync("rsa", { modulusLength: 2048 });
+    const key = this.file("accounts.key", String(privateKey.export({ type: "pkcs1", format: "pem" })));
+    const token = randomUUID();
+    this.endpoint = `https://127.0.0.1:${port}`;
+    this.start([
+      ...["kube-apiserver", "--bind-address=127.0.0.1", `--secure-port=${port}`, `--etcd-servers=${url(client)}`],
+      ...[
+        "--advertise-address=127.0.0.1",
+        "--endpoint-reconciler-type=none",
+        "--service-cluster-ip-range=10.96.0.0/24",
+      ],
+      ...["--cert-dir=certificates", "--authorization-mode=RBAC", "--anonymous-auth=false"],
+      `--token-auth-file=${this.file("tokens.csv", `${token},admin,1,system:masters`)}`,
+      ...[`--service-account-issuer=${this.endpoint}`, `--service-account-key-file=${key}`],
+      `--service-account-signing-key-file=${key}`,
+    ]);
+    this.env.KUBECONFIG = this.kubeconfig("admin", token);
+    await eventually(() => this.kubectl("get --raw /readyz"));
+  }
+
+  /** Starts OpenBAO, or Vault under its name, with TLS. Returns its root token. */
+  async startVault(): Promise<string> {
+    const program = this.run(["sh", "-c", "command -v bao || command -v vault"]);
+    this.file("bao", `#!/bin/sh\nexec '${program}' "$@"\n`, 0o700);
+    const [address, token] = [`127.0.0.1:${await freePort()}`, randomUUID()];
+    const options = [`-dev-listen-address=${address}`, `-dev-root-token-id=${token}`, "-dev-no-store-token"];
+    this.start(["bao", "server", "-dev-tls", `-dev-tls-cert-dir=${this.folder}`, ...options]);
+    Object.assign(this.env, { VAULT_ADDR: `https://${address}`, VAULT_CACERT: join(this.folder, "vault-ca.pem") });
+    await eventually(() => this.run(["bao", "read", "secret/config"], { VAULT_TOKEN: token }));
+    return token;
+  }
+
+  /** Starts PostgreSQL, which refuses to run as root. Returns its address. */
+  async startPostgres(): Promise<string> {
+    const [data, port] = [join(this.folder, "postgres"), await freePort()];
+    chmodSync(this.folder, 0o755);
+    mkdirSync(data);
+    chmodSync(data, 0o777);
+    const user = process.getuid?.() === 0 ? { uid: 65_534, gid: 65_534 } : {};
+    await once(
+      this.start(["initdb", "--no-sync", "--username=admin", "--auth=trust", `${data}/data`], {}, user),
+      "exit",
+    );
+    this.start(["postgres", "-D", `${data}/data`, "-h", "127.0.0.1", "-p", `${port}`, "-k", ""], {}, user);
+    await eventually(() => this.run(["psql", `postgres://admin@127.0.0.1:${port}/postgres`, "-c", ""]));
+    return `127.0.0.1:${port}`;
+  }
+
+  async stop(): Promise<void> {
+    for (const child of this.processes.toReversed()) {
+      // PostgreSQL must end its own processes. The others would wait for their clients.
+      const signal = child.spawnfile === "postgres" ? "SIGINT" : "SIGKILL";
+      if (child.exitCode === null && child.signalCode === null && child.kill(signal)) await once(child, "exit");
+    }
+    rmSync(this.folder, { recursive: true, force: true });
+  }
+}
+
+/** Repeats a function until it does not throw. */
+export async function eventually<T>(work: () => T): Promise<T> {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return work();
+    } catch (error) {
+      if (attempt === 90) throw error;
+      await setTimeout(1000);
+    }
+  }
+}
+
+async function freePort(): Promise<number> {
+  const server = createServer().listen(0, "127.0.0.1");
+  await once(server, "listening");
+  const { port } = server.address() as AddressInfo;
+  await once(server.close(), "close");
+  return port;
+}
+
+/** Returns the command and the variables of a workload's container. */
+export function containerOf({ spec }: { spec?: unknown }): { command: string[]; env: Variables } {
+  const outer = spec as { jobTemplate?: { spec: never }; template: never };
+  const { template } = outer.jobTemplate?.spec ?? outer;
+  const [{ command, env }] = (template as { spec: { containers: [{ command: string[]; env: never[] }] } }).spec
+    .containers;
+  return { command, env: Object.fromEntries(env.map(({ name, value }) => [name, value])) };
+}
