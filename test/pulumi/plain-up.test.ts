@@ -1,4 +1,4 @@
-/** `npm run test:pulumi`: see docs/real-kubernetes.md. */
+/** `npm run test:pulumi`: see docs/contributing.md. */
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { copyFileSync, mkdirSync, symlinkSync } from "node:fs";

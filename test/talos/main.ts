@@ -1,4 +1,4 @@
-/** `npm run test:talos`: see docs/real-kubernetes.md. */
+/** `npm run test:talos`: see docs/contributing.md. */
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import Mocha from "mocha";

@@ -1,4 +1,4 @@
-/** The program that runs Talos nodes for the test. docs/real-kubernetes.md describes its commands. */
+/** The program that runs Talos nodes for the test. docs/contributing.md describes its commands. */
 import { join } from "node:path";
 import { z } from "zod";
 import { run } from "../../../machines/tools/run-tool.ts";
