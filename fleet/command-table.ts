@@ -15,6 +15,10 @@ export const commandTable: Record<string, Entry> = {
     summary: "compare the stack files with what runs, and list newer versions",
     load: () => import("./commands/drift.ts"),
   },
+  report: {
+    summary: "write a page with the clusters, hosts and addresses",
+    load: () => import("./commands/report.ts"),
+  },
   stages: {
     summary: "list the clusters that CI deploys before and after an approval",
     load: () => import("./commands/stages.ts"),

@@ -2,6 +2,8 @@ import type { Verb } from "./arguments.ts";
 import type { Failure } from "./failure.ts";
 import type { Change } from "./progress/tracker.ts";
 import type { Comparison } from "./review/comparison.ts";
+import type { ClusterDetails } from "./summary/cluster-details.ts";
+import type { DataCenter } from "./summary/data-center.ts";
 import type { Move } from "./summary/moves.ts";
 import type { ClusterSummary, SharedSummary } from "./summary/stack-summary.ts";
 
@@ -33,6 +35,10 @@ export interface StackOutcome {
   failure?: Failure;
   skipped?: string;
   summary?: ClusterSummary | SharedSummary;
+  /** Only for clusters in `status --json`. */
+  details?: ClusterDetails;
+  /** Only for `shared` in `status --json`. */
+  dataCenter?: DataCenter;
 }
 
 /** Result of a run; `--json` prints it. */

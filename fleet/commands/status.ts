@@ -26,6 +26,8 @@ export async function status(work: Work): Promise<void> {
     const prune = fleetCommand("images", ["--prune"], work.context.request);
     work.outcome.warnings.push(...(await unusedImageNotices(engine, clusters, outputs, prune)));
   }
+  // Imported on demand, because it loads the Pulumi SDK.
+  if (work.context.request.json) await (await import("../summary/read-details.ts")).addDetails(work, stack, outputs);
   work.outcome.result = work.outcome.summary ? "shown" : "absent";
   const resources = stack?.opened.deployment?.resources?.filter(({ type }) => !/^(pulumi|orrery):/.test(type)) ?? [];
   if (work.outcome.summary || resources.length === 0) return;

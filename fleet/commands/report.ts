@@ -1,0 +1,46 @@
+import { readFileSync, statSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { orrery } from "../../config/command-name.ts";
+import { messageOf } from "../../facts/message.ts";
+import { writeAtomically } from "../../io/write-atomically.ts";
+import { UsageError } from "../arguments.ts";
+import { commonOptions, defineCommand, exitCodes } from "../command.ts";
+import { generator, renderPage } from "../report/page.ts";
+
+export default defineCommand({
+  details: `Writes index.html, a page with the clusters, the hosts and the address plan, from the data of
+${orrery("status --json")}. The page contains no secrets and loads no other files.
+The exit code is 1 if a stack cannot be read; the page then shows the reason.`,
+  options: {
+    to: { type: "string", value: "folder", required: true, description: "folder for the page" },
+    lab: commonOptions.lab,
+    folder: commonOptions.folder,
+  },
+  async run({ options: { to, lab, folder } }) {
+    const file = pageFile(to);
+    const [{ runFleet }, { openTerminal, print }] = await Promise.all([import("../run.ts"), import("../terminal.ts")]);
+    const { options, log } = openTerminal({ lab, json: false });
+    const outcome = await runFleet({ verb: "status", stacks: [], lab, folder, json: true, parallel: 4 }, options);
+    if (!outcome || options.stop.run.aborted) return exitCodes.failed;
+    writeAtomically(file, renderPage(outcome, Date.now()));
+    for (const { stack, failure } of outcome.stacks) {
+      for (const { message } of failure?.causes ?? []) log(`${stack}: ${message}`);
+    }
+    await print(`\nwrote ${join(to, "index.html")}\n`);
+    return outcome.ok ? exitCodes.ok : exitCodes.failed;
+  },
+});
+
+/** @throws UsageError if the folder cannot be used, or has a page of another program */
+function pageFile(to: string): string {
+  const file = resolve(to, "index.html");
+  let text = generator;
+  try {
+    if (statSync(to, { throwIfNoEntry: false })?.isDirectory() === false) throw new Error("it is not a folder");
+    if (statSync(file, { throwIfNoEntry: false })) text = readFileSync(file, "utf8");
+  } catch (error) {
+    throw new UsageError(`cannot write to --to ${to}: ${messageOf(error)}`);
+  }
+  if (text.includes(generator)) return file;
+  throw new UsageError(`${join(to, "index.html")} exists and is not a report; delete it, or use another folder`);
+}

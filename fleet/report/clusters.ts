@@ -1,0 +1,96 @@
+import { type ClusterView, expiryOf, type FleetView, isControlPlane, levelOf, type NodeView } from "./fleet-view.ts";
+import { badge, type Content, count, gib, type Html, html, idOf, lines, span, table } from "./html.ts";
+
+const headings = ["Cluster", "Health", "Nodes", "Talos", "Kubernetes", "Soak time", "Pending", "Certificates"];
+const nothing = html`<span class="dim">–</span>`;
+
+export const roleOf = (node: NodeView): string => (isControlPlane(node) ? "control plane" : "worker");
+
+export function clustersSection(view: FleetView): Html {
+  const rows = view.clusters.map(
+    (cluster) => html`<details id="${idOf("cluster", cluster.name)}"${view.clusters.length === 1 && " open"}>
+      <summary>${overview(cluster, view.nowMs)}</summary>${inside(cluster, view)}
+    </details>`,
+  );
+  const list = html`<div class="card clusters">
+    <div class="head" aria-hidden="true">${headings.map((heading) => html`<span>${heading}</span>`)}</div>${rows}
+  </div>`;
+  return html`<section id="clusters"><h2>Clusters</h2>
+    ${rows.length > 0 ? list : html`<p class="dim">The project has no stack file of a cluster.</p>`}
+  </section>`;
+}
+
+function overview({ name, health, nodes, summary, details }: ClusterView, nowMs: number): Html {
+  const { since, talos, kubernetes } = summary?.release ?? {};
+  const { pending = [], certificates = [], soak } = details ?? {};
+  const [first] = certificates.map(({ expires }) => expires).sort();
+  const expiry = first === undefined ? undefined : expiryOf(first, nowMs);
+  const cells: Content[] = [
+    talos,
+    kubernetes,
+    since && span(nowMs - Date.parse(since)),
+    summary && (pending.length > 0 ? badge("info", count(pending.length, "change")) : "None"),
+    expiry && (expiry.level === "ok" ? expiry.text : badge(expiry.level, expiry.text)),
+  ];
+  if (soak?.waiting) cells[3] = [cells[3], html`<small>waits for ${soak.after}</small>`];
+  const squares = nodes.map((node) => html`<i class="${levelOf(node)}${isControlPlane(node) && " cp"}"></i>`);
+  return html`<span class="name"><b>${name}</b><small>${summary?.purpose ?? details?.planned.purpose}</small></span>
+    <span>${badge(health.level, health.text)}</span>
+    <span class="squares" role="img" aria-label="${count(nodes.length, "node")}">${squares}</span>
+    ${cells.map((cell, index) => html`<span><em>${headings[index + 3]} </em>${cell ?? nothing}</span>`)}`;
+}
+
+function inside(cluster: ClusterView, view: FleetView): Html {
+  const { name, summary, details, notes, nodes } = cluster;
+  const { pending = [], certificates = [] } = details ?? {};
+  const addons = (summary?.addons ?? []).map(
+    ({ name: addon, version, delivery }) =>
+      html`<li id="${idOf("addon", name, addon)}">${addon} <small>${version}${delivery !== "direct" && ` by ${delivery}`}</small></li>`,
+  );
+  const expiries = certificates.map(({ name, expires }) => {
+    const { level, text } = expiryOf(expires, view.nowMs);
+    return [`${name} until ${expires.slice(0, 10)} `, level !== "ok" && badge(level, text)];
+  });
+  const facts: [string, Content[]][] = [
+    ["Release", releaseLines(cluster)],
+    ["Pending changes", pending],
+    ["Certificates", expiries],
+    ["Endpoint", summary ? [html`<code>${summary.endpoint}</code>`] : []],
+    ["Owner", [summary?.owner, ...(summary?.contacts ?? [])].filter(Boolean)],
+    ["Downstream clusters", summary?.downstream.map(({ name, state }) => `${name}: ${state}`) ?? []],
+  ];
+  const columns = ["Node", "State", "Role", "Host", "VM ID", "Size", "Addresses"];
+  const rows = nodes.map((node) => nodeRow(name, node));
+  return html`<div class="inside">
+    ${notes.map(({ level, text }) => html`<p>${badge(level, text)}</p>`)}
+    <dl>${facts.map(([term, values]) => values.length > 0 && html`<div><dt>${term}</dt><dd>${lines(values)}</dd></div>`)}</dl>
+    ${rows.length > 0 && table("nodes", columns, rows)}
+    ${addons.length > 0 && html`<h3>Add-ons</h3><ul class="addons">${addons}</ul>`}
+  </div>`;
+}
+
+function releaseLines({ summary, details }: ClusterView): Content[] {
+  const { soak, planned } = details ?? {};
+  const { name, since } = summary?.release ?? {};
+  const first = planned?.release;
+  return [
+    name ? `${name}${since ? `, since ${timeOf(Date.parse(since))}` : ""}` : undefined,
+    !name && first && `${first.name}: Talos ${first.talos}, Kubernetes ${first.kubernetes}`,
+    soak && `gets new releases ${soak.duration} after ${soak.after}`,
+    soak?.waiting && badge("info", soak.waiting),
+  ].filter(Boolean);
+}
+
+export function timeOf(ms: number): string {
+  return Number.isNaN(ms) ? "an unknown time" : `${new Date(ms).toISOString().slice(0, 16).replace("T", " ")} UTC`;
+}
+
+function nodeRow(cluster: string, node: NodeView): Html {
+  const { name, state, host, vmId, cores, memoryMiB, addresses } = node;
+  const place = host ? html`<a href="#${idOf("host", host)}">${host}</a>` : vmId === undefined && "bare metal";
+  const size = cores && memoryMiB ? `${count(cores, "core")}, ${gib(memoryMiB)} GiB` : "";
+  // Kubernetes reports a node as ready for some time after its machine has stopped.
+  const text = node.isDown && !state.startsWith("not ") ? "off" : state;
+  return html`<tr id="${idOf("node", cluster, name)}"><th>${name}<td>${badge(levelOf(node), text)}<td>${roleOf(node)}
+    <td>${place}<td>${vmId}<td>${size}<td>${addresses.map((address) => html`<code>${address}</code> `)}</tr>`;
+}

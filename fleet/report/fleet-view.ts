@@ -1,0 +1,142 @@
+/** Combines the stacks of `status --json` to clusters and hosts. Pure functions. */
+import { sharedStack } from "../../stacks/names.ts";
+import type { FleetOutcome, StackOutcome } from "../outcome.ts";
+import type { ClusterDetails } from "../summary/cluster-details.ts";
+import type { GuestStatus, HostStatus } from "../summary/data-center.ts";
+import type { ClusterSummary } from "../summary/stack-summary.ts";
+import { count, type Level, span } from "./html.ts";
+
+export interface NodeView {
+  name: string;
+  role: string;
+  state: string;
+  addresses: string[];
+  host?: string;
+  vmId?: number;
+  cores?: number;
+  memoryMiB?: number;
+  /** Whether the node is known not to work. */
+  isDown: boolean;
+}
+
+export interface Note {
+  level: Level;
+  text: string;
+}
+
+export interface ClusterView {
+  name: string;
+  health: Note;
+  /** Deployed nodes, then those that are only in the stack file. */
+  nodes: NodeView[];
+  summary?: ClusterSummary;
+  details?: ClusterDetails;
+  /** Warnings, and the reasons why the stack was not read. */
+  notes: Note[];
+}
+
+export interface FleetView {
+  nowMs: number;
+  clusters: ClusterView[];
+  /** Machines of downstream clusters, as far as Proxmox VE lists them. */
+  downstream: { name: string; parent: string; nodes: NodeView[] }[];
+  hosts: HostStatus[];
+  /** Guests that are not nodes. */
+  others: GuestStatus[];
+  /** Notes about the stack `shared` and Proxmox VE. */
+  notes: Note[];
+}
+
+export const planned = "planned";
+export const isControlPlane = ({ role }: NodeView): boolean => role === "controlplane";
+export const isDeployed = ({ state }: NodeView): boolean => state !== planned;
+
+export function viewOf({ stacks }: Pick<FleetOutcome, "stacks">, nowMs: number): FleetView {
+  const shared = stacks.find(({ stack }) => stack === sharedStack);
+  const { hosts = [], guests = [], problem } = shared?.dataCenter ?? {};
+  const isOff = ({ host, isOff }: { host?: string; isOff?: true }) =>
+    isOff === true || hosts.some(({ name, state }) => name === host && state === "offline");
+  const clusters = stacks
+    .filter((stack) => stack !== shared)
+    .map((stack) => clusterOf(stack, new Map(guests.map((guest) => [guest.vmId, guest])), isOff))
+    .sort((a, b) => a.name.localeCompare(b.name, "en", { numeric: true }));
+  const downstream = clusters.flatMap(({ name: parent, details }) =>
+    (details?.planned.downstream ?? []).map(({ name, vmIds: [first, last] = [0, 0] }) => {
+      const nodes = guests
+        .filter(({ vmId }) => first <= vmId && vmId <= last)
+        .map((guest) => {
+          const role = guest.name.startsWith(`${name}-workers-`) ? "worker" : "controlplane";
+          return { ...guest, role, state: "unknown", addresses: [], isDown: isOff(guest) };
+        });
+      return { name, parent, nodes };
+    }),
+  );
+  const nodes = [...clusters, ...downstream].flatMap((cluster) => cluster.nodes.filter(isDeployed));
+  const vmIds = new Set(nodes.map(({ vmId }) => vmId));
+  // A VM can be migrated to a host that is not in the stack file.
+  const unlisted = new Set(nodes.flatMap(({ host }) => (hosts.some(({ name }) => name === host) ? [] : (host ?? []))));
+  const notes = shared ? notesOf(shared) : [];
+  if (problem) notes.push({ level: "warn", text: `the state and capacity of the hosts were not read: ${problem}` });
+  return {
+    ...{ nowMs, clusters, downstream, notes },
+    hosts: [...hosts, ...[...unlisted].sort().map((name) => ({ name, state: "unknown" as const, addresses: [] }))],
+    others: guests.filter(({ vmId }) => !vmIds.has(vmId)),
+  };
+}
+
+function clusterOf(
+  stack: StackOutcome,
+  guests: Map<number | undefined, GuestStatus>,
+  isOff: (guest: { host?: string; isOff?: true }) => boolean,
+): ClusterView {
+  const { details } = stack;
+  const summary = stack.summary?.kind === "cluster" ? stack.summary : undefined;
+  const inFile = new Map(details?.planned.nodes.map((node) => [node.name, node]));
+  const deployed = (summary?.nodes ?? []).map((node): NodeView => {
+    const [guest, plan] = [guests.get(node.vmId), inFile.get(node.name)];
+    inFile.delete(node.name);
+    return {
+      ...node,
+      host: guest?.host ?? node.host,
+      cores: guest?.cores ?? plan?.cores,
+      memoryMiB: guest?.memoryMiB ?? plan?.memoryMiB,
+      isDown: node.state.startsWith("not ") || isOff(guest ?? node),
+    };
+  });
+  const added = [...inFile.values()].map((node) => ({ ...node, state: planned, isDown: false }));
+  const health = healthOf(stack, deployed);
+  return { name: stack.stack, health, nodes: [...deployed, ...added], summary, details, notes: notesOf(stack) };
+}
+
+function healthOf({ result }: StackOutcome, nodes: NodeView[]): Note {
+  if (result === "failed" || result === "skipped") return { level: "bad", text: "Not read" };
+  if (nodes.length === 0) return { level: "none", text: "Not deployed" };
+  if (nodes.every(({ state }) => state === "unknown")) return { level: "bad", text: "No answer" };
+  const down = nodes.filter(({ isDown }) => isDown).length;
+  if (down > 0) return { level: down === nodes.length ? "bad" : "warn", text: `${down} not ready` };
+  const cordoned = nodes.filter(({ state }) => state.includes("cordoned")).length;
+  return cordoned > 0 ? { level: "warn", text: `${cordoned} cordoned` } : { level: "ok", text: "Healthy" };
+}
+
+function notesOf({ failure, skipped, warnings }: StackOutcome): Note[] {
+  const causes = skipped ? [`skipped, ${skipped}`] : (failure?.causes.map(({ message }) => message) ?? []);
+  return [
+    ...causes.map((text): Note => ({ level: "bad", text })),
+    ...warnings.map((text): Note => ({ level: "warn", text })),
+  ];
+}
+
+export function levelOf({ isDown, state }: NodeView): Level {
+  if (isDown) return "bad";
+  if (state === "ready") return "ok";
+  return state.startsWith("ready") ? "warn" : "none";
+}
+
+/** Describes the time until a certificate expires. `up` renews client certificates in their last 30 days. */
+export function expiryOf(expires: string, nowMs: number): Note {
+  const leftMs = Date.parse(expires) - nowMs;
+  if (leftMs <= 0) return { level: "bad", text: "expired" };
+  const days = leftMs / 86_400_000;
+  const text = `${days > 730 ? count(Math.floor(days / 365), "year") : span(leftMs)} left`;
+  return { level: days <= 30 ? "bad" : days <= 60 ? "warn" : "ok", text };
+}

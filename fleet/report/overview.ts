@@ -1,0 +1,64 @@
+/** The top of the page: totals, and what needs attention. */
+import { type FleetView, isDeployed, type Note } from "./fleet-view.ts";
+import { impactsOf } from "./host-failure.ts";
+import { badge, count, type Html, html, idOf } from "./html.ts";
+
+/** Number of findings that are shown without a click. */
+const shownFindings = 5;
+
+interface Finding extends Note {
+  subject: string;
+  id: string;
+}
+
+export function overviewSection(view: FleetView): Html {
+  const { clusters, hosts } = view;
+  const deployed = clusters.filter(({ health }) => health.level !== "none");
+  const nodes = clusters.flatMap((cluster) => cluster.nodes.filter(isDeployed));
+  const changing = clusters.filter(({ details, health }) => health.level === "none" || details?.pending.length);
+  const tile = (label: string, good: number, all: number) =>
+    html`<li><b>${good}<small> of ${all}</small></b>${badge(all === 0 ? "none" : good === all ? "ok" : "warn", label)}</li>`;
+  const known = hosts.filter(({ state }) => state !== "unknown");
+  const rows = findingsOf(view).map(
+    ({ level, subject, id, text }) => html`<li>${badge(level, html`<a href="#${id}">${subject}</a> ${text}`)}</li>`,
+  );
+  const shown = rows.length > shownFindings + 1 ? shownFindings : rows.length;
+  const more = rows.slice(shown);
+  const attention = html`<section id="attention"><h2>Needs attention</h2><div class="card"><ul>${rows.slice(0, shown)}</ul>
+    ${more.length > 0 && html`<details><summary>${more.length} more</summary><ul>${more}</ul></details>`}
+  </div></section>`;
+  return html`<ul class="tiles">
+    ${tile("clusters healthy", deployed.filter(({ health }) => health.level === "ok").length, deployed.length)}
+    ${tile("nodes ready", nodes.filter(({ state, isDown }) => state.startsWith("ready") && !isDown).length, nodes.length)}
+    ${
+      known.length > 0
+        ? tile("hosts online", known.filter(({ state }) => state === "online").length, hosts.length)
+        : html`<li><b>${hosts.length}</b>${badge("none", "hosts")}</li>`
+    }
+    <li><b>${changing.length}<small> of ${clusters.length}</small></b>${badge(changing.length > 0 ? "info" : "ok", "with pending changes")}</li>
+  </ul>${rows.length > 0 && attention}`;
+}
+
+/** Returns errors before warnings. */
+export function findingsOf(view: FleetView): Finding[] {
+  const ofHosts = view.hosts.flatMap(({ name, state }): Finding[] => {
+    const about = { subject: name, id: idOf("host", name) };
+    if (state === "offline") return [{ ...about, level: "bad", text: "is offline" }];
+    // A single control plane is a choice of the stack file.
+    const atRisk = impactsOf(name, view).filter(({ losesQuorum, etcd }) => losesQuorum && etcd.members > 1);
+    const text = `must not fail: ${atRisk.map(({ cluster }) => cluster).join(", ")} would lose etcd quorum`;
+    return atRisk.length > 0 ? [{ ...about, level: "warn", text }] : [];
+  });
+  const ofClusters = view.clusters.flatMap(({ name, health, nodes, notes, summary }): Finding[] => {
+    const down = nodes.filter(({ isDown }) => isDown).map((node) => node.name);
+    const own: Note[] = [];
+    if (summary && nodes.filter(isDeployed).every(({ state }) => state === "unknown")) {
+      own.push({ level: "bad", text: "does not answer" });
+    } else if (down.length > 0) {
+      own.push({ level: health.level, text: `has ${count(down.length, "node")} down: ${down.join(", ")}` });
+    }
+    return [...own, ...notes].map((note) => ({ ...note, subject: name, id: idOf("cluster", name) }));
+  });
+  const all = [...ofClusters, ...ofHosts, ...view.notes.map((note) => ({ ...note, subject: "shared", id: "hosts" }))];
+  return all.sort((a, b) => Number(b.level === "bad") - Number(a.level === "bad"));
+}
