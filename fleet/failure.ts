@@ -99,10 +99,12 @@ export function failureOf(error: unknown, { during, tracker, touched, command, i
 /**
  * Removes the origin of an error. The engine names the hook that has refused an operation. Bridged providers such as
  * `proxmoxve` report each error twice: in their log with file and version, and as the only item of a list.
+ * The SDK keeps adding the properties that a rejected output reaches to an error that it has already reported.
  */
 function withoutOrigin(message: string): string {
   return message
     .trim()
+    .replace(/^(error serializing property "[^"]*": )+/, "")
     .replace(/^1 error occurred:\s*\* /, "")
     .replace(/^(?:before|after) hook "[^"]+" failed: /, "")
     .replace(/^\S+\.go:\d+: (?:sdk\.\w+: )?([\s\S]*): provider=[\w-]+@[\w.+-]+$/, "$1");

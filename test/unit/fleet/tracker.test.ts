@@ -224,6 +224,12 @@ describe("fleet/progress", () => {
     assert.equal(next, "npm run fleet -- up luna (continues from here)");
   });
 
+  it("reports a failed call once, however many properties it has reached", () => {
+    const prefix = 'error serializing property "kubeconfig": error serializing property "input": ';
+    const tracker = track([say("error", "lookup failed", root), say("error", `${prefix}lookup failed`, root)]);
+    assert.equal(failureOf(new Error(), { ...failed, tracker }).causes.length, 1);
+  });
+
   it("counts deleted resources of a destroyed stack", () => {
     const tracker = track([end(vm("a"), "same"), end(vm("b"), "delete"), end(vm("c"), "delete")]);
     assert.equal(
