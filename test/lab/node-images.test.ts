@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { after, describe, it } from "mocha";
 import { parse } from "yaml";
+import type { FaultRule } from "../../lab/world/faults.ts";
 import { TestSite } from "./support/site.ts";
 
 describe("nodes with their own images and identifiers in the lab", () => {
@@ -84,6 +85,19 @@ describe("nodes with their own images and identifiers in the lab", () => {
       ["lunagpu-workers01"],
     );
     assert.equal((await site.succeed("preview luna")).luna?.result, "unchanged");
+  });
+
+  it("return to their extensions if the stack file reverts a failed change", async () => {
+    const before = systems();
+    const setExtensions = (extensions?: string[]) =>
+      site.edit("luna", (config) => Object.assign((config.metal as object[])[0] ?? {}, { extensions }));
+    setExtensions(["siderolabs/crun"]);
+    const faults: FaultRule[] = [{ provider: "talos", operation: "update", kind: "error" }];
+    assert.equal((await site.run("up luna", undefined, { faults })).ok, false);
+    assert.deepEqual(systems().pi, [...before.pi, "siderolabs/crun"]);
+    setExtensions(undefined);
+    await site.succeed("up luna");
+    assert.deepEqual(systems(), before);
   });
 
   it("keep their names, VM IDs and overlays", async () => {
