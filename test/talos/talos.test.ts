@@ -96,10 +96,9 @@ describe("luna on real Talos", () => {
   });
 
   it("stops a crashing kubelet at the first worker, and reverts it", async () => {
-    // A soft threshold requires a grace period.
-    const extraConfig = { evictionSoft: { "memory.available": "123Mi" } };
-    const reasons = await breakAndRevert("123Mi", (config) => {
-      config.workers.wk.patches = [{ machine: { kubelet: { extraConfig } } }];
+    const extraArgs = { "no-such-flag": "true" };
+    const reasons = await breakAndRevert("no-such-flag", (config) => {
+      config.workers.wk.patches = [{ machine: { kubelet: { extraArgs } } }];
     });
     assert.match(reasons, /kubelet/);
   });
