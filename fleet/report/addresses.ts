@@ -45,9 +45,9 @@ export function addressesSection(view: FleetView): Html {
     const link = [network.vlanId !== undefined && `VLAN ${network.vlanId} on `, network.bridge];
     return html`<tr id="${id}"><th>${name}<small>${parent ? `downstream of ${parent}` : `ID ${network.id}`}</small>
       <td>${link}${vmIds && html`<small>VMs ${[...new Set(vmIds)].join("–")}</small>`}
-      ${cell([network.vip])}${kinds.map((kind) => cell(network[kind]))}</tr>`;
+      ${cell([network.vip])}${cell(network.gateways)}${kinds.map((kind) => cell(network[kind]))}</tr>`;
   });
-  const headings = ["Cluster", "Network", "Kubernetes API", ...kinds.map((kind) => rangeNames[kind])];
+  const headings = ["Cluster", "Network", "Kubernetes API", "Gateways", ...kinds.map((kind) => rangeNames[kind])];
   return html`<section id="addresses"><h2>Address plan</h2>
     ${rows.length > 0 && html`<div class="card">${table("plan", headings, rows)}</div>`}
   </section>`;

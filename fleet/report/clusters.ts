@@ -1,5 +1,5 @@
 import { type ClusterView, expiryOf, type FleetView, isControlPlane, levelOf, type NodeView } from "./fleet-view.ts";
-import { badge, type Content, count, gib, type Html, html, idOf, lines, span, table } from "./html.ts";
+import { badge, type Content, count, gib, type Html, html, idOf, lines, message, span, table } from "./html.ts";
 
 const headings = ["Cluster", "Health", "Nodes", "Talos", "Kubernetes", "Soak time", "Pending", "Certificates"];
 const nothing = html`<span class="dim">–</span>`;
@@ -7,7 +7,9 @@ const nothing = html`<span class="dim">–</span>`;
 export const roleOf = (node: NodeView): string => (isControlPlane(node) ? "control plane" : "worker");
 
 export function clustersSection(view: FleetView): Html {
-  const rows = view.clusters.map(
+  const rank = ({ health }: ClusterView) => ["warn", "bad"].indexOf(health.level);
+  const worstFirst = view.clusters.toSorted((a, b) => rank(b) - rank(a));
+  const rows = worstFirst.map(
     (cluster) => html`<details id="${idOf("cluster", cluster.name)}"${view.clusters.length === 1 && " open"}>
       <summary>${overview(cluster, view.nowMs)}</summary>${inside(cluster, view)}
     </details>`,
@@ -62,7 +64,7 @@ function inside(cluster: ClusterView, view: FleetView): Html {
   const columns = ["Node", "State", "Role", "Host", "VM ID", "Size", "Addresses"];
   const rows = nodes.map((node) => nodeRow(name, node));
   return html`<div class="inside">
-    ${notes.map(({ level, text }) => html`<p>${badge(level, text)}</p>`)}
+    ${notes.map(({ level, text }) => html`<p>${badge(level, message(text))}</p>`)}
     <dl>${facts.map(([term, values]) => values.length > 0 && html`<div><dt>${term}</dt><dd>${lines(values)}</dd></div>`)}</dl>
     ${rows.length > 0 && table("nodes", columns, rows)}
     ${addons.length > 0 && html`<h3>Add-ons</h3><ul class="addons">${addons}</ul>`}

@@ -11,7 +11,7 @@ const states = { online: badge("ok", "Online"), offline: badge("bad", "Offline")
 export function hostsSection(view: FleetView): Html {
   const metal = view.clusters.flatMap(({ name, nodes }) => {
     const machines = nodes.filter((node) => isDeployed(node) && node.host === undefined);
-    return machines.length > 0 ? html`<li><b>${name}</b><span>${machines.map(chip)}</span></li>` : [];
+    return machines.length > 0 ? html`<li><b>${name}</b>${chips(name, machines)}</li>` : [];
   });
   return html`<section id="hosts"><h2>Hosts</h2><div class="hosts">
     ${view.hosts.map((host) => hostCard(host, view))}
@@ -72,17 +72,21 @@ function verdict({ name, state }: HostStatus, impacts: Impact[]): Content {
 }
 
 function impactRow({ cluster, stack, nodes, etcd, workers, losesQuorum, losesAllWorkers }: Impact): Html {
-  const effect = (isBad: boolean, level: string, text: string) =>
-    isBad ? html`<b class="${level}">${text}</b>` : text;
+  const quorum = `${losesQuorum ? "lose" : "keep"} quorum (${etcd.left} of ${etcd.members} left)`;
+  const lost = `lose ${workers.lost} of ${count(workers.all, "worker")}`;
   const effects = [
-    nodes.some(isControlPlane) &&
-      effect(losesQuorum, "bad", `${losesQuorum ? "no quorum" : "quorum"} with ${etcd.left} of ${etcd.members}`),
-    workers.lost > 0 && effect(losesAllWorkers, "warn", `loses ${workers.lost} of ${count(workers.all, "worker")}`),
+    nodes.some(isControlPlane) && (losesQuorum ? html`<b class="bad">${quorum}</b>` : quorum),
+    workers.lost > 0 && (losesAllWorkers ? html`<b class="warn">${lost}</b>` : lost),
   ].filter(Boolean);
-  return html`<li><a href="#${idOf("cluster", stack)}">${cluster}</a><span>${nodes.map(chip)}</span>
-    <small>${effects.map((each, index) => [index > 0 && ", ", each])}</small></li>`;
+  return html`<li><a href="#${idOf("cluster", stack)}">${cluster}</a>${chips(cluster, nodes)}
+    <small>would ${effects.map((each, index) => [index > 0 && ", ", each])}</small></li>`;
 }
 
-function chip(node: NodeView): Html {
-  return isControlPlane(node) ? html`<code class="cp">${node.name}</code> ` : html`<code>${node.name}</code> `;
+/** Omits the name of the cluster, with which those of most nodes begin. */
+function chips(cluster: string, nodes: NodeView[]): Content {
+  return nodes.map((node) => {
+    const rest = node.name.startsWith(cluster) ? node.name.slice(cluster.length).replace(/^-/, "") : "";
+    const name = /^[a-z]/.test(rest) ? rest : node.name;
+    return isControlPlane(node) ? html`<code class="cp">${name}</code>` : html`<code>${name}</code>`;
+  });
 }

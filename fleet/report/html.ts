@@ -30,6 +30,11 @@ export function badge(level: Level, text: Content): Html {
   return html`<span class="is ${level}">${text}</span>`;
 }
 
+/** Returns a message in which the words in backticks are code. */
+export function message(text: string): Content {
+  return text.split(/`([^`]+)`/).map((part, index) => (index % 2 === 1 ? html`<code>${part}</code>` : part));
+}
+
 export function lines(values: readonly Content[]): Content {
   return values.map((value, index) => [index > 0 && html`<br>`, value]);
 }

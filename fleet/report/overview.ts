@@ -1,7 +1,7 @@
 /** The top of the page: totals, and what needs attention. */
 import { type FleetView, isDeployed, type Note } from "./fleet-view.ts";
 import { impactsOf } from "./host-failure.ts";
-import { badge, count, type Html, html, idOf } from "./html.ts";
+import { badge, count, type Html, html, idOf, message } from "./html.ts";
 
 /** Number of findings that are shown without a click. */
 const shownFindings = 5;
@@ -20,7 +20,7 @@ export function overviewSection(view: FleetView): Html {
     html`<li><b>${good}<small> of ${all}</small></b>${badge(all === 0 ? "none" : good === all ? "ok" : "warn", label)}</li>`;
   const known = hosts.filter(({ state }) => state !== "unknown");
   const rows = findingsOf(view).map(
-    ({ level, subject, id, text }) => html`<li>${badge(level, html`<a href="#${id}">${subject}</a> ${text}`)}</li>`,
+    ({ level, subject, id, text }) => html`<li>${badge(level, html`<a href="#${id}">${subject}</a> ${message(text)}`)}</li>`,
   );
   const shown = rows.length > shownFindings + 1 ? shownFindings : rows.length;
   const more = rows.slice(shown);
@@ -35,7 +35,7 @@ export function overviewSection(view: FleetView): Html {
         ? tile("hosts online", known.filter(({ state }) => state === "online").length, hosts.length)
         : html`<li><b>${hosts.length}</b>${badge("none", "hosts")}</li>`
     }
-    <li><b>${changing.length}<small> of ${clusters.length}</small></b>${badge(changing.length > 0 ? "info" : "ok", "with pending changes")}</li>
+    <li><b>${changing.length}<small> of ${clusters.length}</small></b>${badge(changing.length > 0 ? "info" : "ok", "clusters to update")}</li>
   </ul>${rows.length > 0 && attention}`;
 }
 
@@ -56,6 +56,10 @@ export function findingsOf(view: FleetView): Finding[] {
       own.push({ level: "bad", text: "does not answer" });
     } else if (down.length > 0) {
       own.push({ level: health.level, text: `has ${count(down.length, "node")} down: ${down.join(", ")}` });
+    }
+    for (const { name, state } of summary?.downstream ?? []) {
+      if (/^(unknown|(\d+) of \2 machines ready)$/.test(state)) continue;
+      own.push({ level: "warn", text: `has the downstream cluster ${name} with ${state}` });
     }
     return [...own, ...notes].map((note) => ({ ...note, subject: name, id: idOf("cluster", name) }));
   });

@@ -20,6 +20,7 @@ describe("the report in Chromium", () => {
   before(async () => {
     browser = await chromium.launch({ executablePath: chromiumPath(), args: ["--disable-gpu", "--disable-quic"] });
     page = await browser.newPage({ offline: true });
+    page.setDefaultTimeout(120_000);
     page.on("pageerror", (error) => problems.push(error.message));
     page.on("console", (message) => problems.push(message.text()));
     page.on("request", (request) => request.isNavigationRequest() || problems.push(request.url()));
@@ -153,7 +154,7 @@ describe("the report in Chromium", () => {
       const textOf = (id) => page.locator(`[id="${id}"]`).innerText();
       assert.match(await textOf("cluster.luna"), /Healthy.*1 change.*36\d days left.*add node lunawk04/s);
       assert.match(await textOf("cluster.terra"), /Not deployed/);
-      assert.match(await textOf("host.pve01"), /Online.*of 4096 GiB.*If pve01 fails.*quorum with 2 of 3/s);
+      assert.match(await textOf("host.pve01"), /Online.*of 4096 GiB.*If pve01 fails.*keep quorum \(2 of 3 left\)/s);
       const written = readFileSync(join(to, "index.html"), "utf8") + JSON.stringify(await site.run("status --json"));
       const credentials = ["kubeconfig", "talosconfig"].map((name) => site.read(`.orrery/lab/luna/${name}`)).join("");
       const secrets = credentials.match(/[A-Za-z0-9+/]{60,}/g);

@@ -82,6 +82,12 @@ describe("the page of the report", () => {
     assert.doesNotMatch(renderPage(status, now).split("<script")[0], /undefined|NaN|\[object/);
   });
 
+  it("reports downstream clusters with machines that are not ready", () => {
+    const status = statusOf(3);
+    clusterIn(status, "sol").summary.downstream[0] = { name: "media", state: "no machines" };
+    assert.deepEqual(findings(status), ["sol has the downstream cluster media with no machines"]);
+  });
+
   it("marks certificates in their last 60 and 30 days", () => {
     const notes = [3650, 61, 60, 30, -1].map((days) => Object.values(expiryOf(daysFromNow(days), now)).join(" "));
     assert.deepEqual(notes, [
