@@ -20,7 +20,8 @@ export function overviewSection(view: FleetView): Html {
     html`<li><b>${good}<small> of ${all}</small></b>${badge(all === 0 ? "none" : good === all ? "ok" : "warn", label)}</li>`;
   const known = hosts.filter(({ state }) => state !== "unknown");
   const rows = findingsOf(view).map(
-    ({ level, subject, id, text }) => html`<li>${badge(level, html`<a href="#${id}">${subject}</a> ${message(text)}`)}</li>`,
+    ({ level, subject, id, text }) =>
+      html`<li>${badge(level, html`<a href="#${id}">${subject}</a> ${message(text)}`)}</li>`,
   );
   const shown = rows.length > shownFindings + 1 ? shownFindings : rows.length;
   const more = rows.slice(shown);
