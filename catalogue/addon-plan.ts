@@ -1,6 +1,7 @@
 import { type ClusterConfig, either, problemIf, suggestion } from "../config/index.ts";
 import { type ClusterFacts, groupOf, type MachineRequirement } from "../facts/facts.ts";
 import type { Addon, AddonPlan, AddonTemplate, KubernetesObject, Platform, Problem, Values } from "./addon.ts";
+import { withNamespaces } from "./addon-namespaces.ts";
 import { type Selected, selectAddons } from "./addon-selection.ts";
 import { catalogue } from "./addons/index.ts";
 import { dependenciesOf } from "./capabilities.ts";
@@ -28,9 +29,10 @@ export function planAddons(
   known: readonly Addon[] = catalogue(),
   target: "cluster" | "repository" = "cluster",
 ): { addons: AddonPlan[]; problems: Problem[] } {
-  const { entries, problems: ofOwn } = withOwnAddons(config.addons, known);
+  const placed = withNamespaces(config, known);
+  const { entries, problems: ofOwn } = withOwnAddons(config.addons, placed.entries);
   const { selected, invalid, hasUnknown, problems } = selectAddons(config, entries);
-  problems.push(...ofOwn);
+  problems.push(...placed.problems, ...ofOwn);
   const chosen = [...selected.map(({ addon }) => addon), ...invalid];
   problems.push(...allowDataLossProblems(config, chosen, entries));
   const {
@@ -216,7 +218,9 @@ function planAddon(
     ...addon.chart,
     version: typeof version === "function" ? version(facts) : String(version),
   };
+  const warnings = [...(addon.retired ? [addon.retired] : []), ...(addon.warnings?.(facts, settings) ?? [])];
   return {
+    ...(warnings.length > 0 ? { warnings } : {}),
     name: addon.name,
     description: addon.description,
     version: chart?.version ?? "",

@@ -80,6 +80,12 @@ export interface Addon<Settings extends z.ZodType = z.ZodType> {
   valueKeys?: readonly string[];
   /** Omit `podSecurity` for namespaces that Kubernetes or another add-on creates. */
   namespace: { name: string; podSecurity?: PodSecurity };
+  /** True if the stack file can choose the namespace. Objects and Secrets move with it, but not chart values. @default false */
+  movable?: true;
+  /** Why the software gets no more fixes, and what to use instead. Previews show it as a warning. @default it is maintained */
+  retired?: string;
+  /** Returns warnings about settings that are valid, but probably do not work. @default none */
+  warnings?: (facts: ClusterFacts, settings: z.output<Settings>) => string[];
   /** Schema of `addons.<name>.settings` in the stack file. */
   settings: Settings;
   /** Settings for the documentation and the tests, for entries with required settings. @default none */
@@ -204,6 +210,8 @@ export interface AddonPlan extends Omit<AddonTemplate, "selector"> {
   provides: string[];
   machine: MachineRequirement[];
   workloads: Workload[];
+  /** @default none */
+  warnings?: string[];
   /** Whether dependent add-ons wait until it is ready. */
   awaited: boolean;
   timeoutSeconds: number;

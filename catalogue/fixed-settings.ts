@@ -3,6 +3,7 @@ import { type Problem, problemIf } from "../config/problems.ts";
 import { valueAt } from "../config/schema-tree.ts";
 import type { Deployed } from "../facts/facts.ts";
 import type { AddonPlan } from "./addon.ts";
+import { movedProblems } from "./addon-namespaces.ts";
 import { catalogue } from "./addons/index.ts";
 import { classChanges } from "./chart-classes.ts";
 
@@ -10,7 +11,11 @@ import { classChanges } from "./chart-classes.ts";
  * Returns settings that existing data depends on, and that differ from the deployed add-ons. They are reported in the
  * plan, because nodes change before the charts.
  */
-export function dataProblems({ chartOf = () => undefined }: Deployed, addons: readonly AddonPlan[]): Problem[] {
+export function dataProblems(deployed: Deployed, addons: readonly AddonPlan[]): Problem[] {
+  return [...movedProblems(deployed, addons, catalogue()), ...valueProblems(deployed, addons)];
+}
+
+function valueProblems({ chartOf = () => undefined }: Deployed, addons: readonly AddonPlan[]): Problem[] {
   const entries = new Map(catalogue().map((entry) => [entry.name, entry]));
   return addons.flatMap(({ name, values, delivery }): Problem[] => {
     const { fixedSettings = {}, claimValues = [], voters } = entries.get(name) ?? {};

@@ -60,9 +60,9 @@ export const clusterAddon = addonSettings.extend({
     .optional(),
   /** Kubernetes objects of your own add-on, with all their fields. They are applied after its chart. */
   manifests: z.array(manifest).optional(),
-  /** Namespace of your own add-on, which is created if necessary. @default its name */
+  /** Namespace of the add-on, which is created if necessary. [add-ons.md](add-ons.md) says which of the catalogue accept one. @default that of the catalogue, or the name of your own add-on */
   namespace: dnsLabel.optional(),
-  /** Pod Security Standard of that namespace. @default baseline */
+  /** Pod Security Standard of the namespace of your own add-on. @default baseline */
   podSecurity: z.enum(["privileged", "baseline", "restricted"]).optional(),
   /** Add-ons that must be ready before your own is applied. */
   after: z.array(z.string()).optional(),

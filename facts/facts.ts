@@ -281,6 +281,8 @@ export interface Deployed {
   upgradeTimes?: UpgradeTimes;
   /** Returns the chart of a deployed add-on. A function, because its values can contain secrets. @default unknown */
   chartOf?: (addon: string) => { delivery: string; values?: Record<string, unknown> } | undefined;
+  /** Returns the namespace of a deployed add-on with a chart. */
+  namespaceOf?: (addon: string) => string | undefined;
   /** Returns the administrator's access to Talos. A function, so that the secret cannot appear in outputs or logs. */
   talosconfig?: () => string;
   /** The same for Kubernetes. */

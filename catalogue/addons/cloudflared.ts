@@ -39,6 +39,7 @@ export default defineAddon({
   ],
   chart: { repository: "https://cloudflare.github.io/helm-charts", name: "cloudflare-tunnel", version: "0.3.2" },
   namespace: { name: namespace, podSecurity: "restricted" },
+  movable: true,
   settings,
   example: {
     account: "0123456789abcdef",

@@ -40,6 +40,8 @@ const taken = [className, "envoy-gateway"];
 
 export default defineAddon({
   description: "Gateway API for HTTP, TLS and gRPC, implemented with Envoy",
+  retired:
+    "Envoy Gateway 1.8 and older are past their end of life and get no security fixes; Cilium also serves the Gateway API, see docs/traffic.md",
   sources: [
     "https://github.com/envoyproxy/gateway, v1.5.9, v1.7.5 and v1.8.3: charts/gateway-helm/values.tmpl.yaml, crds/generated/",
     "https://github.com/envoyproxy/gateway, v1.9.0: site/content/en/news/releases/matrix.md: Gateway API and Kubernetes versions",
@@ -67,6 +69,7 @@ export default defineAddon({
       : "it would replace the definitions of the Gateway API, which refuse that from Cilium 1.20 on",
   // The proxies of all gateways run in this namespace.
   namespace: { name: namespace, podSecurity: "restricted" },
+  movable: true,
   settings,
   check: (facts, { gateway: wanted }, others) => [
     ...(wanted && taken.includes(wanted.name)

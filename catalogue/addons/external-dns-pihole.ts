@@ -31,6 +31,7 @@ export default defineAddon({
     ...externalDnsSources,
     "https://github.com/kubernetes-sigs/external-dns, v0.21.0: docs/tutorials/pihole.md: API version 6, no registry",
   ],
+  movable: true,
   settings,
   example: { url: "http://pihole.example.net" },
   check: (_, { policy, domains }) => {

@@ -13,13 +13,15 @@ const settings = replicaSettings.extend({
  * for clusters that migrate; docs/traffic.md describes how to move to envoy-gateway.
  */
 export default defineAddon({
-  description: "Ingress with NGINX; retired in March 2026, see migrate-ingress.md to migrate to envoy-gateway",
+  description: "Ingress with NGINX; retired in March 2026, see traffic.md to migrate to the Gateway API",
+  retired: "the project was retired in March 2026 and gets no security fixes; use the Gateway API, see docs/traffic.md",
   sources: [
     "https://github.com/kubernetes/ingress-nginx, helm-chart-4.15.1: charts/ingress-nginx/values.yaml, templates/_helpers.tpl",
     "https://github.com/kubernetes/ingress-nginx, helm-chart-4.15.1: README.md: retirement; 1.15.1 supports Kubernetes 1.31 to 1.35",
   ],
   chart: { repository: "https://kubernetes.github.io/ingress-nginx", name: "ingress-nginx", version: "4.15.1" },
   namespace: { name: "ingress-nginx", podSecurity: "restricted" },
+  movable: true,
   settings,
   values: (facts, { replicas, defaultClass }) => ({
     controller: {

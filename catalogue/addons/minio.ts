@@ -42,7 +42,8 @@ type Settings = z.output<typeof settings>;
 const name = "minio";
 
 export default defineAddon({
-  description: "object storage with the S3 API; no longer maintained, use rook-ceph's object store for new projects",
+  description: "object storage with the S3 API; no longer maintained, use seaweedfs for new projects",
+  retired: "MinIO is archived and gets no security fixes; copy the buckets to the add-on seaweedfs",
   sources: [
     "https://github.com/minio/minio, RELEASE.2025-10-15T17-29-55Z: helm/minio: Chart.yaml (5.4.0), values.yaml, templates/",
     "https://github.com/minio/minio, README.md, February 2026: no longer maintained, images are published no longer",

@@ -32,6 +32,7 @@ export default defineAddon({
   },
   // Helper pods create and delete folders on the host.
   namespace: { name: "openebs", podSecurity: "privileged" },
+  movable: true,
   settings,
   values: (_, { path, storageClass, defaultClass, reclaimPolicy }) => ({
     fullnameOverride: "openebs-localpv-provisioner",

@@ -17,6 +17,7 @@ export default defineAddon({
   ],
   chart: { repository: "https://stakater.github.io/stakater-charts", name: "reloader", version: "2.2.16" },
   namespace: { name: "reloader", podSecurity: "restricted" },
+  movable: true,
   settings,
   provides: () => ["reloader"],
   values: (facts, { replicas, all }) => ({

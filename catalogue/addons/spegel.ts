@@ -19,6 +19,7 @@ export default defineAddon({
   chart: { repository: "oci://ghcr.io/spegel-org/helm-charts", name: "spegel", version: "0.7.4" },
   // Reads containerd's content and writes its registry configuration on every node.
   namespace: { name: "spegel", podSecurity: "privileged" },
+  movable: true,
   settings,
   // If a node's first address is IPv6, only the host port works: for the node port, this version omits the brackets
   // around the address (main.go, configurationCommand). The chart already sets the priority system-node-critical,

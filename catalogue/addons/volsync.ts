@@ -16,6 +16,7 @@ export default defineAddon({
   chart: { repository: "https://backube.github.io/helm-charts", name: "volsync", version: "0.16.0" },
   // Movers run in the namespaces of the volumes.
   namespace: { name: "volsync-system", podSecurity: "restricted" },
+  movable: true,
   settings,
   values: (_, { replicas }) => ({
     // Keeps the definitions when the chart is uninstalled: deleting them would delete all backup settings.

@@ -1,7 +1,10 @@
 import * as pulumi from "@pulumi/pulumi";
 import { readVolumes } from "../../operations/clients/persistent-volumes.ts";
+import { chartKinds } from "../addon.ts";
 import { catalogue } from "../addons/index.ts";
 import { type Context, deletionRiskOf, describeLoss } from "../lost-volumes.ts";
+
+const engineKinds = Object.values(chartKinds).flatMap((kind) => kind?.toLowerCase() ?? []);
 
 /**
  * Rejects the removal of add-ons whose volumes are in use, before the nodes change: nodes first lose what the add-on
@@ -21,7 +24,10 @@ export async function refuseRemovedStorage(
       machine &&
       volumeDrivers &&
       !addons.some((addon) => addon.name === name) &&
-      urns.some((urn) => urn.endsWith(`::${cluster}-namespace-${namespace.name}`)),
+      // The stack file can have chosen another namespace.
+      [`namespace-${namespace.name}`, name, ...engineKinds.map((kind) => `${name}-${kind}`)].some((resource) =>
+        urns.some((urn) => urn.endsWith(`::${cluster}-${resource}`)),
+      ),
   );
   for (const { name } of removed) {
     const risk = deletionRiskOf({ resource: `${cluster}-${name}`, name }, { ...context, catalogue: catalogue() });

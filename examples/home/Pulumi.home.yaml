@@ -58,8 +58,8 @@ config:
       coredns: true
       metrics-server: true
       kubelet-csr-approver: true
-      reloader: true
-      spegel: true
+      reloader: { namespace: kube-system }
+      spegel: { namespace: kube-system }
 
       # Storage: Ceph on disks without Talos, local folders for replicated data, and backups with Kopia.
       snapshot-controller: true
@@ -76,7 +76,11 @@ config:
               k8s-9: [/dev/sda]
           fileSystem: true
           snapshots: true
-      openebs: true
+      openebs: { namespace: openebs-system }
+      # Buckets for applications, on a volume of Ceph.
+      seaweedfs:
+        settings:
+          buckets: [{ name: photos }]
       volsync-kopia:
         settings:
           maintenance: [{ repository: kopia-repository }]
@@ -94,21 +98,35 @@ config:
             environment: prod
 
       # Access: a gateway in the local network, a tunnel from the Internet, and DNS records for both.
+      # Routes below home.example.net are private. To publish a service, give it a route with a name directly below example.net,
+      # which Cloudflare's free certificate covers, and with the label `public: "true"`. Then add the name to cloudflared.
       envoy-gateway:
+        namespace: network
         settings:
           gateway:
+            hostnames: ["*.home.example.net", "*.example.net"]
             issuer: acme
             # Public DNS records point to the tunnel below.
             annotations: { external-dns.public/target: 6ff42ae2-765d-4adf-8112-31c55c1551ef.cfargotunnel.com }
       cloudflared:
+        namespace: network
         settings:
           account: 0123456789abcdef0123456789abcdef
           tunnelId: 6ff42ae2-765d-4adf-8112-31c55c1551ef
           ingress:
-            - { hostname: "*.home.example.net", service: "https://public.envoy-gateway-system.svc:443" }
+            - hostname: photos.example.net
+              service: https://public.network.svc:443
+              originRequest: { originServerName: photos.example.net }
       external-dns-cloudflare:
-        settings: { proxied: true, annotationPrefix: external-dns.public/ }
+        namespace: network
+        settings:
+          domains: [example.net] # the zone
+          sources: [gateway-httproute]
+          labels: { public: "true" }
+          proxied: true
+          annotationPrefix: external-dns.public/
       external-dns-pihole:
+        namespace: network
         settings: { url: "http://pihole.home.example.net" }
 
       # Argo CD deploys applications from Git: everything in clusters/home/apps.

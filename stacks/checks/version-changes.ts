@@ -162,6 +162,11 @@ export function releaseWarnings(
   ];
 }
 
-export function addonWarnings(addons: readonly Pick<AddonPlan, "name" | "version">[], kubernetes: string): string[] {
-  return addons.flatMap(({ name, version }) => (name === "cilium" ? (ciliumWarning(version, kubernetes) ?? []) : []));
+export function addonWarnings(
+  addons: readonly Pick<AddonPlan, "name" | "version" | "warnings">[],
+  kubernetes: string,
+): string[] {
+  return addons.flatMap(({ name, version, warnings = [] }) =>
+    name === "cilium" ? (ciliumWarning(version, kubernetes) ?? []) : warnings.map((text) => `add-on ${name}: ${text}`),
+  );
 }

@@ -1,3 +1,4 @@
+import { deployedNamespaces } from "../../catalogue/addon-namespaces.ts";
 import { releaseIn } from "../../catalogue/delivery/release-inputs.ts";
 import { withoutUndefined } from "../../catalogue/merge.ts";
 import { deployedDownstream } from "../../components/downstream-clusters/deployed.ts";
@@ -69,9 +70,10 @@ export function deployedIn(state: State): Deployed {
     started?.kubernetes !== release?.kubernetes ||
     (schematic !== undefined && schematic !== (release?.published?.schematic ?? schematic));
   const downstream = deployedDownstream(all.map(({ outputs }) => outputs));
-  const charts = all
+  const platform = all
     .filter(({ urn }) => urn.includes("::orrery:index:PlatformAddons$"))
-    .map(({ outputs }) => releaseIn(outputs));
+    .map(({ outputs }) => outputs);
+  const charts = platform.map(releaseIn);
   const reverts = Number((bootstrap?.environment as Record<string, string> | undefined)?.[revertsKey] ?? 0);
   const optional: Partial<Deployed> = {
     firstTalos: keys?.talosVersion as string | undefined,
@@ -88,6 +90,7 @@ export function deployedIn(state: State): Deployed {
         : undefined,
     upgradeTimes: stack.upgradeTimes as Deployed["upgradeTimes"],
     chartOf: charts.length > 0 ? (addon) => charts.find((each) => each.name === addon && each.values) : undefined,
+    namespaceOf: platform.length > 0 ? (addon) => deployedNamespaces(platform).get(addon) : undefined,
     talosconfig: typeof talosconfig === "string" ? () => talosconfig : undefined,
     kubeconfig: access && (() => String(access.kubeconfigRaw)),
   };

@@ -6,6 +6,8 @@ import { TestSite } from "./support/site.ts";
 const gateway = { name: "public", namespace: "envoy-gateway-system" };
 const login = { issuer: "https://auth.luna.example.net", clientId: "client" };
 const vault = { url: "https://openbao-active.openbao.svc:8200", authoritySecret: "cluster-ca" };
+const withoutRetired = (warnings: string[] = []) =>
+  warnings.filter((text) => !text.startsWith("add-on envoy-gateway:"));
 
 /** Identities, secrets, mesh, monitoring and storage of one platform, connected to each other. */
 const addons = {
@@ -173,7 +175,7 @@ describe("a platform in the lab", () => {
       });
       const mark = site.mark();
       const [preview] = (await site.run("preview luna")).stacks.filter(({ stack }) => stack === "luna");
-      assert.deepEqual(preview?.warnings, [refusal]);
+      assert.deepEqual(withoutRetired(preview?.warnings), [refusal]);
       const outcome = await site.run("up luna --only", undefined, { previewFirst: false });
       assert.match(JSON.stringify(outcome.stacks.at(-1)?.failure), /cannot delete add-on minio: 4 claims would lose/);
       assert.deepEqual(site.recordsSince(mark, "helm.uninstall"), []);
@@ -188,7 +190,7 @@ describe("a platform in the lab", () => {
       const others = claimsIn("openbao") + claimsIn("powerdns") + claimsIn("zitadel") + claimsIn("monitoring");
       assert.ok(others > 4, String(others));
       const { luna } = await site.succeed("up luna --only");
-      assert.deepEqual(luna?.warnings, [`the data of add-on minio is permanently deleted: ${loss}`]);
+      assert.deepEqual(withoutRetired(luna?.warnings), [`the data of add-on minio is permanently deleted: ${loss}`]);
       assert.equal(claimsIn("minio"), 0);
       assert.equal(objects("PersistentVolume").length, others);
     });

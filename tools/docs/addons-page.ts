@@ -41,7 +41,8 @@ function entryText(addon: Addon, facts: ClusterFacts, root: string): string {
     ? `chart: \`${addon.chart.name}\` ${versionOf(addon, facts)} from ${addon.chart.repository}`
     : "no chart";
   const lines = [
-    `- ${chart}; namespace: \`${addon.namespace.name}\`${level}`,
+    `- ${chart}; namespace: \`${addon.namespace.name}\`${addon.movable ? " or one that you choose" : ""}${level}`,
+    addon.retired ? `- **not maintained**: ${addon.retired}` : "",
     needs.length > 0 ? `- needs: ${needs.join(", ")}` : "",
     provides.length > 0 ? `- provides: ${provides.join(", ")}` : "",
     addon.directOnly ? `- delivery: always \`direct\`, because ${addon.directOnly}` : "",

@@ -26,7 +26,19 @@ function planned(name: string, { config, facts, addons: enabled }: (typeof plans
 /** Returns the parts of a plan that affect the cluster. */
 function readable(plan: AddonPlan | undefined): Record<string, unknown> | undefined {
   if (!plan) return undefined;
-  const { name, description, version, delivery, after, provides, workloads, timeoutSeconds, awaited, ...rest } = plan;
+  const {
+    name,
+    description,
+    version,
+    delivery,
+    after,
+    provides,
+    workloads,
+    timeoutSeconds,
+    awaited,
+    warnings,
+    ...rest
+  } = plan;
   return Object.fromEntries(
     Object.entries({ ...rest, ...(awaited ? {} : { awaited }) }).filter(
       ([, value]) => !(Array.isArray(value) && value.length === 0) && value !== undefined,

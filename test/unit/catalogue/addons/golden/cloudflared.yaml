@@ -54,7 +54,11 @@ terra:
   values/cloudflare/tunnelName: terra
   secrets/0/keys/credentials.json: '{"AccountTag":"0123456789abcdef","TunnelID":"6ff42ae2-765d-4adf-8112-31c55c1551ef","TunnelName":"terra","TunnelSecret":"{value}"}'
 home:
+  namespace/name: network
   values/cloudflare/tunnelName: home
-  values/cloudflare/ingress/0/hostname: "*.home.example.net"
-  values/cloudflare/ingress/0/originRequest/originServerName: cloudflared.home.example.net
+  values/cloudflare/ingress/0/hostname: photos.example.net
+  values/cloudflare/ingress/0/service: https://public.network.svc:443
+  values/cloudflare/ingress/0/originRequest/originServerName: photos.example.net
+  objects/0/metadata/namespace: network
+  secrets/0/namespace: network
   secrets/0/keys/credentials.json: '{"AccountTag":"0123456789abcdef0123456789abcdef","TunnelID":"6ff42ae2-765d-4adf-8112-31c55c1551ef","TunnelName":"home","TunnelSecret":"{value}"}'

@@ -67,13 +67,16 @@ sol:
 luna: {}
 terra: {}
 home:
+  namespace/name: network
+  objects/0/metadata/namespace: network
   objects/0/spec/ipFamily: IPv4
+  objects/1/spec/parametersRef/namespace: network
   objects/2:
     apiVersion: gateway.envoyproxy.io/v1alpha1
     kind: EnvoyProxy
     metadata:
       name: public
-      namespace: envoy-gateway-system
+      namespace: network
     spec:
       ipFamily: IPv4
       provider:
@@ -108,7 +111,7 @@ home:
     kind: Gateway
     metadata:
       name: public
-      namespace: envoy-gateway-system
+      namespace: network
       annotations:
         external-dns.public/target: 6ff42ae2-765d-4adf-8112-31c55c1551ef.cfargotunnel.com
         cert-manager.io/cluster-issuer: acme
@@ -135,6 +138,18 @@ home:
             certificateRefs:
               - kind: Secret
                 name: public-wildcard-home-example-net
+          allowedRoutes:
+            namespaces:
+              from: All
+        - name: https-2
+          protocol: HTTPS
+          port: 443
+          hostname: "*.example.net"
+          tls:
+            mode: Terminate
+            certificateRefs:
+              - kind: Secret
+                name: public-wildcard-example-net
           allowedRoutes:
             namespaces:
               from: All

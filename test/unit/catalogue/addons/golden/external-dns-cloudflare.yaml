@@ -47,7 +47,13 @@ luna:
 terra:
   values/txtOwnerId: terra
 home:
-  values/domainFilters/0: home.example.net
+  namespace/name: network
+  values/sources/0: gateway-httproute
+  values/sources/1: null
+  values/sources/2: null
+  values/domainFilters/0: example.net
   values/txtOwnerId: home
   values/extraArgs/cloudflare-proxied: true
   values/annotationPrefix: external-dns.public/
+  values/labelFilter: public=true
+  secrets/0/namespace: network

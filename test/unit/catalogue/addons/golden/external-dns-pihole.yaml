@@ -45,5 +45,7 @@ sol:
 luna: {}
 terra: {}
 home:
+  namespace/name: network
   values/domainFilters/0: home.example.net
   values/extraArgs/pihole-server: http://pihole.home.example.net
+  secrets/0/namespace: network

@@ -119,22 +119,22 @@ terra:
   objects/0/spec/ingress/1/fromEndpoints/0/matchExpressions/0/values/10: null
   objects/0/spec/ingress/2/fromCIDR/0: fd00:103::10/128
 home:
-  objects/0/spec/endpointSelector/matchExpressions/0/values/2: cloudflared
-  objects/0/spec/endpointSelector/matchExpressions/0/values/3: envoy-gateway-system
-  objects/0/spec/endpointSelector/matchExpressions/0/values/4: external-dns
-  objects/0/spec/endpointSelector/matchExpressions/0/values/5: external-secrets
-  objects/0/spec/endpointSelector/matchExpressions/0/values/9: openebs
-  objects/0/spec/endpointSelector/matchExpressions/0/values/10: reloader
-  objects/0/spec/endpointSelector/matchExpressions/0/values/11: rook-ceph
-  objects/0/spec/endpointSelector/matchExpressions/0/values/12: spegel
-  objects/0/spec/endpointSelector/matchExpressions/0/values/13: volsync-system
-  objects/0/spec/ingress/1/fromEndpoints/0/matchExpressions/0/values/2: cloudflared
-  objects/0/spec/ingress/1/fromEndpoints/0/matchExpressions/0/values/3: envoy-gateway-system
-  objects/0/spec/ingress/1/fromEndpoints/0/matchExpressions/0/values/4: external-dns
-  objects/0/spec/ingress/1/fromEndpoints/0/matchExpressions/0/values/5: external-secrets
-  objects/0/spec/ingress/1/fromEndpoints/0/matchExpressions/0/values/9: openebs
-  objects/0/spec/ingress/1/fromEndpoints/0/matchExpressions/0/values/10: reloader
-  objects/0/spec/ingress/1/fromEndpoints/0/matchExpressions/0/values/11: rook-ceph
-  objects/0/spec/ingress/1/fromEndpoints/0/matchExpressions/0/values/12: spegel
-  objects/0/spec/ingress/1/fromEndpoints/0/matchExpressions/0/values/13: volsync-system
+  objects/0/spec/endpointSelector/matchExpressions/0/values/2: external-secrets
+  objects/0/spec/endpointSelector/matchExpressions/0/values/3: kube-node-lease
+  objects/0/spec/endpointSelector/matchExpressions/0/values/4: kube-public
+  objects/0/spec/endpointSelector/matchExpressions/0/values/5: kube-system
+  objects/0/spec/endpointSelector/matchExpressions/0/values/6: network
+  objects/0/spec/endpointSelector/matchExpressions/0/values/7: openebs-system
+  objects/0/spec/endpointSelector/matchExpressions/0/values/8: rook-ceph
+  objects/0/spec/endpointSelector/matchExpressions/0/values/9: seaweedfs
+  objects/0/spec/endpointSelector/matchExpressions/0/values/10: volsync-system
+  objects/0/spec/ingress/1/fromEndpoints/0/matchExpressions/0/values/2: external-secrets
+  objects/0/spec/ingress/1/fromEndpoints/0/matchExpressions/0/values/3: kube-node-lease
+  objects/0/spec/ingress/1/fromEndpoints/0/matchExpressions/0/values/4: kube-public
+  objects/0/spec/ingress/1/fromEndpoints/0/matchExpressions/0/values/5: kube-system
+  objects/0/spec/ingress/1/fromEndpoints/0/matchExpressions/0/values/6: network
+  objects/0/spec/ingress/1/fromEndpoints/0/matchExpressions/0/values/7: openebs-system
+  objects/0/spec/ingress/1/fromEndpoints/0/matchExpressions/0/values/8: rook-ceph
+  objects/0/spec/ingress/1/fromEndpoints/0/matchExpressions/0/values/9: seaweedfs
+  objects/0/spec/ingress/1/fromEndpoints/0/matchExpressions/0/values/10: volsync-system
   objects/0/spec/ingress/2: null

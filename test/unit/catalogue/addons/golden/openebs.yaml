@@ -40,4 +40,5 @@ sol:
       reason: openebs creates volumes there, and the kubelet mounts them
 luna: {}
 terra: {}
-home: {}
+home:
+  namespace/name: openebs-system

@@ -38,4 +38,6 @@ sol:
         maxUnavailable: 1
 luna: {}
 terra: {}
-home: {}
+home:
+  namespace/name: kube-system
+  namespace/podSecurity: null

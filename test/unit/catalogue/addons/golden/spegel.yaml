@@ -19,4 +19,6 @@ sol:
         cpu: 20m
 luna: {}
 terra: {}
-home: {}
+home:
+  namespace/name: kube-system
+  namespace/podSecurity: null

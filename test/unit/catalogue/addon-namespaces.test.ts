@@ -1,0 +1,103 @@
+import assert from "node:assert/strict";
+import { deployedNamespaces } from "../../../catalogue/addon-namespaces.ts";
+import { planAddons } from "../../../catalogue/addon-plan.ts";
+import { dataProblems } from "../../../catalogue/fixed-settings.ts";
+import { namespacesOf } from "../../../catalogue/namespaces.ts";
+import { addonWarnings } from "../../../stacks/checks/version-changes.ts";
+import { deployedIn } from "../../../stacks/read/deployed.ts";
+import { planned, refused, storage } from "./addons/planned.ts";
+import { configOf, factsOf } from "./facts.ts";
+
+const gateway = { "cert-manager": true, "envoy-gateway": { namespace: "network", settings: { gateway: {} } } };
+const tunnel = (service: string) => ({
+  settings: {
+    account: "a",
+    tunnelId: "6ff42ae2-765d-4adf-8112-31c55c1551ef",
+    ingress: [{ hostname: "a.example.net", service, originRequest: { noTLSVerify: true } }],
+  },
+});
+
+describe("namespaces of add-ons", () => {
+  it("move objects, Secrets and capabilities", () => {
+    const addons = {
+      ...gateway,
+      "external-dns-cloudflare": { namespace: "network" },
+      spegel: { namespace: "kube-system" },
+    };
+    const plan = planAddons(configOf({ addons }), factsOf("sol"));
+    assert.deepEqual(plan.problems, []);
+    assert.doesNotMatch(JSON.stringify(plan.addons), /envoy-gateway-system|"namespace":"external-dns"/);
+    assert.ok(plan.addons.some(({ provides }) => provides.includes("gateway:network/public")));
+    assert.deepEqual(
+      namespacesOf(plan.addons).map(({ name }) => name),
+      ["cert-manager", "network"],
+    );
+  });
+
+  for (const [addons, message] of [
+    [
+      { "cert-manager": { namespace: "pki" } },
+      /^addons.cert-manager.namespace: cannot be set.*; cert-manager; you can/,
+    ],
+    [{ spegel: { namespace: "default" } }, /^addons.spegel.namespace: is a namespace of Kubernetes/],
+    [{ ...gateway, cloudflared: tunnel("https://public.envoy-gateway-system.svc") }, /but envoy-gateway is in network/],
+    [
+      { ...gateway, cloudflared: tunnel("https://public.network.svc") },
+      /ingress\[0\].originRequest.originServerName: is needed/,
+    ],
+    [
+      { ...gateway, ...storage, seaweedfs: { settings: { gateway: { name: "public", namespace: "network" } } } },
+      /^addons.seaweedfs.settings.gateway.sectionName: is needed/,
+    ],
+  ] as const) {
+    it(`are refused: ${message.source}`, () => {
+      const problems = refused("sol", addons);
+      assert.equal(problems.length, 1, problems.join("\n"));
+      assert.match(problems.join(), message);
+    });
+  }
+
+  it("cannot change while the add-on is deployed", () => {
+    const urn = "urn:pulumi:sol::orrery::orrery:index:PlatformAddons$kubernetes:helm.sh/v3:Release::sol-openebs";
+    const outputs = { name: "openebs", namespace: "openebs" };
+    const deployed = deployedIn({ [urn]: { type: "kubernetes:helm.sh/v3:Release", outputs } });
+    const problems = (configured: unknown) => dataProblems(deployed, [planned("sol", "openebs", configured)]);
+    assert.deepEqual(problems(true), []);
+    assert.deepEqual(
+      problems({ namespace: "openebs-system" }).map(({ path, allowed }) => [path, allowed]),
+      [["addons.openebs.namespace", "openebs"]],
+    );
+  });
+
+  it("are read from the objects of all engines", () => {
+    const found = deployedNamespaces([
+      { metadata: { name: "flux" }, spec: { targetNamespace: "a" } },
+      { metadata: { name: "argo" }, spec: { destination: { namespace: "b" } } },
+      { metadata: { name: "sveltos" }, spec: { helmCharts: [{ releaseNamespace: "c" }] } },
+      { metadata: { name: "flux" } },
+    ]);
+    assert.deepEqual(Object.fromEntries(found), { flux: "a", argo: "b", sveltos: "c" });
+  });
+});
+
+describe("warnings of add-ons", () => {
+  const warnings = (name: string, configured: unknown = true) =>
+    addonWarnings([planned("sol", name, configured, { ...storage, "snapshot-controller": true })], "1.35.0").join();
+
+  it("name software that is no longer maintained", () => {
+    for (const name of ["minio", "ingress-nginx", "envoy-gateway", "volsync-kopia"]) {
+      assert.match(warnings(name), new RegExp(`^add-on ${name}: .*(no security fixes|no longer developed); `));
+    }
+    assert.equal(warnings("seaweedfs"), "");
+  });
+
+  it("name a filter that excludes the zone at Cloudflare", () => {
+    const name = "external-dns-cloudflare";
+    assert.match(warnings(name), /creates no records unless \S+ is a zone at Cloudflare/);
+    const settings = { zoneIds: ["0".repeat(32)], labels: { public: "true", team: "a" } };
+    assert.equal(warnings(name, { settings }), "");
+    const { labelFilter, extraArgs } = planned("sol", name, { settings }).values;
+    assert.equal(labelFilter, "public=true,team=a");
+    assert.deepEqual(extraArgs, { "cloudflare-proxied": false, "zone-id-filter": settings.zoneIds });
+  });
+});
