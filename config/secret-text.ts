@@ -24,7 +24,7 @@ const secretKind = /^[ \t]*kind: Secret$/m;
 const secretData = /^[ \t]*(string)?[dD]ata:[ \t]*(\{|$)/m;
 
 /** Keys beside those for secrets, into which users paste a secret by mistake. */
-const credentialNames = /token|secret$|secret[-_]?(id|key)|access[-_]?key|(client|role)[-_]?id|credentials?$/i;
+const credentialNames = /token|(^|[-_])secret$|secret[-_]?(id|key)|access[-_]?key|(client|role)[-_]?id|credentials?$/i;
 
 /** Removes passwords and tokens from a text, so that a message can contain it. */
 export function redacted(text: string): string {

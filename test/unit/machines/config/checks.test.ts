@@ -189,15 +189,15 @@ describe("patches that no longer fit the cluster", () => {
   ]);
 
   it("are reported as not checked without talosctl", () => {
-    const { PATH, ORRERY_TOOLS } = process.env;
-    Object.assign(process.env, { PATH: "", ORRERY_TOOLS: import.meta.dirname });
+    const { env } = process;
+    process.env = { ...env, PATH: "", ORRERY_TOOLS: import.meta.dirname };
     try {
       assert.match(
         findings([{ machine: { env: { UNCHECKED: "1" } } }]).join(),
         /^warning: patches and volumes are not checked, because talosctl v1.13.9 is not installed \(run /,
       );
     } finally {
-      Object.assign(process.env, { PATH, ORRERY_TOOLS });
+      process.env = env;
     }
   });
 });
