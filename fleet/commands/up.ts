@@ -116,7 +116,7 @@ async function hasChanges(work: Work, stack: EngineStack): Promise<boolean> {
     await previewStack(work, stack);
   }
   report(work);
-  return !work.tracker.unchanged;
+  return !work.tracker.unchanged || work.tracker.hasUncheckedNodes;
 }
 
 function report({ outcome, tracker }: Work): void {

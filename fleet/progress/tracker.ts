@@ -1,4 +1,4 @@
-import { effectPrefix, refusalPrefix, upgradePrefix } from "../../facts/message.ts";
+import { effectPrefix, refusalPrefix, uncheckedNodes, upgradePrefix } from "../../facts/message.ts";
 import type { EngineEvent } from "../engine.ts";
 import type { DeploymentResource } from "../resume/identities.ts";
 import { nameOf, typeOf } from "./urn.ts";
@@ -58,6 +58,8 @@ export class Tracker {
   outputs?: Record<string, unknown>;
   /** Planned upgrade of the cluster; only in a preview. */
   upgrade?: string;
+  /** True if a preview does not know whether all nodes are in their cluster. */
+  hasUncheckedNodes = false;
   readonly failed = new Set<string>();
   /** Inputs of failed creations, without secrets. */
   readonly failedCreates: DeploymentResource[] = [];
@@ -170,6 +172,7 @@ export class Tracker {
     if (text.startsWith(refusalPrefix)) this.refusals.push(text.slice(refusalPrefix.length));
     if (event.severity === "info" && event.urn) {
       if (text.startsWith(upgradePrefix)) this.upgrade = text;
+      else if (text === uncheckedNodes) this.hasUncheckedNodes = true;
       else if (isComponent(event.urn)) this.recentMessages.set(event.urn, { text, atMs: performance.now() });
       else if (text.startsWith(effectPrefix)) this.effects.set(event.urn, text.slice(effectPrefix.length));
     }

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
 import { minorNumber } from "../../config/compatibility.ts";
 import type { DeployedNode, NodePlan, UpgradeTimes, Versions } from "../../facts/facts.ts";
-import { messageOf } from "../../facts/message.ts";
+import { messageOf, uncheckedNodes } from "../../facts/message.ts";
 import type { MachineContext } from "../../machines/infrastructure.ts";
 import { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import type { RunningCluster } from "../clients/cluster-tools.ts";
@@ -222,7 +222,11 @@ export function nodeHooks(component: pulumi.Resource, name: string, args: NodeHo
       const known = Promise.all([rejoin(), options.cluster.talosconfig()])
         .then(([made]) => made.preview(AbortSignal.timeout(reportedWithinMs)))
         .catch((): Absence[] => []);
-      const absent = await Promise.race([known, sleep(reportedWithinMs, [], { ref: false })]);
+      const absent = await Promise.race([known, sleep(reportedWithinMs, undefined, { ref: false })]);
+      if (!absent) {
+        report(uncheckedNodes);
+        return [];
+      }
       const { describe } = await import("./rejoin.ts");
       for (const absence of absent) options.log(describe(absence, facts.name));
       return absent.map(({ node }) => node.name);

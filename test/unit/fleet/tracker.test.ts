@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
+import { uncheckedNodes } from "../../../facts/message.ts";
 import type { EngineEvent } from "../../../fleet/engine.ts";
 import { type FailureContext, failureOf, renderFailure } from "../../../fleet/failure.ts";
 import { type Display, terminalDisplay } from "../../../fleet/progress/display.ts";
@@ -34,6 +35,13 @@ function track(events: EngineEvent[], expected = 0): Tracker {
 }
 
 describe("fleet/progress", () => {
+  it("notices a preview that could not check the nodes, without a warning", () => {
+    const cluster = "urn:pulumi:luna::orrery::orrery:index:TalosCluster::luna";
+    const tracker = track([say("info", `${uncheckedNodes}\n`, cluster)]);
+    assert.deepEqual([tracker.hasUncheckedNodes, tracker.warnings], [true, []]);
+    assert.equal(track([say("info", "draining lunawk01", cluster)]).hasUncheckedNodes, false);
+  });
+
   it("counts finished resources without components, and lists current operations", () => {
     const tracker = track(
       [
