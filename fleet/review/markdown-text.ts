@@ -26,7 +26,7 @@ export function sentence(message: string): string {
 
 function wordOf(word: string): string {
   if (word === "->") return "→";
-  const [, before = "", core = "", after = ""] = /^(\(?)(.*?)([,;:.)]*)$/s.exec(word) ?? [];
+  const [, before = "", core = "", after = ""] = /^(\(?)(.*?)([,;:.)?!]*)$/s.exec(word) ?? [];
   if (/^`[^`]+`$/.test(core)) return word;
   const isPlain = /^[\p{L}\p{N}'",./%+=()-]*$/u.test(core) && !/www\.|GH-\d/i.test(core);
   return isPlain ? word : `${before}${code(core)}${after}`;
