@@ -1,6 +1,8 @@
 /** Checks which Talos and Kubernetes versions a deployed cluster can change to. Pure functions. */
+
 import { isDeepStrictEqual } from "node:util";
 import type { AddonPlan } from "../../catalogue/addon.ts";
+import { orrery } from "../../config/command-name.ts";
 import { ciliumWarning, minorNumber } from "../../config/compatibility.ts";
 import { type ClusterConfig, type Release, type SharedConfig, sharedKey, stackFileName } from "../../config/index.ts";
 import { type Problem, problemIf } from "../../config/problems.ts";
@@ -73,7 +75,7 @@ export function versionProblems(
   const problems = checked.flatMap((part) => {
     const versions = new Set(releases.map((release) => release[part]));
     return [...versions].flatMap((version): Problem[] => {
-      const between = "to upgrade through all versions between them, run `npm run fleet -- upgrade <cluster>`";
+      const between = `to upgrade through all versions between them, run \`${orrery("upgrade <cluster>")}\``;
       const problem = stepProblem(clusterName, part, before[part] ?? version, version, between);
       if (!problem) return [];
       if (before.name !== name)
