@@ -102,7 +102,12 @@ describe("fleet/last-up", () => {
   it("plans a cluster that another version of the program has deployed", async () => {
     cpSync(join(project, "fleet/last-up.ts"), join(folder, "fleet/last-up.ts"));
     writeFileSync(join(folder, "package.json"), '{ "type": "module" }');
-    for (const file of ["catalogue/charts/archive.ts", "io/checksums.ts", "stacks/names.ts"]) {
+    for (const file of [
+      "catalogue/charts/archive.ts",
+      "fleet/stack-secrets.ts",
+      "io/checksums.ts",
+      "stacks/names.ts",
+    ]) {
       mkdirSync(dirname(join(folder, file)), { recursive: true });
       symlinkSync(join(project, file), join(folder, file));
     }
