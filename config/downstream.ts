@@ -162,6 +162,13 @@ const downstreamCluster = z.strictObject({
    * @default none
    */
   addons: downstreamAddons,
+  /** Bucket `downstream-<name>` in the add-on seaweedfs of the management cluster, with a user of its own. @default none */
+  bucket: z
+    .strictObject({
+      /** Namespaces of the cluster that get the Secret `s3` once they exist. */
+      namespaces: z.array(dnsLabel).min(1),
+    })
+    .optional(),
   /** How its applications are deployed from Git. @default `downstream.apps` */
   apps: apps.optional(),
   /** Patches for the machine configuration of all its nodes. */

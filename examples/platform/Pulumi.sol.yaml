@@ -29,6 +29,7 @@ config:
         settings:
           gateway: &gateway { name: public, namespace: envoy-gateway-system }
       kube-prometheus-stack: { settings: { receive: { gateway: *gateway } } }
+      seaweedfs: { settings: { gateway: *gateway } }
       powerdns: { settings: { zones: [example.net] } }
       external-dns-powerdns:
         settings: { url: "http://powerdns-api.powerdns.svc:8081", domains: [example.net] }
@@ -56,6 +57,7 @@ config:
           id: 1
           release: plain
           labels: { proxmox-csi: "true", openbao-injector: "true", monitoring: "true", fluxcd: "true" }
+          bucket: { namespaces: [plex] }
         dev:
           id: 2
           release: plain

@@ -16,6 +16,7 @@ export const platformAddons = {
   "argocd-agent-principal": true,
   "envoy-gateway": { settings: { gateway: {} } },
   "kube-prometheus-stack": { settings: { receive: { gateway } } },
+  seaweedfs: { settings: { gateway } },
   "cloudnative-pg": true,
   powerdns: { settings: { zones: ["example.net"] } },
   "external-dns-powerdns": { settings: { url: "http://powerdns-api.powerdns.svc:8081", domains: ["example.net"] } },

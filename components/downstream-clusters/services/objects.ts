@@ -53,6 +53,22 @@ export function deployment(name: string, namespace: string, spec: Record<string,
   };
 }
 
+/** Returns a job that runs every five minutes, and replaces one that still waits for its inputs. */
+export function cronJob(name: string, namespace: string, pod: Record<string, unknown>): KubernetesObject {
+  const template = { spec: { ...pod, restartPolicy: "OnFailure" } };
+  return {
+    apiVersion: "batch/v1",
+    kind: "CronJob",
+    metadata: { name, namespace },
+    spec: {
+      schedule: "*/5 * * * *",
+      concurrencyPolicy: "Replace",
+      successfulJobsHistoryLimit: 1,
+      jobTemplate: { spec: { ttlSecondsAfterFinished: 600, template } },
+    },
+  };
+}
+
 /** Returns environment variables. Those without a value are left out. */
 export function environment(values: Record<string, string | undefined>): { name: string; value: string }[] {
   return Object.entries(values).flatMap(([name, value]) => (value === undefined ? [] : [{ name, value }]));

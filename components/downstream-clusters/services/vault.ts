@@ -7,7 +7,7 @@
  */
 import { kubernetesLogin } from "../../../catalogue/vault-login.ts";
 import type { KubernetesObject } from "../../../facts/facts.ts";
-import { environment, servicesNamespace as namespace, podSpec, serviceAccount } from "./objects.ts";
+import { cronJob, environment, servicesNamespace as namespace, podSpec, serviceAccount } from "./objects.ts";
 import { accessSecret } from "./secrets.ts";
 
 const image = "quay.io/openbao/openbao:2.6.2";
@@ -131,16 +131,5 @@ export function vaultRegistration(
     volumeMounts: [{ name: "inputs", mountPath: "/inputs", readOnly: true }],
   };
   const volumes = [{ name: "inputs", projected: { sources } }];
-  const spec = podSpec(container, { serviceAccountName: registrar, restartPolicy: "OnFailure", volumes });
-  return {
-    apiVersion: "batch/v1",
-    kind: "CronJob",
-    metadata: { name: `${name}-vault`, namespace },
-    spec: {
-      schedule: "*/5 * * * *",
-      concurrencyPolicy: "Replace",
-      successfulJobsHistoryLimit: 1,
-      jobTemplate: { spec: { ttlSecondsAfterFinished: 600, template: { spec } } },
-    },
-  };
+  return cronJob(`${name}-vault`, namespace, podSpec(container, { serviceAccountName: registrar, volumes }));
 }

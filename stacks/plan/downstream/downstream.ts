@@ -43,6 +43,7 @@ import { addonWarnings, downstreamVersionProblems } from "../../checks/version-c
 import { planDownstreamAddresses } from "../network/downstream.ts";
 import { downstreamRouterOf, downstreamRouterProblems } from "../network/router-access.ts";
 import { downstreamVyosPlan } from "../network/router-downstream.ts";
+import { extensionWarnings, waitingExtensions } from "./extensions.ts";
 import { metricsWarnings, type Site } from "./implied-addons.ts";
 import { offersOf } from "./management.ts";
 import { annotationsOf, type Platform, type PlatformPart, type PlatformTarget, planPlatform } from "./platform.ts";
@@ -167,6 +168,7 @@ export function planDownstream(management: Management): { downstream?: Downstrea
       warnings: [
         ...configurations.flatMap((checked) => checked.warnings),
         ...accessWarnings(downstream, shared),
+        ...planned.flatMap(extensionWarnings),
         ...targets.flatMap(({ name }) => metricsWarnings(name, site)),
         ...targets.flatMap(({ name, release }) =>
           addonWarnings(platform.addons[name] ?? [], release.kubernetes).map((text) => `cluster ${name}: ${text}`),
@@ -320,9 +322,11 @@ function tenantInterfaces(base: DownstreamCluster, management: Management, downs
       { addresses, annotations: annotationsOf(addresses, downstream, facts) },
     ]),
   );
+  const own = shared.releases[config.release];
+  const usual = own && waitingExtensions(own).length > 0 ? base.releaseName : config.release;
   return [
     ...crossplaneAccess(),
-    tenantClusterDefinition(Object.keys(releases), config.release),
+    tenantClusterDefinition(Object.keys(releases), usual),
     tenantClusterComposition(base, releases, blocks),
     // Only Sveltos can deliver services.
     ...(provided.includes("delivery:sveltos") ? [platformServiceDefinition(), platformServiceComposition()] : []),

@@ -15,6 +15,7 @@ export interface Offers {
   "external-dns-powerdns"?: { url: string; serverId: string; insecure: boolean; domains?: string[] };
   powerdns?: { zones: string[] };
   "kube-prometheus-stack"?: { receive?: z.output<typeof receiverSettings> };
+  seaweedfs?: { host?: string; gateway?: { name: string; namespace: string } };
   "external-secrets"?: object;
   "network-policies"?: object;
 }

@@ -34,6 +34,14 @@ export function serviceProblems(site: Site, addons: Readonly<Record<string, read
     ...needs(takesOver && delivery !== "git", "takesOver", true, "the delivery git", "set downstream.delivery to git"),
     ...needsAddon(takesOver, "takesOver", true, "argocd"),
     ...apps,
+    ...Object.entries(downstream.clusters).flatMap(([name, { bucket }]) => {
+      const key = `${pathOf(["clusters", name])}.bucket`;
+      const store = "the add-on seaweedfs in the management cluster, with a gateway";
+      return [
+        ...needsAddon(bucket, key, undefined, "external-secrets"),
+        ...needs(bucket && !offers.seaweedfs?.gateway, key, undefined, store, "set addons.seaweedfs.settings.gateway"),
+      ];
+    }),
     ...Object.entries(addons).flatMap(([name, own]) => driverProblems(name, own, site)),
   ];
 }

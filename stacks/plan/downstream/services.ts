@@ -3,6 +3,7 @@ import type { AddonPlan } from "../../../catalogue/addon.ts";
 import { clusterApps } from "../../../catalogue/cluster-apps.ts";
 import { openbaoNames } from "../../../catalogue/openbao-server.ts";
 import type { SharedServices } from "../../../components/downstream-clusters/cluster-plan.ts";
+import { bucketKeys, bucketObjects } from "../../../components/downstream-clusters/services/bucket.ts";
 import { clusterDns } from "../../../components/downstream-clusters/services/dns.ts";
 import { machineConfigurator, machineLabeler } from "../../../components/downstream-clusters/services/machines.ts";
 import { metricsRoute } from "../../../components/downstream-clusters/services/metrics.ts";
@@ -10,6 +11,7 @@ import { allowEgress, servicesNamespace } from "../../../components/downstream-c
 import {
   clusterAccess,
   copiedSource,
+  generatedSource,
   pushedInto,
   pushedLocally,
   type Source,
@@ -25,10 +27,10 @@ import {
 import { infrastructures } from "../../../config/downstream.ts";
 import { valueAt } from "../../../config/schema-tree.ts";
 import type { DownstreamCluster } from "../../../facts/downstream-cluster.ts";
-import type { KubernetesObject } from "../../../facts/facts.ts";
+import { type KubernetesObject, secretPlaceholder } from "../../../facts/facts.ts";
 import { clusterApiMachines } from "../../../machines/infrastructures.ts";
 import { appsOf, type Site } from "./implied-addons.ts";
-import { metricsReceiverOf } from "./management.ts";
+import { gatewayAuthority, metricsReceiverOf } from "./management.ts";
 import { isMetricsLogin, openbaoAuthority, sourceOf } from "./secret-sources.ts";
 
 export interface Services {
@@ -70,6 +72,7 @@ export function planServices(
       ...secrets.flatMap((secret) => pushedInto(name, secret, use(sourceOf(name, secret, site)))),
       ...(vault ? [vaultRegistration({ name, endpoint: addresses.endpoint, domain }, vault)] : []),
       ...records(name, own, site, use),
+      ...bucket(cluster, site, use),
     ];
     const credentials = clusterApiMachines[config.infrastructure].credentials(name, downstream);
     const objects = [
@@ -137,6 +140,21 @@ function records(name: string, addons: readonly AddonPlan[], site: Site, use: Us
   const key = { namespace: "external-dns", name: "external-dns-powerdns", key: "api-key" };
   const hasRoutes = addons.some(({ provides }) => provides.includes("crd:gateway.networking.k8s.io"));
   return [clusterDns({ name, domain, hasRoutes }, zone, { ...server, apiKey: use(copiedSource("powerdns-key", key)) })];
+}
+
+function bucket({ name, config }: DownstreamCluster, site: Site, use: Use): KubernetesObject[] {
+  const { gateway, host = `s3.${site.facts.domain}` } = site.offers.seaweedfs ?? {};
+  if (!config.bucket || !gateway) return [];
+  const key = use(generatedSource(`${name}-s3-key`));
+  const from = gatewayAuthority(site, gateway);
+  const authority = from && use(copiedSource("s3-authority", from));
+  const secrets = config.bucket.namespaces.flatMap((namespace) => [
+    ...pushedInto(name, { name: "s3", namespace, keys: bucketKeys(name, host) }, key),
+    ...(authority
+      ? pushedInto(name, { name: "s3-authority", namespace, keys: { "ca.crt": secretPlaceholder } }, authority)
+      : []),
+  ]);
+  return [...bucketObjects(name, key), ...secrets];
 }
 
 function machineServices({ name, config, release }: DownstreamCluster, addons: readonly AddonPlan[]) {

@@ -160,6 +160,19 @@ describe("services for downstream clusters", () => {
     assert.deepEqual(rig.world.state.parts.dns, { media: {} });
   });
 
+  it("put the credentials of a bucket into a namespace once it exists", async () => {
+    await rig.up(platformConfig({ clusters: { media: { id: 1, workers: 1, bucket: { namespaces: ["plex"] } } } }));
+    await rig.pass(300);
+    const media = rig.inside("media");
+    assert.deepEqual([keysOf(rig.api, "seaweedfs", "media-bucket"), keysOf(media, "plex", "s3")], [["key"], []]);
+    media.apply({ apiVersion: "v1", kind: "Namespace", metadata: { name: "plex" } });
+    await rig.pass(10);
+    assert.deepEqual(
+      [...keysOf(media, "plex", "s3"), ...keysOf(media, "plex", "s3-authority")],
+      ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_ENDPOINT_URL", "AWS_REGION", "BUCKET_NAME", "ca.crt"],
+    );
+  });
+
   for (const infrastructure of ["proxmox", "harvester"]) {
     it(`let a commit alone create, scale and delete a cluster: ${infrastructure}`, async () => {
       const withClusters = (clusters: object) =>

@@ -14,6 +14,7 @@ function planned(settings: object = {}, existing: object = {}, site: object = { 
   const downstream = { proxmox, crossplane: true, clusters: { media: { id: 1 } } };
   const shared = testShared();
   Object.assign(shared.proxmox, site);
+  Object.assign(shared.releases.stable ?? {}, { extensions: [], bgpSpeaker: "none" });
   const plan = planCluster("sol", { shared, clusters: { sol: testCluster({ addons, downstream }) } }, existing);
   const all = plan.downstream ?? assert.fail();
   const [secret] = all.clusters[0]?.secrets ?? [];

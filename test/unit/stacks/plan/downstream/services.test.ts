@@ -1,15 +1,17 @@
 import assert from "node:assert/strict";
 import { repositoryObjects } from "../../../../../components/downstream-clusters/cluster-plan.ts";
+import { readStackFiles } from "../../../../../config/load.ts";
 import { describe as sentence } from "../../../../../config/problems.ts";
 import { repositoryPart } from "../../../../../fleet/render/git-repository.ts";
 import { rejectMoves } from "../../../../../fleet/render/removed-files.ts";
 import { checkCluster, planCluster } from "../../../../../stacks/plan/plan.ts";
 import { expectedSecrets } from "../../../../../stacks/plan/secrets.ts";
+import { fleet } from "../../../../support/fleet.ts";
 import { platformConfig } from "../../../../support/platform.ts";
 import { testCluster, testShared } from "../../../../support/site.ts";
 
 const filesOf = (downstream: object, addons = {}) => ({
-  shared: testShared(),
+  shared: { ...testShared(), releases: readStackFiles(fleet).shared.releases },
   clusters: { sol: testCluster(platformConfig({ clusters: { media: { id: 1 } }, ...downstream }, addons)) },
 });
 const planned = (downstream: object, addons = {}) => planCluster("sol", filesOf(downstream, addons));
@@ -34,6 +36,11 @@ describe("services of downstream clusters", () => {
       { dns: true, domain: "example.org" },
       {},
       "dns: no zone of PowerDNS contains media.example.org (found true; add example.org to addons.powerdns.settings.zones)",
+    ],
+    [
+      { clusters: { media: { id: 1, bucket: { namespaces: ["plex"] } } } },
+      { seaweedfs: true },
+      "clusters.media.bucket: requires the add-on seaweedfs in the management cluster, with a gateway (found nothing; set addons.seaweedfs.settings.gateway)",
     ],
     [{ takesOver: true }, {}, "takesOver: requires the delivery git (found true; set downstream.delivery to git)"],
     [
@@ -66,7 +73,10 @@ describe("services of downstream clusters", () => {
 
   it("have a name for each resource of Pulumi, which does not contain the namespace", () => {
     const labels = withLabels("proxmox-csi", "openbao-injector", "monitoring", "fluxcd").clusters.media.labels;
-    const clusters = { media: { id: 1, labels, apps: "push" }, games: { id: 2, labels } };
+    const clusters = {
+      media: { id: 1, labels, apps: "push", bucket: { namespaces: ["a", "b"] } },
+      games: { id: 2, labels },
+    };
     const { downstream } = planned({ vault: true, dns: true, apps: "agent", clusters });
     const names = repositoryObjects(downstream ?? assert.fail()).map(
       ({ kind, metadata }) => `${kind} ${metadata.name}`,

@@ -1,0 +1,50 @@
+/**
+ * A bucket and a user for a downstream cluster in the add-on seaweedfs. The job runs in the add-on's namespace, because
+ * only its pods can reach the master.
+ * Source: github.com/seaweedfs/seaweedfs, 4.18: `weed shell`, and a running server.
+ */
+import { bucketScript, internalHost, seaweedImage } from "../../../catalogue/seaweedfs-server.ts";
+import { type KubernetesObject, secretPlaceholder } from "../../../facts/facts.ts";
+import { cronJob, environment, podSpec } from "./objects.ts";
+import { pushedLocally } from "./secrets.ts";
+
+const namespace = "seaweedfs";
+
+/** The command prints the keys of users, so its output stays out of the log. */
+const userScript = `user="-user=$1 -access_key=$1 -secret_key=$SECRET_KEY"
+ask "s3.configure $user -buckets=$1 -actions=Read,Write,List,Tagging -apply" >/dev/null
+`;
+
+/** Name of a cluster's bucket, and of its user. */
+function bucketOf(cluster: string): string {
+  return `downstream-${cluster}`;
+}
+
+/** @param key name of the source of the user's secret key */
+export function bucketObjects(cluster: string, key: string): KubernetesObject[] {
+  const name = `${cluster}-bucket`;
+  const container = {
+    name: "bucket",
+    image: seaweedImage,
+    command: ["sh", "-euc", `${bucketScript}${userScript}`, "bucket", bucketOf(cluster)],
+    env: [
+      ...environment({ BUCKETS_MASTER: `${internalHost}:9333` }),
+      { name: "SECRET_KEY", valueFrom: { secretKeyRef: { name, key: "key" } } },
+    ],
+  };
+  return [
+    ...pushedLocally({ name, namespace, keys: { key: secretPlaceholder } }, key),
+    cronJob(name, namespace, podSpec(container, { automountServiceAccountToken: false })),
+  ];
+}
+
+/** Returns the keys of the Secret for applications, with the names that the SDKs of AWS read from the environment. */
+export function bucketKeys(cluster: string, host: string): Record<string, string> {
+  return {
+    AWS_ACCESS_KEY_ID: bucketOf(cluster),
+    AWS_SECRET_ACCESS_KEY: secretPlaceholder,
+    AWS_ENDPOINT_URL: `https://${host}`,
+    AWS_REGION: "us-east-1",
+    BUCKET_NAME: bucketOf(cluster),
+  };
+}
