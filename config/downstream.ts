@@ -209,6 +209,11 @@ export const downstreamSchema = z.strictObject({
    * @default false
    */
   dns: z.boolean().default(false),
+  /**
+   * The API servers of all clusters accept the login of `machine.oidc`. A change replaces their control planes, one at a time.
+   * @default false
+   */
+  login: z.boolean().default(false),
   /** Objects that another tool installs in each cluster, as in `provided` of a cluster. @default none */
   provided: providedElsewhere.default([]),
   /**

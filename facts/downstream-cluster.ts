@@ -1,5 +1,11 @@
 import type { Infrastructure } from "../config/downstream.ts";
-import type { DownstreamClusterConfig, DownstreamConfig, Release, SharedConfig } from "../config/index.ts";
+import type {
+  ClusterConfig,
+  DownstreamClusterConfig,
+  DownstreamConfig,
+  Release,
+  SharedConfig,
+} from "../config/index.ts";
 import type { AddressPlan, MachineRequirement } from "./facts.ts";
 
 export interface DownstreamAddresses extends AddressPlan {
@@ -33,6 +39,8 @@ export interface DownstreamCluster {
   selection: { labels: Record<string, string>; annotations: Record<string, string> };
   /** Annotations for its registration in Argo CD. @default not registered */
   registered?: Record<string, string>;
+  /** Login to its Kubernetes API. @default none */
+  oidc?: ClusterConfig["machine"]["oidc"];
   /** Requirements of its add-ons for the machine configuration. */
   requirements: readonly MachineRequirement[];
   /** Settings that all downstream clusters share. */

@@ -149,7 +149,7 @@ function objectSource(
     pods: addresses.podSubnets.map((_, index) => inSet.pods(index)),
     ...Object.fromEntries(
       Object.entries(downstreamAnnotations)
-        .filter(([key]) => key !== "asn" || addresses.bgp)
+        .filter(([key]) => key !== "dns" && (key !== "asn" || addresses.bgp))
         .map(([key, value]) => [key, `{{ ${annotation(value)} }}`]),
     ),
   };

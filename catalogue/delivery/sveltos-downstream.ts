@@ -14,10 +14,11 @@ export const downstreamAnnotations = {
   id: "orrery/id",
   loadBalancers: "orrery/load-balancers",
   asn: "orrery/asn",
+  dns: "orrery/dns",
 } as const;
 
 /** Unique placeholders, as long as real values. */
-const placeholders = { id: 990_415, asn: 4_199_904_150, loadBalancers: "240.77.16.0/28" };
+const placeholders = { id: 990_415, asn: 4_199_904_150, loadBalancers: "240.77.16.0/28", dns: "240.78.160.10" };
 
 export interface DownstreamPlatform {
   name: string;
@@ -29,21 +30,23 @@ export interface DownstreamPlatform {
 }
 
 /** Returns facts with placeholders for values that a template cannot read from the specification of a `Cluster`. */
-export function downstreamFacts(facts: ClusterFacts): ClusterFacts {
+export function downstreamFacts(facts: ClusterFacts, hasTenants = false): ClusterFacts {
   const { addresses } = facts;
   return {
     ...facts,
     addresses: {
       ...addresses,
       clusterId: placeholders.id,
+      ...(hasTenants ? { dnsServiceAddresses: [placeholders.dns] } : {}),
       loadBalancerRanges: [placeholders.loadBalancers],
       ...(addresses.bgp ? { bgp: { ...addresses.bgp, ciliumAsn: placeholders.asn } } : {}),
     },
   };
 }
 
-export function downstreamValues({ addresses }: ClusterFacts): Record<string, string> {
+export function downstreamValues({ addresses }: ClusterFacts, hasTenants = false): Record<string, string> {
   return {
+    ...(hasTenants ? { [downstreamAnnotations.dns]: addresses.dnsServiceAddresses.join(",") } : {}),
     [downstreamAnnotations.id]: String(addresses.clusterId),
     [downstreamAnnotations.loadBalancers]: addresses.loadBalancerRanges.join(","),
     ...(addresses.bgp ? { [downstreamAnnotations.asn]: String(addresses.bgp.ciliumAsn) } : {}),
@@ -54,7 +57,11 @@ export function selectingLabels(addons: readonly AddonPlan[]): Record<string, st
   return Object.assign({}, ...addons.map(({ template }) => template?.selector ?? {}));
 }
 
-export function downstreamProfiles(clusters: readonly DownstreamPlatform[]): KubernetesObject[] {
+/** @param tenant add-ons that tenants can select, even if no other cluster has them; undefined without tenants */
+export function downstreamProfiles(
+  clusters: readonly DownstreamPlatform[],
+  tenant?: DownstreamPlatform,
+): KubernetesObject[] {
   const rendered = clusters.map((cluster) => ({
     cluster,
     profiles: sveltosProfiles(sveltosAddons(cluster.addons), cluster.facts),
@@ -62,6 +69,10 @@ export function downstreamProfiles(clusters: readonly DownstreamPlatform[]): Kub
     names: new Map<string, string>(),
   }));
   const done = new Map<string, KubernetesObject>();
+  const offer = (addon: string, source: DownstreamPlatform) => {
+    for (const object of tenantProfiles(addon, source, clusters, done))
+      done.set(`${object.kind} ${object.metadata.name}`, object);
+  };
   // Processes dependencies first, so that their names are final.
   for (const addon of [...new Set(clusters.flatMap(({ addons }) => addons.map(({ name }) => name)))].sort(
     inOrder(clusters),
@@ -71,7 +82,11 @@ export function downstreamProfiles(clusters: readonly DownstreamPlatform[]): Kub
       JSON.stringify(named(profiles.get(addon) ?? [], names)),
     );
     const getting = alike.map(({ cluster }) => cluster);
-    const shared = commonSelector(addon, getting, clusters);
+    const [first] = alike;
+    // A tenant would wait for the profile of another cluster, or get its settings.
+    const isApart = tenant && first && dependsOnOwn(first.profiles.get(addon) ?? [], first.names);
+    if (isApart) offer(addon, first.cluster);
+    const shared = isApart ? undefined : commonSelector(addon, getting, clusters);
     for (const { cluster, profiles, names } of having) {
       const objects = profiles.get(addon) ?? [];
       const common = getting.includes(cluster) ? shared : undefined;
@@ -87,7 +102,37 @@ export function downstreamProfiles(clusters: readonly DownstreamPlatform[]): Kub
       }
     }
   }
+  if (tenant && !done.has("ClusterProfile downstream-crossplane")) offer("crossplane", tenant);
   return [...done.values()].sort((a, b) => Number(a.kind === "ClusterProfile") - Number(b.kind === "ClusterProfile"));
+}
+
+function dependsOnOwn(objects: readonly KubernetesObject[], names: ReadonlyMap<string, string>): boolean {
+  const before = objects.flatMap(({ spec }) => (spec as ProfileSpec | undefined)?.dependsOn ?? []);
+  return before.some((name) => names.has(name) && names.get(name) !== `downstream-${name}`);
+}
+
+/** Returns the profiles of an add-on for clusters that are not in the stack file. They only depend on shared profiles. */
+function tenantProfiles(
+  addon: string,
+  source: DownstreamPlatform,
+  clusters: readonly DownstreamPlatform[],
+  done: ReadonlyMap<string, KubernetesObject>,
+): KubernetesObject[] {
+  const profiles = sveltosProfiles(sveltosAddons(source.addons), source.facts);
+  const names = new Map([...profiles.values()].flat().map(({ metadata: { name } }) => [name, `downstream-${name}`]));
+  const objects = named(profiles.get(addon) ?? [], names);
+  const exists = (name: string) =>
+    done.has(`ClusterProfile ${name}`) || objects.some(({ metadata }) => metadata.name === name);
+  const labels = source.addons.find(({ name }) => name === addon)?.template?.selector ?? {};
+  const clusterSelector = commonSelector(addon, [{ ...source, labels }], clusters);
+  return objects.map((object) => {
+    if (object.kind !== "ClusterProfile") return object;
+    const spec = object.spec as ProfileSpec;
+    return {
+      ...object,
+      spec: withoutUndefined({ ...spec, dependsOn: spec.dependsOn?.filter(exists), clusterSelector }),
+    };
+  });
 }
 
 /**
@@ -204,6 +249,7 @@ function templated(data: unknown): Record<string, string> {
 export function replacePlaceholders(text: string, word: (name: keyof typeof downstreamAnnotations) => string): string {
   return text
     .replaceAll(placeholders.loadBalancers, word("loadBalancers"))
+    .replaceAll(placeholders.dns, word("dns"))
     .replaceAll(String(placeholders.asn), word("asn"))
     .replaceAll(String(placeholders.id), word("id"));
 }

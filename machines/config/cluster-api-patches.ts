@@ -7,6 +7,7 @@ import { sorted } from "../../facts/downstream-names.ts";
 import type { NodePlan } from "../../facts/facts.ts";
 import type { ClusterApiMachines } from "../infrastructure.ts";
 import { commonPatches } from "./common.ts";
+import { oidcArguments } from "./control-plane.ts";
 import { leastMerged, patchTexts, requiredPatches } from "./patches.ts";
 import { type Plain, placedPatches } from "./stack-patches.ts";
 import { installPatch } from "./system.ts";
@@ -34,6 +35,9 @@ export function clusterApiPatches(
     ...patchTexts([
       joined([installPatch(machines, cluster.installer), ...base, ...external]),
       ...(role === "controlplane" ? controlPlanePatches(cluster, machines) : []),
+      ...(role === "controlplane" && cluster.oidc
+        ? [{ cluster: { apiServer: { extraArgs: oidcArguments(cluster.oidc) } } }]
+        : []),
       ...optional,
     ]),
     ...specificPatches(cluster, role),

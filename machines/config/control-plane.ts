@@ -12,10 +12,8 @@ export function certificatesPatch({ facts, config }: PatchContext): MachinePatch
   return { machine: { certSANs: [vip, ...others] }, cluster: { apiServer: { certSANs: others } } };
 }
 
-/** Sends requests for aggregated APIs to pods, because control planes do not forward service addresses. */
-export function apiServerPatch({ config }: PatchContext): MachinePatch {
-  const { oidc, auditPolicy } = config.machine;
-  const oidcArguments = oidc && {
+export function oidcArguments(oidc: NonNullable<PatchContext["config"]["machine"]["oidc"]>): Record<string, string> {
+  return {
     "oidc-client-id": oidc.clientId,
     "oidc-groups-claim": oidc.groupsClaim,
     "oidc-issuer-url": oidc.issuerUrl,
@@ -23,10 +21,15 @@ export function apiServerPatch({ config }: PatchContext): MachinePatch {
     ...(oidc.usernamePrefix ? { "oidc-username-prefix": oidc.usernamePrefix } : {}),
     ...(oidc.groupsPrefix ? { "oidc-groups-prefix": oidc.groupsPrefix } : {}),
   };
+}
+
+/** Sends requests for aggregated APIs to pods, because control planes do not forward service addresses. */
+export function apiServerPatch({ config }: PatchContext): MachinePatch {
+  const { oidc, auditPolicy } = config.machine;
   return {
     cluster: {
       apiServer: {
-        extraArgs: { "enable-aggregator-routing": "true", ...oidcArguments },
+        extraArgs: { "enable-aggregator-routing": "true", ...(oidc && oidcArguments(oidc)) },
         ...(auditPolicy ? { auditPolicy } : {}),
       },
     },

@@ -85,7 +85,7 @@ function preamble(...[base, releases, blocks]: Parameters<typeof tenantClusterCo
 }
 
 /** Returns JSON as a raw string of Go, which ends at the first backtick. */
-function rawJson(value: unknown): string {
+export function rawJson(value: unknown): string {
   return `\`${JSON.stringify(value).replaceAll("`", "\\u0060")}\``;
 }
 

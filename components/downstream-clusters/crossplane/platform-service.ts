@@ -7,14 +7,23 @@
 
 import { clusterLabel } from "../../../facts/downstream-names.ts";
 import type { KubernetesObject } from "../../../facts/facts.ts";
+import type { Application } from "./applications.ts";
+import { rawJson } from "./composition.ts";
 import { composition, definition } from "./definition.ts";
 
-export function platformServiceDefinition(): KubernetesObject {
+type Applications = Readonly<Record<string, Application>>;
+
+export function platformServiceDefinition(applications: Applications = {}): KubernetesObject {
   const text = { type: "string", minLength: 1 };
   return definition("PlatformService", {
     type: "object",
-    required: ["chart", "namespace"],
+    "x-kubernetes-validations": [
+      { rule: "has(self.application) != has(self.chart)", message: "set application or chart" },
+      // `namespace` is a reserved word of CEL.
+      { rule: "has(self.application) || has(self.__namespace__)", message: "a chart needs a namespace" },
+    ],
     properties: {
+      application: { ...text, description: "Add-on of the catalogue.", enum: Object.keys(applications) },
       clusters: {
         type: "object",
         description: "Labels of the clusters that get the service. By default, all clusters of the namespace get it.",
@@ -34,6 +43,9 @@ export function platformServiceDefinition(): KubernetesObject {
 
 const template = `{{- $xr := .observed.composite.resource -}}
 {{- $spec := $xr.spec -}}
+{{- if hasKey $spec "application" -}}
+{{- $spec = mergeOverwrite (index $applications $spec.application) $spec -}}
+{{- end -}}
 ---
 apiVersion: config.projectsveltos.io/v1beta1
 kind: Profile
@@ -58,6 +70,6 @@ spec:
       values: {{ $spec.values | toRawJson | quote }}
 `;
 
-export function platformServiceComposition(): KubernetesObject {
-  return composition("PlatformService", template);
+export function platformServiceComposition(applications: Applications = {}): KubernetesObject {
+  return composition("PlatformService", `{{- $applications := fromJson ${rawJson(applications)} -}}\n${template}`);
 }

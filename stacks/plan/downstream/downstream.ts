@@ -4,11 +4,13 @@
  */
 
 import type { AddonPlan } from "../../../catalogue/addon.ts";
+import { catalogue } from "../../../catalogue/addons/index.ts";
 import {
   type DownstreamObjects,
   objectsFromGit,
   planDownstreamCluster,
 } from "../../../components/downstream-clusters/cluster-plan.ts";
+import { applicationsOf } from "../../../components/downstream-clusters/crossplane/applications.ts";
 import { tenantClusterComposition } from "../../../components/downstream-clusters/crossplane/composition.ts";
 import {
   platformServiceComposition,
@@ -98,6 +100,11 @@ export function planDownstream(management: Management): { downstream?: Downstrea
   const infrastructures = infrastructuresOf(downstream, config.release);
   problems.push(
     ...engineProblems(downstream, management.provided),
+    ...problemIf(downstream.login && !config.machine.oidc, {
+      path: "downstream.login",
+      message: "has no issuer",
+      hint: "set machine.oidc",
+    }),
     ...addressProblems(plans, management),
     ...linkProblems(downstream, management),
     ...downstreamRouterProblems(config, shared),
@@ -257,6 +264,7 @@ function argsOf(
     installer: installerOf(image, installers),
     templateTags: tagsOf(image, management),
     managementId: config.id,
+    ...(downstream.login ? { oidc: config.machine.oidc } : {}),
     ...placeOf(downstream, shared),
     dnsServers: downstream.network.dnsServers ?? shared.dns.servers.filter((address) => !address.includes(":")),
     ntpServers: shared.ntpServers,
@@ -324,12 +332,15 @@ function tenantInterfaces(base: DownstreamCluster, management: Management, downs
   );
   const own = shared.releases[config.release];
   const usual = own && waitingExtensions(own).length > 0 ? base.releaseName : config.release;
+  const applications = applicationsOf(catalogue(), facts);
   return [
     ...crossplaneAccess(),
     tenantClusterDefinition(Object.keys(releases), usual),
     tenantClusterComposition(base, releases, blocks),
     // Only Sveltos can deliver services.
-    ...(provided.includes("delivery:sveltos") ? [platformServiceDefinition(), platformServiceComposition()] : []),
+    ...(provided.includes("delivery:sveltos")
+      ? [platformServiceDefinition(applications), platformServiceComposition(applications)]
+      : []),
   ];
 }
 

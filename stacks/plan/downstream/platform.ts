@@ -57,7 +57,7 @@ export function planPlatform(targets: readonly PlatformTarget[], config: Cluster
   const places = addonPaths(downstream, entries());
   for (const target of targets) {
     const facts = factsOf(target, downstream, management);
-    const platformFacts = downstreamFacts(facts);
+    const platformFacts = downstreamFacts(facts, downstream.crossplane);
     const { addons, problems: own } = planAddons(configOf(target, site), platformFacts, entries(), "repository");
     const { relocate, pathOfAddon, isOwn } = places(target.name);
     problems.push(...own.map(relocate));
@@ -75,7 +75,7 @@ export function planPlatform(targets: readonly PlatformTarget[], config: Cluster
     const isPushed = appsOf(target.config, downstream) === "push";
     parts[target.name] = {
       ...(downstream.platform === "argocd" || isPushed ? { registered } : {}),
-      selection: { labels: selecting, annotations: downstreamValues(facts) },
+      selection: { labels: selecting, annotations: downstreamValues(facts, downstream.crossplane) },
       requirements: machineRequirements(addons),
     };
     platforms.push({
@@ -86,7 +86,7 @@ export function planPlatform(targets: readonly PlatformTarget[], config: Cluster
       facts: platformFacts,
     });
   }
-  const { objects: engine, files } = enginePart(platforms, config, management);
+  const { objects: engine, files } = enginePart(platforms, config, management, tenantOf(platforms, site));
   const isRegistered = Object.values(parts).some(({ registered }) => registered);
   const objects = [
     ...(isRegistered ? [kubeconfigReader()] : []),
@@ -97,12 +97,26 @@ export function planPlatform(targets: readonly PlatformTarget[], config: Cluster
   return { addons, objects, files, parts, problems };
 }
 
+/** Returns a cluster with Crossplane and the settings for all clusters; undefined if there are no tenants. */
+function tenantOf([first]: readonly DownstreamPlatform[], { downstream }: Site): DownstreamPlatform | undefined {
+  if (!first || !downstream.crossplane) return undefined;
+  const { crossplane = true } = downstream.addons;
+  const config = clusterSchema.parse({
+    id: 1,
+    release: first.facts.releaseName,
+    delivery: "sveltos",
+    addons: { crossplane },
+  });
+  return { ...first, addons: planAddons(config, first.facts, entries(), "repository").addons };
+}
+
 function enginePart(
   platforms: readonly DownstreamPlatform[],
   config: ClusterConfig,
   { name }: ClusterFacts,
+  tenant: DownstreamPlatform | undefined,
 ): ArgoPlatform {
-  if (config.downstream?.platform !== "argocd") return { objects: downstreamProfiles(platforms), files: {} };
+  if (config.downstream?.platform !== "argocd") return { objects: downstreamProfiles(platforms, tenant), files: {} };
   const { argocd } = config.addons;
   const repository = typeof argocd === "object" ? argocd.settings?.repository : undefined;
   const { url = "", revision = "HEAD" } = (repository ?? {}) as { url?: string; revision?: string };
@@ -158,7 +172,10 @@ export function annotationsOf(
   downstream: DownstreamConfig,
   management: ClusterFacts,
 ): Record<string, string> {
-  return downstreamValues({ ...management, addresses: withBgp(addresses, downstream, management) });
+  return downstreamValues(
+    { ...management, addresses: withBgp(addresses, downstream, management) },
+    downstream.crossplane,
+  );
 }
 
 function withBgp(

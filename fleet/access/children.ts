@@ -1,0 +1,32 @@
+import { messageOf } from "../../facts/message.ts";
+import type { Kubectl } from "../../operations/clients/kubectl.ts";
+import type { Access } from "./merge.ts";
+
+interface List {
+  items: { metadata: { name: string; namespace: string } }[];
+}
+
+/**
+ * Reads the credentials of all clusters of Cluster API from a management cluster, including those of tenants.
+ * Source: github.com/siderolabs/cluster-api-bootstrap-provider-talos: the Secret `<cluster>-talosconfig`.
+ */
+export async function readChildren(kubectl: Kubectl): Promise<{ found: Access[]; problems: string[] }> {
+  const get = async (...args: string[]) => JSON.parse(await kubectl("get", ...args, "--output", "json"));
+  const { items }: List = await get("clusters.cluster.x-k8s.io", "--all-namespaces");
+  const found: Access[] = [];
+  const problems: string[] = [];
+  for (const { name, namespace } of items.map(({ metadata }) => metadata)) {
+    const read = async (file: string, key: string) => {
+      try {
+        const { data } = await get("secret", `${name}-${file}`, "--namespace", namespace);
+        return Buffer.from(data[key], "base64").toString();
+      } catch (error) {
+        problems.push(`cannot read the ${file} of cluster ${name}: ${messageOf(error)}`);
+        return undefined;
+      }
+    };
+    const kubeconfig = await read("kubeconfig", "value");
+    if (kubeconfig) found.push({ name, kubeconfig, talosconfig: await read("talosconfig", "talosconfig") });
+  }
+  return { found, problems };
+}

@@ -1,0 +1,59 @@
+import { readFileSync } from "node:fs";
+import { messageOf } from "../../facts/message.ts";
+import { kubectlFor } from "../../operations/clients/kubectl.ts";
+import { type FleetRequest, UsageError } from "../arguments.ts";
+import type { RunOptions } from "../commands/context.ts";
+import type { Folders } from "../folders.ts";
+import { openLabSession } from "../lab/session.ts";
+import { runFleet } from "../run.ts";
+import { select } from "../stack-selection.ts";
+import { clusterFiles } from "../summary/cluster-files.ts";
+import { readChildren } from "./children.ts";
+import type { Access } from "./merge.ts";
+
+/** Reads the credentials of deployed clusters and of their downstream clusters. One that fails does not stop the others. */
+export async function collectAccess(
+  folders: Folders,
+  request: Pick<FleetRequest, "stacks" | "lab" | "folder">,
+  options: RunOptions,
+): Promise<{ found: Access[]; problems: string[] }> {
+  const status: FleetRequest = { ...request, verb: "status", json: false, yes: false, parallel: 2 };
+  const { files } = select(folders.project, status);
+  if (request.stacks.includes("shared")) throw new UsageError("shared is not a cluster");
+  const names = request.stacks.length > 0 ? request.stacks : Object.keys(files.clusters);
+  const { stacks = [] } = (await runFleet({ ...status, stacks: names }, options)) ?? {};
+  const found: Access[] = [];
+  const problems: string[] = [];
+  const session = request.lab ? await openLabSession(folders, files, options) : undefined;
+  try {
+    for (const { stack, summary, failure, result } of stacks) {
+      const config = files.clusters[stack];
+      if (failure)
+        problems.push(`cannot read stack ${stack}: ${failure.causes.map(({ message }) => message).join("; ")}`);
+      if (result === "absent" && request.stacks.includes(stack)) problems.push(`cluster ${stack} is not deployed`);
+      if (!config || summary?.kind !== "cluster") continue;
+      const paths = clusterFiles(folders, stack);
+      const [kubeconfig, talosconfig] = [
+        readFileSync(paths.kubeconfig, "utf8"),
+        readFileSync(paths.talosconfig, "utf8"),
+      ];
+      const { oidc } = config.machine;
+      found.push({ name: stack, kubeconfig, talosconfig, oidc });
+      if (!config.downstream) continue;
+      const children = await readChildren(kubectlFor(paths.kubeconfig)).catch((error) => ({
+        found: [],
+        problems: [`cannot list the downstream clusters of ${stack}: ${messageOf(error)}`],
+      }));
+      problems.push(...children.problems);
+      for (const child of children.found) {
+        const isTaken = Object.hasOwn(files.clusters, child.name) || found.some(({ name }) => name === child.name);
+        if (isTaken)
+          problems.push(`skipped the downstream cluster ${child.name} of ${stack}: another cluster has this name`);
+        else found.push({ ...child, oidc: config.downstream.login ? oidc : undefined });
+      }
+    }
+  } finally {
+    await session?.close();
+  }
+  return { found, problems };
+}

@@ -1,0 +1,68 @@
+import { existsSync } from "node:fs";
+import { homedir } from "node:os";
+import { delimiter, join, resolve, sep } from "node:path";
+import { orrery } from "../../config/command-name.ts";
+import { collectAccess } from "../access/collect.ts";
+import { editConfig, readConfig } from "../access/config-file.ts";
+import { mergeKubeconfig, mergeTalosconfig } from "../access/merge.ts";
+import { commonOptions, defineCommand, exitCodes } from "../command.ts";
+import { foldersOf, projectFolder } from "../folders.ts";
+import { openTerminal, print } from "../terminal.ts";
+
+export default defineCommand({
+  names: "[clusters...]",
+  details: `Adds a context with the administrator's credentials for each deployed cluster and for its downstream clusters, and
+<cluster>-oidc if the cluster has a login. The files are those of KUBECONFIG and TALOSCONFIG, or else ~/.kube/config and
+~/.talos/config. With --lab, they are in .orrery/lab.`,
+  options: {
+    prefix: { type: "string", value: "text", description: "begin the names of the contexts with this text" },
+    replace: { type: "boolean", description: "replace entries of other clusters with the same name, after a backup" },
+    ...commonOptions,
+  },
+  async run({ names, options }) {
+    const { lab, folder, prefix = "", replace } = options;
+    const folders = foldersOf(projectFolder(options), lab);
+    const filesOf = (variable: string, usual: string) => {
+      if (lab) return [join(folders.root, variable.toLowerCase())];
+      const named = (process.env[variable] ?? "")
+        .split(delimiter)
+        .filter(Boolean)
+        .map((path) => resolve(path));
+      // `up` and `status` overwrite the files of the project.
+      const own = named.filter((path) => !path.startsWith(folders.root + sep));
+      return own.length > 0 ? own : [join(homedir(), usual, "config")];
+    };
+    const [kubeconfigs, [talosconfig = ""]] = [filesOf("KUBECONFIG", ".kube"), filesOf("TALOSCONFIG", ".talos")];
+    const kubeconfig = kubeconfigs.find((path) => existsSync(path)) ?? kubeconfigs[0] ?? "";
+    const others = kubeconfigs.filter((path) => path !== kubeconfig).map(readConfig);
+    // A broken file is reported before the other one changes.
+    for (const path of [kubeconfig, talosconfig]) readConfig(path);
+
+    const { found, problems } = await collectAccess(
+      folders,
+      { stacks: names, lab, folder },
+      openTerminal(options).options,
+    );
+    if (found.length === 0 && problems.length === 0) problems.push(`no cluster is deployed; run ${orrery("up")} first`);
+    const clusters = found.map((access) => ({ ...access, name: prefix + access.name }));
+    const files = [
+      editConfig(kubeconfig, (document) => mergeKubeconfig(document, clusters, replace, others)),
+      editConfig(talosconfig, (document) => mergeTalosconfig(document, clusters, replace)),
+    ];
+    const lines: string[] = [];
+    for (const { path, contexts, backup } of files.filter(({ contexts }) => contexts.length > 0)) {
+      lines.push(path, ...contexts.map(({ context, result }) => `  ${context}: ${result}`));
+      if (backup) lines.push(`  the previous file is ${backup}`);
+      for (const { context } of contexts.filter(({ result }) => result === "conflict")) {
+        problems.push(
+          `did not add ${context} to ${path}: another cluster has this name; use --prefix, or --replace if its entry is in this file`,
+        );
+      }
+    }
+    const ok = problems.length === 0;
+    const text = options.json ? [JSON.stringify({ ok, files, problems }, undefined, 2)] : lines;
+    await print(text.map((line) => `${line}\n`).join(""));
+    if (!options.json) for (const problem of problems) process.stderr.write(`error: ${problem}\n`);
+    return ok ? exitCodes.ok : exitCodes.failed;
+  },
+});
