@@ -3,12 +3,14 @@ import { kubernetesRange, supportedTalos } from "./compatibility.ts";
 import { type Problem, pathOf, problemIf } from "./problems.ts";
 import { type Release, type SharedConfig, usesProxmox } from "./shared.ts";
 import { either, suggestion } from "./suggest.ts";
+import { vnetProblems } from "./vnets.ts";
 
 /** Returns the problems between the parts of a shared configuration; paths are relative to `orrery:shared`. */
 export function sharedProblems(shared: SharedConfig): Problem[] {
   return [
     ...(usesProxmox(shared) ? storageProblems(shared) : proxmoxProblems(shared)),
     ...hostProblems(shared),
+    ...vnetProblems(shared.sdn),
     ...accessProblems(shared),
     ...Object.entries(shared.releases).flatMap(([name, release]) => releaseProblems(name, release)),
   ];

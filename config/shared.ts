@@ -15,6 +15,7 @@ import {
   storageName,
   urlWithoutPath,
 } from "./values.ts";
+import { vnets } from "./vnets.ts";
 
 const officialExtension = z.strictObject({
   /** Name in the official catalogue, such as `siderolabs/qemu-guest-agent`. */
@@ -159,6 +160,27 @@ const routerSchema = z.strictObject({
     .regex(/^eth\d+$/, 'an Ethernet interface such as "eth1"')
     .default("eth0"),
   /**
+   * Interface on which the router translates the IPv4 addresses of its clusters' VLANs, such as `eth0` or `pppoe0`. `false`
+   * deletes the rules. @default NAT is not changed
+   */
+  nat: z
+    .union([z.string().regex(/^[a-z]+\d+(\.\d+)?$/, 'an interface such as "eth0"'), z.literal(false)], {
+      error: 'an interface such as "eth0", or false',
+    })
+    .optional(),
+  /** Addresses for unknown machines in the VLAN of each cluster. @default only nodes get an address */
+  dhcp: z
+    .strictObject({
+      /** Last number of the first address. @default 200 */
+      first: z.number().int().min(11).max(253).default(200),
+      /** Last number of the last address. @default 249 */
+      last: z.number().int().min(11).max(253).default(249),
+      /** Name servers that machines get. */
+      nameServers: z.array(z.ipv4()).min(1),
+    })
+    .refine(({ first, last }) => first <= last, "a range whose first is not greater than its last")
+    .optional(),
+  /**
    * ASN of the router.
    * @default in mode vlan the clusters' `network.bgp.peerAsn`, in mode sdn the one the router has
    */
@@ -248,6 +270,8 @@ export const sharedSchema = z.strictObject({
         .string()
         .regex(/^\d+:\d+$/, 'a route target such as "65000:1"')
         .optional(),
+      /** VNets for other guests than clusters, by name: [networks.md](networks.md#a-vnet-without-a-cluster). @default none */
+      vnets: vnets.optional(),
       /** EVPN peers. @default the addresses of all hosts */
       peers: z.array(ipAddress).optional(),
     })

@@ -20,10 +20,10 @@ export interface VyosPlan {
   set: string[];
 }
 
-export function planVyos(router: Router, version: RouterConfig["version"]): VyosPlan {
+export function planVyos(router: Router, version: RouterConfig["version"], hasLeases = false): VyosPlan {
   const { vlan, notes } = router;
   const plan: VyosPlan = { notes: [...notes], own: [], need: [], prefer: [], set: [] };
-  if (vlan) addVlan(plan, router.addresses, vlan, version);
+  if (vlan) addVlan(plan, router.addresses, vlan, version, hasLeases);
   // Also without BGP, because the release can have had a speaker before.
   if (router.link) plan.own.push(...bgpPaths(router));
   if (!router.addresses.bgp) return plan;
@@ -69,6 +69,7 @@ function addVlan(
   { clusterId, clusterName, bgp, loadBalancerRanges }: AddressPlan,
   vlan: RouterVlan,
   version: RouterConfig["version"],
+  hasLeases: boolean,
 ): void {
   const vif = `interfaces ethernet ${vlan.parent} vif ${vlan.vlanId}`;
   const addresses = vlan.subnets.map(({ cidr, gateway }) => `${gateway}/${cidr.split("/")[1]}`);
@@ -86,7 +87,7 @@ function addVlan(
     plan.set.push(`${route} interface ${vlan.parent}.${vlan.vlanId}`);
   }
   const subnet = vlan.subnets.find(({ cidr }) => !cidr.includes(":"));
-  if (!subnet || vlan.reservations.length === 0) return;
+  if (!subnet || (vlan.reservations.length === 0 && !hasLeases)) return;
   const network = `service dhcp-server shared-network-name CLUSTER-${clusterId}`;
   const words =
     version === "1.4"

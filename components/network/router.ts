@@ -5,8 +5,10 @@
 import type { RouterConfig } from "../../config/index.ts";
 import { linkLocalAddress } from "../../facts/addressing.ts";
 import type { AddressPlan, NodePlan } from "../../facts/facts.ts";
+import { hostScript } from "./host-script.ts";
 import { frrText } from "./router-frr.ts";
 import type { Router, RouterVlan } from "./router-model.ts";
+import { addLeases, addNat } from "./router-services.ts";
 import { planVyos, type VyosPlan, vyosCommands } from "./router-vyos.ts";
 import { globalSubnet } from "./sdn.ts";
 
@@ -16,6 +18,8 @@ export interface RouterConfiguration {
   vyos: string;
   /** FRR configuration; in mode `sdn` it is for `/etc/frr/frr.conf.local` on the Proxmox hosts. */
   frr: string;
+  /** Shell script for each Proxmox host, with `frr` and the link-local gateway; only in mode `sdn` with BGP. */
+  hosts?: string;
 }
 
 export interface RouterFacts {
@@ -24,7 +28,7 @@ export interface RouterFacts {
   zone?: string;
   hostAddresses: string[];
   /** Router of the cluster. @default one with the default settings */
-  router?: Pick<RouterConfig, "version" | "interface" | "asn">;
+  router?: Pick<RouterConfig, "version" | "interface" | "asn" | "nat" | "dhcp">;
 }
 
 /**
@@ -35,10 +39,12 @@ export function routerConfiguration(facts: RouterFacts): RouterConfiguration {
   const { addresses, zone } = facts;
   const plan = vyosPlan(facts);
   const silent = `cluster ${addresses.clusterName}: its nodes do not use BGP, so there is nothing to configure`;
-  return {
+  const texts = {
     vyos: plan ? vyosCommands(plan) : `# ${silent}\n`,
     frr: addresses.bgp ? frrText(frrRouter(facts, linkOf(addresses, zone), addresses.bgp.peer)) : `! ${silent}\n`,
   };
+  const { sdn, bgp } = addresses;
+  return sdn && bgp ? { ...texts, hosts: hostScript(sdn.vnet, bgp.peer, texts.frr) } : texts;
 }
 
 export function vyosPlan(facts: RouterFacts): VyosPlan | undefined {
@@ -47,7 +53,17 @@ export function vyosPlan(facts: RouterFacts): VyosPlan | undefined {
     const vlanId = addresses.vlanId ?? addresses.clusterId;
     const onLink = linkRouter(facts, { interface: `${router.interface}.${vlanId}` });
     const vlan = vlanOf(addresses, facts.nodes, router.interface, vlanId);
-    return planVyos({ ...onLink, asn: router.asn ?? onLink.asn, vlan }, router.version);
+    const plan = planVyos(
+      { ...onLink, asn: router.asn ?? onLink.asn, vlan },
+      router.version,
+      router.dhcp !== undefined,
+    );
+    const { clusterId } = addresses;
+    for (const { cidr } of addresses.nodeSubnets.filter(({ family }) => family === "ipv4")) {
+      addNat(plan, router.nat, clusterId, cidr);
+      addLeases(plan, router, { clusterId, cidr, used: facts.nodes.flatMap((node) => node.addresses) });
+    }
+    return plan;
   }
   const { mode, bgp } = addresses;
   return mode === "sdn" && bgp ? planVyos(upstreamRouter(facts, bgp.peerAsn), router.version) : undefined;

@@ -47,13 +47,16 @@ function dhcpSubnet(version: VyosVersion): ConfigNode {
   return version === "1.4"
     ? tag({
         "default-router": leaf,
+        exclude: multi,
         lease: leaf,
+        "name-server": multi,
         range,
         "static-mapping": tag({ "ip-address": leaf, "mac-address": leaf }),
       })
     : tag({
+        exclude: multi,
         lease: leaf,
-        option: node({ "default-router": leaf }),
+        option: node({ "default-router": leaf, "name-server": multi }),
         range,
         "static-mapping": tag({ duid: leaf, "ip-address": leaf, mac: leaf }),
         "subnet-id": leaf,
@@ -68,6 +71,15 @@ export function schemaOf(version: VyosVersion): ConfigNode {
         description: leaf,
         mtu: leaf,
         vif: tag({ address: multi, description: leaf, mtu: leaf }),
+      }),
+    }),
+    nat: node({
+      source: node({
+        rule: tag({
+          "outbound-interface": node({ name: leaf }),
+          source: node({ address: leaf }),
+          translation: node({ address: leaf }),
+        }),
       }),
     }),
     policy: node({ "prefix-list": prefixList, "prefix-list6": prefixList }),

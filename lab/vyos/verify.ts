@@ -10,6 +10,7 @@ import { type Tree, treeAt } from "./config-tree.ts";
 export const commitParts: { path: string[]; verify(candidate: Tree): string | undefined }[] = [
   { path: ["policy"], verify: verifyPolicy },
   { path: ["interfaces", "ethernet"], verify: verifyEthernet },
+  { path: ["nat"], verify: () => undefined },
   { path: ["protocols", "static"], verify: () => undefined },
   { path: ["protocols", "bgp"], verify: verifyBgp },
   { path: ["service", "dhcp-server"], verify: verifyDhcp },

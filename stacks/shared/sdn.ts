@@ -4,6 +4,7 @@ import { Evpn as Zone } from "@muhlba91/pulumi-proxmoxve/sdn/zone/evpn.js";
 import type * as pulumi from "@pulumi/pulumi";
 import type { SharedConfig } from "../../config/index.ts";
 import { sha256 } from "../../io/checksums.ts";
+import { otherVnets } from "./vnets.ts";
 
 /**
  * Creates the EVPN zone that all clusters in SDN mode share, and its controller. Proxmox VE keeps SDN changes pending
@@ -60,5 +61,6 @@ export function evpnZone(
     // An applier has no inputs that could change. A replacement applies the changes again.
     { ...opts, dependsOn: [controller, zone], replacementTrigger: inputs },
   );
+  otherVnets(sdn, applier, opts);
   return applier.id.apply(() => ({ zone: sdn.zone, mtu: sdn.mtu }));
 }

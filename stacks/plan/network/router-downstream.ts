@@ -10,6 +10,7 @@
  */
 
 import { maximumPaths } from "../../../components/network/router-model.ts";
+import { addNat } from "../../../components/network/router-services.ts";
 import type { VyosPlan } from "../../../components/network/router-vyos.ts";
 import type { DownstreamConfig, RouterConfig } from "../../../config/index.ts";
 import type { AddressPlan } from "../../../facts/facts.ts";
@@ -23,7 +24,7 @@ interface DownstreamRouterFacts {
   network: DownstreamConfig["network"];
   plans: Readonly<Record<string, AddressPlan>>;
   /** Router in the stack file. @default one with the default settings */
-  router?: Pick<RouterConfig, "interface">;
+  router?: Pick<RouterConfig, "interface" | "nat">;
 }
 
 export function downstreamVyosPlan({ managementId, network, plans, router }: DownstreamRouterFacts): VyosPlan {
@@ -34,7 +35,7 @@ export function downstreamVyosPlan({ managementId, network, plans, router }: Dow
   const policy = `policy prefix-list ${list}`;
   const peers = `protocols bgp peer-group ${group}`;
   const names = Object.keys(plans).sort();
-  return {
+  const plan: VyosPlan = {
     notes: ["downstream clusters", ...(router ? [] : [`${parent} is an example; use the interface to the hosts`])],
     own: [vif, policy, peers, `protocols bgp listen range * peer-group '${group}'`],
     need: [`protocols bgp system-as '${network.routerAsn}'`],
@@ -65,4 +66,7 @@ export function downstreamVyosPlan({ managementId, network, plans, router }: Dow
       `protocols bgp listen range ${network.nodeSubnet} peer-group '${group}'`,
     ],
   };
+  // After the rules of all cluster IDs.
+  addNat(plan, router?.nat, 1000 + managementId, network.nodeSubnet);
+  return plan;
 }

@@ -1,0 +1,38 @@
+/**
+ * Returns a script for a Proxmox host that adds the link-local gateway of a VNet and the FRR settings of its cluster. Running
+ * it again replaces this cluster's part of the files, and keeps everything else.
+ */
+export function hostScript(vnet: string, peer: string, frr: string): string {
+  return `#!/bin/sh
+set -eu
+etc=\${ORRERY_ETC:-/etc}
+frr=$etc/frr/frr.conf.local
+begin='! begin of orrery ${vnet}'
+end='! end of orrery ${vnet}'
+
+touch "$frr"
+if [ "$(grep -cxF "$begin" "$frr")" != "$(grep -cxF "$end" "$frr")" ]; then
+  echo "$frr has only one of the lines '$begin' and '$end'; restore the other one" >&2
+  exit 1
+fi
+
+cat >"$etc/network/interfaces.d/orrery-${vnet}" <<'GATEWAY'
+iface ${vnet} inet6 static
+    address ${peer}/64
+GATEWAY
+
+cp -p "$frr" "$frr.new"
+{
+  awk -v begin="$begin" -v end="$end" '$0 == begin { skip = 1 } !skip { print } $0 == end { skip = 0 }' "$frr"
+  echo "$begin"
+  cat <<'FRR'
+${frr}FRR
+  echo "$end"
+} >"$frr.new"
+mv "$frr.new" "$frr"
+
+ifreload -a
+# Proxmox VE merges the file into FRR's configuration when it applies SDN.
+pvesh set /cluster/sdn
+`;
+}

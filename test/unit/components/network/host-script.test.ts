@@ -1,0 +1,33 @@
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { hostScript } from "../../../../components/network/host-script.ts";
+
+describe("script for Proxmox hosts", () => {
+  it("can be repeated, and keeps the lines of the user and of other clusters", () => {
+    const etc = mkdtempSync(join(tmpdir(), "host-"));
+    try {
+      for (const folder of ["frr", "network/interfaces.d"]) mkdirSync(join(etc, folder), { recursive: true });
+      for (const tool of ["ifreload", "pvesh"]) {
+        writeFileSync(join(etc, tool), `#!/bin/sh\necho ${tool} "$@"\n`, { mode: 0o755 });
+      }
+      const file = join(etc, "frr/frr.conf.local");
+      const env = { ORRERY_ETC: etc, PATH: `${etc}:${process.env.PATH}` };
+      const run = (vnet: string, frr: string) =>
+        execFileSync("sh", { env, input: hostScript(vnet, "fe80::1", frr), encoding: "utf8", stdio: "pipe" });
+      writeFileSync(file, "mine");
+      run("vnet10", "old\n");
+      run("vnet102", "other\n");
+      assert.equal(run("vnet10", "new $x\n"), "ifreload -a\npvesh set /cluster/sdn\n");
+      const block = (vnet: string, text: string) => `! begin of orrery ${vnet}\n${text}\n! end of orrery ${vnet}\n`;
+      assert.equal(readFileSync(file, "utf8"), `mine\n${block("vnet102", "other")}${block("vnet10", "new $x")}`);
+      assert.match(readFileSync(join(etc, "network/interfaces.d/orrery-vnet10"), "utf8"), /address fe80::1\/64/);
+      writeFileSync(file, "! begin of orrery vnet10\nmine\n");
+      assert.throws(() => run("vnet10", "new\n"), /only one of the lines/);
+    } finally {
+      rmSync(etc, { recursive: true });
+    }
+  });
+});
