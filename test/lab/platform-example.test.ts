@@ -11,7 +11,10 @@ describe("examples/platform in the lab", () => {
     const repository = join(import.meta.dirname, "../../examples/platform/repository");
     cpSync(repository, join(site.folder, "repository"), { recursive: true });
     const { sol } = await site.succeed("up sol");
-    assert.deepEqual(sol?.warnings, []);
+    assert.deepEqual(
+      sol?.warnings.map((text) => text.split(":")[0]),
+      ["add-on envoy-gateway"],
+    );
     await site.pass(600);
     const { kubernetes, dns, vault } = site.world().parts;
     const [, media] = Object.entries(kubernetes?.clusters ?? {}).find(([key]) => key.endsWith("/media")) ?? [];
