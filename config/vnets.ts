@@ -10,7 +10,7 @@ const vnet = z.strictObject({
   subnets: z.array(
     z.strictObject({
       /** Range of the subnet. */
-      cidr,
+      cidr: cidr,
       /** Address that the hosts have in it. */
       gateway: ipAddress,
     }),

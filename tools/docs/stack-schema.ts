@@ -39,10 +39,11 @@ function addCatalogue(addons: JsonSchema, root: string): void {
   const keys = (addons.additionalProperties as JsonSchema).anyOf?.find(({ properties }) => properties)?.properties;
   const place = `#/properties/config/properties/${clusterKey}/properties/addons/additionalProperties/anyOf/1/properties`;
   const common = Object.keys(keys ?? {}).filter((key) => !/^(chart|manifests|namespace|podSecurity|after)$/.test(key));
-  const entries = catalogue().map(({ name, description, settings }) => {
+  const entries = catalogue().map(({ name, description, settings, movable }) => {
     const source = readComments(join(root, "catalogue/addons", `${name}.ts`), "settings");
     const properties = {
       ...Object.fromEntries(common.map((key) => [key, { $ref: `${place}/${key}` }])),
+      ...(movable ? { namespace: { $ref: `${place}/namespace` } } : {}),
       settings: described(settings, source),
     };
     const anyOf = [{ type: "boolean" }, { type: "object", properties, additionalProperties: false }];
