@@ -11,6 +11,7 @@ import { allowDataLossProblems } from "./lost-volumes.ts";
 import { mergeValues, withoutUndefined } from "./merge.ts";
 import { inOrder, withoutTransitive } from "./order.ts";
 import { builtInGroups, withOwnAddons } from "./own-addons.ts";
+import { databaseSecrets, withDatabaseBackups } from "./postgres-backups.ts";
 import { unavailableServices } from "./service-urls.ts";
 import { fixedValueProblems, otherKinds } from "./value-types.ts";
 
@@ -76,7 +77,7 @@ export function planAddons(
     problems.push(...otherKinds(catalogueValues, one.values, ["addons", name, "values"]));
     const template = one.delivery === "sveltos" && anywhere?.(one).content;
     return {
-      ...planAddon(one, direct.get(name) ?? [], facts, content),
+      ...planAddon(one, direct.get(name) ?? [], facts, content, platform),
       ...(byGit.includes(name) ? { fromGit: true as const } : {}),
       ...(template ? { template: { selector: selectorOf(one.addon, facts.labels), ...template } } : {}),
     };
@@ -185,13 +186,15 @@ function contentFor(
   platform: Platform,
 ): (one: Selected) => { catalogueValues: Values; content: Content } {
   const wanted = valuesOfOthers(selected, facts);
+  const withBackups = (objects: KubernetesObject[] = []) =>
+    withoutUndefined(withDatabaseBackups(objects, facts, platform.settings));
   return ({ addon, settings, values }) => {
     const own = [addon.values?.(facts, settings) ?? {}, ...(wanted.get(addon.name) ?? [])];
     const catalogueValues = own.map(withoutUndefined).reduce(mergeValues);
     const content = {
       values: mergeValues(catalogueValues, values),
-      objectsBefore: withoutUndefined(addon.objectsBefore?.(facts, settings) ?? []),
-      objects: withoutUndefined(addon.objects?.(facts, settings, platform) ?? []),
+      objectsBefore: withBackups(addon.objectsBefore?.(facts, settings)),
+      objects: withBackups(addon.objects?.(facts, settings, platform)),
     };
     return { catalogueValues, content };
   };
@@ -212,7 +215,9 @@ function planAddon(
   after: string[],
   facts: ClusterFacts,
   content: Content,
+  platform: Platform,
 ): AddonPlan {
+  const ofDatabases = databaseSecrets([...content.objectsBefore, ...content.objects], platform.settings);
   const { version } = addon.chart ?? {};
   const chart = addon.chart && {
     ...addon.chart,
@@ -228,7 +233,7 @@ function planAddon(
     ...(chart ? { chart } : {}),
     namespace: addon.namespace,
     ...content,
-    secrets: existingSecrets ? [] : (addon.secrets?.(facts, settings) ?? []),
+    secrets: existingSecrets ? [] : [...(addon.secrets?.(facts, settings) ?? []), ...ofDatabases],
     after,
     provides: addon.provides?.(facts, settings) ?? [],
     machine: addon.machine?.(facts, settings) ?? [],

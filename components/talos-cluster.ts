@@ -11,6 +11,7 @@ import { sha256 } from "../io/checksums.ts";
 import { clusterPatches } from "../machines/config/patches.ts";
 import type { MachineContext } from "../machines/infrastructure.ts";
 import { machinesOf } from "../machines/infrastructures.ts";
+import type { StoreAccess } from "../operations/backup/store.ts";
 import { DeployedStack } from "../operations/guards/deployed-stack.ts";
 import { rejectUnlessDestroyed } from "../operations/guards/rejection.ts";
 import { keepSecrets, machineGuard } from "../operations/guards/replacement-hooks.ts";
@@ -44,6 +45,8 @@ export interface TalosClusterArgs extends MachineContext {
   secretKeys?: SecretKeys;
   /** Folder for snapshots of etcd. @default `.orrery/snapshots` */
   snapshotFolder?: string;
+  /** Bucket that also receives them. @default none */
+  backupStore?: pulumi.Output<StoreAccess>;
   /** Cilium, if it is upgraded before the nodes. @default it is deployed after the nodes */
   cilium?: Promise<pulumi.Resource[]>;
   /** State of the stack. @default empty */

@@ -11,6 +11,9 @@ interface Entry {
 export const commandTable: Record<string, Entry> = {
   init: { summary: "create a project with stack files", load: () => import("./commands/init.ts") },
   reboot: { summary: "drain, reboot and uncordon nodes, one at a time", load: () => import("./commands/reboot.ts") },
+  backup: { summary: "save an encrypted snapshot of etcd", load: () => import("./commands/backup.ts") },
+  restore: { summary: "restore etcd from a snapshot", load: () => import("./commands/restore.ts") },
+  drill: { summary: "test the newest backup in a temporary etcd", load: () => import("./commands/drill.ts") },
   drift: {
     summary: "compare the stack files with what runs, and list newer versions",
     load: () => import("./commands/drift.ts"),

@@ -7,15 +7,16 @@ import { fileURLToPath } from "node:url";
 import { installChromium } from "./chromium.js";
 import { toolsFolder } from "./setup/places.js";
 
-const packages = ["actionlint=1.7.12", "seaweedfs=4.18", "shellcheck=0.11.0"];
+const common = ["actionlint=1.7.12", "seaweedfs=4.18", "shellcheck=0.11.0"];
 
 /**
  * Returns the path of a program, and installs all of them if they are missing.
- * @param {"actionlint" | "shellcheck" | "weed"} name
+ * @param {"actionlint" | "shellcheck" | "weed" | "etcd"} name
  * @throws {Error} if they cannot be installed, so that a test fails and is not skipped
  */
 export function testTool(name) {
-  const prefix = path.join(toolsFolder(process.env), "test", "conda");
+  const [folder, packages] = name === "etcd" ? ["etcd", ["etcd=3.4.16"]] : ["conda", common];
+  const prefix = path.join(toolsFolder(process.env), "test", folder);
   const record = path.join(prefix, "packages.txt");
   if (!existsSync(record) || readFileSync(record, "utf8") !== packages.join(" ")) {
     rmSync(prefix, { recursive: true, force: true });
@@ -32,4 +33,6 @@ export function testTool(name) {
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url))
-  console.log(`tools for tests: ${path.dirname(testTool("weed"))}, ${installChromium()}`);
+  console.log(
+    `tools for tests: ${path.dirname(testTool("weed"))}, ${path.dirname(testTool("etcd"))}, ${installChromium()}`,
+  );

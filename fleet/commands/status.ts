@@ -1,5 +1,6 @@
 import { sharedStack } from "../../stacks/names.ts";
 import { fleetCommand } from "../arguments.ts";
+import { backupStatus, storeOf } from "../backup/backup-status.ts";
 import { clusterFiles, writeClusterFiles } from "../summary/cluster-files.ts";
 import { readDifferences } from "../summary/differences.ts";
 import { summaryOf } from "../summary/stack-summary.ts";
@@ -17,6 +18,11 @@ export async function status(work: Work): Promise<void> {
   work.outcome.summary = await summaryOf(folders, work.stack, outputs);
   const { upgradingTo } = stack?.deployed ?? {};
   if (work.outcome.summary?.kind === "cluster" && upgradingTo) work.outcome.summary.upgradingTo = upgradingTo;
+  const store = storeOf(folders, work.stack);
+  if (store && work.outcome.summary?.kind === "cluster") {
+    work.outcome.summary.backup = await backupStatus(store);
+    if (work.outcome.summary.backup.problem) work.outcome.warnings.push(work.outcome.summary.backup.problem);
+  }
   const plan = work.context.selection.plans[work.stack];
   if (plan && work.outcome.summary) {
     work.outcome.warnings.push(...(await readDifferences(plan.facts, clusterFiles(folders, work.stack))));

@@ -1,6 +1,7 @@
 import { mkdirSync, rmSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { writeAtomically } from "../../io/write-atomically.ts";
+import { writeStoreFile } from "../backup/backup-status.ts";
 import type { StackOutputs } from "../engine.ts";
 import type { Folders } from "../folders.ts";
 import type { ExportedState } from "../resume/repair.ts";
@@ -25,8 +26,10 @@ export function writeClusterFiles(folders: Folders, stack: string, outputs: Stac
     mkdirSync(dirname(files[name]), { recursive: true, mode: 0o700 });
     writeAtomically(files[name], text, 0o600);
   }
+  writeStoreFile(folders, stack, outputs.backupStore);
 }
 
 export function removeClusterFiles(folders: Folders, stack: string): void {
   for (const file of Object.values(clusterFiles(folders, stack))) rmSync(file, { force: true });
+  writeStoreFile(folders, stack, undefined);
 }

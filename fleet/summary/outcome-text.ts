@@ -1,5 +1,6 @@
 import Table from "cli-table3";
 import { printable } from "../../config/printable.ts";
+import { backupText } from "../backup/backup-status.ts";
 import { renderFailure } from "../failure.ts";
 import { countChanges, describeChanges, type FleetOutcome, type StackOutcome } from "../outcome.ts";
 import { duration } from "../progress/format.ts";
@@ -101,6 +102,7 @@ function renderCluster(cluster: ClusterSummary, folder: string): string {
     ["owner", [cluster.owner, ...cluster.contacts].filter((text) => text !== "").join(", ")],
     ["add-ons", cluster.addons.map(renderAddon).join(", ")],
     ["downstream", cluster.downstream.map(({ name, state }) => `${name}: ${state}`).join("\n")],
+    ["backup", backupText(cluster.backup)],
     ["kubeconfig", shortPath(cluster.kubeconfig, folder)],
     ["talosconfig", shortPath(cluster.talosconfig, folder)],
   ];

@@ -3,6 +3,7 @@ import { z } from "zod";
 import type { Versions } from "../../facts/facts.ts";
 import { readNodeStates } from "../../operations/health/node-states.ts";
 import { sharedStack } from "../../stacks/names.ts";
+import type { BackupStatus } from "../backup/backup-status.ts";
 import type { StackOutputs } from "../engine.ts";
 import type { Folders } from "../folders.ts";
 import { clusterFiles } from "./cluster-files.ts";
@@ -37,6 +38,8 @@ const clusterOutputs = z.object({
 export interface ClusterSummary extends Omit<z.output<typeof clusterOutputs>, "nodes" | "downstream"> {
   kind: "cluster";
   upgradingTo?: Versions;
+  /** Only from `status`, for a cluster with the add-on talos-backup. */
+  backup?: BackupStatus;
   /** Downstream clusters with the state of their machines: `3 of 3 machines ready`. */
   downstream: { name: string; state: string }[];
   nodes: (z.output<typeof node> & {

@@ -25,6 +25,8 @@ const builtIn: Record<string, string> = {
   "rbac.authorization.k8s.io/v1": "ClusterRole* ClusterRoleBinding* Role RoleBinding",
   "scheduling.k8s.io/v1": "PriorityClass*",
   "storage.k8s.io/v1": "CSIDriver* CSINode* CSIStorageCapacity StorageClass* VolumeAttachment*",
+  // From Talos. It only exists with `kubernetesTalosAPIAccess`, which the lab does not check.
+  "talos.dev/v1alpha1": "ServiceAccount",
 };
 
 const builtInDefinitions = Object.entries(builtIn).flatMap(([groupVersion, names]) =>

@@ -142,11 +142,13 @@ export function openMachines(world: World, part: TalosPart, etcd: Etcd) {
     reboot(machine, reason);
   }
 
-  /** Deletes configuration and data, but not the installed Talos, and reboots. */
-  function wipe(machine: Machine): void {
+  /** Deletes configuration and data, but not the installed Talos, and reboots. @param keepsState keeps the configuration */
+  function wipe(machine: Machine, keepsState = false): void {
     world.record("node.reset", nameOf(machine));
-    machine.persisted = undefined;
-    machine.encryptedVolumes = undefined;
+    if (!keepsState) {
+      machine.persisted = undefined;
+      machine.encryptedVolumes = undefined;
+    }
     machine.etcd = undefined;
     machine.images = undefined;
     enter(machine, "rebooting", durationsMs.reboot);

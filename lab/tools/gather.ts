@@ -35,10 +35,10 @@ export function gather({ args, env, cwd }: TypedCommand): ToolCall {
 }
 
 /** Writes the output files of a tool, readable only by the owner. */
-export function placeFiles({ files = {} }: ToolResult, cwd: string): void {
-  for (const [name, text] of Object.entries(files)) {
+export function placeFiles({ files = {}, binaryFiles = {} }: ToolResult, cwd: string): void {
+  for (const [name, text] of Object.entries({ ...files, ...binaryFiles })) {
     const path = resolve(cwd, name);
     mkdirSync(dirname(path), { recursive: true });
-    writeFileSync(path, text, { mode: 0o600 });
+    writeFileSync(path, text, { mode: 0o600, encoding: name in binaryFiles ? "base64" : "utf8" });
   }
 }

@@ -15,6 +15,8 @@ export interface ToolResult {
   code: number;
   /** Files for the caller to write, readable only by the owner. @default none */
   files?: Record<string, string>;
+  /** Like `files`, in base64. @default none */
+  binaryFiles?: Record<string, string>;
 }
 
 /** Runs a command; a text is the standard output of a successful one. */

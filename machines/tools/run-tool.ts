@@ -56,7 +56,7 @@ export function throwIfStopped(): void {
 
 /** Credentials that the tools do not need. */
 const withheld =
-  /^(PULUMI_CONFIG_PASSPHRASE|PULUMI_ACCESS_TOKEN|PROXMOX_VE_|VAULT_SERVER_TOKEN|ORRERY_TALOSCONFIG|ORRERY_KUBECONFIG)/;
+  /^(PULUMI_CONFIG_PASSPHRASE|PULUMI_ACCESS_TOKEN|PROXMOX_VE_|VAULT_SERVER_TOKEN|ORRERY_TALOSCONFIG|ORRERY_KUBECONFIG|ORRERY_BACKUP_KEY)/;
 
 export function toolEnvironment(): NodeJS.ProcessEnv {
   return Object.fromEntries(Object.entries(process.env).filter(([name]) => !withheld.test(name)));

@@ -117,7 +117,7 @@ async function bootstrapFirst(first: NodeAddress, request: BootstrapRequest, tal
   return result;
 }
 
-async function waitForKubernetes(
+export async function waitForKubernetes(
   request: BootstrapRequest,
   talosctl: Talosctl,
   write: (kubeconfig: string) => Promise<string>,
@@ -136,7 +136,7 @@ async function waitForKubernetes(
 }
 
 /** New members are learners, which Talos promotes one at a time. Until then, the cluster survives no failure. */
-async function waitForVoters({ cluster, controlPlanes, timeoutSeconds }: BootstrapRequest, talosctl: Talosctl) {
+export async function waitForVoters({ cluster, controlPlanes, timeoutSeconds }: BootstrapRequest, talosctl: Talosctl) {
   const ask = async () => {
     const members = await queryControlPlanes(controlPlanes, (node) => talosctl.etcdMembers(node));
     return controlPlanes.flatMap(({ name, address }) => {

@@ -6,6 +6,7 @@ import type { DeployedNode, NodePlan, UpgradeTimes, Versions } from "../../facts
 import { messageOf, uncheckedNodes } from "../../facts/message.ts";
 import type { MachineContext } from "../../machines/infrastructure.ts";
 import { ProxmoxApi } from "../../machines/proxmox/api.ts";
+import type { StoreAccess } from "../backup/store.ts";
 import type { RunningCluster } from "../clients/cluster-tools.ts";
 import type { ConfigurationPreviewOptions } from "../configuration/configuration-preview.ts";
 import type { DeployedStack } from "../guards/deployed-stack.ts";
@@ -28,6 +29,8 @@ interface NodeHooksArgs
   extends Pick<MachineContext, "facts" | "config" | "shared" | "image" | "deployed" | "emptiedNode"> {
   talosconfig: pulumi.Output<string>;
   snapshots: { folder: string; password: pulumi.Output<string> };
+  /** Bucket that also receives the snapshots. @default none */
+  backupStore?: pulumi.Output<StoreAccess>;
   configurations: Map<string, pulumi.Output<string>>;
   /** State of the stack. Nodes of a destroyed cluster are not removed from it first. */
   deployedStack: DeployedStack;
@@ -104,7 +107,11 @@ export function nodeHooks(component: pulumi.Resource, name: string, args: NodeHo
       ...options,
       release: { ...facts.release, name: facts.releaseName },
       before: running,
-      snapshot: { folder: args.snapshots.folder, password: () => whenKnown(args.snapshots.password) },
+      snapshot: {
+        folder: args.snapshots.folder,
+        password: () => whenKnown(args.snapshots.password),
+        store: async () => args.backupStore && whenKnown(args.backupStore),
+      },
       removeNodes,
       isNew: (node) => created.configurations.has(node) || isMissing(node),
       gate,

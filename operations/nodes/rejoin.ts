@@ -6,6 +6,7 @@
  */
 
 import { RunError } from "@pulumi/pulumi";
+import { orrery } from "../../config/command-name.ts";
 import { messageOf } from "../../facts/message.ts";
 import { requireTools } from "../../machines/tools/required-tools.ts";
 import { requireWithin, tryUntil } from "../../machines/wait.ts";
@@ -138,7 +139,7 @@ export class Rejoin extends Operation<RejoinOptions> {
     for (const { node, remedy } of lost) if (remedy === "configure") await this.apply(node, tools);
     throw new RunError(
       `cluster ${cluster.name} has lost its data: no control plane has a working etcd member; the control planes have their ` +
-        "configuration and wait for a snapshot: `talosctl -n <control plane> bootstrap --recover-from=<file>` restores it",
+        `configuration and wait for a snapshot: \`${orrery(`restore ${cluster.name} --from <snapshot>`)}\` restores it`,
     );
   }
 

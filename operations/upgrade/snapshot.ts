@@ -3,6 +3,9 @@ import { createCipheriv, pbkdf2Sync, randomBytes } from "node:crypto";
 import { createReadStream, createWriteStream, existsSync, mkdirSync, renameSync } from "node:fs";
 import { join } from "node:path";
 import { pipeline } from "node:stream/promises";
+import { messageOf } from "../../facts/message.ts";
+import { encrypt, iterations } from "../backup/snapshot-file.ts";
+import { openStore, type Store, type StoreAccess, snapshotName } from "../backup/store.ts";
 import type { Tools } from "../clients/cluster-tools.ts";
 import type { NodeAddress } from "../clients/talosctl.ts";
 
@@ -10,10 +13,35 @@ export interface SnapshotOptions {
   folder: string;
   /** Password of the encryption; secret. */
   password: () => Promise<string>;
+  /** Bucket for a second copy. @default none */
+  store?: () => Promise<StoreAccess | undefined>;
 }
 
-/** Iterations of `openssl enc -pbkdf2`. */
-const iterations = 10_000;
+/** Saves a snapshot of etcd in the folder and in the store. An upgrade continues without the copy in the store. */
+export async function saveSnapshot(
+  node: NodeAddress,
+  name: string,
+  { talosctl, write }: Tools,
+  options: SnapshotOptions,
+): Promise<string> {
+  const plain = await write(`${name}.db`, "");
+  await talosctl.saveSnapshot(node, plain);
+  const path = await keepSnapshot(plain, name, options);
+  const store = openStore(await options.store?.());
+  if (!store) return path;
+  return uploadSnapshot(plain, name, store).then(
+    (location) => `${path} and ${location}`,
+    (error: unknown) => `${path} only: ${messageOf(error)}`,
+  );
+}
+
+/** Encrypts a snapshot with the store's public key, and uploads it. Returns its location. */
+export async function uploadSnapshot(plain: string, label: string, store: Store): Promise<string> {
+  const name = snapshotName(label);
+  await encrypt(plain, `${plain}.age`, store.access.publicKey);
+  await store.upload(name, `${plain}.age`);
+  return `${store.location}${name}`;
+}
 
 /**
  * Saves a snapshot of etcd that `openssl enc -d -aes-256-cbc -pbkdf2` can decrypt. Never replaces an earlier one,
@@ -21,14 +49,11 @@ const iterations = 10_000;
  * Source: github.com/openssl/openssl, apps/enc.c: the file starts with `Salted__` and the salt; key and initialization
  * vector come from PBKDF2 with SHA-256.
  */
-export async function saveSnapshot(
-  node: NodeAddress,
+export async function keepSnapshot(
+  plain: string,
   name: string,
-  { talosctl, write }: Tools,
   { folder, password }: SnapshotOptions,
 ): Promise<string> {
-  const plain = await write(`${name}.db`, "");
-  await talosctl.saveSnapshot(node, plain);
   const salt = randomBytes(8);
   const derived = pbkdf2Sync(await password(), salt, iterations, 48, "sha256");
   const cipher = createCipheriv("aes-256-cbc", derived.subarray(0, 32), derived.subarray(32));

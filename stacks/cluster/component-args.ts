@@ -1,4 +1,5 @@
 /** Derives the arguments of each component from the plan and from the components before it. */
+
 import { join } from "node:path";
 import { machineRequirements } from "../../catalogue/addon-plan.ts";
 import { refuseRemovedStorage } from "../../catalogue/delivery/removed-storage.ts";
@@ -13,6 +14,7 @@ import type { TalosImage, TalosImageArgs } from "../../components/talos-image.ts
 import type { ClusterFacts, Deployed } from "../../facts/facts.ts";
 import { withRevertedImages } from "../plan/images/reverted.ts";
 import { downstreamRouterOf, routerKey, routerOf } from "../plan/network/router-access.ts";
+import { backupStoreOf } from "./backup-store.ts";
 import type { CheckedPlan } from "./checked-plan.ts";
 
 export interface Components {
@@ -82,6 +84,7 @@ export function talosArgs(plan: CheckedPlan, image: TalosImage, network: Network
     deployed: withRevertedImages(deployed, facts),
     secretKeys: secrets,
     snapshotFolder: join(folder, ".orrery", "snapshots"),
+    backupStore: backupStoreOf(plan),
     deployedStack,
     beforeChanges,
     emptiedNode,

@@ -5,16 +5,19 @@ import type { Release } from "../../config/shared.ts";
 import type { Deployed } from "../../facts/facts.ts";
 import { isSameRelease } from "../checks/staging.ts";
 import type { Outputs } from "../options.ts";
+import { backupStoreOf } from "./backup-store.ts";
 import type { CheckedPlan } from "./checked-plan.ts";
 import type { Components } from "./component-args.ts";
 
 /** Returns the outputs of a cluster stack. `nodeChanges` contains those that are only known after the nodes have changed. */
 export function clusterOutputs(plan: CheckedPlan, { image, network, talos, platform }: Components): Outputs {
   const { facts, addons, downstream, published, deployed, destroying, emptiedNode } = plan;
+  const backupStore = backupStoreOf(plan);
   return {
     kubeconfig: pulumi.secret(talos.kubeconfig),
     talosconfig: pulumi.secret(talos.talosconfig),
     snapshotPassword: talos.snapshotPassword,
+    ...(backupStore ? { backupStore } : {}),
     purpose: facts.purpose,
     owner: facts.owner,
     contacts: facts.contacts,

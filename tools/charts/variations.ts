@@ -20,6 +20,12 @@ const records = {
   sources: ["gateway-grpcroute", "crd"],
 };
 const repository = { url: "https://git.example.net/clusters.git", username: "git" };
+const bucket = {
+  endpoint: "http://s3.example.net:8333",
+  bucket: "backups",
+  accessKeyId: "a",
+  publicKey: `age1${"q".repeat(58)}`,
+};
 
 export const variations: Readonly<Record<string, readonly Record<string, unknown>[]>> = {
   argocd: [
@@ -170,6 +176,10 @@ export const variations: Readonly<Record<string, readonly Record<string, unknown
   ],
   spegel: [{ registries: ["https://docker.io"] }],
   sveltos: [{ telemetry: true, agentless: true }],
+  "talos-backup": [
+    ...[2, 3, 4, 6, 8, 12].map((everyHours) => ({ ...bucket, everyHours })),
+    { ...bucket, everyHours: 24, databases: { generation: 2, restoreFrom: 1 } },
+  ],
   tinkerbell: [
     { address: "10.10.40.2", artifactsAddress: "10.10.40.3", dhcp: "reservation" },
     { address: "10.10.40.2", artifactsAddress: "10.10.40.3", dhcp: "auto-proxy" },

@@ -20,3 +20,17 @@ jobs:
       - name: Check for drift, expiring certificates and newer versions
         shell: bash
         run: npx orrery drift --format markdown | tee "$GITHUB_STEP_SUMMARY"
+
+  drill:
+    runs-on: ${{ vars.ORRERY_RUNNER || 'self-hosted' }}
+    environment: review
+    timeout-minutes: 120
+    # <credentials>
+    steps:
+      # <check>
+      # <install>
+      - name: Restore the newest backups into a temporary etcd
+        shell: bash
+        env:
+          ORRERY_BACKUP_KEY: ${{ secrets.ORRERY_BACKUP_KEY }}
+        run: npx orrery drill | tee "$GITHUB_STEP_SUMMARY"

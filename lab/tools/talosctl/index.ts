@@ -10,11 +10,12 @@ import { connect, explain, type Session } from "./client.ts";
 import { etcdCommand } from "./etcd.ts";
 import { getResources } from "./resources.ts";
 import { etcdServiceOf } from "./services.ts";
+import { copyDatabase, recover, saveSnapshot } from "./snapshots.ts";
 import { pull, upgrade } from "./upgrade.ts";
 import { upgradeKubernetes } from "./upgrade-k8s.ts";
 
 const flags: FlagSet = {
-  values: "talosconfig nodes endpoints output file mode timeout image to system-labels-to-wipe namespace",
+  values: "talosconfig nodes endpoints output file mode timeout image to system-labels-to-wipe recover-from namespace",
   switches: "insecure dry-run wait graceful reboot drain with-docs with-examples no-reboot manifests-no-prune",
   short: { n: "nodes", e: "endpoints", o: "output", f: "file", m: "mode", i: "insecure" },
 };
@@ -42,12 +43,16 @@ export function talosctlTool(world: World, talos: TalosLab): Tool {
       case "service":
         return explain("error listing services", () => service(session(), words));
       case "etcd":
-        if (words[0] === "snapshot") return snapshot(session("error reading snapshot"), words[1]);
+        if (words[0] === "snapshot") return saveSnapshot(api, session("error reading snapshot").machine, words[1]);
         return etcdCommand(api, session(`error getting ${words[0] ?? ""}`), words);
       case "list":
         return listFolder(session("error fetching logs"), words[0]);
+      case "copy":
+        return copyDatabase(api, session("error copying").machine, words);
       case "bootstrap": {
         const { machine } = session("error executing bootstrap");
+        const snapshot = lastOf(parsed, "recover-from");
+        if (snapshot !== undefined) return recover(api, machine, call, snapshot);
         explain("error executing bootstrap", () => api.bootstrap(machine));
         return "";
       }
@@ -113,15 +118,6 @@ export function talosctlTool(world: World, talos: TalosLab): Tool {
     return table([["NODE", "NAME"], [node, "."], ...(machine.etcd ? [[node, "member"]] : [])]);
   }
 
-  /** A snapshot of the lab names the cluster and its revision, and nothing else. */
-  function snapshot({ machine }: Session, path: string | undefined): ToolResult {
-    if (path === undefined) throw new ToolFailure("accepts 1 arg(s), received 0");
-    const { id, clusterName, term } = api.etcdOf(machine);
-    const content = `${JSON.stringify({ etcd: id, cluster: clusterName, term, takenAtMs: world.clock.nowMs })}\n`;
-    world.record("etcd.snapshot", clusterName);
-    return { stdout: `etcd snapshot saved to "${path}"\n`, stderr: "", code: 0, files: { [path]: content } };
-  }
-
   async function applyConfig(call: ToolCall, parsed: Parsed, { machine }: Session): Promise<ToolResult> {
     const path = lastOf(parsed, "file");
     if (path === undefined) throw new ToolFailure("no filename supplied for configuration");
@@ -148,9 +144,11 @@ export function talosctlTool(world: World, talos: TalosLab): Tool {
     const { graceful = true, reboot = false, wait = true } = parsed.switches;
     if (verb === "reset" && !reboot) throw new ToolFailure("the lab requires the flag --reboot");
     const { boots } = machine;
+    const keepsState = !graceful && parsed.values["system-labels-to-wipe"]?.join() === "EPHEMERAL";
     if (verb === "reboot") api.machines.reboot(machine, "talosctl reboot");
+    else if (keepsState) api.machines.wipe(machine, true);
     else explain("error executing reset", () => api.reset(machine, graceful));
-    const phase = verb === "reboot" ? "running" : "maintenance";
+    const phase = verb === "reboot" || keepsState ? "running" : "maintenance";
     const isOver = () => machine.boots > boots && machine.phase === phase;
     if (!wait || (await world.clock.until(isOver, restartMs))) return "";
     throw new ToolFailure("context deadline exceeded");

@@ -1,0 +1,60 @@
+import { existsSync, mkdirSync, readFileSync, rmSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { messageOf } from "../../facts/message.ts";
+import { writeAtomically } from "../../io/write-atomically.ts";
+import { openStore, type Store } from "../../operations/backup/store.ts";
+import type { Folders } from "../folders.ts";
+
+export interface BackupStatus {
+  /** `s3://backups/etcd/luna/` */
+  location: string;
+  /** Name, time and age of the newest snapshot. @default there is none, or the store is not available */
+  newest?: { name: string; time: string; ageSeconds: number };
+  /** Why the cluster has no current backup. @default it has one */
+  problem?: string;
+}
+
+function storeFile({ root }: Folders, stack: string): string {
+  return join(root, stack, "backup-store.json");
+}
+
+/** Saves the output `backupStore` next to the cluster's other credentials, or deletes the file. */
+export function writeStoreFile(folders: Folders, stack: string, access: unknown): void {
+  const file = storeFile(folders, stack);
+  if (!access) {
+    rmSync(file, { force: true });
+    return;
+  }
+  mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
+  writeAtomically(file, JSON.stringify(access), 0o600);
+}
+
+export function storeOf(folders: Folders, stack: string): Store | undefined {
+  const file = storeFile(folders, stack);
+  const isLab = folders.root === join(folders.project, ".orrery", "lab");
+  return existsSync(file) ? openStore(JSON.parse(readFileSync(file, "utf8")), isLab) : undefined;
+}
+
+export async function backupStatus(store: Store, nowMs = Date.now()): Promise<BackupStatus> {
+  const { location, access } = store;
+  try {
+    const last = (await store.list()).at(-1);
+    if (!last) return { location, problem: `${location} has no snapshot of etcd` };
+    const newest = { ...last, ageSeconds: Math.max(0, Math.round((nowMs - Date.parse(last.time)) / 1000)) };
+    if (newest.ageSeconds <= access.maxAgeHours * 3600) return { location, newest };
+    const problem = `the newest snapshot of etcd is ${ageText(newest.ageSeconds)} old; check the jobs in the namespace talos-backup`;
+    return { location, newest, problem };
+  } catch (error) {
+    return { location, problem: messageOf(error) };
+  }
+}
+
+export function backupText(status: BackupStatus | undefined): string {
+  if (!status) return "";
+  return `${status.newest ? `${ageText(status.newest.ageSeconds)} old` : "none found"}, in ${status.location}`;
+}
+
+export function ageText(seconds: number): string {
+  if (seconds < 2 * 3600) return `${Math.floor(seconds / 60)} min`;
+  return seconds < 2 * 86_400 ? `${Math.floor(seconds / 3600)} hours` : `${Math.floor(seconds / 86_400)} days`;
+}

@@ -1,0 +1,57 @@
+/** Finds the snapshot and the private key that a command line names. */
+import { existsSync, readFileSync, statSync } from "node:fs";
+import { join, resolve } from "node:path";
+import type { PrivateFolder } from "../../machines/tools/private-folder.ts";
+import type { BackupOptions } from "../../operations/backup/backup.ts";
+import { UsageError } from "../arguments.ts";
+
+export interface FoundSnapshot {
+  name: string;
+  file: string;
+  /** Time of its upload. @default unknown */
+  time?: string;
+}
+
+/**
+ * @param from a file, a name in the folder or the store, or `latest` for the newest in the store
+ * @param cwd folder that a relative path starts from
+ */
+export async function findSnapshot(
+  from: string,
+  cwd: string,
+  { cluster, folder, store }: BackupOptions,
+  { write }: PrivateFolder,
+): Promise<FoundSnapshot> {
+  const isFile = (path: string) => existsSync(path) && statSync(path).isFile();
+  const local = from === "latest" ? undefined : [resolve(cwd, from), join(folder, from)].find(isFile);
+  if (local) return { name: from, file: local };
+  if (!store) {
+    const problem = from === "latest" ? "latest requires the add-on talos-backup" : `${from} is not a file`;
+    throw new UsageError(`--from ${problem}; snapshots of cluster ${cluster.name} on this machine are in ${folder}`);
+  }
+  const all = await store.list();
+  if (all.length === 0) throw new Error(`${store.location} has no snapshot of etcd`);
+  const found = from === "latest" ? all.at(-1) : all.find(({ name }) => [name, store.location + name].includes(from));
+  if (!found) {
+    const newest = all.slice(-5).map(({ name }) => name);
+    throw new UsageError(`--from ${from} is neither a file nor in ${store.location}; the newest: ${newest.join(", ")}`);
+  }
+  const file = await write("download", "");
+  await store.download(found.name, file);
+  return { ...found, file };
+}
+
+/** Returns the private keys in a file from `age-keygen`, or in the variable ORRERY_BACKUP_KEY. */
+export function readIdentities(file: string | undefined, env = process.env): string[] {
+  if (file !== undefined && !statSync(file, { throwIfNoEntry: false })?.isFile()) {
+    throw new UsageError("--key must be the path of a file from age-keygen");
+  }
+  // PowerShell saves the output of a program as UTF-16.
+  const text = file === undefined ? env.ORRERY_BACKUP_KEY : readFileSync(file, "latin1").replaceAll("\0", "");
+  const keys = text?.match(/AGE-SECRET-KEY-1[0-9A-Z]{58}\b/g);
+  if (keys) return keys;
+  if (file === undefined && !text) {
+    throw new UsageError("the snapshot is encrypted with age; add --key <file>, or set ORRERY_BACKUP_KEY");
+  }
+  throw new UsageError(`${file ?? "ORRERY_BACKUP_KEY"} has no private key of age, which starts with AGE-SECRET-KEY-1`);
+}

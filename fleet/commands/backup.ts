@@ -1,0 +1,18 @@
+import { commonOptions, defineCommand } from "../command.ts";
+
+export default defineCommand({
+  names: "<cluster>",
+  details:
+    "Saves an encrypted snapshot of etcd: in the bucket of the add-on talos-backup, or in .orrery/snapshots without it.\n" +
+    "If etcd has no quorum, it copies the database of a control plane.",
+  options: commonOptions,
+  async run({ names: [cluster = ""], options }) {
+    const [{ openTerminal }, { backUp }, { interruptible, report }] = await Promise.all([
+      import("../terminal.ts"),
+      import("../backup/commands.ts"),
+      import("../backup/deployed-cluster.ts"),
+    ]);
+    const work = backUp(cluster, options, interruptible(openTerminal(options)));
+    return report(options.json, work, ({ snapshot }) => `saved a snapshot of etcd as ${snapshot}`);
+  },
+});

@@ -1,0 +1,50 @@
+import { messageOf } from "../../facts/message.ts";
+import { UsageError } from "../arguments.ts";
+import type { Drilled } from "../backup/commands.ts";
+import { commonOptions, defineCommand, exitCodes } from "../command.ts";
+
+type Result = { cluster: string } & (Drilled | { error: string });
+
+export default defineCommand({
+  names: "[clusters...]",
+  details:
+    "Restores the newest backup into a temporary etcd on this machine and counts its objects. The cluster does not change.\n" +
+    "Without names, it tests all deployed clusters with the add-on talos-backup. Requires the programs of etcd on the PATH.",
+  options: {
+    from: { type: "string", value: "snapshot", description: "test this snapshot of one cluster (default: latest)" },
+    key: { type: "string", value: "file", description: "private key of age (default: variable ORRERY_BACKUP_KEY)" },
+    ...commonOptions,
+  },
+  async run({ names, options }) {
+    if (options.from !== undefined && names.length !== 1) throw new UsageError("--from requires exactly one cluster");
+    const [{ openTerminal, print }, { drill }, deployed] = await Promise.all([
+      import("../terminal.ts"),
+      import("../backup/commands.ts"),
+      import("../backup/deployed-cluster.ts"),
+    ]);
+    const terminal = deployed.interruptible(openTerminal({ ...options, json: true }));
+    const cwd = process.cwd();
+    const clusters: Result[] = [];
+    for (const cluster of names.length > 0 ? names : deployed.clustersWithStore(options)) {
+      const result = await deployed.withCluster(cluster, options, terminal, (found) =>
+        drill(found, { from: options.from ?? "latest", key: options.key }, cwd).catch((error: unknown) => {
+          if (error instanceof UsageError && names.length === 1) throw error;
+          return { error: messageOf(error) };
+        }),
+      );
+      if (result) clusters.push({ cluster, ...result });
+      else if (names.length > 0) deployed.notDeployed(cluster);
+    }
+    const ok = clusters.every((result) => !("error" in result));
+    const text = clusters.map(lineOf).join("\n") || "no deployed cluster has the add-on talos-backup";
+    await print(`${options.json ? JSON.stringify({ ok, clusters }, undefined, 2) : text}\n`);
+    return ok ? exitCodes.ok : exitCodes.failed;
+  },
+});
+
+function lineOf(result: Result): string {
+  if ("error" in result) return `${result.cluster}: failed: ${result.error}`;
+  const { cluster, snapshot, objects, kinds, seconds } = result;
+  const some = ["namespaces", "pods", "secrets"].map((kind) => `${kind}: ${kinds[kind] ?? 0}`).join(", ");
+  return `${cluster}: restored ${objects} objects (${some}) from ${snapshot} in ${seconds} s`;
+}

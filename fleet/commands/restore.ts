@@ -1,0 +1,39 @@
+import { orrery } from "../../config/command-name.ts";
+import { commonOptions, defineCommand } from "../command.ts";
+
+export default defineCommand({
+  names: "<cluster>",
+  details:
+    "Restores etcd on control planes that have lost their data or their quorum. It changes nothing if etcd has a quorum,\n" +
+    "or if the snapshot is damaged or from another cluster. After an interruption, run the same command again.",
+  options: {
+    from: {
+      type: "string",
+      value: "snapshot",
+      required: true,
+      description: "a file, a name in the bucket or in .orrery/snapshots, or latest",
+    },
+    key: { type: "string", value: "file", description: "private key of age (default: variable ORRERY_BACKUP_KEY)" },
+    wipe: {
+      type: "string",
+      value: "node",
+      multiple: true,
+      description: "allow deleting the old data of etcd and the volumes on this control plane's system disk",
+    },
+    ...commonOptions,
+  },
+  async run({ names: [cluster = ""], options }) {
+    const [{ openTerminal }, { restore }, { interruptible, report }] = await Promise.all([
+      import("../terminal.ts"),
+      import("../backup/commands.ts"),
+      import("../backup/deployed-cluster.ts"),
+    ]);
+    const work = restore(cluster, options, interruptible(openTerminal(options)));
+    const next = orrery(`up ${cluster} --refresh${options.lab ? " --lab" : ""}`);
+    return report(
+      options.json,
+      work,
+      ({ snapshot }) => `restored cluster ${cluster} from ${snapshot}\nto deploy what has changed since, run ${next}`,
+    );
+  },
+});

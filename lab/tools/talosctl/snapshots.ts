@@ -1,0 +1,61 @@
+/** Snapshots of etcd in the lab: text with the cluster's objects, which ends with its SHA-256 like a real snapshot. */
+import { createHash } from "node:crypto";
+import { join } from "node:path";
+import { mainDocumentOf } from "../../../operations/configuration/configuration-diff.ts";
+import type { TalosApi } from "../../talos/api.ts";
+import type { Machine } from "../../talos/state.ts";
+import { type ToolCall, ToolFailure, type ToolResult } from "../tool.ts";
+import { explain } from "./client.ts";
+
+const database = "/var/lib/etcd/member/snap/db";
+
+export function saveSnapshot(api: TalosApi, machine: Machine, path: string | undefined): ToolResult {
+  if (path === undefined) throw new ToolFailure("accepts 1 arg(s), received 0");
+  const { clusterName } = api.etcdOf(machine);
+  api.world.record("etcd.snapshot", clusterName);
+  const content = databaseOf(api, machine);
+  const bytes = Buffer.concat([content, createHash("sha256").update(content).digest()]);
+  return {
+    stdout: `etcd snapshot saved to "${path}"\n`,
+    stderr: "",
+    code: 0,
+    binaryFiles: { [path]: bytes.toString("base64") },
+  };
+}
+
+/** Copies the database into a folder. It has no checksum. */
+export function copyDatabase(api: TalosApi, machine: Machine, [source, folder = ""]: string[]): ToolResult {
+  if (source !== database) throw new ToolFailure(`the lab only copies ${database}`);
+  if (!machine.etcd) throw new ToolFailure(`error copying: lstat ${database}: no such file or directory`);
+  return { stdout: "", stderr: "", code: 0, files: { [join(folder, "db")]: databaseOf(api, machine).toString() } };
+}
+
+/** Like Talos, it accepts the snapshot of any cluster. */
+export function recover(api: TalosApi, machine: Machine, call: ToolCall, path: string): string {
+  const text = call.files[path];
+  if (text === undefined) throw new ToolFailure(`stat ${path}: no such file or directory`);
+  if (!text.startsWith('{"etcd":')) throw new ToolFailure("invalid database");
+  const { kubernetes } = JSON.parse(text.slice(0, text.indexOf("\n")));
+  explain("error executing bootstrap", () => api.bootstrap(machine));
+  const { clusterId = "", nodeName = "" } = machine.active ?? {};
+  if (kubernetes) clustersOf(api)[clusterId] = kubernetes;
+  api.world.record("etcd.restore", nodeName);
+  return `recovering from snapshot "${path}"\n`;
+}
+
+function databaseOf(api: TalosApi, machine: Machine): Buffer {
+  const { clusterId = "", clusterName } = machine.active ?? {};
+  const { token = "" } = mainDocumentOf(api.activeConfiguration(machine) ?? "").cluster as { token?: string };
+  const content = {
+    etcd: machine.etcd?.etcdId,
+    cluster: clusterName,
+    takenAtMs: api.world.clock.nowMs,
+    keys: [`/registry/secrets/kube-system/bootstrap-token-${token.split(".")[0]}`],
+    kubernetes: clustersOf(api)[clusterId],
+  };
+  return Buffer.from(`${JSON.stringify(content)}\n`);
+}
+
+function clustersOf({ world }: TalosApi) {
+  return world.part("kubernetes", () => ({ clusters: {} })).clusters;
+}

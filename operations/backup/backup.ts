@@ -1,0 +1,61 @@
+/** Saves a snapshot of etcd on request. */
+import { messageOf } from "../../facts/message.ts";
+import { Operation, type RunningCluster } from "../clients/cluster-tools.ts";
+import { controlPlanesOf, queryControlPlanes } from "../health/health.ts";
+import { keepSnapshot, uploadSnapshot } from "../upgrade/snapshot.ts";
+import { identityOf, requireIntact } from "./snapshot-file.ts";
+import type { Store } from "./store.ts";
+import { copyDatabase, withQuorum } from "./take.ts";
+
+export interface BackupOptions {
+  cluster: RunningCluster;
+  /** Folder for snapshots on this machine. */
+  folder: string;
+  /** @default none */
+  store?: Store;
+  log: (message: string) => void;
+}
+
+export class Backup extends Operation<BackupOptions> {
+  /**
+   * Saves a snapshot in the store, or in the folder if there is no store. Returns its location.
+   * @throws Error if the upload fails; the snapshot is then in the folder
+   */
+  run(): Promise<string> {
+    const { cluster, folder, store, log } = this.options;
+    const controlPlanes = controlPlanesOf(cluster.nodes);
+    return this.tools.use(async (tools) => {
+      const { talosctl, write } = tools;
+      const working = await withQuorum(controlPlanes, talosctl);
+      const healthy = working.length > 0;
+      if (!healthy) log(`etcd of cluster ${cluster.name} has no quorum; copying the database of a control plane`);
+      const { node, file } = await queryControlPlanes(healthy ? working : controlPlanes, async (node) => {
+        if (!healthy) return { node, file: await copyDatabase(node, tools) };
+        const file = await write("snapshot.db", "");
+        await talosctl.saveSnapshot(node, file);
+        return { node, file };
+      });
+      await requireIntact(`the snapshot from ${node.name}`, file);
+      const password = () => this.password();
+      const keep = () => keepSnapshot(file, `${cluster.name}-${fileTime()}`, { folder, password });
+      if (!store) return keep();
+      return uploadSnapshot(file, cluster.name, store).catch(async (error: unknown) => {
+        throw new Error(`${messageOf(error)}; the snapshot is saved as ${await keep()} instead`);
+      });
+    });
+  }
+
+  /** Returns the password of the snapshots in the folder. */
+  password(): Promise<string> {
+    return this.tools.use(async ({ talosctl }) => {
+      const controlPlanes = controlPlanesOf(this.options.cluster.nodes);
+      return identityOf(await queryControlPlanes(controlPlanes, (node) => talosctl.machineConfiguration(node)))
+        .password;
+    });
+  }
+}
+
+/** Returns the current time without colons, which artifacts of CI cannot have in their names. */
+export function fileTime(): string {
+  return new Date().toISOString().replace(/[-:]|\.\d+/g, "");
+}

@@ -1,0 +1,173 @@
+/**
+ * Restores etcd from a snapshot: one control plane starts a new etcd cluster from it, and the others join.
+ * Source: Talos documentation, "Disaster recovery"; github.com/siderolabs/talos, v1.13.9:
+ * internal/app/machined/pkg/system/services/etcd.go (`recoverFromSnapshot`).
+ */
+import { existsSync, mkdirSync, readFileSync, rmSync } from "node:fs";
+import { dirname } from "node:path";
+import { orrery } from "../../config/command-name.ts";
+import { messageOf } from "../../facts/message.ts";
+import { writeAtomically } from "../../io/write-atomically.ts";
+import { requireWithin, tryUntil } from "../../machines/wait.ts";
+import { Operation, type Tools } from "../clients/cluster-tools.ts";
+import type { NodeAddress } from "../clients/talosctl.ts";
+import { controlPlanesOf } from "../health/health.ts";
+import { waitForKubernetes, waitForVoters } from "../nodes/bootstrap.ts";
+import { keepSnapshot } from "../upgrade/snapshot.ts";
+import { type BackupOptions, fileTime } from "./backup.ts";
+import { decrypt, identityOf, isFrom, requireIntact, type SnapshotKeys } from "./snapshot-file.ts";
+import { copyDatabase, transferSeconds, withQuorum } from "./take.ts";
+
+export interface RestoreOptions extends Omit<BackupOptions, "store"> {
+  /** `name` is for messages. */
+  snapshot: { name: string; file: string };
+  identities: SnapshotKeys["identities"];
+  /** Control planes whose partition EPHEMERAL may be deleted. */
+  wipe: readonly string[];
+  /** File that holds the snapshot's checksum from the bootstrap until the restore is complete. */
+  record: string;
+  healthTimeoutSeconds: number;
+}
+
+interface ControlPlane extends NodeAddress {
+  state: "unconfigured" | "empty" | "has-data";
+}
+
+export class Restore extends Operation<RestoreOptions> {
+  /** @throws Error before anything changes if etcd has a quorum, or the snapshot is damaged or from another cluster */
+  run(): Promise<void> {
+    return this.tools.use(async (tools) => {
+      const { cluster, record, log } = this.options;
+      const working = await withQuorum(controlPlanesOf(cluster.nodes), tools.talosctl);
+      const begun = existsSync(record) ? readFileSync(record, "utf8") : undefined;
+      if (working.length > 0 && begun === undefined) throw this.quorumError(working);
+      const all = await this.controlPlanes(tools);
+      const configured = all.filter(({ state }) => state !== "unconfigured");
+      const [first] = configured;
+      if (!first) {
+        throw new Error(
+          `no control plane of cluster ${cluster.name} has a configuration; run ${orrery(`up ${cluster.name} --refresh`)}, ` +
+            'which applies it and stops with "has lost its data", then restore the snapshot',
+        );
+      }
+      const { file, checksum, password } = await this.open(first, tools);
+      if (working.length > 0 && begun !== checksum) throw this.quorumError(working);
+      const used = working.length > 0 ? [] : configured.filter(({ state }) => state === "has-data");
+      this.requireConsent(used);
+      try {
+        if (working.length === 0) {
+          await this.wipe(used, password, tools);
+          await this.recover(first, file, checksum, tools);
+        }
+        log("waiting for Kubernetes and for all members of etcd");
+        const timeoutSeconds = this.options.healthTimeoutSeconds;
+        const request = { cluster: cluster.name, talos: cluster.talos, controlPlanes: configured, timeoutSeconds };
+        await waitForKubernetes(request, tools.talosctl, (kubeconfig) => tools.write("kubeconfig", kubeconfig));
+        await waitForVoters(request, tools.talosctl);
+      } catch (error) {
+        const reason = messageOf(error).replace(/, then run `up` again$/, "");
+        throw new Error(`the restore of cluster ${cluster.name} has stopped: ${reason}; the same command continues it`);
+      }
+      rmSync(record, { force: true });
+    });
+  }
+
+  private quorumError(working: NodeAddress[]): Error {
+    return new Error(
+      `cannot restore cluster ${this.options.cluster.name}: etcd has a quorum on ${namesOf(working)}, ` +
+        "and a restore would discard its data; `up` replaces single control planes",
+    );
+  }
+
+  /** @throws Error if one does not answer, because it can belong to a quorum, and would return with its old data */
+  private async controlPlanes({ talosctl }: Tools): Promise<ControlPlane[]> {
+    const { cluster, healthTimeoutSeconds } = this.options;
+    const found: ControlPlane[] = [];
+    const read = async (node: NodeAddress): Promise<ControlPlane["state"]> => {
+      if ((await talosctl.stage(node)) === "maintenance") return "unconfigured";
+      const service = await talosctl.etcdService(node);
+      if (await talosctl.hasEtcdData(node)) return "has-data";
+      // The folder is also empty before its partition is mounted.
+      if (service !== "Preparing") throw new Error(`etcd on ${node.name} is in state ${service}; reboot the node`);
+      return "empty";
+    };
+    const reasons = await Promise.all(
+      controlPlanesOf(cluster.nodes).map((node, index) =>
+        tryUntil(async () => {
+          found[index] = { name: node.name, address: node.address, state: await read(node) };
+        }, healthTimeoutSeconds),
+      ),
+    );
+    if (reasons.flat().length === 0) return found;
+    throw new Error(
+      `cannot restore cluster ${cluster.name}, because not all control planes are available: ${reasons.flat().join("; ")}; ` +
+        `start them, or create lost ones again with ${orrery(`up ${cluster.name} --refresh`)}`,
+    );
+  }
+
+  /** Decrypts and checks the snapshot. */
+  private async open(node: NodeAddress, { talosctl, write }: Tools) {
+    const { cluster, snapshot, identities } = this.options;
+    const identity = identityOf(await talosctl.machineConfiguration(node));
+    const file = await write("restored.db", "");
+    await decrypt(snapshot.name, snapshot.file, file, { password: async () => identity.password, identities });
+    const checksum = await requireIntact(snapshot.name, file);
+    if (await isFrom(file, identity)) return { file, checksum, password: identity.password };
+    throw new Error(
+      `${snapshot.name} is not a snapshot of cluster ${cluster.name}: it is from a cluster with other secrets`,
+    );
+  }
+
+  private requireConsent(used: NodeAddress[]): void {
+    const { cluster, wipe } = this.options;
+    if (used.every(({ name }) => wipe.includes(name))) return;
+    throw new Error(
+      `cannot restore cluster ${cluster.name}: old data of etcd is on ${namesOf(used)}; deleting it also deletes ` +
+        `all volumes on the system disk; to allow this, add ${used.map(({ name }) => `--wipe ${name}`).join(" ")}`,
+    );
+  }
+
+  /** Saves and deletes the old data. No member may keep it, because the others would try to join it. */
+  private async wipe(nodes: NodeAddress[], password: string, tools: Tools): Promise<void> {
+    const { cluster, folder, healthTimeoutSeconds, log } = this.options;
+    const { talosctl } = tools;
+    for (const node of nodes) {
+      const copy = await copyDatabase(node, tools).catch((error: unknown) => {
+        // A damaged disk is a reason for a restore.
+        if (!/no such file|input\/output error/.test(messageOf(error))) throw error;
+        log(`cannot save the old data of ${node.name}: ${messageOf(error)}`);
+      });
+      if (!copy) continue;
+      const name = `${cluster.name}-${fileTime()}-replaced-on-${node.name}`;
+      const path = await keepSnapshot(copy, name, { folder, password: async () => password });
+      log(`saved the old data of ${node.name} as ${path}`);
+    }
+    const reset = ["reset", "--graceful=false", "--reboot", "--wait=false", "--system-labels-to-wipe", "EPHEMERAL"];
+    for (const node of nodes) {
+      log(`deleting the old data of ${node.name}`);
+      await talosctl.call(node, reset);
+    }
+    for (const node of nodes) {
+      await requireWithin(healthTimeoutSeconds, async () => {
+        const isEmpty = (await talosctl.etcdService(node)) === "Preparing" && !(await talosctl.hasEtcdData(node));
+        return isEmpty ? [] : [`${node.name} has not started with an empty etcd`];
+      });
+    }
+  }
+
+  private async recover(node: NodeAddress, file: string, checksum: string, { talosctl }: Tools): Promise<void> {
+    const { record, snapshot, healthTimeoutSeconds, log } = this.options;
+    log(`restoring ${snapshot.name} on ${node.name}`);
+    mkdirSync(dirname(record), { recursive: true, mode: 0o700 });
+    writeAtomically(record, checksum, 0o600);
+    // Talos rejects the request for a short time after a boot. The response to an accepted one can be lost.
+    await requireWithin(healthTimeoutSeconds, async () => {
+      if (await talosctl.hasEtcdData(node)) return;
+      await talosctl.call(node, ["bootstrap", "--recover-from", file], { timeoutSeconds: transferSeconds });
+    });
+  }
+}
+
+function namesOf(nodes: NodeAddress[]): string {
+  return nodes.map(({ name }) => name).join(", ");
+}

@@ -1,0 +1,112 @@
+/**
+ * Files with a snapshot of etcd: their encryption, integrity and origin.
+ * Source: github.com/etcd-io/etcd, v3.6: etcdutl/snapshot/v3_snapshot.go (a snapshot is the database and its SHA-256).
+ */
+import { createDecipheriv, createHash, pbkdf2Sync } from "node:crypto";
+import { createReadStream, createWriteStream, statSync } from "node:fs";
+import { Readable } from "node:stream";
+import { buffer } from "node:stream/consumers";
+import { pipeline } from "node:stream/promises";
+import { sha256 } from "../../io/checksums.ts";
+import { mainDocumentOf } from "../configuration/configuration-diff.ts";
+
+/** Iterations of `openssl enc -pbkdf2`. */
+export const iterations = 10_000;
+
+const hashBytes = 32;
+
+/** Keys of a snapshot. Each is only requested for a file in its format. */
+export interface SnapshotKeys {
+  /** Password of the files in `.orrery/snapshots`. */
+  password: () => Promise<string>;
+  /** Private keys of age. */
+  identities: () => string[];
+}
+
+/** Values that relate a snapshot to its cluster. They stay the same when certificate authorities are rotated. */
+export interface ClusterIdentity {
+  /** Key in etcd of the Secret with the cluster's bootstrap token, which Talos creates. */
+  tokenKey: string;
+  password: string;
+}
+
+export function identityOf(machineConfiguration: string): ClusterIdentity {
+  const { token = "", secret } = (mainDocumentOf(machineConfiguration).cluster ?? {}) as Record<string, string>;
+  return {
+    tokenKey: `/registry/secrets/kube-system/bootstrap-token-${token.split(".")[0]}`,
+    password: sha256(`snapshot ${secret}`),
+  };
+}
+
+/**
+ * Writes the content of a file from age or `openssl enc` to `target`. Other files are copied.
+ * @param name of the snapshot in messages
+ * @throws Error if the key is wrong or the file is damaged
+ */
+export async function decrypt(name: string, file: string, target: string, keys: SnapshotKeys): Promise<void> {
+  const head = await buffer(createReadStream(file, { end: 20 }));
+  const text = head.toString("latin1");
+  const output = () => createWriteStream(target, { mode: 0o600 });
+  if (text.startsWith("age-encryption.org/")) {
+    const decrypter = new (await import("age-encryption")).Decrypter();
+    for (const identity of keys.identities()) decrypter.addIdentity(identity);
+    try {
+      await pipeline(await decrypter.decrypt(webStream(file)), output());
+    } catch (error) {
+      if (isFileError(error)) throw error;
+      const reason = /no identity matched/.test(String(error)) ? "it was encrypted for another key" : "it is damaged";
+      throw new Error(`cannot decrypt snapshot ${name}: ${reason}`);
+    }
+  } else if (text.startsWith("Salted__")) {
+    const derived = pbkdf2Sync(await keys.password(), head.subarray(8, 16), iterations, 48, "sha256");
+    const decipher = createDecipheriv("aes-256-cbc", derived.subarray(0, 32), derived.subarray(32));
+    await pipeline(createReadStream(file, { start: 16 }), decipher, output()).catch((error: unknown) => {
+      if (isFileError(error)) throw error;
+      throw new Error(`cannot decrypt snapshot ${name}: it is from another cluster, or damaged`);
+    });
+  } else await pipeline(createReadStream(file), output());
+}
+
+/** Encrypts a file for a public key of age, as talos-backup does. */
+export async function encrypt(file: string, target: string, publicKey: string): Promise<void> {
+  const encrypter = new (await import("age-encryption")).Encrypter();
+  encrypter.addRecipient(publicKey);
+  await pipeline(await encrypter.encrypt(webStream(file)), createWriteStream(target, { mode: 0o600 }));
+}
+
+/** Returns the checksum of a decrypted snapshot. @throws Error if it does not match the content */
+export async function requireIntact(name: string, file: string): Promise<string> {
+  const end = statSync(file).size - hashBytes;
+  if (end > 0) {
+    const hash = await hashOf(file, end);
+    if (hash.equals(await buffer(createReadStream(file, { start: end })))) return hash.toString("hex");
+  }
+  throw new Error(`${name} is damaged, or not a snapshot of etcd: its checksum does not match; use another snapshot`);
+}
+
+/** Returns the SHA-256 of the first bytes of a file. */
+export async function hashOf(file: string, bytes: number): Promise<Buffer> {
+  const hash = createHash("sha256");
+  for await (const chunk of createReadStream(file, { end: bytes - 1 })) hash.update(chunk);
+  return hash.digest();
+}
+
+/** Returns whether a decrypted snapshot is from a cluster. The database stores its keys as plain text. */
+export async function isFrom(file: string, { tokenKey }: ClusterIdentity): Promise<boolean> {
+  let tail = Buffer.alloc(0);
+  for await (const chunk of createReadStream(file)) {
+    const part = Buffer.concat([tail, chunk]);
+    if (part.includes(tokenKey)) return true;
+    tail = part.subarray(-tokenKey.length);
+  }
+  return false;
+}
+
+function webStream(file: string): ReadableStream<Uint8Array> {
+  return Readable.toWeb(createReadStream(file)) as ReadableStream<Uint8Array>;
+}
+
+/** A full disk says nothing about the snapshot. */
+function isFileError(error: unknown): boolean {
+  return error instanceof Error && "syscall" in error;
+}

@@ -1,0 +1,134 @@
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { createHash } from "node:crypto";
+import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { Backup } from "../../../../operations/backup/backup.ts";
+import { Restore, type RestoreOptions } from "../../../../operations/backup/restore.ts";
+import { identityOf } from "../../../../operations/backup/snapshot-file.ts";
+import { openRig, type Rig } from "./operations-rig.ts";
+
+describe("backup and restore of etcd", () => {
+  const names = ["node11", "node12", "node13"];
+  let rig: Rig;
+  let file: string;
+
+  const base = () => ({ ...rig.options, folder: join(rig.lab.folder, "snapshots") });
+  const record = () => join(rig.lab.folder, "restoring");
+  const restore = (more: Partial<RestoreOptions> = {}) =>
+    new Restore({
+      ...base(),
+      healthTimeoutSeconds: 3000,
+      snapshot: { name: "first", file },
+      identities: () => [],
+      wipe: [],
+      record: record(),
+      ...more,
+    }).run();
+  const objects = () => rig.kubernetes().state.objects;
+  const changes = () => rig.events("node.reset", "etcd.restore");
+  const members = () => rig.lab.talos.api.etcdOf(rig.machineOf("node11")).members.map(({ name }) => name);
+  const stopAt = (text: string) => ({
+    log(message: string) {
+      if (message.includes(text)) throw new Error("interrupted");
+    },
+  });
+
+  /** Leaves machines as `up` does after it has created them again: configured, and without data. */
+  async function lose(...lost: string[]) {
+    for (const name of lost) rig.lab.talos.api.machines.wipe(rig.machineOf(name), true);
+    delete objects()["Namespace./shop"];
+    await rig.lab.world.clock.sleep(60_000);
+    changesBefore = changes().length;
+  }
+  let changesBefore = 0;
+  const changesSince = () => changes().slice(changesBefore);
+
+  function written(content: Buffer | string): Partial<RestoreOptions> {
+    const other = join(rig.lab.folder, "other");
+    writeFileSync(other, content);
+    return { snapshot: { name: "other", file: other } };
+  }
+
+  beforeEach(async () => {
+    rig = await openRig("v1.13.9", [11, 12, 13]);
+    objects()["Namespace./shop"] = { apiVersion: "v1", kind: "Namespace", metadata: { name: "shop" } } as never;
+    file = await new Backup(base()).run();
+    changesBefore = 0;
+  });
+  afterEach(() => rig.close());
+
+  it("refuses while etcd has a quorum, then restores new machines from a file that openssl wrote", async () => {
+    await assert.rejects(restore({ wipe: names }), {
+      message:
+        "cannot restore cluster luna: etcd has a quorum on node11, node12, node13, and a restore would discard its data; " +
+        "`up` replaces single control planes",
+    });
+    assert.deepEqual(changes(), []);
+
+    const { password } = identityOf(await rig.options.machineConfiguration("node11"));
+    const cipher = ["enc", "-aes-256-cbc", "-pbkdf2", "-pass", "env:PASSWORD"];
+    const env = { ...process.env, PASSWORD: password };
+    const input = execFileSync("openssl", [...cipher, "-d", "-in", file], { env });
+    await lose(...names);
+    await restore(written(execFileSync("openssl", cipher, { env, input })));
+    assert.deepEqual(changesSince(), ["etcd.restore node11"]);
+    assert.deepEqual(members().sort(), names);
+    assert.ok(objects()["Namespace./shop"]);
+    await assert.rejects(restore(), /etcd has a quorum/);
+  });
+
+  it("changes nothing for a wrong snapshot, without consent, or while a control plane is away", async () => {
+    await lose("node12", "node13");
+    const wipe = names;
+    const good = readFileSync(file);
+    const flipped = Buffer.from(good);
+    flipped.writeUInt8(good.readUInt8(40) ^ 1, 40);
+    const foreign = '{"etcd":"1","keys":["/registry/secrets/kube-system/bootstrap-token-000000"]}\n';
+    const damaged = "other is damaged, or not a snapshot of etcd: its checksum does not match; use another snapshot";
+    for (const [content, message] of [
+      [flipped, damaged],
+      ["", damaged],
+      [good.subarray(0, -5), "cannot decrypt snapshot other: it is from another cluster, or damaged"],
+      [
+        Buffer.concat([Buffer.from(foreign), createHash("sha256").update(foreign).digest()]),
+        "other is not a snapshot of cluster luna: it is from a cluster with other secrets",
+      ],
+    ] as const) {
+      await assert.rejects(restore({ wipe, ...written(content) }), { message });
+    }
+    await assert.rejects(restore(), {
+      message:
+        "cannot restore cluster luna: old data of etcd is on node11; deleting it also deletes all volumes on the system disk; " +
+        "to allow this, add --wipe node11",
+    });
+    rig.lab.talos.api.machines.powerOff(rig.machineOf("node13").hardware.key);
+    await assert.rejects(restore({ wipe, healthTimeoutSeconds: 5 }), /not all control planes are available: .*node13/);
+    assert.deepEqual(changesSince(), []);
+  });
+
+  it("continues after an interruption at each step, saves the old data, and restores once", async () => {
+    await lose("node12", "node13");
+    const wipe = ["node11"];
+    for (const step of ["deleting the old data", "restoring first", "waiting for Kubernetes"]) {
+      await assert.rejects(restore({ wipe, ...stopAt(step) }), {
+        message: "the restore of cluster luna has stopped: interrupted; the same command continues it",
+      });
+    }
+    await restore({ wipe });
+    assert.deepEqual(changesSince(), ["node.reset node11", "etcd.restore node11"]);
+    assert.deepEqual(members().sort(), names);
+    assert.ok(objects()["Namespace./shop"]);
+    assert.ok(readdirSync(base().folder).some((name) => name.endsWith("-replaced-on-node11.db.enc")));
+    assert.equal(existsSync(record()), false);
+  });
+
+  it("backs up the last member without a quorum, and restores its newer data", async () => {
+    await lose("node11", "node12");
+    objects()["Namespace./newer"] = { apiVersion: "v1", kind: "Namespace", metadata: { name: "newer" } } as never;
+    file = await new Backup(base()).run();
+    delete objects()["Namespace./newer"];
+    await restore({ wipe: ["node13"] });
+    assert.ok(objects()["Namespace./newer"]);
+  });
+});

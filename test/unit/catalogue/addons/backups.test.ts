@@ -1,0 +1,52 @@
+import assert from "node:assert/strict";
+import talosBackup from "../../../../catalogue/addons/talos-backup.ts";
+import { at, planned, refused, storage } from "./planned.ts";
+
+const backup = (more = {}) => ({ settings: { ...(talosBackup.example as object), ...more } });
+
+describe("catalogue: backups", () => {
+  it("deletes old snapshots only after a new one, and only those of its cluster", () => {
+    const [, job] = planned("luna", "talos-backup", backup({ keepDays: 30 })).objects;
+    const pod = at(job, "spec", "jobTemplate", "spec", "template", "spec");
+    assert.deepEqual(at(pod, "initContainers", 0, "command"), ["/talos-backup"]);
+    const args = ["delete", ":s3:backups/etcd/luna", "--min-age=30d", "--include=/*.snap.age"];
+    assert.deepEqual(at(pod, "containers", 0, "args"), args);
+  });
+
+  it("adds an alert to Prometheus", () => {
+    const more = { ...storage, "talos-backup": backup({ everyHours: 6 }) };
+    const { values } = planned("luna", "kube-prometheus-stack", true, more);
+    const rule = at(values, "additionalPrometheusRulesMap", "talos-backup", "groups", 0, "rules", 0);
+    assert.match(String(at(rule, "expr")), /last_successful_time.* or .*kube_cronjob_created.* > 46800$/);
+  });
+
+  it("backs up databases on request, and restores them from an earlier generation", () => {
+    const powerdns = (more: object) =>
+      planned(
+        "luna",
+        "powerdns",
+        { settings: { zones: ["example.net"] } },
+        { ...storage, "cloudnative-pg": true, ...more },
+      );
+    assert.deepEqual(powerdns({ "talos-backup": backup() }).objectsBefore, powerdns({}).objectsBefore);
+    const { objectsBefore, secrets } = powerdns({
+      "talos-backup": backup({ databases: { generation: 2, restoreFrom: 1 } }),
+    });
+    const [database, schedule] = objectsBefore;
+    const name = database?.metadata.name;
+    const store = at(database, "spec", "backup", "barmanObjectStore");
+    assert.equal(at(store, "destinationPath"), "s3://backups/postgres/luna/powerdns");
+    assert.equal(at(store, "serverName"), `${name}-2`);
+    assert.equal(at(database, "spec", "externalClusters", 0, "barmanObjectStore", "serverName"), `${name}-1`);
+    const recovery = { source: "backup", database: "powerdns", owner: "powerdns" };
+    assert.deepEqual(at(database, "spec", "bootstrap"), { recovery });
+    assert.deepEqual([schedule?.kind, at(schedule, "spec", "cluster")], ["ScheduledBackup", { name }]);
+    assert.equal(secrets.find(({ configKey }) => configKey === "backupSecretKey")?.namespace, "powerdns");
+  });
+
+  it("refuses to restore a database into the folder that it reads", () => {
+    assert.deepEqual(refused("luna", { "talos-backup": backup({ databases: { generation: 1, restoreFrom: 1 } }) }), [
+      "addons.talos-backup.settings.databases.restoreFrom: must be lower than generation, because a restored database needs an empty folder",
+    ]);
+  });
+});
