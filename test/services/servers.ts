@@ -25,7 +25,13 @@ export class Servers {
   }
 
   run([program = "", ...args]: string[], env: Variables = {}, input = ""): string {
-    return execFileSync(program, args, { env: { ...this.env, ...env }, input, encoding: "utf8", stdio: "pipe" }).trim();
+    return execFileSync(program, args, {
+      env: { ...this.env, ...env },
+      input,
+      encoding: "utf8",
+      stdio: "pipe",
+      timeout: 120_000,
+    }).trim();
   }
 
   start([program = "", ...args]: string[], env: Variables = {}, user = {}): ChildProcess {

@@ -8,6 +8,7 @@ const host = "app.example.net";
 const vault = { url: "https://vault.example.net:8200", authoritySecret: "cluster-ca" };
 const certificate = "-----BEGIN CERTIFICATE-----\nMIIB\n-----END CERTIFICATE-----\n";
 const otherVault = { url: vault.url, roleId: "a", mount: "roles", namespace: "team", authority: certificate };
+const accountVault = { url: vault.url, login: "kubernetes", privateAuthority: true };
 const storage = { storageGiB: 20, storageClass: "fast" };
 const login = { issuer: "https://auth.example.net", clientId: "platform" };
 const endpoints = Object.fromEntries(
@@ -31,6 +32,7 @@ export const variations: Readonly<Record<string, readonly Record<string, unknown
   argocd: [
     { repository: { ...repository, layout: "folders", revision: "main" }, host, login, ...one },
     { repository: { url: repository.url, path: "apps", takesOver: true } },
+    { repository: { url: repository.url, layout: "downstream" } },
   ],
   "argocd-agent": [{ principal: host, mode: "autonomous", issuer: "cluster-ca" }],
   "argocd-agent-principal": [{ host, issuer: "cluster-ca" }],
@@ -51,6 +53,7 @@ export const variations: Readonly<Record<string, readonly Record<string, unknown
       acme: { email: "a@example.net", solver: { type: "cloudflare", zones: ["example.net"] } },
       vault: { ...otherVault, path: "pki/sign/platform" },
     },
+    { vault: accountVault },
   ],
   cilium: [
     { gatewayApi: false, hubble: false, announcePods: false, router: { address: "10.0.60.1", asn: 65000 } },
@@ -71,7 +74,7 @@ export const variations: Readonly<Record<string, readonly Record<string, unknown
   coredns: [{ ...one, cacheSeconds: 0 }],
   crossplane: [{ replicas: 2, functions: { "function-other": "xpkg.example.net/functions/other:v1.0.0" } }],
   "envoy-gateway": [{ replicas: 1, proxies: 1, gateway: { hostnames: [host], issuer: "vault" } }],
-  "external-dns-cloudflare": [{ ...records, policy: "upsert-only" }],
+  "external-dns-cloudflare": [{ ...records, policy: "upsert-only", zoneIds: ["0123456789abcdef0123456789abcdef"] }],
   "external-dns-pihole": [{ ...records, policy: "sync", url: "https://pihole.example.net", insecure: true }],
   "external-dns-powerdns": [
     { ...records, policy: "upsert-only", url: "https://dns.example.net", serverId: "a", insecure: true },
@@ -79,6 +82,7 @@ export const variations: Readonly<Record<string, readonly Record<string, unknown
   "external-secrets": [
     { ...one, vault, infisical: { clientId: "a", project: "platform", environment: "prod", path: "/sub" } },
     { vault: otherVault },
+    { vault: accountVault },
   ],
   flux: [
     { repository: { ...repository, path: "clusters/all", branch: "next", takesOver: true }, imageAutomation: true },
@@ -113,7 +117,11 @@ export const variations: Readonly<Record<string, readonly Record<string, unknown
         watchdog: "hook",
       },
     },
-    { report: { url: "https://metrics.example.net/api/v1/write", username: "a" }, storageGiB: 0, replicas: 2 },
+    {
+      report: { url: "https://metrics.example.net/api/v1/write", username: "a", privateAuthority: true },
+      storageGiB: 0,
+      replicas: 2,
+    },
   ],
   longhorn: [{ dataPath: "/var/mnt/longhorn", copies: 1, defaultClass: false, reclaimPolicy: "Retain" }],
   "metrics-server": [one],
@@ -148,6 +156,7 @@ export const variations: Readonly<Record<string, readonly Record<string, unknown
     {
       url: "https://pve01.example.net:8006/api2/json",
       insecure: true,
+      authority: certificate,
       storageClasses: [
         { name: "slow", storage: "hdd", default: true, filesystem: "xfs", ssd: false, cache: "writeback" },
         { name: "kept", storage: "ssd", reclaimPolicy: "Retain", cache: "writethrough" },

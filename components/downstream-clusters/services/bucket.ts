@@ -26,7 +26,8 @@ export function bucketObjects(cluster: string, key: string): KubernetesObject[] 
   const container = {
     name: "bucket",
     image: seaweedImage,
-    command: ["sh", "-euc", `${bucketScript}${userScript}`, "bucket", bucketOf(cluster)],
+    // The script waits for the server without a limit.
+    command: ["timeout", "100", "sh", "-euc", `${bucketScript}${userScript}`, "bucket", bucketOf(cluster)],
     env: [
       ...environment({ BUCKETS_MASTER: `${internalHost}:9333` }),
       { name: "SECRET_KEY", valueFrom: { secretKeyRef: { name, key: "key" } } },
