@@ -38,7 +38,8 @@ export class Restore extends Operation<RestoreOptions> {
   run(): Promise<void> {
     return this.tools.use(async (tools) => {
       const { cluster, record, log } = this.options;
-      const working = await withQuorum(controlPlanesOf(cluster.nodes), tools.talosctl);
+      const readQuorum = () => withQuorum(controlPlanesOf(cluster.nodes), tools.talosctl);
+      let working = await readQuorum();
       const begun = existsSync(record) ? readFileSync(record, "utf8") : undefined;
       if (working.length > 0 && begun === undefined) throw this.quorumError(working);
       const all = await this.controlPlanes(tools);
@@ -51,6 +52,8 @@ export class Restore extends Operation<RestoreOptions> {
         );
       }
       const { file, checksum, password } = await this.open(first, tools);
+      // Control planes that have started in the meantime can have formed a quorum.
+      working = await readQuorum();
       if (working.length > 0 && begun !== checksum) throw this.quorumError(working);
       const used = working.length > 0 ? [] : configured.filter(({ state }) => state === "has-data");
       this.requireConsent(used);

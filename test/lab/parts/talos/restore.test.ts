@@ -107,6 +107,12 @@ describe("backup and restore of etcd", () => {
     assert.deepEqual(changesSince(), []);
   });
 
+  it("refuses if control planes that were booting form a quorum while it waits for them", async () => {
+    for (const name of ["node12", "node13"]) rig.lab.talos.api.machines.reboot(rig.machineOf(name), "test");
+    await assert.rejects(restore({ wipe: names }), /etcd has a quorum/);
+    assert.deepEqual(changes(), []);
+  });
+
   it("continues after an interruption at each step, saves the old data, and restores once", async () => {
     await lose("node12", "node13");
     const wipe = ["node11"];
