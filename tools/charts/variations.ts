@@ -122,6 +122,7 @@ export const variations: Readonly<Record<string, readonly Record<string, unknown
       storageGiB: 0,
       replicas: 2,
     },
+    { report: { url: "https://metrics.example.net/api/v1/write" } },
   ],
   longhorn: [{ dataPath: "/var/mnt/longhorn", copies: 1, defaultClass: false, reclaimPolicy: "Retain" }],
   "metrics-server": [one],
