@@ -10,6 +10,10 @@ interface Entry {
 /** Commands with their own options. The commands that deploy stacks share theirs, and are in `arguments.ts`. */
 export const commandTable: Record<string, Entry> = {
   init: { summary: "create a project with stack files", load: () => import("./commands/init.ts") },
+  kubeconfig: {
+    summary: "merge all clusters into your kubeconfig and talosconfig",
+    load: () => import("./commands/kubeconfig.ts"),
+  },
   reboot: { summary: "drain, reboot and uncordon nodes, one at a time", load: () => import("./commands/reboot.ts") },
   backup: { summary: "save an encrypted snapshot of etcd", load: () => import("./commands/backup.ts") },
   restore: { summary: "restore etcd from a snapshot", load: () => import("./commands/restore.ts") },

@@ -53,7 +53,6 @@ export default defineAddon({
     return [...serverObjects(store), ...(gateway ? [httpRoute(route, gateway)] : [])];
   },
   needs: (_, { gateway, storageClass }) => [storageNeed(name, storageClass), ...gatewayNeeds(name, gateway)],
-  provides: () => ["object-storage"],
   workloads: () => [],
   secrets: () => [
     {

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { messageOf } from "../../facts/message.ts";
-import { kubectlFor } from "../../operations/clients/kubectl.ts";
+import { readChildren } from "../../operations/downstream/credentials.ts";
 import { type FleetRequest, UsageError } from "../arguments.ts";
 import type { RunOptions } from "../commands/context.ts";
 import type { Folders } from "../folders.ts";
@@ -8,7 +8,6 @@ import { openLabSession } from "../lab/session.ts";
 import { runFleet } from "../run.ts";
 import { select } from "../stack-selection.ts";
 import { clusterFiles } from "../summary/cluster-files.ts";
-import { readChildren } from "./children.ts";
 import type { Access } from "./merge.ts";
 
 /** Reads the credentials of deployed clusters and of their downstream clusters. One that fails does not stop the others. */
@@ -40,7 +39,7 @@ export async function collectAccess(
       const { oidc } = config.machine;
       found.push({ name: stack, kubeconfig, talosconfig, oidc });
       if (!config.downstream) continue;
-      const children = await readChildren(kubectlFor(paths.kubeconfig)).catch((error) => ({
+      const children = await readChildren(paths.kubeconfig).catch((error) => ({
         found: [],
         problems: [`cannot list the downstream clusters of ${stack}: ${messageOf(error)}`],
       }));

@@ -3,9 +3,9 @@ import { lstatSync, mkdtempSync, readFileSync, rmSync, statSync, symlinkSync, wr
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse, parseDocument, stringify } from "yaml";
-import { readChildren } from "../../../fleet/access/children.ts";
 import { editConfig } from "../../../fleet/access/config-file.ts";
 import { type Access, mergeKubeconfig, mergeTalosconfig } from "../../../fleet/access/merge.ts";
+import { readChildren } from "../../../operations/downstream/credentials.ts";
 
 function access(name: string, ca = "Y2E=", key = "a2V5"): Access {
   return {
@@ -99,7 +99,7 @@ describe("kubeconfig", () => {
   });
 
   it("reads downstream clusters, and reports one without credentials", async () => {
-    const { found, problems } = await readChildren(async (_, kind, name) => {
+    const { found, problems } = await readChildren("unused", async (_, kind, name) => {
       const items = ["media", "new"].map((each) => ({ metadata: { name: each, namespace: each } }));
       if (kind !== "secret") return JSON.stringify({ items });
       if (name === "new-kubeconfig") throw new Error("not found");

@@ -17,6 +17,10 @@ describe("seaweedfs", () => {
     }
   });
 
+  it("can run next to minio, while buckets are copied", () => {
+    assert.deepEqual(refused("sol", { ...storage, seaweedfs: true, minio: true }), []);
+  });
+
   const weed = process.env.WEED;
   (weed ? it : it.skip)(
     "keeps objects across a restart of the real server, and asks for credentials",

@@ -1,6 +1,11 @@
 import { messageOf } from "../../facts/message.ts";
-import type { Kubectl } from "../../operations/clients/kubectl.ts";
-import type { Access } from "./merge.ts";
+import { type Kubectl, kubectlFor } from "../clients/kubectl.ts";
+
+interface Access {
+  name: string;
+  kubeconfig: string;
+  talosconfig: string | undefined;
+}
 
 interface List {
   items: { metadata: { name: string; namespace: string } }[];
@@ -9,8 +14,12 @@ interface List {
 /**
  * Reads the credentials of all clusters of Cluster API from a management cluster, including those of tenants.
  * Source: github.com/siderolabs/cluster-api-bootstrap-provider-talos: the Secret `<cluster>-talosconfig`.
+ * @param path of the management cluster's kubeconfig
  */
-export async function readChildren(kubectl: Kubectl): Promise<{ found: Access[]; problems: string[] }> {
+export async function readChildren(
+  path: string,
+  kubectl: Kubectl = kubectlFor(path),
+): Promise<{ found: Access[]; problems: string[] }> {
   const get = async (...args: string[]) => JSON.parse(await kubectl("get", ...args, "--output", "json"));
   const { items }: List = await get("clusters.cluster.x-k8s.io", "--all-namespaces");
   const found: Access[] = [];
