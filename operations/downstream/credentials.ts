@@ -1,3 +1,4 @@
+import { parseDocument } from "yaml";
 import { messageOf } from "../../facts/message.ts";
 import { type Kubectl, kubectlFor } from "../clients/kubectl.ts";
 
@@ -28,7 +29,10 @@ export async function readChildren(
     const read = async (file: string, key: string) => {
       try {
         const { data } = await get("secret", `${name}-${file}`, "--namespace", namespace);
-        return Buffer.from(data[key], "base64").toString();
+        const text = Buffer.from(data?.[key] ?? "", "base64").toString();
+        const document = parseDocument(text);
+        if (document.errors.length > 0 || !document.has("contexts")) throw new Error("its Secret has another format");
+        return text;
       } catch (error) {
         problems.push(`cannot read the ${file} of cluster ${name}: ${messageOf(error)}`);
         return undefined;

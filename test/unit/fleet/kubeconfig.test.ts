@@ -100,12 +100,17 @@ describe("kubeconfig", () => {
 
   it("reads downstream clusters, and reports one without credentials", async () => {
     const { found, problems } = await readChildren("unused", async (_, kind, name) => {
-      const items = ["media", "new"].map((each) => ({ metadata: { name: each, namespace: each } }));
+      const items = ["media", "new", "odd"].map((each) => ({ metadata: { name: each, namespace: each } }));
       if (kind !== "secret") return JSON.stringify({ items });
       if (name === "new-kubeconfig") throw new Error("not found");
-      return JSON.stringify({ data: name === "media-kubeconfig" ? { value: btoa("k") } : { talosconfig: btoa("t") } });
+      return JSON.stringify({
+        data: name === "media-kubeconfig" ? { value: btoa("contexts: []") } : { talosconfig: btoa("contexts: {}") },
+      });
     });
-    assert.deepEqual(found, [{ name: "media", kubeconfig: "k", talosconfig: "t" }]);
-    assert.deepEqual(problems, ["cannot read the kubeconfig of cluster new: not found"]);
+    assert.deepEqual(found, [{ name: "media", kubeconfig: "contexts: []", talosconfig: "contexts: {}" }]);
+    assert.deepEqual(problems, [
+      "cannot read the kubeconfig of cluster new: not found",
+      "cannot read the kubeconfig of cluster odd: its Secret has another format",
+    ]);
   });
 });
