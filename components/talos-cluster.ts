@@ -92,6 +92,7 @@ export class TalosCluster extends pulumi.ComponentResource {
     this.talosconfig = this.renderTalosconfig(args, secrets);
     const configurations = this.renderConfigurations(args, secrets);
     this.snapshotPassword = pulumi.secret(secrets.machineSecrets.apply(snapshotPassword));
+    const guard = machineGuard(name, args.facts.nodes, args.config.protect, args.deployedStack);
     const hooks = nodeHooks(this, name, {
       ...args,
       snapshots: { folder: args.snapshotFolder ?? ".orrery/snapshots", password: this.snapshotPassword },
@@ -101,8 +102,9 @@ export class TalosCluster extends pulumi.ComponentResource {
       beforeChanges: args.beforeChanges ?? (async () => {}),
       resourceOf: (resource) => this.configured.get(resource) ?? this.ready,
       machineOf: (node) => this.machines.get(node),
+      isMachineReplaced: (node) => this.machines.has(node) && !guard.registered.has(node),
     });
-    this.createMachines(args, secrets, hooks.machine);
+    this.createMachines(args, secrets, hooks.machine, guard);
     this.configureNodes(args, secrets, configurations, hooks);
     const bootstrap = this.bootstrap(args, hooks.revert);
 
@@ -169,9 +171,13 @@ export class TalosCluster extends pulumi.ComponentResource {
     return knownCredentials(talosConfig, deployed?.talosconfig);
   }
 
-  private createMachines(args: TalosClusterArgs, secrets: Secrets, updateHooks: pulumi.ResourceHookBinding): void {
-    const { facts, config } = args;
-    const guard = machineGuard(this.name, facts.nodes, config.protect, args.deployedStack);
+  private createMachines(
+    args: TalosClusterArgs,
+    secrets: Secrets,
+    updateHooks: pulumi.ResourceHookBinding,
+    guard: ReturnType<typeof machineGuard>,
+  ): void {
+    const { facts } = args;
     const hooks = { ...updateHooks, beforeDelete: [guard.hook] };
     for (const node of facts.nodes) {
       const machine = machinesOf(node).create?.(node, args, {

@@ -16,6 +16,10 @@ export function keepSecrets(cluster: string, deployed?: Deployed): pulumi.Resour
   return [refusalHook(`${cluster}-keep-secrets`, async () => problem, "fails")];
 }
 
+export function replacedMachine(name: string): string {
+  return `${name} cannot be replaced in place, because the cluster still needs its data; to replace it, remove the node from the stack file, run \`up\`, then add it again`;
+}
+
 /**
  * Creates the hook for the deletion of machines, which protects those whose nodes are still planned.
  * @returns the hook, and the names of machines whose registration has returned
@@ -32,7 +36,7 @@ export function machineGuard(cluster: string, nodes: readonly NodePlan[], isProt
         ? `${name} is only deleted with its whole cluster; to delete it alone, remove the node from the stack file and run \`up\``
         : undefined;
     }
-    return `${name} cannot be replaced in place, because the cluster still needs its data; to replace it, remove the node from the stack file, run \`up\`, then add it again`;
+    return replacedMachine(name);
   };
   return { hook: refusalHook(`${cluster}-keep-machine`, problemOf, "fails"), registered };
 }

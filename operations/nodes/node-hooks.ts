@@ -10,6 +10,7 @@ import type { StoreAccess } from "../backup/store.ts";
 import type { RunningCluster } from "../clients/cluster-tools.ts";
 import type { ConfigurationPreviewOptions } from "../configuration/configuration-preview.ts";
 import type { DeployedStack } from "../guards/deployed-stack.ts";
+import { replacedMachine } from "../guards/replacement-hooks.ts";
 import type { Absence, Created } from "../health/absence.ts";
 import type { Gate } from "../health/gate.ts";
 import type { GateNode } from "../health/health.ts";
@@ -38,6 +39,8 @@ interface NodeHooksArgs
   beforeChanges: () => Promise<void>;
   resourceOf: (node: string) => pulumi.Resource | undefined;
   machineOf: (node: string) => pulumi.Resource | undefined;
+  /** Returns whether the engine deletes a node's configuration because it is about to replace its VM. */
+  isMachineReplaced: (node: string) => boolean;
 }
 
 /** Operations on the running nodes of a cluster. Each one is imported on demand, because most runs need none. */
@@ -176,6 +179,8 @@ export function nodeHooks(component: pulumi.Resource, name: string, args: NodeHo
   });
   const leave = async ({ name: node, oldInputs }: pulumi.ResourceHookArgs) => {
     const { node: address, endpoint } = oldInputs as { node: string; endpoint?: string };
+    // The VM's own hook would refuse too late: the next `up` would create the configuration, which skips the gate.
+    if (args.isMachineReplaced(node)) throw new Error(replacedMachine(node));
     if (!args.deployedStack.isDestroyed) {
       return (await removal()).leave({ name: node, address, keepsRunning: endpoint !== undefined });
     }
