@@ -122,5 +122,7 @@ describe("the installed package", function () {
     orrery(folder, "init");
     assert.deepEqual(results(folder, "start"), ["shared changed", "luna changed"]);
     assert.match(orrery(folder, "status --lab"), /lunawk03/);
+    orrery(folder, "report --lab --to page");
+    assert.match(readFileSync(join(folder, "page", "index.html"), "utf8"), /lunawk03/);
   });
 });
