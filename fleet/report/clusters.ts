@@ -1,3 +1,4 @@
+import { backupText } from "../backup/backup-status.ts";
 import { type ClusterView, expiryOf, type FleetView, isControlPlane, levelOf, type NodeView } from "./fleet-view.ts";
 import { badge, type Content, count, gib, type Html, html, idOf, lines, message, span, table } from "./html.ts";
 
@@ -57,6 +58,7 @@ function inside(cluster: ClusterView, view: FleetView): Html {
     ["Release", releaseLines(cluster)],
     ["Pending changes", pending],
     ["Certificates", expiries],
+    ["Backup of etcd", summary?.backup ? [backupText(summary.backup)] : []],
     ["Endpoint", summary ? [html`<code>${summary.endpoint}</code>`] : []],
     ["Owner", [summary?.owner, ...(summary?.contacts ?? [])].filter(Boolean)],
     ["Downstream clusters", summary?.downstream.map(({ name, state }) => `${name}: ${state}`) ?? []],

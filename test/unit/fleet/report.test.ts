@@ -66,6 +66,12 @@ describe("the failure of a host in the report", () => {
 });
 
 describe("the page of the report", () => {
+  it("shows the age of the newest backup", () => {
+    const status = statusOf(1);
+    clusterIn(status, "luna").summary.backup = { location: "s3://b/etcd/luna/", newest: { ageSeconds: 720 } };
+    assert.match(renderPage(status, now), /Backup of etcd.*12 min old, in s3:\/\/b\/etcd\/luna\//);
+  });
+
   it("distinguishes clusters that do not answer, are not deployed, and cannot be read", () => {
     const status = statusOf(3);
     for (const node of clusterIn(status, "luna").summary.nodes) node.state = "unknown";
