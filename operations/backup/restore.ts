@@ -47,7 +47,7 @@ export class Restore extends Operation<RestoreOptions> {
       const [first] = configured;
       if (!first) {
         throw new Error(
-          `no control plane of cluster ${cluster.name} has a configuration; run ${orrery(`up ${cluster.name} --refresh`)}, ` +
+          `no control plane of cluster ${cluster.name} has a configuration; run ${orrery(`up ${cluster.name}`)}, ` +
             'which applies it and stops with "has lost its data", then restore the snapshot',
         );
       }
@@ -104,7 +104,7 @@ export class Restore extends Operation<RestoreOptions> {
     if (reasons.flat().length === 0) return found;
     throw new Error(
       `cannot restore cluster ${cluster.name}, because not all control planes are available: ${reasons.flat().join("; ")}; ` +
-        `start them, or create lost ones again with ${orrery(`up ${cluster.name} --refresh`)}`,
+        `start them, or create lost ones again with ${orrery(`up ${cluster.name}`)}`,
     );
   }
 
