@@ -36,6 +36,8 @@ interface Membership {
 export class Removal extends Operation<RemovalOptions> {
   private readonly lock = new Lock();
   private readonly departures = new EtcdDepartures(this.options);
+  /** Control plane whose removal has begun in this run and has not ended. The engine starts all removals together. */
+  private unfinished?: string;
 
   /**
    * Runs before the machine of a node is deleted. Planned nodes are only deleted with their cluster.
@@ -61,12 +63,16 @@ export class Removal extends Operation<RemovalOptions> {
       if (!membership) return;
       const loss = node.isReplaced ? undefined : await this.lossOf(node.name, tools);
       if (loss) throw new Error(loss);
-      await this.drain(node, tools);
       const { member, witness } = membership;
+      if (member && (this.unfinished ?? node.name) !== node.name)
+        throw new Error(`the removal of ${this.unfinished} has failed`);
+      if (member) this.unfinished = node.name;
+      await this.drain(node, tools);
       const replacement = this.replacementOf(node)?.name;
       if (member) await this.departures.leave({ node, id: member.id, witness, replacement }, tools.talosctl);
       await this.deleteFromKubernetes(node, tools);
       if (node.keepsRunning && !replacement) await this.reset(node);
+      if (member) this.unfinished = undefined;
     } catch (error) {
       throw new Error(
         `${node.name} was not removed, because cluster ${this.options.cluster.name} cannot lose it now: ${messageOf(error)}; ` +

@@ -117,16 +117,18 @@ describe("nodes that lose their machine, their cluster or their network in the l
     });
     const faults = [{ provider: "kubectl", operation: "delete", kind: "error" as const }];
     assert.equal((await site.run("up luna --only", undefined, { faults })).ok, false);
-    assert.deepEqual(cluster(), { ...whole, members: ["lunacp01", "lunacp02"], cordoned: ["lunacp03"] });
+    // Either of the two can be first. The other one must stay.
+    const [left] = cluster().cordoned;
+    assert.deepEqual(cluster(), { ...whole, members: controlPlanes.filter((name) => name !== left), cordoned: [left] });
     site.edit("luna", (config) => {
       config.controlPlanes = { count: 3 };
       config.rollout = { healthTimeoutSeconds: 300 };
     });
-    const told = ["TalosCluster luna: lunacp03 has left cluster luna: `up` reboots it, and it joins again"];
+    const told = [`TalosCluster luna: ${left} has left cluster luna: \`up\` reboots it, and it joins again`];
     assert.deepEqual((await site.succeed("preview luna --only")).luna?.warnings, told);
     const mark = site.mark();
     await site.succeed("up luna --only");
-    assert.deepEqual(subjects(site.recordsSince(mark), "node.reboot"), ["lunacp03"]);
+    assert.deepEqual(subjects(site.recordsSince(mark), "node.reboot"), [left]);
     fewestMembers(site.recordsSince(mark));
     assert.deepEqual(cluster(), whole);
     assert.equal((await site.succeed("up luna --only")).luna?.result, "unchanged");
