@@ -224,19 +224,24 @@ describe("nodes that lose their machine, their cluster or their network in the l
       const { stacks } = await site.run("up luna --only", undefined, { previewFirst: false });
       return stacks[0]?.failure?.causes.map(({ message }) => message).join("\n") ?? "";
     };
-    assert.match(await refusal(), new RegExp(`lunacp01 was not changed: ${problem.slice(0, 60)}`));
+    // The order of the control planes depends on the holder of the VIP.
+    const refused = async () =>
+      (await refusal()).match(new RegExp(`lunacp0(\\d) was not changed: ${problem.slice(0, 60)}`))?.[1] ??
+      assert.fail("no node was refused");
+    const first = await refused();
+    const address = `fd00:102::1${first}`;
     assert.deepEqual(site.recordsSince(mark, "node.configure"), []);
     const talosconfig = site.read(".orrery/lab/luna/talosconfig");
     const wiped = ["STATE", "EPHEMERAL"].flatMap((label) => ["--system-labels-to-wipe", label]);
     const { code, stderr } = await callInFolder(join(site.folder, ".orrery/lab"), "talosctl", {
-      args: ["--talosconfig", "talosconfig", "-n", "fd00:102::11", "-e", "fd00:102::11", "reset", ...wiped, "--reboot"],
+      args: ["--talosconfig", "talosconfig", "-n", address, "-e", address, "reset", ...wiped, "--reboot"],
       files: { talosconfig },
       env: {},
     });
     assert.equal(code, 0, stderr);
-    assert.match(await refusal(), /lunacp02 was not changed: Talos encrypts only empty partitions/);
+    assert.notEqual(await refused(), first);
     assert.deepEqual(cluster(), whole);
-    const machine = site.world().parts.talos?.machines["vm/102011"];
+    const machine = site.world().parts.talos?.machines[`vm/10201${first}`];
     assert.deepEqual(machine?.encryptedVolumes, ["EPHEMERAL", "STATE"]);
   });
 });
