@@ -103,7 +103,8 @@ describe("the whole catalogue in the lab, under each delivery", () => {
 
   it("keeps the state small, without rendered objects", () => {
     const state = JSON.parse(site.read(".orrery/lab/state/.pulumi/stacks/orrery/luna.json"));
-    const resources: StateResource[] = state.checkpoint.latest.resources;
+    // The size of the SDK's stack traces depends on the path of the checkout.
+    const resources: StateResource[] = state.checkpoint.latest.resources.map(({ stackTrace: _, ...rest }) => rest);
     const platform = resources.filter(({ urn }) => urn.includes("orrery:index:PlatformAddons$"));
     assert.ok(platform.length > entries.length);
     for (const { urn, outputs = {}, inputs = {} } of platform) {
