@@ -47,7 +47,8 @@ export class DownstreamClusters extends pulumi.ComponentResource {
     this.args = args;
     this.opts = { parent: this, provider: args.kubernetes };
 
-    const templates = args.templates.map((template) => this.createTemplate(template));
+    const templates: pulumi.Resource[] = [];
+    for (const template of args.templates) templates.push(this.createTemplate(template, templates.slice(-1)));
     const interfaces = args.delivery === "direct" ? this.createPlatform() : [];
     const services = this.createServices();
     for (const plan of args.clusters) this.createCluster(plan, [...templates, ...interfaces], services);
@@ -55,9 +56,11 @@ export class DownstreamClusters extends pulumi.ComponentResource {
     this.registerOutputs({});
   }
 
-  private createTemplate(template: MachineTemplate): pulumi.Resource {
+  private createTemplate(template: MachineTemplate, previous: pulumi.Resource[]): pulumi.Resource {
     return new VmLegacy(`${this.name}-template-${template.name}`, vmTemplateArguments(template), {
       parent: this,
+      // Proxmox VE does not reserve the next free VM ID, so two templates at the same time could get the same one.
+      dependsOn: previous,
       // It is replaced if the first host changes. Cluster API does not clone while two templates have the same tags.
       deleteBeforeReplace: true,
       // The provider reports default speed limits as changes. As a result, manually set limits are kept. Existing
