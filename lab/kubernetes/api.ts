@@ -50,6 +50,10 @@ export class ClusterApi {
     this.state.revision += 1;
     const stored: KubernetesObject = {
       ...withoutSecrets(admitted),
+      // An update keeps what the controller has written: a bound claim stays bound.
+      ...(kind.kind === "PersistentVolumeClaim" && before?.status
+        ? { spec: { ...before.spec, ...admitted.spec }, status: before.status }
+        : {}),
       metadata: {
         ...admitted.metadata,
         ...(namespace === undefined ? {} : { namespace }),

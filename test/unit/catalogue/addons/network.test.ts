@@ -178,7 +178,7 @@ describe("catalogue: ingress-nginx", () => {
   it("reports that it is retired, and names its replacement", () => {
     assert.match(
       planned("sol", "ingress-nginx").description,
-      /retired in March 2026, see migrate-ingress.md to migrate to envoy-gateway/,
+      /retired in March 2026, see traffic.md to migrate to the Gateway API/,
     );
   });
 });
