@@ -19,6 +19,7 @@ type Answer = (error: null, response: unknown) => void;
  */
 export async function serveLanguageHost(program: string, env: NodeJS.ProcessEnv) {
   const server = new grpc.Server();
+  const closed = new AbortController();
   server.addService(LanguageRuntimeService, {
     getPluginInfo: (_: unknown, answer: Answer) => answer(null, new PluginInfo().setVersion("1.0.0")),
     getRequiredPlugins: (_: unknown, answer: Answer) => answer(null, new GetRequiredPluginsResponse()),
@@ -40,6 +41,7 @@ export async function serveLanguageHost(program: string, env: NodeJS.ProcessEnv)
         },
         stdio: ["ignore", "ignore", "inherit"],
       });
+      closed.signal.addEventListener("abort", () => child.kill("SIGKILL"));
       child.on("exit", (code) => {
         const error = code === 0 || code === reported ? "" : `Program exited with non-zero exit code: ${code}`;
         answer(null, new RunResponse().setBail(code === reported).setError(error));
@@ -47,5 +49,10 @@ export async function serveLanguageHost(program: string, env: NodeJS.ProcessEnv)
     },
   });
   const port = await promisify(server.bindAsync.bind(server))("127.0.0.1:0", grpc.ServerCredentials.createInsecure());
-  return { address: `127.0.0.1:${port}`, close: (): void => server.forceShutdown() };
+  // A program that outlives its engine would keep the output of the test run open.
+  const close = (): void => {
+    closed.abort();
+    server.forceShutdown();
+  };
+  return { address: `127.0.0.1:${port}`, close };
 }
