@@ -32,7 +32,7 @@ export function reasonOf(output: string): string {
 
 /** Returns whether an error is about the connection, so that a request can succeed later or at another address. */
 export function isConnectionError(reason: string): boolean {
-  // The server has answered, and reports a connection of its own.
+  // The server has answered, and reports its own connection.
   if (/^Error from server \((?!ServiceUnavailable|Timeout)|calling webhook|pre-pulling/.test(reason)) return false;
   return (
     /unable to connect|connection (to the server .* was )?(refused|reset|timed out|lost|error)|dial tcp|broken pipe/i.test(

@@ -42,7 +42,7 @@ export class KubernetesNodes {
     this.kubectl = kubectl;
   }
 
-  /** @param address of a control plane whose API server is asked. @default the cluster's endpoint */
+  /** @param address of a control plane whose API server is queried. @default the cluster's endpoint */
   async ready(address?: string): Promise<boolean> {
     const server = address ? [...serverFlags(address), "--request-timeout=10s"] : [];
     try {

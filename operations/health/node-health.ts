@@ -1,6 +1,6 @@
 /**
  * Checks whether a node is healthy after a change. Talos' `ready` stays true while a static pod crashes, and Kubernetes
- * shows a node and its pods as before for about a minute after its kubelet has stopped. Therefore each part is asked
+ * shows a node and its pods as before for about a minute after its kubelet has stopped. Therefore each part is queried
  * itself, what is left from before a reboot does not count, and the result must last.
  */
 import { messageOf } from "../../facts/message.ts";

@@ -2,7 +2,7 @@
  * Registers downstream clusters with OpenBAO or Vault. Each cluster gets its own Kubernetes login, so it stores no
  * credentials, and nobody can use its roles once it is deleted. A job repeats the registration, because OpenBAO's own
  * set-up only runs at its first start.
- * Source: github.com/openbao/openbao, v2.6.2: website/content/docs/api/auth/kubernetes.mdx (without a token of its own,
+ * Source: github.com/openbao/openbao, v2.6.2: website/content/docs/api/auth/kubernetes.mdx (without its own token,
  * the server reviews each token with that token), concepts/policies.mdx (templates), docs/api/secret/pki.
  */
 import { kubernetesLogin } from "../../../catalogue/vault-login.ts";

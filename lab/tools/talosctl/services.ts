@@ -3,7 +3,7 @@ import type { Machine } from "../../talos/state.ts";
 
 /**
  * Returns the state of a control plane's etcd: it prepares until it has a cluster, fails its health check without a
- * quorum, and stops after it has left the cluster. With the data of a removed member, it restarts for ever.
+ * quorum, and stops after it has left the cluster. With the data of a removed member, it restarts indefinitely.
  */
 export function etcdServiceOf({ etcd }: TalosApi, machine: Machine) {
   if (machine.etcdStopped) return { state: "Finished", health: "?", event: "Service finished successfully" };
