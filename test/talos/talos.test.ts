@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { requireWithin } from "../../machines/wait.ts";
-import { RealCluster } from "./support/cluster.ts";
-import { describeDriver, driver } from "./support/driver.ts";
+import type { RealCluster } from "./support/cluster.ts";
+import { driver } from "./support/driver.ts";
+import { deployForSuite, inMaintenance, realCluster } from "./support/suite.ts";
 
-const cluster = new RealCluster(await describeDriver(), process.env.ORRERY_TALOS_SITE);
+const cluster = await realCluster();
 const { canReboot, kubernetes } = cluster.driver;
 const itWithReboot = canReboot ? it : it.skip;
 const up = "up luna --only --refresh";
@@ -42,21 +42,7 @@ async function breakAndRevert(text: string, change: Parameters<RealCluster["edit
 }
 
 describe("luna on real Talos", () => {
-  before("creates the cluster", async () => {
-    await cluster.open();
-    if (!process.env.ORRERY_TALOS_SITE) await cluster.succeed("up luna");
-    await cluster.saveCredentials();
-  });
-
-  after(async function () {
-    await cluster.dataCenter.close();
-    if (process.env.ORRERY_TALOS_KEEP || this.test?.parent?.tests.some((test) => test.isFailed())) {
-      console.log(`The nodes keep running; ORRERY_TALOS_SITE=${cluster.site.folder} continues with them.`);
-      return;
-    }
-    for (const node of [...cluster.dataCenter.nodes(), metal]) await driver("remove", node);
-    cluster.site.remove();
-  });
+  deployForSuite(cluster, [metal]);
 
   it("has all nodes after the first up, and no further changes", async () => {
     await cluster.assertComplete();
@@ -136,7 +122,7 @@ describe("luna on real Talos", () => {
   itWithReboot("restores a control plane that a user has reset", async () => {
     const labels = ["--system-labels-to-wipe", "STATE", "--system-labels-to-wipe", "EPHEMERAL"];
     await cluster.talosctl("lunacp02", "reset", "--graceful=false", "--reboot", "--wait=false", ...labels);
-    await inMaintenance("lunacp02");
+    await inMaintenance(cluster, "lunacp02");
     await cluster.succeed(up);
     await cluster.assertComplete();
   });
@@ -153,7 +139,7 @@ describe("luna on real Talos", () => {
     await driver("start", metal, "02:00:00:00:66:31", "fd00:102::31/64,10.102.0.31/24", "fd00:102::fffe,10.102.0.254");
     await deploy(machines);
     await deploy([]);
-    await inMaintenance("fd00:102::31");
+    await inMaintenance(cluster, "fd00:102::31");
     await deploy(machines);
     await deploy([]);
     await driver("remove", metal);
@@ -193,9 +179,3 @@ describe("luna on real Talos", () => {
     assert.deepEqual((await cluster.succeed("preview luna --only --refresh")).changes, []);
   });
 });
-
-function inMaintenance(node: string): Promise<void> {
-  return requireWithin(180, async () => {
-    assert.match(await cluster.talosctl(node, "get", "machinestatus", "--insecure"), /maintenance/);
-  });
-}

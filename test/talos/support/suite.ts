@@ -1,0 +1,47 @@
+import { requireWithin } from "../../../machines/wait.ts";
+import { RealCluster } from "./cluster.ts";
+import { describeDriver, driver } from "./driver.ts";
+
+/** `luna` with one control plane and one worker, which is ready in a few minutes. */
+export const smallCluster = { controlPlanes: { count: 1 }, workers: { wk: { count: 1 } } };
+
+/**
+ * Returns the cluster of a test file. {@link deployForSuite} creates its nodes.
+ * @param settings for the stack file. @default three control planes and two workers
+ */
+export async function realCluster(settings: object = {}): Promise<RealCluster> {
+  const earlier = process.env.ORRERY_TALOS_SITE;
+  const cluster = new RealCluster(await describeDriver(), earlier);
+  if (!earlier) cluster.edit((config) => Object.assign(config, settings));
+  return cluster;
+}
+
+/**
+ * Creates the cluster before the tests of the current suite, and deletes it after them unless one has failed.
+ * @param otherNodes that the tests start without a VM
+ */
+export function deployForSuite(cluster: RealCluster, otherNodes: string[] = []): void {
+  before("creates the cluster", async () => {
+    await cluster.open();
+    if (!process.env.ORRERY_TALOS_SITE) await cluster.succeed("up luna");
+    await cluster.saveCredentials();
+  });
+
+  after(async function () {
+    await cluster.dataCenter.close();
+    if (process.env.ORRERY_TALOS_KEEP || this.test?.parent?.tests.some((test) => test.isFailed())) {
+      console.log(`The nodes keep running; ORRERY_TALOS_SITE=${cluster.site.folder} continues with them.`);
+      return;
+    }
+    for (const node of [...cluster.dataCenter.nodes(), ...otherNodes]) await driver("remove", node);
+    cluster.site.remove();
+  });
+}
+
+/** Waits until a node is in maintenance mode. @param node name or address */
+export function inMaintenance(cluster: RealCluster, node: string): Promise<void> {
+  return requireWithin(180, async () => {
+    const status = await cluster.talosctl(node, "get", "machinestatus", "--insecure");
+    return status.includes("maintenance") ? [] : [status];
+  });
+}
