@@ -11,14 +11,21 @@ export const noUpdateCheck = { PULUMI_SKIP_UPDATE_CHECK: "1" };
  * Runs the Pulumi CLI and returns its output. Unlike the Automation API, this does not load the SDK, and keeps the secrets
  * of an exported state encrypted.
  * @param folder with the project file
+ * @param input its standard input
  */
-export async function runCli(args: string[], folder: string, env: Record<string, string> = {}): Promise<string> {
+export async function runCli(
+  args: string[],
+  folder: string,
+  env: Record<string, string> = {},
+  input = "",
+): Promise<string> {
   const running = promisify(execFile)("pulumi", [...args, "--non-interactive"], {
     cwd: folder,
     env: { ...process.env, ...noUpdateCheck, ...env },
     maxBuffer: Number.POSITIVE_INFINITY,
   });
-  running.child.stdin?.end();
+  // If the CLI ends before it has read everything, its own error says why.
+  running.child.stdin?.on("error", () => {}).end(input);
   const { stdout } = await running.catch(({ stderr, message }: Error & { stderr?: string }) => {
     throw new Error(`pulumi ${args.slice(0, 2).join(" ")} failed: ${stderr?.trim() || message}`);
   });

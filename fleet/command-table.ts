@@ -18,6 +18,10 @@ export const commandTable: Record<string, Entry> = {
   backup: { summary: "save an encrypted snapshot of etcd", load: () => import("./commands/backup.ts") },
   restore: { summary: "restore etcd from a snapshot", load: () => import("./commands/restore.ts") },
   drill: { summary: "test the newest backup in a temporary etcd", load: () => import("./commands/drill.ts") },
+  rotate: {
+    summary: "replace the certificate authority of the Talos or Kubernetes API",
+    load: () => import("./commands/rotate.ts"),
+  },
   drift: {
     summary: "compare the stack files with what runs, and list newer versions",
     load: () => import("./commands/drift.ts"),

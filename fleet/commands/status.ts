@@ -1,3 +1,4 @@
+import { unfinishedRotation } from "../../operations/rotation/record.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { fleetCommand } from "../arguments.ts";
 import { backupStatus, storeOf } from "../backup/backup-status.ts";
@@ -18,6 +19,9 @@ export async function status(work: Work): Promise<void> {
   work.outcome.summary = await summaryOf(folders, work.stack, outputs);
   const { upgradingTo } = stack?.deployed ?? {};
   if (work.outcome.summary?.kind === "cluster" && upgradingTo) work.outcome.summary.upgradingTo = upgradingTo;
+  const rotate = (words: string[]) => fleetCommand("rotate", words, work.context.request);
+  const rotation = unfinishedRotation(work.stack, stack?.opened.deployment?.resources ?? [], rotate);
+  if (rotation) work.outcome.warnings.push(rotation);
   const store = storeOf(folders, work.stack);
   if (store && work.outcome.summary?.kind === "cluster") {
     work.outcome.summary.backup = await backupStatus(store);

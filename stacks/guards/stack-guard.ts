@@ -6,6 +6,7 @@ import { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { Leftovers } from "../../machines/proxmox/leftovers.ts";
 import { collectResources, DeletionGuard } from "../../operations/guards/deletion-guard.ts";
 import { DeployedStack } from "../../operations/guards/deployed-stack.ts";
+import { unfinishedRotation } from "../../operations/rotation/record.ts";
 import { ignoredSettings } from "../checks/ignored-settings.ts";
 import { cluster } from "../cluster.ts";
 import { sharedStack } from "../names.ts";
@@ -36,6 +37,9 @@ export async function guardedStack(stack: string, files: StackFiles, options: Pr
   const resources = collectResources();
   const providers = proxmoxProvider(files.shared);
   const state = await readState(stack);
+  // The state has the old authority until the end, and its configurations would bring that back.
+  const rotation = destroying ? undefined : unfinishedRotation(stack, Object.values(state));
+  if (rotation !== undefined) throw new pulumi.RunError(rotation);
   const urns = Object.keys(state);
   const builds = scriptsIn(state);
   const config = files.clusters[stack];

@@ -1,0 +1,132 @@
+/** The command `rotate`, without its command line. The Pulumi program does not run, so nothing else is deployed. */
+import { messageOf } from "../../facts/message.ts";
+import { controlPlanesOf } from "../../operations/health/health.ts";
+import { createAuthority, issueTalosClient, joined, withCredentials } from "../../operations/rotation/certificates.ts";
+import { KubernetesSteps } from "../../operations/rotation/kubernetes-steps.ts";
+import { readNodes, requireStartable } from "../../operations/rotation/preflight.ts";
+import { type Api, apiNames, flagsOf, type RotationRecord, type Step } from "../../operations/rotation/record.ts";
+import type { StepOptions } from "../../operations/rotation/steps.ts";
+import { TalosSteps } from "../../operations/rotation/talos-steps.ts";
+import { fleetCommand, UsageError } from "../arguments.ts";
+import { type DeployedCluster, notDeployed, type Place, withCluster } from "../backup/deployed-cluster.ts";
+import { foldersOf, projectFolder } from "../folders.ts";
+import type { Terminal } from "../terminal.ts";
+import { StoredRotation } from "./stored-rotation.ts";
+
+export interface RotateRequest extends Place {
+  /** The Talos API must be first: a talosconfig can read the key of the Kubernetes authority. */
+  apis: Api[];
+  /** Lost nodes, which keep the old authority. */
+  without: string[];
+  /** Whether nodes reboot to restart their pods. */
+  reboot: boolean;
+}
+
+type Options = Omit<StepOptions, "change">;
+
+export async function rotate(cluster: string, request: RotateRequest, terminal: Terminal) {
+  const folders = foldersOf(projectFolder(request), request.lab);
+  const { apis, without } = request;
+  const result = await withCluster(cluster, request, terminal, async (found) => {
+    const stored = await StoredRotation.open(cluster, folders);
+    try {
+      const options = await prepare(cluster, stored, request, found);
+      if (!stored.record) await stored.save(await newRecord(apis, 0, options));
+      while (stored.record) await finish(stored.record, stored, request, options);
+    } catch (error) {
+      if (error instanceof UsageError) throw error;
+      throw new Error(
+        stored.record
+          ? `the rotation of cluster ${cluster} has stopped: ${messageOf(error)}; the same command continues it`
+          : `no certificate authority of cluster ${cluster} was changed: ${messageOf(error)}`,
+      );
+    }
+    return { cluster, rotated: apis, leftOut: without };
+  });
+  return result ?? notDeployed(cluster);
+}
+
+/** Checks the state and the nodes. */
+async function prepare(
+  stack: string,
+  stored: StoredRotation,
+  request: RotateRequest,
+  { cluster: { name, talos, talosconfig }, config: { rollout }, log }: DeployedCluster,
+): Promise<Options> {
+  const { record, deployed } = stored;
+  const { apis, without } = request;
+  if (record && record.apis.join() !== apis.join()) {
+    const command = fleetCommand("rotate", [stack, ...flagsOf(record.apis)], request);
+    throw new UsageError(`another rotation has not finished; first run ${command}`);
+  }
+  const all = [...deployed.nodes].flatMap(([name, { address }]) => (address === undefined ? [] : { name, address }));
+  const names = all.map(({ name }) => name);
+  const unknown = without.find((node) => !names.includes(node));
+  if (unknown) throw new UsageError(`--without must be one of ${names.join(", ")}, got "${unknown}"`);
+  if (stored.isBusy || (!record && deployed.upgradingTo)) {
+    throw new Error(`an \`up\` has not finished; wait for it, or run ${fleetCommand("up", [stack], request)}`);
+  }
+
+  // The certificate in the state can have expired.
+  const { crt } = stored.authority("talos");
+  const nextTalos = record?.api === "talos" ? record : undefined;
+  const issuer = nextTalos && nextTalos.step !== "accept" ? nextTalos.authority : stored.authority("talos");
+  const client = { ...(await issueTalosClient(issuer, talos)), ca: joined(crt, nextTalos?.authority.crt ?? "") };
+  const first = withCredentials(await talosconfig(), client);
+  const issuers = Object.fromEntries(
+    apis.map((api) => [api, [stored.authority(api).crt, ...(record?.api === api ? [record.authority.crt] : [])]]),
+  );
+  const nodes = await readNodes(
+    { name, talos, talosconfig: async () => first },
+    all.filter((node) => !without.includes(node.name)),
+    issuers,
+    // An interrupted run can have started a reboot.
+    record ? rollout.healthTimeoutSeconds : 0,
+  );
+  if (controlPlanesOf(nodes).length === 0) throw new UsageError("--without must not name all control planes");
+  const options = {
+    ...rollout,
+    cluster: { name, talos, nodes, talosconfig: async () => first },
+    endpoint: deployed.endpoint ?? "",
+    log,
+    progress: (message: string) => log(`  ${message}`),
+  };
+  if (!record) await requireStartable(options, names, apis.includes("kubernetes"));
+  return options;
+}
+
+async function newRecord(apis: Api[], index: number, { cluster }: Options): Promise<RotationRecord> {
+  const api = apis[index] as Api;
+  return { apis, api, step: "accept", rebooted: [], authority: await createAuthority(api, cluster.talos) };
+}
+
+/** Runs the remaining steps for one API. The state records each step before the next one starts. */
+async function finish(first: RotationRecord, stored: StoredRotation, request: RotateRequest, common: Options) {
+  const { apis, api, authority } = first;
+  const record = () => stored.record ?? first;
+  const change = { api, old: stored.authority(api), next: authority };
+  const client = await issueTalosClient(stored.authority("talos"), common.cluster.talos);
+  const talosconfig = async () => withCredentials(await common.cluster.talosconfig(), client);
+  const options = { ...common, change, cluster: { ...common.cluster, talosconfig } };
+  const steps =
+    api === "talos"
+      ? new TalosSteps(options)
+      : new KubernetesSteps({
+          ...options,
+          needsReboot: (node) => request.reboot && !record().rebooted.includes(node),
+          rebooted: (node) => stored.save({ ...record(), rebooted: [...record().rebooted, node] }),
+        });
+  const all = Object.entries(steps.all) as [Step, string][];
+  for (const [index, [step, description]] of all.entries()) {
+    if (step !== record().step) continue;
+    common.log(`${apiNames[api]} API, step ${index + 1} of ${all.length}: ${description}`);
+    const credentials = await steps.run(step);
+    const [next] = all[index + 1] ?? [];
+    const following = apis.indexOf(api) + 1;
+    if (next) await stored.save({ ...record(), step: next }, credentials);
+    else {
+      const nextRecord = following < apis.length ? await newRecord(apis, following, common) : undefined;
+      await stored.finish(change, credentials, request.without, nextRecord);
+    }
+  }
+}

@@ -1,0 +1,99 @@
+/**
+ * Changes to a state with secrets in plain text. No provider can do them: `Secrets` has no input for an authority, and
+ * `Kubeconfig` only fetches again before its certificate expires.
+ */
+import { isObject } from "../../config/is-object.ts";
+import { sha256 } from "../../io/checksums.ts";
+import {
+  bundleKeys,
+  type Credentials,
+  credentialsIn,
+  pemOf,
+  withCredentials,
+} from "../../operations/rotation/certificates.ts";
+import type { Change } from "../../operations/rotation/configuration.ts";
+import { type Api, type Authority, type RotationRecord, recordType } from "../../operations/rotation/record.ts";
+import type { Bag, DeploymentResource } from "../resume/identities.ts";
+
+/** Marks a secret in a state. Source: `specialSigKey` and `specialSecretSig` in @pulumi/pulumi, runtime/rpc. */
+const secretMark = { "4dabf18193072939515e22adb298388d": "1b47061264138c4ac30d75fd1eb44270" };
+
+const secretsType = "talos:machine/secrets:Secrets";
+
+function isSecret(value: unknown): value is { plaintext: string } {
+  return isObject(value) && typeof value.plaintext === "string" && Object.keys(secretMark).every((key) => key in value);
+}
+
+/** Returns a value without the marks of its secrets. */
+export function revealed<T>(value: unknown): T {
+  return JSON.parse(JSON.stringify(value), (_, item) => (isSecret(item) ? revealed(JSON.parse(item.plaintext)) : item));
+}
+
+/** Applies `edit` to every value, innermost first. Secrets stay secret. */
+function edited(value: unknown, edit: (value: unknown) => unknown): unknown {
+  if (isSecret(value)) return { ...value, plaintext: JSON.stringify(edited(JSON.parse(value.plaintext), edit)) };
+  if (Array.isArray(value)) return value.map((item) => edited(item, edit));
+  if (!isObject(value)) return edit(value);
+  return edit(Object.fromEntries(Object.entries(value).map(([key, item]) => [key, edited(item, edit)])));
+}
+
+/** Returns an authority from the cluster's secrets. Other components can also have secrets. */
+export function authorityIn(resources: DeploymentResource[], api: Api): Authority {
+  const secrets = resources.findLast(({ urn }) => urn.includes(`:TalosCluster$${secretsType}::`));
+  const { certs } = revealed<{ certs: Record<string, { cert: string; key: string }> }>(
+    secrets?.outputs?.machineSecrets,
+  );
+  const { cert = "", key = "" } = certs[bundleKeys[api]] ?? {};
+  return { crt: cert, key };
+}
+
+export function recordIn(resources: DeploymentResource[]): RotationRecord | undefined {
+  const found = resources.find(({ type }) => type === recordType);
+  return found && revealed(found.outputs);
+}
+
+/** Sets or removes the record. It has no parent, so that a destroy deletes it last. */
+export function withRecord(resources: DeploymentResource[], record?: RotationRecord): DeploymentResource[] {
+  const others = resources.filter(({ type }) => type !== recordType);
+  if (!record) return others;
+  const [stack, project] = resources[0]?.urn.split("::") ?? [];
+  const outputs = { ...record, authority: { ...secretMark, plaintext: JSON.stringify(record.authority) } };
+  return [
+    ...others,
+    { urn: `${stack}::${project}::${recordType}::rotation`, custom: false, type: recordType, outputs },
+  ];
+}
+
+/** Replaces the client credentials for an API in a resource: in talosconfigs, in kubeconfigs, and in their parts. */
+export function withClient(resource: DeploymentResource, ca: string, credentials: Credentials): DeploymentResource {
+  // Objects in Kubernetes can contain a user's own copy, which the state must show as it is.
+  if (resource.type.startsWith("kubernetes:")) return resource;
+  const authority = pemOf(ca);
+  const isOwn = (found: unknown) => typeof found === "string" && pemOf(found).includes(authority);
+  return edited(resource, (value) => {
+    if (typeof value === "string") return isOwn(credentialsIn(value).ca) ? withCredentials(value, credentials) : value;
+    if (!isObject(value) || !value.clientKey || !isOwn(revealed(value.caCertificate ?? ""))) return value;
+    return {
+      ...value,
+      caCertificate: edited(value.caCertificate, () => credentials.ca),
+      clientCertificate: edited(value.clientCertificate, () => credentials.crt),
+      clientKey: edited(value.clientKey, () => credentials.key),
+    };
+  }) as DeploymentResource;
+}
+
+/**
+ * Returns a resource as if it had been created with the new authority.
+ * @param leftOut nodes that still have the old one
+ */
+export function withAuthority(resource: DeploymentResource, { old, next }: Change, leftOut: string[]) {
+  const { type, urn } = resource;
+  if (!type.startsWith("talos:machine/") || leftOut.some((node) => urn.endsWith(`Apply::${node}`))) return resource;
+  const replace = (text: string) => text.replaceAll(old.crt, next.crt).replaceAll(old.key, next.key);
+  const applied = revealed<Bag>(resource.inputs ?? {}).machineConfigurationInputWo;
+  const hash = typeof applied === "string" ? { old: sha256(applied), next: sha256(replace(applied)) } : undefined;
+  return edited(resource, (value) => {
+    if (typeof value !== "string") return value;
+    return value === hash?.old ? hash.next : replace(value);
+  }) as DeploymentResource;
+}

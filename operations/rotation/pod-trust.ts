@@ -1,0 +1,36 @@
+/** Pods verify the API server with the ConfigMap `kube-root-ca.crt`, which most programs only read when they start. */
+import type { Tools } from "../clients/cluster-tools.ts";
+import { fieldManager, listObjects } from "../clients/kubectl.ts";
+
+const name = "kube-root-ca.crt";
+
+interface Namespace {
+  metadata: { name: string; deletionTimestamp?: string };
+}
+
+interface ConfigMap {
+  metadata: { namespace: string };
+  data?: Record<string, string>;
+}
+
+/**
+ * Writes certificates to the ConfigMap in every namespace. Kubernetes' own controller must be disabled.
+ * @param certificates PEM
+ */
+export async function publishToPods(certificates: string, tools: Tools): Promise<void> {
+  const { kubectl } = await tools.kubectl();
+  const data = { "ca.crt": certificates };
+  const namespaces = await listObjects<Namespace>(kubectl, "namespaces");
+  const selector = ["--all-namespaces", "--field-selector", `metadata.name=${name}`];
+  const existing = await listObjects<ConfigMap>(kubectl, "configmaps", ...selector);
+  for (const { name: namespace, deletionTimestamp } of namespaces.map(({ metadata }) => metadata)) {
+    const found = existing.find(({ metadata }) => metadata.namespace === namespace);
+    if (deletionTimestamp || found?.data?.["ca.crt"] === certificates) continue;
+    const object = { apiVersion: "v1", kind: "ConfigMap", metadata: { name, namespace }, data };
+    const file = await tools.write("root-ca.json", JSON.stringify(found ? { data } : object));
+    const change = found
+      ? ["patch", "configmap", name, "--type", "merge", "--patch-file", file]
+      : ["create", "--filename", file];
+    await kubectl(...change, "--namespace", namespace, fieldManager);
+  }
+}

@@ -1,0 +1,76 @@
+/** Checks of a cluster before a rotation starts or continues. They change nothing. */
+import { messageOf } from "../../facts/message.ts";
+import { tryUntil } from "../../machines/wait.ts";
+import { ClusterTools, type OperationOptions, type RunningCluster } from "../clients/cluster-tools.ts";
+import type { NodeAddress } from "../clients/talosctl.ts";
+import { controlPlanesOf, type GateNode } from "../health/health.ts";
+import { nodeReasons } from "../health/node-health.ts";
+import { issuerIn, roleIn } from "./configuration.ts";
+import { type Api, apiNames } from "./record.ts";
+
+/**
+ * Returns the nodes with their roles.
+ * @param issuers authorities that a node can have, by API
+ * @throws Error if a node does not answer in time, because it would keep the old authority, or if it has another one
+ */
+export async function readNodes(
+  cluster: Omit<RunningCluster, "nodes">,
+  nodes: NodeAddress[],
+  issuers: Partial<Record<Api, string[]>>,
+  timeoutSeconds: number,
+): Promise<GateNode[]> {
+  const texts = new Map<string, string>();
+  const reasons = await new ClusterTools({ ...cluster, nodes: [] }).use(({ talosctl }) => {
+    const read = async (node: NodeAddress) =>
+      void texts.set(node.name, await talosctl.machineConfiguration(node, { timeoutSeconds: 20 }));
+    return Promise.all(nodes.map((node) => tryUntil(() => read(node), timeoutSeconds)));
+  });
+  const lost = nodes.filter(({ name }) => !texts.has(name)).map(({ name }) => name);
+  if (lost.length > 0) {
+    throw new Error(
+      `not all nodes are available: ${reasons.flat().join("; ")}; start them, ` +
+        `or leave out lost ones with ${lost.map((name) => `--without ${name}`).join(" ")}`,
+    );
+  }
+  return nodes.map((node) => {
+    const text = texts.get(node.name) ?? "";
+    for (const [api, known] of Object.entries(issuers) as [Api, string[]][]) {
+      if (known.includes(issuerIn(text, api) ?? "")) continue;
+      throw new Error(`${node.name} has another ${apiNames[api]} certificate authority than the state of the stack`);
+    }
+    return { ...node, role: roleIn(text) };
+  });
+}
+
+/**
+ * @param known nodes in the state, including those that are left out
+ * @param needsHealth whether kubelets and API servers will restart. The Talos API does not depend on Kubernetes.
+ * @throws Error if the cluster has other nodes, or cannot tolerate the rotation
+ */
+export async function requireStartable(
+  { cluster, requireReady }: Pick<OperationOptions, "cluster" | "requireReady">,
+  known: string[],
+  needsHealth: boolean,
+): Promise<void> {
+  await new ClusterTools(cluster).use(async ({ talosctl, kubectl }) => {
+    const reading = kubectl().then((api) => api.nodes());
+    const seen = await reading.catch((error: unknown) => {
+      if (needsHealth) throw new Error(`Kubernetes is not available: ${messageOf(error)}`);
+      return [];
+    });
+    const unknown = seen.map(({ name }) => name).filter((name) => !known.includes(name));
+    if (unknown.length > 0) {
+      throw new Error(
+        `Kubernetes has nodes that the stack does not have, and that would be locked out (${unknown.join(", ")}); ` +
+          "add them to the stack, or delete them with `kubectl delete node`",
+      );
+    }
+    if (!needsHealth) return;
+    const busy = seen.find(({ cordonedByRun, pending }) => cordonedByRun || pending?.system);
+    if (busy) throw new Error(`another run is changing ${busy.name}; wait for it, or repeat it if it was interrupted`);
+    const api = await kubectl();
+    const checked = requireReady ? cluster.nodes : controlPlanesOf(cluster.nodes);
+    const reasons = await Promise.all(checked.map((node) => nodeReasons(node, undefined, false, talosctl, api)));
+    if (reasons.flat().length > 0) throw new Error(`not all nodes are healthy: ${reasons.flat().join("; ")}`);
+  });
+}

@@ -1,0 +1,54 @@
+/** The record of an unfinished rotation. It is a resource in the stack's state, which the program does not register. */
+import { orrery } from "../../config/command-name.ts";
+
+export const recordType = "orrery:index:Rotation";
+
+export type Api = "talos" | "kubernetes";
+
+export const apiNames: Record<Api, string> = { talos: "Talos", kubernetes: "Kubernetes" };
+
+/** A certificate authority; PEM, base64 encoded. */
+export interface Authority {
+  crt: string;
+  key: string;
+}
+
+/**
+ * `accept`: nodes also accept the new authority. `restart`: pods do. `issue`: it signs all certificates. `drop`: nodes
+ * refuse the old one.
+ */
+export type Step = "accept" | "restart" | "issue" | "drop";
+
+export interface RotationRecord {
+  /** APIs in the command. */
+  apis: Api[];
+  /** API whose authority is changing. */
+  api: Api;
+  /** First step that is not complete. */
+  step: Step;
+  /** Nodes that have rebooted in the step `restart`. */
+  rebooted: string[];
+  /** The new authority; secret. The old one stays in the cluster's secrets until the end. */
+  authority: Authority;
+}
+
+/**
+ * Returns what to do about an unfinished rotation; undefined if the resources of a state contain none.
+ * @param command returns the command line for the words after `rotate`
+ */
+export function unfinishedRotation(
+  stack: string,
+  resources: readonly { type: string; outputs?: Record<string, unknown> }[],
+  command = (words: string[]) => orrery(`rotate ${words.join(" ")}`),
+): string | undefined {
+  const record = resources.find(({ type }) => type === recordType)?.outputs as RotationRecord | undefined;
+  return (
+    record &&
+    `the rotation of the ${apiNames[record.api]} certificate authority of ${stack} has not finished; ` +
+      `to finish it, run ${command([stack, ...flagsOf(record.apis)])}`
+  );
+}
+
+export function flagsOf(apis: readonly Api[]): string[] {
+  return apis.map((api) => `--${api}`);
+}
