@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { valueAt } from "../../config/schema-tree.ts";
-import { mainDocumentOf } from "./configuration-diff.ts";
+import { changedPathsOf, mainDocumentOf } from "./configuration-diff.ts";
 
 /**
  * Returns whether a change only takes effect after a reboot. Up to 1.13, Talos reboots for these settings itself.
@@ -12,4 +12,9 @@ export function changesBootSettings(running: string, next: string): boolean {
   return ["files", "env"].some(
     (key) => !isDeepStrictEqual(valueAt(before, ["machine", key]), valueAt(after, ["machine", key])),
   );
+}
+
+/** Returns whether a change only names another installer, which an installed node does not read. */
+export function changesOnlyInstaller(running: string, next: string): boolean {
+  return isDeepStrictEqual(changedPathsOf(running, next), ["machine.install.image"]);
 }

@@ -6,7 +6,7 @@
 import { messageOf } from "../../facts/message.ts";
 import { requireWithin, waitUntil } from "../../machines/wait.ts";
 import { Operation, type OperationOptions, type Tools } from "../clients/cluster-tools.ts";
-import { changesBootSettings } from "../configuration/boot-settings.ts";
+import { changesBootSettings, changesOnlyInstaller } from "../configuration/boot-settings.ts";
 import { configurationProblem, linkProblem } from "../configuration/configuration-problem.ts";
 import { WaveDrain } from "../nodes/wave-drain.ts";
 import { sameVersions, versionsIn } from "../upgrade/node-versions.ts";
@@ -77,6 +77,7 @@ export class Gate extends Operation<GateOptions> {
       // nodes can have the new one, but not the manifests.
       const isUpgrade = this.options.isUpgrade || !sameVersions(versionsIn(running), versionsIn(configuration));
       if (isUpgrade) await this.options.upgrade();
+      if (changesOnlyInstaller(running, configuration)) return;
       const { reboot } = await talosctl
         .dryRun(node, await write(`${name}.yaml`, configuration))
         .catch((error: unknown) => {

@@ -9,6 +9,7 @@ import type { Scenario } from "./scenario.ts";
 
 /** Duration of an upgrade of all nodes, in the virtual time of the lab. */
 export interface UpgradeTime {
+  /** From the first pull of the installer until the last node has its new configuration. */
   totalMs: number;
   /**
    * Time for the first installation, and in which a node was drained or rebooted, or an API server was starting. All other
@@ -33,7 +34,7 @@ export async function measureUpgrade(scenario: Scenario, stack: string): Promise
 /** Reads the duration of an upgrade from the records of the lab. */
 function upgradeTime(records: WorldRecord[]): UpgradeTime {
   const first = (records.find(({ kind }) => kind === "node.pull")?.atMs ?? 0) - pullMs;
-  const last = records.findLast(({ kind }) => kind === "node.uncordon")?.atMs ?? 0;
+  const last = records.findLast(({ kind }) => kind === "node.configure")?.atMs ?? 0;
   let leastMs = pullMs + writeMs;
   let sinceMs = 0;
   const busy = new Set<string>();

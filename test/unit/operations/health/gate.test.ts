@@ -579,6 +579,22 @@ describe("gate for changes to running nodes", () => {
     });
   });
 
+  it("upgrades first, and then does not watch a node whose configuration only names the new installer", async () => {
+    const configuration = (tag: string, sysctls = {}) =>
+      JSON.stringify({ machine: { install: { image: `installer:${tag}` }, sysctls } });
+    tools.answer("10.0.0.21", "get machineconfig v1alpha1 -o json", JSON.stringify({ spec: configuration("v1.11.4") }));
+    const upgraded: string[] = [];
+    const pass = async (next: string) => {
+      const passing = gate({ machineConfiguration: async () => next, upgrade: async () => void upgraded.push(next) });
+      await passing.before("solwk01");
+      await passing.after("solwk01");
+      return tools.calls(/10\.0\.0\.21 service kubelet/).length;
+    };
+    assert.equal(await pass(configuration("v1.11.5")), 0);
+    assert.equal(upgraded.length, 1);
+    assert.equal(await pass(configuration("v1.11.5", { "vm.swappiness": "1" })), 3);
+  });
+
   it("upgrades the cluster until an `up` has succeeded, because the nodes do not show the last step", async () => {
     const upgrade = () => Promise.reject(new Error("upgraded"));
     await gate({ upgrade }).before("solwk01");
