@@ -49,6 +49,8 @@ export interface TalosClusterArgs extends MachineContext {
   backupStore?: pulumi.Output<StoreAccess>;
   /** Cilium, if it is upgraded before the nodes. @default it is deployed after the nodes */
   cilium?: Promise<pulumi.Resource[]>;
+  /** New workers that can only boot once the cluster's Tinkerbell runs, so that no add-on may wait for them. @default none */
+  netboot?: { nodes: readonly string[]; tinkerbell: Promise<pulumi.Resource[]> };
   /** State of the stack. @default empty */
   deployedStack?: DeployedStack;
   /** @deprecated Use `deployedStack`. */
@@ -82,12 +84,14 @@ export class TalosCluster extends pulumi.ComponentResource {
   readonly upgradeTimes: NodeHooks["upgradeTimes"];
 
   private readonly name: string;
+  private readonly netboot: TalosClusterArgs["netboot"];
   private readonly machines = new Map<string, pulumi.Resource>();
   private readonly configured = new Map<string, ConfigurationApply>();
 
   constructor(name: string, args: TalosClusterArgs, opts?: pulumi.ComponentResourceOptions) {
     super("orrery:index:TalosCluster", name, {}, opts);
     this.name = name;
+    this.netboot = args.netboot;
     const secrets = this.createSecrets(args);
     this.talosconfig = this.renderTalosconfig(args, secrets);
     const configurations = this.renderConfigurations(args, secrets);
@@ -137,9 +141,13 @@ export class TalosCluster extends pulumi.ComponentResource {
     });
   }
 
-  /** Configurations of the nodes. */
+  /** Configurations of the nodes, except those that wait for Tinkerbell. */
   get configurations(): pulumi.Resource[] {
-    return [...this.configured.values()];
+    return [...this.configured].flatMap(([node, resource]) => (this.isNetbooted(node) ? [] : resource));
+  }
+
+  private isNetbooted(node: string): boolean {
+    return this.netboot?.nodes.includes(node) === true;
   }
 
   private createSecrets({ facts, config, deployed }: TalosClusterArgs): Secrets {
@@ -212,8 +220,10 @@ export class TalosCluster extends pulumi.ComponentResource {
     const turns = afterMachines
       .then(vipHolder)
       .then((holder) => controlPlanePredecessors(facts.nodes, deployed, holder));
-    const afterTurn = async ({ name }: NodePlan) =>
-      whenRegistered(resourcesOf((await turns).get(name))).then(() => secrets);
+    const afterTurn = async ({ name }: NodePlan) => {
+      if (this.isNetbooted(name)) await this.netboot?.tinkerbell.then(whenRegistered);
+      return whenRegistered(resourcesOf((await turns).get(name))).then(() => secrets);
+    };
     for (const node of waves.flat()) {
       const vm = machines.get(node.name);
       const before = resourcesOf(predecessors.get(node.name));
@@ -281,7 +291,7 @@ export class TalosCluster extends pulumi.ComponentResource {
     };
     // Another number updates the resource, so that the engine calls the hook. A destroy does not.
     const reverts = (deployed?.reverts ?? 0) + (revert ? 1 : 0);
-    const before = (revert ? facts.nodes : members).flatMap(({ name }) => this.configured.get(name) ?? []);
+    const before = revert ? this.configurations : members.flatMap(({ name }) => this.configured.get(name) ?? []);
     return new Command(
       `${this.name}-bootstrap`,
       {

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { checkFile, sharedFile } from "./check-file.ts";
 import { clusterKey, sharedKey } from "./check-value.ts";
 import { type ClusterConfig, clusterSchema } from "./cluster.ts";
+import { netbootStackProblems } from "./netboot.ts";
 import { ConfigError, locate, type Problem } from "./problems.ts";
 import type { SharedConfig } from "./shared.ts";
 import { unknownName } from "./shared-rules.ts";
@@ -69,6 +70,9 @@ export function checkStackFiles(folder: string): CheckedStackFiles {
     });
   }
   checked.problems.push(...predecessorProblems(checked.clusters));
+  for (const stack of Object.keys(checked.clusters)) {
+    checked.problems.push(...locate(netbootStackProblems(stack, checked.clusters), stackFileName(stack), clusterKey));
+  }
   return checked;
 }
 

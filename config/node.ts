@@ -254,6 +254,8 @@ export const metalNode = machineSettings.extend({
   addresses: nodeAddresses.optional(),
   /** Address in maintenance mode, if it differs from the final one. Remove it once the node runs. */
   maintenanceAddress: ipAddress.optional(),
+  /** Stack whose add-on `tinkerbell` boots the empty machine over the network. @default you boot it from its image */
+  netboot: z.string().optional(),
   /** Disk to install to: a device path or a selector. */
   installDisk: z.union([
     z.string().regex(/^\/dev\//, 'a device path such as "/dev/nvme0n1"'),

@@ -81,6 +81,8 @@ export interface NodePlan {
   metal?: MetalLink & {
     /** Address for the first configuration, while Talos is in maintenance mode. */
     maintenanceAddress: string;
+    /** Stack whose Tinkerbell boots the machine while it is empty. @default none */
+    netboot?: string;
     installDisk: string | Record<string, string>;
     extensions: string[];
     /** False if the node does not use the release's extensions. @default true */
@@ -190,6 +192,8 @@ export interface DeployedNode {
   pciMappings?: string[];
   /** MAC address of the VM's first network device, in lower case. */
   macAddress?: string;
+  /** MAC address of a machine that Tinkerbell boots, since the last `up` that has started. */
+  netbootMac?: string;
   /** Image since the last `up` that has started. @default unknown */
   image?: NodeImage;
   /** Cluster ID and suffix since the last `up` that has started. @default those in the VM ID */

@@ -1,4 +1,5 @@
 import { existsSync } from "node:fs";
+import { netbootServers } from "../config/netboot.ts";
 import { sharedStack } from "../stacks/names.ts";
 import { type FleetRequest, fleetCommand, type Verb } from "./arguments.ts";
 import { backendFolder } from "./cli.ts";
@@ -107,6 +108,7 @@ async function workOn(steps: Steps, context: Context): Promise<StackOutcome[]> {
       outcome.skipped = skipReason(causes, context.stop);
       context.display.finish(stack, { kind: "skipped", text: `skipped, ${outcome.skipped}` });
     },
+    (stack) => (context.request.verb === "up" ? netbootServers(stack, context.selection.files.clusters) : []),
   );
   return [...works.values()].map(({ outcome }) => outcome);
 }

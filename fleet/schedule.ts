@@ -17,12 +17,14 @@ export function orderOf(verb: Verb, stacks: string[]): Steps {
  * continue, and later steps are skipped.
  * @param work returns false if the stack failed; it must not throw
  * @param skip is called for every skipped stack, with the failed stacks
+ * @param waitsFor returns the stacks of the same step that must have finished first, without cycles
  */
 export async function runSteps(
   steps: Steps,
   parallel: number,
   work: (stack: string) => Promise<boolean>,
   skip: (stack: string, because: string[]) => void,
+  waitsFor: (stack: string) => string[] = () => [],
 ): Promise<void> {
   const failed: string[] = [];
   for (const step of steps) {
@@ -31,9 +33,19 @@ export async function runSteps(
       continue;
     }
     const waiting = [...step];
+    const started = new Map<string, Promise<boolean>>();
+    const next = () => {
+      const index = waiting.findIndex((stack) => !waitsFor(stack).some((other) => waiting.includes(other)));
+      return waiting.splice(index, 1)[0];
+    };
+    const run = async (stack: string) => {
+      await Promise.all(waitsFor(stack).map((other) => started.get(other)));
+      return work(stack);
+    };
     const worker = async (): Promise<void> => {
-      for (let stack = waiting.shift(); stack !== undefined; stack = waiting.shift()) {
-        if (!(await work(stack))) failed.push(stack);
+      for (let stack = next(); stack !== undefined; stack = next()) {
+        started.set(stack, run(stack));
+        if (!(await started.get(stack))) failed.push(stack);
       }
     };
     await Promise.all(Array.from({ length: Math.min(parallel, step.length) }, worker));

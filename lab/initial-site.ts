@@ -17,7 +17,7 @@ import { factoryRouter, type RouterState } from "./vyos/router.ts";
 export interface Site extends Pick<ProxmoxState, "hosts" | "storages" | "bridges" | "clonesAnywhere"> {
   /** Resource pools. @default none */
   pools?: string[];
-  /** Bare-metal machines, already booted from their boot image. */
+  /** Bare-metal machines, already booted from their boot image unless they boot from the network. */
   metal: MachineHardware[];
   /** URLs of the Git repositories for engines. */
   repositories: string[];
@@ -113,6 +113,7 @@ function metalOf(stack: string, config: ClusterConfig, shared: SharedConfig): Ma
     if (!metal) return [];
     const mac = macAddress ?? generatedMac(config.id, suffix);
     const disk = typeof metal.installDisk === "string" ? metal.installDisk.replace(/^\/dev\//, "") : "nvme0n1";
+    const schematic = schematicId(schematicOf(release, metal));
     return [
       {
         key: `metal/${mac}`,
@@ -122,11 +123,7 @@ function metalOf(stack: string, config: ClusterConfig, shared: SharedConfig): Ma
         disks: [{ name: disk, sizeGiB: 960 }],
         addresses: [metal.maintenanceAddress],
         devices: metalDevices(config, node),
-        bootImage: {
-          talosVersion: release.talos,
-          schematic: schematicId(schematicOf(release, metal)),
-          platform: "metal",
-        },
+        ...(metal.netboot ? {} : { bootImage: { talosVersion: release.talos, schematic, platform: "metal" } }),
       },
     ];
   });

@@ -120,13 +120,14 @@ async function openParts(world: World, { folder, site, kubeconfig }: LabOptions,
   };
 }
 
-/** Boots new bare-metal machines from their boot image. */
+/** Boots new bare-metal machines from their boot image, or from the network. */
 function bootMetal(world: World, site: Site, talos: TalosLab): void {
   const seen = world.part("metal", () => []);
   for (const machine of site.metal) {
     if (seen.includes(machine.key)) continue;
     seen.push(machine.key);
     talos.power.powerOn(machine);
+    if (!machine.bootImage) talos.netboot(machine.key);
   }
   world.touch();
 }

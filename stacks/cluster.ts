@@ -8,6 +8,7 @@ import type { ClusterArgs } from "./cluster/args.ts";
 import { checkedPlan } from "./cluster/checked-plan.ts";
 import { ciliumOrder } from "./cluster/cilium-order.ts";
 import { downstreamArgs, imageArgs, networkArgs, platformArgs, talosArgs } from "./cluster/component-args.ts";
+import { netbootOrder } from "./cluster/netboot-order.ts";
 import { clusterOutputs } from "./cluster/outputs.ts";
 import { readSurroundings } from "./cluster/surroundings.ts";
 import type { Outputs } from "./options.ts";
@@ -19,11 +20,16 @@ export async function cluster(stack: string, files: StackFiles, args: ClusterArg
   const { name } = plan.facts;
   const opts = { providers: { ...args.providers } };
   const order = ciliumOrder(plan);
+  const netboot = netbootOrder(stack, plan);
 
   const image = new TalosImage(name, imageArgs(plan), opts);
   const network = new Network(name, networkArgs(plan), opts);
   if (!plan.destroying) await network.requireRules();
-  const talos = new TalosCluster(name, { ...talosArgs(plan, image, network), ...order.forNodes }, opts);
+  const talos = new TalosCluster(
+    name,
+    { ...talosArgs(plan, image, network), ...order.forNodes, ...netboot.forNodes },
+    opts,
+  );
   const platform = new PlatformAddons(
     name,
     { ...platformArgs(plan, talos), ...order.forAddons(talos) },
@@ -31,6 +37,7 @@ export async function cluster(stack: string, files: StackFiles, args: ClusterArg
     { dependsOn: talos.ready, deletedWith: talos },
   );
   order.resolve(platform);
+  netboot.resolve(platform);
 
   const downstream = downstreamArgs(plan, { network, talos, platform });
   if (downstream) new DownstreamClusters(name, downstream, opts);

@@ -1,6 +1,6 @@
 import type { ClusterFacts, Deployed, DeployedNode } from "../../facts/facts.ts";
 
-type NodeRecord = Pick<DeployedNode, "image" | "number">;
+type NodeRecord = Pick<DeployedNode, "image" | "number" | "netbootMac">;
 
 /**
  * Returns facts about each node that no resource contains, for the outputs of the component. A node that was removed from
@@ -9,6 +9,9 @@ type NodeRecord = Pick<DeployedNode, "image" | "number">;
 export function nodeRecords({ nodes, addresses }: ClusterFacts, deployed?: Deployed): Record<string, NodeRecord> {
   const before = [...(deployed?.nodes ?? [])].map(([name, { image, number }]) => [name, { image, number }]);
   const { clusterId } = addresses;
-  const planned = nodes.map(({ name, image, suffix }) => [name, { image, number: { clusterId, suffix } }]);
+  const planned = nodes.map(({ name, image, suffix, metal, macAddress }) => [
+    name,
+    { image, number: { clusterId, suffix }, ...(metal?.netboot ? { netbootMac: macAddress } : {}) },
+  ]);
   return Object.fromEntries([...before, ...planned]);
 }

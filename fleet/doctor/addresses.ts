@@ -57,6 +57,10 @@ export async function checkAddresses({ facts }: ClusterPlan, guests: Guest[] | u
     if (!metal) return [];
     const found = await Promise.all([...new Set([metal.maintenanceAddress, address])].map((each) => probe(each)));
     if (found.includes("open")) return [];
+    if (metal.netboot) {
+      const fix = `power it on once the Tinkerbell of stack ${metal.netboot} knows it; see docs/bare-metal.md`;
+      return [warning(`Talos does not answer at ${metal.maintenanceAddress} of ${name} yet`, fix)];
+    }
     const fix = "boot the machine from its Talos image, and set maintenanceAddress to the address on its console";
     return [error(`Talos does not answer at ${metal.maintenanceAddress} of ${name}`, fix)];
   };

@@ -10,6 +10,7 @@ import { openEtcd } from "./etcd.ts";
 import type { ClusterMachines, MachinePower, RunningNode } from "./interface.ts";
 import { isSilent, openKubelets } from "./kubelets.ts";
 import { addressesOf, type Machines, openMachines, talosVersionOf } from "./machines.ts";
+import { openNetboot } from "./netboot.ts";
 import { openReadiness } from "./node-readiness.ts";
 import { talosProvider } from "./provider.ts";
 import { emptyTalosPart } from "./state.ts";
@@ -40,6 +41,7 @@ export function openTalos(world: World, folder: string, kubeconfig?: string) {
   return {
     provider: talosProvider(api),
     power: machines as MachinePower,
+    netboot: openNetboot(world, machines, () => kubernetes),
     clusters: clusterMachines(api, apiServers),
     /** API of the machines, for the command-line tools. */
     api,

@@ -103,8 +103,11 @@ function planNode(member: Member, config: ClusterConfig, shared: SharedConfig, p
     if (metal.macAddress) node.macAddress = metal.macAddress;
     const link = planMetalLink(metal, config);
     problems.push(...metalLinkProblems(metal, link, addresses, plan, member.path.replace(/\.suffix$/, "")));
+    // A machine that boots from the network only has the address of its lease.
+    const leased = metal.netboot && addresses.find((address) => !address.includes(":"));
     node.metal = {
-      maintenanceAddress: metal.maintenanceAddress ?? addresses[0] ?? "",
+      maintenanceAddress: metal.maintenanceAddress ?? (leased || addresses[0]) ?? "",
+      ...(metal.netboot ? { netboot: metal.netboot } : {}),
       installDisk: metal.installDisk,
       extensions: metal.extensions ?? [],
       ...(settings.releaseExtensions === false ? { releaseExtensions: false } : {}),

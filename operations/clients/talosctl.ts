@@ -9,6 +9,8 @@ import { type RunOptions, reasonOf, run, ToolError, type ToolResult } from "../.
 export interface NodeAddress {
   name: string;
   address: string;
+  /** Another one of its addresses, which is the only one in maintenance mode. @default `address` */
+  leasedAddress?: string;
 }
 
 export interface EtcdMember {
@@ -165,13 +167,14 @@ export class Talosctl {
     const options = { timeoutSeconds: 10 };
     const answer = await this.tryCall(node, question, options).catch(() => undefined);
     // In maintenance mode, a machine has no certificate of the cluster and requires none.
-    const { stdout } = answer?.code === 0 ? answer : await this.call(node, [...question, "--insecure"], options);
+    const { stdout } =
+      answer?.code === 0 ? answer : await this.call(leased(node), [...question, "--insecure"], options);
     return stdout;
   }
 
   /** Applies the configuration in a file to a machine in maintenance mode. */
   async configure(node: NodeAddress, file: string): Promise<void> {
-    await this.call(node, ["apply-config", "--insecure", "--file", file]);
+    await this.call(leased(node), ["apply-config", "--insecure", "--file", file]);
   }
 
   /** Deletes configuration and data of a node, and reboots it into maintenance mode. Talos and other disks stay. */
@@ -256,6 +259,10 @@ export class Talosctl {
     const target = ["--talosconfig", this.talosconfig, "-n", node.address, "-e", node.address];
     return run(this.program, [...target, ...args], { signal: this.signal, ...options });
   }
+}
+
+function leased({ name, address, leasedAddress = address }: NodeAddress): NodeAddress {
+  return { name, address: leasedAddress };
 }
 
 /**

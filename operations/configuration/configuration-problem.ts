@@ -114,7 +114,7 @@ interface Link {
  * @param running configuration; empty for a new machine
  */
 export async function linkProblem(
-  { address, maintenanceAddress = address }: GateNode,
+  { address, leasedAddress, maintenanceAddress = address }: GateNode,
   running: string,
   next: string,
   talosctl: Pick<Talosctl, "links">,
@@ -123,7 +123,7 @@ export async function linkProblem(
   const wanted = selectedBy(after);
   const isNew = after?.bond ?? after?.bridge ?? documentsOf(next).find(({ name }) => name === wanted);
   if (wanted === undefined || isNew || wanted === selectedBy(before)) return undefined;
-  const links = await talosctl.links({ name: "", address: maintenanceAddress });
+  const links = await talosctl.links({ name: "", address: maintenanceAddress, leasedAddress });
   if (links.some((link) => link.includes(wanted))) return undefined;
   return `it has no network interface ${wanted} and would no longer be reachable; available: ${links.map((link) => link.join(" ")).join(", ")}`;
 }

@@ -31,6 +31,7 @@ import { credentialProblems } from "./credentials.ts";
 import { type Downstream, planDownstream } from "./downstream/downstream.ts";
 import { memoryProblems } from "./host-capacity.ts";
 import { planNodeImages } from "./images/node-images.ts";
+import { netbootProblems, withNetbootMachines } from "./netboot.ts";
 import { planAddresses } from "./network/addresses.ts";
 import { routerProblems } from "./network/router-access.ts";
 import type { Site } from "./site.ts";
@@ -191,14 +192,18 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
     ...(machine.oidc ? { oidcIssuer: machine.oidc.issuerUrl } : {}),
     ...(isOlderForm(firstTalos, release.talos) ? { configurationVersion: firstTalos } : {}),
   };
-  const { addons, problems: addonProblems } = planAddons(config, facts, undefined, target);
-  problems.push(...addonProblems, ...referenceProblems(config, addons));
-  if (deployed) problems.push(...dataProblems(deployed, addons));
-  const context = { facts, config, shared, requirements: machineRequirements(addons), deployed };
+  const { addons: planned, problems: addonProblems } = planAddons(config, facts, undefined, target);
+  problems.push(...addonProblems, ...referenceProblems(config, planned));
+  if (deployed) problems.push(...dataProblems(deployed, planned));
+  const context = { facts, config, shared, requirements: machineRequirements(planned), deployed };
   // Add-ons can load the kernel modules that extensions need.
   const images = planNodeImages(context, deployed);
   facts.nodes = images.nodes;
   problems = [...problems.filter(({ path }) => !images.repeatedInstallers.includes(path)), ...images.problems];
+  problems.push(...netbootProblems(stack, context, site.clusters));
+  const planAlone = (other: string) =>
+    checkCluster(other, { shared, clusters: { [other]: site.clusters[other] as ClusterConfig } }).plan;
+  const addons = withNetbootMachines(stack, { ...context, addons: planned }, site.clusters, planAlone);
   const patched = addresses.problems.length === 0 ? checkConfigurations(context, problems) : undefined;
   problems.push(...(patched?.problems ?? []));
   const others = Object.entries(site.clusters).filter(([name]) => name !== stack);

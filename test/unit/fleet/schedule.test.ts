@@ -29,6 +29,21 @@ describe("fleet/schedule", () => {
     assert.deepEqual([...seen].sort(), ["a", "b", "c", "d", "e", "shared"]);
   });
 
+  it("starts a stack after the one that boots its machines, even if that one has failed", async () => {
+    for (const parallel of [1, 3]) {
+      const events: string[] = [];
+      const work = async (stack: string) => {
+        events.push(`${stack} starts`);
+        await turn();
+        events.push(`${stack} ends`);
+        return stack !== "sol";
+      };
+      const waitsFor = (stack: string) => (stack === "edge" ? ["sol", "unselected"] : []);
+      await runSteps([["edge", "luna", "sol"]], parallel, work, assert.fail, waitsFor);
+      assert.deepEqual(events.slice(3), ["sol ends", "edge starts", "edge ends"]);
+    }
+  });
+
   it("continues the other stacks of a step after a failure, but skips later steps", async () => {
     const done: string[] = [];
     const skipped: [string, string[]][] = [];
