@@ -48,10 +48,15 @@ export async function generateSecrets(contents: Contents): Promise<MachineSecret
   return contents.inScratch(async (folder) => {
     const args = ["gen", "secrets", "-o", "secrets.yaml", "--talos-version", "v1.6"];
     await generate(args, folder);
-    return renamed(parse(readFileSync(join(folder, "secrets.yaml"), "utf8")), (key) =>
-      key === "crt" ? "cert" : (providerKeys.find((name) => name.toLowerCase() === key) ?? key),
-    );
+    return readSecrets(join(folder, "secrets.yaml"));
   });
+}
+
+/** Reads a file in the format of `talosctl gen secrets`. */
+export function readSecrets(file: string): MachineSecrets {
+  return renamed(parse(readFileSync(file, "utf8")), (key) =>
+    key === "crt" ? "cert" : (providerKeys.find((name) => name.toLowerCase() === key) ?? key),
+  );
 }
 
 /** Returns the bundle in the format of `talosctl gen config --with-secrets`. */

@@ -5,7 +5,7 @@ import type { ResourceType } from "../../protocol/provider.ts";
 import { checkInputs, failuresOf } from "../../schema/check-inputs.ts";
 import type { TalosApi } from "../api.ts";
 import { type ClientCredentials, expiresSoon } from "../client-credentials.ts";
-import { generateCredentials, generateSecrets, type MachineSecrets } from "../generate.ts";
+import { generateCredentials, generateSecrets, type MachineSecrets, readSecrets } from "../generate.ts";
 
 const token = "talos:machine/secrets:Secrets";
 
@@ -44,7 +44,18 @@ export function secretsResource({ contents, world }: TalosApi): ResourceType {
       const credentials = await world.clock.hold(generateCredentials(contents, secrets));
       return { id: "machine_secrets", outputs: outputsOf(talosVersion, secrets, credentials) };
     },
-    read: async (id, _inputs, outputs) => ({ id, outputs: markSecrets(outputs) as Properties }),
+    async read(id, _inputs, outputs) {
+      if (Object.keys(outputs).length > 0) return { id, outputs: markSecrets(outputs) as Properties };
+      // The ID of an import is the path of `secrets.yaml`. Source: `ImportState` in the same file.
+      const secrets = readSecrets(id);
+      const talosVersion = secrets.secrets.aescbcEncryptionSecret ? "v1.2" : "v1.3";
+      const credentials = await world.clock.hold(generateCredentials(contents, secrets));
+      return {
+        id: "machine_secrets",
+        inputs: { talosVersion },
+        outputs: outputsOf(talosVersion, secrets, credentials),
+      };
+    },
     async update(_id, _oldInputs, oldOutputs, { talosVersion }) {
       const secrets = oldOutputs.machineSecrets as MachineSecrets;
       const credentials = expiresSoon(certificateOf(oldOutputs))

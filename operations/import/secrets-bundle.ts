@@ -1,0 +1,47 @@
+/** Reads the secrets of a cluster from the machine configuration of a control plane. */
+import { stringify } from "yaml";
+import { settingAt } from "../../machines/config/stack-patches.ts";
+import { mainDocumentOf } from "../configuration/configuration-diff.ts";
+
+/**
+ * Returns the text of `secrets.yaml`, as `talosctl gen secrets --from-controlplane-config` writes it.
+ * @param node name for messages
+ * @throws Error if a secret is missing. For a worker's configuration, `talosctl` would write empty keys
+ */
+export function secretsBundleOf(configuration: string, node: string): string {
+  const main = mainDocumentOf(configuration);
+  if (settingAt(main, "machine.type") === "worker") {
+    throw new Error(
+      `cannot read the cluster's secrets from ${node}: it is a worker, and only control planes have them`,
+    );
+  }
+  // Talos generates configurations with one of the two keys, so etcd would lose the key of its older Secrets.
+  if (settingAt(main, "cluster.aescbcEncryptionSecret")) {
+    throw new Error(
+      `cannot use the secrets of ${node}: it has cluster.aescbcEncryptionSecret of Talos 1.2 or earlier; ` +
+        "add cluster.secretboxEncryptionSecret, write all Kubernetes Secrets again, then remove the old key",
+    );
+  }
+  const at = (path: string) => {
+    const value = settingAt(main, path);
+    if (typeof value === "string" && value !== "") return value;
+    throw new Error(`cannot read the cluster's secrets from ${node}: its configuration has no ${path}`);
+  };
+  const pair = (path: string) => ({ crt: at(`${path}.crt`), key: at(`${path}.key`) });
+  const bundle = {
+    cluster: { id: at("cluster.id"), secret: at("cluster.secret") },
+    secrets: {
+      bootstraptoken: at("cluster.token"),
+      secretboxencryptionsecret: at("cluster.secretboxEncryptionSecret"),
+    },
+    trustdinfo: { token: at("machine.token") },
+    certs: {
+      etcd: pair("cluster.etcd.ca"),
+      k8s: pair("cluster.ca"),
+      k8saggregator: pair("cluster.aggregatorCA"),
+      k8sserviceaccount: { key: at("cluster.serviceAccount.key") },
+      os: pair("machine.ca"),
+    },
+  };
+  return stringify(bundle, { lineWidth: 0 });
+}
