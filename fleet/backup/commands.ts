@@ -11,6 +11,9 @@ import type { Terminal } from "../terminal.ts";
 import { type DeployedCluster, notDeployed, type Place, withCluster } from "./deployed-cluster.ts";
 import { findSnapshot, readIdentities } from "./snapshot-source.ts";
 
+/** Value of `--from` for a cluster that starts empty. */
+export const noSnapshot = "none";
+
 interface Source {
   from: string;
   /** File with the private key. @default the variable ORRERY_BACKUP_KEY */
@@ -38,7 +41,7 @@ export async function restore(cluster: string, request: Place & Source & { wipe:
       const names = controlPlanesOf(found.cluster.nodes).map(({ name }) => name);
       const unknown = request.wipe.find((name) => !names.includes(name));
       if (unknown) throw new UsageError(`--wipe must be one of ${names.join(", ")}, got "${unknown}"`);
-      const snapshot = await findSnapshot(request.from, cwd, found, folder);
+      const snapshot = request.from === noSnapshot ? undefined : await findSnapshot(request.from, cwd, found, folder);
       await new Restore({
         ...found,
         snapshot,
@@ -46,8 +49,9 @@ export async function restore(cluster: string, request: Place & Source & { wipe:
         wipe: request.wipe,
         record: join(found.files, "restoring"),
         healthTimeoutSeconds: found.config.rollout.healthTimeoutSeconds,
+        workersAtOnce: found.config.rollout.workersAtOnce,
       }).run();
-      return snapshot.name;
+      return snapshot?.name ?? noSnapshot;
     }),
   );
   return { cluster, snapshot: restored ?? notDeployed(cluster) };

@@ -5,13 +5,14 @@ export default defineCommand({
   names: "<cluster>",
   details:
     "Restores etcd on control planes that have lost their data or their quorum. It changes nothing if etcd has a quorum,\n" +
-    "or if the snapshot is damaged or from another cluster. After an interruption, run the same command again.",
+    "or if the snapshot is damaged or from another cluster. Workers that still run pods are rebooted afterwards.\n" +
+    "After an interruption, run the same command again.",
   options: {
     from: {
       type: "string",
       value: "snapshot",
       required: true,
-      description: "a file, a name in the bucket or in .orrery/snapshots, or latest",
+      description: "a file, a name in the bucket or in .orrery/snapshots, latest, or none for an empty cluster",
     },
     key: { type: "string", value: "file", description: "private key of age (default: variable ORRERY_BACKUP_KEY)" },
     wipe: {
@@ -23,17 +24,17 @@ export default defineCommand({
     ...commonOptions,
   },
   async run({ names: [cluster = ""], options }) {
-    const [{ openTerminal }, { restore }, { interruptible, report }] = await Promise.all([
+    const [{ openTerminal }, { noSnapshot, restore }, { interruptible, report }] = await Promise.all([
       import("../terminal.ts"),
       import("../backup/commands.ts"),
       import("../backup/deployed-cluster.ts"),
     ]);
     const work = restore(cluster, options, interruptible(openTerminal(options)));
     const next = orrery(`up ${cluster} --refresh${options.lab ? " --lab" : ""}`);
-    return report(
-      options.json,
-      work,
-      ({ snapshot }) => `restored cluster ${cluster} from ${snapshot}\nto deploy what has changed since, run ${next}`,
+    return report(options.json, work, ({ snapshot }) =>
+      snapshot === noSnapshot
+        ? `started cluster ${cluster} with an empty etcd\nto deploy its add-ons, run ${next}`
+        : `restored cluster ${cluster} from ${snapshot}\nto deploy what has changed since, run ${next}`,
     );
   },
 });

@@ -16,17 +16,26 @@ import { waitForKubernetes, waitForVoters } from "../nodes/bootstrap.ts";
 import { keepSnapshot } from "../upgrade/snapshot.ts";
 import { type BackupOptions, fileTime } from "./backup.ts";
 import { decrypt, identityOf, isFrom, requireIntact, type SnapshotKeys } from "./snapshot-file.ts";
+import { type RunningWorker, readWorkers, restartWorkers } from "./stale-workers.ts";
 import { copyDatabase, transferSeconds, withQuorum } from "./take.ts";
 
 export interface RestoreOptions extends Omit<BackupOptions, "store"> {
-  /** `name` is for messages. */
-  snapshot: { name: string; file: string };
+  /** `name` is for messages. @default etcd starts empty */
+  snapshot?: { name: string; file: string };
   identities: SnapshotKeys["identities"];
   /** Control planes whose partition EPHEMERAL may be deleted. */
   wipe: readonly string[];
-  /** File that holds the snapshot's checksum from the bootstrap until the restore is complete. */
+  /** File that holds the {@link Progress} from the bootstrap until the restore is complete. */
   record: string;
   healthTimeoutSeconds: number;
+  /** Number of workers that reboot together. @default 1 */
+  workersAtOnce?: number;
+}
+
+interface Progress {
+  /** Of the snapshot; empty without one. */
+  checksum: string;
+  workers: RunningWorker[];
 }
 
 interface ControlPlane extends NodeAddress {
@@ -40,32 +49,36 @@ export class Restore extends Operation<RestoreOptions> {
       const { cluster, record, log } = this.options;
       const readQuorum = () => withQuorum(controlPlanesOf(cluster.nodes), tools.talosctl);
       let working = await readQuorum();
-      const begun = existsSync(record) ? readFileSync(record, "utf8") : undefined;
+      let begun = readProgress(record);
       if (working.length > 0 && begun === undefined) throw this.quorumError(working);
       const all = await this.controlPlanes(tools);
       const configured = all.filter(({ state }) => state !== "unconfigured");
       const [first] = configured;
       if (!first) {
         throw new Error(
-          `no control plane of cluster ${cluster.name} has a configuration; run ${orrery(`up ${cluster.name}`)}, ` +
+          `no control plane of cluster ${cluster.name} has a configuration; run ${orrery(`up ${cluster.name} --refresh`)}, ` +
             'which applies it and stops with "has lost its data", then restore the snapshot',
         );
       }
       const { file, checksum, password } = await this.open(first, tools);
       // Control planes that have started in the meantime can have formed a quorum.
       working = await readQuorum();
-      if (working.length > 0 && begun !== checksum) throw this.quorumError(working);
+      if (working.length > 0 && begun?.checksum !== checksum) throw this.quorumError(working);
       const used = working.length > 0 ? [] : configured.filter(({ state }) => state === "has-data");
       this.requireConsent(used);
       try {
-        if (working.length === 0) {
+        if (working.length === 0 || !begun) {
+          const workers = cluster.nodes.filter(({ role }) => role === "worker");
+          begun = { checksum, workers: await readWorkers(workers, tools.talosctl) };
           await this.wipe(used, password, tools);
-          await this.recover(first, file, checksum, tools);
+          await this.recover(first, file, begun, tools);
         }
-        log("waiting for Kubernetes and for all members of etcd");
+        log("waiting for Kubernetes");
         const timeoutSeconds = this.options.healthTimeoutSeconds;
         const request = { cluster: cluster.name, talos: cluster.talos, controlPlanes: configured, timeoutSeconds };
         await waitForKubernetes(request, tools.talosctl, (kubeconfig) => tools.write("kubeconfig", kubeconfig));
+        await restartWorkers(begun.workers, tools.talosctl, this.options);
+        if (configured.length > 1) log("waiting for the other control planes to join etcd");
         await waitForVoters(request, tools.talosctl);
       } catch (error) {
         const reason = messageOf(error).replace(/, then run `up` again$/, "");
@@ -104,7 +117,7 @@ export class Restore extends Operation<RestoreOptions> {
     if (reasons.flat().length === 0) return found;
     throw new Error(
       `cannot restore cluster ${cluster.name}, because not all control planes are available: ${reasons.flat().join("; ")}; ` +
-        `start them, or create lost ones again with ${orrery(`up ${cluster.name}`)}`,
+        `start them, or create lost ones again with ${orrery(`up ${cluster.name} --refresh`)}`,
     );
   }
 
@@ -112,6 +125,7 @@ export class Restore extends Operation<RestoreOptions> {
   private async open(node: NodeAddress, { talosctl, write }: Tools) {
     const { cluster, snapshot, identities } = this.options;
     const identity = identityOf(await talosctl.machineConfiguration(node));
+    if (!snapshot) return { checksum: "", password: identity.password };
     const file = await write("restored.db", "");
     await decrypt(snapshot.name, snapshot.file, file, { password: async () => identity.password, identities });
     const checksum = await requireIntact(snapshot.name, file);
@@ -158,17 +172,31 @@ export class Restore extends Operation<RestoreOptions> {
     }
   }
 
-  private async recover(node: NodeAddress, file: string, checksum: string, { talosctl }: Tools): Promise<void> {
+  private async recover(
+    node: NodeAddress,
+    file: string | undefined,
+    progress: Progress,
+    { talosctl }: Tools,
+  ): Promise<void> {
     const { record, snapshot, healthTimeoutSeconds, log } = this.options;
-    log(`restoring ${snapshot.name} on ${node.name}`);
+    log(snapshot ? `restoring ${snapshot.name} on ${node.name}` : `starting an empty etcd on ${node.name}`);
     mkdirSync(dirname(record), { recursive: true, mode: 0o700 });
-    writeAtomically(record, checksum, 0o600);
+    writeAtomically(record, JSON.stringify(progress), 0o600);
     // Talos rejects the request for a short time after a boot. The response to an accepted one can be lost.
     await requireWithin(healthTimeoutSeconds, async () => {
       if (await talosctl.hasEtcdData(node)) return;
-      await talosctl.call(node, ["bootstrap", "--recover-from", file], { timeoutSeconds: transferSeconds });
+      await talosctl.call(node, ["bootstrap", ...(file ? ["--recover-from", file] : [])], {
+        timeoutSeconds: transferSeconds,
+      });
     });
   }
+}
+
+function readProgress(record: string): Progress | undefined {
+  if (!existsSync(record)) return undefined;
+  const text = readFileSync(record, "utf8");
+  // Earlier versions have only saved the checksum.
+  return text.startsWith("{") ? JSON.parse(text) : { checksum: text, workers: [] };
 }
 
 function namesOf(nodes: NodeAddress[]): string {

@@ -7,6 +7,7 @@ import { type FlagSet, lastOf, type Parsed, parseFlags } from "../flags.ts";
 import { goDuration, table } from "../table.ts";
 import { type Tool, type ToolCall, ToolFailure, type ToolResult } from "../tool.ts";
 import { connect, explain, type Session } from "./client.ts";
+import { listContainers } from "./containers.ts";
 import { etcdCommand } from "./etcd.ts";
 import { getResources } from "./resources.ts";
 import { etcdServiceOf } from "./services.ts";
@@ -16,7 +17,8 @@ import { upgradeKubernetes } from "./upgrade-k8s.ts";
 
 const flags: FlagSet = {
   values: "talosconfig nodes endpoints output file mode timeout image to system-labels-to-wipe recover-from namespace",
-  switches: "insecure dry-run wait graceful reboot drain with-docs with-examples no-reboot manifests-no-prune",
+  switches:
+    "insecure dry-run wait graceful reboot drain with-docs with-examples no-reboot manifests-no-prune kubernetes",
   short: { n: "nodes", e: "endpoints", o: "output", f: "file", m: "mode", i: "insecure" },
 };
 
@@ -47,6 +49,8 @@ export function talosctlTool(world: World, talos: TalosLab): Tool {
         return etcdCommand(api, session(`error getting ${words[0] ?? ""}`), words);
       case "list":
         return listFolder(session("error fetching logs"), words[0]);
+      case "containers":
+        return listContainers(api, session("error getting container list"));
       case "copy":
         return copyDatabase(api, session("error copying").machine, words);
       case "bootstrap": {

@@ -129,6 +129,42 @@ describe("backup and restore of etcd", () => {
     assert.equal(existsSync(record()), false);
   });
 
+  it("reboots the workers that have kept their pods, one at a time, and each once despite an interruption", async () => {
+    rig.close();
+    rig = await openRig("v1.13.9", [11, 21, 22, 23, 24]);
+    file = await new Backup(base()).run();
+    await lose("node11");
+    const { machines } = rig.lab.talos.api;
+    machines.reboot(rig.machineOf("node23"), "test");
+    machines.powerOff(rig.machineOf("node24").hardware.key);
+    await rig.lab.world.clock.sleep(60_000);
+    const before = rig.events("node.reboot", "node.running").length;
+    await assert.rejects(restore(stopAt("rebooting node22")), /has stopped: interrupted/);
+    await restore();
+    assert.deepEqual(rig.events("node.reboot", "node.running").slice(before), [
+      "node.reboot node21",
+      "node.running node21",
+      "node.reboot node22",
+      "node.running node22",
+    ]);
+    assert.ok(rig.calls.some((call) => /::23 service kubelet restart/.test(call)));
+    assert.ok(
+      rig.logged.includes("node24 has not answered; if it has been running since before the restore, reboot it"),
+    );
+  });
+
+  it("starts an empty etcd without a snapshot, under the same conditions", async () => {
+    const empty = { snapshot: undefined };
+    await assert.rejects(restore(empty), /etcd has a quorum/);
+    await lose("node11", "node12");
+    await assert.rejects(restore(empty), /add --wipe node13$/);
+    await assert.rejects(restore({ ...empty, wipe: names, ...stopAt("waiting for Kubernetes") }), /has stopped/);
+    await assert.rejects(restore(), /etcd has a quorum/);
+    await restore(empty);
+    assert.deepEqual(changesSince(), ["node.reset node13"]);
+    assert.deepEqual(members().sort(), names);
+  });
+
   it("backs up the last member without a quorum, and restores its newer data", async () => {
     await lose("node11", "node12");
     objects()["Namespace./newer"] = { apiVersion: "v1", kind: "Namespace", metadata: { name: "newer" } } as never;
