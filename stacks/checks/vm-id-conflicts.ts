@@ -133,8 +133,6 @@ export function unknownVms(nodes: NodePlan[], guests: Guest[], deployed: Deploye
 
 /** Returns warnings for VMs that are in the state but on no host. The engine only detects this with a refresh. */
 export function lostVmWarnings(nodes: NodePlan[], guests: Guest[], deployed: Deployed, stack: string): string[] {
-  // A token without the permission to list VMs sees none.
-  if (guests.length === 0) return [];
   const existing = new Set(guests.map(({ vmId }) => vmId));
   return nodes.flatMap(({ name, vm }) =>
     vm && deployed.nodes.get(name)?.vmId === vm.vmId && !existing.has(vm.vmId)

@@ -1,8 +1,9 @@
 /** Reads what a cluster finds outside of its own stack: the outputs of `shared`, and the guests on the hosts. */
 import type { StackFiles } from "../../config/index.ts";
 import type { SharedFacts } from "../../facts/facts.ts";
+import { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { type Guest, hasVms, vmsOf } from "../checks/vm-id-conflicts.ts";
-import { listGuests } from "../read/guests.ts";
+import { hiddenVms, listGuests } from "../read/guests.ts";
 import { readShared } from "../read/shared-facts.ts";
 import { publishedImages } from "../shared.ts";
 import type { ClusterArgs } from "./args.ts";
@@ -19,10 +20,11 @@ export async function readSurroundings(
   { deployed, providers, afterShared }: Pick<ClusterArgs, "deployed" | "providers" | "afterShared">,
 ): Promise<Surroundings> {
   const usesHosts = hasVms(files.clusters[stack], stack) || vmsOf(deployed).length > 0;
-  const [outputs, guests] = await Promise.all([
+  const [outputs, listed] = await Promise.all([
     readShared(afterShared ? { releases: {}, images: {} } : undefined),
     usesHosts ? listGuests(providers.proxmoxve, deployed.nodes) : [],
   ]);
+  const guests = listed.length > 0 ? listed : await hiddenVms(new ProxmoxApi(files.shared.proxmox), deployed);
   const { releases } = files.shared;
   const sdn = outputs.sdn ?? (files.shared.sdn && { zone: files.shared.sdn.zone, mtu: files.shared.sdn.mtu });
   const available = afterShared

@@ -4,6 +4,7 @@ import { getVmsLegacy } from "@muhlba91/pulumi-proxmoxve/getVmsLegacy.js";
 import * as pulumi from "@pulumi/pulumi";
 import type { Deployed } from "../../facts/facts.ts";
 import { messageOf } from "../../facts/message.ts";
+import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { type Guest, vmsOf } from "../checks/vm-id-conflicts.ts";
 
 /**
@@ -39,4 +40,18 @@ export async function listGuests(
   } catch (error) {
     throw new pulumi.RunError(messageOf(error));
   }
+}
+
+/**
+ * Returns the deployed VMs that still exist although Proxmox VE lists no guest, because the credentials lack `VM.Audit`.
+ * Source: github.com/proxmox/pve-manager: PVE/API2/Cluster.pm (`nextid` needs no privilege, and fails for a used ID).
+ */
+export async function hiddenVms(api: Pick<ProxmoxApi, "call">, deployed: Pick<Deployed, "nodes">): Promise<Guest[]> {
+  const found = vmsOf(deployed).map((vm) =>
+    api.call("GET", `/cluster/nextid?vmid=${vm.vmId}`).then(
+      () => [],
+      () => [vm],
+    ),
+  );
+  return (await Promise.all(found)).flat();
 }

@@ -12,6 +12,7 @@ import {
 } from "../../../../stacks/checks/vm-id-conflicts.ts";
 import { planCluster } from "../../../../stacks/plan/plan.ts";
 import { deployedIn } from "../../../../stacks/read/deployed.ts";
+import { hiddenVms } from "../../../../stacks/read/guests.ts";
 import { problemLines } from "../../../support/problem-lines.ts";
 import { externalNetwork, testCluster, testShared } from "../../../support/site.ts";
 
@@ -351,9 +352,23 @@ describe("missing VMs of a cluster", () => {
     ]);
   });
 
-  it("are not reported before they are deployed, or if VMs cannot be listed", () => {
+  it("are not reported before they are deployed", () => {
     assert.deepEqual(lostVmWarnings(nodes, guests.slice(1), empty, "luna"), []);
-    assert.deepEqual(lostVmWarnings(nodes, [], deployedIn(stateOf(luna)), "luna"), []);
+  });
+
+  it("are reported if Proxmox VE lists no VM, unless their IDs are still used", async () => {
+    const state = stateOf(luna);
+    for (const { outputs } of Object.values(state)) Object.assign(outputs, { nodeName: "pve01" });
+    const deployed = deployedIn(state);
+    const lost = async (free: RegExp) => {
+      const call = async <T>(_: string, path: string) => (free.test(path) ? ("" as T) : assert.fail("400"));
+      return lostVmWarnings(nodes, await hiddenVms({ call }, deployed), deployed, "luna").map((text) =>
+        text.slice(3, 9),
+      );
+    };
+    assert.deepEqual(await lost(/none/), []);
+    assert.deepEqual(await lost(/^\/cluster\/nextid\?vmid=102011$/), ["102011"]);
+    assert.equal((await lost(/./)).length, nodes.length);
   });
 });
 
