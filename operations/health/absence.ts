@@ -64,7 +64,7 @@ export function possiblyAbsent(plan: GateNode[], { members, nodes }: Membership,
 }
 
 /** Returns whether a node has a new machine but the old machine's configuration. */
-function lostMachine(name: string, { machines, configurations }: Created): boolean {
+export function lostMachine(name: string, { machines, configurations }: Created): boolean {
   return machines.has(name) && !configurations.has(name);
 }
 
@@ -113,7 +113,8 @@ async function remedyOutsideEtcd(node: GateNode, witness: GateNode, talosctl: Ta
     : "wipe";
 }
 
-async function stageOf(node: GateNode, talosctl: Talosctl, timeoutSeconds: number): Promise<string | undefined> {
+/** Waits until a machine answers. Returns undefined if it does not. */
+export async function stageOf(node: GateNode, talosctl: Talosctl, timeoutSeconds: number): Promise<string | undefined> {
   let stage: string | undefined;
   await waitUntil(async () => {
     stage = await talosctl.stage(node).catch(() => undefined);

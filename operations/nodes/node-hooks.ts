@@ -227,7 +227,12 @@ export function nodeHooks(component: pulumi.Resource, name: string, args: NodeHo
       // New nodes cannot be absent.
       if (facts.nodes.every((node) => created.configurations.has(node.name))) return [];
       if (!isPreview) {
-        await (await rejoin()).run();
+        // An `up --target` can skip the creation of a configuration, which then has no ID.
+        const installing = new Set<string>();
+        for (const node of created.configurations) {
+          (args.resourceOf(node) as pulumi.CustomResource).id.apply((id) => id && installing.add(node));
+        }
+        await (await rejoin()).run((node) => installing.has(node));
         if (minorNumber(facts.release.talos) >= 14) await (await gate()).finishReboots();
         return [];
       }

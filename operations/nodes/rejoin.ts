@@ -14,15 +14,18 @@ import { ClusterTools, Operation, type OperationOptions, type Tools } from "../c
 import {
   type Absence,
   type Created,
+  lostMachine,
   type Membership,
   noWait,
   possiblyAbsent,
   readMembership,
   remedyFor,
+  stageOf,
 } from "../health/absence.ts";
 import { controlPlanesOf, type GateNode } from "../health/health.ts";
 import { nodeReasons } from "../health/node-health.ts";
 import { versionsIn, withRunningKubernetes } from "../upgrade/node-versions.ts";
+import { waitForJoining } from "./joining.ts";
 
 interface RejoinOptions extends Omit<OperationOptions, "drainTimeoutSeconds" | "requireReady"> {
   created: Created;
@@ -34,10 +37,11 @@ export class Rejoin extends Operation<RejoinOptions> {
   private readonly before = new Map<string, Promise<void>>();
 
   /**
-   * Restores all absent nodes. All resources of the nodes must exist.
+   * Restores all absent nodes, and waits until new control planes vote. All resources of the nodes must exist.
+   * @param isInstalling whether this run has applied a node's first configuration. @default no node
    * @throws Error if one of them does not become healthy in time
    */
-  async run(): Promise<void> {
+  async run(isInstalling: (node: string) => boolean = () => false): Promise<void> {
     const { cluster, log } = this.options;
     try {
       requireTools(cluster.talos);
@@ -46,7 +50,10 @@ export class Rejoin extends Operation<RejoinOptions> {
       log(`cannot check the nodes of cluster ${cluster.name}: ${messageOf(error)}`);
       return;
     }
-    await this.tools.use((tools) => this.restore(tools, () => true));
+    await this.tools.use(async (tools) => {
+      const membership = await this.restore(tools, () => true);
+      if (membership) await waitForJoining(this.options, membership.members, isInstalling, tools.talosctl);
+    });
   }
 
   /**
@@ -59,15 +66,15 @@ export class Rejoin extends Operation<RejoinOptions> {
     const isReady = (name: string) => !configurations.has(name) && (change === "configurations" || !machines.has(name));
     const done =
       this.before.get(change) ??
-      this.tools.use((tools) =>
-        this.restore(
+      this.tools.use(async (tools) => {
+        await this.restore(
           tools,
           ({ name }, { members, nodes }) =>
             isReady(name) ||
             nodes.some((node) => node.name === name) ||
             members.some(({ hostname }) => hostname === name),
-        ),
-      );
+        );
+      });
     this.before.set(change, done);
     return done;
   }
@@ -89,10 +96,14 @@ export class Rejoin extends Operation<RejoinOptions> {
     });
   }
 
-  private async restore(tools: Tools, isWanted: (node: GateNode, membership: Membership) => boolean): Promise<void> {
+  /** Returns the members before the changes; undefined if the cluster is not available. */
+  private async restore(
+    tools: Tools,
+    isWanted: (node: GateNode, membership: Membership) => boolean,
+  ): Promise<Membership | undefined> {
     const { cluster, created, healthTimeoutSeconds, log } = this.options;
     const membership = await this.membership(tools);
-    if (!membership) return;
+    if (!membership) return undefined;
     const timeouts = { boot: healthTimeoutSeconds, answer: answerSeconds, registration: 2 * answerSeconds };
     for (const node of possiblyAbsent(cluster.nodes, membership, created)) {
       if (!isWanted(node, membership)) continue;
@@ -113,17 +124,20 @@ export class Rejoin extends Operation<RejoinOptions> {
         );
       }
     }
+    return membership;
   }
 
   /** Returns the cluster's members; undefined if it is not available and nothing can be done about it. */
   private async membership(tools: Tools): Promise<Membership | undefined> {
-    const { cluster, log } = this.options;
+    const { cluster, created, healthTimeoutSeconds, log } = this.options;
     let found: Membership | undefined;
     const reasons = await tryUntil(async () => {
       found = await readMembership(cluster.nodes, tools);
     }, answerSeconds);
     // `pulumi destroy` also runs the program for a cluster that was never bootstrapped.
     if (found || cluster.isNew) return found;
+    const recreated = cluster.nodes.filter(({ name }) => lostMachine(name, created));
+    await Promise.all(recreated.map((node) => stageOf(node, tools.talosctl, healthTimeoutSeconds)));
     const lost = await this.lostControlPlanes(tools);
     if (lost.length === 0) {
       log(`cannot check the nodes of cluster ${cluster.name}: ${reasons.join("; ")}`);
@@ -137,9 +151,14 @@ export class Rejoin extends Operation<RejoinOptions> {
     }
     // The quorum is lost too. A snapshot can only be restored on configured control planes.
     for (const { node, remedy } of lost) if (remedy === "configure") await this.apply(node, tools);
+    // After a restore, Kubernetes reports lost workers as ready for a minute, so the next `up` would skip them.
+    for (const node of cluster.nodes.filter(({ role }) => role === "worker")) {
+      if ((await stageOf(node, tools.talosctl, 0)) === "maintenance") await this.apply(node, tools);
+    }
     throw new RunError(
       `cluster ${cluster.name} has lost its data: no control plane has a working etcd member; the control planes have their ` +
-        `configuration and wait for a snapshot: \`${orrery(`restore ${cluster.name} --from <snapshot>`)}\` restores it`,
+        `configuration and wait for a snapshot: \`${orrery(`restore ${cluster.name} --from <snapshot>`)}\` restores it, ` +
+        "and `--from none` starts an empty cluster",
     );
   }
 

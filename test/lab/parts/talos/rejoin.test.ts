@@ -8,7 +8,16 @@ import type { ToolServer } from "../../../../lab/tools/server.ts";
 import type { GateNode } from "../../../../operations/health/health.ts";
 import { Rejoin } from "../../../../operations/nodes/rejoin.ts";
 import { Removal } from "../../../../operations/nodes/removal.ts";
-import { address, cluster, configuration, hardware, openTestLab, type TestLab, testSecrets } from "./helpers.ts";
+import {
+  addNode,
+  address,
+  cluster,
+  configuration,
+  hardware,
+  openTestLab,
+  type TestLab,
+  testSecrets,
+} from "./helpers.ts";
 
 /** The program's operations on nodes, with the lab's own `talosctl` and `kubectl` and without an engine. */
 describe("nodes that come back into a cluster of the lab", () => {
@@ -129,6 +138,21 @@ describe("nodes that come back into a cluster of the lab", () => {
     assert.equal(absence?.remedy, "wipe");
     await assert.rejects((await rejoin()).run(), /node13 is not a member of etcd.* --system-labels-to-wipe EPHEMERAL/);
     assert.ok(machine.etcd);
+  });
+
+  it("waits until added control planes vote, but not for one without a machine", async () => {
+    const plan = [
+      ...nodes,
+      ...[14, 15, 16].map((suffix) => ({ ...nodes[0], name: `node${suffix}`, address: address(suffix) })),
+    ];
+    for (const suffix of [14, 15]) await addNode(lab, suffix, "controlplane");
+    const { etcd, machines } = lab.talos.api;
+    const votes = () => [14, 15].map((suffix) => etcd.votes(machines.get(hardware(suffix).key) ?? assert.fail()));
+    assert.equal(votes()[1], false);
+    const configurations = new Set(["node14", "node15", "node16"]);
+    const created = { machines: configurations, configurations };
+    await new Rejoin({ ...(await options(plan as GateNode[])), created }).run((name) => name !== "node16");
+    assert.deepEqual(votes(), [true, true]);
   });
 
   it("reboots a control plane that has left etcd", async () => {
