@@ -60,6 +60,8 @@ export class Work {
   private readonly trackers: Tracker[] = [];
   /** True after the first operation that can change something. */
   touched = false;
+  /** Changes of an earlier deployment in the same run. */
+  earlierChanges: Change[] = [];
 
   constructor(stack: string, context: Context) {
     this.stack = stack;
@@ -104,7 +106,8 @@ export class Work {
    */
   get changes(): Change[] {
     const changes = this.trackers.findLast((tracker) => tracker.resources > 0)?.changes ?? [];
-    return changes.filter(({ urn }) => !this.outcome.leftToGit.includes(urn));
+    const earlier = this.earlierChanges.filter(({ urn }) => !changes.some((change) => change.urn === urn));
+    return [...earlier, ...changes].filter(({ urn }) => !this.outcome.leftToGit.includes(urn));
   }
 
   /** Removes the warnings of earlier phases. A successful deployment repeats those that still apply. */

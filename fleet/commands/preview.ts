@@ -42,8 +42,12 @@ export async function preview(work: Work): Promise<void> {
 }
 
 /** Plans a stack. Plans it again if the program lost the connection to its engine, because nothing was changed. */
-export async function previewStack(work: Work, stack: EngineStack, afterShared = false): Promise<void> {
-  const { refresh } = work.context.request;
+export async function previewStack(
+  work: Work,
+  stack: EngineStack,
+  afterShared = false,
+  refresh = work.context.request.refresh,
+): Promise<void> {
   try {
     await stack.preview(work.begin("planning"), afterShared, refresh);
   } catch (error) {

@@ -2,7 +2,8 @@ import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { resolve } from "node:path";
 import talosBackup from "../../catalogue/addons/talos-backup.ts";
-import { TestSite } from "./support/site.ts";
+import { stopVms, withLab } from "./support/outside-pulumi.ts";
+import { silent, TestSite } from "./support/site.ts";
 
 describe("backup and restore in the lab", () => {
   const site = new TestSite();
@@ -26,7 +27,7 @@ describe("backup and restore in the lab", () => {
     return JSON.parse(stdout);
   }
 
-  it("returns a cluster with its Secrets after the control plane's VM and the worker's disk are lost", async () => {
+  it("returns a cluster with its Secrets after all VMs of Proxmox VE are lost", async () => {
     site.edit("luna", (config) => {
       const addons = { cilium: true, "talos-backup": { settings: talosBackup.example } };
       Object.assign(config, { controlPlanes: { count: 1 }, workers: { wk: { count: 1 } }, addons });
@@ -38,25 +39,14 @@ describe("backup and restore in the lab", () => {
     // Snapshots of the lab are text.
     assert.match(orrery(1, "drill", "--from", snapshot).clusters[0].error, /^etcd/);
 
-    site.changeWorld(({ parts }) => {
-      const { machines } = parts.talos ?? assert.fail();
-      delete machines["vm/102011"];
-      delete parts.proxmox?.vms[102011];
-      delete parts.proxmox?.firewall["vm/102011"];
-      const { hardware, boots, phaseSinceMs } = machines["vm/102021"] ?? assert.fail();
-      machines["vm/102021"] = {
-        hardware,
-        boots,
-        phaseSinceMs,
-        bootFinished: false,
-        ready: false,
-        phase: "maintenance",
-      };
-      if (parts.kubernetes) parts.kubernetes.clusters = {};
-    });
-    // A refresh would fail, because it also reads the objects in Kubernetes.
-    const { stacks } = await site.run("up luna --only");
+    await withLab(site, ({ env }) => stopVms(env, ["lunacp01", "lunawk01"], "delete"));
+    const { luna: planned } = await site.succeed("preview luna --only");
+    assert.equal(planned?.warnings.filter((text) => text.includes("does not exist on any host")).length, 2);
+    const mark = site.mark();
+    const { stacks } = await site.run("up luna --only --refresh");
     assert.match(JSON.stringify(stacks[0]?.failure ?? stacks), /has lost its data/);
+    const configured = site.recordsSince(mark, "node.install").map(({ subject }) => subject);
+    assert.deepEqual(configured, ["lunacp01", "lunawk01"]);
     assert.deepEqual(orrery(0, "restore", "--from", snapshot), { ok: true, cluster: "luna", snapshot });
     assert.match(JSON.stringify(site.world().parts.kubernetes), /talos-backup\/backup-store/);
     const { luna } = await site.succeed("up luna --only --refresh");
@@ -65,5 +55,21 @@ describe("backup and restore in the lab", () => {
       luna.summary.nodes.map(({ state }) => state),
       ["ready", "ready"],
     );
+  });
+
+  it("starts a control plane that is off with `up --refresh`, and then refreshes the add-ons", async () => {
+    const secrets = () =>
+      Object.values(site.world().parts.kubernetes?.clusters ?? {}).map(({ objects }) => secret in objects);
+    const secret = "Secret./talos-backup/backup-store";
+    site.changeWorld(({ parts }) => {
+      for (const { objects } of Object.values(parts.kubernetes?.clusters ?? {})) delete objects[secret];
+    });
+    await withLab(site, ({ env }) => stopVms(env, ["lunacp01"]));
+    const { luna } = await site.succeed("up luna --only --refresh", silent, true);
+    assert.deepEqual(
+      luna?.changes.map(({ operation, urn }) => `${operation} ${urn.split("::").at(-1)}`),
+      ["update lunacp01", "create luna-secret-talos-backup-backup-store"],
+    );
+    assert.deepEqual(secrets(), [true]);
   });
 });
