@@ -1,4 +1,4 @@
-/** What happens to the clusters if one host fails. Pure functions. */
+/** Computes the effect of a failed host on the clusters. Pure functions. */
 import { type FleetView, isControlPlane, isDeployed, type NodeView } from "./fleet-view.ts";
 
 export interface Impact {

@@ -8,7 +8,7 @@ import type { Installation, Machine, TalosPart } from "./state.ts";
 export const pullMs = 20_000;
 
 /**
- * Pulls an installer into the store of a machine, unless it is there. The store drops the tag of a reference with a
+ * Pulls an installer into the store of a machine, unless the store has it. The store drops the tag of a reference with a
  * digest. Source: github.com/siderolabs/talos, v1.13.9: internal/pkg/containers/image/image.go (`ParseDockerRef`).
  * @throws TalosError if the registry does not have it
  */

@@ -13,7 +13,7 @@ export interface KubernetesNode {
   cordonedByRun: boolean;
   /** Boot in which its kubelet last reported. @default unknown */
   bootId?: string;
-  /** What this program has prepared during that boot, and takes effect with the next one. @default nothing */
+  /** Changes that this program has prepared during that boot, for the next one. @default nothing */
   pending?: Partial<Record<Pending, string>>;
 }
 

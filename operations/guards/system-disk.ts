@@ -10,7 +10,7 @@ type Options = Pick<OperationOptions, "cluster" | "requireReady" | "log">;
 export async function refuseLostVolumes(name: string, nodes: readonly NodePlan[], options: Options): Promise<void> {
   const { cluster, requireReady, log } = options;
   const node = nodes.find((each) => each.name === name);
-  // Kubernetes cannot be asked about a cluster that was never bootstrapped.
+  // A cluster that was never bootstrapped has no Kubernetes API.
   if (!node || cluster.isNew) return;
   const reading = new ClusterTools(cluster).use(async ({ kubectl }) =>
     localVolumes((await kubectl()).kubectl, node.name),

@@ -36,7 +36,7 @@ export interface Change {
 export class Tolerance {
   private readonly options: Pick<OperationOptions, "cluster" | "requireReady"> & RecoveryOptions;
   readonly recovery: Recovery;
-  /** Nodes whose kubelet was asked in this run. */
+  /** Nodes whose kubelet was queried in this run. */
   private readonly asked = new Set<string>();
 
   constructor(options: Tolerance["options"]) {

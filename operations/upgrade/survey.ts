@@ -62,7 +62,7 @@ export async function survey(options: SurveyOptions, tools: Tools, patienceSecon
     return { node, running, reasons, next: versionsIn(await machineConfiguration(node.name)) };
   };
   const answers = await Promise.all(existing.map(read));
-  // Only nodes that answer are asked, and only those from Talos 1.13 on can have a system for their next boot.
+  // Only nodes that answer are queried, and only those from Talos 1.13 on can have a system for their next boot.
   const answering = answers.flatMap(({ node, running, next }) => (running ? [{ node, running, next }] : []));
   const [holder, seen] = await Promise.all([
     vipHolder(controlPlanesOf(answering.map(({ node }) => node)), endpoint, tools.talosctl),

@@ -1,4 +1,4 @@
-/** What the checks of a generated configuration read and return. */
+/** Input and result of the checks of a generated configuration. */
 
 import type { Release } from "../../../config/index.ts";
 import { joinPath, type Problem, pathOf } from "../../../config/problems.ts";

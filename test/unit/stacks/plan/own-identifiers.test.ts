@@ -115,7 +115,7 @@ describe("own names, VM IDs and MAC addresses", () => {
     ]);
   });
 
-  it("do not make a VM of somebody else a node", () => {
+  it("do not make a VM of another tool a node", () => {
     const guests: Guest[] = [{ kind: "VM", vmId: 900, name: "web", host: "pve" }];
     assert.deepEqual(
       siteProblems({ ...worker, overrides: { xwk01: { name: "web", vmId: 900 } } }, undefined, guests, true),
