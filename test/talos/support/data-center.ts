@@ -43,19 +43,25 @@ export async function openDataCenter(folder: string, talos: string, canUpgrade: 
   const served = await Promise.all(providers.map((provider) => serveProvider(provider, lab.world)));
   env.PULUMI_DEBUG_PROVIDERS = served.map(({ attachment }) => attachment).join(",");
   const power = new Power(lab.world);
+  /** Runs the fleet program, and returns its JSON. Its progress goes to the terminal. */
+  async function runCommand(line: string) {
+    const args = [...nodeFlags, fleet, ...line.split(" "), "--json", "--folder", folder];
+    const child = spawn(process.execPath, args, {
+      env: { ...process.env, ...env },
+      stdio: ["ignore", "pipe", "inherit"],
+    });
+    const [output] = await Promise.all([text(child.stdout), once(child, "close")]);
+    return JSON.parse(output || "{}");
+  }
   return {
     env,
+    command: runCommand,
     nodes: () => [...power.nodes.values()],
-    /** Runs the fleet program, and returns the result of its last stack. Its progress goes to the terminal. */
+    /** Runs the fleet program, and returns the result of its last stack. */
     async fleet(line: string): Promise<StackOutcome> {
-      const args = [...nodeFlags, fleet, ...line.split(" "), "--json", "--folder", folder];
-      const child = spawn(process.execPath, args, {
-        env: { ...process.env, ...env },
-        stdio: ["ignore", "pipe", "inherit"],
-      });
-      const [output] = await Promise.all([text(child.stdout), once(child, "close")]);
-      const outcome = (JSON.parse(output || "{}") as FleetOutcome).stacks?.at(-1);
-      if (!outcome) throw new Error(`${line} ended without a result: ${output}`);
+      const output: FleetOutcome = await runCommand(line);
+      const outcome = output.stacks?.at(-1);
+      if (!outcome) throw new Error(`${line} ended without a result: ${JSON.stringify(output)}`);
       return outcome;
     },
     /** Returns an output of a stack. */
