@@ -62,7 +62,12 @@ export function dependenciesOf(
   orderAfterSecretStore(dependencies, selected, providers.get("crd:external-secrets.io")?.[0]);
   // Add-ons that need a network have already reported it.
   const isReported = problems.some(({ message }) => message.startsWith("needs cni,"));
-  if (!providers.has("cni") && !canProvide("cni") && !isReported) {
+  if (external.includes("cni")) {
+    const message = "would be a second network plugin, because `provided` contains cni";
+    for (const name of providers.get("cni") ?? []) {
+      problems.push({ path: `addons.${name}`, message, hint: "set it to false" });
+    }
+  } else if (!providers.has("cni") && !canProvide("cni") && !isReported) {
     problems.push({
       path: "addons",
       message: "no enabled add-on provides cni, which nodes need to become ready",

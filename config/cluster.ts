@@ -106,6 +106,15 @@ const externalNetwork = z.strictObject({
     .optional(),
   /** Address of the Kubernetes API, in one of `nodeSubnets`. @default that of the control plane, if there is only one */
   vip: ipAddress.optional(),
+  /**
+   * URL of the Kubernetes API, if it has a name or your own load balancer: `https://k8s.example.net:6443`. With it, `vip`
+   * is optional. It cannot change while the cluster is deployed. @default port 6443 of `vip`
+   */
+  endpoint: z
+    .string()
+    .regex(/^https:\/\/([a-z0-9.-]+|\[[0-9a-f:]+\])(:\d{1,5})?\/?$/i, 'a URL such as "https://k8s.example.net:6443"')
+    .refine((url) => URL.canParse(url), 'a URL such as "https://k8s.example.net:6443"')
+    .optional(),
   /** One range per address family. */
   podSubnets: z.array(cidr).min(1).max(2),
   /** One range per address family. */
@@ -283,7 +292,8 @@ export const clusterSchema = z.strictObject({
   /**
    * Objects that another tool installs in the cluster, so that add-ons can refer to them: `cluster-issuer:<name>`,
    * `storage-class:<name>`, `default-storage-class`, `gateway:<namespace>/<name>`, `secret:<namespace>/<name>`,
-   * `service:<namespace>/<name>`, `load-balancer`, `reloader`.
+   * `service:<namespace>/<name>`, `load-balancer`, `reloader`. With `cni`, the cluster keeps the network plugin and
+   * kube-proxy of Talos or of your patches, and needs `addons.cilium: false`.
    * @default none
    */
   provided: providedElsewhere.default([]),

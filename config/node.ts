@@ -161,6 +161,11 @@ export const nodeOverride = nodeSettings.extend({
    * @default derived from `id` and suffix
    */
   macAddress: macAddress.optional(),
+  /**
+   * Marks a VM that another tool has created. It keeps its firmware, disks, devices and firewall; only its name, `host`,
+   * `cores` and `memoryMiB` follow the stack file. @default false
+   */
+  imported: z.boolean().optional(),
   /** Proxmox host of the VM. @default spread over the hosts of the pool */
   host: z.string().optional(),
   /** GPU that is passed through to the VM. `pciDevices` adds other devices. */

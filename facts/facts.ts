@@ -27,6 +27,8 @@ export interface AddressPlan {
   otherSubnets?: Subnet[];
   /** Address of the Kubernetes API: a virtual one that moves between control planes, or that of the only one. */
   vip: string;
+  /** True if control planes have no virtual address, so that `vip` is that of the first one. @default false */
+  hasNoVip?: boolean;
   /** `https://[fd00:101::10]:6443` */
   endpoint: string;
   /** Other addresses that stay unused and are in the certificates, such as `10.101.0.10`. */
@@ -112,6 +114,8 @@ export interface VmPlan {
   cores: number;
   memoryMiB: number;
   cpuType: string;
+  /** True if another tool has created the VM, which keeps its hardware. @default false */
+  isImported?: boolean;
   /** System disk first. */
   disks: { interface: string; sizeGiB: number; storage: string }[];
 }
@@ -180,6 +184,8 @@ export interface DeployedNode {
   isMetal?: boolean;
   /** Host of the VM. */
   host?: string;
+  /** Name of the VM, if it is not that of the node yet. */
+  vmName?: string;
   /** Whether the VM is off. */
   isOff?: boolean;
   /** Whether the node has left the cluster, and its VM gets an empty system disk before it starts. */

@@ -125,7 +125,8 @@ export class EngineStack {
   /** State when the stack was opened, with encrypted secrets. Other processes can have changed it since. */
   readonly opened: ExportedState;
   private readonly engine: Engine;
-  private readonly purpose: Purpose;
+  /** Is read each time the program runs. */
+  readonly purpose: Purpose;
   private selected?: Promise<automation.Stack>;
   private tags?: Record<string, string | undefined>;
 
@@ -248,7 +249,8 @@ export class EngineStack {
     if (this.tags) this.tags[name] = value;
   }
 
-  private run(args: string[]): Promise<string> {
+  /** Runs the Pulumi CLI for this stack, and returns its output. */
+  run(args: string[]): Promise<string> {
     return this.engine.run(this.name, args);
   }
 }

@@ -16,7 +16,8 @@ import type { Outputs } from "./options.ts";
 /** Creates a cluster stack: the image of its release, its network, the Talos cluster and its platform. */
 export async function cluster(stack: string, files: StackFiles, args: ClusterArgs): Promise<Outputs> {
   const surroundings = await readSurroundings(stack, files, args);
-  const plan = await checkedPlan(stack, files, surroundings, args);
+  // An import expects VMs that the state does not have.
+  const plan = await checkedPlan(stack, files, args.importing ? { ...surroundings, guests: [] } : surroundings, args);
   const { name } = plan.facts;
   const opts = { providers: { ...args.providers } };
   const order = ciliumOrder(plan);
@@ -24,7 +25,7 @@ export async function cluster(stack: string, files: StackFiles, args: ClusterArg
 
   const image = new TalosImage(name, imageArgs(plan), opts);
   const network = new Network(name, networkArgs(plan), opts);
-  if (!plan.destroying) await network.requireRules();
+  if (!plan.destroying && !plan.importing) await network.requireRules();
   const talos = new TalosCluster(
     name,
     { ...talosArgs(plan, image, network), ...order.forNodes, ...netboot.forNodes },

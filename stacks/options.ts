@@ -28,6 +28,11 @@ export interface Purpose {
    * @default none
    */
   emptiedNode?: string;
+  /**
+   * Set while an import builds the state of what already runs, with the address of a control plane that answers.
+   * @default no import
+   */
+  importing?: { controlPlane?: string };
 }
 
 export interface ProgramOptions extends Purpose {

@@ -7,6 +7,8 @@ interface CommonSettings {
   addresses: AddressPlan;
   /** Pod and service ranges. @default those that Cluster API sets */
   ranges?: Pick<AddressPlan, "podSubnets" | "serviceSubnets">;
+  /** Whether the network plugin is that of Talos or of another tool. @default false */
+  hasOtherCni?: boolean;
   resolver: MachineSection["network"];
   ntpServers: string[];
   kubelet: MachineSection["kubelet"];
@@ -25,8 +27,10 @@ export function commonPatches(settings: CommonSettings): { base: MachinePatch[];
       { machine: { network: resolver, time: { servers: ntpServers } } },
       // A loopback must not become the address of a node.
       { machine: { kubelet: { ...kubelet, nodeIP: { validSubnets: addresses.nodeSubnets.map(({ cidr }) => cidr) } } } },
-      // Cilium replaces the CNI and kube-proxy.
-      { cluster: { network: { cni: { name: "none" }, ...ranges }, proxy: { disabled: true } } },
+      settings.hasOtherCni
+        ? { cluster: { network: { ...ranges } } }
+        : // Cilium replaces the CNI and kube-proxy.
+          { cluster: { network: { cni: { name: "none" }, ...ranges }, proxy: { disabled: true } } },
     ],
     optional: [registriesPatch(registryMirrors, registryCredentials)].filter((patch) => patch !== undefined),
   };

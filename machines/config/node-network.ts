@@ -34,7 +34,8 @@ export function interfacesPatch({ addresses }: ClusterFacts, node: NodePlan, bef
     dhcp,
   };
   // Talos assigns the virtual IP of a link to one of the control planes, once etcd has elected it.
-  if (node.role === "controlplane" && !node.addresses.includes(addresses.vip)) link.vip = { ip: addresses.vip };
+  const hasVip = !addresses.hasNoVip && !node.addresses.includes(addresses.vip);
+  if (node.role === "controlplane" && hasVip) link.vip = { ip: addresses.vip };
   const tagged = vlanId === undefined ? link : { mtu: addresses.mtu, dhcp: false, vlans: [{ vlanId, ...link }] };
   const interfaces = [{ ...linkOf(node), ...tagged }, ...additionalLinks(addresses.clusterId, node)];
   if (node.loopbacks.length > 0) {

@@ -76,6 +76,7 @@ function clusterWidePatches(context: PatchContext): Patch[] {
   const { base, optional } = commonPatches({
     addresses: facts.addresses,
     ranges: { podSubnets, serviceSubnets },
+    hasOtherCni: config.provided.includes("cni"),
     resolver: resolverOf(context),
     ntpServers: machine.ntpServers ?? shared.ntpServers,
     kubelet: { extraConfig: { maxParallelImagePulls: 5, serializeImagePulls: false } },

@@ -47,7 +47,7 @@ export function addressProblems(
   ]);
   // A single control plane needs no virtual address.
   const [only, second] = nodes.filter(({ role }) => role === "controlplane");
-  if (!second && only?.addresses.includes(canonicalAddress(plan.vip))) taken.clear();
+  if (plan.hasNoVip || (!second && only?.addresses.includes(canonicalAddress(plan.vip)))) taken.clear();
   for (const { gateway, cidr, family } of [...plan.nodeSubnets, ...(plan.otherSubnets ?? [])]) {
     const range = parseRange(cidr);
     taken.set(nthAddress(range, 0), { is: `the network address of ${cidr}`, path: "network.nodeSubnets" });

@@ -6,6 +6,7 @@ import { loopbacks, nodeAsn, withPrefixLength } from "../../facts/addressing.ts"
 import type { AddressPlan, Deployed, NodePlan } from "../../facts/facts.ts";
 import { patchProblems } from "../config/patch-problems.ts";
 import { sysctlProblems } from "../config/reserved-settings.ts";
+import { importedVmProblems } from "../proxmox/imported-vm.ts";
 import { metalLinkProblems, planMetalLink } from "./metal-link.ts";
 import { addressProblems, planNodeAddresses, smallSubnetProblems } from "./node-addresses.ts";
 import { sharedDeviceProblems } from "./node-devices.ts";
@@ -68,6 +69,7 @@ export function planNodes(
     ...extensionProblems(config, shared.releases[config.release]),
     ...volumeSizeProblems(config, nodes),
     ...overrideProblems(config, members),
+    ...importedVmProblems(config.overrides),
     ...identifierProblems(config, members.filter(inRange)),
     ...capacityProblems(nodes, addresses),
   );
@@ -119,6 +121,7 @@ function planNode(member: Member, config: ClusterConfig, shared: SharedConfig, p
     const disks = disksOf(settings, role, hosts[placement.host]?.diskStorage ?? diskStorage);
     node.macAddress = macAddressOf(config, member);
     node.vm = { vmId: vmIdOf(config, member), host: placement.host, ...sizes, disks };
+    if (override.imported) node.vm.isImported = true;
     if (override.gpu) node.gpu = override.gpu;
   }
   return { member, node, problems };
@@ -153,7 +156,10 @@ function settingsProblems(config: ClusterConfig, shared: SharedConfig, members: 
     ...restrictedLabelProblems(config, members),
     ...uniqueByPath(members.filter(({ metal }) => !metal).flatMap((member) => sizeProblems(config, member))),
     ...uniqueByPath(taintProblems(config, members)),
-    ...patches.flatMap(({ path, patches }) => patchProblems(path, patches)),
+    ...patches
+      .flatMap(({ path, patches }) => patchProblems(path, patches))
+      // Only Cilium requires these settings.
+      .filter(({ path }) => !config.provided.includes("cni") || !/\.cluster\.(network\.cni|proxy)$/.test(path)),
   ];
 }
 

@@ -2,8 +2,10 @@ import { OptionsLegacy } from "@muhlba91/pulumi-proxmoxve/firewall/optionsLegacy
 import { RulesLegacy } from "@muhlba91/pulumi-proxmoxve/firewall/rulesLegacy.js";
 import { VmLegacy } from "@muhlba91/pulumi-proxmoxve/vmLegacy.js";
 import type * as pulumi from "@pulumi/pulumi";
+import { RunError } from "@pulumi/pulumi";
 import type { NodePlan } from "../../facts/facts.ts";
 import type { MachineContext } from "../infrastructure.ts";
+import { keptHardware } from "./imported-vm.ts";
 import { vmArguments } from "./vm-arguments.ts";
 import { emptied } from "./vm-changes.ts";
 
@@ -14,8 +16,14 @@ export function createVm(node: NodePlan, context: MachineContext, opts: pulumi.C
   // `Leftovers` replaces the system disk. The provider cannot: a VM keeps its only disk, and a new one gets the volume
   // that was at its position in the list.
   const isEmptied = context.emptiedNode === node.name;
+  if (isEmptied && plan.isImported) {
+    throw new RunError(
+      `cannot replace ${node.name}, because an imported VM has no boot image; remove the node from the stack file, run \`up\`, then add it again without \`imported\``,
+    );
+  }
   const before = context.deployed?.nodes.get(node.name);
   const isInstalled = before?.address !== undefined && !before.isEmptied && !isEmptied;
+  if (plan.isImported) return new VmLegacy(node.name, args, { ...opts, ignoreChanges: keptHardware });
   const vm = new VmLegacy(node.name, isEmptied ? { ...args, ...emptied } : args, {
     ...opts,
     ignoreChanges: [

@@ -192,6 +192,7 @@ export function nodeHooks(component: pulumi.Resource, name: string, args: NodeHo
   return {
     machine: vmHooks(name, {
       ...{ gate, diskGate, machineOf: args.machineOf, empty },
+      isImported: (node) => facts.nodes.some((each) => each.name === node && each.vm?.isImported),
       site: { stack: pulumi.getStack(), storages: args.shared.proxmox.storages },
       interfacesOf: (host) => proxmox.call("GET", `/nodes/${host}/network`),
     }),

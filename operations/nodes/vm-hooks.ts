@@ -24,6 +24,8 @@ interface VmGates {
   /** Removes a node from its cluster if its VM loses its system disk; returns false otherwise. */
   empty: (node: string) => Promise<boolean>;
   machineOf: (node: string) => pulumi.Resource | undefined;
+  /** Returns whether a VM keeps the hardware that another tool has given it. @default none does */
+  isImported?: (node: string) => boolean;
   site: Parameters<typeof migrationProblem>[2];
   /** Returns the network interfaces of a host. */
   interfacesOf: (host: string) => Promise<HostInterface[]>;
@@ -53,7 +55,7 @@ export function vmHooks(name: string, gates: VmGates): pulumi.ResourceHookBindin
         await disks.before(node);
         exits.push(() => disks.after(node));
       }
-      const effect = effectOf(oldInputs, old, next);
+      const effect = effectOf(gates.isImported?.(node) ? newInputs : oldInputs, old, next);
       if (effect) {
         const machines = await gate();
         await machines.beforeMachine(node, effect === "restarts");
@@ -114,8 +116,10 @@ async function rejectionOf(old: Machine, next: Machine, { site, interfacesOf }: 
 function describeChanges(name: string, gates: VmGates): pulumi.ResourceHook {
   return previewHook(
     `${name}-machine-changes`,
-    async ({ newInputs, oldInputs, oldOutputs }) => {
+    async ({ name: node, newInputs, oldInputs: stored, oldOutputs }) => {
       const [old, next] = [oldOutputs as Machine, newInputs as Machine];
+      // The inputs of an import lack the provider's defaults, which would look like other hardware.
+      const oldInputs = gates.isImported?.(node) ? newInputs : stored;
       const rejection = await rejectionOf(old, next, gates);
       if (rejection) return `${rejection.part}, which \`up\` rejects: ${rejection.reason}`;
       const effect = effectOf(oldInputs, old, next);
@@ -123,7 +127,7 @@ function describeChanges(name: string, gates: VmGates): pulumi.ResourceHook {
       if (effect === "moves") return `host ${old?.nodeName} -> ${next?.nodeName}, with a live migration`;
       if (effect) return "network card, with a few seconds without network";
       // A VM that is off starts with its new hardware.
-      if (old?.started !== false && hardwareDiffers(oldInputs, next)) {
+      if (old?.started !== false && (hardwareDiffers(oldInputs, next) || hardwareIsOutdated(old, next))) {
         return "hardware, from the next power cycle on, because the VM has no guest agent that could shut it down";
       }
       // Source: github.com/siderolabs/talos, internal/app/machined/pkg/controllers/block/volume_manager.go: partitions

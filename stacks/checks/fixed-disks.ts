@@ -10,7 +10,8 @@ import { settingsPath } from "../../machines/nodes/node-settings.ts";
  * Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: proxmoxtf/resource/vm/vm.go
  * (`vmUpdateDiskLocationAndSize`).
  */
-export function fixedDiskProblems({ nodes: before }: Deployed, config: ClusterConfig, nodes: NodePlan[]): Problem[] {
+export function fixedDiskProblems({ nodes: before }: Deployed, config: ClusterConfig, planned: NodePlan[]): Problem[] {
+  const nodes = planned.filter(({ vm }) => !vm?.isImported);
   const problems = nodes.flatMap((node) =>
     (node.vm?.disks ?? []).flatMap((disk, index): Problem | [] => {
       const present = before.get(node.name)?.disks?.find((other) => other.interface === disk.interface);
@@ -39,7 +40,23 @@ export function fixedDiskProblems({ nodes: before }: Deployed, config: ClusterCo
       };
     }),
   );
-  return uniqueByPath([...problems, ...nodes.flatMap((node) => removedDiskProblems(before, config, node))]);
+  return uniqueByPath([
+    ...problems,
+    ...nodes.flatMap((node) => removedDiskProblems(before, config, node)),
+    ...planned.flatMap((node) => importedDiskProblems(before, config, node)),
+  ]);
+}
+
+/** The sizes of an imported VM only describe its disks, for the checks of its volumes. */
+function importedDiskProblems(before: Deployed["nodes"], config: ClusterConfig, node: NodePlan): Problem[] {
+  const sizes = node.vm?.isImported ? before.get(node.name)?.disks?.map(({ sizeGiB }) => sizeGiB) : undefined;
+  const index = sizes ? (node.vm?.disks.findIndex(({ sizeGiB }) => !sizes.includes(sizeGiB)) ?? -1) : -1;
+  return problemIf(index >= 0, {
+    path: settingsPath(config, node, index === 0 ? "diskGiB" : "dataDisksGiB"),
+    value: node.vm?.disks[index]?.sizeGiB,
+    message: `is not the size of a disk of ${node.name}, and an imported VM keeps its disks (${sizes?.join(", ")} GiB)`,
+    hint: "change the disk in Proxmox VE, run pulumi refresh, then change this setting",
+  });
 }
 
 /** All nodes of a pool would lose their disks at the same time, and with them all replicas of a volume. */

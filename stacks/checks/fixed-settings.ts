@@ -1,5 +1,6 @@
 /** Settings that a deployed cluster keeps: changing them would replace or delete its machines. Pure functions. */
 
+import { isIP } from "node:net";
 import { downstreamData } from "../../catalogue/lost-volumes.ts";
 import { type ClusterConfig, type Problem, problemIf, uniqueByPath } from "../../config/index.ts";
 import type { AddressPlan, Deployed, DeployedNode, NodePlan } from "../../facts/facts.ts";
@@ -48,7 +49,7 @@ export function fixedSettingProblems(
   const identities = fixedIdentityProblems(deployed, config, nodes);
   const problems = [
     ...networkProblems(deployed, addresses),
-    ...endpointProblems(deployed, addresses),
+    ...endpointProblems(deployed, addresses, config),
     ...identities.values(),
     ...moved.filter(({ node }) => !identities.has(node.name)).map((each) => movedProblem(each, config)),
     ...takenAddressProblems(
@@ -85,13 +86,19 @@ function networkProblems(deployed: Deployed, { bridge, vlanId, mode }: AddressPl
 }
 
 /** The kubeconfig in the state would keep the old address, so add-ons could no longer change. */
-function endpointProblems({ endpoint }: Deployed, { vip, ...plan }: AddressPlan): Problem[] {
-  return problemIf(endpoint !== undefined && endpoint !== plan.endpoint, {
-    path: "network.vip",
-    value: vip,
+function endpointProblems(
+  { endpoint }: Deployed,
+  { vip, ...plan }: AddressPlan,
+  { network }: ClusterConfig,
+): Problem[] {
+  const before = endpoint ?? plan.endpoint;
+  const address = new URL(before).hostname.replace(/^\[|\]$/g, "");
+  const isUrl = network.mode === "external" && (network.endpoint || !isIP(address) || !before.endsWith(":6443"));
+  return problemIf(before !== plan.endpoint, {
+    ...(isUrl ? { path: "network.endpoint", value: plan.endpoint } : { path: "network.vip", value: vip }),
     message:
       "cannot change while the cluster is deployed, because nodes and add-ons use the address to reach the Kubernetes API",
-    allowed: new URL(endpoint ?? plan.endpoint).hostname.replace(/^\[|\]$/g, ""),
+    allowed: isUrl ? before : address,
   });
 }
 

@@ -113,7 +113,8 @@ export function takenVmProblems(
 export function reusedIdProblems(deployed: Pick<Deployed, "nodes">, clusterName: string, guests: Guest[]): Problem[] {
   return vmsOf(deployed).flatMap(({ name, vmId }): Problem | [] => {
     const guest = guests.find((each) => each.vmId === vmId);
-    if (!guest || isVmOf(name, guest) || guest.tags?.includes(clusterName)) return [];
+    const { vmName = name } = deployed.nodes.get(name) ?? {};
+    if (!guest || isVmOf(name, guest) || isVmOf(vmName, guest) || guest.tags?.includes(clusterName)) return [];
     return {
       path: "",
       value: vmId,

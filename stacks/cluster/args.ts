@@ -7,7 +7,7 @@ import type { ProxmoxProvider } from "../proxmox-provider.ts";
 /** Purpose of the run, and the state of the stack before it. */
 export interface ClusterArgs
   extends Required<Pick<ProgramOptions, "folder" | "destroying" | "afterShared">>,
-    Pick<ProgramOptions, "emptiedNode"> {
+    Pick<ProgramOptions, "emptiedNode" | "importing"> {
   deployed: Deployed;
   /** Scripts of the commands in the state, by resource name. */
   builds: Readonly<Record<string, string>>;

@@ -12,6 +12,7 @@ import type { Components } from "./component-args.ts";
 /** Returns the outputs of a cluster stack. `nodeChanges` contains those that are only known after the nodes have changed. */
 export function clusterOutputs(plan: CheckedPlan, { image, network, talos, platform }: Components): Outputs {
   const { facts, addons, downstream, published, deployed, destroying, emptiedNode } = plan;
+  const keepsNodes = destroying || emptiedNode !== undefined || plan.importing !== undefined;
   const backupStore = backupStoreOf(plan);
   return {
     kubeconfig: pulumi.secret(talos.kubeconfig),
@@ -40,7 +41,7 @@ export function clusterOutputs(plan: CheckedPlan, { image, network, talos, platf
     },
     addons: addons.map(({ name, version, delivery }) => ({ name, version, delivery })),
     routerConfiguration: network.routerConfiguration,
-    nodeChanges: changeNodes(talos, platform, facts.release, deployed, destroying || emptiedNode !== undefined),
+    nodeChanges: changeNodes(talos, platform, facts.release, deployed, keepsNodes),
     ...(downstream
       ? { downstream: { clusters: downstream.clusters.map(({ name }) => name), router: downstream.router } }
       : {}),
@@ -50,7 +51,7 @@ export function clusterOutputs(plan: CheckedPlan, { image, network, talos, platf
 /**
  * Waits until the nodes have changed. Absent nodes only remain in a preview, where the output shows a pending change
  * although no resource changes.
- * @param isLeaving whether nodes are removed in this run, so that none joins
+ * @param isLeaving whether this run removes or imports nodes, so that none joins
  */
 async function changeNodes(
   talos: TalosCluster,

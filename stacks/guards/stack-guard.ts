@@ -25,13 +25,14 @@ import {
 } from "../shared/dependent-clusters.ts";
 import { refusedReleases } from "../shared/refused-releases.ts";
 import { shared } from "../shared.ts";
+import { guardImport } from "./unfinished-import.ts";
 
 /**
  * Registers all resources of a stack.
  * @throws pulumi.RunError if the stack is about to be destroyed but is protected
  */
 export async function guardedStack(stack: string, files: StackFiles, options: ProgramOptions): Promise<Outputs> {
-  const { folder, destroying = false, afterShared = false, unprotected = false, emptiedNode } = options;
+  const { folder, destroying = false, afterShared = false, unprotected = false, emptiedNode, importing } = options;
   const ignored = ignoredSettings(stack, pulumi.runtime.allConfig(), (name) => writtenConfig(folder, name));
   for (const warning of ignored) pulumi.log.warn(warning);
   const resources = collectResources();
@@ -40,6 +41,7 @@ export async function guardedStack(stack: string, files: StackFiles, options: Pr
   // The state has the old authority until the end, and its configurations would bring that back.
   const rotation = destroying ? undefined : unfinishedRotation(stack, Object.values(state));
   if (rotation !== undefined) throw new pulumi.RunError(rotation);
+  guardImport(stack, state, importing);
   const urns = Object.keys(state);
   const builds = scriptsIn(state);
   const config = files.clusters[stack];
@@ -78,6 +80,7 @@ export async function guardedStack(stack: string, files: StackFiles, options: Pr
       folder,
       providers,
       emptiedNode,
+      importing,
     };
     outputs = await cluster(stack, { ...files, clusters }, args);
   }

@@ -141,8 +141,11 @@ function routerProblems({ config, plan }: Side, other: Side): Problem[] {
 
 function rangeProblems(own: Side, other: Side, shared: SharedConfig): Problem[] {
   const rangesIn = sharesSubnet(own.plan, other.plan) ? (side: Side) => addressesIn(side, shared) : rangesOf;
-  const theirs = rangesIn(other);
-  const problems = rangesIn(own).flatMap(({ path, what, range }) =>
+  // Orrery only routes the addresses of pods and services with Cilium. Most other clusters have Talos' default ranges.
+  const routedIn = (side: Side) =>
+    rangesIn(side).filter(({ what }) => !side.config.provided.includes("cni") || !["pods", "services"].includes(what));
+  const theirs = routedIn(other);
+  const problems = routedIn(own).flatMap(({ path, what, range }) =>
     theirs
       .filter((candidate) => overlap(range, candidate.range))
       .map((candidate) => ({

@@ -40,7 +40,7 @@ export function deployedIn(state: State): Deployed {
 
   const nodes = new Map<string, DeployedNode>();
   for (const { name, type, outputs } of own) {
-    if (type === "proxmoxve:index/vmLegacy:VmLegacy") nodes.set(name, { ...nodes.get(name), ...nodeOf(outputs) });
+    if (type === "proxmoxve:index/vmLegacy:VmLegacy") nodes.set(name, { ...nodes.get(name), ...nodeOf(name, outputs) });
     if (type !== "talos:machine/configurationApply:ConfigurationApply") continue;
     const hash = outputs.machineConfigurationHash;
     const applied = typeof hash === "string" ? { configurationHash: hash } : {};
@@ -105,13 +105,14 @@ export function deployedIn(state: State): Deployed {
   };
 }
 
-function nodeOf(outputs: Record<string, unknown>): DeployedNode {
+function nodeOf(name: string, outputs: Record<string, unknown>): DeployedNode {
   const { vmId, nodeName, agent, started, disks, hostpcis, networkDevices } = outputs;
   const { ipConfigs } = (outputs.initialization ?? {}) as { ipConfigs?: { ipv4?: { gateway?: string } }[] };
   const [device] = Array.isArray(networkDevices) ? networkDevices : [];
   return withoutUndefined<DeployedNode>({
     vmId: Number(vmId),
     host: typeof nodeName === "string" ? nodeName : undefined,
+    vmName: typeof outputs.name === "string" && outputs.name !== name ? outputs.name : undefined,
     hasAgent: (agent as { enabled?: boolean } | undefined)?.enabled === true || undefined,
     isOff: started === false || undefined,
     isEmptied: isEmptied(outputs) || undefined,

@@ -28,12 +28,14 @@ export function planAddresses(
     network.mode === "external" ? givenRanges(network, config, stack) : derivedRanges(id, network.primaryFamily);
   const bgp = planBgp(config, shared.releases[config.release]?.bgpSpeaker);
   const globals = globalSubnets(id, shared);
+  const { vip, endpoint } = network.mode === "external" ? network : {};
   const plan: AddressPlan = {
     clusterId: id,
     clusterName: config.name ?? stack,
     mode: network.mode,
     ...ranges,
-    endpoint: `https://${ranges.vip.includes(":") ? `[${ranges.vip}]` : ranges.vip}:6443`,
+    ...(endpoint && !vip ? { hasNoVip: true } : {}),
+    endpoint: endpoint ?? `https://${ranges.vip.includes(":") ? `[${ranges.vip}]` : ranges.vip}:6443`,
     dnsServiceAddresses: ranges.serviceSubnets.map((cidr) => nthAddress(parseRange(cidr), 10)),
     ...attachment(id, network, shared),
     ...(bgp.parameters ? { bgp: bgp.parameters } : {}),
@@ -43,7 +45,7 @@ export function planAddresses(
   const problems = [
     ...(network.mode === "external" ? externalProblems(network) : []),
     ...otherSubnetProblems(config, plan),
-    ...problemIf(network.mode === "external" && !network.vip && controlPlanesOf(config, stack).length > 1, {
+    ...problemIf(network.mode === "external" && !vip && !endpoint && controlPlanesOf(config, stack).length > 1, {
       path: "network.vip",
       message: "is missing",
       allowed: "a free address in the node subnets, because the cluster has several control planes",
