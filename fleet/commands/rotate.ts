@@ -32,7 +32,7 @@ export default defineCommand({
     const command = (line: string) => fleetCommand(line, [], options);
     const lines = [
       ...apis.map((api) => `rotated the certificate authority of the ${apiNames[api]} API of cluster ${cluster}`),
-      `to update your own credentials, run ${command("kubeconfig")}`,
+      `to update your own credentials, run ${command(`kubeconfig ${cluster} --replace`)}`,
       ...(options.kubernetes && !request.reboot ? ["restart all pods that use the Kubernetes API"] : []),
       ...options.without.map((node) => `${node} has the old authority; run ${command(`replace ${cluster} ${node}`)}`),
     ];

@@ -15,6 +15,7 @@ import { pushSecrets } from "./external-secrets.ts";
 import { registeredClusters } from "./gitops/application-sets.ts";
 import { nodesOf } from "./nodes.ts";
 import { podsOf } from "./pods.ts";
+import { publishRootCa } from "./root-ca.ts";
 import { newCluster } from "./state.ts";
 import { runStatefulSets } from "./stateful-sets.ts";
 import { provisionVolumes } from "./volumes.ts";
@@ -65,6 +66,7 @@ export class Clusters {
     refreshWorkloads(api, this.machines.runningNodes(clusterId));
     deliver(api, this.repositories, (name) => (isRegistered(api, name) ? this.api(`${clusterId}/${name}`) : undefined));
     runStatefulSets(api, this.machines.runningNodes(clusterId));
+    publishRootCa(api, this.machines.runningNodes(clusterId));
     provisionVolumes(api);
     if (this.diskHost) attachVolumes(api, this.diskHost);
     runCrossplane(api);

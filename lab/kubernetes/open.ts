@@ -32,9 +32,11 @@ export function openKubernetes(world: World, machines: ClusterMachines, reposito
     const context = contexts.get(stackOf(urn)) ?? contexts.get("");
     if (context === undefined) throw new Error("the kubernetes provider of this stack was not configured");
     if ("unreachable" in context) return context;
-    const { server, clientCertificate } = context;
-    const clusterId = machines.clusterAt?.(server, clientCertificate);
+    const { host: server } = context;
+    const clusterId = machines.clusterAt?.(server, decode(context.clientCertificate));
     const at = `unable to load schema information from the API server: Get "${server}/openapi/v2?timeout=32s"`;
+    const refusal = machines.refusalAt?.(server, context);
+    if (refusal) return { unreachable: `${at}: ${refusal}` };
     if (clusterId === undefined) return { unreachable: `${at}: dial tcp: connect: no route to host` };
     if (!machines.hasApi(clusterId)) return { unreachable: `${at}: context deadline exceeded` };
     clusters.refresh(clusterId);
@@ -97,11 +99,10 @@ function stackOf(urn: string): string {
   return urn.split("::")[0]?.split(":").slice(2).join(":") ?? "";
 }
 
-/** Returns the server and the client certificate of a kubeconfig's current context, or why there is none. */
-function contextOf(kubeconfig: string): { server: string; clientCertificate: string } | { unreachable: string } {
+/** Returns the server and the credentials of a kubeconfig's current context, or why there is none. */
+function contextOf(kubeconfig: string): ReturnType<typeof partsOf> | { unreachable: string } {
   try {
-    const { host, clientCertificate } = partsOf(kubeconfig);
-    return { server: host, clientCertificate: decode(clientCertificate) };
+    return partsOf(kubeconfig);
   } catch {
     return { unreachable: "failed to parse kubeconfig data in `kubernetes:config:kubeconfig`- no current context" };
   }

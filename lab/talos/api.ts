@@ -13,6 +13,7 @@ import { kubeconfigOf } from "./kubeconfig.ts";
 import { addressesOf, type Machines, platformModeOf, talosVersionOf } from "./machines.ts";
 import { runTalosctl } from "./real-talosctl.ts";
 import type { ConfigurationFacts, EtcdCluster, Machine, TalosPart } from "./state.ts";
+import { talosTrust, withIssued } from "./trust.ts";
 
 /** Time until a started machine's container runtime is available. */
 const criMs = 5_000;
@@ -71,11 +72,14 @@ export function openTalosApi(
     if (door.phase === "maintenance" || !door.active) {
       throw handshakeError("tls: failed to verify certificate: x509: certificate signed by unknown authority");
     }
-    verifyHandshake(credentials, part.authorities[door.active.osCa] ?? "");
+    const { issuer, accepted } = talosTrust(door.active);
+    const certificateOf = (key: string) => part.authorities[key] ?? "";
+    verifyHandshake(credentials, certificateOf(issuer), accepted.map(certificateOf));
     if (node === endpoint) return door;
     const behind = machines.at(node);
     if (behind?.phase !== "running") throw unreachable(node);
-    if (behind !== door && behind.active?.osCa !== door.active.osCa) throw unreachable(node);
+    const other = behind.active && talosTrust(behind.active);
+    if (!other?.accepted.includes(issuer) || !accepted.includes(other.issuer)) throw unreachable(node);
     return behind;
   }
 
@@ -140,7 +144,7 @@ export function openTalosApi(
       part.authorities[name] = certificate;
       return name;
     });
-    return { ...facts, components: componentsOf(text) };
+    return withIssued({ ...facts, components: componentsOf(text) }, machine.active, part);
   }
 
   /** Validates a configuration with the machine's own Talos version; returns undefined if it is valid. */

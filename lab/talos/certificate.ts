@@ -6,21 +6,24 @@ const validityMs = 365 * 24 * 3_600_000;
 /**
  * Issues the client certificate in a kubeconfig, like Talos. `talosctl gen crt` cannot do this: it supports no EC
  * authorities, and only Talos' own roles.
- * @param authorityKey private key of the authority, PEM
+ * @param authorityKey private key of the authority, PEM. With the Ed25519 key of the Talos API, it is for a talosconfig.
+ * @param nowMs time of the issue
  * @returns certificate and private key, both PEM
  */
-export function issueAdminCertificate(authorityKey: string): { certificate: string; key: string } {
+export function issueAdminCertificate(authorityKey: string, nowMs = Date.now()): { certificate: string; key: string } {
   const { publicKey, privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
-  // ecdsa-with-SHA256
-  const algorithm = der(0x30, der(6, "2a8648ce3d040302"));
+  const signer = privateKeyOf(authorityKey);
+  const isTalos = signer.asymmetricKeyType === "ed25519";
+  // Ed25519, or ecdsa-with-SHA256
+  const algorithm = der(0x30, der(6, isTalos ? "2b6570" : "2a8648ce3d040302"));
   const body = der(
     0x30,
     der(0xa0, der(2, "02")),
     der(2, "5a", randomBytes(15)),
     algorithm,
-    der(0x30, attribute("55040a", "kubernetes")),
-    der(0x30, time(Date.now() - 10_000), time(Date.now() + validityMs)),
-    der(0x30, attribute("55040a", "system:masters"), attribute("550403", "admin")),
+    der(0x30, attribute("55040a", isTalos ? "talos" : "kubernetes")),
+    der(0x30, time(nowMs - 10_000), time(nowMs + validityMs)),
+    der(0x30, attribute("55040a", isTalos ? "os:admin" : "system:masters"), attribute("550403", "admin")),
     publicKey.export({ type: "spki", format: "der" }),
     der(
       0xa3,
@@ -33,7 +36,7 @@ export function issueAdminCertificate(authorityKey: string): { certificate: stri
       ),
     ),
   );
-  const signature = sign("sha256", body, privateKeyOf(authorityKey));
+  const signature = sign(isTalos ? null : "sha256", body, signer);
   const lines =
     der(0x30, body, algorithm, der(3, "00", signature))
       .toString("base64")

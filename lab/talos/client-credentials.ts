@@ -15,18 +15,19 @@ const issuers = new Map<string, boolean>();
 
 /**
  * Simulates the TLS handshake with mutual certificates.
- * @param serverCa the CA in the machine's configuration: PEM, base64 encoded
+ * @param serverCa the CA of the machine's certificate: PEM, base64 encoded
+ * @param accepted the CAs of its clients
  * @throws TalosError Unavailable with the message of a failed handshake
  */
-export function verifyHandshake(credentials: ClientCredentials, serverCa: string): void {
-  const key = sha256(JSON.stringify([credentials, serverCa]));
-  if (!checked.has(key)) checked.set(key, problemOf(credentials, serverCa));
+export function verifyHandshake(credentials: ClientCredentials, serverCa: string, accepted = [serverCa]): void {
+  const key = sha256(JSON.stringify([credentials, serverCa, accepted]));
+  if (!checked.has(key)) checked.set(key, problemOf(credentials, serverCa, accepted));
   const problem = checked.get(key);
   if (problem) throw problem;
 }
 
-function problemOf(credentials: ClientCredentials, serverCa: string): TalosError | undefined {
-  if (decode(credentials.caCertificate).trim() !== decode(serverCa).trim()) {
+function problemOf(credentials: ClientCredentials, serverCa: string, accepted: string[]): TalosError | undefined {
+  if (!trusts(credentials.caCertificate, serverCa)) {
     return handshakeError("tls: failed to verify certificate: x509: certificate signed by unknown authority");
   }
   let certificate: X509Certificate;
@@ -37,10 +38,15 @@ function problemOf(credentials: ClientCredentials, serverCa: string): TalosError
   } catch {
     return handshakeError("tls: failed to find any PEM data in certificate input");
   }
-  const ca = new X509Certificate(decode(serverCa));
-  if (!certificate.verify(ca.publicKey)) return handshakeError("remote error: tls: unknown certificate authority");
+  if (!accepted.some((ca) => issuedBy(certificate.toString(), ca)))
+    return handshakeError("remote error: tls: unknown certificate authority");
   if (certificate.validToDate.getTime() < Date.now()) return handshakeError("remote error: tls: expired certificate");
   return undefined;
+}
+
+/** Returns whether a client's certificates contain a CA; both are PEM, base64 encoded. */
+export function trusts(certificates: string, ca: string): boolean {
+  return decode(certificates).includes(decode(ca).trim());
 }
 
 export function handshakeError(reason: string): TalosError {
@@ -69,6 +75,10 @@ export function issuedBy(certificatePem: string, ca: string): boolean {
 export function expiresSoon(certificate: string | undefined): boolean {
   if (!certificate) return false;
   return new X509Certificate(decode(certificate)).validToDate.getTime() < Date.now() + 30 * 24 * 3_600_000;
+}
+
+export function isExpired(certificate: string): boolean {
+  return new X509Certificate(decode(certificate)).validToDate.getTime() < Date.now();
 }
 
 /** Parses a key that Talos has written. Talos uses its own label for Ed25519 keys. */

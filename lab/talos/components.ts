@@ -21,17 +21,18 @@ export function componentsOf(text: string): Record<StaticPod | "kubelet", Compon
   const lacksGracePeriod = Object.keys(evictionSoft).some((signal) => !(signal in evictionSoftGracePeriod));
   // Source: kubernetes/kubernetes, staging/src/k8s.io/apiserver/pkg/apis/apiserver/validation: "URL scheme must be https".
   const hasPlainIssuer = /^http:/.test(cluster?.apiServer?.extraArgs?.["oidc-issuer-url"] ?? "");
+  // All of them restart when the certificate authorities change.
+  const authorities = cluster?.acceptedCAs ? JSON.stringify([cluster.ca?.crt, cluster.acceptedCAs]) : "";
+  const factsOf = (section: Yaml = {}, isInvalid = false): ComponentFacts => ({
+    version: sha256(JSON.stringify(section) + authorities).slice(0, 16),
+    crashes: isInvalid || Object.keys(section.extraArgs ?? {}).some(isUnknownFlag),
+  });
   return {
     kubelet: factsOf(machine?.kubelet, lacksGracePeriod),
     "kube-apiserver": factsOf(cluster?.apiServer, hasPlainIssuer),
     "kube-controller-manager": factsOf(cluster?.controllerManager),
     "kube-scheduler": factsOf(cluster?.scheduler),
   };
-}
-
-function factsOf(section: Yaml = {}, isInvalid = false): ComponentFacts {
-  const version = sha256(JSON.stringify(section)).slice(0, 16);
-  return { version, crashes: isInvalid || Object.keys(section.extraArgs ?? {}).some(isUnknownFlag) };
 }
 
 function isUnknownFlag(flag: string): boolean {

@@ -3,6 +3,8 @@
  * Kubernetes whether a CNI runs; Kubernetes asks which nodes run.
  */
 
+import type { ClientCredentials } from "./client-credentials.ts";
+
 /** Hardware of a machine when it starts. */
 export interface MachineHardware {
   /** `vm/102011` or `metal/<mac address>`. */
@@ -60,6 +62,8 @@ export interface RunningNode {
   staticPods?: Record<string, MirrorPod>;
   /** Whether Kubernetes has noticed that its kubelet does not report. @default false */
   isSilent?: boolean;
+  /** Certificate that its controller manager gives to pods, PEM. @default none */
+  publishedCa?: string;
   /** Its machine. @default unknown */
   hardware?: Pick<MachineHardware, "cores" | "memoryMiB">;
 }
@@ -74,6 +78,11 @@ export interface ClusterMachines {
    * @returns undefined if no running control plane has the endpoint or knows the certificate's issuer
    */
   clusterAt?(server: string, clientCertificatePem: string): string | undefined;
+  /**
+   * Returns why the API server of an endpoint and a client refuse each other; undefined if they do not, or none runs.
+   * @param address of the control plane that gets the request. @default the one that holds the VIP
+   */
+  refusalAt?(server: string, client: ClientCredentials, address?: string): string | undefined;
 }
 
 /** A part of a Kubernetes object or a machine configuration, whose APIs check it. */

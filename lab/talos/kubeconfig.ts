@@ -8,6 +8,7 @@ export function kubeconfigOf(machineConfiguration: string): string {
   const main = documentsOf(machineConfiguration).find((document) => document.kind === undefined) as Yaml;
   const cluster = main.cluster;
   const user = issueAdminCertificate(decode(cluster.ca.key));
+  const accepted: { crt: string }[] = [...(cluster.acceptedCAs ?? []), cluster.ca];
   const name: string = cluster.clusterName;
   return `apiVersion: v1
 kind: Config
@@ -15,7 +16,7 @@ clusters:
 - name: ${name}
   cluster:
     server: ${cluster.controlPlane.endpoint}
-    certificate-authority-data: ${cluster.ca.crt}
+    certificate-authority-data: ${encode(accepted.map(({ crt }) => decode(crt)).join(""))}
 users:
 - name: admin@${name}
   user:

@@ -3,7 +3,7 @@ import type { Clusters } from "../kubernetes/clusters.ts";
 import type { World } from "../world/world.ts";
 import { openTalosApi, type TalosApi } from "./api.ts";
 import { type ApiServers, openApiServers } from "./api-servers.ts";
-import { issuedBy } from "./client-credentials.ts";
+import { decode, issuedBy } from "./client-credentials.ts";
 import { staticPods } from "./components.ts";
 import { openContents } from "./contents.ts";
 import { openEtcd } from "./etcd.ts";
@@ -14,6 +14,7 @@ import { openNetboot } from "./netboot.ts";
 import { openReadiness } from "./node-readiness.ts";
 import { talosProvider } from "./provider.ts";
 import { emptyTalosPart } from "./state.ts";
+import { isKubeletLockedOut, kubernetesCas, kubernetesRefusal } from "./trust.ts";
 
 export type TalosLab = ReturnType<typeof openTalos>;
 
@@ -81,7 +82,10 @@ function clusterMachines(api: TalosApi, apiServers: ApiServers): ClusterMachines
             talosVersion: talosVersionOf(machine),
             runningSinceMs: machine.phaseSinceMs,
             hardware: machine.hardware,
-            isSilent: isSilent(machine, api.world.clock.nowMs),
+            isSilent: isSilent(machine, api.world.clock.nowMs) || (!!facts && isKubeletLockedOut(facts, api.part)),
+            ...(facts?.role === "controlplane" && !facts.keepsRootCa
+              ? { publishedCa: decode(api.part.authorities[facts.kubernetesCa] ?? "") }
+              : {}),
             ...(facts?.role === "controlplane"
               ? { staticPods: Object.fromEntries(staticPods.map((name) => [name, apiServers.mirrorOf(machine, name)])) }
               : {}),
@@ -91,9 +95,18 @@ function clusterMachines(api: TalosApi, apiServers: ApiServers): ClusterMachines
       for (const machine of running()) {
         const facts = machine.active;
         if (facts?.role !== "controlplane" || facts.endpoint !== server) continue;
-        if (issuedBy(clientCertificatePem, api.part.authorities[facts.kubernetesCa] ?? "")) return facts.clusterId;
+        const isIssuer = (key: string) => issuedBy(clientCertificatePem, api.part.authorities[key] ?? "");
+        if (kubernetesCas(facts).some(isIssuer)) return facts.clusterId;
       }
       return undefined;
+    },
+    refusalAt(server, client, address) {
+      const servers = running().filter(({ active }) => active?.role === "controlplane" && active.endpoint === server);
+      const holders = Object.values(api.part.etcd).map((cluster) => api.etcd.vipOf(cluster));
+      const asked = servers.find((machine) =>
+        address === undefined ? holders.includes(machine.hardware.key) : addressesOf(machine).includes(address),
+      );
+      return asked?.active && kubernetesRefusal(asked.active, client, api.part);
     },
   };
 }

@@ -21,6 +21,16 @@ export interface ConfigurationFacts extends Pick<RunningNode, "role" | "kubeletV
   osCa: string;
   /** Key of the Kubernetes CA in `authorities`. */
   kubernetesCa: string;
+  /** Keys of the other CAs that the Talos API accepts. @default none */
+  acceptedOsCas?: string[];
+  /** Keys of the other CAs that Kubernetes accepts. @default none */
+  acceptedKubernetesCas?: string[];
+  /** CAs that a worker has received from a control plane. @default those of its configuration */
+  fromTrustd?: { issuer: string; accepted: string[] };
+  /** Key of the CA of the kubelet's certificate. @default `kubernetesCa` */
+  kubeletCa?: string;
+  /** Whether the controller manager leaves the ConfigMap `kube-root-ca.crt` alone. @default false */
+  keepsRootCa?: boolean;
   installDisk?: string;
   installSelector: boolean;
   /** Pattern for the bus path in the selector. @default any */

@@ -79,9 +79,13 @@ function reach(world: World, talos: TalosLab, call: ToolCall, parsed: Parsed): C
   const path = lastOf(parsed, "kubeconfig") ?? call.env.KUBECONFIG ?? home;
   const text = call.files[path];
   if (text === undefined) throw new ToolFailure(`error: stat ${path}: no such file or directory`);
-  const { host, clientCertificate } = partsOf(text);
+  const { host, ...client } = partsOf(text);
+  const target = lastOf(parsed, "server");
+  const refusal = talos.clusters.refusalAt?.(host, client, target && new URL(target).hostname.replace(/[[\]]/g, ""));
+  if (refusal === "Unauthorized") throw new ToolFailure("error: You must be logged in to the server (Unauthorized)");
+  if (refusal) throw new ToolFailure(`Unable to connect to the server: ${refusal}`);
   const kubernetes = talos.kubernetes();
-  const clusterId = talos.clusters.clusterAt?.(host, decode(clientCertificate));
+  const clusterId = talos.clusters.clusterAt?.(host, decode(client.clientCertificate));
   if (!kubernetes || clusterId === undefined) {
     throw new ToolFailure(`Unable to connect to the server: dial tcp ${new URL(host).host}: connect: no route to host`);
   }
@@ -91,7 +95,7 @@ function reach(world: World, talos: TalosLab, call: ToolCall, parsed: Parsed): C
     files: call.files,
     kubernetes,
     clusterId,
-    server: serverOf(talos, clusterId, host, lastOf(parsed, "server")),
+    server: serverOf(talos, clusterId, host, target),
   };
 }
 
@@ -342,12 +346,14 @@ function selected({ kubernetes, clusterId, parsed }: Command, type: string): Kub
   const namespace = parsed.switches["all-namespaces"] ? undefined : (lastOf(parsed, "namespace") ?? "default");
   const field = lastOf(parsed, "field-selector");
   const node = /^spec\.nodeName=(.+)$/.exec(field ?? "")?.[1];
-  if (field !== undefined && node === undefined) {
-    throw new ToolFailure("error: the lab only supports the field selector spec.nodeName");
+  const name = /^metadata\.name=(.+)$/.exec(field ?? "")?.[1];
+  if (field !== undefined && (node ?? name) === undefined) {
+    throw new ToolFailure("error: the lab only supports the field selectors spec.nodeName and metadata.name");
   }
   const pairs = (lastOf(parsed, "selector") ?? "").split(",").filter((pair) => pair !== "");
   return objects.filter(({ metadata, spec }) => {
     if (node !== undefined && spec?.nodeName !== node) return false;
+    if (name !== undefined && metadata.name !== name) return false;
     if (namespace !== undefined && metadata.namespace !== undefined && metadata.namespace !== namespace) return false;
     const { labels = {} } = metadata;
     return pairs.every((pair) => {

@@ -340,7 +340,7 @@ describe("lab/tools", () => {
       assert.equal((await of("spec.nodeName=node12")).stdout, "pod/elsewhere\n");
       assert.equal(
         (await of("status.phase=Running")).stderr,
-        "error: the lab only supports the field selector spec.nodeName\n",
+        "error: the lab only supports the field selectors spec.nodeName and metadata.name\n",
       );
     });
 

@@ -1,0 +1,32 @@
+import { execFile } from "node:child_process";
+import { resolve } from "node:path";
+import { runCli } from "../../../fleet/cli.ts";
+import type { DeploymentResource } from "../../../fleet/resume/identities.ts";
+import { authorityIn, withClient } from "../../../fleet/rotation/state-edits.ts";
+import { issueAdminCertificate } from "../../../lab/talos/certificate.ts";
+import { decode, encode } from "../../../lab/talos/client-credentials.ts";
+import type { TestSite } from "./site.ts";
+
+/** Gives a state the client certificates that it would have after 13 months. Certificates use real time. */
+export async function ageCertificates(stack: string, work: string, env: Record<string, string> = {}): Promise<void> {
+  const state = JSON.parse(await runCli(["stack", "export", "--show-secrets", "--stack", stack], work, env));
+  for (const api of ["talos", "kubernetes"] as const) {
+    const { crt: ca, key } = authorityIn(state.deployment.resources, api);
+    const old = issueAdminCertificate(decode(key), Date.now() - 395 * 86_400_000);
+    const credentials = { ca, crt: encode(old.certificate), key: encode(old.key) };
+    const aged = (resource: DeploymentResource) => withClient(resource, ca, credentials);
+    state.deployment.resources = state.deployment.resources.map(aged);
+  }
+  await runCli(["stack", "import", "--stack", stack], work, env, JSON.stringify(state));
+}
+
+/** Runs a command of the fleet program in a process of its own, and returns both of its outputs. */
+export function runCommand(site: TestSite, line: string): Promise<{ code: number; text: string }> {
+  const args = ["tools/run.js", "fleet/main.ts", ...line.split(" "), "--lab", "--folder", site.folder];
+  const cwd = resolve(import.meta.dirname, "../../..");
+  return new Promise((done) => {
+    execFile(process.execPath, args, { cwd }, (error, stdout, stderr) =>
+      done({ code: Number(error?.code ?? 0), text: stdout + stderr }),
+    );
+  });
+}
