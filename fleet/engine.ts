@@ -172,8 +172,8 @@ export class EngineStack {
     }
   }
 
-  async up(options: OperationOptions, refresh = false): Promise<StackOutputs> {
-    const { outputs } = await (await this.stack()).up({ ...options, ...quiet, refresh });
+  async up(options: OperationOptions): Promise<StackOutputs> {
+    const { outputs } = await (await this.stack()).up({ ...options, ...quiet });
     return Object.fromEntries(Object.entries(outputs).map(([name, { value }]) => [name, value]));
   }
 
@@ -193,7 +193,7 @@ export class EngineStack {
     await (await this.stack()).destroy({ ...options, ...quiet, runProgram: true });
   }
 
-  /** Refreshes the given resources, and removes those that no longer exist from the state. */
+  /** Refreshes the given resources, or all for an empty list, and removes those that no longer exist from the state. */
   async refresh(urns: string[], options: OperationOptions): Promise<void> {
     await (await this.stack()).refresh({ ...options, ...quiet, target: urns });
   }

@@ -1,4 +1,7 @@
-/** `up --refresh` for a cluster whose Kubernetes API is down. The engine stops at the first object that it cannot read. */
+/**
+ * `up --refresh`. The refresh is an operation of its own: within an update, the program would read the state from before
+ * it, and its guards would refuse to create a lost object again.
+ */
 import { orrery } from "../config/command-name.ts";
 import type { Work } from "./commands/context.ts";
 import type { EngineStack } from "./engine.ts";
@@ -7,37 +10,39 @@ import type { EngineStack } from "./engine.ts";
 const unreachable = "failed to read resource state due to unreachable cluster";
 
 /**
- * Deploys a stack with a refresh. If Kubernetes is down, it first refreshes and deploys the machines alone, which starts
- * them or reports that etcd is lost.
+ * Refreshes and deploys a stack. If Kubernetes is down, it first does both for the machines alone, which starts them or
+ * reports that etcd is lost.
  */
-export async function deployRefreshed<T>(
-  work: Work,
-  stack: EngineStack,
-  deploy: (refresh: boolean) => Promise<T>,
-): Promise<T> {
-  const isDown = () => work.tracker.errors.some(({ text }) => text.includes(unreachable));
-  try {
-    return await deploy(true);
-  } catch (error) {
-    if (!isDown()) throw error;
-  }
+export async function deployRefreshed<T>(work: Work, stack: EngineStack, deploy: () => Promise<T>): Promise<T> {
+  if (await refreshAll(work, stack)) return deploy();
   const resources = (await stack.exportState()).deployment?.resources ?? [];
   const machines = resources.filter(({ type, custom }) => custom && !/^(kubernetes|pulumi):/.test(type));
   const urns = machines.map(({ urn }) => urn);
-  await stack.refresh(urns, work.begin("reading the machines, because Kubernetes is down"));
-  await deploy(false);
+  await stack.refresh(urns, work.begin("refreshing the machines, because Kubernetes is down"));
+  await deploy();
   work.earlierChanges = work.changes;
-  try {
-    const result = await deploy(true);
-    if (work.touched) work.outcome.result = "changed";
-    return result;
-  } catch (error) {
-    if (!isDown()) throw error;
-    // The provider reports each object, and recommends deleting it from the state.
-    work.tracker.clearFailures();
+  if (!(await refreshAll(work, stack))) {
     throw new Error(
       `cannot refresh the add-ons of ${work.stack}, because its Kubernetes API is not available; ` +
         `start its control planes, or if etcd has lost its quorum, run \`${orrery(`restore ${work.stack} --from <snapshot>`)}\``,
     );
+  }
+  const result = await deploy();
+  if (work.touched) work.outcome.result = "changed";
+  return result;
+}
+
+/** Returns false if Kubernetes is down. */
+async function refreshAll(work: Work, stack: EngineStack): Promise<boolean> {
+  if (!stack.opened.deployment?.resources?.length) return true;
+  try {
+    await stack.refresh([], work.begin("refreshing"));
+    return true;
+  } catch (error) {
+    if (!work.tracker.errors.some(({ text }) => text.includes(unreachable))) throw error;
+    // The provider reports each object, and recommends deleting it from the state.
+    work.tracker.clearFailures();
+    work.tracker.warnings.length = 0;
+    return false;
   }
 }

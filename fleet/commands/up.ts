@@ -40,8 +40,8 @@ export async function up(work: Work): Promise<void> {
   }
 
   const outputs = request.refresh
-    ? await deployRefreshed(work, stack, (refresh) => deploy(work, stack, refresh))
-    : await deploy(work, stack, false);
+    ? await deployRefreshed(work, stack, () => deploy(work, stack))
+    : await deploy(work, stack);
   writeClusterFiles(folders, work.stack, outputs);
   if (plan && work.touched) await reportUnreadyNodes(work, plan);
   if (!work.outcome.upToDate) await recordUp(work, stack);
@@ -75,16 +75,16 @@ async function emptyNode(work: Work, stack: EngineStack, node: string, { facts }
   await stack.emptyNode(node, machine, work.begin(`removing ${node} and its system disk`));
 }
 
-async function deploy(work: Work, stack: EngineStack, refresh: boolean): Promise<StackOutputs> {
+async function deploy(work: Work, stack: EngineStack): Promise<StackOutputs> {
   if (await isUpToDate(work, stack)) {
     work.outcome.upToDate = true;
     return outputsOf(work, stack);
   }
-  if (work.context.previewFirst && !(await hasChanges(work, stack, refresh))) return outputsOf(work, stack);
+  if (work.context.previewFirst && !(await hasChanges(work, stack))) return outputsOf(work, stack);
   if (work.stack === sharedStack) await checkClusters(work);
   await clearLastUp(work, stack);
   work.touched = true;
-  const outputs = await upWithRetry(work, stack, work.begin("deploying", work.tracker.resources), refresh);
+  const outputs = await upWithRetry(work, stack, work.begin("deploying", work.tracker.resources));
   work.clearEarlierWarnings();
   report(work);
   return outputs;
@@ -112,11 +112,11 @@ async function checkClusters({ context: { engine, selection } }: Work): Promise<
   if (problems.length > 0) throw new ConfigError(problems);
 }
 
-async function hasChanges(work: Work, stack: EngineStack, refresh: boolean): Promise<boolean> {
-  await previewStack(work, stack, false, refresh);
+async function hasChanges(work: Work, stack: EngineStack): Promise<boolean> {
+  await previewStack(work, stack, false, false);
   if (work.tracker.warnings.some(({ text }) => text.includes(lostVm))) {
     await stack.refresh(machinesIn(stack), work.begin("searching for lost VMs"));
-    await previewStack(work, stack, false, refresh);
+    await previewStack(work, stack, false, false);
   }
   report(work);
   return !work.tracker.unchanged || work.tracker.hasUncheckedNodes;
@@ -147,15 +147,10 @@ async function outputsOf({ context, stack: name }: Work, stack: EngineStack): Pr
  * Deploys a stack. Retries if the creation of an object failed although the object exists and belongs to the stack: the
  * response was lost, or an earlier run could not record it.
  */
-async function upWithRetry(
-  work: Work,
-  stack: EngineStack,
-  options: OperationOptions,
-  refresh: boolean,
-): Promise<StackOutputs> {
+async function upWithRetry(work: Work, stack: EngineStack, options: OperationOptions): Promise<StackOutputs> {
   const { phase, tracker } = work;
   try {
-    return await stack.up(options, refresh);
+    return await stack.up(options);
   } catch (error) {
     if (work.context.stop.run.aborted) throw error;
     const { adopted } = work.outcome;
@@ -167,7 +162,7 @@ async function upWithRetry(
     const again = work.returnTo(phase, tracker);
     if (!settled || settled.adopted.length === 0) throw error;
     tracker.clearFailures();
-    return upWithRetry(work, stack, again, refresh);
+    return upWithRetry(work, stack, again);
   }
 }
 

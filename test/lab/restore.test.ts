@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
-import { spawnSync } from "node:child_process";
-import { resolve } from "node:path";
 import talosBackup from "../../catalogue/addons/talos-backup.ts";
+import { runCommand } from "./support/command-line.ts";
 import { stopVms, withLab } from "./support/outside-pulumi.ts";
 import { silent, TestSite } from "./support/site.ts";
 
@@ -9,23 +8,7 @@ describe("backup and restore in the lab", () => {
   const site = new TestSite();
   after(() => site.remove());
 
-  function orrery(code: number, command: string, ...more: string[]) {
-    const args = [
-      "tools/run.js",
-      "fleet/main.ts",
-      command,
-      "luna",
-      ...more,
-      "--lab",
-      "--json",
-      "--folder",
-      site.folder,
-    ];
-    const cwd = resolve(import.meta.dirname, "../..");
-    const { status, stdout, stderr } = spawnSync(process.execPath, args, { cwd, encoding: "utf8" });
-    assert.equal(status, code, stdout + stderr);
-    return JSON.parse(stdout);
-  }
+  const orrery = (code: number, command: string, ...more: string[]) => runCommand(site, code, command, "luna", ...more);
 
   it("returns a cluster with its Secrets after all VMs of Proxmox VE are lost", async () => {
     site.edit("luna", (config) => {
