@@ -6,6 +6,7 @@ import { isUpToDate } from "../last-up.ts";
 import { managedByGitIn } from "../resume/git-managed.ts";
 import { plainOutputs } from "../resume/repair.ts";
 import { viewOf } from "../review/comparison.ts";
+import { expiryProblem } from "../rotation/expired.ts";
 import type { Work } from "./context.ts";
 
 /** Shows the changes that `up` would make. Creates an empty stack to plan in if there is none. */
@@ -26,7 +27,13 @@ export async function preview(work: Work): Promise<void> {
   }
   const plan = selection.plans[work.stack];
   if (request.lab && plan) await setLabSecrets(work.stack, folders, plan);
-  await previewStack(work, stack, afterShared);
+  await previewStack(work, stack, afterShared).catch(async (error: unknown) => {
+    const expired = request.refresh && expiryProblem(work, await stack.outputs());
+    if (!expired) throw error;
+    // The Kubernetes provider reports each object, and recommends deleting it from the state.
+    work.tracker.clearFailures();
+    throw new Error(`cannot refresh the add-ons: ${expired}`);
+  });
   const { outcome } = work;
   const { refusals, outputs } = work.tracker;
   if (refusals.length > 0) outcome.refusals = refusals;

@@ -2,6 +2,7 @@ import { unfinishedRotation } from "../../operations/rotation/record.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { fleetCommand } from "../arguments.ts";
 import { backupStatus, storeOf } from "../backup/backup-status.ts";
+import { expiryProblem, withValidCredentials } from "../rotation/expired.ts";
 import { clusterFiles, writeClusterFiles } from "../summary/cluster-files.ts";
 import { readDifferences } from "../summary/differences.ts";
 import { summaryOf } from "../summary/stack-summary.ts";
@@ -14,8 +15,10 @@ export async function status(work: Work): Promise<void> {
   work.begin("reading");
   const stack = await engine.open(work.stack);
   const outputs = stack ? await stack.outputs() : {};
+  const expired = expiryProblem(work, outputs);
+  if (expired) work.outcome.warnings.push(expired);
   // Another machine can have deployed the cluster.
-  writeClusterFiles(folders, work.stack, outputs);
+  writeClusterFiles(folders, work.stack, stack && expired ? await withValidCredentials(work, stack, outputs) : outputs);
   work.outcome.summary = await summaryOf(folders, work.stack, outputs);
   const { upgradingTo } = stack?.deployed ?? {};
   if (work.outcome.summary?.kind === "cluster" && upgradingTo) work.outcome.summary.upgradingTo = upgradingTo;

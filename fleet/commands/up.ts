@@ -137,7 +137,9 @@ function machinesIn({ opened }: EngineStack): string[] {
  * Returns the outputs of an unchanged stack. Only requests secrets if the files with them are missing or older than the
  * state, because deriving the key from a passphrase takes longer than all other steps.
  */
-async function outputsOf({ context, stack: name }: Work, stack: EngineStack): Promise<StackOutputs> {
+async function outputsOf({ context, stack: name, touched }: Work, stack: EngineStack): Promise<StackOutputs> {
+  // An earlier operation of this run has changed the state since it was opened.
+  if (touched) return stack.outputs();
   const complete = !context.selection.plans[name] || hasClusterFiles(context.folders, name, stack.opened);
   const known = complete ? plainOutputs(stack.opened) : undefined;
   return known ?? stack.outputs();

@@ -47,6 +47,7 @@ export class TalosSteps implements Steps {
   private async requireRefusal(node: GateNode, old: Credentials): Promise<void> {
     const refusal = await this.use(old, (talosctl) => talosctl.machineStatus(node)).then(() => undefined, messageOf);
     if (refusal === undefined) throw new Error(`${node.name} still accepts the old certificate authority`);
+    // A closed connection proves nothing. Talos' own refusal can look like that, and the next attempt shows it.
     if (!/remote error: tls/.test(refusal)) throw new Error(refusal);
   }
 

@@ -7,12 +7,14 @@ import { promisify } from "node:util";
 import { requireWithin } from "../../machines/wait.ts";
 import { credentialsIn, pemOf, withCredentials } from "../../operations/rotation/certificates.ts";
 import { nodeFlags } from "../../tools/node-flags.js";
+import { ageCertificates } from "../lab/support/certificates.ts";
 import { deployForSuite, realCluster, smallCluster } from "./support/suite.ts";
 
 const access = { enabled: true, allowedRoles: ["os:etcd:backup"], allowedKubernetesNamespaces: ["default"] };
 const patches = [{ machine: { features: { kubernetesTalosAPIAccess: access } } }];
 const cluster = await realCluster({ ...smallCluster, controlPlanes: { count: 1, patches } });
 const pathOf = (name: string) => join(cluster.site.folder, name);
+const listNodes = () => promisify(execFile)("kubectl", ["--kubeconfig", pathOf("kubeconfig"), "get", "nodes"]);
 
 /** Runs `rotate`, and returns its output. @param killAt text in the output after which the process is killed */
 async function rotate(flag: string, killAt?: RegExp): Promise<string> {
@@ -37,11 +39,16 @@ async function apply(...items: object[]): Promise<void> {
   await cluster.kubectl("apply", "-f", pathOf("objects.json"));
 }
 
+/** With TLS 1.3, a client can see a closed connection before it reads why. */
+function fails(request: () => Promise<unknown>, message: RegExp): Promise<void> {
+  return requireWithin(30, () => assert.rejects(request, message));
+}
+
 /** Asserts that a client with the earlier certificate is refused, even if it trusts the new authority. */
 async function assertRefused(name: string, leaked: string, request: () => Promise<unknown>, message: RegExp) {
   const current = readFileSync(pathOf(name), "utf8");
   writeFileSync(pathOf(name), withCredentials(current, { ...credentialsIn(leaked), ca: credentialsIn(current).ca }));
-  await assert.rejects(request, message).finally(() => writeFileSync(pathOf(name), current));
+  await fails(request, message).finally(() => writeFileSync(pathOf(name), current));
 }
 
 describe("rotation on real Talos", () => {
@@ -88,8 +95,7 @@ describe("rotation on real Talos", () => {
     await cluster.saveCredentials();
 
     await cluster.assertComplete();
-    const request = () => promisify(execFile)("kubectl", ["--kubeconfig", pathOf("kubeconfig"), "get", "nodes"]);
-    await assertRefused("kubeconfig", leaked, request, /Unauthorized|provide credentials/);
+    await assertRefused("kubeconfig", leaked, listNodes, /Unauthorized|provide credentials/);
     const log = await inSystem("logs", "-l", "app=probe", "--tail=-1");
     assert.match(log, /Starting Kubernetes Scheduler/);
     assert.doesNotMatch(log, /x509/);
@@ -98,6 +104,16 @@ describe("rotation on real Talos", () => {
       assert.equal(await inSystem("get", "cm", "kube-root-ca.crt", "-o", "jsonpath={.data.ca\\.crt}"), pemOf(ca));
     });
     assert.equal((await cluster.succeed("preview luna --only")).result, "unchanged");
+  });
+
+  it("refuses an expired talosconfig and kubeconfig, which `status` replaces on this machine", async () => {
+    await ageCertificates("luna", pathOf(".orrery/work"), cluster.dataCenter.env);
+    await cluster.saveCredentials();
+    await fails(() => cluster.talosctl("lunacp01", "version"), /tls: expired certificate/);
+    await assert.rejects(listNodes, /Unauthorized|provide credentials/);
+    const { warnings, summary } = await cluster.succeed("status luna");
+    assert.match(warnings.join(), /the kubeconfig and the talosconfig in the state have expired/);
+    assert.deepEqual(summary?.kind === "cluster" && summary.nodes.map(({ state }) => state), ["ready", "ready"]);
   });
 });
 

@@ -1,0 +1,54 @@
+/** Commands for a cluster whose client certificates in the state have expired. Only an `up` renews those. */
+import { X509Certificate } from "node:crypto";
+import { ClusterTools } from "../../operations/clients/cluster-tools.ts";
+import { credentialsIn, issueTalosClient, pemOf, withCredentials } from "../../operations/rotation/certificates.ts";
+import { fleetCommand } from "../arguments.ts";
+import type { Work } from "../commands/context.ts";
+import type { EngineStack, StackOutputs } from "../engine.ts";
+import { authorityIn } from "./state-edits.ts";
+
+/** Time for the control planes to issue a kubeconfig. */
+const answerMs = 10_000;
+
+function isExpired(config: unknown): boolean {
+  try {
+    return new X509Certificate(pemOf(credentialsIn(String(config)).crt)).validToDate.getTime() < Date.now();
+  } catch {
+    // The stack `shared` has no credentials.
+    return false;
+  }
+}
+
+/** Returns what has expired and how to renew it; undefined if nothing has. */
+export function expiryProblem({ stack, context }: Work, outputs: StackOutputs): string | undefined {
+  const expired = ["kubeconfig", "talosconfig"].filter((name) => isExpired(outputs[name]));
+  if (expired.length === 0) return undefined;
+  const [verb, pronoun] = expired.length > 1 ? ["have", "them"] : ["has", "it"];
+  const command = fleetCommand("up", [stack], context.request);
+  return `the ${expired.join(" and the ")} in the state ${verb} expired; to renew ${pronoun}, run ${command}`;
+}
+
+/**
+ * Returns outputs with new credentials for this machine instead of expired ones. The state does not change. A restore
+ * needs them, because no `up` succeeds before it.
+ */
+export async function withValidCredentials({ context }: Work, stack: EngineStack, outputs: StackOutputs) {
+  const { release, nodes } = stack.deployed;
+  const talos = release?.talos ?? "";
+  const valid = { ...outputs };
+  if (isExpired(outputs.talosconfig)) {
+    const { deployment } = JSON.parse(await context.engine.run(stack.name, ["stack", "export", "--show-secrets"]));
+    const client = await issueTalosClient(authorityIn(deployment.resources, "talos"), talos);
+    valid.talosconfig = withCredentials(String(outputs.talosconfig), client);
+  }
+  if (isExpired(outputs.kubeconfig)) {
+    const controlPlanes = [...nodes].flatMap(([name, { address, role }]) =>
+      address && role === "controlplane" ? { name, address } : [],
+    );
+    const cluster = { name: stack.name, talos, nodes: [], talosconfig: async () => String(valid.talosconfig) };
+    valid.kubeconfig = await new ClusterTools(cluster, AbortSignal.timeout(answerMs))
+      .use(({ talosctl }) => Promise.any(controlPlanes.map((node) => talosctl.kubeconfig(node))))
+      .catch(() => outputs.kubeconfig);
+  }
+  return valid;
+}

@@ -1,0 +1,86 @@
+import assert from "node:assert/strict";
+import { ageCertificates, runCommand } from "../support/certificates.ts";
+import { type credentialsOf, errorsOf, rotateLuna } from "../support/rotation.ts";
+import { TestSite } from "../support/site.ts";
+
+describe("a cluster that was left alone for 13 months", () => {
+  const site = new TestSite();
+  const addresses = ["fd00:102::11", "fd00:102::21"];
+  const expired = /the kubeconfig and the talosconfig in the state have expired; to renew them, run .* up luna .*--lab/;
+  let old: ReturnType<typeof credentialsOf>;
+
+  before(async () => {
+    const settings = { controlPlanes: { count: 1 }, workers: { wk: { count: 1 } }, addons: { cilium: true } };
+    site.edit("luna", (config) => Object.assign(config, settings));
+    await site.succeed("up luna");
+  });
+  beforeEach(() =>
+    site.withEngine("luna", async (stack) => {
+      await ageCertificates("luna", process.cwd());
+      old = (await stack.outputs()) as typeof old;
+    }),
+  );
+  after(() => site.remove());
+
+  async function assertRenewed() {
+    assert.deepEqual(await errorsOf(site, addresses), ["", "", ""]);
+    const { luna } = await site.succeed("status luna");
+    assert.deepEqual(luna?.warnings, []);
+    assert.equal((await site.succeed("preview luna --only --refresh")).luna?.result, "unchanged");
+  }
+
+  it("refuses the old credentials, and commands that change no state work or name `up`", async () => {
+    const refused = ["tls: expired certificate", "tls: expired certificate", "Unauthorized"];
+    assert.deepEqual(await errorsOf(site, addresses, old), refused);
+    const { luna } = await site.succeed("status luna");
+    assert.match(luna?.warnings.join() ?? "", expired);
+    assert.deepEqual(luna?.summary?.kind === "cluster" && luna.summary.nodes.map(({ state }) => state), [
+      "ready",
+      "ready",
+    ]);
+    for (const line of ["backup luna", "kubeconfig luna"]) {
+      const { code, text } = await runCommand(site, line);
+      assert.equal(code, 0, text);
+    }
+    const merged = {
+      talosconfig: site.read(".orrery/lab/talosconfig"),
+      kubeconfig: site.read(".orrery/lab/kubeconfig"),
+    };
+    assert.deepEqual(await errorsOf(site, addresses, merged), ["", "", ""]);
+
+    assert.equal((await site.succeed("preview luna --only")).luna?.result, "planned");
+    const { stacks } = await site.run("preview luna --only --refresh");
+    assert.equal(stacks[0]?.failure?.causes.length, 1);
+    assert.match(stacks[0].failure.causes[0]?.message ?? "", expired);
+  });
+
+  it("gets new ones from `up`, which also deploys changes to nodes and add-ons", async () => {
+    site.edit("luna", (config) => {
+      const addons = { cilium: { values: { debug: { enabled: true } } }, reloader: true };
+      Object.assign(config, { addons, machine: { patches: [{ machine: { sysctls: { "vm.swappiness": "1" } } }] } });
+    });
+    const mark = site.mark();
+    const { luna } = await site.succeed("up luna --only", undefined, true);
+    assert.deepEqual(
+      luna?.changes.filter(({ operation }) => operation === "replace" || operation === "delete"),
+      [],
+    );
+    assert.equal(site.recordsSince(mark, "node.configure").length, 2);
+    await assertRenewed();
+  });
+
+  it("gets new ones from `up --refresh`, without a change to a node", async () => {
+    const mark = site.mark();
+    const { luna } = await site.succeed("up luna --only --refresh", undefined, true);
+    assert.deepEqual(luna?.warnings, []);
+    assert.deepEqual(site.recordsSince(mark, "node.configure"), []);
+    await assertRenewed();
+  });
+
+  it("gets new ones from a rotation", async () => {
+    const mark = site.mark();
+    await rotateLuna(site, { apis: ["talos", "kubernetes"], reboot: false });
+    assert.deepEqual(site.recordsSince(mark, "node.reboot"), []);
+    await assertRenewed();
+  });
+});

@@ -1,0 +1,69 @@
+import assert from "node:assert/strict";
+import {
+  changedPathsOf,
+  documentsOf,
+  mainDocumentOf,
+} from "../../../../operations/configuration/configuration-diff.ts";
+import { type Change, configurationAfter } from "../../../../operations/rotation/configuration.ts";
+
+const [old, next] = [
+  { crt: "old-crt", key: "old-key" },
+  { crt: "new-crt", key: "new-key" },
+];
+const kubernetes: Change = { api: "kubernetes", old, next };
+const steps = ["accept", "issue", "drop"] as const;
+
+function configuration(type: string, cluster = "") {
+  const ca = `    ca:\n        crt: old-crt\n        key: ${type === "worker" ? '""' : "old-key"}\n`;
+  const files = "    files:\n        - permissions: 0o644\n          content: |\n            a: 'yes'\n";
+  return `version: v1alpha1\nmachine:\n    type: ${type}\n${ca}${files}cluster:\n${ca}${cluster}---\nkind: HostnameConfig\nauto: "off"\n`;
+}
+
+describe("machine configurations in a rotation", () => {
+  it("accept both authorities until the last step, and only change those of one API", () => {
+    const text = configuration("controlplane");
+    const sections = steps.map((step) => {
+      const changed = configurationAfter(step, text, { api: "talos", old, next });
+      assert.deepEqual(mainDocumentOf(changed).cluster, mainDocumentOf(text).cluster);
+      const { ca, acceptedCAs } = mainDocumentOf(changed).machine as Record<string, unknown>;
+      return { ca, acceptedCAs };
+    });
+    assert.deepEqual(sections, [
+      { ca: old, acceptedCAs: [{ crt: "new-crt" }] },
+      { ca: next, acceptedCAs: [{ crt: "old-crt" }] },
+      { ca: next, acceptedCAs: undefined },
+    ]);
+  });
+
+  it("give no key to a worker", () => {
+    for (const step of steps)
+      assert.doesNotMatch(configurationAfter(step, configuration("worker"), kubernetes), /-key/);
+  });
+
+  it("keep other documents, and values that YAML 1.1 reads differently", () => {
+    const changed = configurationAfter("accept", configuration("worker"), kubernetes);
+    assert.equal(documentsOf(changed).length, 2);
+    assert.match(changed, /permissions: 0o644\n.*auto: "off"/s);
+  });
+
+  const manager = "    controllerManager:\n        image: x\n";
+  const own = {
+    "no flags": manager,
+    "other flags": `${manager}        extraArgs:\n            profiling: "false"\n`,
+    "own controllers": `${manager}        extraArgs:\n            controllers: -ttl,bootstrapsigner\n`,
+    "a list of controllers": `${manager}        extraArgs:\n            controllers: [-ttl, bootstrapsigner]\n`,
+    "an own accepted authority": `${manager}    acceptedCAs:\n        - crt: own\n`,
+  };
+  for (const [name, cluster] of Object.entries(own)) {
+    it(`end as they began, except for the authority, with ${name}`, () => {
+      const first = configuration("controlplane", cluster);
+      let text = first;
+      for (const step of steps) {
+        text = configurationAfter(step, text, kubernetes);
+        assert.equal(text.includes("-root-ca-certificate-publisher-controller"), step !== "drop");
+        assert.deepEqual(changedPathsOf(text, configurationAfter(step, text, kubernetes)), [], `${step} twice`);
+      }
+      assert.deepEqual(changedPathsOf(first, text), ["cluster.ca.crt", "cluster.ca.key"]);
+    });
+  }
+});
