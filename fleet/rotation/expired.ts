@@ -1,14 +1,14 @@
 /** Commands for a cluster whose client certificates in the state have expired. Only an `up` renews those. */
 import { X509Certificate } from "node:crypto";
-import { ClusterTools } from "../../operations/clients/cluster-tools.ts";
 import { credentialsIn, issueTalosClient, pemOf, withCredentials } from "../../operations/rotation/certificates.ts";
+import { fetchKubeconfig } from "../../operations/rotation/fetch-kubeconfig.ts";
 import { fleetCommand } from "../arguments.ts";
 import type { Work } from "../commands/context.ts";
 import type { EngineStack, StackOutputs } from "../engine.ts";
 import { authorityIn } from "./state-edits.ts";
 
 /** Time for the control planes to issue a kubeconfig. */
-const answerMs = 10_000;
+const answerMs = 30_000;
 
 function isExpired(config: unknown): boolean {
   try {
@@ -43,12 +43,15 @@ export async function withValidCredentials({ context }: Work, stack: EngineStack
   }
   if (isExpired(outputs.kubeconfig)) {
     const controlPlanes = [...nodes].flatMap(([name, { address, role }]) =>
-      address && role === "controlplane" ? { name, address } : [],
+      address && role === "controlplane" ? { name, address, role } : [],
     );
-    const cluster = { name: stack.name, talos, nodes: [], talosconfig: async () => String(valid.talosconfig) };
-    valid.kubeconfig = await new ClusterTools(cluster, AbortSignal.timeout(answerMs))
-      .use(({ talosctl }) => Promise.any(controlPlanes.map((node) => talosctl.kubeconfig(node))))
-      .catch(() => outputs.kubeconfig);
+    const cluster = {
+      name: stack.name,
+      talos,
+      nodes: controlPlanes,
+      talosconfig: async () => String(valid.talosconfig),
+    };
+    valid.kubeconfig = await fetchKubeconfig(cluster, AbortSignal.timeout(answerMs)).catch(() => outputs.kubeconfig);
   }
   return valid;
 }

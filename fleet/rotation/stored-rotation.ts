@@ -6,8 +6,10 @@ import type { Change } from "../../operations/rotation/configuration.ts";
 import type { Api, Authority, RotationRecord } from "../../operations/rotation/record.ts";
 import { deployedIn } from "../../stacks/read/deployed.ts";
 import { runCli } from "../cli.ts";
+import { Engine } from "../engine.ts";
 import type { Folders } from "../folders.ts";
 import type { Bag, DeploymentResource } from "../resume/identities.ts";
+import { breakStaleLocks } from "../resume/locks.ts";
 import type { ExportedState } from "../resume/repair.ts";
 import { writeClusterFiles } from "../summary/cluster-files.ts";
 import { authorityIn, recordIn, revealed, withAuthority, withClient, withRecord } from "./state-edits.ts";
@@ -25,7 +27,11 @@ export class StoredRotation {
     this.folders = folders;
   }
 
+  /** @throws Error if a running process has the stack's lock. That of a killed one is removed. */
   static async open(stack: string, folders: Folders): Promise<StoredRotation> {
+    // A session of the lab has set its variables in this process.
+    const opened = await new Engine(folders, async () => ({ env: {} })).open(stack);
+    if (opened) await breakStaleLocks(opened);
     const stored = new StoredRotation(stack, folders);
     await stored.read();
     return stored;

@@ -7,11 +7,12 @@
 import { requireWithin } from "../../machines/wait.ts";
 import { ClusterTools, type Tools } from "../clients/cluster-tools.ts";
 import { Gate } from "../health/gate.ts";
-import { controlPlanesOf, type GateNode, queryControlPlanes } from "../health/health.ts";
+import { controlPlanesOf, type GateNode } from "../health/health.ts";
 import { holderLast, vipHolder } from "../health/vip.ts";
 import { Reboot } from "../nodes/reboot.ts";
 import { type Credentials, credentialsIn, pemOf } from "./certificates.ts";
 import { configurationAfter } from "./configuration.ts";
+import { fetchKubeconfig } from "./fetch-kubeconfig.ts";
 import { publishToPods } from "./pod-trust.ts";
 import type { Step } from "./record.ts";
 import { applyStep, type StepOptions, type Steps } from "./steps.ts";
@@ -50,9 +51,7 @@ export class KubernetesSteps implements Steps {
     // A kubelet only requests a new certificate when its own node drops the old authority. API servers must accept the
     // old certificate until then.
     if (step === "drop") await this.configure(step, [...workers, ...controlPlanes]);
-    return credentialsIn(
-      await this.use(({ talosctl }) => queryControlPlanes(all, (node) => talosctl.kubeconfig(node))),
-    );
+    return credentialsIn(await fetchKubeconfig(cluster));
   }
 
   private async configure(step: Exclude<Step, "restart">, nodes: GateNode[]): Promise<void> {

@@ -1,0 +1,9 @@
+import { ClusterTools, type RunningCluster } from "../clients/cluster-tools.ts";
+import { controlPlanesOf, queryControlPlanes } from "../health/health.ts";
+
+/** Returns a new kubeconfig from the first control plane that answers. It trusts all accepted authorities. */
+export function fetchKubeconfig(cluster: RunningCluster, signal?: AbortSignal): Promise<string> {
+  return new ClusterTools(cluster, signal).use(({ talosctl }) =>
+    queryControlPlanes(controlPlanesOf(cluster.nodes), (node) => talosctl.kubeconfig(node)),
+  );
+}
