@@ -13,6 +13,13 @@ import { type ClusterApi, withoutSecrets } from "./api.ts";
 import { condition } from "./fields.ts";
 import { isAllowed } from "./rbac.ts";
 
+declare module "../world/state.ts" {
+  interface WorldParts {
+    /** Values that a test has stored at Infisical, by `<project>/<environment>/<key>`. */
+    infisical: Record<string, string>;
+  }
+}
+
 const apiVersion = "external-secrets.io/v1";
 const controller = "Deployment.apps/external-secrets/external-secrets";
 
@@ -59,9 +66,9 @@ function makeSecret(api: ClusterApi, { kind, metadata: own, spec }: KubernetesOb
   }
   for (const { secretKey, remoteRef } of data) {
     const { provider } = storeOf(api, secretStoreRef, namespace).spec;
-    values[secretKey] = provider.vault
-      ? readSecret(api, provider.vault, remoteRef.key)
-      : localValue(api, provider.kubernetes, remoteRef, namespace);
+    if (provider.infisical) values[secretKey] = infisicalValue(api, provider.infisical, remoteRef.key);
+    else if (provider.vault) values[secretKey] = readSecret(api, provider.vault, remoteRef.key);
+    else values[secretKey] = localValue(api, provider.kubernetes, remoteRef, namespace);
   }
   const { metadata = {}, data: templates } = target.template ?? {};
   const ownerReferences = [{ apiVersion, kind, name: own.name, uid: own.uid, controller: true }];
@@ -93,7 +100,7 @@ function storeOf(api: ClusterApi, { kind, name }: Yaml, namespace: string): Kube
   const store = api.get(apiVersion, kind, name, namespace);
   if (!store) throw new Error(`${kind} "${name}" not found`);
   const { conditions = [], provider } = store.spec;
-  if (!provider.kubernetes && !provider.vault?.auth.kubernetes) {
+  if (!provider.kubernetes && !provider.infisical && !provider.vault?.auth.kubernetes) {
     throw new Error("the lab does not support other secret stores");
   }
   if (conditions.length === 0 || conditions.some(({ namespaces }: Yaml) => namespaces?.includes(namespace) ?? true)) {
@@ -102,6 +109,14 @@ function storeOf(api: ClusterApi, { kind, name }: Yaml, namespace: string): Kube
   throw new Error(
     `using cluster store "${name}" is not allowed from namespace "${namespace}": denied by spec.condition`,
   );
+}
+
+function infisicalValue(api: ClusterApi, { auth, secretsScope }: Yaml, key: string): string {
+  const { name, namespace } = auth.universalAuthCredentials.clientSecret;
+  if (!api.get("v1", "Secret", name, namespace)) throw new Error(`secrets "${name}" not found`);
+  const value = api.world.state.parts.infisical?.[`${secretsScope.projectSlug}/${secretsScope.environmentSlug}/${key}`];
+  if (value === undefined) throw new Error(`error retrieving secret, key: ${key}, err: Secret does not exist`);
+  return value;
 }
 
 function localValue(api: ClusterApi, store: Yaml, { key, property }: Yaml, own: string): string {

@@ -12,12 +12,14 @@ import type { ClusterApi } from "./api.ts";
 import { defaultClass } from "./chart-storage.ts";
 import { controlled, controllerOf, takeControl } from "./owners.ts";
 import type { ClusterState } from "./state.ts";
+import { populatedFiles, runVolsync, volumeFiles } from "./volsync.ts";
 
 /** Revision of each cluster after which nothing was left to do. */
 const settled = new WeakMap<ClusterState, number>();
 
 /** Binds claims, and deletes volumes whose claims were deleted. */
 export function provisionVolumes(api: ClusterApi): void {
+  runVolsync(api);
   if (settled.get(api.state) === api.state.revision) return;
   const databases = api.all("clusters.postgresql.cnpg.io");
   for (const database of databases) claimForDatabase(api, database);
@@ -56,7 +58,8 @@ function bind(api: ClusterApi, claim: KubernetesObject): void {
     .find(({ metadata }) =>
       wanted === undefined ? metadata.annotations?.[defaultClass] === "true" : metadata.name === wanted,
     );
-  if (!found) return;
+  const files = populatedFiles(api, claim);
+  if (!found || !files) return;
   const { name, namespace, uid } = claim.metadata;
   const volumeName = `pvc-${uid}`;
   // The CSI plugin for Proxmox stores a volume as a disk of a VM that does not exist.
@@ -74,6 +77,7 @@ function bind(api: ClusterApi, claim: KubernetesObject): void {
     },
   });
   volume.status = { phase: "Bound" };
+  if (Object.keys(files).length > 0) volumeFiles(api.world)[volumeName] = { ...files };
   claim.spec = { ...claim.spec, storageClassName: found.metadata.name, volumeName };
   claim.status = { phase: "Bound" };
   api.world.record("volume.create", `${namespace}/${name}`);

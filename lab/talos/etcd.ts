@@ -80,6 +80,8 @@ export function openEtcd(world: World, part: TalosPart) {
     if (machine.etcd) throw new TalosError("AlreadyExists", "etcd data directory is not empty");
     const id = newId();
     const { clusterId, clusterName, nodeName } = facts;
+    // The objects of Kubernetes were in the previous etcd.
+    if (of(clusterId).length > 0 && !hasQuorum(clusterId)) delete world.state.parts.kubernetes?.clusters[clusterId];
     part.etcd[id] = { id, clusterId, clusterName, members: [], term: 1, recorded: "" };
     addMember(id, machine, facts);
     world.record("etcd.bootstrap", nodeName, { cluster: clusterName, etcd: id, etcdClusters: of(clusterId).length });

@@ -1,5 +1,4 @@
-# A volume with a nightly backup. Copy this file into the application's folder in Git. Its namespace needs the Secret
-# kopia-repository: see docs/backups.md.
+# A volume with a nightly backup. A new claim starts with the newest backup, or empty if there is none: see docs/backups.md.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata: { name: photos, namespace: photos }
@@ -7,6 +6,7 @@ spec:
   accessModes: [ReadWriteOnce]
   storageClassName: ceph-block
   resources: { requests: { storage: 100Gi } }
+  dataSourceRef: { apiGroup: volsync.backube, kind: ReplicationDestination, name: photos }
 ---
 apiVersion: volsync.backube/v1alpha1
 kind: ReplicationSource
@@ -19,4 +19,19 @@ spec:
     copyMethod: Snapshot
     volumeSnapshotClassName: ceph-block
     retain: { daily: 7, weekly: 4, monthly: 6 }
+    moverSecurityContext: { runAsUser: 1000, runAsGroup: 1000, fsGroup: 1000 }
+---
+apiVersion: volsync.backube/v1alpha1
+kind: ReplicationDestination
+metadata: { name: photos, namespace: photos }
+spec:
+  trigger: { manual: once }
+  kopia:
+    repository: kopia-repository
+    copyMethod: Snapshot
+    volumeSnapshotClassName: ceph-block
+    storageClassName: ceph-block
+    accessModes: [ReadWriteOnce]
+    capacity: 100Gi
+    cleanupTempPVC: true
     moverSecurityContext: { runAsUser: 1000, runAsGroup: 1000, fsGroup: 1000 }

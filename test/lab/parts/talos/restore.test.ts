@@ -157,10 +157,12 @@ describe("backup and restore of etcd", () => {
     const empty = { snapshot: undefined };
     await assert.rejects(restore(empty), /etcd has a quorum/);
     await lose("node11", "node12");
+    objects()["Namespace./later"] = { apiVersion: "v1", kind: "Namespace", metadata: { name: "later" } } as never;
     await assert.rejects(restore(empty), /add --wipe node13$/);
     await assert.rejects(restore({ ...empty, wipe: names, ...stopAt("waiting for Kubernetes") }), /has stopped/);
     await assert.rejects(restore(), /etcd has a quorum/);
     await restore(empty);
+    assert.equal(objects()["Namespace./later"], undefined);
     assert.deepEqual(changesSince(), ["node.reset node13"]);
     assert.deepEqual(members().sort(), names);
   });

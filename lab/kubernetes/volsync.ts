@@ -1,0 +1,86 @@
+/**
+ * VolSync with Kopia, and the files on volumes. Neither the files nor the backups are in etcd.
+ * Source: github.com/perfectra1n/volsync, 6966ac30: internal/controller/statemachine/machine.go (a new object syncs
+ * immediately, whatever its trigger), internal/controller/mover/kopia/builder.go (name and namespace identify the
+ * backups), mover-kopia/entry.sh (an empty volume is not backed up; without a backup, a restore succeeds with no data),
+ * docs/usage/volume-populator.
+ */
+import type { KubernetesObject } from "../talos/interface.ts";
+import { timestamp } from "../world/clock.ts";
+import type { World } from "../world/world.ts";
+import type { ClusterApi } from "./api.ts";
+
+/** Texts by path. */
+type Files = Record<string, string>;
+
+declare module "../world/state.ts" {
+  interface WorldParts {
+    /** Files by the name of a volume or of its snapshot. */
+    volumeFiles: Record<string, Files>;
+    /** Newest backup by repository, password and identity. */
+    volumeBackups: Record<string, Files>;
+  }
+}
+
+const apiVersion = "volsync.backube/v1alpha1";
+
+/** The lab treats every schedule as daily. */
+const dayMs = 86_400_000;
+
+export function volumeFiles(world: World): Record<string, Files> {
+  return world.part("volumeFiles", () => ({}));
+}
+
+export function runVolsync(api: ClusterApi): void {
+  const [destinations = [], sources = []] = ["destinations", "sources"].map((kind) =>
+    api.all(`replication${kind}.volsync.backube`).filter((object) => isDue(api, object)),
+  );
+  for (const object of [...destinations, ...sources]) {
+    const key = backupKey(api, object);
+    if (key === undefined) continue;
+    const backups = api.world.part("volumeBackups", () => ({}));
+    const status = sources.includes(object) ? backUp(api, object, backups, key) : restore(api, object, backups[key]);
+    if (!status) continue;
+    const lastSyncTime = timestamp(api.world.clock.nowMs);
+    api.setStatus(object, { ...status, lastSyncTime, lastManualSync: object.spec.trigger?.manual });
+    // Claims can wait for it.
+    api.state.revision += 1;
+  }
+}
+
+/** Returns the first files of a claim's volume; undefined while the claim waits for its ReplicationDestination. */
+export function populatedFiles(api: ClusterApi, { metadata, spec }: KubernetesObject): Files | undefined {
+  const { kind, name } = spec?.dataSourceRef ?? {};
+  if (kind !== "ReplicationDestination") return {};
+  const image = api.get(apiVersion, kind, name, metadata.namespace)?.status?.latestImage;
+  return image && volumeFiles(api.world)[image.name];
+}
+
+function isDue({ world }: ClusterApi, { spec: { trigger = {} }, status }: KubernetesObject): boolean {
+  if (!status) return true;
+  if (trigger.manual) return trigger.manual !== status.lastManualSync;
+  return status.lastSyncTime <= timestamp(world.clock.nowMs - dayMs);
+}
+
+/** Returns undefined while the Secret of the repository is missing. */
+function backupKey(api: ClusterApi, { metadata: { name, namespace }, spec }: KubernetesObject): string | undefined {
+  const data = api.get("v1", "Secret", spec.kopia?.repository ?? "", namespace)?.data;
+  const { KOPIA_REPOSITORY: location, KOPIA_PASSWORD: password } = (data ?? {}) as Record<string, string>;
+  return location && password ? `${location} ${password} ${name}@${namespace}` : undefined;
+}
+
+function backUp(api: ClusterApi, { metadata, spec }: KubernetesObject, backups: Record<string, Files>, key: string) {
+  const volume = api.get("v1", "PersistentVolumeClaim", spec.sourcePVC, metadata.namespace)?.spec.volumeName;
+  if (!volume) return undefined;
+  const files = volumeFiles(api.world)[volume] ?? {};
+  if (Object.keys(files).length > 0) backups[key] = { ...files };
+  return {};
+}
+
+/** The lab only restores into a snapshot. */
+function restore({ world }: ClusterApi, { metadata, spec: { kopia } }: KubernetesObject, backup: Files = {}) {
+  if (kopia.copyMethod !== "Snapshot" || !kopia.capacity || !kopia.accessModes) return undefined;
+  const name = `volsync-${metadata.name}-dest-${world.clock.nowMs}`;
+  volumeFiles(world)[name] = { ...backup };
+  return { latestImage: { apiGroup: "snapshot.storage.k8s.io", kind: "VolumeSnapshot", name } };
+}
