@@ -49,8 +49,7 @@ async function ensureEtcd(
       `cluster ${request.cluster} was bootstrapped before, but none of its control planes is a member of its etcd cluster:\n` +
         `${missing.map((line) => `  ${line}`).join("\n")}\n` +
         "start the control planes that existed before, then run `up` again; if they are lost, " +
-        "restore a snapshot with `talosctl -n <control plane> bootstrap --recover-from=<file>`; without one, " +
-        `\`pulumi up --replace '**${request.cluster}-bootstrap'\` creates an empty cluster`,
+        "revert the changes of the stack file, and restore the cluster (docs/recovery.md#all-control-planes-are-lost)",
     );
   }
   if (missing.length > 0) {
