@@ -34,6 +34,8 @@ export class Clusters {
   diskHost?: DiskHost;
   /** Time and revision of the world at which the controllers of a cluster had nothing left to do. */
   private readonly settled = new Map<string, string>();
+  /** Running nodes by the ID of a downstream cluster: `<ID of the management cluster>/<name>`. */
+  private readonly downstreamNodes = new Map<string, RunningNode[]>();
 
   private readonly repositories: Repositories | undefined;
 
@@ -52,7 +54,9 @@ export class Clusters {
   }
 
   /** Runs the controllers of a cluster, as of the current time. */
-  refresh(clusterId: string): void {
+  refresh(id: string): void {
+    // The management cluster runs those of its downstream clusters.
+    const [clusterId = id] = id.split("/");
     const present = () => `${this.world.clock.nowMs} ${this.world.revision}`;
     const before = present();
     if (this.settled.get(clusterId) === before) return;
@@ -72,8 +76,9 @@ export class Clusters {
     runCrossplane(api);
     const made = reconcileClusters(api, this.hypervisors, (name) => this.api(`${clusterId}/${name}`));
     for (const { cluster, nodes } of made) {
-      if (nodes.length === 0) continue;
       const { name } = cluster.metadata;
+      this.downstreamNodes.set(`${clusterId}/${name}`, nodes);
+      if (nodes.length === 0) continue;
       refreshDownstream(api, this.api(`${clusterId}/${name}`), cluster, nodes);
       runInside(api, this.api(`${clusterId}/${name}`), name, this.repositories);
     }
@@ -110,7 +115,7 @@ export class Clusters {
   list(clusterId: string, resource: string): KubernetesObject[] | undefined {
     this.refresh(clusterId);
     const api = this.api(clusterId);
-    const running = this.machines.runningNodes(clusterId);
+    const running = this.downstreamNodes.get(clusterId) ?? this.machines.runningNodes(clusterId);
     if (/^(nodes?|no)$/.test(resource)) return nodesOf(api, running, this.cniRunning(clusterId));
     if (/^(pods?|po)$/.test(resource)) return podsOf(api, running);
     return api.list(resource);

@@ -32,10 +32,10 @@ current-context: admin@${name}
 `;
 }
 
-/** Reads the current context of a kubeconfig. */
-export function partsOf(kubeconfig: string): ClientCredentials & { cluster: string; host: string } {
+/** Reads a context of a kubeconfig. @param name of the context. @default the current one */
+export function partsOf(kubeconfig: string, name?: string): ClientCredentials & { cluster: string; host: string } {
   const [config] = documentsOf(kubeconfig) as Yaml[];
-  const context = config.contexts.find((entry: Yaml) => entry.name === config["current-context"]).context;
+  const context = config.contexts.find((entry: Yaml) => entry.name === (name ?? config["current-context"])).context;
   const cluster = config.clusters.find((entry: Yaml) => entry.name === context.cluster).cluster;
   const user = config.users.find((entry: Yaml) => entry.name === context.user).user;
   return {

@@ -13,6 +13,7 @@ import type { ClusterApi } from "../api.ts";
 import { noteBootstrap } from "../cluster-dns.ts";
 import { takeControl } from "../owners.ts";
 import { autoscale } from "./autoscaler.ts";
+import { writeCredentials } from "./credentials.ts";
 import type { Hypervisor } from "./hypervisor.ts";
 import {
   advance,
@@ -93,7 +94,7 @@ function reconcileCluster(context: Context, cluster: KubernetesObject): void {
       machinesOf(context, api.keyFor(object)).some(([, machine]) => phaseOf(context, machine) === "Running"),
     );
   if (!gone && controlPlaneRuns()) {
-    writeKubeconfig(api, cluster);
+    writeCredentials(api, withEndpoint(api, cluster));
     noteBootstrap(context.inside(cluster.metadata.name), planes[0]);
     autoscale(context, cluster, groups);
   }
@@ -131,18 +132,6 @@ function ownedObjects(api: ClusterApi, { metadata }: KubernetesObject): Kubernet
       (/(^|\.)cluster\.x-k8s\.io\//.test(object.apiVersion) || object.type === "cluster.x-k8s.io/secret") &&
       object.metadata.labels?.[`${group}/cluster-name`] === metadata.name,
   );
-}
-
-function writeKubeconfig(api: ClusterApi, { metadata }: KubernetesObject): void {
-  const name = `${metadata.name}-kubeconfig`;
-  if (api.get("v1", "Secret", name, metadata.namespace)) return;
-  api.create({
-    apiVersion: "v1",
-    kind: "Secret",
-    type: "cluster.x-k8s.io/secret",
-    metadata: { name, namespace: metadata.namespace, labels: { "cluster.x-k8s.io/cluster-name": metadata.name } },
-    stringData: { value: `kubeconfig of ${metadata.name}` },
-  });
 }
 
 /** Returns the infrastructure of a cluster, if its object and credentials exist. */

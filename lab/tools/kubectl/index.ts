@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { parse, stringify } from "yaml";
+import { downstreamFor } from "../../kubernetes/cluster-api/credentials.ts";
 import type { Clusters } from "../../kubernetes/clusters.ts";
 import { violatesBudget } from "../../kubernetes/disruption-budget.ts";
 import { ApiError, notFound } from "../../kubernetes/errors.ts";
@@ -16,11 +17,11 @@ import { goDuration } from "../table.ts";
 import { type Tool, type ToolCall, ToolFailure, type ToolResult } from "../tool.ts";
 import { evictable } from "./drain.ts";
 import { printTable } from "./print.ts";
-import { serverOf } from "./server.ts";
+import { contextOf, serverOf } from "./server.ts";
 
 const flags: FlagSet = {
   values: `kubeconfig namespace output selector field-selector timeout request-timeout raw filename type patch-file for
-    cascade field-manager server`,
+    cascade field-manager server context`,
   switches: `all-namespaces ignore-daemonsets delete-emptydir-data force wait ignore-not-found show-managed-fields
     overwrite`,
   short: { n: "namespace", o: "output", l: "selector", A: "all-namespaces", f: "filename" },
@@ -79,12 +80,16 @@ function reach(world: World, talos: TalosLab, call: ToolCall, parsed: Parsed): C
   const path = lastOf(parsed, "kubeconfig") ?? call.env.KUBECONFIG ?? home;
   const text = call.files[path];
   if (text === undefined) throw new ToolFailure(`error: stat ${path}: no such file or directory`);
-  const { host, ...client } = partsOf(text);
+  const { host, ...client } = partsOf(text, contextOf(text, lastOf(parsed, "context")));
+  const kubernetes = talos.kubernetes();
+  const downstream = downstreamFor(world, client.clientCertificate);
+  if (kubernetes && downstream && kubernetes.list(downstream, "nodes")?.length) {
+    return { world, parsed, files: call.files, kubernetes, clusterId: downstream, server: "" };
+  }
   const target = lastOf(parsed, "server");
   const refusal = talos.clusters.refusalAt?.(host, client, target && new URL(target).hostname.replace(/[[\]]/g, ""));
   if (refusal === "Unauthorized") throw new ToolFailure("error: You must be logged in to the server (Unauthorized)");
   if (refusal) throw new ToolFailure(`Unable to connect to the server: ${refusal}`);
-  const kubernetes = talos.kubernetes();
   const clusterId = talos.clusters.clusterAt?.(host, decode(client.clientCertificate));
   if (!kubernetes || clusterId === undefined) {
     throw new ToolFailure(`Unable to connect to the server: dial tcp ${new URL(host).host}: connect: no route to host`);

@@ -1,3 +1,4 @@
+import { parse } from "yaml";
 import { addressesOf } from "../../talos/machines.ts";
 import type { TalosLab } from "../../talos/open.ts";
 import { ToolFailure } from "../tool.ts";
@@ -21,4 +22,19 @@ export function serverOf({ api, apiServers }: TalosLab, clusterId: string, endpo
     .find((machine) => (target ? addressesOf(machine).includes(address) : holders.includes(machine.hardware.key)));
   if (server?.active) return server.active.nodeName;
   throw new ToolFailure(`The connection to the server ${host} was refused - did you specify the right host or port?`);
+}
+
+/**
+ * Returns the name of the context to use.
+ * @param chosen value of `--context`. @default the current context
+ */
+export function contextOf(kubeconfig: string, chosen?: string): string {
+  const config = parse(kubeconfig) ?? {};
+  const name: string | undefined = chosen ?? config["current-context"];
+  if (!name) throw new ToolFailure("error: current-context is not set");
+  const { context } = config.contexts?.find((entry: { name: string }) => entry.name === name) ?? {};
+  if (!context) throw new ToolFailure(`error: context "${name}" does not exist`);
+  const { user } = config.users?.find((entry: { name: string }) => entry.name === context.user) ?? {};
+  if (user?.exec) throw new ToolFailure(`error: the lab does not support the login of context "${name}"`);
+  return name;
 }
