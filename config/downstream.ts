@@ -239,6 +239,12 @@ export const downstreamSchema = z.strictObject({
    */
   kubeRouteIssuer: z.string().min(1).optional(),
   /**
+   * Uses a TLSRoute of that Gateway instead, which forwards TLS connections to capsule-proxy unchanged. The Gateway needs
+   * a listener for them: `gateway.passthrough` of the add-on envoy-gateway.
+   * @default false
+   */
+  kubeRoutePassthrough: z.boolean().default(false),
+  /**
    * API used to create clusters: objects of Cluster API, or a `TenantCluster` from which Crossplane creates them.
    * @default cluster-api
    */

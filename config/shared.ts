@@ -64,6 +64,14 @@ export const releaseSchema = z.strictObject({
   kubernetes: z.string().regex(/^\d+\.\d+\.\d+$/, 'a version such as "1.31.4"'),
   /** Cilium version. */
   cilium: z.string().regex(/^1\.(1[6-9]|[2-9]\d)\.\d+$/, 'a Cilium version from 1.16 such as "1.18.4", without v'),
+  /**
+   * Gateway API version, from Cilium 1.20 on. It also selects Envoy Gateway 1.9.
+   * @default 1.3.0 with Cilium 1.18, 1.4.1 with 1.19, 1.5.1 with 1.20
+   */
+  gatewayApi: z
+    .string()
+    .regex(/^1\.6\.[1-9]\d*$/, "version 1.6.1 or a later patch, without v")
+    .optional(),
   /** Source of boot image and installer. */
   image: z.discriminatedUnion("source", [factoryImage, imagerImage]),
   /** Talos platform of VMs. Bare-metal machines always use `metal`. @default nocloud */

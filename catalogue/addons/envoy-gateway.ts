@@ -1,11 +1,18 @@
 import { z } from "zod";
 import { minorNumber } from "../../config/compatibility.ts";
+import { type Problem, problemIf } from "../../config/problems.ts";
 import { certificateName, objectName } from "../../config/values.ts";
 import { acmeProblems } from "../acme.ts";
 import { type ClusterFacts, chartVersionFor, defineAddon, type KubernetesObject } from "../addon.ts";
 import { trafficPolicy } from "../cilium-announcements.ts";
 import { addressNeed, issuerNeed } from "../common-needs.ts";
+import { hasGatewayApi, newestGatewayApiHint } from "../gateway-api-version.ts";
 import { canMoveReplicas, replicaSettings, replicasOf, spreadOverNodes } from "../placement.ts";
+
+const hostnames = z
+  .array(certificateName)
+  .min(1)
+  .refine((names) => new Set(names).size === names.length, "each name once");
 
 const settings = replicaSettings.extend({
   /** Replicas of Envoy for every gateway. @default 2, or 1 if only one node accepts pods */
@@ -16,11 +23,9 @@ const settings = replicaSettings.extend({
       /** @default public */
       name: objectName.default("public"),
       /** Host names that the gateway serves with TLS. @default `*.<domain of the cluster>` */
-      hostnames: z
-        .array(certificateName)
-        .min(1)
-        .refine((names) => new Set(names).size === names.length, "each name once")
-        .optional(),
+      hostnames: hostnames.optional(),
+      /** Host names whose TLS connections a TLSRoute forwards unchanged, also on port 443. It needs Cilium 1.20. @default none */
+      passthrough: hostnames.optional(),
       /** ClusterIssuer that signs the gateway's certificates. @default cluster-ca */
       issuer: z.string().min(1).default("cluster-ca"),
       /**
@@ -38,12 +43,20 @@ const className = "envoy";
 /** Names of the class settings and of the controller's Service, which a gateway cannot have. */
 const taken = [className, "envoy-gateway"];
 
+/** Versions for the Gateway API that the add-on `gateway-api` installs by default. */
+const byCilium = chartVersionFor("cilium", {
+  // Gateway API v1.3.0, Kubernetes 1.30 to 1.33
+  "1.18": "v1.5.9",
+  // Gateway API v1.4.1, Kubernetes 1.32 to 1.35
+  "1.19": "v1.7.5",
+  // Gateway API v1.5.1, which rejects the older definitions in other versions of the chart; Kubernetes 1.32 to 1.35
+  "1.20": "v1.8.3",
+});
+
 export default defineAddon({
   description: "Gateway API for HTTP, TLS and gRPC, implemented with Envoy",
-  retired:
-    "Envoy Gateway 1.8 and older are past their end of life and get no security fixes; Cilium also serves the Gateway API, see docs/traffic.md",
   sources: [
-    "https://github.com/envoyproxy/gateway, v1.5.9, v1.7.5 and v1.8.3: charts/gateway-helm/values.tmpl.yaml, crds/generated/",
+    "https://github.com/envoyproxy/gateway, v1.5.9, v1.7.5, v1.8.3 and v1.9.0: charts/gateway-helm/values.tmpl.yaml, crds/generated/",
     "https://github.com/envoyproxy/gateway, v1.9.0: site/content/en/news/releases/matrix.md: Gateway API and Kubernetes versions",
     "https://github.com/kubernetes-sigs/gateway-api, v1.5.1: config/crd/standard/gateway.networking.k8s.io_vap_safeupgrades.yaml",
     "https://github.com/kubernetes-sigs/external-dns, v0.21.0: docs/sources/gateway-api.md: of a Gateway's annotations it reads the target alone",
@@ -52,16 +65,15 @@ export default defineAddon({
   chart: {
     repository: "oci://docker.io/envoyproxy",
     name: "gateway-helm",
-    // Must use the same version of the Gateway API as Cilium, for which the add-on `gateway-api` installs it.
-    version: chartVersionFor("cilium", {
-      // Gateway API v1.3.0, Kubernetes 1.30 to 1.33
-      "1.18": "v1.5.9",
-      // Gateway API v1.4.1, Kubernetes 1.32 to 1.35
-      "1.19": "v1.7.5",
-      // Gateway API v1.5.1, which rejects the older definitions in other versions of the chart; Kubernetes 1.32 to 1.35
-      "1.20": "v1.8.3",
-    }),
+    // v1.9 supports Kubernetes 1.33 to 1.36.
+    version: (facts) => (hasGatewayApi(facts, "1.6") ? "v1.9.0" : byCilium(facts)),
   },
+  warnings: (facts) =>
+    hasGatewayApi(facts, "1.6")
+      ? []
+      : [
+          `Envoy Gateway ${byCilium(facts)} is past its end of life and gets no security fixes; ${newestGatewayApiHint(facts)}, see docs/traffic.md`,
+        ],
   // The chart contains definitions of the experimental channel. Helm keeps existing ones, but engines replace them.
   undeliverable: ({ release: { cilium } }) =>
     minorNumber(cilium) < 20
@@ -78,8 +90,11 @@ export default defineAddon({
     ...(wanted?.issuer === "acme"
       ? acmeProblems(hostnamesOf(facts, wanted), others?.["cert-manager"], "gateway.hostnames")
       : []),
+    ...(wanted?.passthrough ? passthroughProblems(facts, wanted.passthrough, hostnamesOf(facts, wanted)) : []),
   ],
   values: (facts, { replicas }) => ({
+    // The add-on `gateway-api` owns this admission policy.
+    ...(hasGatewayApi(facts, "1.6") ? { crds: { gatewayAPI: { safeUpgradePolicy: { enabled: false } } } } : {}),
     deployment: {
       replicas: replicasOf(facts, replicas),
       priorityClassName: "system-cluster-critical",
@@ -117,6 +132,19 @@ export default defineAddon({
     },
   },
 });
+
+function passthroughProblems(facts: ClusterFacts, names: string[], terminated: string[]): Problem[] {
+  const path = "gateway.passthrough";
+  const message = "is also in gateway.hostnames, so Envoy Gateway would serve neither listener";
+  return [
+    ...problemIf(!hasGatewayApi(facts, "1.5"), {
+      path,
+      message: "needs the kind TLSRoute of a newer Gateway API",
+      hint: newestGatewayApiHint(facts),
+    }),
+    ...names.filter((name) => terminated.includes(name)).map((value) => ({ path, value, message })),
+  ];
+}
 
 /** Settings of the class or of a gateway, whose service has a fixed name that other workloads can use. */
 function proxySettings(
@@ -170,7 +198,7 @@ function hostnamesOf({ name, domain }: ClusterFacts, { hostnames }: { hostnames?
 /** Gateway with HTTP for redirects and challenges, and HTTPS with a separate certificate for each host name. */
 function gateway(
   facts: ClusterFacts,
-  { name, issuer, annotations, ...wanted }: NonNullable<Settings["gateway"]>,
+  { name, issuer, annotations, passthrough = [], ...wanted }: NonNullable<Settings["gateway"]>,
 ): KubernetesObject {
   const hosts = hostnamesOf(facts, wanted);
   const allowedRoutes = { namespaces: { from: "All" } };
@@ -190,6 +218,14 @@ function gateway(
           port: 443,
           hostname,
           tls: { mode: "Terminate", certificateRefs: [{ kind: "Secret", name: `${name}-${secretNameOf(hostname)}` }] },
+          allowedRoutes,
+        })),
+        ...passthrough.map((hostname, index) => ({
+          name: index === 0 ? "tls" : `tls-${index + 1}`,
+          protocol: "TLS",
+          port: 443,
+          hostname,
+          tls: { mode: "Passthrough" },
           allowedRoutes,
         })),
       ],

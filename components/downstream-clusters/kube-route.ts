@@ -17,7 +17,7 @@ const port = 9001;
 
 /** How external requests reach services of the management cluster. */
 export interface Entry {
-  kind: "Ingress" | "HTTPRoute";
+  kind: "Ingress" | "HTTPRoute" | "TLSRoute";
   /** Class of the Ingress, or Gateway of the route. */
   parent: { name: string; namespace?: string };
   /** ClusterIssuer for the certificate of the Ingress. @default none: the default certificate of its controller */
@@ -113,7 +113,7 @@ endpoints:
   - addresses:
       - "{{ dig "ip" "" (index .Resource.status.loadBalancer.ingress 0) }}"
 `,
-    entry.kind === "HTTPRoute" ? route(object, host, entry.parent) : ingress(object, host, entry),
+    { Ingress: ingress, HTTPRoute: route, TLSRoute: passthrough }[entry.kind](object, host, entry),
   ];
   return {
     apiVersion: "v1",
@@ -125,23 +125,41 @@ endpoints:
 }
 
 /** Requests such as `kubectl logs --follow` have no time limit. */
-function route(object: string, host: string, parent: Entry["parent"]): string {
+function route(object: string, host: string, { parent }: Entry): string {
+  return `${routeTo("HTTPRoute", object, host, parent)}    - backendRefs:
+        - name: ${object}
+          port: 443
+      timeouts:
+        request: 0s
+`;
+}
+
+/** external-dns 0.21 cannot read this version of TLSRoute, so it gets the host name from the redirect. */
+function passthrough(object: string, host: string, { parent }: Entry): string {
+  return `${routeTo("TLSRoute", object, host, parent)}    - backendRefs:
+        - name: ${object}
+          port: 443
+---
+${routeTo("HTTPRoute", object, host, parent, 80)}    - filters:
+        - type: RequestRedirect
+          requestRedirect:
+            scheme: https
+`;
+}
+
+/** Returns a route up to its first rule. */
+function routeTo(kind: string, object: string, host: string, parent: Entry["parent"], listener?: number): string {
   return `apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
+kind: ${kind}
 metadata:
   name: ${object}
   namespace: {{ .Cluster.metadata.namespace }}
 spec:
   parentRefs:
     - name: ${parent.name}
-${parent.namespace ? `      namespace: ${parent.namespace}\n` : ""}  hostnames:
+${parent.namespace ? `      namespace: ${parent.namespace}\n` : ""}${listener ? `      port: ${listener}\n` : ""}  hostnames:
     - "${host}"
   rules:
-    - backendRefs:
-        - name: ${object}
-          port: 443
-      timeouts:
-        request: 0s
 `;
 }
 

@@ -4,6 +4,7 @@ import { catalogue } from "../../catalogue/addons/index.ts";
 import { readArchive } from "../../catalogue/charts/archive.ts";
 import { valueKeysOf } from "../../catalogue/charts/value-keys.ts";
 import { autoscalerChart } from "../../components/downstream-clusters/autoscaler.ts";
+import { minorNumber } from "../../config/compatibility.ts";
 import { suggestion } from "../../config/suggest.ts";
 import { isRecord } from "../protocol/properties.ts";
 
@@ -81,7 +82,13 @@ function labChart(source: ChartSource, name: string, version: string): LabChart 
   const level = [source, ...catalogue()].find(
     (entry) => entry.namespace.name === namespace.name && entry.namespace.podSecurity,
   )?.namespace.podSecurity;
-  return { name, version, level, workloads, definitions: definitionsOf(source), definitionsFrom };
+  // The standard channel has this kind from 1.5 on.
+  const hasTlsRoute = name === "gateway-api" && minorNumber(version) >= 5;
+  const definitions = {
+    ...definitionsOf(source),
+    ...(hasTlsRoute && { "gateway.networking.k8s.io/v1/TLSRoute": true }),
+  };
+  return { name, version, level, workloads, definitions, definitionsFrom };
 }
 
 /** Returns top-level values that a chart does not support. Helm would ignore them silently. */

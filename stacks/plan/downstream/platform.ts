@@ -125,7 +125,7 @@ function enginePart(
 
 function routes(
   platforms: readonly DownstreamPlatform[],
-  { domain, kubeRoute: entry, kubeRouteIssuer: issuer }: DownstreamConfig,
+  { domain, kubeRoute: entry, kubeRouteIssuer: issuer, kubeRoutePassthrough }: DownstreamConfig,
   management: ClusterFacts,
 ) {
   const zone = domain ?? management.domain;
@@ -135,7 +135,7 @@ function routes(
   const way: Entry =
     entry === "ingress"
       ? { kind: "Ingress", parent: { name: "nginx" }, ...(issuer ? { issuer } : {}) }
-      : { kind: "HTTPRoute", parent: { namespace, name } };
+      : { kind: kubeRoutePassthrough ? "TLSRoute" : "HTTPRoute", parent: { namespace, name } };
   return kubeRoute(zone, way, managementReference);
 }
 

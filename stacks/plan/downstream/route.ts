@@ -4,6 +4,7 @@ import { acmeProblems } from "../../../catalogue/acme.ts";
 import { catalogue } from "../../../catalogue/addons/index.ts";
 import { unknownNameProblem } from "../../../catalogue/capabilities.ts";
 import { issuerNeed } from "../../../catalogue/common-needs.ts";
+import { hasGatewayApi, newestGatewayApiHint } from "../../../catalogue/gateway-api-version.ts";
 import type { ClusterConfig, DownstreamConfig, Problem } from "../../../config/index.ts";
 import type { ClusterFacts, KubernetesObject } from "../../../facts/facts.ts";
 
@@ -32,6 +33,7 @@ export function routeProblems(
   }
   return [
     ...serverProblems(downstream, provided),
+    ...passthroughProblems(downstream, clusters, { config, facts, addonNames, provided: own }),
     ...issuerProblems(downstream, clusters, { config, facts, addonNames, provided }),
   ];
 }
@@ -42,12 +44,48 @@ function serverProblems({ kubeRoute: route }: DownstreamConfig, provided: readon
       ? [
           "ingress-class:nginx",
           "creates Ingresses of the class nginx, but there is no controller for them",
-          "enable addons.ingress-nginx",
+          "name a Gateway as in docs/tenants.md, enable addons.ingress-nginx",
         ]
       : [`gateway:${route}`, "refers to a Gateway that does not exist", "set addons.envoy-gateway.settings.gateway"];
   if (provided.includes(server)) return [];
   const hint = `${maker}, add ${server} to provided if it is installed by other means, or set it to none`;
   return [{ path: "downstream.kubeRoute", value: route, message: `${message} in the management cluster`, hint }];
+}
+
+/** A Gateway ignores a TLSRoute without a matching listener. Only the listeners of envoy-gateway are known. */
+function passthroughProblems(
+  { kubeRoute: route, kubeRoutePassthrough, domain }: DownstreamConfig,
+  clusters: readonly { name: string }[],
+  { config, facts, provided }: RouteSite,
+): Problem[] {
+  if (!kubeRoutePassthrough) return [];
+  const path = "downstream.kubeRoutePassthrough";
+  if (route === "ingress") {
+    return [{ path, message: "needs a Gateway", hint: "set downstream.kubeRoute to its namespace/name" }];
+  }
+  if (provided.includes("crd:gateway.networking.k8s.io") && !hasGatewayApi(facts, "1.5")) {
+    return [{ path, message: "needs the kind TLSRoute of a newer Gateway API", hint: newestGatewayApiHint(facts) }];
+  }
+  const envoy = config.addons["envoy-gateway"];
+  if (typeof envoy !== "object" || !provided.includes(`gateway:${route}`)) return [];
+  const { passthrough = [], hostnames = [`*.${facts.domain}`] } = (envoy.settings?.gateway ?? {}) as Listeners;
+  const zone = domain ?? facts.domain;
+  return clusters
+    .map(({ name }) => `kube.${name}.${zone}`)
+    .filter((host) => matchLength(passthrough, host) <= matchLength(hostnames, host))
+    .map((host) => ({
+      path,
+      message: `has no listener that forwards ${host}`,
+      hint: `add it to addons.envoy-gateway.settings.gateway.passthrough`,
+    }));
+}
+
+type Listeners = Partial<Record<"passthrough" | "hostnames", string[]>>;
+
+/** The listener with the longest matching name gets a connection. A wildcard matches several labels. */
+function matchLength(names: readonly string[], host: string): number {
+  const matches = (name: string) => (name.startsWith("*.") ? host.endsWith(name.slice(1)) : host === name);
+  return Math.max(0, ...names.filter(matches).map((name) => name.replace("*", "").length));
 }
 
 /** If the issuer is missing or cannot sign the names, the Ingress never gets a certificate. */

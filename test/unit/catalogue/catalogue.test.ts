@@ -115,6 +115,9 @@ describe("catalogue: chart versions that follow the release", () => {
     ["gateway-api", { cilium: "1.18.4" }, "1.3.0"],
     ["gateway-api", { cilium: "1.19.0" }, "1.4.1"],
     ["gateway-api", { cilium: "1.20.1" }, "1.5.1"],
+    ["gateway-api", { cilium: "1.20.1", gatewayApi: "1.6.3" }, "1.6.3"],
+    ["gateway-api", { cilium: "1.19.0", gatewayApi: "1.6.1" }, "1.4.1"],
+    ["envoy-gateway", { cilium: "1.20.1", gatewayApi: "1.6.1" }, "v1.9.0"],
     ["envoy-gateway", { cilium: "1.19.0" }, "v1.7.5"],
     ["envoy-gateway", { cilium: "1.20.1" }, "v1.8.3"],
     ["cloudnative-pg", { kubernetes: "1.9.11" }, "0.26.1"],
@@ -125,7 +128,7 @@ describe("catalogue: chart versions that follow the release", () => {
   for (const [name, versions, expected] of table) {
     it(`installs ${name} ${expected} with ${Object.entries(versions).join()}`, () => {
       const facts = factsOf("sol");
-      const release = { ...facts.release, ...versions };
+      const release = { ...facts.release, gatewayApi: undefined, ...versions };
       const { addons } = planAddons(configOf({ addons: { [name]: true } }), { ...facts, release });
       assert.equal(addons.find((addon) => addon.name === name)?.version, expected);
     });

@@ -64,6 +64,51 @@ describe("catalogue: envoy-gateway", () => {
     assert.deepEqual(after, ["cert-manager"]);
   });
 
+  const withRelease = (versions: object, gateway: object = {}) => {
+    const facts = factsOf("sol");
+    const release = { ...facts.release, gatewayApi: undefined, ...versions };
+    const addons = { "cert-manager": true, "envoy-gateway": { settings: { gateway } } };
+    return planAddons(configOf({ addons }), { ...facts, release });
+  };
+  const newest = { cilium: "1.20.5", gatewayApi: "1.6.1" };
+
+  it("warns unless the release has the newest Gateway API", () => {
+    const warnings = (versions: object) => withRelease(versions).addons.flatMap((addon) => addon.warnings ?? []);
+    const old = "is past its end of life and gets no security fixes; set";
+    const hint = "gatewayApi: 1.6.1 in the release stable";
+    assert.deepEqual(warnings(newest), []);
+    assert.deepEqual(warnings({ cilium: "1.20.5" }), [
+      `the gateways of Cilium 1.20.5 need version 1.6.1; set ${hint}`,
+      `Envoy Gateway v1.8.3 ${old} ${hint}, see docs/traffic.md`,
+    ]);
+    assert.deepEqual(warnings({ ...newest, cilium: "1.19.11" }), [
+      "version 1.6.1 needs Cilium 1.20, so the cluster gets 1.4.1",
+      `Envoy Gateway v1.7.5 ${old} Cilium 1.20 and ${hint}, see docs/traffic.md`,
+    ]);
+  });
+
+  it("forwards TLS connections for other host names than its own", () => {
+    const passthrough = ["*.example.net"];
+    const { objects = [] } =
+      withRelease(newest, { passthrough }).addons.find(({ name }) => name === "envoy-gateway") ?? {};
+    assert.deepEqual((at(objects.at(-1)?.spec, "listeners") as object[]).at(-1), {
+      name: "tls",
+      protocol: "TLS",
+      port: 443,
+      hostname: "*.example.net",
+      tls: { mode: "Passthrough" },
+      allowedRoutes: { namespaces: { from: "All" } },
+    });
+    const { problems } = withRelease({ cilium: "1.19.11" }, { passthrough, hostnames: passthrough });
+    assert.deepEqual(
+      problems.map(({ message }) => message),
+      [
+        "needs the kind TLSRoute of a newer Gateway API",
+        "is also in gateway.hostnames, so Envoy Gateway would serve neither listener",
+      ],
+    );
+  });
+
   it("is only installed by Pulumi with Cilium 1.20, whose Gateway API protects its definitions", () => {
     const problems = (cilium: string, delivery: string) => {
       const facts = factsOf("sol");

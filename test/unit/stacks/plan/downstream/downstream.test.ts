@@ -34,7 +34,7 @@ describe("downstream clusters of a stack", () => {
       made: { "ingress-nginx": true },
       provided: "ingress-class:nginx",
       problem:
-        'creates Ingresses of the class nginx, but there is no controller for them in the management cluster (found "ingress"; enable addons.ingress-nginx, add ingress-class:nginx to provided if it is installed by other means, or set it to none)',
+        'creates Ingresses of the class nginx, but there is no controller for them in the management cluster (found "ingress"; name a Gateway as in docs/tenants.md, enable addons.ingress-nginx, add ingress-class:nginx to provided if it is installed by other means, or set it to none)',
     },
     {
       kubeRoute: "envoy-gateway-system/public",
@@ -54,6 +54,29 @@ describe("downstream clusters of a stack", () => {
       assert.deepEqual(problemsOf({ ...configured, clusters: { media: { id: 1 } } }), []);
     });
   }
+
+  it("need a listener for a route that forwards TLS connections", () => {
+    const clusters = { media: { id: 1, labels: { "cert-manager": "true", capsule: "true" } } };
+    const problems = (gateway: object, cilium = "1.20.5", kubeRoute = "envoy-gateway-system/public") => {
+      const configured = { proxmox, domain: "example.net", clusters, kubeRoute, kubeRoutePassthrough: true };
+      const all = { ...addons, "envoy-gateway": { settings: { gateway } } };
+      const files = filesOf(configured, { addons: all, provided: ["ingress-class:nginx"] });
+      Object.assign(files.shared.releases.stable as Release, { cilium });
+      return problemLines(() => planCluster("sol", files)).map((line) => line.split("kubeRoutePassthrough: ")[1]);
+    };
+    const missing =
+      "has no listener that forwards kube.media.example.net (add it to addons.envoy-gateway.settings.gateway.passthrough)";
+    assert.deepEqual(problems({ passthrough: ["*.example.net"] }), []);
+    assert.deepEqual(problems({ passthrough: ["kube.media.example.net"], hostnames: ["*.example.net"] }), []);
+    assert.deepEqual(problems({ passthrough: ["*.example.net"], hostnames: ["*.media.example.net"] }), [missing]);
+    assert.deepEqual(problems({}), [missing]);
+    assert.deepEqual(problems({}, "1.19.11"), [
+      "needs the kind TLSRoute of a newer Gateway API (set Cilium 1.20 and gatewayApi: 1.6.1 in the release stable)",
+    ]);
+    assert.deepEqual(problems({}, "1.20.5", "ingress"), [
+      "needs a Gateway (set downstream.kubeRoute to its namespace/name)",
+    ]);
+  });
 
   describe("with an issuer for the certificate of their Ingress", () => {
     const clusters = { media: { id: 1, labels: { "cert-manager": "true", capsule: "true" } } };
