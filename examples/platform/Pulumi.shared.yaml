@@ -18,7 +18,8 @@ config:
       stable:
         talos: v1.13.9
         kubernetes: 1.35.12
-        cilium: 1.19.11
+        cilium: 1.20.5
+        gatewayApi: 1.6.1
         image: { source: factory }
         extensions:
           - name: siderolabs/qemu-guest-agent
@@ -29,7 +30,8 @@ config:
       plain:
         talos: v1.13.9
         kubernetes: 1.35.12
-        cilium: 1.19.11
+        cilium: 1.20.5
+        gatewayApi: 1.6.1
         image: { source: factory }
         extensions:
           - name: siderolabs/qemu-guest-agent

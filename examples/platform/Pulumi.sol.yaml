@@ -10,25 +10,40 @@ config:
     workers:
       wk: { count: 3 }
 
+    # Login with Zitadel. It assigns the three client IDs in this file after the first `up`: docs/shared-services.md.
+    machine:
+      oidc: { issuerUrl: "https://auth.sol.example.net", clientId: "300000000000000001", groupsPrefix: "oidc:" }
+
     addons:
       metrics-server: true
       kubelet-csr-approver: true
       reloader: true
-      cert-manager: true
+      # API servers, Argo CD and Grafana only trust Zitadel with a certificate from a public authority.
+      cert-manager:
+        settings:
+          acme: { email: platform@example.net, solver: { type: cloudflare, zones: [example.net] } }
       external-secrets: true
       cloudnative-pg: true
       proxmox-csi:
         settings:
           url: https://pve01.example.net:8006/api2/json
           storageClasses: [{ name: proxmox, storage: rbd-vm, default: true }]
-      envoy-gateway: { settings: { gateway: {} } }
+      envoy-gateway:
+        settings:
+          gateway: { issuer: acme, passthrough: ["*.example.net"] }
 
       # Services for all clusters: docs/shared-services.md.
       openbao: { settings: { host: bao.example.net, selfSetUp: {} } }
       zitadel:
         settings:
           gateway: &gateway { name: public, namespace: envoy-gateway-system }
-      kube-prometheus-stack: { settings: { receive: { gateway: *gateway } } }
+      login-roles: &roles
+        settings:
+          clusterRoles: { cluster-admin: ["oidc:cluster-admins"], view: ["oidc:developers"] }
+      kube-prometheus-stack:
+        settings:
+          receive: { gateway: *gateway }
+          login: { clientId: "300000000000000002" }
       seaweedfs: { settings: { gateway: *gateway } }
       powerdns: { settings: { zones: [example.net] } }
       external-dns-powerdns:
@@ -41,6 +56,7 @@ config:
       argocd:
         settings:
           repository: { url: "https://git.example.net/platform/clusters.git" }
+          login: { clientId: "300000000000000003" }
 
     # docs/downstream-clusters.md and docs/downstream-services.md.
     downstream:
@@ -49,9 +65,12 @@ config:
       vault: true
       apps: push
       dns: true
+      login: true
+      addons: { login-roles: *roles }
       # Tenants can request clusters and services: docs/tenants.md.
       crossplane: true
       kubeRoute: envoy-gateway-system/public
+      kubeRoutePassthrough: true
       clusters:
         media:
           id: 1
@@ -63,3 +82,6 @@ config:
           release: plain
           workers: { min: 1, max: 3 }
           labels: { capsule: "true" }
+          addons:
+            capsule: { settings: { groups: ["oidc:tenants"] } }
+            capsule-proxy: { settings: { issuer: vault } }

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
 import { cpSync } from "node:fs";
 import { join } from "node:path";
 import { TestSite } from "./support/site.ts";
@@ -11,10 +12,7 @@ describe("examples/platform in the lab", () => {
     const repository = join(import.meta.dirname, "../../examples/platform/repository");
     cpSync(repository, join(site.folder, "repository"), { recursive: true });
     const { sol } = await site.succeed("up sol");
-    assert.deepEqual(
-      sol?.warnings.map((text) => text.split(":")[0]),
-      ["add-on envoy-gateway"],
-    );
+    assert.deepEqual(sol?.warnings, []);
     await site.pass(600);
     const { kubernetes, dns, vault } = site.world().parts;
     const [, media] = Object.entries(kubernetes?.clusters ?? {}).find(([key]) => key.endsWith("/media")) ?? [];
@@ -25,5 +23,51 @@ describe("examples/platform in the lab", () => {
     assert.equal(plex("Certificate.cert-manager.io")?.status?.conditions[0].status, "True");
     assert.deepEqual(dns?.media, { "plex.media.example.net": "10.10.50.17" });
     assert.deepEqual(Object.keys(vault ?? {}).sort(), ["downstream-dev", "downstream-media"]);
+  });
+
+  const run = (program: string, ...args: string[]) =>
+    spawnSync(program, args, { cwd: join(import.meta.dirname, "../.."), encoding: "utf8" });
+  const kubectl = (context: string, line: string) => {
+    const kubeconfig = join(site.folder, ".orrery/lab/kubeconfig");
+    const { stdout, stderr } = run(
+      "lab/bin/kubectl",
+      "--kubeconfig",
+      kubeconfig,
+      "--context",
+      context,
+      ...line.split(" "),
+    );
+    return (stdout + stderr).trim();
+  };
+
+  it("has a context for each cluster and for its login", () => {
+    const command = ["tools/run.js", "fleet/main.ts", "kubeconfig", "--lab", "--json", "--folder", site.folder];
+    const { files, problems } = JSON.parse(run(process.execPath, ...command).stdout);
+    assert.deepEqual(problems, []);
+    assert.deepEqual(
+      files.map(({ contexts }: { contexts: { context: string }[] }) => contexts.map(({ context }) => context).sort()),
+      [
+        ["dev", "dev-oidc", "media", "media-oidc", "sol", "sol-oidc"],
+        ["dev", "media", "sol"],
+      ],
+    );
+    assert.match(kubectl("sol", "get nodes"), /^solcp01 +Ready/m);
+    assert.match(kubectl("media", "get nodes"), /^media-\S+ +Ready/m);
+    assert.equal(kubectl("media", "get deployments -n plex -o name"), "deployment.apps/plex");
+    assert.equal(kubectl("other", "get nodes"), 'error: context "other" does not exist');
+  });
+
+  it("binds the roles of Zitadel in all clusters, and forwards the API of dev", () => {
+    const clusters = Object.values(site.world().parts.kubernetes?.clusters ?? {});
+    const find = (kind: string, name: string) =>
+      clusters.flatMap(({ objects }) =>
+        Object.values(objects).filter((each) => each.kind === kind && each.metadata.name === name),
+      );
+    assert.equal(find("ClusterRoleBinding", "login-cluster-admin").length, 3);
+    assert.deepEqual(find("TLSRoute", "kube-dev")[0]?.spec, {
+      parentRefs: [{ name: "public", namespace: "envoy-gateway-system" }],
+      hostnames: ["kube.dev.example.net"],
+      rules: [{ backendRefs: [{ name: "kube-dev", port: 443 }] }],
+    });
   });
 });

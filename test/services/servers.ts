@@ -35,7 +35,8 @@ export class Servers {
   }
 
   start([program = "", ...args]: string[], env: Variables = {}, user = {}): ChildProcess {
-    const child = spawn(program, args, { env: { ...this.env, ...env }, stdio: "ignore", cwd: this.folder, ...user });
+    const stdio = process.env.ORRERY_TEST_LOGS?.split(",").includes(program) ? "inherit" : "ignore";
+    const child = spawn(program, args, { env: { ...this.env, ...env }, stdio, cwd: this.folder, ...user });
     this.processes.push(child);
     return child;
   }
@@ -52,6 +53,26 @@ export class Servers {
     );
   }
 
+  /** Returns the paths of a self-signed certificate for loopback, and of its key. */
+  certificate(name: string): { certificate: string; key: string } {
+    const [certificate, key] = [join(this.folder, `${name}.crt`), join(this.folder, `${name}.key`)];
+    const subject = ["-subj", `/CN=${name}`, "-addext", "subjectAltName=IP:127.0.0.1"];
+    this.run([
+      "openssl",
+      "req",
+      "-x509",
+      "-newkey",
+      "rsa:2048",
+      "-nodes",
+      "-keyout",
+      key,
+      "-out",
+      certificate,
+      ...subject,
+    ]);
+    return { certificate, key };
+  }
+
   /** Returns the path of a kubeconfig with a token. */
   kubeconfig(name: string, token: string, namespace = "default"): string {
     const config = {
@@ -63,7 +84,7 @@ export class Servers {
     return this.file(`${name}.kubeconfig`, JSON.stringify(config));
   }
 
-  async startKubernetes(): Promise<void> {
+  async startKubernetes(flags: string[] = []): Promise<void> {
     const [client, peer, port] = [await freePort(), await freePort(), await freePort()];
     const url = (own: number) => `http://127.0.0.1:${own}`;
     const etcd = [`--listen-client-urls=${url(client)}`, `--advertise-client-urls=${url(client)}`];
@@ -83,6 +104,7 @@ export class Servers {
       `--token-auth-file=${this.file("tokens.csv", `${token},admin,1,system:masters`)}`,
       ...[`--service-account-issuer=${this.endpoint}`, `--service-account-key-file=${key}`],
       `--service-account-signing-key-file=${key}`,
+      ...flags,
     ]);
     this.env.KUBECONFIG = this.kubeconfig("admin", token);
     await eventually(() => this.kubectl("get --raw /readyz"));

@@ -1,0 +1,44 @@
+/** The objects of examples/platform, for servers on loopback. */
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { repositoryObjects } from "../../components/downstream-clusters/cluster-plan.ts";
+import { readStackFiles } from "../../config/load.ts";
+import type { KubernetesObject } from "../../facts/facts.ts";
+import { planCluster } from "../../stacks/plan/plan.ts";
+import { fetchDefinitions } from "../../tools/charts/api/api-sources.ts";
+import type { Servers } from "./servers.ts";
+
+const root = join(import.meta.dirname, "../..");
+
+export const folder = join(root, "examples/platform");
+export const sol = planCluster("sol", readStackFiles(folder));
+export const downstream = sol.downstream ?? assert.fail();
+/** Objects for downstream clusters in the management cluster. */
+export const managementObjects = repositoryObjects(downstream);
+
+export function named<T extends { name: string }>(all: readonly T[] | undefined, name: string): T {
+  return all?.find((each) => each.name === name) ?? assert.fail(name);
+}
+
+export function objectOf(objects: readonly KubernetesObject[], kind: string, name: string): KubernetesObject {
+  return objects.find((each) => each.kind === kind && each.metadata.name === name) ?? assert.fail(name);
+}
+
+/** Returns a copy with other addresses or paths. */
+export function replaced<T>(value: T, texts: Record<string, string>): T {
+  return JSON.parse(Object.entries(texts).reduce((all, [from, to]) => all.replaceAll(from, to), JSON.stringify(value)));
+}
+
+/** Installs the definitions of custom resources from a URL. */
+export async function define(servers: Servers, url: string): Promise<void> {
+  const objects = await fetchDefinitions(join(root, ".orrery/charts"), url);
+  servers.apply(...objects.filter(({ kind }) => kind === "CustomResourceDefinition"));
+  servers.kubectl("wait --for condition=Established --timeout 100s crd --all");
+}
+
+/** Applies objects after their namespaces. */
+export function applyAll(servers: Servers, objects: readonly KubernetesObject[], ...others: string[]): void {
+  const namespaces = new Set([...objects.flatMap(({ metadata }) => metadata.namespace ?? []), ...others]);
+  servers.apply(...[...namespaces].map((name) => ({ apiVersion: "v1", kind: "Namespace", metadata: { name } })));
+  servers.apply(...objects);
+}
