@@ -25,24 +25,18 @@ describe("examples/platform in the lab", () => {
     assert.deepEqual(Object.keys(vault ?? {}).sort(), ["downstream-dev", "downstream-media"]);
   });
 
-  const run = (program: string, ...args: string[]) =>
-    spawnSync(program, args, { cwd: join(import.meta.dirname, "../.."), encoding: "utf8" });
+  const root = join(import.meta.dirname, "../..");
   const kubectl = (context: string, line: string) => {
-    const kubeconfig = join(site.folder, ".orrery/lab/kubeconfig");
-    const { stdout, stderr } = run(
-      "lab/bin/kubectl",
-      "--kubeconfig",
-      kubeconfig,
-      "--context",
-      context,
-      ...line.split(" "),
-    );
+    const args = ["--kubeconfig", ".orrery/lab/kubeconfig", "--context", context, ...line.split(" ")];
+    const { stdout, stderr } = spawnSync(join(root, "lab/bin/kubectl"), args, { cwd: site.folder, encoding: "utf8" });
     return (stdout + stderr).trim();
   };
 
   it("has a context for each cluster and for its login", () => {
     const command = ["tools/run.js", "fleet/main.ts", "kubeconfig", "--lab", "--json", "--folder", site.folder];
-    const { files, problems } = JSON.parse(run(process.execPath, ...command).stdout);
+    const { files, problems } = JSON.parse(
+      spawnSync(process.execPath, command, { cwd: root, encoding: "utf8" }).stdout,
+    );
     assert.deepEqual(problems, []);
     assert.deepEqual(
       files.map(({ contexts }: { contexts: { context: string }[] }) => contexts.map(({ context }) => context).sort()),
