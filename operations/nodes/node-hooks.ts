@@ -252,12 +252,14 @@ export function nodeHooks(component: pulumi.Resource, name: string, args: NodeHo
   };
 }
 
-/** Returns nodes whose machine or configuration is not in the state yet, and those with an emptied machine. */
+/** Returns nodes whose machine or configuration is not in the state yet, and those with an emptied or another machine. */
 function createdIn({ facts, deployed }: NodeHooksArgs): Created {
   const nodesWith = (isCreated: (node: NodePlan, state: DeployedNode | undefined) => unknown) =>
     new Set(facts.nodes.filter((node) => isCreated(node, deployed?.nodes.get(node.name))).map(({ name }) => name));
   return {
-    machines: nodesWith(({ vm }, state) => vm && (!state?.disks || state.isEmptied)),
+    machines: nodesWith(({ vm, macAddress }, state) =>
+      vm ? !state?.disks || state.isEmptied : state?.netbootMac && macAddress && state.netbootMac !== macAddress,
+    ),
     configurations: nodesWith((_, state) => state?.address === undefined),
   };
 }
@@ -284,8 +286,9 @@ function describeChanges(
 }
 
 function runningCluster({ facts, talosconfig, deployed }: NodeHooksArgs): RunningCluster {
-  const nodes = facts.nodes.map(({ name, role, addresses: [address = ""], metal }) => {
+  const nodes = facts.nodes.map(({ name, role, addresses: [address = "", second], metal }) => {
     const { maintenanceAddress = address } = metal ?? {};
+    if (maintenanceAddress === second) return { name, role, address, leasedAddress: second };
     return { name, role, address, ...(maintenanceAddress === address ? {} : { maintenanceAddress }) };
   });
   return {
