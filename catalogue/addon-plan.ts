@@ -30,7 +30,7 @@ export function planAddons(
   known: readonly Addon[] = catalogue(),
   target: "cluster" | "repository" = "cluster",
 ): { addons: AddonPlan[]; problems: Problem[] } {
-  const placed = withNamespaces(config, known);
+  const placed = withNamespaces(config, known, Boolean(facts.clusterApi));
   const { entries, problems: ofOwn } = withOwnAddons(config.addons, placed.entries);
   const { selected, invalid, hasUnknown, problems } = selectAddons(config, entries);
   problems.push(...placed.problems, ...ofOwn);

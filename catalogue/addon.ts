@@ -80,7 +80,10 @@ export interface Addon<Settings extends z.ZodType = z.ZodType> {
   valueKeys?: readonly string[];
   /** Omit `podSecurity` for namespaces that Kubernetes or another add-on creates. */
   namespace: { name: string; podSecurity?: PodSecurity };
-  /** True if the stack file can choose the namespace. Objects and Secrets move with it, but not chart values. @default false */
+  /**
+   * True if the stack file can choose the namespace. Objects, Secrets and names such as `x.<namespace>.svc` move with it; in
+   * chart values only those names and the `metadata` of objects. @default false
+   */
   movable?: true;
   /** Why the software gets no more fixes, and what to use instead. Previews show it as a warning. @default it is maintained */
   retired?: string;

@@ -34,6 +34,7 @@ export default defineAddon({
     version: chartVersionFor("kubernetes", { "1.31": "0.13.1", "1.33": "0.14.0" }),
   },
   namespace: { name: namespace, podSecurity: "restricted" },
+  movable: true,
   settings,
   check: (_, { issuer }) => untrustedNamesProblem(issuer ?? "", "its names inside the cluster"),
   values: (facts, { replicas, loadBalancer, usernameClaim, ...chosen }) => ({

@@ -21,6 +21,7 @@ export default defineAddon({
     version: chartVersionFor("kubernetes", { "1.31": "0.13.1", "1.33": "0.14.0" }),
   },
   namespace: { name: "capsule-system", podSecurity: "restricted" },
+  movable: true,
   settings,
   values: (facts, { replicas, groups, forceTenantPrefix }) => ({
     replicaCount: replicasOf(facts, replicas),

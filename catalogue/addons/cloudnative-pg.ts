@@ -22,6 +22,7 @@ export default defineAddon({
     version: chartVersionFor("kubernetes", { "1.31": "0.26.1", "1.34": "0.29.0" }),
   },
   namespace: { name: operator.namespace, podSecurity: "restricted" },
+  movable: true,
   settings,
   values: (facts, { replicas }) => ({
     crds: { create: true },

@@ -24,6 +24,7 @@ export default defineAddon({
   ],
   chart: { repository: "https://charts.crossplane.io/stable", name: "crossplane", version: "2.3.4" },
   namespace: { name: "crossplane-system", podSecurity: "baseline" },
+  movable: true,
   settings,
   values: (_, { replicas }) => ({
     replicas,

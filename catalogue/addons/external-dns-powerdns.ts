@@ -22,6 +22,7 @@ const provider = {
 
 export default defineAddon({
   ...externalDnsEntry(name, provider),
+  movable: true,
   description: "DNS records in PowerDNS for services and routes",
   sources: [
     ...externalDnsSources,

@@ -49,6 +49,7 @@ export default defineAddon({
   ],
   chart: { repository: "https://charts.external-secrets.io", name: "external-secrets", version: "2.9.0" },
   namespace: { name: namespace, podSecurity: "restricted" },
+  movable: true,
   settings,
   example: { infisical: { clientId: "a1b2c3", project: "platform", environment: "prod" } },
   check: (_, { vault: server }) => (server ? appRoleProblems(server) : []),

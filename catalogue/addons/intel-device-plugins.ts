@@ -31,6 +31,7 @@ export default defineAddon({
   },
   // Plugins access devices of the host.
   namespace: { name: "intel-device-plugins", podSecurity: "privileged" },
+  movable: true,
   settings,
   values: () => ({ manager: { devices: { gpu: true } } }),
   objects: (facts, { sharedBy, mappings }) => [

@@ -83,6 +83,7 @@ export default defineAddon({
   },
   // The node exporter reads the host's network, processes and file systems.
   namespace: { name: namespace, podSecurity: "privileged" },
+  movable: true,
   settings,
   check: (facts, { report, alerts, receive: taken, login: wanted, replicas }) => [
     ...problemIf(replicas > nodesForPods(facts), {

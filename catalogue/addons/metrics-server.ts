@@ -15,6 +15,7 @@ export default defineAddon({
     version: "3.13.1",
   },
   namespace: { name: "kube-system" },
+  movable: true,
   settings,
   // Does not need `--kubelet-insecure-tls`, because the cluster's CA signed the kubelets' certificates.
   values: (facts, { replicas }) => ({

@@ -52,6 +52,7 @@ export default defineAddon({
   chart: { repository: "https://charts.min.io", name: "minio", version: "5.4.0" },
   // The jobs that create buckets do not restrict their own privileges.
   namespace: { name, podSecurity: "baseline" },
+  movable: true,
   settings,
   check,
   values,

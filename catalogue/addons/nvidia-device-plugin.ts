@@ -39,6 +39,7 @@ export default defineAddon({
   },
   // The plugin accesses devices of the host.
   namespace: { name: "nvidia-device-plugin", podSecurity: "privileged" },
+  movable: true,
   settings,
   // The chart already sets the priority system-node-critical and selects nodes with the label below.
   values: (facts, { mappings }) => ({

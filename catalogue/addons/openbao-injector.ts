@@ -25,6 +25,7 @@ export default defineAddon({
     "https://github.com/hashicorp/vault-k8s, v1.7.2: subcommand/injector/flags.go, agent-inject/agent/annotations.go",
   ],
   namespace: { name, podSecurity: "restricted" },
+  movable: true,
   settings,
   example: { url: "https://bao.example.net:8200" },
   check: (_, chosen) => appRoleProblems(chosen, ""),

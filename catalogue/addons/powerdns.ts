@@ -34,6 +34,7 @@ export default defineAddon({
     "https://github.com/PowerDNS/pdns, auth-5.0.7: docs/backends/generic-postgresql.rst: schema, which the image holds; the project has no chart",
   ],
   namespace: { name, podSecurity: "restricted" },
+  movable: true,
   settings,
   example: { zones: ["example.net"] },
   objectsBefore: (facts, { databaseInstances, storageGiB, storageClass }) => [

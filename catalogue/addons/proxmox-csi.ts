@@ -66,6 +66,7 @@ export default defineAddon({
   chart: { repository: "oci://ghcr.io/sergelogvinov/charts", name: "proxmox-csi-plugin", version: "0.5.9" },
   // The node plugin mounts disks for all pods.
   namespace: { name: "csi-proxmox", podSecurity: "privileged" },
+  movable: true,
   settings,
   example: {
     url: "https://pve01.example.net:8006/api2/json",

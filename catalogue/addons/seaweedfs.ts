@@ -39,6 +39,7 @@ export default defineAddon({
   description: "object storage with the S3 API, on one volume",
   sources: ["https://github.com/seaweedfs/seaweedfs, 4.18: `weed server -h`, `weed shell`, and a running server"],
   namespace: { name, podSecurity: "restricted" },
+  movable: true,
   settings,
   check: ({ domain }, { gateway, host }) => problemIf(gateway && !host && !domain, missingHost("host")),
   objects: ({ domain }, { gateway, host, ...store }) => {

@@ -29,6 +29,7 @@ export default defineAddon({
   ],
   chart: { repository: "https://piraeus.io/helm-charts", name: "snapshot-controller", version: "5.2.0" },
   namespace: { name: "kube-system" },
+  movable: true,
   settings,
   values: (facts, { replicas }) => ({
     controller: {

@@ -28,6 +28,7 @@ export default defineAddon({
   chart: { repository: "oci://ghcr.io/tinkerbell/charts", name: "tinkerbell", version: "v0.25.0" },
   // Creates an interface on the node's network to receive requests from machines without an address.
   namespace: { name: namespace, podSecurity: "privileged" },
+  movable: true,
   settings,
   example: { address: "10.101.27.10", artifactsAddress: "10.101.27.11" },
   check,

@@ -32,6 +32,7 @@ export default defineAddon({
   chart: { repository: "https://charts.jetstack.io", name: "trust-manager", version: "v0.24.0" },
   // Reads its sources from cert-manager's namespace.
   namespace: { name: "cert-manager", podSecurity: "restricted" },
+  movable: true,
   settings,
   values: (facts, { replicas }) => ({
     // Keeps the definitions when the chart is uninstalled: deleting them would delete all bundles.

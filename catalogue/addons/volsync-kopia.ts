@@ -37,6 +37,7 @@ export default defineAddon({
   chart: { repository: "https://perfectra1n.github.io/volsync/charts", name: "volsync", version: "0.18.5" },
   // Maintenance jobs run here; movers run in the namespaces of the volumes.
   namespace: { name: namespace, podSecurity: "restricted" },
+  movable: true,
   settings,
   values: (_, { replicas }) => ({
     // Keeps the definitions when the chart is uninstalled: deleting them would delete all backup settings.

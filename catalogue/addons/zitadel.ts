@@ -44,6 +44,7 @@ export default defineAddon({
   chart: { repository: "https://charts.zitadel.com", name: "zitadel", version: "9.34.0" },
   // The login's pods have an init container whose privileges the chart does not restrict.
   namespace: { name, podSecurity: "baseline" },
+  movable: true,
   settings,
   example: { host: "auth.example.net", gateway: { name: "public", namespace: "envoy-gateway-system" } },
   check: ({ domain }, { host }) =>

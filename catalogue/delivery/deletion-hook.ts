@@ -2,11 +2,12 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { orrery } from "../../config/command-name.ts";
-import { groupOf } from "../../facts/facts.ts";
+import { type Deployed, groupOf } from "../../facts/facts.ts";
 import { readNames, readVolumes, type Volume } from "../../operations/clients/persistent-volumes.ts";
 import type { DeployedStack } from "../../operations/guards/deployed-stack.ts";
 import { hookLog, refusalLog, resourceHook, valueForHook } from "../../operations/hooks/hooks.ts";
 import type { KubernetesObject } from "../addon.ts";
+import { withDeployedNamespaces } from "../addon-namespaces.ts";
 import { catalogue } from "../addons/index.ts";
 import {
   type Context,
@@ -21,6 +22,7 @@ import { objectId, ownedByGit } from "./from-git.ts";
 export interface PlatformHookArgs extends Omit<Context, "catalogue"> {
   kubeconfig: pulumi.Output<string>;
   deployed: DeployedStack;
+  namespaceOf?: Deployed["namespaceOf"];
 }
 
 /**
@@ -55,7 +57,10 @@ export function keepHook(name: string, args: PlatformHookArgs): pulumi.ResourceH
         );
       } else {
         const deletion = deletionOf(resource, oldInputs);
-        const risk = deletionRiskOf(deletion, { ...args, catalogue: catalogue() });
+        const risk = deletionRiskOf(deletion, {
+          ...args,
+          catalogue: withDeployedNamespaces(catalogue(), args.namespaceOf),
+        });
         if (!risk || (risk.isPlanned && !args.deployed.isReplaced())) return;
         if (risk.isPlanned && deletion.kind === "Namespace") {
           // The state contains the same namespace under an old resource name.

@@ -62,6 +62,8 @@ export interface DeliveryHooksArgs {
   /** Names of removed add-ons whose volumes can be deleted. */
   allowDataLoss: readonly string[];
   deployed: DeployedStack;
+  /** Returns the namespace in which an add-on is deployed. @default that of the catalogue */
+  namespaceOf?: (addon: string) => string | undefined;
   /** Folder of the project, which has the charts. @default the current folder */
   folder?: string;
 }

@@ -12,6 +12,7 @@ import {
   filesToKeep,
   rejectLosses,
   rejectLostDigests,
+  rejectMovedAddons,
   rejectMoves,
   rejectRemovedClusters,
   rejectRemovedData,
@@ -58,6 +59,7 @@ export function renderStack({ stack, to, takenBack = false }: RenderRequest, pro
   rejectRemovedClusters(before, config);
   const again = renderedAgain(folder, part);
   rejectMoves(again, part.files);
+  rejectMovedAddons(again, addons);
   rejectVersions(again, part.files);
   rejectLostDigests(again, part.files);
   const kept = filesToKeep(before, downstream, takenBack);

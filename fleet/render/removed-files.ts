@@ -4,6 +4,7 @@
  */
 import { parseAllDocuments } from "yaml";
 import type { Addon, AddonPlan, KubernetesObject } from "../../catalogue/addon.ts";
+import { deployedNamespaces } from "../../catalogue/addon-namespaces.ts";
 import { catalogue } from "../../catalogue/addons/index.ts";
 import { deletesDelivered } from "../../catalogue/delivery/from-git.ts";
 import { manifestText } from "../../catalogue/delivery/manifests.ts";
@@ -79,6 +80,19 @@ export function rejectMoves(before: Files, after: Files): void {
   throw new Error(
     `cannot change ${setting} of ${moved.join(", ")} while Git applies it, because Argo CD would delete all machines; first return to \`delivery: direct\`: docs/downstream-clusters.md, By Git. Nothing was written`,
   );
+}
+
+/** Rejects another namespace for an add-on, because its engine would install it again, with empty volumes. */
+export function rejectMovedAddons(before: Files, addons: readonly AddonPlan[]): void {
+  const own = Object.entries(before).filter(([path]) => !path.includes("/downstream/"));
+  const rendered = deployedNamespaces(own.flatMap(([, text]) => objectsIn(text)) as never);
+  for (const { name, namespace } of addons) {
+    const old = rendered.get(name) ?? namespace.name;
+    if (old === namespace.name || !catalogue().some((entry) => entry.name === name && entry.movable)) continue;
+    throw new Error(
+      `cannot move ${name} from the namespace ${old} to ${namespace.name}, because its volumes would stay behind; disable it, render and commit, then enable it with the new namespace. Nothing was written`,
+    );
+  }
 }
 
 /** Rejects the deletion of downstream clusters that the stack file does not allow, because Argo CD would prune them. */

@@ -43,8 +43,8 @@ export function openNetboot(world: World, machines: Machines, kubernetes: () => 
     const running = machines.all().flatMap(({ phase, active }) => (phase === "running" && active?.clusterId) || []);
     return [...new Set(running)].flatMap((clusterId) => {
       const hardware = kubernetes()?.list(clusterId, "hardware.tinkerbell.org") ?? [];
-      const runs = kubernetes()?.api(clusterId).runs("Deployment.apps/tinkerbell/tinkerbell");
-      return runs ? hardware.flatMap(({ spec }) => spec.interfaces ?? []) : [];
+      const runsIn = (namespace = "") => kubernetes()?.api(clusterId).runs(`Deployment.apps/${namespace}/tinkerbell`);
+      return hardware.flatMap(({ metadata, spec }) => (runsIn(metadata.namespace) && spec.interfaces) || []);
     });
   }
 }

@@ -100,6 +100,7 @@ export function platformArgs(plan: CheckedPlan, talos: TalosCluster): PlatformAd
     secrets,
     allowDataLoss: config.allowDataLoss,
     deployed: deployedStack,
+    namespaceOf: plan.deployed.namespaceOf,
     folder,
   };
 }

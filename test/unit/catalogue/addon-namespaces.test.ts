@@ -1,10 +1,14 @@
 import assert from "node:assert/strict";
-import { deployedNamespaces } from "../../../catalogue/addon-namespaces.ts";
+import { deployedNamespaces, withNamespaces } from "../../../catalogue/addon-namespaces.ts";
 import { planAddons } from "../../../catalogue/addon-plan.ts";
+import { catalogue } from "../../../catalogue/addons/index.ts";
 import { dataProblems } from "../../../catalogue/fixed-settings.ts";
 import { namespacesOf } from "../../../catalogue/namespaces.ts";
+import { leavesOf } from "../../../config/leaves.ts";
+import { rejectMovedAddons } from "../../../fleet/render/removed-files.ts";
 import { addonWarnings } from "../../../stacks/checks/version-changes.ts";
 import { deployedIn } from "../../../stacks/read/deployed.ts";
+import { variations } from "../../../tools/charts/variations.ts";
 import { planned, refused, storage } from "./addons/planned.ts";
 import { configOf, factsOf } from "./facts.ts";
 
@@ -37,7 +41,16 @@ describe("namespaces of add-ons", () => {
   for (const [addons, message] of [
     [
       { "cert-manager": { namespace: "pki" } },
-      /^addons.cert-manager.namespace: cannot be set.*; cert-manager; you can/,
+      /^addons.cert-manager.namespace: cannot be set, because other add-ons read its certificate authorities there; cert-manager$/,
+    ],
+    [
+      {
+        ...storage,
+        "cloudnative-pg": true,
+        powerdns: { namespace: "dns" },
+        "external-dns-powerdns": { settings: { url: "http://powerdns.powerdns:8081" } },
+      },
+      /^addons.external-dns-powerdns.settings.url: refers to the namespace powerdns, but powerdns is in dns$/,
     ],
     [{ spegel: { namespace: "default" } }, /^addons.spegel.namespace: is a namespace of Kubernetes/],
     [{ ...gateway, cloudflared: tunnel("https://public.envoy-gateway-system.svc") }, /but envoy-gateway is in network/],
@@ -56,6 +69,86 @@ describe("namespaces of add-ons", () => {
       assert.match(problems.join(), message);
     });
   }
+
+  describe("of all movable add-ons", () => {
+    const movable = catalogue().filter((addon) => addon.movable);
+    const contentOf = (variation: number) => {
+      const addons = movable.map(({ name, example }) => [
+        name,
+        { namespace: "moved", settings: variations[name]?.[variation] ?? example ?? {} },
+      ]);
+      // Unmet needs do not matter here.
+      const plan = planAddons(configOf({ addons: Object.fromEntries(addons) }), factsOf("sol"));
+      return plan.addons.filter(({ namespace }) => namespace.name === "moved");
+    };
+    const plans = () => [-1, 0, 1, 2, 3].map(contentOf);
+
+    it("leave no reference to their usual namespace", () => {
+      for (const addons of plans()) {
+        assert.equal(addons.length, movable.length);
+        const left = addons.flatMap(({ name, values, objects, objectsBefore, secrets, machine, provides }) => {
+          const usual = movable.find((addon) => addon.name === name)?.namespace.name;
+          const inText = new RegExp(`\\.${usual}(\\.svc|:)|:${usual}[/:]|namespace[=:] ?"?${usual}\\b`);
+          return leavesOf({ values, objects, objectsBefore, secrets, machine, provides }, [name])
+            .filter(
+              ({ path, leaf }) =>
+                (leaf === usual && /namespace/i.test(path.slice(-2).join())) || inText.test(String(leaf)),
+            )
+            .map(({ path }) => path.join("."));
+        });
+        // Its sources stay with cert-manager.
+        assert.deepEqual(left, ["trust-manager.values.app.trust.namespace"]);
+      }
+    });
+
+    it("can be the same", () => {
+      for (const addons of plans()) {
+        const objects = addons.flatMap((addon) => [...addon.objectsBefore, ...addon.objects]);
+        const names = objects.map(({ kind, metadata }) => `${kind} ${metadata.namespace}/${metadata.name}`);
+        assert.deepEqual(
+          names.filter((name, index) => names.indexOf(name) !== index),
+          [],
+        );
+        assert.deepEqual(namespacesOf(addons), [
+          { name: "moved", labels: { "pod-security.kubernetes.io/enforce": "privileged" } },
+        ]);
+      }
+    });
+  });
+
+  it("are created for an add-on that leaves kube-system", () => {
+    const plan = planned("sol", "snapshot-controller", { namespace: "storage" });
+    assert.deepEqual(plan.namespace, { name: "storage", podSecurity: "baseline" });
+  });
+
+  it("are refused where downstream clusters depend on them", () => {
+    const addons = { seaweedfs: { namespace: "s3" }, reloader: { namespace: "tools" } };
+    const messages = (changes, isDownstream) =>
+      withNamespaces(configOf({ addons, ...changes }), catalogue(), isDownstream).problems.map(
+        ({ message }) => message,
+      );
+    assert.deepEqual(messages({}, false), []);
+    assert.deepEqual(messages({ downstream: { clusters: {} } }, false), [
+      "cannot be set, because the services for downstream clusters use it there",
+    ]);
+    assert.deepEqual(messages({}, true), [
+      "cannot be set, because no guard protects its volumes in a downstream cluster",
+    ]);
+  });
+
+  it("cannot change in a Git repository", () => {
+    const application = {
+      kind: "Application",
+      metadata: { name: "reloader" },
+      spec: { destination: { namespace: "tools" } },
+    };
+    const before = { "clusters/sol/platform/reloader.yaml": JSON.stringify(application) };
+    rejectMovedAddons(before, [planned("sol", "reloader", { namespace: "tools" })]);
+    assert.throws(
+      () => rejectMovedAddons(before, [planned("sol", "reloader")]),
+      /cannot move reloader from the namespace tools to reloader/,
+    );
+  });
 
   it("cannot change while the add-on is deployed", () => {
     const urn = "urn:pulumi:sol::orrery::orrery:index:PlatformAddons$kubernetes:helm.sh/v3:Release::sol-openebs";
