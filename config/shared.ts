@@ -176,17 +176,24 @@ const routerSchema = z.strictObject({
       error: 'an interface such as "eth0", or false',
     })
     .optional(),
-  /** Addresses for unknown machines in the VLAN of each cluster. @default only nodes get an address */
+  /**
+   * Addresses for unknown machines in the VLAN of each cluster, and in that of downstream clusters. `false` deletes the
+   * ranges. @default only nodes get an address
+   */
   dhcp: z
-    .strictObject({
-      /** Last number of the first address. @default 200 */
-      first: z.number().int().min(11).max(253).default(200),
-      /** Last number of the last address. @default 249 */
-      last: z.number().int().min(11).max(253).default(249),
-      /** Name servers that machines get. */
-      nameServers: z.array(z.ipv4()).min(1),
-    })
-    .refine(({ first, last }) => first <= last, "a range whose first is not greater than its last")
+    .union([
+      z.literal(false),
+      z
+        .strictObject({
+          /** Last number of the first address. @default 200 */
+          first: z.number().int().min(11).max(253).default(200),
+          /** Last number of the last address. @default 249 */
+          last: z.number().int().min(11).max(253).default(249),
+          /** Name servers that machines get. */
+          nameServers: z.array(z.ipv4()).min(1),
+        })
+        .refine(({ first, last }) => first <= last, "a range whose first is not greater than its last"),
+    ])
     .optional(),
   /**
    * ASN of the router.

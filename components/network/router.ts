@@ -53,11 +53,7 @@ export function vyosPlan(facts: RouterFacts): VyosPlan | undefined {
     const vlanId = addresses.vlanId ?? addresses.clusterId;
     const onLink = linkRouter(facts, { interface: `${router.interface}.${vlanId}` });
     const vlan = vlanOf(addresses, facts.nodes, router.interface, vlanId);
-    const plan = planVyos(
-      { ...onLink, asn: router.asn ?? onLink.asn, vlan },
-      router.version,
-      router.dhcp !== undefined,
-    );
+    const plan = planVyos({ ...onLink, asn: router.asn ?? onLink.asn, vlan }, router.version, Boolean(router.dhcp));
     const { clusterId } = addresses;
     for (const { cidr } of addresses.nodeSubnets.filter(({ family }) => family === "ipv4")) {
       addNat(plan, router.nat, clusterId, cidr);

@@ -249,6 +249,30 @@ describe("a simulated router and its configuration script", () => {
     }
   });
 
+  for (const version of ["1.4", "1.5"] as const) {
+    it(`adds and removes NAT and DHCP for the VLAN of downstream clusters: VyOS ${version}`, async () => {
+      router.version = version;
+      const downstream = downstreamSchema.parse({ network: { gateway: "10.10.40.254" }, clusters: { a: { id: 14 } } });
+      const facts = { managementId: 101, network: downstream.network, ...planDownstreamAddresses(downstream) };
+      const dhcp = { first: 200, last: 249, nameServers: ["10.0.0.53"] };
+      await apply(downstreamVyosPlan({ ...facts, router: { interface: "eth1", version, nat: "eth0", dhcp } }));
+      const subnet = "service dhcp-server shared-network-name DOWNSTREAM-101 subnet 10.10.40.0/24";
+      const option = version === "1.4" ? subnet : `${subnet} option`;
+      for (const line of [
+        `${subnet} range machines start '10.10.40.240'`,
+        `${subnet} range machines stop '10.10.40.254'`,
+        `${subnet} exclude '10.10.40.254'`,
+        `${option} default-router '10.10.40.254'`,
+        `${option} name-server '10.0.0.53'`,
+        "nat source rule 901101 source address '10.10.40.0/24'",
+      ]) {
+        assert.ok(has(line), line);
+      }
+      await apply(downstreamVyosPlan({ ...facts, router: { interface: "eth1", version, nat: false, dhcp: false } }));
+      assert.doesNotMatch(showCommands(router), /dhcp-server|nat source/);
+    });
+  }
+
   it("supports the downstream clusters of two management clusters, which can be deleted separately", async () => {
     const sol = downstreamPlan(101, 40, { media: { id: 1 }, dev: { id: 2 } });
     await apply(sol);

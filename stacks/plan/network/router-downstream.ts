@@ -10,7 +10,7 @@
  */
 
 import { maximumPaths } from "../../../components/network/router-model.ts";
-import { addNat } from "../../../components/network/router-services.ts";
+import { addDownstreamLeases, addNat } from "../../../components/network/router-services.ts";
 import type { VyosPlan } from "../../../components/network/router-vyos.ts";
 import type { DownstreamConfig, RouterConfig } from "../../../config/index.ts";
 import type { AddressPlan } from "../../../facts/facts.ts";
@@ -24,7 +24,7 @@ interface DownstreamRouterFacts {
   network: DownstreamConfig["network"];
   plans: Readonly<Record<string, AddressPlan>>;
   /** Router in the stack file. @default one with the default settings */
-  router?: Pick<RouterConfig, "interface" | "nat">;
+  router?: Pick<RouterConfig, "interface" | "nat" | "dhcp"> & Partial<Pick<RouterConfig, "version">>;
 }
 
 export function downstreamVyosPlan({ managementId, network, plans, router }: DownstreamRouterFacts): VyosPlan {
@@ -66,7 +66,9 @@ export function downstreamVyosPlan({ managementId, network, plans, router }: Dow
       `protocols bgp listen range ${network.nodeSubnet} peer-group '${group}'`,
     ],
   };
-  // After the rules of all cluster IDs.
-  addNat(plan, router?.nat, 1000 + managementId, network.nodeSubnet);
+  // After the numbers of all cluster IDs.
+  const id = 1000 + managementId;
+  addNat(plan, router?.nat, id, network.nodeSubnet);
+  addDownstreamLeases(plan, router ?? {}, { name: group, id, cidr: network.nodeSubnet, gateway: network.gateway });
   return plan;
 }
