@@ -3,10 +3,12 @@ import type { StackFiles } from "../config/load.ts";
 import { ConfigError, type Problem } from "../config/problems.ts";
 import { withoutStackTrace } from "./guards/failed-calls.ts";
 import { guardedStack } from "./guards/stack-guard.ts";
+import { sharedStack } from "./names.ts";
 import type { Outputs, ProgramOptions } from "./options.ts";
 import { credentialProblems } from "./plan/credentials.ts";
 import { checkCluster, problemsOfOthers, readSite } from "./plan/plan.ts";
 import { expectedSecrets } from "./plan/secrets.ts";
+import { vnetRangeProblems } from "./plan/vnet-collisions.ts";
 import { readExistingImages } from "./read/existing-images.ts";
 import { readSecrets } from "./read/read-secrets.ts";
 import { checkSdk } from "./sdk-patches/supported-sdk.ts";
@@ -25,7 +27,8 @@ export async function program(options: ProgramOptions): Promise<Outputs> {
     const site = options.files ?? readSite(stack, options.folder, settings);
     files = site;
     const missing = options.files && settings ? credentialProblems(settings, site.shared) : [];
-    if (missing.length > 0) throw new ConfigError(missing);
+    const problems = [...missing, ...(stack === sharedStack ? vnetRangeProblems(site) : [])];
+    if (problems.length > 0) throw new ConfigError(problems);
     return await registerAllResources(async () =>
       guardedStack(stack, await readExistingImages(stack, site, options.folder), options),
     );

@@ -19,6 +19,7 @@ import { reservedIdProblems } from "./identifier-collisions.ts";
 import { nameProblems } from "./name-collisions.ts";
 import { asnRanges } from "./network/bgp.ts";
 import { rangesOf, type Side, type Site, sidesOf } from "./site.ts";
+import { vnetCollisions } from "./vnet-collisions.ts";
 
 /**
  * Returns conflicts of a stack with all others and with the hosts. Paths are relative to `orrery:cluster`; if another
@@ -45,6 +46,7 @@ export function collisionProblems(stack: string, site: Site): Problem[] {
     ...additionalRangeProblems(own, site),
     ...siteProblems(own, site.shared),
     ...downstreamProblems(own, own),
+    ...vnetCollisions(own, site.shared),
   ];
 }
 
