@@ -121,13 +121,19 @@ export class DownstreamClusters extends pulumi.ComponentResource {
       { metadata: { name: plan.name } },
       { ...this.opts, dependsOn: after, hooks: removal.namespace },
     );
-    const secretOpts = { dependsOn: [namespace], hooks: removal.secret };
+    // Machines can only be deleted with the credentials, and Pulumi does not delete a tenant's cluster first.
+    const hooks = { ...removal.secret, ...(plan.isByTenant ? { beforeDelete: removal.namespace.beforeDelete } : {}) };
+    const secretOpts = { dependsOn: [namespace], hooks };
     const secrets = plan.secrets.map((secret) => this.createSecret(secret, secretOpts));
     if (delivery === "git") {
       this.createHelpers(plan, [namespace]);
       return;
     }
     for (const object of plan.services ?? []) this.createObject(object, [namespace, ...services]);
+    if (plan.isByTenant) {
+      for (const object of plan.registration) this.createObject(object, [namespace]);
+      return;
+    }
     const ready = [namespace, ...secrets, ...before];
     const last = plan.tenant ? this.createTenant(plan, plan.tenant, ready) : this.createObjects(plan, ready);
     this.createHelpers(plan, last);

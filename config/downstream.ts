@@ -124,6 +124,11 @@ const downstreamCluster = z.strictObject({
   id: z.number().int().min(1).max(14),
   /** API used to create the cluster. @default `downstream.writeAs` */
   writeAs: writeAs.optional(),
+  /**
+   * With `tenant`, Orrery prepares the namespace, credentials, add-ons and services, and a tenant creates the cluster:
+   * [tenants.md](tenants.md#services-for-a-tenants-cluster). @default orrery
+   */
+  createdBy: z.enum(["orrery", "tenant"]).optional(),
   /** Infrastructure of its machines. @default proxmox */
   infrastructure: z.enum(infrastructures).default("proxmox"),
   /** Name of a release in `orrery:shared`. @default the management cluster's */

@@ -33,6 +33,8 @@ export interface DownstreamPlan {
   autoscaler?: AutoscalerPlan;
   /** Replaces the `Cluster` and all other objects, which Crossplane creates from it. */
   tenant?: KubernetesObject;
+  /** True if a tenant applies that object. @default false */
+  isByTenant?: true;
 }
 
 /** Content of the namespace of the services that all clusters share. Pulumi always creates the Secrets. */
@@ -59,7 +61,8 @@ export interface DownstreamObjects {
 /** Returns the objects of a cluster, or the one that represents them, with its registration and its services. */
 export function clusterObjects(plan: DownstreamPlan): KubernetesObject[] {
   const { cluster, steps, tenant, registration, services = [], fromGit = [] } = plan;
-  return [...fromGit, ...(tenant ? [tenant] : [cluster, ...steps.flat()]), ...registration, ...services];
+  const own = tenant ? [tenant] : [cluster, ...steps.flat()];
+  return [...fromGit, ...(plan.isByTenant ? [] : own), ...registration, ...services];
 }
 
 export function sharedObjects({ platform, interfaces, services }: DownstreamObjects): KubernetesObject[] {

@@ -1,4 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
+import { manifestText } from "../../catalogue/delivery/manifests.ts";
 import type { PlatformAddons } from "../../components/platform-addons.ts";
 import type { TalosCluster } from "../../components/talos-cluster.ts";
 import type { Release } from "../../config/shared.ts";
@@ -14,6 +15,9 @@ export function clusterOutputs(plan: CheckedPlan, { image, network, talos, platf
   const { facts, addons, downstream, published, deployed, destroying, emptiedNode } = plan;
   const keepsNodes = destroying || emptiedNode !== undefined || plan.importing !== undefined;
   const backupStore = backupStoreOf(plan);
+  const requests = (downstream?.clusters ?? []).flatMap(({ name, isByTenant, tenant }) =>
+    isByTenant && tenant ? [[name, manifestText([tenant])]] : [],
+  );
   return {
     kubeconfig: pulumi.secret(talos.kubeconfig),
     talosconfig: pulumi.secret(talos.talosconfig),
@@ -42,6 +46,7 @@ export function clusterOutputs(plan: CheckedPlan, { image, network, talos, platf
     addons: addons.map(({ name, version, delivery }) => ({ name, version, delivery })),
     routerConfiguration: network.routerConfiguration,
     nodeChanges: changeNodes(talos, platform, facts.release, deployed, keepsNodes),
+    ...(requests.length > 0 ? { tenantClusters: Object.fromEntries(requests) } : {}),
     ...(downstream
       ? { downstream: { clusters: downstream.clusters.map(({ name }) => name), router: downstream.router } }
       : {}),

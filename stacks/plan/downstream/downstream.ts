@@ -50,7 +50,7 @@ import { metricsWarnings, type Site } from "./implied-addons.ts";
 import { offersOf } from "./management.ts";
 import { annotationsOf, type Platform, type PlatformPart, type PlatformTarget, planPlatform } from "./platform.ts";
 import { type RouteSite, routeProblems } from "./route.ts";
-import { serviceProblems } from "./service-problems.ts";
+import { serviceProblems, tenantProblems } from "./service-problems.ts";
 import { planServices } from "./services.ts";
 
 export interface Downstream extends DownstreamObjects, Pick<Platform, "addons" | "files"> {
@@ -126,7 +126,7 @@ export function planDownstream(management: Management): { downstream?: Downstrea
   });
   const site: Site = { ...management, downstream, offers: offersOf(config), ...placeOf(downstream, shared) };
   const platform = planPlatform(targets, config, site);
-  problems.push(...serviceProblems(site, platform.addons));
+  problems.push(...serviceProblems(site, platform.addons), ...tenantProblems(site, management.running));
   const withCapsuleProxy = targets.filter(({ name }) =>
     platform.addons[name]?.some((addon) => addon.name === "capsule-proxy"),
   );
@@ -160,6 +160,7 @@ export function planDownstream(management: Management): { downstream?: Downstrea
           services: services.byCluster[args.name],
           ...(downstream.takesOver ? { fromGit: objectsFromGit(plan) } : {}),
           ...(apiOf(args.config, downstream) === "tenant-cluster" ? { tenant: tenantCluster(args) } : {}),
+          ...(args.config.createdBy === "tenant" ? { isByTenant: true as const } : {}),
         };
       }),
       services: services.shared,
@@ -306,7 +307,7 @@ function installerOf({ published: { installer } }: ImagePlan, installers: readon
 }
 
 function apiOf(cluster: DownstreamClusterConfig, downstream: DownstreamConfig): DownstreamConfig["writeAs"] {
-  return cluster.writeAs ?? downstream.writeAs;
+  return cluster.createdBy === "tenant" ? "tenant-cluster" : (cluster.writeAs ?? downstream.writeAs);
 }
 
 function tenantsOf(downstream: DownstreamConfig): string[] {

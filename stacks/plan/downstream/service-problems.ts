@@ -73,3 +73,31 @@ function driverProblems(name: string, addons: readonly AddonPlan[], { downstream
       hint: `use ${wanted} in ${name}`,
     }));
 }
+
+/** Returns why clusters cannot be left to a tenant. */
+export function tenantProblems({ downstream }: Site, running?: ReadonlyMap<string, unknown>): Problem[] {
+  return Object.entries(downstream.clusters).flatMap(([name, { createdBy, workers, replace }]) => {
+    if (createdBy !== "tenant") return [];
+    const at = { path: pathOf(["downstream", "clusters", name, "createdBy"]), value: createdBy };
+    return [
+      ...problemIf(!downstream.crossplane, {
+        ...at,
+        message: "requires the API for tenants",
+        hint: "set downstream.crossplane",
+      }),
+      ...problemIf(downstream.takesOver, {
+        ...at,
+        message: "cannot be used with takesOver, because a commit could delete the tenant's cluster with its namespace",
+      }),
+      ...problemIf(running?.has(name), {
+        ...at,
+        message: `cannot be set, because Orrery has created ${name}`,
+        hint: "remove it",
+      }),
+      ...problemIf(typeof workers === "object" || replace.length > 0, {
+        ...at,
+        message: "leaves the machines to the tenant, so the cluster cannot have an autoscaler or replace",
+      }),
+    ];
+  });
+}
