@@ -21,11 +21,11 @@ declare module "../world/state.ts" {
 }
 
 const apiVersion = "external-secrets.io/v1";
-const controller = "Deployment.apps/external-secrets/external-secrets";
+const controller = /^Deployment\.apps\/[^/]+\/external-secrets$/;
 
 /** Creates the requested Secrets, and deletes those that are no longer requested. */
 export function makeSecrets(api: ClusterApi): void {
-  if (!api.runs(controller)) return;
+  if (!hasController(api)) return;
   const requests = api.all("externalsecrets.external-secrets.io");
   for (const desired of requests) report(api, desired, () => makeSecret(api, desired));
   const owners = new Set(requests.map(({ metadata }) => metadata.uid));
@@ -38,7 +38,7 @@ export function makeSecrets(api: ClusterApi): void {
 
 /** @param inside returns the API of a downstream cluster that has a kubeconfig */
 export function pushSecrets(api: ClusterApi, inside: (cluster: string) => ClusterApi): void {
-  if (!api.runs(controller)) return;
+  if (!hasController(api)) return;
   for (const push of api.all("pushsecrets.external-secrets.io")) report(api, push, () => pushSecret(api, push, inside));
 }
 
@@ -162,4 +162,9 @@ function write(api: ClusterApi, metadata: KubernetesObject["metadata"], stringDa
   if (!present || !isDeepStrictEqual(looks(present), looks(secret))) {
     api.apply({ apiVersion: "v1", kind: "Secret", metadata, stringData });
   }
+}
+
+/** The stack file can choose its namespace. */
+function hasController(api: ClusterApi): boolean {
+  return Object.keys(api.state.workloads).some((key) => controller.test(key) && api.runs(key));
 }

@@ -4,7 +4,7 @@
  * Source: github.com/kubernetes-sigs/external-dns, v0.21.0: provider/pdns/pdns.go, source/service.go.
  */
 import { isDeepStrictEqual } from "node:util";
-import type { KubernetesObject, Yaml } from "../../talos/interface.ts";
+import type { Yaml } from "../../talos/interface.ts";
 import { register } from "../../vault/openbao.ts";
 import type { ClusterApi } from "../api.ts";
 import { clusterOf } from "../external-secrets.ts";
@@ -100,6 +100,6 @@ function publishRecords(home: ClusterApi, api: ClusterApi, args: readonly string
 
 /** Returns the zones that the add-on powerdns creates when it starts. */
 function zonesOf(home: ClusterApi): string[] {
-  const server: KubernetesObject | undefined = home.get("apps/v1", "Deployment", "powerdns", "powerdns");
+  const server = home.all("deployments").find(({ metadata }) => metadata.name === "powerdns");
   return [...JSON.stringify(server?.spec ?? "").matchAll(/create-zone (\S+)/g)].map(([, zone = ""]) => zone);
 }

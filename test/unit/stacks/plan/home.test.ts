@@ -48,6 +48,30 @@ describe("examples/home", () => {
     );
   });
 
+  it("publishes only labeled routes, in the zone at Cloudflare, with names that its free certificate covers", () => {
+    const valuesOf = (addon: string) => addons.find(({ name }) => name === addon)?.values ?? {};
+    const { domainFilters, labelFilter } = valuesOf("external-dns-cloudflare");
+    assert.deepEqual([domainFilters, labelFilter], [["example.net"], "public=true"]);
+    const { ingress } = valuesOf("cloudflared").cloudflare as { ingress: { hostname?: string }[] };
+    assert.deepEqual(
+      ingress.flatMap(({ hostname }) => hostname ?? []),
+      ["photos.example.net"],
+    );
+  });
+
+  it("has its own namespaces for add-ons", () => {
+    const namesIn = (wanted: string) =>
+      addons.flatMap(({ name, namespace }) => (namespace.name === wanted ? name : []));
+    assert.deepEqual(namesIn("network").sort(), [
+      "cloudflared",
+      "envoy-gateway",
+      "external-dns-cloudflare",
+      "external-dns-pihole",
+    ]);
+    assert.deepEqual(namesIn("openebs-system"), ["openebs"]);
+    for (const name of ["reloader", "spegel"]) assert.ok(namesIn("kube-system").includes(name), name);
+  });
+
   it("gives Ceph none of the install disks", () => {
     const { cephClusterSpec } = addons.find(({ name }) => name === "rook-ceph-cluster")?.values ?? {};
     assert.deepEqual((cephClusterSpec as { storage: unknown }).storage, {
