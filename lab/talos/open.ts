@@ -14,7 +14,7 @@ import { openNetboot } from "./netboot.ts";
 import { openReadiness } from "./node-readiness.ts";
 import { talosProvider } from "./provider.ts";
 import { emptyTalosPart } from "./state.ts";
-import { isKubeletLockedOut, kubernetesCas, kubernetesRefusal } from "./trust.ts";
+import { kubernetesCas, kubernetesRefusal, lockedOutKubelets } from "./trust.ts";
 
 export type TalosLab = ReturnType<typeof openTalos>;
 
@@ -36,6 +36,8 @@ export function openTalos(world: World, folder: string, kubeconfig?: string) {
     kubelets.changed(key);
     apiServers.changed(key);
     readiness.changed(key);
+    const { clusterId = "" } = machines.get(key)?.active ?? {};
+    for (const node of lockedOutKubelets(clusterId, part)) world.record("kubelet.refused", node);
     if (!machines.get(key)) kubernetes?.keepOnly(clustersOnDisks(machines));
   };
   const api = openTalosApi(world, part, machines, etcd, contents, kubeconfig);
@@ -67,8 +69,9 @@ function clusterMachines(api: TalosApi, apiServers: ApiServers): ClusterMachines
     machines.all().filter((machine) => machine.phase === "running" && !machine.disconnected && machine.active);
   return {
     hasApi: (clusterId) => apiServers.isReady(clusterId),
-    runningNodes: (clusterId) =>
-      running()
+    runningNodes(clusterId) {
+      const lockedOut = lockedOutKubelets(clusterId, api.part);
+      return running()
         .filter((machine) => machine.active?.clusterId === clusterId)
         .map((machine): RunningNode => {
           const facts = machine.active;
@@ -82,7 +85,7 @@ function clusterMachines(api: TalosApi, apiServers: ApiServers): ClusterMachines
             talosVersion: talosVersionOf(machine),
             runningSinceMs: machine.phaseSinceMs,
             hardware: machine.hardware,
-            isSilent: isSilent(machine, api.world.clock.nowMs) || (!!facts && isKubeletLockedOut(facts, api.part)),
+            isSilent: isSilent(machine, api.world.clock.nowMs) || lockedOut.includes(facts?.nodeName ?? ""),
             ...(facts?.role === "controlplane" && !facts.keepsRootCa
               ? { publishedCa: decode(api.part.authorities[facts.kubernetesCa] ?? "") }
               : {}),
@@ -90,7 +93,8 @@ function clusterMachines(api: TalosApi, apiServers: ApiServers): ClusterMachines
               ? { staticPods: Object.fromEntries(staticPods.map((name) => [name, apiServers.mirrorOf(machine, name)])) }
               : {}),
           };
-        }),
+        });
+    },
     clusterAt(server, clientCertificatePem) {
       for (const machine of running()) {
         const facts = machine.active;

@@ -42,13 +42,17 @@ export function withIssued(facts: ConfigurationFacts, before: ConfigurationFacts
   };
 }
 
-/** Returns whether a kubelet and every running API server refuse each other. */
-export function isKubeletLockedOut(facts: ConfigurationFacts, part: TalosPart): boolean {
-  const servers = controlPlanesOf(part, facts);
-  const works = (server: ConfigurationFacts) =>
-    kubernetesCas(server).includes(facts.kubeletCa ?? facts.kubernetesCa) &&
-    kubernetesCas(facts).includes(server.kubernetesCa);
-  return servers.length > 0 && !servers.some(works);
+/** Returns the nodes of a cluster whose kubelet and every running API server refuse each other. */
+export function lockedOutKubelets(clusterId: string, part: TalosPart): string[] {
+  const servers = controlPlanesOf(part, { clusterId });
+  const works = (node: ConfigurationFacts, server: ConfigurationFacts) =>
+    kubernetesCas(server).includes(node.kubeletCa ?? node.kubernetesCa) &&
+    kubernetesCas(node).includes(server.kubernetesCa);
+  return Object.values(part.machines).flatMap(({ active }) =>
+    active?.clusterId === clusterId && servers.length > 0 && !servers.some((server) => works(active, server))
+      ? active.nodeName
+      : [],
+  );
 }
 
 /** Returns the error of a client of an API server; undefined if they accept each other. */
@@ -61,7 +65,7 @@ export function kubernetesRefusal(server: ConfigurationFacts, client: ClientCred
   return isKnown && !isExpired(client.clientCertificate) ? undefined : "Unauthorized";
 }
 
-function controlPlanesOf({ machines }: TalosPart, { clusterId }: ConfigurationFacts): ConfigurationFacts[] {
+function controlPlanesOf({ machines }: TalosPart, { clusterId }: { clusterId: string }): ConfigurationFacts[] {
   return Object.values(machines).flatMap(({ phase, active }) =>
     phase === "running" && active?.role === "controlplane" && active.clusterId === clusterId ? active : [],
   );

@@ -1,4 +1,4 @@
-/** What the rotations of both APIs have in common. */
+/** Common parts of the rotations of both APIs. */
 import { withPrivateFolder } from "../../machines/tools/private-folder.ts";
 import type { OperationOptions } from "../clients/cluster-tools.ts";
 import type { NodeAddress, Talosctl } from "../clients/talosctl.ts";

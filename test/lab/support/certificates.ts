@@ -20,7 +20,7 @@ export async function ageCertificates(stack: string, work: string, env: Record<s
   await runCli(["stack", "import", "--stack", stack], work, env, JSON.stringify(state));
 }
 
-/** Runs a command of the fleet program in a process of its own, and returns both of its outputs. */
+/** Runs a command of the fleet program in a separate process, and returns both of its outputs. */
 export function runCommand(site: TestSite, line: string): Promise<{ code: number; text: string }> {
   const args = ["tools/run.js", "fleet/main.ts", ...line.split(" "), "--lab", "--folder", site.folder];
   const cwd = resolve(import.meta.dirname, "../../..");
