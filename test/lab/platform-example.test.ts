@@ -27,8 +27,10 @@ describe("examples/platform in the lab", () => {
 
   const root = join(import.meta.dirname, "../..");
   const kubectl = (context: string, line: string) => {
-    const args = ["--kubeconfig", ".orrery/lab/kubeconfig", "--context", context, ...line.split(" ")];
-    const { stdout, stderr } = spawnSync(join(root, "lab/bin/kubectl"), args, { cwd: site.folder, encoding: "utf8" });
+    const lab = join(site.folder, ".orrery/lab");
+    const env = { ...process.env, ORRERY_LAB_FOLDER: lab };
+    const args = ["--kubeconfig", join(lab, "kubeconfig"), "--context", context, ...line.split(" ")];
+    const { stdout, stderr } = spawnSync(join(root, "lab/bin/kubectl"), args, { env, encoding: "utf8" });
     return (stdout + stderr).trim();
   };
 
