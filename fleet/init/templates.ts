@@ -2,7 +2,7 @@ import { stringify } from "yaml";
 import { type Answers, listOf } from "./answers.ts";
 
 /** Versions of the release in a new site. They are those of the example in the repository. */
-export const firstRelease = { talos: "v1.13.9", kubernetes: "1.35.12", cilium: "1.19.11" };
+export const firstRelease = { talos: "v1.13.9", kubernetes: "1.35.12", cilium: "1.20.5", gatewayApi: "1.6.1" };
 
 /** Makes editors complete and check a stack file. */
 const schemaLine = "# yaml-language-server: $schema=node_modules/orrery/config/stack.schema.json";
@@ -55,6 +55,7 @@ ${pool === "none" ? "" : `      # Resource pool of the VMs. It must exist.\n    
         talos: ${firstRelease.talos}
         kubernetes: ${firstRelease.kubernetes}
         cilium: ${firstRelease.cilium}
+        gatewayApi: ${firstRelease.gatewayApi}
         image: { source: factory }
         extensions:
           - name: siderolabs/qemu-guest-agent

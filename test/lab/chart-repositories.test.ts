@@ -37,9 +37,9 @@ describe("a cluster while all chart repositories are down", () => {
 
   it("has the charts of the first up", () => {
     assert.deepEqual(site.read(`${archives}/SHA256SUMS`).match(/\S+\.tgz/g), [
-      "cilium-1.19.11.tgz",
+      "cilium-1.20.5.tgz",
       "coredns-1.46.2.tgz",
-      "gateway-api-1.4.1.tgz",
+      "gateway-api-1.6.1.tgz",
       "spegel-0.7.4.tgz",
     ]);
   });

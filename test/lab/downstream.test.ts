@@ -227,7 +227,6 @@ describe("downstream clusters in the lab", () => {
     const replaced = "the cluster media replaces machines, one at a time:";
     assert.deepEqual(planned?.warnings, [
       "add-on ingress-nginx: the project was retired in March 2026 and gets no security fixes; use the Gateway API, see docs/traffic.md",
-      "cluster media: Cilium 1.19.11 is tested with Kubernetes 1.32 to 1.35, not with 1.36.8; use Cilium 1.20",
       `${replaced} 1 control plane (Kubernetes v1.35.12 -> v1.36.8)`,
       `${replaced} 1 to 3 workers (Kubernetes v1.35.12 -> v1.36.8)`,
     ]);

@@ -48,8 +48,11 @@ export function variedDownstream(folder: string): NamedCluster[] {
     const { downstream, release } = config;
     if (!downstream || Object.keys(downstream.clusters).length === 0) return [];
     const addons = { ...config.addons, ...addonsForDownstream } as typeof config.addons;
-    const planned = (varied: DownstreamConfig) =>
-      planCluster(stack, { shared, clusters: { ...clusters, [stack]: { ...config, addons, downstream: varied } } });
+    const planned = (varied: DownstreamConfig) => {
+      // This Gateway has no listener for passthrough.
+      const changed = { ...config, addons, downstream: { ...varied, kubeRoutePassthrough: false } };
+      return planCluster(stack, { shared, clusters: { ...clusters, [stack]: changed } });
+    };
     return [
       { cluster: planned(otherDownstream(downstream, release)), title: `${stack} with other settings` },
       { cluster: planned(argoDownstream(downstream)), title: `${stack} with platforms by argocd` },
@@ -136,7 +139,7 @@ function otherDownstream(downstream: DownstreamConfig, release: string): Downstr
 
 /** Labels that select add-ons without Secrets that do not exclude each other. */
 const platformLabels = Object.fromEntries(
-  `capsule cert-manager cloudnative-pg coredns envoy-gateway metrics-server openebs reloader snapshot-controller spegel
+  `capsule cert-manager cloudnative-pg coredns metrics-server openebs reloader snapshot-controller spegel
   trust-manager volsync`
     .split(/\s+/)
     .map((name) => [name, "true"]),

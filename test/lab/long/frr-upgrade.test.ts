@@ -102,7 +102,7 @@ describe("an upgrade of the example with its own FRR image in the lab", () => {
       "step 1 of 4: Talos v1.12.11, Kubernetes 1.32.13, Cilium 1.18.4",
       "step 2 of 4: Talos v1.13.9, Kubernetes 1.33.13, Cilium 1.18.4",
       "step 3 of 4: Talos v1.13.9, Kubernetes 1.34.13, Cilium 1.19.11",
-      "step 4 of 4: Talos v1.13.9, Kubernetes 1.35.12, Cilium 1.19.11",
+      "step 4 of 4: Talos v1.13.9, Kubernetes 1.35.12, Cilium 1.20.5",
     ]);
 
     const world = site.world();

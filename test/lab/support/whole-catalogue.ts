@@ -19,11 +19,14 @@ const excluded = new Set(["volsync-kopia"]);
 /** Add-ons that a cluster can have together. */
 export const entries = catalogue().filter(({ name }) => !excluded.has(name));
 
-/** Adds the nodes and system extensions that all add-ons need. */
+/** Adds the nodes, versions and system extensions that all add-ons need. */
 export function prepareForAll(site: TestSite, stack: string): void {
   site.edit("shared", (config) => {
     const { stable } = config.releases as Record<string, { extensions: { name: string }[] }>;
     for (const name of ["iscsi-tools", "util-linux-tools"]) stable?.extensions.push({ name: `siderolabs/${name}` });
+    // From Cilium 1.20 on, only Pulumi can install envoy-gateway.
+    Object.assign(stable ?? {}, { cilium: "1.19.11" });
+    Reflect.deleteProperty(stable ?? {}, "gatewayApi");
   });
   site.edit(stack, (config) => {
     config.domain = `${stack}.example.net`;

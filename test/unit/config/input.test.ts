@@ -30,7 +30,8 @@ describe("stack files as people write them", () => {
   for (const [clean, other] of [
     ["talos: v1.13.9", "talos: 1.13.9"],
     ["kubernetes: 1.35.12", "kubernetes: v1.35.12"],
-    ["cilium: 1.19.11", "cilium: v1.19.11"],
+    ["cilium: 1.20.5", "cilium: v1.20.5"],
+    ["gatewayApi: 1.6.1", "gatewayApi: v1.6.1"],
     ["pve03: {}", "pve03:"],
     ["pve03: {}", "pve03: # the small one"],
     ["- name: siderolabs/qemu-guest-agent", "- siderolabs/qemu-guest-agent"],

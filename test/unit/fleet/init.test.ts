@@ -21,8 +21,8 @@ describe("fleet/init", function () {
   afterEach(() => rmSync(folder, { recursive: true }));
 
   it("uses the versions of the example", () => {
-    const { talos, kubernetes, cilium } = readStackFiles(exampleFolder).shared.releases.stable;
-    assert.deepEqual(firstRelease, { talos, kubernetes, cilium });
+    const { talos, kubernetes, cilium, gatewayApi } = readStackFiles(exampleFolder).shared.releases.stable;
+    assert.deepEqual(firstRelease, { talos, kubernetes, cilium, gatewayApi });
   });
 
   it("asks again after a wrong answer, and not for given or unnecessary values", async () => {

@@ -2,7 +2,7 @@ sol:
   chart:
     repository: https://helm.cilium.io
     name: cilium
-    version: 1.19.11
+    version: 1.20.5
   namespace:
     name: kube-system
   values:

@@ -18,8 +18,8 @@ sol:
                 - cert-manager
                 - cluster-api-system
                 - dev
+                - envoy-gateway-system
                 - external-secrets
-                - ingress-nginx
                 - kube-node-lease
                 - kube-public
                 - kube-system
@@ -45,8 +45,8 @@ sol:
                       - cert-manager
                       - cluster-api-system
                       - dev
+                      - envoy-gateway-system
                       - external-secrets
-                      - ingress-nginx
                       - kube-node-lease
                       - kube-public
                       - kube-system
