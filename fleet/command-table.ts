@@ -10,6 +10,10 @@ interface Entry {
 /** Commands with their own options. The commands that deploy stacks share theirs, and are in `arguments.ts`. */
 export const commandTable: Record<string, Entry> = {
   init: { summary: "create a project with stack files", load: () => import("./commands/init.ts") },
+  import: {
+    summary: "give a running Talos cluster a state and a stack file",
+    load: () => import("./commands/import.ts"),
+  },
   kubeconfig: {
     summary: "merge all clusters into your kubeconfig and talosconfig",
     load: () => import("./commands/kubeconfig.ts"),

@@ -36,8 +36,15 @@ export function refreshWorkloads(api: ClusterApi, running: RunningNode[]): void 
   }
 }
 
+/** Talos installs Flannel, unless the configuration disables it. */
 export function networkRuns(api: ClusterApi): boolean {
-  return api.runs("DaemonSet.apps/kube-system/cilium");
+  const { talos, kubernetes } = api.world.state.parts;
+  const hasFlannel = () =>
+    Object.values(talos?.machines ?? {}).some(
+      ({ active }) =>
+        active?.role === "controlplane" && !active.externalCni && kubernetes?.clusters[active.clusterId] === api.state,
+    );
+  return api.runs("DaemonSet.apps/kube-system/cilium") || hasFlannel();
 }
 
 /** Returns why the pods of a workload cannot start, with Kubernetes' message; undefined if they can. */

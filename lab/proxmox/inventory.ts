@@ -50,11 +50,12 @@ export function inventory(state: ProxmoxState, pathname: string, query: URLSearc
 
 function guestsOf({ vms, containers = {} }: ProxmoxState) {
   return [
-    ...Object.values(vms).map(({ vmId, host, config }) => ({
+    ...Object.values(vms).map(({ vmId, host, config, status }) => ({
       type: "qemu",
       vmid: vmId,
       node: host,
       name: config.name,
+      status,
     })),
     ...Object.entries(containers).map(([id, { host, name }]) => ({ type: "lxc", vmid: Number(id), node: host, name })),
   ];

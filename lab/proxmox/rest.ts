@@ -2,11 +2,13 @@
 import type { IncomingMessage } from "node:http";
 import { text } from "node:stream/consumers";
 import { type LoopbackServer, serveHttp } from "../loopback.ts";
+import type { Properties } from "../protocol/properties.ts";
 import type { DataCenter } from "./datacenter.ts";
 import { ProxmoxError } from "./errors.ts";
 import { scopeOf } from "./firewall.ts";
 import { inventory } from "./inventory.ts";
 import { deleteSdn, readSdn } from "./sdn.ts";
+import type { VmState } from "./state.ts";
 import type { VirtualMachines } from "./vm.ts";
 import { bridgeMtu } from "./vm-network.ts";
 
@@ -65,10 +67,7 @@ async function respond(dataCenter: DataCenter, vms: VirtualMachines, request: In
     return null;
   }
   if (method === "DELETE" && pos !== undefined) return void rules.splice(Number(pos), 1);
-  if (method === "GET" && rest === "/config") {
-    const volumes = Object.entries(dataCenter.state.vms[vmId]?.volumes ?? {});
-    return Object.fromEntries(volumes.map(([name, { storage, sizeGiB }]) => [name, `${storage}:0,size=${sizeGiB}G`]));
-  }
+  if (method === "GET" && rest === "/config") return configFile(dataCenter.state.vms[vmId] as VmState);
   if (method === "GET" && rest === "/status/current") return { status: await vms.status(vmId) };
   if (method === "POST" && rest === "/config") await vms.renewDisk(vmId, new URLSearchParams(await text(request)));
   else if (method === "POST" && rest === "/status/stop") await vms.stop(vmId);
@@ -76,6 +75,21 @@ async function respond(dataCenter: DataCenter, vms: VirtualMachines, request: In
   else if (method === "DELETE" && rest === "") await vms.destroy(vmId);
   else throw new ProxmoxError(501, `Method '${method} ${pathname}' not implemented`);
   return upidOf(host, vmId);
+}
+
+/** Returns disks, network devices and sizes. Source: pve.proxmox.com/pve-docs/qm.conf.5.html. */
+function configFile({ volumes, config }: VmState) {
+  const { cpu, memory, initialization, bootOrders = [], networkDevices = [] } = config;
+  const disks = Object.entries(volumes).map(([name, { storage, sizeGiB }]) => {
+    const media = initialization && name === (initialization.interface || "ide2") ? ",media=cdrom" : "";
+    return [name, `${storage}:0${media},size=${sizeGiB}G`];
+  });
+  const networks = networkDevices.map(({ macAddress, bridge, vlanId }: Properties, index: number) => [
+    `net${index}`,
+    `virtio=${macAddress},bridge=${bridge}${vlanId ? `,tag=${vlanId}` : ""}`,
+  ]);
+  const sizes = { cores: cpu?.cores, memory: memory && String(memory.dedicated) };
+  return { ...sizes, boot: `order=${bootOrders.join(";")}`, ...Object.fromEntries([...disks, ...networks]) };
 }
 
 /** The lab's tasks have ended when its functions return. */

@@ -2,6 +2,7 @@
 import { posix } from "node:path";
 import { parseAllDocuments } from "yaml";
 import { type Problem, pathOf } from "../../config/problems.ts";
+import { secretReference } from "../../config/secret-text.ts";
 import { containerdFile, parseToml } from "./containerd.ts";
 import { isDeletion } from "./stack-patches.ts";
 
@@ -64,7 +65,8 @@ export function manifestProblems(place: string, { cluster }: { cluster?: unknown
   });
   const empty = inline.flatMap((manifest, index) => {
     const contents = String(manifest?.contents ?? "");
-    if (isDeletion(manifest)) return [];
+    // The whole manifest can be a secret.
+    if (isDeletion(manifest) || (contents !== "" && contents.replace(secretReference, "") === "")) return [];
     const isYaml = parseAllDocuments(contents).every(
       (document) => !("errors" in document) || document.errors.length === 0,
     );

@@ -23,7 +23,10 @@ export function createVm(node: NodePlan, context: MachineContext, opts: pulumi.C
   }
   const before = context.deployed?.nodes.get(node.name);
   const isInstalled = before?.address !== undefined && !before.isEmptied && !isEmptied;
-  if (plan.isImported) return new VmLegacy(node.name, args, { ...opts, ignoreChanges: keptHardware });
+  if (plan.isImported) {
+    // The provider must never restart it without the gate because of a setting that it has read differently.
+    return new VmLegacy(node.name, { ...args, rebootAfterUpdate: false }, { ...opts, ignoreChanges: keptHardware });
+  }
   const vm = new VmLegacy(node.name, isEmptied ? { ...args, ...emptied } : args, {
     ...opts,
     ignoreChanges: [

@@ -200,8 +200,9 @@ export class Talosctl {
    */
   async links(node: NodeAddress): Promise<string[][]> {
     const links = objectsIn(await this.getFromAny(node, "links"));
+    // In a container, the machine's link is a veth.
     return links
-      .filter(({ spec }) => spec.type === "ether" && !spec.kind)
+      .filter(({ metadata, spec }) => spec.type === "ether" && (!spec.kind || metadata.id === "eth0"))
       .map(({ metadata, spec: { hardwareAddr, alias = [], altNames = [] } }) =>
         [metadata.id, hardwareAddr, alias, altNames].flat(),
       );
@@ -287,7 +288,7 @@ function summaryOf(event: string): string {
 }
 
 /** Parses the output of `talosctl get`, which contains one object after another instead of a list. */
-function objectsIn(text: string) {
+export function objectsIn(text: string) {
   return text
     .split(/^(?={)/m)
     .filter((part) => part.trim() !== "")

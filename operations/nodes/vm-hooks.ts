@@ -55,7 +55,7 @@ export function vmHooks(name: string, gates: VmGates): pulumi.ResourceHookBindin
         await disks.before(node);
         exits.push(() => disks.after(node));
       }
-      const effect = effectOf(gates.isImported?.(node) ? newInputs : oldInputs, old, next);
+      const effect = effectOf(oldInputs, old, next);
       if (effect) {
         const machines = await gate();
         await machines.beforeMachine(node, effect === "restarts");
@@ -128,7 +128,8 @@ function describeChanges(name: string, gates: VmGates): pulumi.ResourceHook {
       if (effect) return "network card, with a few seconds without network";
       // A VM that is off starts with its new hardware.
       if (old?.started !== false && (hardwareDiffers(oldInputs, next) || hardwareIsOutdated(old, next))) {
-        return "hardware, from the next power cycle on, because the VM has no guest agent that could shut it down";
+        const reason = gates.isImported?.(node) ? "is imported" : "has no guest agent that could shut it down";
+        return `hardware, from the next power cycle on, because the VM ${reason}`;
       }
       // Source: github.com/siderolabs/talos, internal/app/machined/pkg/controllers/block/volume_manager.go: partitions
       // that are in use do not grow.

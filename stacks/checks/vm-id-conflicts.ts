@@ -1,6 +1,7 @@
 /** Finds planned VM IDs that are already used on the Proxmox hosts. Pure functions. */
 
 import { isDeepStrictEqual } from "node:util";
+import { orrery } from "../../config/command-name.ts";
 import type { ClusterConfig, Problem } from "../../config/index.ts";
 import type { Deployed, NodePlan } from "../../facts/facts.ts";
 import { identifiersOf, vmIdOf } from "../../machines/nodes/node-identities.ts";
@@ -30,7 +31,9 @@ export function vmsOf({ nodes }: Pick<Deployed, "nodes">): Guest[] {
 }
 
 export const wrongBackendHint =
-  "`pulumi whoami --verbose` shows the backend in use; log in to the one that has the state, or delete the VMs on their hosts if they are not needed";
+  "`pulumi whoami --verbose` shows the backend in use; log in to the one that has the state, " +
+  `rebuild a lost state with \`${orrery("import")}\`, ` +
+  "or delete the VMs on their hosts if they are not needed";
 
 /** Returns whether a cluster has VMs. If not, Proxmox is not queried. */
 export function hasVms(config: ClusterConfig | undefined, stack: string): boolean {

@@ -31,7 +31,12 @@ export function vmResource(vms: VirtualMachines): [string, ResourceType] {
     deleteBeforeReplace: true,
     endless: endlessDifferences,
     create: (inputs) => create(vms, inputs),
-    read: (id, inputs) => read(vms, id, inputs),
+    async read(id, inputs, outputs) {
+      // Source: github.com/bpg/terraform-provider-proxmox, proxmoxtf/resource/vm/vm.go (`Importer`).
+      const isImport = Object.keys({ ...inputs, ...outputs }).length === 0;
+      if (isImport && !/^.+\/\d+$/.test(id)) throw new Error(`unexpected format of ID (${id}), expected node/id`);
+      return read(vms, id, inputs);
+    },
     async update(id, olds, outputs, news) {
       const actual = vms.dataCenter.state.vms[Number(id)]?.config ?? {};
       const known = hardware.filter((name) => !isOutdated(name, outputs, news)).map((name) => [name, actual[name]]);

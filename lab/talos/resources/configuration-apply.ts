@@ -44,10 +44,10 @@ export function configurationApplyResource(api: TalosApi): ResourceType {
     }),
     diff(_id, oldInputs, oldOutputs, news) {
       const changed = changedKeys(oldInputs, news).filter((name) => !name.endsWith("Wo"));
-      const text = news.machineConfigurationInputWo as string;
-      // The provider reports no change if the configuration is unknown. Source: github.com/siderolabs/terraform-provider-talos,
+      const text = news.machineConfigurationInputWo as string | undefined;
+      // The provider reports no change if the configuration is unknown or missing. Source: github.com/siderolabs/terraform-provider-talos,
       // v0.11.0: pkg/talos/talos_machine_configuration_apply_resource.go (`ModifyPlan`).
-      if (!isUnknown(text) && sha256(text) !== oldOutputs.machineConfigurationHash) {
+      if (text !== undefined && !isUnknown(text) && sha256(text) !== oldOutputs.machineConfigurationHash) {
         changed.push("machineConfigurationHash");
       }
       return { changed, replaces: [] };

@@ -7,6 +7,7 @@ import type { Machine } from "../../talos/state.ts";
 import { timestamp } from "../../world/clock.ts";
 import { ToolFailure } from "../tool.ts";
 import type { Session } from "./client.ts";
+import { networkOf } from "./network.ts";
 import { heldVip, machineStatusOf } from "./services.ts";
 
 interface Kind {
@@ -34,11 +35,57 @@ const kinds: Record<string, Kind> = {
   links: {
     type: "LinkStatuses.net.talos.dev",
     namespace: "network",
-    // The hypervisor does not report the addresses of VMs.
-    items: (_api, { hardware: { key, networkInterface = "eth0" } }) => {
-      const [, hardwareAddr = ""] = key.split("metal/");
-      return { [networkInterface]: { type: "ether", kind: "", hardwareAddr } };
+    items: (api, machine) => {
+      const { name, hardwareAddr, mtu } = networkOf(api, machine);
+      return { [name]: { index: 2, type: "ether", kind: "", hardwareAddr, mtu } };
     },
+  },
+  routes: {
+    type: "RouteStatuses.net.talos.dev",
+    namespace: "network",
+    // The lab only lists default routes.
+    items: (api, machine) => {
+      const { name: outLinkName, gateways } = networkOf(api, machine);
+      const route = { dst: "", table: "main", priority: 1024, outLinkName };
+      return Object.fromEntries(gateways.map((gateway) => [`${gateway}//1024`, { ...route, gateway }]));
+    },
+  },
+  operatorspecs: {
+    type: "OperatorSpecs.net.talos.dev",
+    namespace: "network",
+    items: (_api, { active, hardware: { networkInterface: linkName = "eth0" } }) =>
+      active?.usesDhcp ? { [`dhcp4/${linkName}`]: { operator: "dhcp4", linkName } } : {},
+  },
+  resolvers: {
+    type: "ResolverStatuses.net.talos.dev",
+    namespace: "network",
+    items: (api, machine) => {
+      const { dnsServers, searchDomains } = networkOf(api, machine);
+      return { resolvers: { dnsServers, searchDomains } };
+    },
+  },
+  timeservers: {
+    type: "TimeServerStatuses.net.talos.dev",
+    namespace: "network",
+    items: (api, machine) => ({ timeservers: { timeServers: networkOf(api, machine).timeServers } }),
+  },
+  nodename: {
+    type: "Nodenames.kubernetes.talos.dev",
+    namespace: "k8s",
+    items: (_api, { active }) => (active ? { nodename: { nodename: active.nodeName } } : {}),
+  },
+  systemdisk: {
+    type: "SystemDisks.block.talos.dev",
+    namespace: "runtime",
+    items: (_api, { installed, hardware }) => {
+      const diskID = hardware.disks.find(({ isData }) => !isData)?.name;
+      return installed ? { "system-disk": { diskID, devPath: `/dev/${diskID}` } } : {};
+    },
+  },
+  securitystate: {
+    type: "SecurityStates.talos.dev",
+    namespace: "runtime",
+    items: (_api, { installed }) => ({ securitystate: { secureBoot: /-secureboot\//.test(installed?.image ?? "") } }),
   },
   staticpods: {
     type: "StaticPods.kubernetes.talos.dev",
@@ -54,12 +101,9 @@ const kinds: Record<string, Kind> = {
   addresses: {
     type: "AddressStatuses.net.talos.dev",
     namespace: "network",
-    // The lab lists all addresses as single hosts on the first interface.
     items: (api, machine) => {
-      const { networkInterface: linkName = "eth0" } = machine.hardware;
-      const prefixes = [...addressesOf(machine), heldVip(api, machine) ?? []]
-        .flat()
-        .map((each) => `${each}/${each.includes(":") ? 128 : 32}`);
+      const { name: linkName, prefixOf } = networkOf(api, machine);
+      const prefixes = [...addressesOf(machine), heldVip(api, machine) ?? []].flat().map(prefixOf);
       return Object.fromEntries(prefixes.map((address) => [`${linkName}/${address}`, { address, linkName }]));
     },
   },

@@ -1,0 +1,57 @@
+import { orrery } from "../../config/command-name.ts";
+import { UsageError } from "../arguments.ts";
+import { commonOptions, defineCommand } from "../command.ts";
+
+export default defineCommand({
+  names: "<cluster>",
+  details:
+    "Gives a running Talos cluster a state, and a stack file if it has none. It changes no node and no VM, and overwrites\n" +
+    "neither a file nor a state. After an interruption, run the same command again.",
+  options: {
+    talosconfig: {
+      type: "string",
+      value: "file",
+      description: "with the role os:admin (default: that of the last up, TALOSCONFIG, or ~/.talos/config)",
+    },
+    node: {
+      type: "string",
+      value: "address",
+      multiple: true,
+      description: "a control plane (default: the endpoints of the talosconfig)",
+    },
+    release: {
+      type: "string",
+      value: "name",
+      description: "release for a new stack file (default: the first that fits)",
+    },
+    id: { type: "string", value: "number", description: "cluster ID for a new stack file (default: a free one)" },
+    metal: {
+      type: "boolean",
+      description: "describe all nodes as bare metal, so that Orrery does not manage their VMs",
+    },
+    "dry-run": { type: "boolean", description: "print the new stack file, and write nothing" },
+    ...commonOptions,
+  },
+  async run({ names: [stack = ""], options }) {
+    const [{ openTerminal }, { runImport }, { report }] = await Promise.all([
+      import("../terminal.ts"),
+      import("../import/run-import.ts"),
+      import("../backup/deployed-cluster.ts"),
+    ]);
+    const { node: nodes, "dry-run": dryRun, json, lab } = options;
+    const id = options.id === undefined ? undefined : Number(options.id);
+    if (id !== undefined && !(Number.isInteger(id) && id >= 1 && id <= 254)) {
+      throw new UsageError(`--id must be a number from 1 to 254, got "${options.id}"`);
+    }
+    // Standard output of a dry run is only the file.
+    const { options: run, log } = openTerminal({ json: json || dryRun, lab });
+    const work = runImport({ ...options, stack, nodes, id, dryRun }, run, log);
+    return report(json, work, ({ stacks, file, text, problems, warnings }) => {
+      for (const line of [...warnings.map((each) => `warning: ${each}`), ...(problems?.split("\n") ?? [])]) log(line);
+      if (text !== undefined) return text.trimEnd();
+      const written = [...(file ? [file] : []), `the state of ${stacks.join(" and ")}`].join(" and ");
+      const next = orrery(`preview ${stack}${lab ? " --lab" : ""}`);
+      return `wrote ${written}; no node was changed\nto see what the first up changes, run ${next}`;
+    });
+  },
+});

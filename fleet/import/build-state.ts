@@ -1,0 +1,172 @@
+/**
+ * Gives a stack the state of what already runs. The engine only previews, refreshes, and creates resources that exist in
+ * the state alone. Until the last step, the state has a mark with which the program refuses all other operations.
+ */
+import { compareVersions } from "../../config/compatibility.ts";
+import type { RunningNode } from "../../operations/import/running-node.ts";
+import { secretsBundleOf } from "../../operations/import/secrets-bundle.ts";
+import type { Survey } from "../../operations/import/survey.ts";
+import { bootstrapProgram } from "../../operations/nodes/bootstrap-request.ts";
+import { unfinishedImportType } from "../../stacks/guards/unfinished-import.ts";
+import type { ClusterPlan } from "../../stacks/plan/plan.ts";
+import type { EngineStack, OperationOptions } from "../engine.ts";
+import { nameOf } from "../progress/urn.ts";
+import { without } from "../resume/git-managed.ts";
+import type { Bag, DeploymentResource } from "../resume/identities.ts";
+import type { ExportedState } from "../resume/repair.ts";
+import {
+  candidateOf,
+  finishedWork,
+  foreignReason,
+  isAbsent,
+  isOnlyRecorded,
+  isVm,
+  releaseType,
+  type Surroundings,
+} from "./existing-objects.ts";
+import type { ListedGuest } from "./existing-vms.ts";
+import { markedStack, runningCluster } from "./first-state.ts";
+import { formatOf } from "./planned-configuration.ts";
+import { replaceSecrets, resourcesOf, withResources } from "./secrets-state.ts";
+
+export interface Import {
+  stack: EngineStack;
+  project: string;
+  /** Undefined for the stack `shared`. */
+  cluster?: { plan: ClusterPlan; survey: Survey };
+  listGuests: () => Promise<ListedGuest[]>;
+  /** Runs an operation of the engine. @throws Error with the engine's reasons */
+  step: <T>(phase: string, work: (options: OperationOptions) => Promise<T>) => Promise<T>;
+}
+
+const quiet = { color: "never", suppressOutputs: true } as const;
+
+/** Starts from the beginning, whatever an interrupted import has left. @returns warnings */
+export async function buildState(run: Import): Promise<string[]> {
+  const { stack, cluster, step } = run;
+  const name = { project: run.project, stack: stack.name };
+  const controlPlane = cluster?.survey.nodes.find(({ role }) => role === "controlplane");
+  const running =
+    cluster && controlPlane
+      ? runningCluster(name, cluster.plan, cluster.survey, formatOf(cluster.plan, controlPlane))
+      : [];
+  const { deployment, ...empty } = await stack.exportState();
+  const { manifest, secrets_providers } = deployment ?? {};
+  await stack.importState({
+    ...empty,
+    deployment: { manifest, secrets_providers, resources: [...markedStack(name), ...running] },
+  });
+  stack.purpose.importing = { controlPlane: controlPlane?.address };
+  if (controlPlane) {
+    const bundle = secretsBundleOf(controlPlane.configuration, controlPlane.name);
+    await step("storing the secrets", (options) => replaceSecrets(stack, bundle, options));
+  }
+
+  const planned = await step("planning", (options) => plannedCreations(stack, options));
+  const engine = await stack.stack();
+  const target = planned.filter(isOnlyRecorded).map(({ urn }) => urn);
+  await step("recording the components", (options) => engine.up({ ...options, ...quiet, target }));
+  const warnings = await addExisting(
+    run,
+    planned.filter((each) => !isOnlyRecorded(each)),
+  );
+
+  // This stores the hooks and dependencies that guard each resource, and the outputs of the stack.
+  const state = await stack.exportState();
+  const exclude = unreadable(run, resourcesOf(state));
+  await step("recording the guards", (options) => engine.refresh({ ...options, ...quiet, runProgram: true, exclude }));
+  await stack.importState(completed(await stack.exportState(), cluster?.survey.nodes ?? []));
+  delete stack.purpose.importing;
+  return warnings;
+}
+
+async function plannedCreations(stack: EngineStack, options: OperationOptions): Promise<DeploymentResource[]> {
+  const planned: DeploymentResource[] = [];
+  const onEvent: OperationOptions["onEvent"] = (event) => {
+    options.onEvent(event);
+    const { op, new: created } = event.resourcePreEvent?.metadata ?? {};
+    if (op !== "create" || !created) return;
+    const { urn, type, custom = false, parent, provider, inputs } = created;
+    planned.push({ urn, type, custom, parent, provider, inputs });
+  };
+  await stack.preview({ ...options, onEvent });
+  return planned;
+}
+
+/** Searches for the objects of planned resources, and adds those of this stack to its state. @returns warnings */
+async function addExisting(run: Import, creations: DeploymentResource[]): Promise<string[]> {
+  const { stack, cluster, step } = run;
+  const before = await stack.exportState();
+  const planned = creations.flatMap((each) => withProvider(each, resourcesOf(before)));
+  const hasTemplates = planned.some((each) => isVm(each) && each.inputs?.template);
+  const found: Surroundings = {
+    nodes: cluster?.plan.facts.nodes ?? [],
+    releases: cluster?.survey.releases,
+    guests: hasTemplates ? await run.listGuests() : [],
+  };
+  const candidates = planned.flatMap((each) => candidateOf(each, planned, found) ?? []);
+  await stack.importState(withResources(before, [...resourcesOf(before), ...candidates]));
+  const urns = candidates.map(({ urn }) => urn).filter((urn) => !unreadable(run, candidates).includes(urn));
+  if (urns.length > 0) await step("searching for what exists", (options) => stack.refresh(urns, options));
+  const read = new Map(resourcesOf(await stack.exportState()).map((each) => [each.urn, each]));
+
+  const warnings: string[] = [];
+  const kept: DeploymentResource[] = [];
+  // The firewall of a VM follows the VM, which can be on another host than planned.
+  for (const each of planned.toSorted((a, b) => Number(isVm(b)) - Number(isVm(a)))) {
+    const object = read.get(each.urn);
+    const vm = kept.find((other) => isVm(other) && nameOf(other.urn) === nameOf(each.urn));
+    if (!object || isAbsent(object, vm)) continue;
+    const reason = foreignReason(each, object, found);
+    if (reason) warnings.push(reason);
+    else
+      kept.push(
+        vm && each.type.startsWith("proxmoxve:") ? withValues(object, { nodeName: vm.outputs?.nodeName }) : object,
+      );
+  }
+  const missing = candidates.filter(({ urn }) => !kept.some((each) => each.urn === urn));
+  const lost = missing.find(
+    (each) => isVm(each) && cluster?.survey.nodes.some(({ name }) => name === nameOf(each.urn)),
+  );
+  if (lost) {
+    const reason = warnings.find((text) => text.includes(` ${nameOf(lost.urn)} `)) ?? `Proxmox VE has no VM ${lost.id}`;
+    throw new Error(
+      `${nameOf(lost.urn)} runs, but its VM was not found: ${reason}; check the stack file and the privileges`,
+    );
+  }
+  await stack.importState(withResources(before, [...resourcesOf(before), ...kept, ...finishedWork(planned, missing)]));
+  return warnings;
+}
+
+/** Providers have no ID in a preview. Returns nothing if the state does not have the provider. */
+function withProvider(resource: DeploymentResource, recorded: DeploymentResource[]): DeploymentResource[] {
+  const provider = recorded.find(({ urn }) => String(resource.provider).startsWith(`${urn}::`));
+  return provider ? [{ ...resource, provider: `${provider.urn}::${provider.id}` }] : [];
+}
+
+/** Returns the resources that no refresh can read, because Kubernetes does not answer. */
+function unreadable({ cluster }: Import, resources: DeploymentResource[]): string[] {
+  return cluster?.survey.releases ? [] : resources.filter(({ type }) => type === releaseType).map(({ urn }) => urn);
+}
+
+/** Removes the mark, and corrects what the program could not know. */
+function completed(state: ExportedState, nodes: RunningNode[]): ExportedState {
+  const lowest = (part: "talos" | "kubernetes") => nodes.map((node) => node[part]).sort(compareVersions)[0];
+  const resources = resourcesOf(state).map((each) => {
+    if (each.urn.includes("::orrery:index:TalosCluster$command:local:Command::")) {
+      return withValues(each, { create: bootstrapProgram });
+    }
+    // The values of a release are unknown, so the next `up` applies those of the stack file once.
+    if (each.type === releaseType) return { ...each, initErrors: ["it was imported"] };
+    if (each.type !== "pulumi:pulumi:Stack" || nodes.length === 0) return each;
+    // If the nodes run other versions than the release, this is the state of an interrupted upgrade.
+    const release = { ...(each.outputs?.release as Bag), talos: lowest("talos"), kubernetes: lowest("kubernetes") };
+    return { ...each, outputs: { ...each.outputs, release } };
+  });
+  const marks = resources.filter(({ type }) => type === unfinishedImportType).map(({ urn }) => urn);
+  return without(withResources(state, resources), marks);
+}
+
+function withValues(resource: DeploymentResource, values: Bag): DeploymentResource {
+  return { ...resource, inputs: { ...resource.inputs, ...values }, outputs: { ...resource.outputs, ...values } };
+}

@@ -1,0 +1,71 @@
+/** Finds the VMs of running nodes on the Proxmox hosts. All requests only read. */
+import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
+
+export interface ListedGuest {
+  type: string;
+  vmid: number;
+  node: string;
+  name?: string;
+  template?: number;
+  status?: string;
+}
+
+export interface ExistingVm {
+  vmId: number;
+  host: string;
+  name: string;
+  cores: number;
+  memoryMiB: number;
+  /** The disk that boots comes first. */
+  disksGiB: number[];
+  /** By their keys, such as `net0`. */
+  networks: Record<string, { macAddress: string; bridge: string; vlanId?: number }>;
+}
+
+export function listedGuests(api: ProxmoxApi): Promise<ListedGuest[]> {
+  return api.call("GET", "/cluster/resources?type=vm");
+}
+
+/** Returns the running VMs. A stopped copy of a VM can have its MAC address. */
+export async function runningVms(api: ProxmoxApi, guests: ListedGuest[]): Promise<ExistingVm[]> {
+  const vms: ExistingVm[] = [];
+  for (const guest of guests.filter(({ type, status }) => type === "qemu" && status === "running")) {
+    vms.push(vmOf(guest, await api.call("GET", `/nodes/${guest.node}/qemu/${guest.vmid}/config`)));
+  }
+  return vms;
+}
+
+/** Source of the formats: pve.proxmox.com/pve-docs/qm.conf.5.html. */
+export function vmOf({ vmid, node, name = "" }: ListedGuest, config: Record<string, string | number>): ExistingVm {
+  const entries = Object.entries(config).map(([key, value]) => [key, String(value)] as const);
+  const option = (text: string, key: string) => new RegExp(`(?:^|,)${key}=([^,]*)`).exec(text)?.[1];
+  const order = option(String(config.boot ?? ""), "order")?.split(";") ?? [];
+  const rank = (key: string) => (order.includes(key) ? order.indexOf(key) : order.length);
+  const disks = entries
+    .filter(([key, text]) => /^(scsi|virtio|sata|ide)\d+$/.test(key) && option(text, "media") !== "cdrom")
+    // Volumes of pods belong to another VM.
+    .filter(([, text]) => (/\bvm-(\d+)-/.exec(text)?.[1] ?? String(vmid)) === String(vmid))
+    .toSorted(([a], [b]) => rank(a) - rank(b) || a.localeCompare(b, "en", { numeric: true }));
+  const networks = entries
+    .filter(([key]) => /^net\d+$/.test(key))
+    .map(([key, text]) => {
+      const macAddress = /([0-9a-f]{2}:){5}[0-9a-f]{2}/i.exec(text)?.[0].toLowerCase();
+      return [key, { macAddress, bridge: option(text, "bridge"), vlanId: Number(option(text, "tag")) || undefined }];
+    });
+  const memory = String(config.memory ?? 512);
+  return {
+    vmId: vmid,
+    host: node,
+    name,
+    cores: Number(config.cores ?? 1),
+    memoryMiB: Number(option(memory, "current") ?? memory),
+    disksGiB: disks.map(([, text]) => gibibytes(option(text, "size"))).filter((size) => size > 0),
+    networks: Object.fromEntries(networks),
+  };
+}
+
+/** Rounds down, like the provider. */
+function gibibytes(size = "0"): number {
+  const exponent = " KMGT".indexOf(/[KMGT]$/.exec(size)?.[0] ?? " ");
+  return Math.floor(Number.parseFloat(size) * 1024 ** (exponent - 3));
+}

@@ -1,0 +1,205 @@
+/** `orrery import`: checks everything that can be refused, then writes the stack file and the states. */
+import { resolve } from "node:path";
+import { orrery } from "../../config/command-name.ts";
+import { ConfigError, readStackFiles, type StackFiles, stackFileName, usesProxmox } from "../../config/index.ts";
+import { messageOf } from "../../facts/message.ts";
+import { ProxmoxApi } from "../../machines/proxmox/api.ts";
+import { secretsBundleOf } from "../../operations/import/secrets-bundle.ts";
+import { discoverCluster, surveyCluster } from "../../operations/import/survey.ts";
+import { unfinishedImportType } from "../../stacks/guards/unfinished-import.ts";
+import { sharedStack } from "../../stacks/names.ts";
+import { credentialProblems } from "../../stacks/plan/credentials.ts";
+import { UsageError } from "../arguments.ts";
+import { backendFolder } from "../cli.ts";
+import type { RunOptions } from "../commands/context.ts";
+import { Engine } from "../engine.ts";
+import { type Folders, foldersOf, projectFolder } from "../folders.ts";
+import { setLabSecrets } from "../lab/random-secrets.ts";
+import { openLabSession } from "../lab/session.ts";
+import { Tracker } from "../progress/tracker.ts";
+import { projectSettings } from "../project-settings.ts";
+import { breakStaleLocks } from "../resume/locks.ts";
+import type { ExportedState } from "../resume/repair.ts";
+import { removeTornSidecars } from "../resume/sidecars.ts";
+import { select } from "../stack-selection.ts";
+import { clusterFiles, writeClusterFiles } from "../summary/cluster-files.ts";
+import { copyStackFiles } from "../work-copy.ts";
+import { buildState, type Import } from "./build-state.ts";
+import { locateNodes } from "./describe-network.ts";
+import { listedGuests, runningVms } from "./existing-vms.ts";
+import { resourcesOf } from "./secrets-state.ts";
+import { describeCluster, type StackFile } from "./stack-file.ts";
+import { readTalosconfig } from "./talos-access.ts";
+import { writeStackFile } from "./write-stack-file.ts";
+
+export interface ImportRequest {
+  stack: string;
+  lab: boolean;
+  folder?: string;
+  talosconfig?: string;
+  /** Addresses of control planes. @default those of the talosconfig */
+  nodes?: string[];
+  /** @default the first free one */
+  id?: number;
+  release?: string;
+  /** Whether VMs become entries of `metal`. @default false */
+  metal?: boolean;
+  /** Whether only the text of the stack file is returned. @default false */
+  dryRun?: boolean;
+}
+
+export interface ImportResult {
+  /** Stacks that have got a state. */
+  stacks: string[];
+  /** Name of the new stack file. */
+  file?: string;
+  /** Its text, in a dry run. */
+  text?: string;
+  /** Why Orrery cannot use that text. */
+  problems?: string;
+  warnings: string[];
+}
+
+interface Session {
+  request: ImportRequest;
+  folders: Folders;
+  files: StackFiles;
+  engine: Engine;
+  options: Pick<RunOptions, "stop" | "faults" | "seed">;
+  log: (line: string) => void;
+}
+
+export async function runImport(request: ImportRequest, options: Session["options"], log: Session["log"]) {
+  const folders = foldersOf(projectFolder(request), request.lab);
+  const files = readStackFiles(folders.project);
+  // The lab changes the working directory.
+  const talosconfig = request.talosconfig && resolve(request.talosconfig);
+  copyStackFiles(folders, request.lab);
+  const lab = request.lab ? await openLabSession(folders, files, options) : undefined;
+  try {
+    const engine = new Engine(folders, async () => lab ?? { env: {} }, { unprotected: request.lab });
+    return await importStacks({ request: { ...request, talosconfig }, folders, files, engine, options, log });
+  } finally {
+    await lab?.close();
+  }
+}
+
+async function importStacks(session: Session): Promise<ImportResult> {
+  const { request, folders, files, engine, log } = session;
+  const { stack: name } = request;
+  const stateFolder = request.lab ? folders.state : await backendFolder(folders.work);
+  for (const each of [sharedStack, name]) if (stateFolder) removeTornSidecars(stateFolder, projectOf(session), each);
+  const [own, shared] = await Promise.all([engine.readState(name), engine.readState(sharedStack)]);
+  if (isComplete(own)) throw new UsageError(`stack ${name} already has a state, and import never overwrites one`);
+  const isNew = name !== sharedStack && !(name in files.clusters);
+  refuseUnusedOptions(request, isNew);
+  if (name === sharedStack) return { stacks: [name], warnings: await importStack(session, name) };
+
+  const saved = clusterFiles(folders, name).talosconfig;
+  const { text, addresses } = readTalosconfig(files.clusters[name]?.name ?? name, request.talosconfig, saved);
+  const talos = Object.values(files.shared.releases).at(-1)?.talos ?? "";
+  const access = { name, talos, talosconfig: async () => text };
+  const result: ImportResult = { stacks: [], warnings: [] };
+  if (isNew) {
+    const given = request.nodes?.length ? request.nodes : addresses;
+    if (given.length === 0) throw new UsageError("the talosconfig has no endpoints; name a control plane with --node");
+    log(`${name}: reading the cluster`);
+    const cluster = await discoverCluster(access, given);
+    for (const node of cluster.nodes.slice(0, 1)) secretsBundleOf(node.configuration, node.name);
+    const file = await describe(session, cluster);
+    if (request.dryRun) return { ...result, text: file.text, problems: file.error?.message, warnings: file.warnings };
+    if (file.error) {
+      const remedy = `change the cluster, or save the output of ${orrery(`import ${name} --dry-run`)} as ${stackFileName(name)}, correct it, and import again`;
+      throw new Error(
+        `the stack file of this cluster would be invalid, so nothing was written; ${remedy}\n${file.error.message}`,
+      );
+    }
+    const release = await engine.sharedOutputs();
+    if (!isComplete(shared) || !(file.release in ((release?.releases as object) ?? {}))) {
+      throw new UsageError(
+        `release "${file.release}" is not published yet; first run ${orrery(`up ${sharedStack}${request.lab ? " --lab" : ""}`)}`,
+      );
+    }
+    await writeStackFile(engine, name, file, request.lab);
+    Object.assign(result, { file: stackFileName(name), warnings: file.warnings });
+  }
+
+  const verb = { verb: "up", stacks: [name], json: false, yes: false, parallel: 1, lab: request.lab } as const;
+  const plan = select(folders.project, { ...verb, stacks: [name] }).plans[name];
+  if (!plan) throw new Error(`${stackFileName(name)} has no cluster`);
+  log(`${name}: reading the nodes`);
+  const planned = plan.facts.nodes.map(({ name, role, addresses: [address = ""] }) => ({ name, role, address }));
+  const survey = await surveyCluster({ ...access, talos: plan.facts.release.talos }, planned, stackFileName(name));
+  for (const node of survey.nodes.filter(({ role }) => role === "controlplane"))
+    secretsBundleOf(node.configuration, node.name);
+  for (const each of isComplete(shared) ? [name] : [sharedStack, name]) {
+    result.warnings.push(...(await importStack(session, each, each === name ? { plan, survey } : undefined)));
+    result.stacks.push(each);
+  }
+  if (survey.silent.length > 0) {
+    result.warnings.push(
+      `nodes do not answer, so the next \`up\` configures them again: ${survey.silent.map((node) => node.name).join(", ")}`,
+    );
+  }
+  if (!survey.releases)
+    result.warnings.push(
+      "Kubernetes does not answer, so all add-ons count as installed; once it does, run `up --refresh`",
+    );
+  return result;
+}
+
+async function describe({ request, files }: Session, cluster: Parameters<typeof locateNodes>[0]): Promise<StackFile> {
+  const hasHosts = usesProxmox(files.shared);
+  const missing = hasHosts ? credentialProblems(process.env, files.shared) : [];
+  if (missing.length > 0) throw new ConfigError(missing);
+  const api = new ProxmoxApi(files.shared.proxmox, process.env);
+  const guests = hasHosts ? await listedGuests(api) : [];
+  const nodes = locateNodes(cluster, request.metal ? [] : await runningVms(api, guests));
+  const taken = new Set([
+    ...Object.values(files.clusters).map(({ id }) => id),
+    ...guests.map(({ vmid }) => Math.floor(vmid / 1000)),
+  ]);
+  const id =
+    request.id ??
+    [...Array(254).keys()].map((index) => ((index + 100) % 254) + 1).find((each) => !taken.has(each)) ??
+    1;
+  return describeCluster({ stack: request.stack, files, id, release: request.release }, nodes);
+}
+
+async function importStack(session: Session, name: string, cluster?: Import["cluster"]): Promise<string[]> {
+  const { engine, folders, files, request, options, log } = session;
+  const stack = (await engine.open(name)) ?? (await engine.create(name));
+  await breakStaleLocks(stack);
+  if (request.lab && cluster) await setLabSecrets(name, folders, cluster.plan);
+  const step: Import["step"] = async (phase, work) => {
+    options.stop.run.throwIfAborted();
+    log(`${name}: ${phase}`);
+    const tracker = new Tracker();
+    return work({ onEvent: (event) => tracker.take(event), signal: options.stop.engine }).catch((error: unknown) => {
+      const reasons = [...new Set(tracker.errors.map(({ text }) => text))].join("\n") || messageOf(error);
+      throw new Error(
+        `the import of stack ${name} failed while ${phase}; fix the cause, then run the same command again:\n${reasons}`,
+      );
+    });
+  };
+  const listGuests = () => listedGuests(new ProxmoxApi(files.shared.proxmox, process.env));
+  const warnings = await buildState({ stack, project: projectOf(session), cluster, listGuests, step });
+  if (cluster) writeClusterFiles(folders, name, await stack.outputs());
+  return warnings;
+}
+
+function isComplete(state?: ExportedState): boolean {
+  const types = resourcesOf(state ?? {}).map(({ type }) => type);
+  return types.some((type) => !type.startsWith("pulumi:")) && !types.includes(unfinishedImportType);
+}
+
+function refuseUnusedOptions({ stack, dryRun }: ImportRequest, isNew: boolean): void {
+  if (dryRun && !isNew) throw new UsageError(`--dry-run prints a new stack file, but ${stackFileName(stack)} exists`);
+  if (isNew && !/^[a-z][a-z0-9-]*$/.test(stack)) {
+    throw new UsageError(`the name of a cluster must have lower-case letters, digits and dashes, got "${stack}"`);
+  }
+}
+
+function projectOf({ folders }: Session): string {
+  return String(projectSettings(folders.work).name);
+}

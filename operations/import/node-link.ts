@@ -1,0 +1,94 @@
+/** Finds the link with a node's addresses in the status of its network. Pure functions. */
+import type { MetalNode } from "../../config/index.ts";
+import type { Family } from "../../facts/facts.ts";
+import { canonicalAddress, familyOf, parseRange } from "../../facts/ranges.ts";
+
+interface Link {
+  id: string;
+  index?: number;
+  /** Parent of a VLAN. */
+  linkIndex?: number;
+  /** Bond of a port. */
+  masterIndex?: number;
+  kind: string;
+  alias?: string;
+  altNames?: string[];
+  hardwareAddr: string;
+  permanentAddr?: string;
+  mtu: number;
+  vlan?: { vlanID: number };
+  bondMaster?: { mode: NonNullable<MetalNode["bond"]>["mode"] };
+}
+
+/** Resources of Talos. */
+export interface NetworkStatus {
+  links: Link[];
+  addresses: { address: string; linkName: string; scope?: string }[];
+  routes: { dst: string; gateway: string; table: string; outLinkName: string; priority: number }[];
+  operators: { operator: string; linkName: string }[];
+}
+
+export interface NodeLink {
+  /** One for each family, in the order of the cluster's families. */
+  addresses: { address: string; subnet: string; gateway: string }[];
+  mtu: number;
+  /** Names of the link, and of the port or bond of a VLAN. */
+  names: string[];
+  /** Name of the link with the addresses. */
+  name: string;
+  /** Of the port or the bond. */
+  macAddress: string;
+  /** Settings for an entry of `metal`. */
+  settings: Pick<MetalNode, "macAddress" | "interface" | "bond" | "vlanId" | "dhcp">;
+}
+
+/** A container has a veth instead of a physical link. */
+const portKinds = ["", "veth"];
+
+/**
+ * @param internal addresses of the node in Kubernetes
+ * @throws Error if a stack file cannot describe the link
+ */
+export function nodeLinkOf(node: string, status: NetworkStatus, internal: string[], families: Family[]): NodeLink {
+  const ip = (cidr: string) => canonicalAddress(cidr.replace(/\/\d+$/, ""));
+  const own = status.addresses.filter(({ address }) => internal.includes(ip(address)));
+  const { linkName: name } = own.find(({ address }) => familyOf(address) === families[0]) ?? {};
+  const link = status.links.find(({ id }) => id === name);
+  if (!link) throw new Error(`${node} has no ${families[0]} address in Kubernetes, but its services use this family`);
+  const addresses = families.map((family) => {
+    const found = own.find(({ address, linkName }) => linkName === name && familyOf(address) === family);
+    if (!found) throw new Error(`${node} has no ${family} address in Kubernetes on its link ${name}`);
+    const [route] = status.routes
+      .filter(({ dst, table, outLinkName }) => dst === "" && table === "main" && outLinkName === name)
+      .filter(({ gateway }) => gateway !== "" && familyOf(gateway) === family)
+      .toSorted((a, b) => a.priority - b.priority);
+    if (!route) throw new Error(`${node} has no ${family} default route on ${name}, the link with its address`);
+    return { address: ip(found.address), subnet: parseRange(found.address).cidr, gateway: route.gateway };
+  });
+  const base = (link.kind === "vlan" && status.links.find(({ index }) => index === link.linkIndex)) || link;
+  if (![...portKinds, "bond"].includes(base.kind)) {
+    throw new Error(
+      `${node} has its address on the ${base.kind} ${base.id}; supported are a port, a bond, and a VLAN on either`,
+    );
+  }
+  const ports = status.links.filter(({ masterIndex }) => masterIndex !== undefined && masterIndex === base.index);
+  // Names of ports can change with the image.
+  const links = ports.every((port) => port.permanentAddr)
+    ? ports.map((port) => port.permanentAddr ?? "")
+    : ports.map(({ id }) => id);
+  const isLeased = status.operators.some(({ operator, linkName }) => operator === "dhcp4" && linkName === name);
+  return {
+    addresses,
+    mtu: link.mtu,
+    name: link.id,
+    names: [link, base].flatMap(({ id, alias = [], altNames = [] }) => [id, alias, altNames].flat()),
+    macAddress: base.hardwareAddr,
+    settings: {
+      ...(base.kind === "bond"
+        ? { interface: base.id, bond: { links, mode: base.bondMaster?.mode ?? "active-backup" } }
+        : { macAddress: base.hardwareAddr }),
+      ...(link.kind === "vlan" ? { vlanId: link.vlan?.vlanID } : {}),
+      ...(isLeased && families.includes("ipv4") ? { dhcp: true } : {}),
+    },
+  };
+}

@@ -1,0 +1,109 @@
+/** Reads what a stack file must contain about a running node. All requests only read. */
+import { parse } from "yaml";
+import type { Overlay } from "../../facts/node-image.ts";
+import { settingAt } from "../../machines/config/stack-patches.ts";
+import { type NodeAddress, objectsIn, type Talosctl } from "../clients/talosctl.ts";
+import { mainDocumentOf } from "../configuration/configuration-diff.ts";
+import { versionsIn } from "../upgrade/node-versions.ts";
+import type { NetworkStatus } from "./node-link.ts";
+
+export interface RunningNode extends NodeAddress {
+  role: "controlplane" | "worker";
+  /** Contains secrets. */
+  configuration: string;
+  talos: string;
+  kubernetes: string;
+}
+
+/** The system that an installer has written. */
+export interface InstalledImage {
+  /** Undefined if no Image Factory has built it. */
+  schematic?: string;
+  extensions: string[];
+  /** Undefined if the image does not contain its schematic. */
+  kernelArguments?: string[];
+  overlay?: Overlay;
+  secureBoot: boolean;
+}
+
+export interface NodeDetails extends RunningNode {
+  /** Addresses of the node in Kubernetes. */
+  internalAddresses: string[];
+  network: NetworkStatus;
+  image: InstalledImage;
+  dnsServers: string[];
+  searchDomains: string[];
+  ntpServers: string[];
+  /** Undefined in a container. */
+  systemDisk?: string;
+}
+
+const quick = { timeoutSeconds: 20 };
+
+/** @throws ToolError if the node does not answer, or does not accept the credentials */
+export async function readNode(talosctl: Talosctl, at: NodeAddress): Promise<RunningNode> {
+  const configuration = await talosctl.machineConfiguration(at, quick);
+  const [talos, [name]] = await Promise.all([talosctl.version(at), specsOf(talosctl, at, "nodename")]);
+  return {
+    name: name?.nodename ?? at.name,
+    address: at.address,
+    role: settingAt(mainDocumentOf(configuration), "machine.type") === "worker" ? "worker" : "controlplane",
+    configuration,
+    talos,
+    kubernetes: versionsIn(configuration).kubernetes,
+  };
+}
+
+/** Source of the fields: github.com/siderolabs/talos, v1.13.9: pkg/machinery/resources. */
+export async function readDetails(talosctl: Talosctl, node: RunningNode, internalAddresses: string[]) {
+  const read = (type: string) => specsOf(talosctl, node, type);
+  const [links, addresses, routes, operators] = await Promise.all([
+    read("links"),
+    read("addresses"),
+    read("routes"),
+    read("operatorspecs"),
+  ]);
+  const [[resolver], [time], [disk], [security], extensions] = await Promise.all([
+    read("resolvers"),
+    read("timeservers"),
+    read("systemdisk"),
+    read("securitystate"),
+    read("extensions"),
+  ]);
+  return {
+    ...node,
+    internalAddresses,
+    network: { links, addresses, routes, operators },
+    image: { ...imageOf(extensions.map(({ metadata }) => metadata)), secureBoot: security?.secureBoot === true },
+    dnsServers: resolver?.dnsServers ?? [],
+    searchDomains: resolver?.searchDomains ?? [],
+    ntpServers: time?.timeServers ?? [],
+    systemDisk: disk?.devPath,
+  } satisfies NodeDetails;
+}
+
+/**
+ * An Image Factory adds the extension `schematic`, which can contain the whole schematic. Without it, the names of the
+ * installed extensions are used. Source: github.com/siderolabs/image-factory, internal/artifacts/schematic.go.
+ */
+export function imageOf(
+  installed: { name: string; version: string; extraInfo?: string }[],
+): Omit<InstalledImage, "secureBoot"> {
+  const { version: schematic, extraInfo } = installed.find(({ name }) => name === "schematic") ?? {};
+  if (!extraInfo) {
+    const names = installed.map(({ name }) => name).filter((name) => !["schematic", "modules.dep"].includes(name));
+    return { schematic, extensions: names.map((name) => `siderolabs/${name}`).sort() };
+  }
+  const { customization, overlay } = parse(extraInfo) ?? {};
+  return {
+    schematic,
+    extensions: (customization?.systemExtensions?.officialExtensions ?? []).toSorted(),
+    kernelArguments: customization?.extraKernelArgs ?? [],
+    ...(overlay?.name ? { overlay } : {}),
+  };
+}
+
+async function specsOf(talosctl: Talosctl, node: NodeAddress, type: string) {
+  const { stdout } = await talosctl.call(node, ["get", type, "-o", "json"], quick);
+  return objectsIn(stdout).map(({ metadata, spec }) => ({ ...spec, id: metadata.id }));
+}

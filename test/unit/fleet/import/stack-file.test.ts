@@ -1,0 +1,203 @@
+import assert from "node:assert/strict";
+import { parse } from "yaml";
+import { readStackFiles } from "../../../../config/load.ts";
+import { locateNodes } from "../../../../fleet/import/describe-network.ts";
+import { vmOf } from "../../../../fleet/import/existing-vms.ts";
+import { describeCluster } from "../../../../fleet/import/stack-file.ts";
+import { generate } from "../../../../machines/config/talosctl-generate.ts";
+import { imageOf, type NodeDetails } from "../../../../operations/import/running-node.ts";
+import { projectFolder } from "../../../../tools/setup/places.js";
+
+// biome-ignore lint/suspicious/noExplicitAny: patches and resources of Talos
+type Open = any;
+
+const { shared } = readStackFiles(projectFolder);
+const { talos = "", kubernetes = "" } = shared.releases.stable ?? {};
+const port = (id: string, index: number, more = {}) => {
+  const hardwareAddr = `02:00:00:00:00:${String(index).padStart(2, "0")}`;
+  return { id, index, kind: "", mtu: 1500, hardwareAddr, permanentAddr: hardwareAddr, ...more };
+};
+
+/** A node with a configuration from the real `talosctl`, on the last of its links. */
+function nodeOf(
+  number: number,
+  role: NodeDetails["role"],
+  patches: Open[],
+  links: Open[] = [port("eno1", number)],
+): NodeDetails {
+  const generation = {
+    cluster: "home",
+    endpoint: "https://k8s.example.net:6443",
+    role,
+    talos,
+    format: talos,
+    kubernetes,
+  };
+  const { text, error } = generate(generation, patches);
+  assert.ok(text && !error, error);
+  const [address, linkName] = [`192.168.1.${number}`, links.at(-1).id];
+  const routes = [{ dst: "", gateway: "192.168.1.1", table: "main", outLinkName: linkName, priority: 1024 }];
+  return {
+    ...{ name: `node-${number}`, address, role, configuration: text, talos, kubernetes, internalAddresses: [address] },
+    network: { links, addresses: [{ address: `${address}/24`, linkName }], routes, operators: [] },
+    image: { extensions: [], secureBoot: false },
+    ...{
+      dnsServers: ["192.168.1.1"],
+      searchDomains: [],
+      ntpServers: ["time.cloudflare.com"],
+      systemDisk: "/dev/nvme0n1",
+    },
+  };
+}
+
+async function stackFileOf(nodes: NodeDetails[], vms: Open[] = [], peers = new Map()) {
+  const file = await describeCluster(
+    { stack: "home", files: { shared, clusters: {} }, id: 7 },
+    locateNodes({ nodes, peers }, vms),
+  );
+  return { ...file, config: parse(file.text).config["orrery:cluster"] };
+}
+
+describe("the stack file of an import", function () {
+  this.timeout(120_000);
+  const document = (kind: string, name: string, rest: object) => ({ apiVersion: "v1alpha1", kind, name, ...rest });
+  const route = { network: "10.9.0.0/16", gateway: "192.168.1.2" };
+
+  it("has keys for bonds, VLANs and the VIP in both of Talos' forms, and patches for the rest", async () => {
+    const links = [
+      port("eno1", 2, { masterIndex: 4 }),
+      port("eno2", 3, { masterIndex: 4 }),
+      port("bond0", 4, { kind: "bond", bondMaster: { mode: "802.3ad" } }),
+      port("bond0.30", 5, { kind: "vlan", linkIndex: 4, vlan: { vlanID: 30 } }),
+    ];
+    const vlan = { vlanId: 30, addresses: ["192.168.1.11/24"], vip: { ip: "192.168.1.10" } };
+    const routes = [{ network: "0.0.0.0/0", gateway: "192.168.1.1" }, route];
+    const bond = { mode: "802.3ad", lacpRate: "fast", interfaces: ["eno1", "eno2"] };
+    const older = [
+      { machine: { network: { interfaces: [{ interface: "bond0", bond, vlans: [{ ...vlan, routes }] }] } } },
+    ];
+    const newer = [
+      document("BondConfig", "bond0", { links: ["eno1", "eno2"], bondMode: "802.3ad", lacpRate: "fast" }),
+      document("VLANConfig", "bond0.30", {
+        ...{ parent: "bond0", vlanID: 30, addresses: [{ address: "192.168.1.11/24" }] },
+        routes: [{ gateway: "192.168.1.1" }, { destination: route.network, gateway: route.gateway }],
+      }),
+      document("Layer2VIPConfig", "192.168.1.10", { link: "bond0.30" }),
+    ];
+    const rest = [
+      [{ interface: "bond0", bond: { lacpRate: "fast" }, vlans: [{ vlanId: 30, routes: [route] }] }],
+      [
+        { interface: "bond0", bond: { lacpRate: "fast" } },
+        { interface: "bond0.30", routes: [route] },
+      ],
+    ];
+    for (const [index, patches] of [older, newer].entries()) {
+      const { config, error } = await stackFileOf([nodeOf(11, "controlplane", patches, links)]);
+      assert.equal(error?.message, undefined);
+      assert.deepEqual([config.network.vip, config.network.endpoint], ["192.168.1.10", "https://k8s.example.net:6443"]);
+      const [{ bond, vlanId, addresses }] = config.metal;
+      assert.deepEqual(bond, { mode: "802.3ad", links: ["02:00:00:00:00:02", "02:00:00:00:00:03"] });
+      assert.deepEqual([vlanId, addresses], [30, ["192.168.1.11"]]);
+      assert.deepEqual(config.machine.controlPlanePatches[0].machine.network.interfaces, rest[index]);
+    }
+  });
+
+  it("puts each setting in the widest place, keeps removed defaults, and has no secret", async () => {
+    const common = [
+      { cluster: { network: { cni: { name: "none" } } } },
+      {
+        machine: { files: [{ path: "/var/etc/a.conf", op: "create", permissions: 420, content: "LICENSE_KEY abc-1" }] },
+      },
+      document("ExtensionServiceConfig", "tailscale", { environment: ["TS_KEY=abc-2"] }),
+      document("RegistryAuthConfig", "r.example.net", { auth: "abc-3" }),
+    ];
+    const exemptions = { name: "PodSecurity", configuration: { exemptions: { namespaces: ["rook"] } } };
+    const label = { "node.kubernetes.io/exclude-from-external-load-balancers": { $patch: "delete" } };
+    const ofRole = {
+      machine: { nodeLabels: label },
+      cluster: { proxy: { disabled: true }, apiServer: { admissionControl: [exemptions] } },
+    };
+    const own = { machine: { sysctls: { "vm.nr_hugepages": "1024" } } };
+    const nodes = [
+      ...[11, 12, 13].map((number) => nodeOf(number, "controlplane", [...common, ofRole])),
+      nodeOf(21, "worker", [...common, own]),
+      nodeOf(22, "worker", common),
+    ].map((node) => ({ ...node, configuration: node.configuration.replace("0o644", "0644") }));
+    nodes[4]?.network.operators.push({ operator: "dhcp4", linkName: "eno1" });
+    const { config, text, secrets, error, warnings } = await stackFileOf(nodes);
+    assert.equal(error?.message, undefined);
+    assert.deepEqual([...secrets.values()], ["LICENSE_KEY abc-1", "TS_KEY=abc-2", "abc-3"]);
+    assert.doesNotMatch(text, /abc-\d|LS0t/);
+    assert.equal(config.network.vip, undefined);
+    const [main, ...documents] = config.machine.patches;
+    assert.deepEqual([main.cluster, main.machine.files[0].permissions], [common[0]?.cluster, 0o644]);
+    assert.deepEqual(
+      documents.map(({ kind }: Open) => kind),
+      ["ExtensionServiceConfig", "RegistryAuthConfig"],
+    );
+    assert.deepEqual(config.machine.controlPlanePatches, [ofRole]);
+    assert.deepEqual(
+      config.metal.map(({ patches, dhcp }: Open) => patches ?? dhcp),
+      [undefined, undefined, undefined, [own], true],
+    );
+    assert.deepEqual(warnings, ["node-22 has 192.168.1.22 from DHCP and must keep it: reserve it in the DHCP server"]);
+  });
+
+  it("describes a VM by the configuration that Proxmox VE returns, with the extensions that it runs", async () => {
+    const vm = vmOf(
+      { type: "qemu", vmid: 800, node: "pve02", name: "node-11" },
+      {
+        ...{
+          cores: 4,
+          memory: "current=6144",
+          boot: "order=virtio0;ide2",
+          ide2: "local:iso/talos.iso,media=cdrom,size=300M",
+        },
+        ...{
+          scsi1: "tank:vm-800-disk-1,size=1T",
+          scsi2: "tank:vm-9999-pvc-1,size=5G",
+          virtio0: "local-lvm:vm-800-disk-0,size=20992M",
+        },
+        net0: "virtio=02:00:00:00:00:11,bridge=vmbr1,firewall=1,tag=30",
+      },
+    );
+    const extraInfo =
+      "customization: { systemExtensions: { officialExtensions: [siderolabs/qemu-guest-agent, siderolabs/zfs] } }";
+    const image = { ...imageOf([{ name: "schematic", version: "1", extraInfo }]), secureBoot: false };
+    const { config } = await stackFileOf([{ ...nodeOf(11, "controlplane", []), image }], [vm]);
+    assert.deepEqual([config.network.bridge, config.network.vlanId], ["vmbr1", 30]);
+    assert.deepEqual(config.overrides.homecp01, {
+      ...{
+        name: "node-11",
+        imported: true,
+        vmId: 800,
+        macAddress: "02:00:00:00:00:11",
+        host: "pve02",
+        cores: 4,
+        memoryMiB: 6144,
+      },
+      ...{ diskGiB: 20, dataDisksGiB: [1024], addresses: ["192.168.1.11"], extensions: ["siderolabs/zfs"] },
+    });
+  });
+
+  it("refuses what it cannot describe", async () => {
+    const [first, worker] = [nodeOf(11, "controlplane", []), nodeOf(21, "worker", [])];
+    const refused = (nodes: NodeDetails[], message: RegExp, peers?: Map<string, string>) =>
+      assert.rejects(stackFileOf(nodes, [], peers), message);
+    await refused(
+      [first, { ...worker, talos: "v1.12.0" }],
+      /Talos version of node-21 \(v1.12.0\) differs from that of node-11/,
+    );
+    await refused([{ ...first, kubernetes: "1.31.1" }], /has no release with the versions .* `kubernetes: 1.31.1`/);
+    await refused(
+      [{ ...first, image: { ...first.image, kernelArguments: ["iommu=pt"] } }],
+      /kernelArguments: iommu=pt$/,
+    );
+    await refused([nodeOf(11, "controlplane", [], [port("br0", 2, { kind: "bridge" })])], /on the bridge br0/);
+    await refused([first], /etcd on node-11 uses 10.0.0.1/, new Map([["node-11", "10.0.0.1"]]));
+    const { error } = await stackFileOf([
+      nodeOf(11, "controlplane", [{ cluster: { network: { dnsDomain: "home.local" } } }]),
+    ]);
+    assert.match(error?.message ?? "", /cluster\.network\.dnsDomain: is the DNS domain that add-ons use/);
+  });
+});
