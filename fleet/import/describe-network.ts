@@ -35,6 +35,12 @@ export function locateNodes({ nodes, peers }: DiscoveredCluster, vms: ExistingVm
         `${node.name} (VM ${vm.vmId}) does not have its address on net0 itself; move it there, ${asMetal}`,
       );
     }
+    if (!vm && !["metal", "container"].includes(node.image.platform)) {
+      throw new Error(
+        `${node.name} is installed for the platform ${node.image.platform}, and could lose its address with the image for bare metal; ` +
+          "import it as a VM: without --metal, and with a token that sees it on a host of Pulumi.shared.yaml",
+      );
+    }
     return { ...node, documents, main, link, vm };
   });
 }

@@ -33,8 +33,18 @@ export function describeNode(node: FoundNode, release: Release): Plain {
 export function imageProblem({ name, vm, image, main }: FoundNode, release: Release): string | undefined {
   const installed = [...(image.kernelArguments ?? []), ...listAt<string>(main, "machine.install.extraKernelArgs")];
   const missing = installed.filter((argument) => !release.kernelArguments.includes(argument));
-  if (missing.length > 0)
-    return `${name} would lose kernel arguments; add them to kernelArguments: ${missing.join(" ")}`;
+  if (missing.length > 0) {
+    const shown = missing.map((argument) =>
+      /token|secret|passw/i.test(argument) ? argument.replace(/=.*/, "=...") : argument,
+    );
+    return `${name} would lose kernel arguments; add them to kernelArguments: ${shown.join(" ")}`;
+  }
+  // After an upgrade, a node starts with its previous configuration, which can name its link or rely on cloud-init.
+  const renaming = release.kernelArguments.find((each) => each.startsWith("net.ifnames=") && !installed.includes(each));
+  if (renaming) return `${renaming} could rename the links of ${name}; remove it from kernelArguments`;
+  if (vm && ![release.platform, "container"].includes(image.platform)) {
+    return `${name} is installed for the platform ${image.platform}, and could lose its address with another one; set platform to ${image.platform}`;
+  }
   if (!vm || image.secureBoot === hasSecureBoot(release)) return undefined;
   return `${name} is installed ${image.secureBoot ? "with" : "without"} Secure Boot; set image.secureBoot to ${image.secureBoot}`;
 }

@@ -1,5 +1,5 @@
 /** Saves a new stack file together with its encrypted secrets. */
-import { existsSync, linkSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { stackFileName } from "../../config/index.ts";
 import { writeAtomically } from "../../io/write-atomically.ts";
@@ -22,14 +22,8 @@ export async function writeStackFile(engine: Engine, stack: string, { text, secr
     // Other users can read arguments. The CLI removes one line break from its input.
     await runCli(["config", "set", "--secret", `orrery:${key}`, "--stack", stack], folders.work, env, `${value}\n`);
   }
+  if (existsSync(file)) throw new Error(`${file} was created during the import, which never overwrites a stack file`);
   // The lab keeps its secrets in the copy.
-  const complete = `${file}.new`;
-  writeAtomically(complete, lab ? text : readFileSync(copy, "utf8"));
-  try {
-    // Unlike a rename, this fails if the file exists.
-    linkSync(complete, file);
-  } finally {
-    rmSync(complete);
-  }
+  writeAtomically(file, lab ? text : readFileSync(copy, "utf8"));
   copyStackFiles(folders, lab);
 }

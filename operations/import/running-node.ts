@@ -24,6 +24,8 @@ export interface InstalledImage {
   kernelArguments?: string[];
   overlay?: Overlay;
   secureBoot: boolean;
+  /** `metal`, `nocloud`, `container`, ... */
+  platform: string;
 }
 
 export interface NodeDetails extends RunningNode {
@@ -63,18 +65,23 @@ export async function readDetails(talosctl: Talosctl, node: RunningNode, interna
     read("routes"),
     read("operatorspecs"),
   ]);
-  const [[resolver], [time], [disk], [security], extensions] = await Promise.all([
+  const [[resolver], [time], [disk], [security], [{ platform = "metal" } = {}], extensions] = await Promise.all([
     read("resolvers"),
     read("timeservers"),
     read("systemdisk"),
     read("securitystate"),
+    read("platformmetadata"),
     read("extensions"),
   ]);
   return {
     ...node,
     internalAddresses,
     network: { links, addresses, routes, operators },
-    image: { ...imageOf(extensions.map(({ metadata }) => metadata)), secureBoot: security?.secureBoot === true },
+    image: {
+      ...imageOf(extensions.map(({ metadata }) => metadata)),
+      secureBoot: security?.secureBoot === true,
+      platform,
+    },
     dnsServers: resolver?.dnsServers ?? [],
     searchDomains: resolver?.searchDomains ?? [],
     ntpServers: time?.timeServers ?? [],
@@ -88,7 +95,7 @@ export async function readDetails(talosctl: Talosctl, node: RunningNode, interna
  */
 export function imageOf(
   installed: { name: string; version: string; extraInfo?: string }[],
-): Omit<InstalledImage, "secureBoot"> {
+): Omit<InstalledImage, "secureBoot" | "platform"> {
   const { version: schematic, extraInfo } = installed.find(({ name }) => name === "schematic") ?? {};
   if (!extraInfo) {
     const names = installed.map(({ name }) => name).filter((name) => !["schematic", "modules.dep"].includes(name));

@@ -82,6 +82,11 @@ const kinds: Record<string, Kind> = {
       return installed ? { "system-disk": { diskID, devPath: `/dev/${diskID}` } } : {};
     },
   },
+  platformmetadata: {
+    type: "PlatformMetadatas.talos.dev",
+    namespace: "runtime",
+    items: (_api, { installed }) => (installed ? { platformmetadata: { platform: installed.platform } } : {}),
+  },
   securitystate: {
     type: "SecurityStates.talos.dev",
     namespace: "runtime",

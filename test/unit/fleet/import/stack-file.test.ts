@@ -40,7 +40,7 @@ function nodeOf(
   return {
     ...{ name: `node-${number}`, address, role, configuration: text, talos, kubernetes, internalAddresses: [address] },
     network: { links, addresses: [{ address: `${address}/24`, linkName }], routes, operators: [] },
-    image: { extensions: [], secureBoot: false },
+    image: { extensions: [], secureBoot: false, platform: "metal" },
     ...{
       dnsServers: ["192.168.1.1"],
       searchDomains: [],
@@ -163,8 +163,14 @@ describe("the stack file of an import", function () {
     );
     const extraInfo =
       "customization: { systemExtensions: { officialExtensions: [siderolabs/qemu-guest-agent, siderolabs/zfs] } }";
-    const image = { ...imageOf([{ name: "schematic", version: "1", extraInfo }]), secureBoot: false };
+    const image = {
+      ...imageOf([{ name: "schematic", version: "1", extraInfo }]),
+      secureBoot: false,
+      platform: "nocloud",
+    };
     const { config } = await stackFileOf([{ ...nodeOf(11, "controlplane", []), image }], [vm]);
+    await assert.rejects(stackFileOf([nodeOf(11, "controlplane", [])], [vm]), /set platform to metal$/);
+    await assert.rejects(stackFileOf([{ ...nodeOf(11, "controlplane", []), image }]), /import it as a VM/);
     assert.deepEqual([config.network.bridge, config.network.vlanId], ["vmbr1", 30]);
     assert.deepEqual(config.overrides.homecp01, {
       ...{

@@ -1,0 +1,78 @@
+import assert from "node:assert/strict";
+import { parseAllDocuments } from "yaml";
+import { clusterSchema } from "../../../../config/cluster.ts";
+import { readStackFiles } from "../../../../config/load.ts";
+import type { Deployed } from "../../../../facts/facts.ts";
+import { formatOf, plannedConfiguration } from "../../../../fleet/import/planned-configuration.ts";
+import { type ClusterPlan, checkCluster } from "../../../../stacks/plan/plan.ts";
+import { deployedIn } from "../../../../stacks/read/deployed.ts";
+import { projectFolder } from "../../../../tools/setup/places.js";
+
+const { shared } = readStackFiles(projectFolder);
+const endpoint = "https://k8s.example.net:6443";
+
+function cluster(id: number, more: object = {}) {
+  const ranges = { podSubnets: ["10.244.0.0/16"], serviceSubnets: ["10.96.0.0/12"] };
+  const network = {
+    mode: "external",
+    nodeSubnets: [`192.168.${id}.0/24`],
+    gateways: [`192.168.${id}.1`],
+    endpoint,
+    ...ranges,
+  };
+  const addons = { cilium: false, "gateway-api": false };
+  return clusterSchema.parse({ id, release: "stable", network, workers: {}, provided: ["cni"], addons, ...more });
+}
+
+function problemsOf(more: object, deployed?: Partial<Deployed>): string[] {
+  const existing = deployed && { deployed: { ...deployedIn({}), ...deployed } };
+  const { problems } = checkCluster("home", { shared, clusters: { home: cluster(1, more) } }, existing);
+  return problems.map(({ path, message }) => `${path.replace("orrery:cluster.", "")}: ${message}`);
+}
+
+describe("the plan of an imported cluster", function () {
+  this.timeout(60_000);
+  const { plan, problems } = checkCluster("home", { shared, clusters: { home: cluster(1), other: cluster(2) } });
+
+  it("keeps Flannel and kube-proxy, has no VIP behind a load balancer, and can share Talos' default ranges", () => {
+    assert.deepEqual(problems, []);
+    const { machine, cluster } =
+      parseAllDocuments(plannedConfiguration(plan as ClusterPlan, "homecp02"))[0]?.toJS() ?? {};
+    assert.deepEqual(
+      [cluster.controlPlane.endpoint, cluster.network.cni, cluster.proxy.disabled],
+      [endpoint, undefined, undefined],
+    );
+    assert.equal(machine.network.interfaces[0].vip, undefined);
+  });
+
+  it("finds the format that a cluster was created with", () => {
+    const { facts } = plan as ClusterPlan;
+    for (const configurationVersion of ["v1.11.0", facts.release.talos]) {
+      const configuration = plannedConfiguration(
+        { ...(plan as ClusterPlan), facts: { ...facts, configurationVersion } },
+        "homecp01",
+      );
+      const node = { name: "homecp01", address: "", role: "controlplane", ...facts.release, configuration } as const;
+      assert.equal(formatOf(plan as ClusterPlan, node), configurationVersion);
+    }
+  });
+
+  it("refuses a second network plugin, another endpoint, and hardware that an imported VM would not get", () => {
+    assert.deepEqual(problemsOf({ addons: {} }), [
+      "addons.cilium: would be a second network plugin, because `provided` contains cni",
+    ]);
+    const nodes = new Map([
+      ["homecp01", { vmId: 1011, disks: [{ interface: "virtio0", sizeGiB: 20, storage: "local" }] }],
+    ]);
+    const vm = (more: object) => ({ overrides: { homecp01: { imported: true, diskGiB: 20, ...more } } });
+    assert.deepEqual(problemsOf(vm({}), { nodes, endpoint }), []);
+    assert.match(
+      problemsOf(vm({}), { nodes, endpoint: "https://old.example.net" }).join(),
+      /^network.endpoint: cannot change/,
+    );
+    assert.deepEqual(problemsOf(vm({ cpuType: "host", diskGiB: 40 }), { nodes }), [
+      "overrides.homecp01.cpuType: has no effect, because an imported VM keeps its hardware",
+      "overrides.homecp01.diskGiB: is not the size of a disk of homecp01, and an imported VM keeps its disks (20 GiB)",
+    ]);
+  });
+});
