@@ -9,7 +9,7 @@ import { type NodeDetails, type RunningNode, readDetails, readNode } from "./run
 
 export type Access = Pick<RunningCluster, "name" | "talos" | "talosconfig">;
 
-/** What runs of a cluster that has a stack file. */
+/** Running parts of a cluster that has a stack file. */
 export interface Survey {
   /** Nodes that accept the credentials; at least one control plane. */
   nodes: RunningNode[];
