@@ -39,15 +39,17 @@ export async function up(work: Work): Promise<void> {
     delete work.context.command;
   }
 
-  const outputs = request.refresh
-    ? await deployRefreshed(work, stack, () => deploy(work, stack))
-    : await deploy(work, stack);
-  writeClusterFiles(folders, work.stack, outputs);
-  if (plan && work.touched) await reportUnreadyNodes(work, plan);
-  if (!work.outcome.upToDate) await recordUp(work, stack);
+  if (!(await skip(work, stack))) {
+    const outputs = request.refresh
+      ? await deployRefreshed(work, stack, () => deploy(work, stack))
+      : await deploy(work, stack);
+    writeClusterFiles(folders, work.stack, outputs);
+    if (plan && work.touched) await reportUnreadyNodes(work, plan);
+    await recordUp(work, stack);
+    work.begin("reading the result");
+    work.outcome.summary = await summaryOf(folders, work.stack, outputs);
+  }
   if (request.exclusive) await handBack(stack);
-  work.begin("reading the result");
-  work.outcome.summary = await summaryOf(folders, work.stack, outputs);
   const { summary, warnings } = work.outcome;
   if (!plan?.downstream || summary?.kind !== "cluster") return;
   // Controllers create downstream clusters after `up`, so their problems are only warnings.
@@ -75,11 +77,20 @@ async function emptyNode(work: Work, stack: EngineStack, node: string, { facts }
   await stack.emptyNode(node, machine, work.begin(`removing ${node} and its system disk`));
 }
 
+/** Completes the outcome of a stack without changes since its last `up`. Returns false if a node may need a repair. */
+async function skip(work: Work, stack: EngineStack): Promise<boolean> {
+  if (!(await isUpToDate(work, stack))) return false;
+  const { folders } = work.context;
+  const outputs = await outputsOf(work, stack);
+  writeClusterFiles(folders, work.stack, outputs);
+  work.begin("reading the result");
+  const summary = await summaryOf(folders, work.stack, outputs);
+  if (summary?.kind === "cluster" && summary.nodes.some(({ state }) => !state.startsWith("ready"))) return false;
+  Object.assign(work.outcome, { upToDate: true, summary });
+  return true;
+}
+
 async function deploy(work: Work, stack: EngineStack): Promise<StackOutputs> {
-  if (await isUpToDate(work, stack)) {
-    work.outcome.upToDate = true;
-    return outputsOf(work, stack);
-  }
   if (work.context.previewFirst && !(await hasChanges(work, stack))) return outputsOf(work, stack);
   if (work.stack === sharedStack) await checkClusters(work);
   await clearLastUp(work, stack);

@@ -1,36 +1,74 @@
 import assert from "node:assert/strict";
-import talosBackup from "../../catalogue/addons/talos-backup.ts";
+import { execFileSync } from "node:child_process";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { generateX25519Identity, identityToRecipient } from "age-encryption";
+import { requireWithin } from "../../machines/wait.ts";
+import { Store } from "../../operations/backup/store.ts";
+import { startWeed } from "../support/s3.ts";
 import { runCommand } from "./support/command-line.ts";
 import { stopVms, withLab } from "./support/outside-pulumi.ts";
 import { silent, TestSite } from "./support/site.ts";
 
 describe("backup and restore in the lab", () => {
   const site = new TestSite();
-  after(() => site.remove());
+  const key = join(site.folder, "backup-key.txt");
+  let s3: Awaited<ReturnType<typeof startWeed>>;
 
   const orrery = (code: number, command: string, ...more: string[]) => runCommand(site, code, command, "luna", ...more);
 
-  it("returns a cluster with its Secrets after all VMs of Proxmox VE are lost", async () => {
+  before(async () => {
+    s3 = await startWeed(join(site.folder, "s3"), ["-s3", "-master.volumeSizeLimitMB=64", "-volume.max=30"]);
+    const identity = await generateX25519Identity();
+    writeFileSync(key, identity);
+    const store = { endpoint: s3.endpoint, bucket: "backups", accessKeyId: "test" };
+    const settings = { ...store, publicKey: await identityToRecipient(identity) };
     site.edit("luna", (config) => {
-      const addons = { cilium: true, "talos-backup": { settings: talosBackup.example } };
+      const addons = { cilium: true, "talos-backup": { settings } };
       Object.assign(config, { controlPlanes: { count: 1 }, workers: { wk: { count: 1 } }, addons });
     });
     await site.succeed("up luna");
-    assert.equal(JSON.parse(site.read(".orrery/lab/luna/backup-store.json")).prefix, "etcd/luna");
-    const { snapshot } = orrery(0, "backup");
-    assert.match(orrery(1, "restore", "--from", snapshot).error, /etcd has a quorum/);
-    // Snapshots of the lab are text.
-    assert.match(orrery(1, "drill", "--from", snapshot).clusters[0].error, /^etcd/);
+    // The lab has generated the secret key.
+    const access = JSON.parse(site.read(".orrery/lab/luna/backup-store.json"));
+    const user = `-user=luna -access_key=test -secret_key=${access.secretAccessKey} -actions=Read,Write,List`;
+    const input = `s3.bucket.create -name backups\ns3.configure ${user} -apply\n`;
+    execFileSync("weed", ["shell", `-master=${s3.env.BUCKETS_MASTER}`], { env: s3.env, input, stdio: "pipe" });
+    await requireWithin(60, async () => void (await new Store(access).list()));
+  });
+  after(async () => {
+    await s3?.stop();
+    site.remove();
+  });
 
+  it("puts the snapshot before an upgrade into the bucket, whose age `status` shows", async () => {
+    const status = async () => (await site.succeed("status luna")).luna ?? assert.fail();
+    assert.deepEqual((await status()).warnings, ["s3://backups/etcd/luna/ has no snapshot of etcd"]);
+    site.edit("shared", ({ releases }) => Object.assign(Object(releases).stable, { kubernetes: "1.35.13" }));
+    await site.succeed("up luna");
+    const { summary, warnings } = await status();
+    assert.deepEqual(warnings, []);
+    assert.ok(summary?.kind === "cluster");
+    assert.match(summary.backup?.newest?.name ?? "", /^luna-.*1\.35\.1.*\.snap\.age$/);
+  });
+
+  it("returns a cluster with its Secrets after all VMs of Proxmox VE are lost", async () => {
+    const snapshot = (await orrery(0, "backup")).snapshot.replace("s3://backups/etcd/luna/", "");
+    const latest = ["--from", "latest", "--key", key];
+    assert.match((await orrery(1, "restore", ...latest)).error, /etcd has a quorum/);
+    // As in the nightly workflow. The snapshot is decrypted and checked, but those of the lab are text.
+    const [{ cluster, error }] = (await runCommand(site, 1, "drill", "--key", key)).clusters;
+    assert.match(`${cluster}: ${error}`, /^luna: etcd/);
+
+    const up = async () => (await site.run("up luna --only", silent, { skipUpToDate: true })).stacks;
+    await up();
+    assert.equal((await up())[0]?.upToDate, true);
     await withLab(site, ({ env }) => stopVms(env, ["lunacp01", "lunawk01"], "delete"));
-    const { luna: planned } = await site.succeed("preview luna --only");
-    assert.equal(planned?.warnings.filter((text) => text.includes("does not exist on any host")).length, 2);
     const mark = site.mark();
-    const { stacks } = await site.run("up luna --only --refresh");
+    const stacks = await up();
     assert.match(JSON.stringify(stacks[0]?.failure ?? stacks), /has lost its data/);
     const configured = site.recordsSince(mark, "node.install").map(({ subject }) => subject);
     assert.deepEqual(configured, ["lunacp01", "lunawk01"]);
-    assert.deepEqual(orrery(0, "restore", "--from", snapshot), { ok: true, cluster: "luna", snapshot });
+    assert.deepEqual(await orrery(0, "restore", ...latest), { ok: true, cluster: "luna", snapshot });
     assert.match(JSON.stringify(site.world().parts.kubernetes), /talos-backup\/backup-store/);
     const { luna } = await site.succeed("up luna --only --refresh");
     assert.ok(luna?.summary?.kind === "cluster");
