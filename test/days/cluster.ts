@@ -8,7 +8,8 @@ import { planCluster } from "../../stacks/plan/plan.ts";
 import { hooksEnded } from "../lab/support/kill-engine.ts";
 import { type PulumiCommand, runPulumi } from "../lab/support/plain-pulumi.ts";
 import { silent, TestSite } from "../lab/support/site.ts";
-import { type Command, type Edit, pulumiState, rulesOf } from "./steps.ts";
+import { hasLostEtcd, restoreSnapshot, type Snapshot, takeSnapshot } from "./backups.ts";
+import { type Command, disasters, type Edit, pulumiState, rulesOf } from "./steps.ts";
 
 const stack = "luna";
 
@@ -33,6 +34,9 @@ export interface Result {
 /** A small cluster with data, which can be reset within milliseconds. */
 export class DaysCluster {
   readonly site = new TestSite(["shared", stack], "frr");
+  /** The newest snapshot of etcd. */
+  snapshot!: Snapshot;
+  private firstSnapshot!: Snapshot;
 
   /** Creates the cluster. */
   async prepare(): Promise<void> {
@@ -40,6 +44,7 @@ export class DaysCluster {
     const { ok, stacks } = await this.site.run(`up ${stack}`, silent, { skipUpToDate: true, previewFirst: false });
     if (!ok) throw new Error(JSON.stringify(stacks.map(({ failure }) => failure)));
     this.site.changeWorld(bindClaim);
+    this.firstSnapshot = await takeSnapshot(this.site, stack);
     this.copy(this.site.folder, this.beginning);
   }
 
@@ -66,6 +71,7 @@ export class DaysCluster {
     rmSync(this.hiddenState, { recursive: true, force: true });
     rmSync(join(this.site.folder, "Pulumi.terra.yaml"), { force: true });
     this.copy(this.beginning, this.site.folder);
+    this.snapshot = this.firstSnapshot;
   }
 
   /** Deletes all files. */
@@ -79,7 +85,7 @@ export class DaysCluster {
     this.site.edit(file ?? stack, (config) => assign(config, set.split("."), to));
   }
 
-  /** Deletes the VM of a node with its data outside of Pulumi, or hides Pulumi's state. */
+  /** Deletes the VMs of a node or a disaster with their data outside of Pulumi, or hides Pulumi's state. */
   lose(node: string): void {
     if (node === pulumiState) {
       if (!existsSync(this.state)) return;
@@ -87,13 +93,16 @@ export class DaysCluster {
       renameSync(this.state, this.hiddenState);
       return;
     }
-    this.site.changeWorld(({ parts }) => {
+    this.site.changeWorld((world) => {
+      const { parts } = world;
       for (const [key, { active }] of Object.entries(parts.talos?.machines ?? {})) {
-        if (active?.nodeName !== node) continue;
+        if (active?.nodeName !== node && !disasters[node]?.test(active?.nodeName ?? "")) continue;
         delete parts.talos?.machines[key];
         delete parts.proxmox?.vms[Number(key.slice("vm/".length))];
         delete parts.proxmox?.firewall[key];
       }
+      // The lab only notices a deleted machine at the next change of another one.
+      if (hasLostEtcd(world)) for (const etcd of Object.values(parts.talos?.etcd ?? {})) etcd.leader = undefined;
     });
   }
 
@@ -143,7 +152,12 @@ export class DaysCluster {
     // The engine only needs to save its state after every step if it is killed.
     if (command.killedAfter !== undefined) process.env[name] = "false";
     try {
-      if (command.run.startsWith("fleet ")) return await this.fleetUp({ ...mishaps, replacedNode: command.node }, only);
+      if (command.run === "fleet backup") this.snapshot = await takeSnapshot(this.site, stack, mishaps);
+      if (command.run === "fleet restore") await restoreSnapshot(this.site, stack, this.snapshot, mishaps);
+      if (command.run === "fleet backup" || command.run === "fleet restore") return { changes: [] };
+      const options = `${only ? " --only" : ""}${command.refresh ? " --refresh" : ""}`;
+      if (command.run.startsWith("fleet "))
+        return await this.fleetUp({ ...mishaps, replacedNode: command.node }, options);
       const verb = command.run.replace("pulumi ", "") as PulumiCommand;
       const { changes, failure } = await runPulumi(this.site.folder, command.stack ?? stack, verb, mishaps);
       return {
@@ -159,8 +173,8 @@ export class DaysCluster {
     }
   }
 
-  private async fleetUp(mishaps: object, only: boolean): Promise<Result> {
-    const { stacks } = await this.site.run(`up ${stack}${only ? " --only" : ""}`, silent, mishaps);
+  private async fleetUp(mishaps: object, options: string): Promise<Result> {
+    const { stacks } = await this.site.run(`up ${stack}${options}`, silent, mishaps);
     const failures = stacks.flatMap(({ failure, skipped }) => [
       ...(failure?.causes ?? []).map(({ resource, message }) => (resource ? `${resource}: ${message}` : message)),
       ...(skipped ? [skipped] : []),

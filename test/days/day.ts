@@ -1,4 +1,5 @@
 import { parse, stringify } from "yaml";
+import { hasLostEtcd } from "./backups.ts";
 import type { DaysCluster, Result } from "./cluster.ts";
 import { brokenInvariants, unfinished } from "./invariants.ts";
 import { type Command, pulumiState, type Step, textOf } from "./steps.ts";
@@ -35,6 +36,8 @@ class Player {
   /** Stack files before each edit. */
   private readonly edited: Record<string, string>[] = [];
   private destroyed = false;
+  /** True after a restore has stopped halfway. */
+  private isRestoring = false;
   /** Result of the last step if it was an `up` that failed without faults. */
   private refusal?: Result;
 
@@ -72,6 +75,8 @@ class Player {
     const shared = steps.some(
       (step) => ("set" in step && step.file === "shared") || ("lose" in step && step.lose === pulumiState),
     );
+    if (hasLostEtcd(this.cluster.world) || this.isRestoring) await this.recover(!shared);
+    if (this.isOver) return;
     // Pulumi detects a lost VM only with a refresh.
     if (steps.some((step) => "lose" in step && step.lose !== pulumiState))
       await this.command({ run: "pulumi refresh" });
@@ -93,6 +98,22 @@ class Player {
     if (this.isOver) return;
     if (this.unfinished.length > 0) await this.cluster.wait(600);
     this.broken.push(...this.unfinished);
+  }
+
+  /** Follows docs/recovery.md, if necessary without the edits that `up` refuses. */
+  private async recover(only: boolean): Promise<void> {
+    const restore: Command = { run: "fleet restore" };
+    const up: Command = { run: "fleet up", refresh: true };
+    this.cluster.findState();
+    if (!this.isRestoring) await this.command(up, only);
+    let { failure } = await this.command(restore);
+    if (failure !== undefined && !this.isOver) {
+      this.cluster.files = this.accepted;
+      this.log.push("take back what was refused");
+      await this.command(up, only);
+      ({ failure } = await this.command(restore));
+    }
+    if (failure !== undefined) this.broken.push(`the restore fails: ${failure}`);
   }
 
   private get unfinished(): string[] {
@@ -124,9 +145,15 @@ class Player {
     const lasting = lastingChanges.filter(({ kind }) => kinds.has(kind)).flatMap(({ settings }) => settings);
     for (const setting of lasting) this.accepted = withSetting(this.accepted, this.cluster.files, setting);
     this.destroyed = step.run === "pulumi destroy" && !step.stack && failure === undefined;
-    const readOnly = step.run === "pulumi preview" || step.run === "pulumi refresh";
+    const isDown = hasLostEtcd(before);
+    const isRestore = step.run === "fleet restore" && (isDown || this.isRestoring);
+    if (isRestore) this.isRestoring = failure !== undefined && (this.isRestoring || kinds.has("etcd.restore"));
+    const readOnly = /preview|refresh|backup|restore/.test(step.run) && !isRestore;
+    const recovery = { isDown, restored: isRestore ? this.cluster.snapshot.claims : undefined };
     if (!this.destroyed)
-      this.broken.push(...brokenInvariants({ before, after, planned: this.planned, allowDataLoss, readOnly }));
+      this.broken.push(
+        ...brokenInvariants({ before, after, planned: this.planned, allowDataLoss, readOnly, ...recovery }),
+      );
     return result;
   }
 }

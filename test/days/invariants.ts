@@ -12,6 +12,10 @@ export interface CommandRun {
   allowDataLoss: string[];
   /** True for commands that must not change anything. */
   readOnly: boolean;
+  /** True if etcd has lost its quorum with its disks before the command. @default false */
+  isDown?: boolean;
+  /** Bound claims in the snapshot, if the command may restore one. @default it may not */
+  restored?: string[];
 }
 
 const secretsToken = "talos:machine/secrets:Secrets";
@@ -23,13 +27,14 @@ const changes =
 /** Returns the invariants that a command has broken, as text. */
 export function brokenInvariants(run: CommandRun): string[] {
   const records = run.after.records.slice(run.before.records.length);
+  const restores = records.filter(({ kind }) => kind === "etcd.restore").length;
+  const restored = run.isDown && restores === 1 ? run.restored : undefined;
   return [
-    ...quorumLosses(records, run.planned),
-    ...apiLosses(records),
-    ...bootstraps(records),
+    ...(run.isDown ? [] : [...quorumLosses(records, run.planned), ...apiLosses(records)]),
+    ...bootstraps(records).slice(restored ? 1 : 0),
     ...secretChanges(run),
     ...vmLosses(run, records),
-    ...claimLosses(run),
+    ...claimLosses(run, restored),
     ...cutOff(records),
     ...versionJumps(run),
     ...(run.readOnly ? records.filter(({ kind }) => changes.test(kind)).map(unexpected) : []),
@@ -104,15 +109,16 @@ function versionJumps({ before, after }: CommandRun): string[] {
   });
 }
 
-function claimLosses({ before, after, allowDataLoss }: CommandRun): string[] {
+/** @param expected bound claims. @default those before the command */
+function claimLosses({ before, after, allowDataLoss }: CommandRun, expected = boundClaims(before)): string[] {
   const kept = new Set(boundClaims(after));
-  return boundClaims(before)
+  return expected
     .filter((claim) => !kept.has(claim) && !allowDataLoss.some((addon) => claim.startsWith(`${addon}/`)))
     .map((claim) => `the bound claim ${claim} was deleted`);
 }
 
 /** Returns claims that are bound to a volume, as `<namespace>/<name>`. */
-function boundClaims({ parts }: WorldState): string[] {
+export function boundClaims({ parts }: WorldState): string[] {
   return Object.values(parts.kubernetes?.clusters ?? {}).flatMap(({ objects }) =>
     Object.entries(objects)
       .filter(([key, { status }]) => key.startsWith("PersistentVolumeClaim./") && isBound(status))

@@ -22,24 +22,41 @@ export interface Undo {
 
 /** A command with faults. */
 export interface Command {
-  run: "pulumi up" | "pulumi preview" | "pulumi refresh" | "pulumi destroy" | "fleet up" | "fleet replace";
+  run:
+    | "pulumi up"
+    | "pulumi preview"
+    | "pulumi refresh"
+    | "pulumi destroy"
+    | "fleet up"
+    | "fleet replace"
+    | "fleet backup"
+    | "fleet restore";
+  /** Option of `fleet up`. @default false */
+  refresh?: boolean;
   /** Node that `fleet replace` creates again. */
   node?: string;
   /** @default luna */
   stack?: "shared";
   /** Kills the engine after this number of changes to the lab. */
   killedAfter?: number;
-  /** Name in {@link faults}. */
-  fault?: keyof typeof faults;
+  /** Name in {@link faults} or {@link backupFaults}. */
+  fault?: keyof typeof faults | keyof typeof backupFaults;
 }
 
-/** A node's VM is lost, or Pulumi is logged in to an empty backend. */
+/** A node's VM or a group of {@link disasters} is lost, or Pulumi is logged in to an empty backend. */
 export interface Loss {
   lose: string;
 }
 
 /** Name that {@link Loss} uses for the state of all stacks. */
 export const pulumiState = "the state of Pulumi";
+
+/** Groups of nodes without which etcd needs a restore. */
+export const disasters: Record<string, RegExp> = {
+  "all control planes": /cp\d+$/,
+  "all control planes but lunacp02": /cp(?!02)\d+$/,
+  "all nodes": /./,
+};
 
 /** Operations that change something, first those of providers, then those of talosctl and kubectl. */
 const changing = ["create", "update", "delete", "etcd", "bootstrap", "reset", "cordon", "drain"];
@@ -55,10 +72,18 @@ export const faults = {
   "one etcd call fails": [{ provider: "talosctl", operation: "etcd", kind: "error", skip: 2, times: 1 }],
 } satisfies Record<string, FaultRule[]>;
 
+/** Faults that can occur during a backup or a restore. */
+export const backupFaults = {
+  "snapshots fail": [{ provider: "talosctl", operation: ["etcd", "copy"], kind: "error", skip: 1 }],
+  "the response to a reset is lost": [{ provider: "talosctl", operation: "reset", kind: "lost", times: 1 }],
+  "the response to the bootstrap is lost": [{ provider: "talosctl", operation: "bootstrap", kind: "lost", times: 1 }],
+  "reboots fail": [{ provider: "talosctl", operation: "reboot", kind: "error" }],
+} satisfies Record<string, FaultRule[]>;
+
 /** Returns the lab's rules for the faults of a command. */
 export function rulesOf({ killedAfter, fault }: Command): FaultRule[] {
   const kill: FaultRule = { operation: changing, kind: "kill", skip: killedAfter, times: 1 };
-  return [...(killedAfter === undefined ? [] : [kill]), ...(fault ? faults[fault] : [])];
+  return [...(killedAfter === undefined ? [] : [kill]), ...(fault ? { ...faults, ...backupFaults }[fault] : [])];
 }
 
 /** Keys of a stack file with possible values. */
@@ -151,7 +176,7 @@ const command: fc.Arbitrary<Step> = fc.oneof(
 );
 
 /** Days with one to six steps: changes, and commands that apply them. */
-export const days: fc.Arbitrary<Step[]> = fc
+const ordinaryDays: fc.Arbitrary<Step[]> = fc
   .array(fc.tuple(fc.array(change, { minLength: 1, maxLength: 2 }), fc.array(command, { maxLength: 1 })), {
     minLength: 1,
     maxLength: 2,
@@ -159,6 +184,31 @@ export const days: fc.Arbitrary<Step[]> = fc
   .map((episodes) => episodes.flat(2))
   // There is no edit yet that could be reverted.
   .filter(([first = { run: "pulumi up" }]) => !("undo" in first));
+
+const backupFault = fc.constantFrom(...(Object.keys(backupFaults) as (keyof typeof backupFaults)[]));
+const maybe = (step: fc.Arbitrary<Step>) => fc.array(step, { maxLength: 1 });
+const withFault = (run: Command["run"]) =>
+  fc.record({ run: fc.constant(run), fault: backupFault }, { requiredKeys: ["run"] });
+
+/** A backup, a loss, and the first steps of a recovery. Each can be missing. */
+const recovery: fc.Arbitrary<Step[]> = fc
+  .tuple(
+    maybe(withFault("fleet backup")),
+    fc.constantFrom<Step[]>(...Object.keys(disasters).map((lose) => [{ lose }]), []),
+    maybe(
+      fc.record(
+        { run: fc.constant<Command["run"]>("fleet up"), refresh: fc.constant(true), killedAfter: kills },
+        { requiredKeys: ["run", "refresh"] },
+      ),
+    ),
+    maybe(withFault("fleet restore")),
+  )
+  .map((parts) => parts.flat());
+
+/** Ordinary days, some of them with a recovery before or between their steps. */
+export const days: fc.Arbitrary<Step[]> = fc
+  .tuple(ordinaryDays, fc.nat(23), recovery)
+  .map(([steps, place, more]) => (place < 6 ? steps.toSpliced(place % (steps.length + 1), 0, ...more) : steps));
 
 /** Formats a step: `set workers.wk.count to 3`. */
 export function textOf(step: Step): string {
@@ -169,5 +219,5 @@ export function textOf(step: Step): string {
     return `${where}${step.to === null ? `remove ${step.set}` : `set ${step.set} to ${JSON.stringify(step.to)}`}`;
   }
   const killed = step.killedAfter === undefined ? "" : `, killed after ${step.killedAfter} changes`;
-  return `${step.run}${step.node ? ` ${step.node}` : ""}${step.stack ? ` -s ${step.stack}` : ""}${killed}${step.fault ? ` while ${step.fault}` : ""}`;
+  return `${step.run}${step.refresh ? " --refresh" : ""}${step.node ? ` ${step.node}` : ""}${step.stack ? ` -s ${step.stack}` : ""}${killed}${step.fault ? ` while ${step.fault}` : ""}`;
 }

@@ -118,4 +118,15 @@ describe("invariants of random days", () => {
       assert.deepEqual(brokenInvariants({ before: world(), after, planned: nodes, allowDataLoss, readOnly }), broken),
     );
   }
+
+  it("allow one bootstrap for the restore of a lost etcd, which must return the claims of its snapshot", () => {
+    const records = ["etcd.bootstrap", "etcd.restore"].map((kind) => ({ kind, subject: "lunacp01" }));
+    const run = { before: world([], { claim: false }), planned, allowDataLoss: [], readOnly: false };
+    const broken = (isDown: boolean, claim: boolean, restored?: string[]) =>
+      brokenInvariants({ ...run, after: world(records, { claim }), isDown, restored });
+    assert.deepEqual(broken(true, true, ["minio/data"]), []);
+    assert.deepEqual(broken(true, false, ["minio/data"]), ["the bound claim minio/data was deleted"]);
+    assert.deepEqual(broken(false, true, ["minio/data"]), ["lunacp01 was bootstrapped again"]);
+    assert.deepEqual(broken(true, true), ["lunacp01 was bootstrapped again"]);
+  });
 });
