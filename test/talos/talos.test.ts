@@ -108,7 +108,7 @@ describe("luna on real Talos", () => {
   it("brings the removed control planes back", async () => {
     cluster.edit((config) => Object.assign(config, { controlPlanes: { count: 3 } }));
     await cluster.succeed(up);
-    await cluster.assertComplete(900);
+    await cluster.assertComplete();
   });
 
   itWithReboot("restores a control plane whose removal was interrupted after it left etcd", async () => {

@@ -115,11 +115,10 @@ export class RealCluster {
   }
 
   /** Asserts that etcd and Kubernetes have exactly the planned nodes, and that all become ready for pods. */
-  async assertComplete(joinSeconds = 0): Promise<void> {
+  async assertComplete(): Promise<void> {
     const names = this.facts.nodes.map(({ name }) => name).sort();
     const controlPlanes = this.facts.nodes.filter(({ role }) => role === "controlplane").map(({ name }) => name);
-    // Talos takes minutes to promote a member that has joined a running cluster.
-    await requireWithin(joinSeconds, async () => assert.deepEqual(await this.members(), controlPlanes.sort()));
+    assert.deepEqual(await this.members(), controlPlanes.sort());
     await requireWithin(180, async () => {
       const states = Object.entries(await this.nodes()).map(([name, { spec, status }]) => {
         const isReady = status.conditions.some((each: Open) => each.type === "Ready" && each.status === "True");
