@@ -142,13 +142,14 @@ export function planDownstream(management: Management): { downstream?: Downstrea
   const router = downstreamRouterOf(config, shared);
   const { network } = downstream;
   const usedIds = Object.values(plans).map(({ clusterId }) => clusterId);
-  const free = Object.entries(downstream.crossplane || downstream.takesOver ? tenantAddresses(downstream) : {}).filter(
+  const free = Object.entries(downstream.crossplane ? tenantAddresses(downstream) : {}).filter(
     ([, { clusterId }]) => !usedIds.includes(clusterId),
   );
   const routerPlan = downstreamVyosPlan({
     managementId: config.id,
     network,
-    plans: { ...Object.fromEntries(free), ...plans },
+    // A commit must leave nothing for `up` to do, not even the name in a description.
+    plans: downstream.takesOver ? tenantAddresses(downstream) : { ...Object.fromEntries(free), ...plans },
     ...(router ? { router } : {}),
   });
   return {

@@ -1,0 +1,115 @@
+import assert from "node:assert/strict";
+import { cpSync, mkdirSync } from "node:fs";
+import { join } from "node:path";
+import { renderStack } from "../../../fleet/commands/render.ts";
+import { TestRepository } from "../support/repository.ts";
+import { TestSite } from "../support/site.ts";
+
+describe("downstream clusters that Git takes over", () => {
+  const site = new TestSite(["shared", "sol"]);
+  const to = join(site.folder, "checkout");
+  let git: TestRepository;
+  after(() => site.remove());
+
+  /** Returns the numbers of VMs on Proxmox VE and on Harvester. */
+  function machines(): number[] {
+    const { proxmox, harvester = {} } = site.world().parts;
+    const clones = Object.values(proxmox?.vms ?? {}).filter(({ config }) => /^media-/.test(String(config.name)));
+    return [clones.length, Object.keys(harvester).length];
+  }
+
+  function objects(downstream?: string): string[] {
+    const clusters = Object.entries(site.world().parts.kubernetes?.clusters ?? {});
+    return Object.keys(clusters.find(([key]) => key.split("/")[1] === downstream)?.[1].objects ?? {});
+  }
+
+  /** Changes the clusters in the stack file, renders and pushes them. Pulumi does not run. */
+  async function commit(clusters: object, allowDataLoss: string[] = []): Promise<void> {
+    site.edit("sol", (config) => {
+      Object.assign(config.downstream as object, { clusters });
+      config.allowDataLoss = allowDataLoss;
+    });
+    renderStack({ verb: "render", stack: "sol", to, json: false }, site.folder);
+    git.pushFolder(to);
+    // Argo CD polls every two minutes, and any request runs it up to the current time.
+    for (const seconds of [130, 1200]) {
+      await site.pass(seconds);
+      await site.succeed("status sol");
+    }
+  }
+
+  async function assertUpChangesNothing(): Promise<void> {
+    const { sol } = await site.succeed("up sol --only");
+    assert.deepEqual(
+      sol?.changes.map(({ operation, urn }) => `${operation} ${urn.split("::").at(-1)}`),
+      [],
+    );
+  }
+
+  const both = (workers: unknown) => ({
+    media: { id: 1, workers },
+    games: { id: 3, infrastructure: "harvester", workers },
+  });
+
+  before(async () => {
+    site.edit("shared", (config) => {
+      const hostKey = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIHk";
+      config.routers = {
+        vyos01: { host: "10.0.0.1", hostKey, interface: "eth1", dhcp: { nameServers: ["10.0.0.1"] } },
+      };
+    });
+    site.edit("sol", (config) => {
+      Object.assign(config, { controlPlanes: { count: 1 }, workers: { wk: { count: 1 } }, overrides: {} });
+      config.addons = {
+        argocd: { settings: { repository: { url: TestRepository.url } } },
+        "cert-manager": true,
+        "cluster-api-operator": { settings: { infrastructure: ["proxmox", "harvester"] } },
+        "external-secrets": true,
+        sveltos: true,
+      };
+      config.downstream = {
+        delivery: "git",
+        takesOver: true,
+        proxmox: { url: "https://pve01.example.net:8006" },
+        harvester: {
+          server: "https://harvester.example.net:6443",
+          network: "default/vlan40",
+          images: { stable: "default/talos" },
+          sshKeyPair: "default/unused",
+        },
+        network: { router: "vyos01" },
+        clusters: {},
+      };
+    });
+    git = new TestRepository(join(site.folder, ".orrery/lab/repositories"));
+    await site.succeed("up sol");
+    // The lab has its own records of images, which users commit.
+    cpSync(join(site.folder, ".orrery/lab/work/vendor/images"), join(site.folder, "vendor/images"), {
+      recursive: true,
+    });
+    mkdirSync(to);
+  });
+
+  it("are created by a commit, on Proxmox VE and on Harvester", async () => {
+    await commit(both(1));
+    assert.deepEqual(machines(), [2, 2]);
+    for (const name of ["media", "games"]) assert.ok(objects(name).includes("DaemonSet.apps/kube-system/cilium"), name);
+    await assertUpChangesNothing();
+  });
+
+  it("are scaled by a commit", async () => {
+    await commit(both({ min: 2, max: 3 }));
+    assert.deepEqual(machines(), [3, 3]);
+  });
+
+  it("are deleted by a commit that allows it, with their namespaces", async () => {
+    await assert.rejects(commit({}), /Argo CD would delete all machines and their data/);
+    await commit({}, ["downstream/media", "downstream/games"]);
+    assert.deepEqual(machines(), [0, 0]);
+    assert.deepEqual(
+      objects().filter((key) => /media|games/.test(key)),
+      [],
+    );
+    await assertUpChangesNothing();
+  });
+});
