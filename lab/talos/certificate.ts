@@ -21,7 +21,8 @@ export function issueAdminCertificate(authorityKey: string, nowMs = Date.now()):
     der(0xa0, der(2, "02")),
     der(2, "5a", randomBytes(15)),
     algorithm,
-    der(0x30, attribute("55040a", isTalos ? "talos" : "kubernetes")),
+    // Go compares the bytes of names, and the authority has a PrintableString.
+    der(0x30, attribute("55040a", isTalos ? "talos" : "kubernetes", 0x13)),
     der(0x30, time(nowMs - 10_000), time(nowMs + validityMs)),
     der(0x30, attribute("55040a", isTalos ? "os:admin" : "system:masters"), attribute("550403", "admin")),
     publicKey.export({ type: "spki", format: "der" }),
@@ -55,8 +56,8 @@ function der(tag: number, ...parts: (Buffer | string)[]): Buffer {
   return Buffer.concat([Buffer.from([tag, ...size]), value]);
 }
 
-function attribute(type: string, text: string): Buffer {
-  return der(0x31, der(0x30, der(6, type), der(12, Buffer.from(text))));
+function attribute(type: string, text: string, tag = 0x0c): Buffer {
+  return der(0x31, der(0x30, der(6, type), der(tag, Buffer.from(text))));
 }
 
 function time(ms: number): Buffer {

@@ -37,8 +37,8 @@ export class TalosSteps implements Steps {
       // A node can close the connection of a request that changes its certificates.
       await requireWithin(healthTimeoutSeconds, async () => {
         await this.use(step === "accept" ? old : both, (talosctl) => applyStep(step, node, change, talosctl));
-        await this.use(step === "accept" ? both : next, (talosctl) => talosctl.machineStatus(node));
         if (step === "drop") await this.requireRefusal(node, old);
+        await this.use(step === "accept" ? both : next, (talosctl) => talosctl.machineStatus(node));
       });
     }
     return step === "drop" ? next : both;
@@ -47,8 +47,8 @@ export class TalosSteps implements Steps {
   private async requireRefusal(node: GateNode, old: Credentials): Promise<void> {
     const refusal = await this.use(old, (talosctl) => talosctl.machineStatus(node)).then(() => undefined, messageOf);
     if (refusal === undefined) throw new Error(`${node.name} still accepts the old certificate authority`);
-    // A closed connection proves nothing. Talos' own refusal can look like that, and the next attempt shows it.
-    if (!/remote error: tls/.test(refusal)) throw new Error(refusal);
+    // With TLS 1.3, the node often closes the connection before talosctl reads why.
+    if (!/remote error: tls|broken pipe|connection reset/.test(refusal)) throw new Error(refusal);
   }
 
   private use<T>(credentials: Credentials, work: (talosctl: Talosctl) => Promise<T>): Promise<T> {
