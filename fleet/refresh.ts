@@ -1,5 +1,5 @@
 /**
- * `up --refresh`. The refresh is an operation of its own: within an update, the program would read the state from before
+ * `up --refresh`. The refresh is a separate operation: within an update, the program would read the state from before
  * it, and its guards would refuse to create a lost object again.
  */
 import { orrery } from "../config/command-name.ts";

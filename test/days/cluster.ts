@@ -5,6 +5,7 @@ import { readStackFiles } from "../../config/load.ts";
 import { ConfigError } from "../../config/problems.ts";
 import type { WorldState } from "../../lab/world/state.ts";
 import { planCluster } from "../../stacks/plan/plan.ts";
+import { importOf } from "../lab/support/import.ts";
 import { hooksEnded } from "../lab/support/kill-engine.ts";
 import { type PulumiCommand, runPulumi } from "../lab/support/plain-pulumi.ts";
 import { silent, TestSite } from "../lab/support/site.ts";
@@ -154,7 +155,8 @@ export class DaysCluster {
     try {
       if (command.run === "fleet backup") this.snapshot = await takeSnapshot(this.site, stack, mishaps);
       if (command.run === "fleet restore") await restoreSnapshot(this.site, stack, this.snapshot, mishaps);
-      if (command.run === "fleet backup" || command.run === "fleet restore") return { changes: [] };
+      if (command.run === "fleet import") await this.importState();
+      if (/^fleet (backup|restore|import)$/.test(command.run)) return { changes: [] };
       const options = `${only ? " --only" : ""}${command.refresh ? " --refresh" : ""}`;
       if (command.run.startsWith("fleet "))
         return await this.fleetUp({ ...mishaps, replacedNode: command.node }, options);
@@ -171,6 +173,12 @@ export class DaysCluster {
       process.env[name] = usual;
       if (command.killedAfter !== undefined) await hooksEnded();
     }
+  }
+
+  /** After an import, the hidden state is never found again. */
+  private async importState(): Promise<void> {
+    await importOf(this.site, stack);
+    rmSync(this.hiddenState, { recursive: true, force: true });
   }
 
   private async fleetUp(mishaps: object, options: string): Promise<Result> {

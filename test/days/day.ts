@@ -53,7 +53,10 @@ class Player {
 
   async play(step: Step): Promise<void> {
     if ("run" in step) {
-      await this.command(step);
+      const { failure } = await this.command(step);
+      // Later in a day, the stack file can differ from the cluster, which an import refuses.
+      const isUntouched = this.log.length === 2 && this.log[0] === textOf({ lose: pulumiState });
+      if (step.run === "fleet import" && isUntouched && failure) this.broken.push(`the import fails: ${failure}`);
       return;
     }
     this.refusal = undefined;
@@ -148,7 +151,7 @@ class Player {
     const isDown = hasLostEtcd(before);
     const isRestore = step.run === "fleet restore" && (isDown || this.isRestoring);
     if (isRestore) this.isRestoring = failure !== undefined && (this.isRestoring || kinds.has("etcd.restore"));
-    const readOnly = /preview|refresh|backup|restore/.test(step.run) && !isRestore;
+    const readOnly = /preview|refresh|backup|restore|import/.test(step.run) && !isRestore;
     const recovery = { isDown, restored: isRestore ? this.cluster.snapshot.claims : undefined };
     if (!this.destroyed)
       this.broken.push(

@@ -30,7 +30,8 @@ export interface Command {
     | "fleet up"
     | "fleet replace"
     | "fleet backup"
-    | "fleet restore";
+    | "fleet restore"
+    | "fleet import";
   /** Option of `fleet up`. @default false */
   refresh?: boolean;
   /** Node that `fleet replace` creates again. */
@@ -205,10 +206,15 @@ const recovery: fc.Arbitrary<Step[]> = fc
   )
   .map((parts) => parts.flat());
 
-/** Ordinary days, some of them with a recovery before or between their steps. */
+/** The state is lost permanently. */
+export const importedState: Step[] = [{ lose: pulumiState }, { run: "fleet import" }];
+
+/** Ordinary days, some of them with a recovery or an import before or between their steps. */
 export const days: fc.Arbitrary<Step[]> = fc
-  .tuple(ordinaryDays, fc.nat(23), recovery)
-  .map(([steps, place, more]) => (place < 6 ? steps.toSpliced(place % (steps.length + 1), 0, ...more) : steps));
+  .tuple(ordinaryDays, fc.nat(23), recovery, fc.nat(3))
+  .map(([steps, place, more, kind]) =>
+    place < 6 ? steps.toSpliced(place % (steps.length + 1), 0, ...(kind === 2 ? importedState : more)) : steps,
+  );
 
 /** Formats a step: `set workers.wk.count to 3`. */
 export function textOf(step: Step): string {
