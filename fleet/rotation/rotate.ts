@@ -60,6 +60,8 @@ async function prepare(
     throw new UsageError(`another rotation has not finished; first run ${command}`);
   }
   const all = [...deployed.nodes].flatMap(([name, { address }]) => (address === undefined ? [] : { name, address }));
+  // The state has them in the order in which they were created.
+  all.sort((a, b) => a.name.localeCompare(b.name));
   const names = all.map(({ name }) => name);
   const unknown = without.find((node) => !names.includes(node));
   if (unknown) throw new UsageError(`--without must be one of ${names.join(", ")}, got "${unknown}"`);
