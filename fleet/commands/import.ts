@@ -46,8 +46,8 @@ export default defineCommand({
     // Standard output of a dry run is only the file.
     const { options: run, log } = openTerminal({ json: json || dryRun, lab });
     const work = runImport({ ...options, stack, nodes, id, dryRun }, run, log);
-    return report(json, work, ({ stacks, file, text, problems, warnings }) => {
-      for (const line of [...warnings.map((each) => `warning: ${each}`), ...(problems?.split("\n") ?? [])]) log(line);
+    return report(json, work, ({ stacks, file, text, problems }) => {
+      for (const line of problems?.split("\n") ?? []) log(line);
       if (text !== undefined) return text.trimEnd();
       const written = [...(file ? [file] : []), `the state of ${stacks.join(" and ")}`].join(" and ");
       const next = orrery(`preview ${stack}${lab ? " --lab" : ""}`);

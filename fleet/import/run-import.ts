@@ -1,14 +1,12 @@
 /** `orrery import`: checks everything that can be refused, then writes the stack file and the states. */
 import { resolve } from "node:path";
-import { orrery } from "../../config/command-name.ts";
-import { ConfigError, readStackFiles, type StackFiles, stackFileName, usesProxmox } from "../../config/index.ts";
+import { readStackFiles, type StackFiles, stackFileName } from "../../config/index.ts";
 import { messageOf } from "../../facts/message.ts";
 import { ProxmoxApi } from "../../machines/proxmox/api.ts";
-import { secretsBundleOf } from "../../operations/import/secrets-bundle.ts";
+import { requireSecrets } from "../../operations/import/secrets-bundle.ts";
 import { discoverCluster, surveyCluster } from "../../operations/import/survey.ts";
 import { unfinishedImportType } from "../../stacks/guards/unfinished-import.ts";
 import { sharedStack } from "../../stacks/names.ts";
-import { credentialProblems } from "../../stacks/plan/credentials.ts";
 import { UsageError } from "../arguments.ts";
 import { backendFolder } from "../cli.ts";
 import type { RunOptions } from "../commands/context.ts";
@@ -25,28 +23,10 @@ import { select } from "../stack-selection.ts";
 import { clusterFiles, writeClusterFiles } from "../summary/cluster-files.ts";
 import { copyStackFiles } from "../work-copy.ts";
 import { buildState, type Import } from "./build-state.ts";
-import { locateNodes } from "./describe-network.ts";
-import { listedGuests, runningVms } from "./existing-vms.ts";
+import { listedGuests } from "./existing-vms.ts";
+import { describeNewStack, type ImportRequest, saveNewStack } from "./new-stack.ts";
 import { resourcesOf } from "./secrets-state.ts";
-import { describeCluster, type StackFile } from "./stack-file.ts";
 import { readTalosconfig } from "./talos-access.ts";
-import { writeStackFile } from "./write-stack-file.ts";
-
-export interface ImportRequest {
-  stack: string;
-  lab: boolean;
-  folder?: string;
-  talosconfig?: string;
-  /** Addresses of control planes. @default those of the talosconfig */
-  nodes?: string[];
-  /** @default the first free one */
-  id?: number;
-  release?: string;
-  /** Whether VMs become entries of `metal`. @default false */
-  metal?: boolean;
-  /** Whether only the text of the stack file is returned. @default false */
-  dryRun?: boolean;
-}
 
 export interface ImportResult {
   /** Stacks that have got a state. */
@@ -92,78 +72,52 @@ async function importStacks(session: Session): Promise<ImportResult> {
   const [own, shared] = await Promise.all([engine.readState(name), engine.readState(sharedStack)]);
   if (isComplete(own)) throw new UsageError(`stack ${name} already has a state, and import never overwrites one`);
   const isNew = name !== sharedStack && !(name in files.clusters);
-  refuseUnusedOptions(request, isNew);
-  if (name === sharedStack) return { stacks: [name], warnings: await importStack(session, name) };
+  checkRequest(request, isNew);
+  const result: ImportResult = { stacks: [], warnings: [] };
+  const warn = (...warnings: string[]) => {
+    for (const warning of warnings) log(`warning: ${warning}`);
+    result.warnings.push(...warnings);
+  };
+  if (name === sharedStack) {
+    warn(...(await importStack(session, name)));
+    return { ...result, stacks: [name] };
+  }
 
   const saved = clusterFiles(folders, name).talosconfig;
   const { text, addresses } = readTalosconfig(files.clusters[name]?.name ?? name, request.talosconfig, saved);
   const talos = Object.values(files.shared.releases).at(-1)?.talos ?? "";
   const access = { name, talos, talosconfig: async () => text };
-  const result: ImportResult = { stacks: [], warnings: [] };
   if (isNew) {
     const given = request.nodes?.length ? request.nodes : addresses;
     if (given.length === 0) throw new UsageError("the talosconfig has no endpoints; name a control plane with --node");
     log(`${name}: reading the cluster`);
-    const cluster = await discoverCluster(access, given);
-    for (const node of cluster.nodes.slice(0, 1)) secretsBundleOf(node.configuration, node.name);
-    const file = await describe(session, cluster);
-    if (request.dryRun) return { ...result, text: file.text, problems: file.error?.message, warnings: file.warnings };
-    if (file.error) {
-      const remedy = `change the cluster, or save the output of ${orrery(`import ${name} --dry-run`)} as ${stackFileName(name)}, correct it, and import again`;
-      throw new Error(
-        `the stack file of this cluster would be invalid, so nothing was written; ${remedy}\n${file.error.message}`,
-      );
-    }
-    const release = await engine.sharedOutputs();
-    if (!isComplete(shared) || !(file.release in ((release?.releases as object) ?? {}))) {
-      throw new UsageError(
-        `release "${file.release}" is not published yet; first run ${orrery(`up ${sharedStack}${request.lab ? " --lab" : ""}`)}`,
-      );
-    }
-    await writeStackFile(engine, name, file, request.lab);
-    Object.assign(result, { file: stackFileName(name), warnings: file.warnings });
+    const file = await describeNewStack(request, files, await discoverCluster(access, given));
+    // A run that continues with the saved file cannot repeat these.
+    warn(...file.warnings);
+    if (request.dryRun) return { ...result, text: file.text, problems: file.error?.message };
+    await saveNewStack(request, engine, file, isComplete(shared));
+    result.file = stackFileName(name);
   }
 
-  const verb = { verb: "up", stacks: [name], json: false, yes: false, parallel: 1, lab: request.lab } as const;
-  const plan = select(folders.project, { ...verb, stacks: [name] }).plans[name];
+  const up = { verb: "up", json: false, yes: false, parallel: 1, lab: request.lab } as const;
+  const plan = select(folders.project, { ...up, stacks: [name] }).plans[name];
   if (!plan) throw new Error(`${stackFileName(name)} has no cluster`);
   log(`${name}: reading the nodes`);
   const planned = plan.facts.nodes.map(({ name, role, addresses: [address = ""] }) => ({ name, role, address }));
   const survey = await surveyCluster({ ...access, talos: plan.facts.release.talos }, planned, stackFileName(name));
-  for (const node of survey.nodes.filter(({ role }) => role === "controlplane"))
-    secretsBundleOf(node.configuration, node.name);
+  requireSecrets(survey.nodes);
   for (const each of isComplete(shared) ? [name] : [sharedStack, name]) {
-    result.warnings.push(...(await importStack(session, each, each === name ? { plan, survey } : undefined)));
+    warn(...(await importStack(session, each, each === name ? { plan, survey } : undefined)));
     result.stacks.push(each);
   }
   if (survey.silent.length > 0) {
-    result.warnings.push(
+    warn(
       `nodes do not answer, so the next \`up\` configures them again: ${survey.silent.map((node) => node.name).join(", ")}`,
     );
   }
   if (!survey.releases)
-    result.warnings.push(
-      "Kubernetes does not answer, so all add-ons count as installed; once it does, run `up --refresh`",
-    );
+    warn("Kubernetes does not answer, so all add-ons count as installed; once it does, run `up --refresh`");
   return result;
-}
-
-async function describe({ request, files }: Session, cluster: Parameters<typeof locateNodes>[0]): Promise<StackFile> {
-  const hasHosts = usesProxmox(files.shared);
-  const missing = hasHosts ? credentialProblems(process.env, files.shared) : [];
-  if (missing.length > 0) throw new ConfigError(missing);
-  const api = new ProxmoxApi(files.shared.proxmox, process.env);
-  const guests = hasHosts ? await listedGuests(api) : [];
-  const nodes = locateNodes(cluster, request.metal ? [] : await runningVms(api, guests));
-  const taken = new Set([
-    ...Object.values(files.clusters).map(({ id }) => id),
-    ...guests.map(({ vmid }) => Math.floor(vmid / 1000)),
-  ]);
-  const id =
-    request.id ??
-    [...Array(254).keys()].map((index) => ((index + 100) % 254) + 1).find((each) => !taken.has(each)) ??
-    1;
-  return describeCluster({ stack: request.stack, files, id, release: request.release }, nodes);
 }
 
 async function importStack(session: Session, name: string, cluster?: Import["cluster"]): Promise<string[]> {
@@ -193,7 +147,7 @@ function isComplete(state?: ExportedState): boolean {
   return types.some((type) => !type.startsWith("pulumi:")) && !types.includes(unfinishedImportType);
 }
 
-function refuseUnusedOptions({ stack, dryRun }: ImportRequest, isNew: boolean): void {
+function checkRequest({ stack, dryRun }: ImportRequest, isNew: boolean): void {
   if (dryRun && !isNew) throw new UsageError(`--dry-run prints a new stack file, but ${stackFileName(stack)} exists`);
   if (isNew && !/^[a-z][a-z0-9-]*$/.test(stack)) {
     throw new UsageError(`the name of a cluster must have lower-case letters, digits and dashes, got "${stack}"`);

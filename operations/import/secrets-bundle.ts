@@ -2,6 +2,7 @@
 import { stringify } from "yaml";
 import { settingAt } from "../../machines/config/stack-patches.ts";
 import { mainDocumentOf } from "../configuration/configuration-diff.ts";
+import type { RunningNode } from "./running-node.ts";
 
 /**
  * Returns the text of `secrets.yaml`, as `talosctl gen secrets --from-controlplane-config` writes it.
@@ -44,4 +45,9 @@ export function secretsBundleOf(configuration: string, node: string): string {
     },
   };
   return stringify(bundle, { lineWidth: 0 });
+}
+
+/** @throws Error if the secrets of a control plane cannot be used */
+export function requireSecrets(nodes: readonly RunningNode[]): void {
+  for (const { role, configuration, name } of nodes) if (role === "controlplane") secretsBundleOf(configuration, name);
 }

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { parse } from "yaml";
+import { parse, parseAllDocuments } from "yaml";
+import { withoutNotes } from "../../lab/protocol/properties.ts";
 import { foreign, startForeignCluster } from "./support/foreign-cluster.ts";
 import { changesOf, events, importOf } from "./support/import.ts";
 import { secretsOf } from "./support/secrets.ts";
@@ -14,17 +15,22 @@ describe("import of a cluster from plain talosctl", () => {
   it("writes a stack file and a state, and the first up keeps the cluster and its VM", async () => {
     await site.succeed("up shared");
     const talosconfig = await startForeignCluster(site);
-    const hardware = () => site.world().parts.proxmox?.vms[foreign.vmId]?.config;
+    const hardware = () => withoutNotes(site.world().parts.proxmox?.vms[foreign.vmId]?.config ?? {});
     const [mark, before] = [site.mark(), hardware()];
     await assert.rejects(importOf(site, "home", { talosconfig }), /name a control plane with --node/);
     await assert.rejects(
       importOf(site, "home", { talosconfig, nodes: ["192.168.1.60"] }),
       /nuc \(192.168.1.60\) is a worker/,
     );
+    const request = { talosconfig, nodes: ["192.168.1.50"] };
+    const { text, warnings } = await importOf(site, "home", { ...request, dryRun: true });
+    assert.deepEqual(warnings, ["the first `up` renames VM 800 from talos-1 to ctrl-00, the name of its node"]);
     assert.ok(!existsSync(join(site.folder, "Pulumi.home.yaml")));
 
-    const { warnings } = await importOf(site, "home", { talosconfig, nodes: ["192.168.1.50"] });
-    assert.deepEqual(warnings, ["the first `up` renames VM 800 from talos-1 to ctrl-00, the name of its node"]);
+    const kill = { kind: "kill", operation: "read", token: "Secrets" } as const;
+    await assert.rejects(importOf(site, "home", request, [kill]), /failed while storing the secrets/);
+    await importOf(site, "home", request);
+    assert.equal(site.read("Pulumi.home.yaml"), text);
     assert.deepEqual(events(site, mark), []);
     const { network, overrides, metal } = parse(site.read("Pulumi.home.yaml")).config["orrery:cluster"];
     assert.deepEqual(
@@ -55,7 +61,14 @@ describe("import of a cluster from plain talosctl", () => {
       events(site, mark).join("\n"),
       /etcd\.bootstrap|node\.(install|reset)|vm\.(create|delete|stop|shutdown)/,
     );
-    assert.deepEqual(JSON.parse(JSON.stringify(hardware())), { ...before, name: "ctrl-00" });
+    assert.deepEqual(hardware(), { ...before, name: "ctrl-00" });
+    const { hash = "" } = site.world().parts.talos?.machines[`vm/${foreign.vmId}`]?.active ?? {};
+    const { cluster } =
+      parseAllDocuments(readFileSync(site.files().find((path) => path.includes(hash)) ?? "", "utf8"))[0]?.toJS() ?? {};
+    assert.deepEqual(
+      [cluster.inlineManifests[0].contents, cluster.apiServer.admissionControl],
+      [foreign.manifest, undefined],
+    );
     assert.deepEqual(changesOf((await site.succeed("preview home --only --refresh")).home), []);
   });
 });

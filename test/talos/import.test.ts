@@ -103,7 +103,7 @@ describe("a cluster from plain talosctl on real Talos", () => {
     for (const stack of ["luna", "shared"])
       await inFolder("pulumi", `stack rm ${stack} --force --preserve-config --yes`);
     assert.ok(existsSync(join(folder, "Pulumi.luna.yaml")));
-    assert.match(await talosctl(`${own} apply-config --file node.yaml --dry-run`).catch(String), /^$|No changes/);
+    await talosctl(`${own} apply-config --file node.yaml --dry-run`);
 
     assert.deepEqual(await importCluster(), { ok: true, stacks: ["shared", "luna"], warnings: [] });
     assert.deepEqual((await cluster.succeed("preview luna")).changes, []);

@@ -67,4 +67,14 @@ describe("import of a cluster whose state is lost", () => {
     assert.deepEqual(secretsIn(), secrets);
     assert.deepEqual(changesOf((await site.succeed("preview luna --only")).luna), []);
   });
+
+  it("works while etcd has lost its data, and does not let the next up start an empty cluster", async () => {
+    rmSync(join(site.folder, ".orrery/lab/state/.pulumi/stacks/orrery/luna.json"));
+    site.changeWorld(({ parts }) => delete parts.talos?.machines["vm/102011"]?.etcd);
+    const mark = site.mark();
+    assert.match((await importOf(site, "luna")).warnings.join(), /^Kubernetes does not answer/);
+    const { stacks } = await site.run("up luna --only");
+    assert.match(JSON.stringify(stacks[0]?.failure), /has lost its data/);
+    assert.doesNotMatch(events(site, mark).join("\n"), /etcd\.bootstrap|node\.(configure|reboot|reset)/);
+  });
 });

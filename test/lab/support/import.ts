@@ -1,4 +1,5 @@
-import { type ImportRequest, runImport } from "../../../fleet/import/run-import.ts";
+import type { ImportRequest } from "../../../fleet/import/new-stack.ts";
+import { runImport } from "../../../fleet/import/run-import.ts";
 import type { StackOutcome } from "../../../fleet/outcome.ts";
 import { resourceOf } from "../../../fleet/progress/urn.ts";
 import type { FaultRule } from "../../../lab/world/faults.ts";

@@ -1,0 +1,101 @@
+/** Creates the stack file of a cluster that has none, together with its encrypted secrets. */
+import { existsSync, readFileSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { orrery } from "../../config/command-name.ts";
+import { ConfigError, type StackFiles, stackFileName, usesProxmox } from "../../config/index.ts";
+import { writeAtomically } from "../../io/write-atomically.ts";
+import { ProxmoxApi } from "../../machines/proxmox/api.ts";
+import { requireSecrets } from "../../operations/import/secrets-bundle.ts";
+import type { DiscoveredCluster } from "../../operations/import/survey.ts";
+import { sharedStack } from "../../stacks/names.ts";
+import { credentialProblems } from "../../stacks/plan/credentials.ts";
+import { UsageError } from "../arguments.ts";
+import { runCli } from "../cli.ts";
+import type { Engine } from "../engine.ts";
+import { copyStackFiles, mergeStackFile } from "../work-copy.ts";
+import { locateNodes } from "./describe-network.ts";
+import { listedGuests, runningVms } from "./existing-vms.ts";
+import { describeCluster, type StackFile } from "./stack-file.ts";
+
+export interface ImportRequest {
+  stack: string;
+  lab: boolean;
+  folder?: string;
+  talosconfig?: string;
+  /** Addresses of control planes. @default those of the talosconfig */
+  nodes?: string[];
+  /** @default the first free one */
+  id?: number;
+  release?: string;
+  /** Whether VMs become entries of `metal`. @default false */
+  metal?: boolean;
+  /** Whether only the text of the stack file is returned. @default false */
+  dryRun?: boolean;
+}
+
+/** @throws Error if no stack file can describe the cluster */
+export async function describeNewStack(
+  request: ImportRequest,
+  files: StackFiles,
+  cluster: DiscoveredCluster,
+): Promise<StackFile> {
+  requireSecrets(cluster.nodes);
+  const hasHosts = usesProxmox(files.shared);
+  const missing = hasHosts ? credentialProblems(process.env, files.shared) : [];
+  if (missing.length > 0) throw new ConfigError(missing);
+  const api = new ProxmoxApi(files.shared.proxmox, process.env);
+  const guests = hasHosts ? await listedGuests(api) : [];
+  const nodes = locateNodes(cluster, request.metal ? [] : await runningVms(api, guests));
+  const taken = new Set([
+    ...Object.values(files.clusters).map(({ id }) => id),
+    ...guests.map(({ vmid }) => Math.floor(vmid / 1000)),
+  ]);
+  const id =
+    request.id ??
+    [...Array(254).keys()].map((index) => ((index + 100) % 254) + 1).find((each) => !taken.has(each)) ??
+    1;
+  return describeCluster({ stack: request.stack, files, id, release: request.release }, nodes);
+}
+
+/** @param hasShared whether the stack `shared` has a state @throws Error before anything is written */
+export async function saveNewStack(
+  request: ImportRequest,
+  engine: Engine,
+  file: StackFile,
+  hasShared: boolean,
+): Promise<void> {
+  const { stack: name } = request;
+  if (file.error) {
+    const remedy = `change the cluster, or save the output of ${orrery(`import ${name} --dry-run`)} as ${stackFileName(name)}, correct it, and import again`;
+    throw new Error(
+      `the stack file of this cluster would be invalid, so nothing was written; ${remedy}\n${file.error.message}`,
+    );
+  }
+  const shared = await engine.sharedOutputs();
+  if (!hasShared || !(file.release in ((shared?.releases as object) ?? {}))) {
+    throw new UsageError(
+      `release "${file.release}" is not published yet; first run ${orrery(`up ${sharedStack}${request.lab ? " --lab" : ""}`)}`,
+    );
+  }
+  await writeStackFile(engine, name, file, request.lab);
+}
+
+/** The project gets the file last, so that it is complete or missing after an interruption. */
+async function writeStackFile(engine: Engine, stack: string, { text, secrets }: StackFile, lab: boolean) {
+  const { folders } = engine;
+  const [copy = "", file = ""] = [folders.work, folders.project].map((folder) => join(folder, stackFileName(stack)));
+  // An interrupted run has created the stack, and its copy has the key of the stack's secrets.
+  const earlier = [copy, `${copy}.aside`].find(existsSync);
+  writeAtomically(copy, earlier ? mergeStackFile(text, readFileSync(earlier, "utf8"), false) : text, 0o600);
+  rmSync(`${copy}.aside`, { force: true });
+  if (!(await engine.open(stack))) await engine.create(stack);
+  const { env } = await engine.environment();
+  for (const [key, value] of secrets) {
+    // Other users can read arguments. The CLI removes one line break from its input.
+    await runCli(["config", "set", "--secret", `orrery:${key}`, "--stack", stack], folders.work, env, `${value}\n`);
+  }
+  if (existsSync(file)) throw new Error(`${file} was created during the import, which never overwrites a stack file`);
+  // The lab keeps its secrets in the copy.
+  writeAtomically(file, lab ? text : readFileSync(copy, "utf8"));
+  copyStackFiles(folders, lab);
+}
