@@ -37,8 +37,8 @@ export async function define(servers: Servers, url: string): Promise<void> {
 }
 
 /** Applies objects after their namespaces. */
-export function applyAll(servers: Servers, objects: readonly KubernetesObject[], ...others: string[]): void {
-  const namespaces = new Set([...objects.flatMap(({ metadata }) => metadata.namespace ?? []), ...others]);
+export function applyAll(servers: Servers, objects: readonly KubernetesObject[]): void {
+  const namespaces = new Set(objects.flatMap(({ metadata }) => metadata.namespace ?? []));
   servers.apply(...[...namespaces].map((name) => ({ apiVersion: "v1", kind: "Namespace", metadata: { name } })));
   servers.apply(...objects);
 }
