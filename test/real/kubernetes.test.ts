@@ -7,23 +7,18 @@ import { RealCluster } from "./support/cluster.ts";
 import { refuseUsedCluster } from "./support/kubelet.ts";
 
 const api = new Api(process.env.ORRERY_TEST_KUBECONFIG ?? "");
+const shipped = [
+  ["fleet", "luna"],
+  ["fleet", "terra"],
+  ["fleet", "sol"],
+  ["platform", "sol"],
+] as const;
 
 describe("with the real Kubernetes provider", () => {
   keepCheckpoints();
   before(() => refuseUsedCluster(api));
 
-  for (const stack of ["luna", "terra", "sol"]) {
-    describe(`the cluster ${stack}`, () => {
-      const cluster = new RealCluster(api, stack);
-      before(() => cluster.start());
-      after(() => cluster.stop());
-
-      it("is deployed", () => cluster.up());
-      it("has no changes in a second preview", () => cluster.expectNoChanges());
-      it("leaves no namespace after everything was removed", () => cluster.removeAll());
-    });
-  }
-
+  // It is the first one, because the Gateway API of the others refuses its older definitions.
   describe("all add-ons at once", () => {
     const cluster = new RealCluster(api, "luna");
     before(async () => {
@@ -61,4 +56,16 @@ describe("with the real Kubernetes provider", () => {
 
     it("leaves no namespace after everything was removed", () => cluster.removeAll());
   });
+
+  for (const [example, stack] of shipped) {
+    describe(`the cluster ${stack} of examples/${example}`, () => {
+      const cluster = new RealCluster(api, stack, example);
+      before(() => cluster.start());
+      after(() => cluster.stop());
+
+      it("is deployed", () => cluster.up());
+      it("has no changes in a second preview", () => cluster.expectNoChanges());
+      it("leaves no namespace after everything was removed", () => cluster.removeAll());
+    });
+  }
 });

@@ -12,10 +12,11 @@ export class RealCluster {
   private namespaces: string[] = [];
   private controllers?: Controllers;
 
-  constructor(api: Api, stack: string) {
+  /** @param example folder in `examples`. @default fleet */
+  constructor(api: Api, stack: string, example?: string) {
     this.api = api;
     this.stack = stack;
-    this.site = new RealSite(api, [stack]);
+    this.site = new RealSite(api, [stack], example);
   }
 
   async start(): Promise<void> {

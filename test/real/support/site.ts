@@ -18,8 +18,8 @@ const cache = join(import.meta.dirname, "../../../.orrery/charts");
 export class RealSite extends TestSite {
   private readonly api: Api;
 
-  constructor(api: Api, stacks: string[]) {
-    super(["shared", ...stacks]);
+  constructor(api: Api, stacks: string[], example?: string) {
+    super(["shared", ...stacks], example);
     this.api = api;
     // All sites and runs share the downloaded charts.
     const charts = join(this.folder, ".orrery/lab/work", chartsFolder);
