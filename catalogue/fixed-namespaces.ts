@@ -7,9 +7,7 @@ type Reasons = Readonly<Record<string, readonly string[]>>;
 
 /** Add-ons that are not `movable`, by the reason. */
 const always: Reasons = {
-  "Orrery creates the objects of this delivery there": "argocd argocd-agent argocd-agent-principal flux sveltos".split(
-    " ",
-  ),
+  "Orrery creates its objects there": ["argocd", "argocd-agent", "argocd-agent-principal", "flux", "sveltos"],
   "it is a part of the cluster itself": ["cilium", "coredns", "kubelet-csr-approver"],
   "its objects have no namespace": ["gateway-api", "login-roles", "network-policies"],
   "other add-ons read its certificate authorities there": ["cert-manager"],

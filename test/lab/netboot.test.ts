@@ -1,4 +1,9 @@
 import assert from "node:assert/strict";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { stringify } from "yaml";
+import { controlPlane } from "../support/netboot.ts";
+import { externalNetwork } from "../support/site.ts";
 import { TestSite } from "./support/site.ts";
 
 const first = "a0:36:9f:00:00:21";
@@ -58,5 +63,16 @@ describe("a machine that the cluster's Tinkerbell boots", () => {
     assert.deepEqual(await up(), ready);
     assert.deepEqual(subjects(mark, "machine.netboot"), [`metal/${second}`]);
     assert.deepEqual(subjects(mark, "node.install"), ["homewk01"]);
+  });
+
+  it("can be the control plane of another stack, which is deployed after this one", async () => {
+    const mark = site.mark();
+    const network = { ...externalNetwork, podSubnets: ["10.44.0.0/16"] };
+    const metal = [{ ...controlPlane, macAddress: "a0:36:9f:00:02:11", netboot: "home", releaseExtensions: false }];
+    const edge = { id: 61, release: "stable", network, controlPlanes: { count: 0 }, workers: {}, metal };
+    writeFileSync(join(site.folder, "Pulumi.edge.yaml"), stringify({ config: { "orrery:cluster": edge } }));
+    assert.deepEqual(await up("up edge home --only"), ready);
+    assert.deepEqual(subjects(mark, "machine.netboot"), ["metal/a0:36:9f:00:02:11"]);
+    assert.deepEqual(subjects(mark, "node.install"), ["edgecp01"]);
   });
 });
