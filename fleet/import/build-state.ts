@@ -3,6 +3,7 @@
  * the state alone. Until the last step, the state has a mark with which the program refuses all other operations.
  */
 import { compareVersions } from "../../config/compatibility.ts";
+import { isObject } from "../../config/is-object.ts";
 import type { RunningNode } from "../../operations/import/running-node.ts";
 import { secretsBundleOf } from "../../operations/import/secrets-bundle.ts";
 import type { Survey } from "../../operations/import/survey.ts";
@@ -75,7 +76,7 @@ export async function buildState(run: Import): Promise<string[]> {
   const state = await stack.exportState();
   const exclude = unreadable(run, resourcesOf(state));
   await step("recording the guards", (options) => engine.refresh({ ...options, ...quiet, runProgram: true, exclude }));
-  await stack.importState(completed(await stack.exportState(), cluster?.survey.nodes ?? []));
+  await stack.importState(completed(await stack.exportState(), cluster?.survey.nodes ?? [], planned));
   delete stack.purpose.importing;
   return warnings;
 }
@@ -150,14 +151,21 @@ function unreadable({ cluster }: Import, resources: DeploymentResource[]): strin
 }
 
 /** Removes the mark, and corrects what the program could not know. */
-function completed(state: ExportedState, nodes: RunningNode[]): ExportedState {
+function completed(state: ExportedState, nodes: RunningNode[], planned: DeploymentResource[]): ExportedState {
   const lowest = (part: "talos" | "kubernetes") => nodes.map((node) => node[part]).sort(compareVersions)[0];
   const resources = resourcesOf(state).map((each) => {
     if (each.urn.includes("::orrery:index:TalosCluster$command:local:Command::")) {
       return withValues(each, { create: bootstrapProgram });
     }
-    // The values of a release are unknown, so the next `up` applies those of the stack file once.
-    if (each.type === releaseType) return { ...each, initErrors: ["it was imported"] };
+    if (each.type === releaseType) {
+      // Hooks compare the next values with these. The deployed ones are unknown, so the next `up` applies them once.
+      const { values } = planned.find(({ urn }) => urn === each.urn)?.inputs ?? {};
+      return {
+        ...each,
+        inputs: { ...each.inputs, values: isObject(values) ? values : {} },
+        initErrors: ["it was imported"],
+      };
+    }
     if (each.type !== "pulumi:pulumi:Stack" || nodes.length === 0) return each;
     // If the nodes run other versions than the release, this is the state of an interrupted upgrade.
     const release = { ...(each.outputs?.release as Bag), talos: lowest("talos"), kubernetes: lowest("kubernetes") };

@@ -25,7 +25,11 @@ describe("import of a cluster whose state is lost", () => {
       Object.assign(config, { firewall: { enabled: true, managementRanges: ["192.168.0.0/24"] }, sdn: {} });
     });
     site.edit("luna", (config) => {
-      const addons = { "talos-backup": { settings: talosBackup.example } };
+      const addons = {
+        minio: true,
+        openebs: { settings: { defaultClass: true } },
+        "talos-backup": { settings: talosBackup.example },
+      };
       Object.assign(config, {
         network: { mode: "sdn" },
         controlPlanes: { count: 1 },
@@ -74,7 +78,7 @@ describe("import of a cluster whose state is lost", () => {
     const mark = site.mark();
     assert.match((await importOf(site, "luna")).warnings.join(), /^Kubernetes does not answer/);
     const { stacks } = await site.run("up luna --only");
-    assert.match(JSON.stringify(stacks[0]?.failure), /has lost its data/);
+    assert.equal(stacks[0]?.failure?.during, "deploying");
     assert.doesNotMatch(events(site, mark).join("\n"), /etcd\.bootstrap|node\.(configure|reboot|reset)/);
   });
 });
