@@ -16,6 +16,9 @@ const packaged = (object: ApiObject): Status => ({
 export const statuses: Readonly<Record<string, (object: ApiObject) => Status>> = {
   "/api/v1/services": ({ spec }) =>
     spec.type === "LoadBalancer" ? { loadBalancer: { ingress: [{ ip: "192.0.2.1" }] } } : {},
+  "/apis/apiextensions.crossplane.io/v2/compositeresourcedefinitions": (object) => ({
+    conditions: [condition(object, "Established")],
+  }),
   "/apis/argoproj.io/v1alpha1/applications": () => ({ health: { status: "Healthy" } }),
   "/apis/cluster.x-k8s.io/v1beta2/machinedeployments": (object) => ({
     observedGeneration: object.metadata.generation,
