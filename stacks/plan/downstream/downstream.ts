@@ -35,7 +35,7 @@ import {
 } from "../../../config/index.ts";
 import { type Problem, problemIf } from "../../../config/problems.ts";
 import type { DownstreamAddresses, DownstreamCluster } from "../../../facts/downstream-cluster.ts";
-import { clusterLabel } from "../../../facts/downstream-names.ts";
+import { clusterLabel, sorted } from "../../../facts/downstream-names.ts";
 import type { DeployedDownstream } from "../../../facts/facts.ts";
 import { checkDownstreamConfigurations } from "../../../machines/config/checks/downstream.ts";
 import { clusterApiMachines } from "../../../machines/infrastructures.ts";
@@ -320,8 +320,9 @@ function tenantsOf(downstream: DownstreamConfig): string[] {
 /** Returns the definitions of the self-service APIs, with all releases and IDs that a cluster can have. */
 function tenantInterfaces(base: DownstreamCluster, management: Management, downstream: DownstreamConfig) {
   const { config, shared, facts, provided, installers } = management;
+  // Outputs of the stack `shared` arrive with their keys in any order.
   const releases = Object.fromEntries(
-    Object.entries(shared.releases).map(([name, release]) => {
+    Object.entries(sorted(shared.releases)).map(([name, release]) => {
       const image = planImage(release, shared.proxmox);
       return [name, { release, installer: installerOf(image, installers), templateTags: tagsOf(image, management) }];
     }),

@@ -157,6 +157,17 @@ describe("downstream clusters of a stack", () => {
     assert.deepEqual(templates(true), ["v1.12.0", "v1.12.1"]);
   });
 
+  it("have the same interface for tenants in any order of the releases", () => {
+    const interfaces = (...names: string[]) => {
+      const configured = { proxmox, clusters: { media: { id: 1 } }, crossplane: true };
+      const files = filesOf(configured, { addons: { ...addons, crossplane: true } });
+      const release = files.shared.releases.stable as Release;
+      files.shared.releases = Object.fromEntries(names.map((name) => [name, release]));
+      return planCluster("sol", files).downstream?.interfaces ?? assert.fail();
+    };
+    assert.deepEqual(interfaces("stable", "plain"), interfaces("plain", "stable"));
+  });
+
   it("have a router that also accepts the addresses of tenants' clusters", () => {
     const accepted = (crossplane: boolean) => {
       const configured = { proxmox, clusters: { media: { id: 1 } }, crossplane };
