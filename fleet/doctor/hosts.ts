@@ -72,7 +72,7 @@ export async function checkPool({ files }: Planned, get: Get): Promise<Finding[]
   return [error(`resource pool ${pool} does not exist`, `pveum pool add ${pool}`)];
 }
 
-/** @param online hosts of the stack file that are online */
+/** @param online hosts of the stack file that answer */
 export async function checkStorages({ files }: Planned, get: Get, online: string[], added: PlannedVm[]) {
   const { hosts, storages, imageStorage } = files.shared.proxmox;
   const ofHost = async (host: string): Promise<Finding[]> => {
