@@ -63,6 +63,10 @@ const remedies = [
   },
 ];
 
+export function remedyFor(messages: string[]): string | undefined {
+  return remedies.find(({ pattern }) => messages.some((message) => pattern.test(message)))?.remedy;
+}
+
 const untouched = "nothing was changed";
 
 export interface FailureContext extends Pick<Failure, "during" | "interrupted"> {
@@ -84,9 +88,7 @@ export function failureOf(error: unknown, { during, tracker, touched, command, i
   const last = { message: errorLines(error) };
   const unique: Failure["causes"] =
     reported.length > 0 || (interrupted && stopped.some((pattern) => pattern.test(last.message))) ? reported : [last];
-  const { remedy = "fix the cause" } =
-    remedies.find(({ pattern }) => unique.some(({ resource, message }) => pattern.test(`${resource}: ${message}`))) ??
-    {};
+  const remedy = remedyFor(unique.map(({ resource, message }) => `${resource}: ${message}`)) ?? "fix the cause";
   return {
     during,
     interrupted,

@@ -13,6 +13,7 @@ import {
 import { commandHelp, exitCodes, parseCall } from "./command.ts";
 import { commandTable } from "./command-table.ts";
 import type { RunOptions } from "./commands/context.ts";
+import { remedyFor } from "./failure.ts";
 import { projectFolder } from "./folders.ts";
 import { installTools } from "./install-tools.ts";
 import type { FleetOutcome } from "./outcome.ts";
@@ -96,7 +97,9 @@ function report(error: unknown, command?: string): number {
     process.stderr.write(`error: ${error.message}\nnothing was started\n`);
     return exitCodes.wrong;
   }
-  process.stderr.write(`error: ${textOf(error)}\n`);
+  const text = textOf(error);
+  const remedy = remedyFor([text]);
+  process.stderr.write(`error: ${text}\n${remedy ? `next: ${remedy}, then run the command again\n` : ""}`);
   return exitCodes.failed;
 }
 

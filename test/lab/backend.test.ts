@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { hostname, tmpdir } from "node:os";
 import { join } from "node:path";
@@ -43,6 +44,23 @@ describe("a backend, through the Pulumi CLI", () => {
       },
     ]);
     assert.deepEqual(readdirSync(locks), ["a.json"]);
+  });
+
+  it("tells a user who is not logged in how to do that", () => {
+    const env = {
+      ...process.env,
+      PULUMI_HOME: join(site.folder, "home"),
+      PULUMI_BACKEND_URL: "http://127.0.0.1:1",
+      PULUMI_ACCESS_TOKEN: "",
+    };
+    const args = ["tools/run.js", "fleet/main.ts", "import", "luna", "--folder", site.folder];
+    const { status, stderr } = spawnSync(process.execPath, args, {
+      cwd: join(import.meta.dirname, "../.."),
+      env,
+      encoding: "utf8",
+    });
+    assert.equal(status, 1);
+    assert.match(stderr, /\nnext: log in to a backend .*, then run the command again\n$/);
   });
 
   it("treats a process as ended if another program has its ID", () => {
