@@ -2,7 +2,7 @@
 import { platformGroup } from "../../facts/downstream-names.ts";
 import type { KubernetesObject } from "../../facts/facts.ts";
 import { waitUntil } from "../../machines/wait.ts";
-import { listObjects, patchObject, withKubectl } from "../clients/kubectl.ts";
+import { listObjects, listType, patchObject, withKubectl } from "../clients/kubectl.ts";
 
 export const tenantType = `tenantclusters.${platformGroup}`;
 const wrappers = "objects.kubernetes.m.crossplane.io";
@@ -48,7 +48,7 @@ export async function deleteTenant(cluster: string, kubeconfig: string): Promise
 /** Deletes the definition of a composite resource. @throws Error if objects of its kind exist */
 export async function deleteDefinition(definition: string, kubeconfig: string): Promise<void> {
   await withKubectl(kubeconfig, `the definition ${definition} was not deleted`, async (kubectl) => {
-    const objects = await listObjects<KubernetesObject>(kubectl, definition, "--all-namespaces");
+    const objects = await listType<KubernetesObject>(kubectl, definition);
     // Crossplane would delete them with their definition.
     if (objects.length > 0) {
       const names = objects.map(({ metadata }) => `${metadata.namespace}/${metadata.name}`).sort();

@@ -246,6 +246,15 @@ describe("hooks before downstream clusters are deleted", () => {
     );
   });
 
+  it("delete a definition whose kind Crossplane has never registered", async () => {
+    const definition = { kind: "CompositeResourceDefinition", metadata: { name: "tenantclusters.platform.orrery" } };
+    const unknown = new Error(`error: the server doesn't have a resource type "tenantclusters"`);
+    answering({});
+    kubectl.respond = (command) => (command.startsWith("get tenantclusters") ? unknown : "");
+    await run((await hooks("direct")).definition, definition);
+    assert.ok(kubectl.commands.some((line) => line.startsWith("delete compositeresourcedefinitions")));
+  });
+
   it("suggest a solution if the management cluster is lost", async () => {
     kubectl.respond = () => new Error("Unable to connect to the server: dial tcp: no route to host");
     const { cluster } = await hooks("direct");
