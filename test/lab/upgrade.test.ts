@@ -108,6 +108,12 @@ describe("an upgrade with one changed line in the lab", () => {
 describe("a broken node in the lab", () => {
   const site = new TestSite();
   before(async () => {
+    // This Cilium is not tested with the next Kubernetes version, so it is upgraded before the nodes.
+    site.edit("shared", (config) => {
+      const versions = { talos: "v1.13.9", kubernetes: "1.35.12", cilium: "1.19.11" };
+      const extensions = [{ name: "siderolabs/qemu-guest-agent" }];
+      config.releases = { stable: { ...versions, extensions, image: { source: "factory" } } };
+    });
     site.edit("luna", (config) => {
       Object.assign(config, { workers: { wk: { count: 1, dataDisksGiB: [20] } }, addons: {} });
     });

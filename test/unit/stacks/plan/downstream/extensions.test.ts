@@ -19,6 +19,6 @@ describe("extensions of downstream clusters", () => {
 
   it("keep the management cluster's release from being the default of tenants", () => {
     const definitions = planned({}).interfaces.filter(({ kind }) => kind === "CompositeResourceDefinition");
-    assert.match(JSON.stringify(definitions), /"enum":\["stable","plain"\],"default":"plain"/);
+    assert.match(JSON.stringify(definitions), /"enum":\["plain","stable"\],"default":"plain"/);
   });
 });
