@@ -6,7 +6,7 @@ import { parseArgs } from "node:util";
 import { type Measurement, measure } from "./measure.ts";
 import { resultText, writePage } from "./page.ts";
 
-const help = `Measures the program in the lab. Takes about ten minutes on two cores.
+const help = `Measures the program in the lab. Takes about fifteen minutes on two cores.
 
 Usage
   npm run bench [-- options]
