@@ -112,8 +112,8 @@ describe("rotation with three control planes", () => {
     await assertUnchanged(site);
 
     // The lab's machines and the two files for clients are the only places with keys.
-    const [{ active } = {}] = machinesOf(site);
-    const secrets = secretsOf(site.read(`.orrery/lab/talos/configurations/${active?.hash}`));
+    const configurations = site.files().filter((path) => path.includes("/lab/talos/configurations/"));
+    const secrets = [...new Set(configurations.flatMap((path) => secretsOf(readFileSync(path, "utf8"))))];
     const files = site.files().filter((path) => !path.includes("/lab/talos/"));
     const texts = [...lines, ...seen.lines, ...files.map((path) => readFileSync(path, "utf8"))].join("\n");
     assert.deepEqual([secrets.length > 5, secrets.filter((secret) => holds(texts, secret)).length], [true, 0]);
