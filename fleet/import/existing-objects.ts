@@ -1,8 +1,9 @@
 /** Decides how each planned resource gets into the state of an import. Pure functions. */
 import type { NodePlan } from "../../facts/facts.ts";
 import { nameOf, resourceOf } from "../progress/urn.ts";
-import { type Bag, type DeploymentResource, identityOf } from "../resume/identities.ts";
+import { type DeploymentResource, identityOf } from "../resume/identities.ts";
 import { differenceOf } from "../resume/ownership.ts";
+import { asSecret } from "../resume/state-secrets.ts";
 import type { ListedGuest } from "./existing-vms.ts";
 
 const vmType = "proxmoxve:index/vmLegacy:VmLegacy";
@@ -51,14 +52,9 @@ export function candidateOf(planned: DeploymentResource, all: DeploymentResource
  * Source: github.com/pulumi/pulumi-kubernetes, provider/pkg/provider/helm_release.go (`Read`, `checkpointRelease`).
  */
 function releaseOf(planned: DeploymentResource, id: string): DeploymentResource {
-  const inputs = { ...planned.inputs, values: secret({}) };
-  const outputs = { ...inputs, __inputs: secret(inputs) };
+  const inputs = { ...planned.inputs, values: asSecret({}) };
+  const outputs = { ...inputs, __inputs: asSecret(inputs) };
   return { ...planned, id, inputs, outputs };
-}
-
-/** Returns a secret in the format of an exported state. The import encrypts it. */
-function secret(value: Bag): Bag {
-  return { "4dabf18193072939515e22adb298388d": "1b47061264138c4ac30d75fd1eb44270", plaintext: JSON.stringify(value) };
 }
 
 /**

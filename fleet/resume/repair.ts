@@ -1,6 +1,7 @@
 import { resourceOf } from "../progress/urn.ts";
 import { type Bag, type DeploymentResource, identityOf } from "./identities.ts";
 import { differenceOf } from "./ownership.ts";
+import { secretKey } from "./state-secrets.ts";
 
 /** An interrupted operation of the engine with an unknown result. */
 export interface PendingOperation {
@@ -16,9 +17,6 @@ export interface ExportedState extends Bag {
     pending_operations?: PendingOperation[];
   };
 }
-
-/** Key of secrets in a state, whose value is encrypted. Source: `specialSigKey` in @pulumi/pulumi, runtime/rpc. */
-const secretKey = "4dabf18193072939515e22adb298388d";
 
 /** Returns the outputs of the stack without secrets; undefined if it has none. */
 export function plainOutputs({ deployment }: ExportedState): Bag | undefined {

@@ -13,25 +13,13 @@ import {
 } from "../../operations/rotation/certificates.ts";
 import type { Change } from "../../operations/rotation/configuration.ts";
 import { type Api, type Authority, type RotationRecord, recordType } from "../../operations/rotation/record.ts";
+import { secretsType } from "../import/secrets-state.ts";
 import type { Bag, DeploymentResource } from "../resume/identities.ts";
-
-/** Marks a secret in a state. Source: `specialSigKey` and `specialSecretSig` in @pulumi/pulumi, runtime/rpc. */
-const secretMark = { "4dabf18193072939515e22adb298388d": "1b47061264138c4ac30d75fd1eb44270" };
-
-const secretsType = "talos:machine/secrets:Secrets";
-
-function isSecret(value: unknown): value is { plaintext: string } {
-  return isObject(value) && typeof value.plaintext === "string" && Object.keys(secretMark).every((key) => key in value);
-}
-
-/** Returns a value without the marks of its secrets. */
-export function revealed<T>(value: unknown): T {
-  return JSON.parse(JSON.stringify(value), (_, item) => (isSecret(item) ? revealed(JSON.parse(item.plaintext)) : item));
-}
+import { asSecret, isPlainSecret, revealed } from "../resume/state-secrets.ts";
 
 /** Applies `edit` to every value, innermost first. Secrets stay secret. */
 function edited(value: unknown, edit: (value: unknown) => unknown): unknown {
-  if (isSecret(value)) return { ...value, plaintext: JSON.stringify(edited(JSON.parse(value.plaintext), edit)) };
+  if (isPlainSecret(value)) return asSecret(edited(JSON.parse(value.plaintext), edit));
   if (Array.isArray(value)) return value.map((item) => edited(item, edit));
   if (!isObject(value)) return edit(value);
   return edit(Object.fromEntries(Object.entries(value).map(([key, item]) => [key, edited(item, edit)])));
@@ -57,7 +45,7 @@ export function withRecord(resources: DeploymentResource[], record?: RotationRec
   const others = resources.filter(({ type }) => type !== recordType);
   if (!record) return others;
   const [stack, project] = resources[0]?.urn.split("::") ?? [];
-  const outputs = { ...record, authority: { ...secretMark, plaintext: JSON.stringify(record.authority) } };
+  const outputs = { ...record, authority: asSecret(record.authority) };
   return [
     ...others,
     { urn: `${stack}::${project}::${recordType}::rotation`, custom: false, type: recordType, outputs },

@@ -11,8 +11,9 @@ import type { Folders } from "../folders.ts";
 import type { Bag, DeploymentResource } from "../resume/identities.ts";
 import { breakStaleLocks } from "../resume/locks.ts";
 import type { ExportedState } from "../resume/repair.ts";
+import { revealed } from "../resume/state-secrets.ts";
 import { writeClusterFiles } from "../summary/cluster-files.ts";
-import { authorityIn, recordIn, revealed, withAuthority, withClient, withRecord } from "./state-edits.ts";
+import { authorityIn, recordIn, withAuthority, withClient, withRecord } from "./state-edits.ts";
 
 const stackType = "pulumi:pulumi:Stack";
 

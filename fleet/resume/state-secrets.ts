@@ -1,0 +1,23 @@
+/** Secrets in an exported state. Source: `specialSigKey` and `specialSecretSig` in @pulumi/pulumi, runtime/rpc. */
+import { isObject } from "../../config/is-object.ts";
+import type { Bag } from "./identities.ts";
+
+/** Key that marks a secret, whether its value is encrypted or not. */
+export const secretKey = "4dabf18193072939515e22adb298388d";
+
+/** Returns a value as a secret. An import of the state encrypts it. */
+export function asSecret(value: unknown): Bag {
+  return { [secretKey]: "1b47061264138c4ac30d75fd1eb44270", plaintext: JSON.stringify(value) };
+}
+
+/** Returns whether a value is a secret of an export with `--show-secrets`. */
+export function isPlainSecret(value: unknown): value is { plaintext: string } {
+  return isObject(value) && typeof value.plaintext === "string" && secretKey in value;
+}
+
+/** Returns a value of an export with `--show-secrets` without the marks of its secrets. */
+export function revealed<T>(value: unknown): T {
+  return JSON.parse(JSON.stringify(value), (_, item) =>
+    isPlainSecret(item) ? revealed(JSON.parse(item.plaintext)) : item,
+  );
+}
