@@ -26,7 +26,7 @@ import {
   revertProtection,
 } from "../../operations/addons/helm-records.ts";
 import { type ProfileChart, waitForProfile } from "../../operations/addons/sveltos-wait.ts";
-import type { DeployedStack } from "../../operations/guards/deployed-stack.ts";
+import { type DeployedStack, ifLost } from "../../operations/guards/deployed-stack.ts";
 import { namespaceHooks } from "../../operations/guards/live-namespaces.ts";
 import { readOnce, resourceHook, whenKnown } from "../../operations/hooks/hooks.ts";
 import type { AddonPlan, ClusterFacts, Delivery } from "../addon.ts";
@@ -191,7 +191,7 @@ export function deliveryHooks(name: string, args: DeliveryHooksArgs): DeliveryHo
 
   const whole = deployed.refuseReplacement(`${name}-keep-platform`, ({ kind, metadata }) => {
     const object = `${kind} ${(metadata as { name: string }).name}`;
-    return `cannot replace the ${object}: Pulumi would delete the old one after the update, together with everything that belongs to it`;
+    return `cannot replace the ${object}: Pulumi would delete the old one after the update, together with everything that belongs to it; ${ifLost}`;
   });
 
   return {

@@ -11,6 +11,7 @@ import {
   type ReleasePlace,
   removeRecords,
 } from "../../operations/addons/helm-records.ts";
+import { ifLost } from "../../operations/guards/deployed-stack.ts";
 import { namespaceHooks } from "../../operations/guards/live-namespaces.ts";
 import { hookLog, refusalHook, resourceHook, whenKnown } from "../../operations/hooks/hooks.ts";
 import { clusterDeletion, type DeletionArgs } from "./cluster-deletion.ts";
@@ -122,7 +123,7 @@ function replacementHook(name: string, { downstream, deployed }: DeletionArgs): 
     const loss = cluster
       ? `all machines of cluster ${cluster.name} would be deleted, but it is still in the stack file; to replace its machines, change downstream.clusters.${cluster.name}.renewal`
       : "downstream clusters need it";
-    return `cannot replace the ${nameOf(object)}: ${loss}`;
+    return `cannot replace the ${nameOf(object)}: ${loss}; ${ifLost}`;
   });
 }
 

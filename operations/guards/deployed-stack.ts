@@ -4,6 +4,12 @@ import { refusalHook } from "../hooks/hooks.ts";
 /** Type of the resource that is deleted first when a stack is destroyed. */
 const guardType = "orrery:index:DeletionGuard";
 
+/**
+ * Ends the refusal to replace an object. With `pulumi up --refresh`, the program reads the state from before the refresh,
+ * so the creation of a lost object looks like a replacement. The refresh is saved although the update fails.
+ */
+export const ifLost = "if `--refresh` has found that it no longer exists, run `up` again to create it";
+
 /** Returns whether the state has a deletion guard. The first `up` creates it last. */
 function hasGuard(urns: readonly string[]): boolean {
   return urns.some((urn) => urn.includes(`${guardType}::`));

@@ -9,6 +9,7 @@ import type { VmState } from "../../lab/proxmox/state.ts";
 import { callInFolder } from "../../lab/tools/folder.ts";
 import { showCommands } from "../../lab/vyos/router.ts";
 import type { WorldState } from "../../lab/world/state.ts";
+import { ifLost } from "../../operations/guards/deployed-stack.ts";
 import { withPulumi } from "./support/automation.ts";
 import { changed } from "./support/judge.ts";
 import { TestRepository } from "./support/repository.ts";
@@ -177,7 +178,7 @@ describe("downstream clusters in the lab", () => {
       ["Namespace", urn("core/v1", "Namespace", "media")],
     ] as const) {
       const errors = await withPulumi(site, "sol", (stack, options) => stack.up({ ...options, replace: [object] }));
-      const refusal = `before hook "sol-keep-downstream" failed: cannot replace the ${kind} media: ${loss}`;
+      const refusal = `before hook "sol-keep-downstream" failed: cannot replace the ${kind} media: ${loss}; ${ifLost}`;
       assert.ok(errors.includes(refusal), errors.join("\n"));
     }
     assert.deepEqual(names(), before);

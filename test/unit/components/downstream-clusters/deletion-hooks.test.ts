@@ -4,7 +4,7 @@ import type { AddonPlan } from "../../../../catalogue/addon.ts";
 import { type DownstreamPlan, planDownstreamCluster } from "../../../../components/downstream-clusters/cluster-plan.ts";
 import { tenantCluster } from "../../../../components/downstream-clusters/crossplane/tenant-cluster.ts";
 import { type RemovalHooks, removalHooks } from "../../../../components/downstream-clusters/deletion-hooks.ts";
-import { DeployedStack } from "../../../../operations/guards/deployed-stack.ts";
+import { DeployedStack, ifLost } from "../../../../operations/guards/deployed-stack.ts";
 import { fakeKubectl } from "../../../support/kubectl.ts";
 import { runMocked } from "../../../support/mocks.ts";
 import { exampleCluster } from "./example.ts";
@@ -91,7 +91,7 @@ describe("hooks before downstream clusters are deleted", () => {
         [made.namespace, namespace, `cannot replace the Namespace media: ${loss}`],
         [made.object, profiles, "cannot replace the ConfigMap profiles: downstream clusters need it"],
       ] as const) {
-        await assert.rejects(created(binding, inputs), { message });
+        await assert.rejects(created(binding, inputs), { message: `${message}; ${ifLost}` });
       }
     });
 
