@@ -192,6 +192,12 @@ export interface DeployedNode {
   isEmptied?: boolean;
   hasAgent?: boolean;
   disks?: VmPlan["disks"];
+  /** Lists of devices in which the provider has read an empty entry. @default none */
+  gaps?: ("disks" | "networkDevices")[];
+  /** Absent if the configuration of the VM names none. */
+  scsiHardware?: string;
+  /** Empty if the configuration of the VM names none. */
+  osType?: string;
   /** Mappings of PCI devices whose firmware the VM does not see. */
   withoutFirmware?: string[];
   /** Mappings of all PCI devices of the VM. */

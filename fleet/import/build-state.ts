@@ -24,6 +24,7 @@ import {
   isVm,
   releaseType,
   type Surroundings,
+  withoutPodVolumes,
 } from "./existing-objects.ts";
 import type { ListedGuest } from "./existing-vms.ts";
 import { markedStack, runningCluster } from "./first-state.ts";
@@ -109,7 +110,7 @@ async function addExisting(run: Import, creations: DeploymentResource[]): Promis
   await stack.importState(withResources(before, [...resourcesOf(before), ...candidates]));
   const urns = candidates.map(({ urn }) => urn).filter((urn) => !unreadable(run, candidates).includes(urn));
   if (urns.length > 0) await step("searching for what exists", (options) => stack.refresh(urns, options));
-  const read = new Map(resourcesOf(await stack.exportState()).map((each) => [each.urn, each]));
+  const read = new Map(resourcesOf(await stack.exportState()).map((each) => [each.urn, withoutPodVolumes(each)]));
 
   const warnings: string[] = [];
   const kept: DeploymentResource[] = [];

@@ -35,6 +35,13 @@ export function locateNodes({ nodes, peers }: DiscoveredCluster, vms: ExistingVm
         `${node.name} (VM ${vm.vmId}) does not have its address on net0 itself; move it there, ${asMetal}`,
       );
     }
+    const missing = Object.keys(vm?.networks ?? {}).findIndex((_, index) => !vm?.networks[`net${index}`]);
+    if (missing >= 0) {
+      throw new Error(
+        `${node.name} (VM ${vm?.vmId}) has no net${missing}, but a later network device, so the Proxmox provider would add one; ` +
+          `number its devices without a gap, ${asMetal}`,
+      );
+    }
     if (!vm && !["metal", "container"].includes(node.image.platform)) {
       throw new Error(
         `${node.name} is installed for the platform ${node.image.platform}, and could lose its address with the image for bare metal; ` +

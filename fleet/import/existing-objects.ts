@@ -4,7 +4,8 @@ import { nameOf, resourceOf } from "../progress/urn.ts";
 import { type DeploymentResource, identityOf } from "../resume/identities.ts";
 import { differenceOf } from "../resume/ownership.ts";
 import { asSecret } from "../resume/state-secrets.ts";
-import type { ListedGuest } from "./existing-vms.ts";
+import { withDisks } from "../resume/vm-disks.ts";
+import { isOwnVolume, type ListedGuest } from "./existing-vms.ts";
 
 const vmType = "proxmoxve:index/vmLegacy:VmLegacy";
 export const releaseType = "kubernetes:helm.sh/v3:Release";
@@ -69,6 +70,12 @@ export function foreignReason(planned: DeploymentResource, read: DeploymentResou
     ? actual !== node.macAddress && `its MAC address is ${actual}, not ${node.macAddress}`
     : planned.type !== vmType && differenceOf(planned, read);
   return reason ? `${resourceOf(planned.urn)} exists as ${read.id}, but was not imported: ${reason}` : undefined;
+}
+
+/** Removes the volumes of pods, which the provider has read as disks of an imported VM. They move to other VMs. */
+export function withoutPodVolumes(read: DeploymentResource): DeploymentResource {
+  const vmId = Number(read.id);
+  return isVm(read) ? withDisks(read, ({ pathInDatastore }) => isOwnVolume(String(pathInDatastore), vmId)) : read;
 }
 
 /** Returns whether a refresh has returned a firewall setting that does not exist. */

@@ -2,6 +2,7 @@ import { resourceOf } from "../progress/urn.ts";
 import { type Bag, type DeploymentResource, identityOf } from "./identities.ts";
 import { differenceOf } from "./ownership.ts";
 import { secretKey } from "./state-secrets.ts";
+import { withoutLostDisks } from "./vm-disks.ts";
 
 /** An interrupted operation of the engine with an unknown result. */
 export interface PendingOperation {
@@ -34,7 +35,8 @@ export interface Repair {
   /** Operations that will be repeated, by URN. */
   cleared: { urn: string; operation: string }[];
   /**
-   * URNs of objects whose update failed. The state contains the planned values, so they must be refreshed.
+   * URNs of objects that must be refreshed: VMs that have lost a disk, and objects whose update failed, because
+   * the state contains the planned values.
    * Source: github.com/hashicorp/terraform-plugin-sdk, helper/schema/resource.go (`Apply`), which these types use.
    */
   outdated: string[];
@@ -64,11 +66,12 @@ export function repair(exported: ExportedState): Repair {
   const { resources: recorded = [], pending_operations: pending = [], ...rest } = exported.deployment ?? {};
   const hasFailed = ({ initErrors }: DeploymentResource) => Array.isArray(initErrors) && initErrors.length > 0;
   const outdated = recorded.flatMap((each) =>
-    /^proxmoxve:.*Legacy$/.test(each.type) && hasFailed(each) ? each.urn : [],
+    (/^proxmoxve:.*Legacy$/.test(each.type) && hasFailed(each)) || withoutLostDisks(each) !== each ? each.urn : [],
   );
   const result: Repair = { state: exported, adopted: [], cleared: [], outdated };
   const resources = recorded
     .map((each) => settleGroup(each, result))
+    .map(withoutLostDisks)
     .map((each) => (wasUpdateInterrupted(each, pending) ? { ...each, initErrors: [interruptedUpdate] } : each));
   for (const { resource, type } of pending) {
     const id = type === "creating" ? identityOf(resource, resources) : undefined;

@@ -4,6 +4,7 @@ import { type DeploymentResource, marksOf } from "./identities.ts";
 import { breakStaleLocks } from "./locks.ts";
 import { readNotes, withNotes, writeNotes } from "./pending-creations.ts";
 import { type ExportedState, type Repair, removeForeignObjects, repair, withEndpoint } from "./repair.ts";
+import { withoutLostDisks } from "./vm-disks.ts";
 
 /** Resolved operations of an interrupted run, by URN. */
 export interface Settled {
@@ -86,9 +87,12 @@ async function settleState(stack: EngineStack, before: ExportedState, options: O
     }
   }
   const { state: owned, refused } = removeForeignObjects(before, await stack.exportState());
-  if (refused.length > 0) await stack.importState(owned);
+  const read = owned.deployment?.resources ?? [];
+  // The refresh has left an empty entry for each disk that a failed update has not created.
+  const resources = read.map(withoutLostDisks);
+  if (refused.length > 0 || resources.some((each, index) => each !== read[index]))
+    await stack.importState({ ...owned, deployment: { ...owned.deployment, resources } });
   rmSync(stack.notesFile, { force: true });
-  const resources = owned.deployment?.resources ?? [];
   const present = adopted.filter(({ urn, id }) => resources.some((each) => each.urn === urn && each.id === id));
   const gone = adopted.filter((object) => !present.includes(object));
   return {

@@ -174,6 +174,15 @@ export function migrationProblem(
   );
 }
 
+/**
+ * Returns whether the provider has read an empty entry: for a disk that no longer exists, or for a missing number between
+ * two network devices.
+ * @param key that every real device has
+ */
+export function hasEmptyEntry(devices: unknown, key: string): boolean {
+  return Array.isArray(devices) && devices.some((device) => !device?.[key]);
+}
+
 function devicesOf(value: unknown): Device[] | undefined {
   const complete = Array.isArray(value) && value.every((device) => typeof device === "object" && device !== null);
   return complete ? (value as Device[]) : undefined;

@@ -5,7 +5,7 @@ import type * as pulumi from "@pulumi/pulumi";
 import { RunError } from "@pulumi/pulumi";
 import type { NodePlan } from "../../facts/facts.ts";
 import type { MachineContext } from "../infrastructure.ts";
-import { keptHardware } from "./imported-vm.ts";
+import { importedArguments } from "./imported-vm.ts";
 import { vmArguments } from "./vm-arguments.ts";
 import { emptied } from "./vm-changes.ts";
 
@@ -24,8 +24,8 @@ export function createVm(node: NodePlan, context: MachineContext, opts: pulumi.C
   const before = context.deployed?.nodes.get(node.name);
   const isInstalled = before?.address !== undefined && !before.isEmptied && !isEmptied;
   if (plan.isImported) {
-    // The provider must never restart it without the gate because of a setting that it has read differently.
-    return new VmLegacy(node.name, { ...args, rebootAfterUpdate: false }, { ...opts, ignoreChanges: keptHardware });
+    const imported = importedArguments(args, before);
+    return new VmLegacy(node.name, imported.args, { ...opts, ignoreChanges: imported.ignoreChanges });
   }
   const vm = new VmLegacy(node.name, isEmptied ? { ...args, ...emptied } : args, {
     ...opts,

@@ -40,23 +40,7 @@ export function fixedDiskProblems({ nodes: before }: Deployed, config: ClusterCo
       };
     }),
   );
-  return uniqueByPath([
-    ...problems,
-    ...nodes.flatMap((node) => removedDiskProblems(before, config, node)),
-    ...planned.flatMap((node) => importedDiskProblems(before, config, node)),
-  ]);
-}
-
-/** The sizes of an imported VM only describe its disks, for the checks of its volumes. */
-function importedDiskProblems(before: Deployed["nodes"], config: ClusterConfig, node: NodePlan): Problem[] {
-  const sizes = node.vm?.isImported ? before.get(node.name)?.disks?.map(({ sizeGiB }) => sizeGiB) : undefined;
-  const index = sizes ? (node.vm?.disks.findIndex(({ sizeGiB }) => !sizes.includes(sizeGiB)) ?? -1) : -1;
-  return problemIf(index >= 0, {
-    path: settingsPath(config, node, index === 0 ? "diskGiB" : "dataDisksGiB"),
-    value: node.vm?.disks[index]?.sizeGiB,
-    message: `is not the size of a disk of ${node.name}, and an imported VM keeps its disks (${sizes?.join(", ")} GiB)`,
-    hint: "change the disk in Proxmox VE, run pulumi refresh, then change this setting",
-  });
+  return uniqueByPath([...problems, ...nodes.flatMap((node) => removedDiskProblems(before, config, node))]);
 }
 
 /** All nodes of a pool would lose their disks at the same time, and with them all replicas of a volume. */

@@ -23,6 +23,7 @@ import { checkConfigurations } from "../../machines/config/checks/index.ts";
 import { planNodes } from "../../machines/nodes/node-plan.ts";
 import { fixedDiskProblems } from "../checks/fixed-disks.ts";
 import { fixedSettingProblems, removedClusterProblems } from "../checks/fixed-settings.ts";
+import { importedDeviceProblems } from "../checks/imported-devices.ts";
 import { interfaceProblems, replacementProblems, versionProblems } from "../checks/version-changes.ts";
 import { type Guest, takenVmProblems } from "../checks/vm-id-conflicts.ts";
 import { addonStorageProblems } from "./addon-storages.ts";
@@ -164,6 +165,7 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
     ...nodeProblems,
     ...fixed,
     ...(deployed ? fixedDiskProblems(deployed, config, nodes) : []),
+    ...(deployed ? importedDeviceProblems(stack, deployed, config, nodes) : []),
     ...(deployed ? removedClusterProblems(deployed, config) : []),
     // If another stack has the same ID, all VM IDs conflict too.
     ...(hasOwnId && guests ? takenVmProblems(nodes, config, addresses.plan.clusterName, guests, deployed) : []),

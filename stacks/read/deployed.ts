@@ -4,7 +4,7 @@ import { withoutUndefined } from "../../catalogue/merge.ts";
 import { deployedDownstream } from "../../components/downstream-clusters/deployed.ts";
 import type { Deployed, DeployedNode, NodePlan } from "../../facts/facts.ts";
 import { deployedAccess } from "../../machines/proxmox/cluster-api-access.ts";
-import { isEmptied } from "../../machines/proxmox/vm-changes.ts";
+import { hasEmptyEntry, isEmptied } from "../../machines/proxmox/vm-changes.ts";
 import { revertsKey } from "../../operations/nodes/bootstrap-request.ts";
 
 /** Resources in the state of a stack, by URN. Outputs can contain secrets. */
@@ -106,9 +106,13 @@ export function deployedIn(state: State): Deployed {
 }
 
 function nodeOf(name: string, outputs: Record<string, unknown>): DeployedNode {
-  const { vmId, nodeName, agent, started, disks, hostpcis, networkDevices } = outputs;
+  const { vmId, nodeName, agent, started, disks, hostpcis, networkDevices, scsiHardware } = outputs;
   const { ipConfigs } = (outputs.initialization ?? {}) as { ipConfigs?: { ipv4?: { gateway?: string } }[] };
   const [device] = Array.isArray(networkDevices) ? networkDevices : [];
+  const gaps = [
+    ...(hasEmptyEntry(disks, "interface") ? ["disks" as const] : []),
+    ...(hasEmptyEntry(networkDevices, "macAddress") ? ["networkDevices" as const] : []),
+  ];
   return withoutUndefined<DeployedNode>({
     vmId: Number(vmId),
     host: typeof nodeName === "string" ? nodeName : undefined,
@@ -117,12 +121,17 @@ function nodeOf(name: string, outputs: Record<string, unknown>): DeployedNode {
     isOff: started === false || undefined,
     isEmptied: isEmptied(outputs) || undefined,
     disks: Array.isArray(disks)
-      ? disks.map((disk) => ({
-          interface: String(disk.interface),
-          sizeGiB: Number(disk.size),
-          storage: String(disk.datastoreId),
-        }))
+      ? disks
+          .filter((disk) => disk?.interface)
+          .map((disk) => ({
+            interface: String(disk.interface),
+            sizeGiB: Number(disk.size),
+            storage: String(disk.datastoreId),
+          }))
       : undefined,
+    gaps: gaps.length > 0 ? gaps : undefined,
+    scsiHardware: (scsiHardware as string | undefined) || undefined,
+    osType: (outputs.operatingSystem as { type?: string } | undefined)?.type ?? undefined,
     withoutFirmware: Array.isArray(hostpcis)
       ? hostpcis.flatMap(({ mapping, rombar }) => (rombar ? [] : mapping))
       : undefined,

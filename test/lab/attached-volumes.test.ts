@@ -224,4 +224,16 @@ describe("volumes of pods on Proxmox disks in the lab", () => {
     ]);
     assert.ok(volumes().includes("rbd-vm:vm-9999-pvc-kept"));
   });
+
+  it("do not block a new disk that Proxmox VE has rejected before", async () => {
+    site.edit("luna", (config) => {
+      config.workers = { wk: { count: 1, dataDisksGiB: [10, 20] } };
+    });
+    const operation = "POST /nodes/{node}/qemu/{vmid}/config";
+    const faults: FaultRule[] = [{ provider: "proxmox", operation, kind: "error", message: "storage is full" }];
+    assert.match(JSON.stringify((await site.run("up luna --only", undefined, { faults })).stacks), /storage is full/);
+    assert.equal(vm("lunawk01")?.volumes.scsi2, undefined);
+    await site.succeed("up luna --only");
+    assert.deepEqual([vm("lunawk01")?.volumes.scsi1?.sizeGiB, vm("lunawk01")?.volumes.scsi2?.sizeGiB], [10, 20]);
+  });
 });

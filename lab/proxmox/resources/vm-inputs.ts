@@ -106,6 +106,9 @@ export function validateVm(inputs: Properties): CheckFailure[] {
   if (cdrom && cdrom.interface === initialization?.interface) {
     failures.push({ property: "cdrom.interface", reason: `${cdrom.interface} is taken by the cloud-init drive` });
   }
+  for (const [index, disk] of (Array.isArray(inputs.disks) ? inputs.disks : []).entries()) {
+    if (!disk.interface) failures.push({ property: `disks[${index}].interface`, reason: "Missing required argument" });
+  }
   failures.push(...ipConfigs(inputs));
   return failures;
 }

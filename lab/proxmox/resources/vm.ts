@@ -35,15 +35,21 @@ export function vmResource(vms: VirtualMachines): [string, ResourceType] {
       // Source: github.com/bpg/terraform-provider-proxmox, proxmoxtf/resource/vm/vm.go (`Importer`).
       const isImport = Object.keys({ ...inputs, ...outputs }).length === 0;
       if (isImport && !/^.+\/\d+$/.test(id)) throw new Error(`unexpected format of ID (${id}), expected node/id`);
-      return read(vms, id, inputs);
+      return read(vms, id, inputs, outputs.disks);
     },
     async update(id, olds, outputs, news) {
       const actual = vms.dataCenter.state.vms[Number(id)]?.config ?? {};
       const known = hardware.filter((name) => !isOutdated(name, outputs, news)).map((name) => [name, actual[name]]);
       try {
-        return await update(vms, Number(id), olds, { ...news, ...Object.fromEntries(known) });
+        const updated = await update(vms, Number(id), olds, { ...news, ...Object.fromEntries(known) });
+        // The provider only compares the old disks with the new ones after it has changed the VM.
+        if (outputs.disks?.some((disk: Properties) => !disk.interface))
+          throw new Error(
+            "Defined disk interface not supported. Interface was , but only [ide sata scsi virtio] are supported",
+          );
+        return updated;
       } catch (error) {
-        const planned = hardware.map((name) => [name, withoutNotes(news[name])]);
+        const planned = [...hardware, "disks"].map((name) => [name, withoutNotes(news[name])]);
         throw new PartialFailure(messageOf(error), { id, outputs: { ...outputs, ...Object.fromEntries(planned) } });
       }
     },
@@ -112,8 +118,16 @@ async function create(vms: VirtualMachines, inputs: Properties): Promise<Resourc
   return { id: state.id, outputs: state.outputs };
 }
 
-/** Also used for imports, which have no inputs and the ID `<host>/<vm id>`. */
-async function read(vms: VirtualMachines, id: string, inputs: Properties): Promise<ResourceState | undefined> {
+/**
+ * Also used for imports, which have no inputs and the ID `<host>/<vm id>`.
+ * @param recorded disks in the state. @default those of the VM
+ */
+async function read(
+  vms: VirtualMachines,
+  id: string,
+  inputs: Properties,
+  recorded: Properties[] = [],
+): Promise<ResourceState | undefined> {
   const vmId = Number(id.split("/").at(-1));
   const vm = await vms.locate(vmId);
   if (!vm) return undefined;
@@ -126,9 +140,12 @@ async function read(vms: VirtualMachines, id: string, inputs: Properties): Promi
     }),
   );
   const own = (vm.config.disks ?? []).map((disk: Properties) => ({ ...disk, size: sizeOf(vm, disk) }));
-  // A refresh reads the disks in the state, an import all attached ones.
+  // An import reads all attached disks. A refresh reads those in the state, and keeps an empty entry for a missing one.
+  // Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: proxmoxtf/resource/vm/disk/disk.go (`Read`).
   const imported = Object.keys(inputs).length === 0;
-  const disks = imported ? [...own, ...pluggedDisks(vms.dataCenter, vm)] : own;
+  const attached: Properties[] = [...own, ...pluggedDisks(vms.dataCenter, vm)];
+  const refreshed = recorded.map((disk) => attached.find((each) => each.interface === disk.interface) ?? {});
+  const disks = imported ? attached : refreshed.length > 0 ? refreshed : own;
   const current: Properties = {
     ...vm.config,
     ...(disks.length > 0 ? { disks } : {}),
@@ -194,7 +211,8 @@ function assertPossible(vm: VmState, olds: Properties, news: Properties): void {
       // The provider would attach the old disk's volume to the new interface, because `path_in_datastore` is computed and
       // stays at its position in the list.
       const old = olds.disks?.[index];
-      if (old) throw new Error(`the new disk ${name} would get the volume of ${old.interface}, and destroy its data`);
+      if (old?.interface)
+        throw new Error(`the new disk ${name} would get the volume of ${old.interface}, and destroy its data`);
       continue;
     }
     if (size < volume.sizeGiB) {
@@ -304,11 +322,9 @@ function outputsOf(vm: VmState, inputs: Properties): Properties {
     nodeName: vm.host,
     vmId: vm.vmId,
     started: vm.status === "running",
-    disks: (withoutNotes(inputs).disks ?? []).map((disk: Properties, index: number) => ({
-      pathInDatastore: `vm-${vm.vmId}-disk-${index}`,
-      ...disk,
-      size: sizeOf(vm, disk),
-    })),
+    disks: (withoutNotes(inputs).disks ?? []).map((disk: Properties, index: number) =>
+      disk.interface ? { pathInDatastore: `vm-${vm.vmId}-disk-${index}`, ...disk, size: sizeOf(vm, disk) } : {},
+    ),
     __pulumi_raw_state_delta: remainingState,
   };
 }

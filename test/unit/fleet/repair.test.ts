@@ -184,3 +184,24 @@ describe("fleet/resume: repair", () => {
     assert.deepEqual(await settled([]), ["https://pve02:8006", []]);
   });
 });
+
+describe("empty entries for the disks of a VM", () => {
+  const [system, data, lost] = [{ interface: "scsi0" }, { interface: "scsi2" }, { interface: null }];
+  const repaired = (disks: unknown[], more = {}) => {
+    const type = "proxmoxve:index/vmLegacy:VmLegacy";
+    const vm = { urn: "vm", type, inputs: { disks }, outputs: { disks }, ...more };
+    const { state, outdated } = repair({ deployment: { resources: [vm] } });
+    const [{ inputs, outputs } = vm] = state.deployment?.resources ?? [];
+    assert.deepEqual(inputs, outputs);
+    return [outputs?.disks, outdated];
+  };
+
+  it("are removed from the end", () => {
+    assert.deepEqual(repaired([system, lost, null]), [[system], ["vm"]]);
+  });
+
+  it("stay before another disk, whose volume the new disk would get, unless the VM is imported", () => {
+    assert.deepEqual(repaired([system, lost, data]), [[system, lost, data], []]);
+    assert.deepEqual(repaired([system, lost, data], { ignoreChanges: ["disks"] }), [[system, data], ["vm"]]);
+  });
+});

@@ -75,4 +75,20 @@ describe("the plan of an imported cluster", function () {
       "overrides.homecp01.diskGiB: is not the size of a disk of homecp01, and an imported VM keeps its disks (20 GiB)",
     ]);
   });
+
+  it("accepts a disk that was added by hand, and refuses a gap that the provider would fill with a network device", () => {
+    const urn = "urn:pulumi:home::orrery::orrery:index:TalosCluster$proxmoxve:index/vmLegacy:VmLegacy::homecp01";
+    const device = { bridge: "vmbr0", macAddress: "BC:24:11:00:10:11" };
+    const problemsWith = (networkDevices: unknown[]) => {
+      const outputs = { vmId: 1011, disks: [{ interface: "virtio0", size: 20 }], networkDevices };
+      const overrides = { homecp01: { imported: true, diskGiB: 20, dataDisksGiB: [50] } };
+      return problemsOf({ overrides }, deployedIn({ [urn]: { type: "proxmoxve:index/vmLegacy:VmLegacy", outputs } }));
+    };
+    assert.deepEqual(problemsWith([device, device]), []);
+    for (const gap of [null, { bridge: null, macAddress: null }]) {
+      assert.deepEqual(problemsWith([device, gap, device]), [
+        "overrides.homecp01: the network devices of homecp01 have a gap in their numbers, which the provider would fill with a new one",
+      ]);
+    }
+  });
 });

@@ -171,6 +171,8 @@ describe("the stack file of an import", function () {
     const { config } = await stackFileOf([{ ...nodeOf(11, "controlplane", []), image }], [vm]);
     await assert.rejects(stackFileOf([nodeOf(11, "controlplane", [])], [vm]), /set platform to metal$/);
     await assert.rejects(stackFileOf([{ ...nodeOf(11, "controlplane", []), image }]), /import it as a VM/);
+    const withGap = { ...vm, networks: { ...vm.networks, net2: { macAddress: "02:00:00:00:01:11", bridge: "vmbr2" } } };
+    await assert.rejects(stackFileOf([{ ...nodeOf(11, "controlplane", []), image }], [withGap]), /has no net1, but a/);
     assert.deepEqual([config.network.bridge, config.network.vlanId], ["vmbr1", 30]);
     assert.deepEqual(config.overrides.homecp01, {
       ...{
