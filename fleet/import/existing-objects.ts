@@ -1,7 +1,7 @@
 /** Decides how each planned resource gets into the state of an import. Pure functions. */
 import type { NodePlan } from "../../facts/facts.ts";
 import { nameOf, resourceOf } from "../progress/urn.ts";
-import { type DeploymentResource, identityOf } from "../resume/identities.ts";
+import { asCreated, type DeploymentResource, identityOf } from "../resume/identities.ts";
 import { differenceOf } from "../resume/ownership.ts";
 import { asSecret } from "../resume/state-secrets.ts";
 import { withDisks } from "../resume/vm-disks.ts";
@@ -45,7 +45,7 @@ export function candidateOf(planned: DeploymentResource, all: DeploymentResource
   // The provider adopts an existing Kubernetes object when it creates it. Events do not contain secrets.
   if (JSON.stringify(inputs).includes("[secret]") || (type.startsWith("kubernetes:") && !found.releases))
     return undefined;
-  return { ...planned, id, outputs: inputs };
+  return asCreated(planned, id);
 }
 
 /**
@@ -95,7 +95,7 @@ export function finishedWork(planned: DeploymentResource[], missing: DeploymentR
     if (!isBuild && !each.type.endsWith(":Applier")) return [];
     const isResult = ({ type, parent }: DeploymentResource) =>
       isBuild ? parent === each.parent : type.startsWith("proxmoxve:sdn/");
-    return missing.some(isResult) ? [] : { ...each, id: "imported", outputs: each.inputs };
+    return missing.some(isResult) ? [] : asCreated(each, "imported");
   });
 }
 

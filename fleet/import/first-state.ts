@@ -44,15 +44,17 @@ export function runningCluster(name: StackName, { facts }: ClusterPlan, survey: 
     const running = survey.nodes.find((each) => each.name === node);
     if (!running && !survey.silent.some((each) => each.name === node)) return [];
     const inputs = { applyMode: "auto", node: address, ...(metal ? { endpoint: metal.maintenanceAddress } : {}) };
+    const id = "machine_configuration_apply";
     const outputs = {
-      ...{ endpoint: address, ...inputs, resolvedApplyMode: "auto" },
+      // A refresh takes the ID from the outputs.
+      ...{ id, endpoint: address, ...inputs, resolvedApplyMode: "auto" },
       // Another hash than that of the planned configuration is an update, which passes the gate. A creation would not.
       machineConfigurationHash: sha256(running?.configuration ?? ""),
       // Without the version, the provider would convert the state from its first format.
       // Source: github.com/pulumi/pulumi-terraform-bridge, pkg/pf/tfbridge/resource_state.go (`parseMeta`).
       __meta: '{"schema_version":"1"}',
     };
-    return { ...child(applyType, node), id: "machine_configuration_apply", inputs, outputs };
+    return { ...child(applyType, node), id, inputs, outputs };
   });
   return [cluster, talos, secrets, ...configurations] satisfies DeploymentResource[];
 }

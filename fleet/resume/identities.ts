@@ -59,6 +59,27 @@ export function identityOf(resource: DeploymentResource, resources: DeploymentRe
   return namespaced(namespace, name);
 }
 
+/**
+ * Defaults that the provider only adds to the outputs, and never reads. Without them, a file is updated and an applier
+ * replaced. Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: fwprovider/nodes/resource_download_file.go and
+ * fwprovider/cluster/sdn/applier.
+ */
+const defaultOutputs: Record<string, Bag> = {
+  "proxmoxve:download/file:File": { uploadTimeout: 600, verify: true },
+  "proxmoxve:sdn/applier:Applier": { onCreate: true, onDestroy: true },
+};
+
+/**
+ * Returns a resource as if it had been created with an ID, so that a refresh finds its object. For downloaded files and
+ * subnets, the provider takes the ID from the outputs, and not from the request.
+ * Source: github.com/pulumi/pulumi-terraform-bridge, pkg/pf/tfbridge/provider_read.go (`refreshResource`).
+ */
+export function asCreated(resource: DeploymentResource, id: string): DeploymentResource {
+  const { type, inputs } = resource;
+  const outputs = { ...defaultOutputs[type], ...inputs, ...(type.startsWith("proxmoxve:") ? { id } : {}) };
+  return { ...resource, custom: true, id, outputs };
+}
+
 /** Returns Proxmox' ID of a subnet, `<zone>-<network>-<prefix length>`; the VNet contains the zone. */
 function subnetId({ vnet, cidr }: Bag, resources: DeploymentResource[]): string | undefined {
   const owner = resources.find(

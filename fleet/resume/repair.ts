@@ -1,5 +1,5 @@
 import { resourceOf } from "../progress/urn.ts";
-import { type Bag, type DeploymentResource, identityOf } from "./identities.ts";
+import { asCreated, type Bag, type DeploymentResource, identityOf } from "./identities.ts";
 import { differenceOf } from "./ownership.ts";
 import { secretKey } from "./state-secrets.ts";
 import { withoutLostDisks } from "./vm-disks.ts";
@@ -80,7 +80,7 @@ export function repair(exported: ExportedState): Repair {
       continue;
     }
     for (const other of resources) if (other.urn === resource.urn) other.delete = true;
-    resources.push({ ...resource, custom: true, id, outputs: { ...resource.inputs } });
+    resources.push(asCreated(resource, id));
     result.adopted.push({ urn: resource.urn, id });
   }
   result.state = { ...exported, deployment: { ...rest, resources } };

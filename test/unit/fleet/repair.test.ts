@@ -86,7 +86,10 @@ describe("fleet/resume: repair", () => {
     const { state, adopted, cleared } = repair(before);
     assert.deepEqual(state, {
       version: 3,
-      deployment: { manifest: { magic: "x" }, resources: [vnet, { ...vm, id: "102011", outputs: vm.inputs }] },
+      deployment: {
+        manifest: { magic: "x" },
+        resources: [vnet, { ...vm, id: "102011", outputs: { ...vm.inputs, id: "102011" } }],
+      },
     });
     assert.deepEqual(adopted, [{ urn: vm.urn, id: "102011" }]);
     assert.deepEqual(cleared, [{ urn: applier.urn, operation: "creating" }]);
