@@ -192,6 +192,8 @@ export interface DeployedNode {
   isEmptied?: boolean;
   hasAgent?: boolean;
   disks?: VmPlan["disks"];
+  /** Interface of a missing disk at which a refresh has read the volume of a pod. @default none */
+  takenDisk?: string;
   /** Lists of devices in which the provider has read an empty entry. @default none */
   gaps?: ("disks" | "networkDevices")[];
   /** Absent if the configuration of the VM names none. */

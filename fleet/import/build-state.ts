@@ -110,7 +110,9 @@ async function addExisting(run: Import, creations: DeploymentResource[]): Promis
   await stack.importState(withResources(before, [...resourcesOf(before), ...candidates]));
   const urns = candidates.map(({ urn }) => urn).filter((urn) => !unreadable(run, candidates).includes(urn));
   if (urns.length > 0) await step("searching for what exists", (options) => stack.refresh(urns, options));
-  const read = new Map(resourcesOf(await stack.exportState()).map((each) => [each.urn, withoutPodVolumes(each)]));
+  const read = new Map(
+    resourcesOf(await stack.exportState()).map((each) => [each.urn, withoutPodVolumes(each, found)]),
+  );
 
   const warnings: string[] = [];
   const kept: DeploymentResource[] = [];

@@ -4,8 +4,8 @@ import { nameOf, resourceOf } from "../progress/urn.ts";
 import { asCreated, type DeploymentResource, identityOf } from "../resume/identities.ts";
 import { differenceOf } from "../resume/ownership.ts";
 import { asSecret } from "../resume/state-secrets.ts";
-import { withDisks } from "../resume/vm-disks.ts";
-import { isOwnVolume, type ListedGuest } from "./existing-vms.ts";
+import { withoutLostDisks } from "../resume/vm-disks.ts";
+import type { ListedGuest } from "./existing-vms.ts";
 
 const vmType = "proxmoxve:index/vmLegacy:VmLegacy";
 export const releaseType = "kubernetes:helm.sh/v3:Release";
@@ -72,10 +72,9 @@ export function foreignReason(planned: DeploymentResource, read: DeploymentResou
   return reason ? `${resourceOf(planned.urn)} exists as ${read.id}, but was not imported: ${reason}` : undefined;
 }
 
-/** Removes the volumes of pods, which the provider has read as disks of an imported VM. They move to other VMs. */
-export function withoutPodVolumes(read: DeploymentResource): DeploymentResource {
-  const vmId = Number(read.id);
-  return isVm(read) ? withDisks(read, ({ pathInDatastore }) => isOwnVolume(String(pathInDatastore), vmId)) : read;
+/** Removes the volumes of pods, which the provider has read as disks of a VM. They move to other VMs. */
+export function withoutPodVolumes(read: DeploymentResource, found: Surroundings): DeploymentResource {
+  return withoutLostDisks(read, nodeOf(read, found)?.vm?.isImported === true);
 }
 
 /** Returns whether a refresh has returned a firewall setting that does not exist. */

@@ -1,5 +1,6 @@
 /** Finds the VMs of running nodes on the Proxmox hosts. All requests only read. */
 import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
+import { isPodVolume } from "../../machines/proxmox/vm-changes.ts";
 
 export interface ListedGuest {
   type: string;
@@ -43,7 +44,7 @@ export function vmOf({ vmid, node, name = "" }: ListedGuest, config: Record<stri
   const rank = (key: string) => (order.includes(key) ? order.indexOf(key) : order.length);
   const disks = entries
     .filter(([key, text]) => /^(scsi|virtio|sata|ide)\d+$/.test(key) && option(text, "media") !== "cdrom")
-    .filter(([, text]) => isOwnVolume(text, vmid))
+    .filter(([, text]) => !isPodVolume(text))
     .toSorted(([a], [b]) => rank(a) - rank(b) || a.localeCompare(b, "en", { numeric: true }));
   const networks = entries
     .filter(([key]) => /^net\d+$/.test(key))
@@ -61,11 +62,6 @@ export function vmOf({ vmid, node, name = "" }: ListedGuest, config: Record<stri
     disksGiB: disks.map(([, text]) => gibibytes(option(text, "size"))).filter((size) => size > 0),
     networks: Object.fromEntries(networks),
   };
-}
-
-/** Returns whether a volume belongs to a VM. The names of pods' volumes contain the ID of another one. */
-export function isOwnVolume(volume: string, vmId: number): boolean {
-  return Number(/\bvm-(\d+)-/.exec(volume)?.[1] ?? vmId) === vmId;
 }
 
 /** Rounds down, like the provider. */

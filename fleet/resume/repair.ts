@@ -71,7 +71,7 @@ export function repair(exported: ExportedState): Repair {
   const result: Repair = { state: exported, adopted: [], cleared: [], outdated };
   const resources = recorded
     .map((each) => settleGroup(each, result))
-    .map(withoutLostDisks)
+    .map((each) => withoutLostDisks(each))
     .map((each) => (wasUpdateInterrupted(each, pending) ? { ...each, initErrors: [interruptedUpdate] } : each));
   for (const { resource, type } of pending) {
     const id = type === "creating" ? identityOf(resource, resources) : undefined;

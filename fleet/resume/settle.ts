@@ -88,8 +88,8 @@ async function settleState(stack: EngineStack, before: ExportedState, options: O
   }
   const { state: owned, refused } = removeForeignObjects(before, await stack.exportState());
   const read = owned.deployment?.resources ?? [];
-  // The refresh has left an empty entry for each disk that a failed update has not created.
-  const resources = read.map(withoutLostDisks);
+  // The refresh keeps an entry for each disk that a failed update has not created.
+  const resources = read.map((each) => withoutLostDisks(each));
   if (refused.length > 0 || resources.some((each, index) => each !== read[index]))
     await stack.importState({ ...owned, deployment: { ...owned.deployment, resources } });
   rmSync(stack.notesFile, { force: true });

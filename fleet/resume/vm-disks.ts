@@ -1,31 +1,33 @@
 /**
- * Disks in the state of a VM. A refresh only reads those, and leaves an empty entry for each that does not exist. With
- * such an entry, the provider fails after it has changed the VM.
- * Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: proxmoxtf/resource/vm/disk/disk.go (`Read`) and
+ * Disks in the state of a VM. For one that does not exist, a refresh reads an empty entry, or the volume of a pod that has
+ * taken its interface. The provider fails on the first after it has changed the VM, and attaches the second as the node's disk.
+ * Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: proxmoxtf/resource/vm/disk/disk.go (`Read`, `Update`) and
  * proxmoxtf/resource/vm/vm.go (`vmPlanDiskLocationAndSizeChanges`).
  */
-import { hasEmptyEntry } from "../../machines/proxmox/vm-changes.ts";
+import { isPodVolume } from "../../machines/proxmox/vm-changes.ts";
 import type { Bag, DeploymentResource } from "./identities.ts";
 
-/** Returns a VM without the disks for which `isKept` is false. */
-export function withDisks(vm: DeploymentResource, isKept: (disk: Bag) => boolean): DeploymentResource {
+/**
+ * Returns a resource without such entries; the same object if nothing changes. Before another disk, an empty entry stays,
+ * because the new disk would get the volume at its position.
+ * @param isImported whether the VM keeps its disks, and so gets no new one. @default as in the state
+ */
+export function withoutLostDisks(resource: DeploymentResource, isImported = keepsDisks(resource)): DeploymentResource {
+  const { type, inputs, outputs } = resource;
+  if (!type.startsWith("proxmoxve:") || !Array.isArray(outputs?.disks)) return resource;
+  const disks: (Bag | null)[] = outputs.disks;
+  const isOwn = disks.map((disk) => Boolean(disk?.interface) && !isPodVolume(disk?.pathInDatastore));
+  const needsEntry = (index: number) => !isImported && index < isOwn.lastIndexOf(true);
+  if (disks.every((disk, index) => isOwn[index] || (needsEntry(index) && !disk?.interface))) return resource;
+  const entriesAt = (disk: unknown, index: number) => (isOwn[index] ? [disk] : needsEntry(index) ? [{}] : []);
   // The bridge describes the types of a state by position, and does without that description.
-  const filtered = ({ disks, __pulumi_raw_state_delta: _types, ...others }: Bag = {}): Bag => ({
+  const corrected = ({ disks, __pulumi_raw_state_delta: _types, ...others }: Bag = {}): Bag => ({
     ...others,
-    ...(Array.isArray(disks) ? { disks: disks.filter((disk) => isKept(disk ?? {})) } : {}),
+    ...(Array.isArray(disks) ? { disks: disks.flatMap(entriesAt) } : {}),
   });
-  return { ...vm, inputs: filtered(vm.inputs), outputs: filtered(vm.outputs) };
+  return { ...resource, inputs: corrected(inputs), outputs: corrected(outputs) };
 }
 
-/**
- * Returns a resource without empty entries for disks; the same object if it has none that can be removed. An entry before
- * another disk stays, because the new disk would get the volume at its position. Imported VMs get no new disks.
- */
-export function withoutLostDisks(resource: DeploymentResource): DeploymentResource {
-  const { type, ignoreChanges, outputs: { disks } = {} } = resource;
-  if (!type.startsWith("proxmoxve:") || !hasEmptyEntry(disks, "interface")) return resource;
-  const exists = (disks as (Bag | null)[]).map((disk) => Boolean(disk?.interface));
-  const isImported = Array.isArray(ignoreChanges) && ignoreChanges.includes("disks");
-  if (!isImported && exists.indexOf(false) < exists.lastIndexOf(true)) return resource;
-  return withDisks(resource, (disk) => Boolean(disk.interface));
+function keepsDisks({ ignoreChanges }: DeploymentResource): boolean {
+  return Array.isArray(ignoreChanges) && ignoreChanges.includes("disks");
 }

@@ -174,6 +174,11 @@ export function migrationProblem(
   );
 }
 
+/** Returns whether a volume has a name that the Proxmox CSI plugin gives: `vm-9999-pvc-<UID of the claim>`. */
+export function isPodVolume(volume: unknown): boolean {
+  return /\bvm-\d+-pvc-/.test(String(volume));
+}
+
 /**
  * Returns whether the provider has read an empty entry: for a disk that no longer exists, or for a missing number between
  * two network devices.

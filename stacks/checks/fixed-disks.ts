@@ -1,5 +1,6 @@
 /** Disks of deployed machines that a plan would shrink, move or remove. Pure functions. */
 
+import { orrery } from "../../config/command-name.ts";
 import { type ClusterConfig, type Problem, problemIf, uniqueByPath } from "../../config/index.ts";
 import type { Deployed, NodePlan } from "../../facts/facts.ts";
 import { settingsPath } from "../../machines/nodes/node-settings.ts";
@@ -53,5 +54,22 @@ function removedDiskProblems(before: Deployed["nodes"], config: ClusterConfig, n
     path: settingsPath(config, node, "dataDisksGiB"),
     message: `cannot remove the disk ${removed?.interface} of ${name}, because its data would be lost`,
     hint: "to use fewer disks, add a pool with them, deploy it, then remove this one",
+  });
+}
+
+/** Returns the VMs to which the provider would attach the volume of a pod as a disk of the node, while the pod uses it. */
+export function takenDiskProblems(
+  stack: string,
+  { nodes }: Deployed,
+  config: ClusterConfig,
+  planned: NodePlan[],
+): Problem[] {
+  return planned.flatMap((node) => {
+    const taken = nodes.get(node.name)?.takenDisk;
+    return problemIf(taken, {
+      path: settingsPath(config, node, "dataDisksGiB"),
+      message: `the disk ${taken} of ${node.name} does not exist, and the state has the volume of a pod in its place`,
+      hint: `run ${orrery(`up ${stack}`)}, which corrects the state`,
+    });
   });
 }

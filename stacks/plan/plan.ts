@@ -21,7 +21,7 @@ import { contains, parseRange } from "../../facts/ranges.ts";
 import { podsOnControlPlanes } from "../../facts/scheduling.ts";
 import { checkConfigurations } from "../../machines/config/checks/index.ts";
 import { planNodes } from "../../machines/nodes/node-plan.ts";
-import { fixedDiskProblems } from "../checks/fixed-disks.ts";
+import { fixedDiskProblems, takenDiskProblems } from "../checks/fixed-disks.ts";
 import { fixedSettingProblems, removedClusterProblems } from "../checks/fixed-settings.ts";
 import { importedDeviceProblems } from "../checks/imported-devices.ts";
 import { interfaceProblems, replacementProblems, versionProblems } from "../checks/version-changes.ts";
@@ -165,6 +165,7 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
     ...nodeProblems,
     ...fixed,
     ...(deployed ? fixedDiskProblems(deployed, config, nodes) : []),
+    ...(deployed ? takenDiskProblems(stack, deployed, config, nodes) : []),
     ...(deployed ? importedDeviceProblems(stack, deployed, config, nodes) : []),
     ...(deployed ? removedClusterProblems(deployed, config) : []),
     // If another stack has the same ID, all VM IDs conflict too.

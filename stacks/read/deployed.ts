@@ -4,7 +4,7 @@ import { withoutUndefined } from "../../catalogue/merge.ts";
 import { deployedDownstream } from "../../components/downstream-clusters/deployed.ts";
 import type { Deployed, DeployedNode, NodePlan } from "../../facts/facts.ts";
 import { deployedAccess } from "../../machines/proxmox/cluster-api-access.ts";
-import { hasEmptyEntry, isEmptied } from "../../machines/proxmox/vm-changes.ts";
+import { hasEmptyEntry, isEmptied, isPodVolume } from "../../machines/proxmox/vm-changes.ts";
 import { revertsKey } from "../../operations/nodes/bootstrap-request.ts";
 
 /** Resources in the state of a stack, by URN. Outputs can contain secrets. */
@@ -122,13 +122,14 @@ function nodeOf(name: string, outputs: Record<string, unknown>): DeployedNode {
     isEmptied: isEmptied(outputs) || undefined,
     disks: Array.isArray(disks)
       ? disks
-          .filter((disk) => disk?.interface)
+          .filter((disk) => disk?.interface && !isPodVolume(disk.pathInDatastore))
           .map((disk) => ({
             interface: String(disk.interface),
             sizeGiB: Number(disk.size),
             storage: String(disk.datastoreId),
           }))
       : undefined,
+    takenDisk: Array.isArray(disks) ? disks.find((disk) => isPodVolume(disk?.pathInDatastore))?.interface : undefined,
     gaps: gaps.length > 0 ? gaps : undefined,
     scsiHardware: (scsiHardware as string | undefined) || undefined,
     osType: (outputs.operatingSystem as { type?: string } | undefined)?.type ?? undefined,

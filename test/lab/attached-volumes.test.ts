@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { callInFolder } from "../../lab/tools/folder.ts";
 import type { FaultRule } from "../../lab/world/faults.ts";
 import type { WorldRecord } from "../../lab/world/state.ts";
+import { withPulumi } from "./support/automation.ts";
 import { changed } from "./support/judge.ts";
 import { TestSite } from "./support/site.ts";
 
@@ -225,15 +226,31 @@ describe("volumes of pods on Proxmox disks in the lab", () => {
     assert.ok(volumes().includes("rbd-vm:vm-9999-pvc-kept"));
   });
 
-  it("do not block a new disk that Proxmox VE has rejected before", async () => {
+  async function rejectDisks(dataDisksGiB: number[]): Promise<void> {
     site.edit("luna", (config) => {
-      config.workers = { wk: { count: 1, dataDisksGiB: [10, 20] } };
+      config.workers = { wk: { count: 1, dataDisksGiB } };
     });
     const operation = "POST /nodes/{node}/qemu/{vmid}/config";
     const faults: FaultRule[] = [{ provider: "proxmox", operation, kind: "error", message: "storage is full" }];
     assert.match(JSON.stringify((await site.run("up luna --only", undefined, { faults })).stacks), /storage is full/);
-    assert.equal(vm("lunawk01")?.volumes.scsi2, undefined);
+    assert.equal(vm("lunawk01")?.volumes[`scsi${dataDisksGiB.length}`], undefined);
+  }
+
+  it("do not block a new disk that Proxmox VE has rejected before", async () => {
+    await rejectDisks([10, 20]);
     await site.succeed("up luna --only");
     assert.deepEqual([vm("lunawk01")?.volumes.scsi1?.sizeGiB, vm("lunawk01")?.volumes.scsi2?.sizeGiB], [10, 20]);
+  });
+
+  it("do not become the rejected disk of a node if they take its interface", async () => {
+    await rejectDisks([10, 20, 30]);
+    mount("lunawk01", "early");
+    assert.equal(vm("lunawk01")?.plugged?.scsi3, "rbd-vm:vm-9999-pvc-early");
+    await site.refresh("luna");
+    const errors = await withPulumi(site, "luna", (stack, options) => stack.up(options));
+    assert.match(errors.join(), /the disk scsi3 of lunawk01 does not exist, and the state has the volume of a pod/);
+    await site.succeed("up luna --only");
+    assert.deepEqual(vm("lunawk01")?.volumes.scsi3, { ...vm("lunawk01")?.volumes.scsi2, sizeGiB: 30 });
+    assert.ok(volumes().includes("rbd-vm:vm-9999-pvc-early"));
   });
 });

@@ -188,7 +188,7 @@ describe("fleet/resume: repair", () => {
   });
 });
 
-describe("empty entries for the disks of a VM", () => {
+describe("entries for disks that a VM does not have", () => {
   const [system, data, lost] = [{ interface: "scsi0" }, { interface: "scsi2" }, { interface: null }];
   const repaired = (disks: unknown[], more = {}) => {
     const type = "proxmoxve:index/vmLegacy:VmLegacy";
@@ -206,5 +206,12 @@ describe("empty entries for the disks of a VM", () => {
   it("stay before another disk, whose volume the new disk would get, unless the VM is imported", () => {
     assert.deepEqual(repaired([system, lost, data]), [[system, lost, data], []]);
     assert.deepEqual(repaired([system, lost, data], { ignoreChanges: ["disks"] }), [[system, data], ["vm"]]);
+  });
+
+  it("include the volumes of pods, but not disks of a linked clone or of the host", () => {
+    const at = (pathInDatastore: string) => ({ interface: "scsi1", pathInDatastore });
+    const own = ["vm-800-disk-0", "base-9000-disk-0/vm-800-disk-1", "/dev/disk/by-id/ata-1"].map(at);
+    assert.deepEqual(repaired([...own, at("9999/vm-9999-pvc-1.raw")]), [own, ["vm"]]);
+    assert.deepEqual(repaired([system, at("vm-9999-pvc-1"), data]), [[system, {}, data], ["vm"]]);
   });
 });

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { candidateOf, finishedWork, withoutPodVolumes } from "../../../../fleet/import/existing-objects.ts";
+import { candidateOf, finishedWork } from "../../../../fleet/import/existing-objects.ts";
 import { repair } from "../../../../fleet/resume/repair.ts";
 
 const planned = (type: string, inputs: Record<string, unknown>) => ({ urn: `urn:${type}::x`, type, inputs });
@@ -24,13 +24,5 @@ describe("the state of existing objects", () => {
   it("has the defaults of an applier, without which it would be replaced", () => {
     const [applier] = finishedWork([planned("proxmoxve:sdn/applier:Applier", { onDestroy: false })], []);
     assert.deepEqual(applier?.outputs, { id: "imported", onCreate: true, onDestroy: false });
-  });
-
-  it("has a VM's own disks, also those of a linked clone or of the host, but not the volumes of pods", () => {
-    const own = ["vm-800-disk-0", "base-9000-disk-0/vm-800-disk-1", "800/vm-800-disk-2.qcow2", "/dev/disk/by-id/ata-1"];
-    const disksOf = (paths: string[]) => ({ disks: paths.map((pathInDatastore) => ({ pathInDatastore })) });
-    const all = disksOf(["vm-9999-pvc-1", ...own]);
-    const vm = withoutPodVolumes({ ...planned("proxmoxve:index/vmLegacy:VmLegacy", all), id: "800", outputs: all });
-    assert.deepEqual([vm.inputs, vm.outputs], [disksOf(own), disksOf(own)]);
   });
 });
