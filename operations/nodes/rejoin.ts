@@ -150,9 +150,11 @@ export class Rejoin extends Operation<RejoinOptions> {
       );
     }
     // The quorum is lost too. A snapshot can only be restored on configured control planes.
-    for (const { node, remedy } of lost) if (remedy === "configure") await this.apply(node, tools);
+    // New nodes wait for their resource: without it in the state, nothing would remove them from the cluster again.
+    const isRecorded = ({ name }: GateNode) => !created.configurations.has(name);
+    for (const { node, remedy } of lost) if (remedy === "configure" && isRecorded(node)) await this.apply(node, tools);
     // After a restore, Kubernetes reports lost workers as ready for a minute, so the next `up` would skip them.
-    for (const node of cluster.nodes.filter(({ role }) => role === "worker")) {
+    for (const node of cluster.nodes.filter((node) => node.role === "worker" && isRecorded(node))) {
       if ((await stageOf(node, tools.talosctl, 0)) === "maintenance") await this.apply(node, tools);
     }
     throw new RunError(

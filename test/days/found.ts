@@ -30,4 +30,5 @@ export const found: readonly Step[][] = [
     { set: "releases.stable.kubernetes", to: "1.32.10", file: "shared" },
     { set: "controlPlanes", to: { suffixes: [12, 13, 14] } },
   ],
+  [{ lose: "all control planes but lunacp02" }, { set: "controlPlanes", to: { suffixes: [12, 13, 14] } }],
 ];
