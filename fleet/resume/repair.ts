@@ -87,6 +87,16 @@ export function repair(exported: ExportedState): Repair {
   return result;
 }
 
+/**
+ * Marks an adopted Helm release whose installation has not finished, so that the engine updates it. This must follow the
+ * refresh, which removes initialization errors.
+ */
+export function withUnfinishedInstall(adopted: DeploymentResource): DeploymentResource {
+  const { status } = (adopted.outputs?.status ?? {}) as Bag;
+  const isUnfinished = adopted.type === "kubernetes:helm.sh/v3:Release" && /^(pending-|failed)/.test(String(status));
+  return isUnfinished ? { ...adopted, initErrors: ["its installation was interrupted"] } : adopted;
+}
+
 /** Removes objects from a state that belong to another tool. */
 export function removeForeignObjects(
   before: ExportedState,

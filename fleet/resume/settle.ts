@@ -3,7 +3,14 @@ import type { EngineStack, OperationOptions } from "../engine.ts";
 import { type DeploymentResource, marksOf } from "./identities.ts";
 import { breakStaleLocks } from "./locks.ts";
 import { readNotes, withNotes, writeNotes } from "./pending-creations.ts";
-import { type ExportedState, type Repair, removeForeignObjects, repair, withEndpoint } from "./repair.ts";
+import {
+  type ExportedState,
+  type Repair,
+  removeForeignObjects,
+  repair,
+  withEndpoint,
+  withUnfinishedInstall,
+} from "./repair.ts";
 import { withoutLostDisks } from "./vm-disks.ts";
 
 /** Resolved operations of an interrupted run, by URN. */
@@ -89,7 +96,9 @@ async function settleState(stack: EngineStack, before: ExportedState, options: O
   const { state: owned, refused } = removeForeignObjects(before, await stack.exportState());
   const read = owned.deployment?.resources ?? [];
   // The refresh keeps an entry for each disk that a failed update has not created.
-  const resources = read.map((each) => withoutLostDisks(each));
+  const resources = read
+    .map((each) => withoutLostDisks(each))
+    .map((each) => (adopted.some(({ urn }) => urn === each.urn) ? withUnfinishedInstall(each) : each));
   if (refused.length > 0 || resources.some((each, index) => each !== read[index]))
     await stack.importState({ ...owned, deployment: { ...owned.deployment, resources } });
   rmSync(stack.notesFile, { force: true });
