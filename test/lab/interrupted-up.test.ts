@@ -86,8 +86,7 @@ describe("an interrupted first up in the lab", () => {
       await stack.up(options);
       assert.deepEqual(messages, [], "the engine has no pending operation left to warn of");
     });
-    // An earlier kill can have interrupted the installation, which adds a record.
-    assert.deepEqual(records().slice(-3), ["superseded", "failed", "deployed"]);
+    assert.deepEqual(records(), ["superseded", "failed", "deployed"]);
   });
 
   it("reverts an interrupted upgrade if the user reverts the change", async () => {
