@@ -18,6 +18,7 @@ const releases = [
     edit: (text: string) => text.replace("frr-talos-extension:v1.0.18", `$&@sha256:${"a".repeat(64)}`),
   },
   { commit: "87616047", deleted: [] },
+  { commit: "009051c7", deleted: [] },
 ];
 
 /** Sets the clock of this process to another time, from which it continues. Returns a function that restores it. */
