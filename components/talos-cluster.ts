@@ -7,10 +7,10 @@ import { getConfigurationOutput as getMachineConfiguration } from "@pulumiverse/
 import { Secrets } from "@pulumiverse/talos/machine/secrets.js";
 import type { MachineRequirement, NodePlan } from "../facts/facts.ts";
 import { messageOf } from "../facts/message.ts";
-import { sha256 } from "../io/checksums.ts";
 import { clusterPatches } from "../machines/config/patches.ts";
 import type { MachineContext } from "../machines/infrastructure.ts";
 import { machinesOf } from "../machines/infrastructures.ts";
+import { type IdentitySecrets, passwordOf } from "../operations/backup/identity.ts";
 import type { StoreAccess } from "../operations/backup/store.ts";
 import { DeployedStack } from "../operations/guards/deployed-stack.ts";
 import { rejectUnlessDestroyed } from "../operations/guards/rejection.ts";
@@ -332,9 +332,9 @@ function knownCredentials(renewed: pulumi.Output<string>, current?: () => string
   return pulumi.secret(current && pulumi.runtime.isDryRun() ? current() : renewed);
 }
 
-/** A snapshot is only useful with the cluster's secrets. A preview of a new cluster has none. */
-function snapshotPassword({ cluster }: { cluster?: { secret: string } }): string {
-  return sha256(`snapshot ${cluster?.secret}`);
+/** The provider and `additionalSecretOutputs` both mark the value as secret, and the SDK only removes one mark. */
+function snapshotPassword(machineSecrets: IdentitySecrets): string {
+  return passwordOf(pulumi.runtime.unwrapRpcSecret(machineSecrets));
 }
 
 function addressOf(node: NodePlan): string {

@@ -293,6 +293,8 @@ export interface Deployed {
   upgradingTo?: Versions & { schematic?: string };
   /** Whether the nodes depend on Cilium in the state, and not Cilium on the nodes. @default false */
   isCiliumFirst?: true;
+  /** Whether the last `up` encrypted snapshots with a password that anyone can compute. @default false */
+  hasPublicSnapshots?: true;
   /** Number of interrupted upgrades that the user has reverted. @default 0 */
   reverts?: number;
   /** Durations of the last upgrade that was not interrupted. @default unknown */

@@ -74,9 +74,12 @@ export interface FailureContext extends Pick<Failure, "during" | "interrupted"> 
   /** True if the operation may have changed something. */
   touched: boolean;
   command: string;
+  /** Command that restores the stack's cluster. @default none */
+  restore?: string;
 }
 
-export function failureOf(error: unknown, { during, tracker, touched, command, interrupted }: FailureContext): Failure {
+export function failureOf(error: unknown, context: FailureContext): Failure {
+  const { during, tracker, touched, command, restore, interrupted } = context;
   const ignored = interrupted ? stopped : generic;
   const causes = tracker.errors
     .filter(({ text }) => !ignored.some((pattern) => pattern.test(text)))
@@ -89,12 +92,14 @@ export function failureOf(error: unknown, { during, tracker, touched, command, i
   const unique: Failure["causes"] =
     reported.length > 0 || (interrupted && stopped.some((pattern) => pattern.test(last.message))) ? reported : [last];
   const remedy = remedyFor(unique.map(({ resource, message }) => `${resource}: ${message}`)) ?? "fix the cause";
+  const retry = `${interrupted ? "" : `${remedy}, then: `}${command}${touched ? " (continues from here)" : ""}`;
+  const isLost = unique.some(({ message }) => /cluster \S+ has lost its data/.test(message));
   return {
     during,
     interrupted,
     causes: unique,
     state: touched ? stateOf(tracker, during) : untouched,
-    next: `${interrupted ? "" : `${remedy}, then: `}${command}${touched ? " (continues from here)" : ""}`,
+    next: isLost && restore ? restore : retry,
   };
 }
 

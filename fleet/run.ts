@@ -133,6 +133,7 @@ async function workOnStack(work: Work): Promise<boolean> {
       tracker: work.tracker,
       touched: work.touched,
       command: retryCommand(work),
+      restore: fleetCommand("restore", [stack, "--from <snapshot>"], { ...context.request, only: false }),
       interrupted: context.stop.run.aborted,
     });
   }

@@ -24,6 +24,8 @@ export interface DeployedCluster extends BackupOptions {
   config: ClusterConfig;
   /** Folder with the cluster's credentials. */
   files: string;
+  /** Folder with the snapshots from before upgrades, which is another one in the lab. @default `folder` */
+  upgradeFolder?: string;
 }
 
 /** Returns the clusters whose stack file enables scheduled snapshots. */
@@ -68,6 +70,7 @@ export async function withCluster<T>(
       config,
       files: join(folders.root, name),
       folder: join(project, ".orrery", "snapshots"),
+      upgradeFolder: join(folders.root, "snapshots"),
       store: storeOf(folders, name),
       log,
     });

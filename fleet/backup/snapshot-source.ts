@@ -3,6 +3,8 @@ import { existsSync, readFileSync, statSync } from "node:fs";
 import { join, resolve } from "node:path";
 import type { PrivateFolder } from "../../machines/tools/private-folder.ts";
 import type { BackupOptions } from "../../operations/backup/backup.ts";
+import { exposedWarning } from "../../operations/backup/exposed-snapshots.ts";
+import { hasPublicPassword } from "../../operations/backup/snapshot-file.ts";
 import { UsageError } from "../arguments.ts";
 
 export interface FoundSnapshot {
@@ -19,12 +21,16 @@ export interface FoundSnapshot {
 export async function findSnapshot(
   from: string,
   cwd: string,
-  { cluster, folder, store }: BackupOptions,
+  { cluster, folder, store, log, upgradeFolder = folder }: BackupOptions & { upgradeFolder?: string },
   { write }: PrivateFolder,
 ): Promise<FoundSnapshot> {
   const isFile = (path: string) => existsSync(path) && statSync(path).isFile();
-  const local = from === "latest" ? undefined : [resolve(cwd, from), join(folder, from)].find(isFile);
-  if (local) return { name: from, file: local };
+  const paths = [resolve(cwd, from), join(folder, from), join(upgradeFolder, from)];
+  const local = from === "latest" ? undefined : paths.find(isFile);
+  if (local) {
+    if (await hasPublicPassword(local)) log(`warning: ${exposedWarning(cluster.name, from)}`);
+    return { name: from, file: local };
+  }
   if (!store) {
     const problem = from === "latest" ? "latest requires the add-on talos-backup" : `${from} is not a file`;
     throw new UsageError(`--from ${problem}; snapshots of cluster ${cluster.name} on this machine are in ${folder}`);

@@ -3,7 +3,8 @@ import { messageOf } from "../../facts/message.ts";
 import { Operation, type RunningCluster } from "../clients/cluster-tools.ts";
 import { controlPlanesOf, queryControlPlanes } from "../health/health.ts";
 import { keepSnapshot, uploadSnapshot } from "../upgrade/snapshot.ts";
-import { identityOf, requireIntact } from "./snapshot-file.ts";
+import { identityOf } from "./identity.ts";
+import { requireIntact } from "./snapshot-file.ts";
 import type { Store } from "./store.ts";
 import { copyDatabase, withQuorum } from "./take.ts";
 

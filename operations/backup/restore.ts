@@ -15,7 +15,8 @@ import { controlPlanesOf } from "../health/health.ts";
 import { waitForKubernetes, waitForVoters } from "../nodes/bootstrap.ts";
 import { keepSnapshot } from "../upgrade/snapshot.ts";
 import { type BackupOptions, fileTime } from "./backup.ts";
-import { decrypt, identityOf, isFrom, requireIntact, type SnapshotKeys } from "./snapshot-file.ts";
+import { identityOf } from "./identity.ts";
+import { decrypt, isFrom, requireIntact, type SnapshotKeys } from "./snapshot-file.ts";
 import { type RunningWorker, readWorkers, restartWorkers } from "./stale-workers.ts";
 import { copyDatabase, transferSeconds, withQuorum } from "./take.ts";
 

@@ -7,13 +7,16 @@ import { createReadStream, createWriteStream, statSync } from "node:fs";
 import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
-import { sha256 } from "../../io/checksums.ts";
-import { mainDocumentOf } from "../configuration/configuration-diff.ts";
+import { type ClusterIdentity, publicPassword } from "./identity.ts";
+
+export { identityOf } from "./identity.ts";
 
 /** Iterations of `openssl enc -pbkdf2`. */
-export const iterations = 10_000;
+const iterations = 10_000;
 
 const hashBytes = 32;
+const blockBytes = 16;
+const salted = "Salted__";
 
 /** Keys of a snapshot. Each is only requested for a file in its format. */
 export interface SnapshotKeys {
@@ -21,21 +24,6 @@ export interface SnapshotKeys {
   password: () => Promise<string>;
   /** Private keys of age. */
   identities: () => string[];
-}
-
-/** Values that relate a snapshot to its cluster. They stay the same when certificate authorities are rotated. */
-export interface ClusterIdentity {
-  /** Key in etcd of the Secret with the cluster's bootstrap token, which Talos creates. */
-  tokenKey: string;
-  password: string;
-}
-
-export function identityOf(machineConfiguration: string): ClusterIdentity {
-  const { token = "", secret } = (mainDocumentOf(machineConfiguration).cluster ?? {}) as Record<string, string>;
-  return {
-    tokenKey: `/registry/secrets/kube-system/bootstrap-token-${token.split(".")[0]}`,
-    password: sha256(`snapshot ${secret}`),
-  };
 }
 
 /**
@@ -57,14 +45,49 @@ export async function decrypt(name: string, file: string, target: string, keys: 
       const reason = /no identity matched/.test(String(error)) ? "it was encrypted for another key" : "it is damaged";
       throw new Error(`cannot decrypt snapshot ${name}: ${reason}`);
     }
-  } else if (text.startsWith("Salted__")) {
-    const derived = pbkdf2Sync(await keys.password(), head.subarray(8, 16), iterations, 48, "sha256");
-    const decipher = createDecipheriv("aes-256-cbc", derived.subarray(0, 32), derived.subarray(32));
-    await pipeline(createReadStream(file, { start: 16 }), decipher, output()).catch((error: unknown) => {
+  } else if (text.startsWith(salted)) {
+    const password = (await hasPublicPassword(file)) ? publicPassword : await keys.password();
+    const decipher = createDecipheriv("aes-256-cbc", ...keyOf(password, head.subarray(salted.length, blockBytes)));
+    await pipeline(createReadStream(file, { start: blockBytes }), decipher, output()).catch((error: unknown) => {
       if (isFileError(error)) throw error;
       throw new Error(`cannot decrypt snapshot ${name}: it is from another cluster, or damaged`);
     });
   } else await pipeline(createReadStream(file), output());
+}
+
+/** Returns the key and the initialization vector of `openssl enc -aes-256-cbc -pbkdf2`. */
+export function keyOf(password: string, salt: Buffer): [key: Buffer, vector: Buffer] {
+  if (!password) throw new Error("the password of the snapshots is missing, because the cluster secret is not known");
+  const derived = pbkdf2Sync(password, salt, iterations, 48, "sha256");
+  return [derived.subarray(0, 32), derived.subarray(32)];
+}
+
+/** Returns whether {@link publicPassword} decrypts a file to an intact snapshot. */
+export async function hasPublicPassword(file: string): Promise<boolean> {
+  const { size } = statSync(file);
+  const head = await buffer(createReadStream(file, { end: blockBytes - 1 }));
+  if (size < 2 * blockBytes || !head.toString("latin1").startsWith(salted)) return false;
+  const [key, vector] = keyOf(publicPassword, head.subarray(salted.length));
+  const isIntactFrom = async (start: number) => {
+    const decipher = createDecipheriv("aes-256-cbc", key, vector);
+    const hash = createHash("sha256");
+    let tail = Buffer.alloc(0);
+    for await (const chunk of createReadStream(file, { start })) {
+      const part = Buffer.concat([tail, decipher.update(chunk)]);
+      hash.update(part.subarray(0, -hashBytes));
+      tail = part.subarray(-hashBytes);
+    }
+    const last = Buffer.concat([tail, decipher.final()]);
+    return hash.update(last.subarray(0, -hashBytes)).digest().equals(last.subarray(-hashBytes));
+  };
+  try {
+    // For most other passwords, the padding in the last block already fails, so the file is not read.
+    await isIntactFrom(size - 2 * blockBytes);
+    return await isIntactFrom(blockBytes);
+  } catch (error) {
+    if (isFileError(error)) throw error;
+    return false;
+  }
 }
 
 /** Encrypts a file for a public key of age, as talos-backup does. */

@@ -1,10 +1,10 @@
 /** Encrypted snapshots of etcd, which contain all Secrets of the cluster. */
-import { createCipheriv, pbkdf2Sync, randomBytes } from "node:crypto";
+import { createCipheriv, randomBytes } from "node:crypto";
 import { createReadStream, createWriteStream, existsSync, mkdirSync, renameSync } from "node:fs";
 import { join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { messageOf } from "../../facts/message.ts";
-import { encrypt, iterations } from "../backup/snapshot-file.ts";
+import { encrypt, keyOf } from "../backup/snapshot-file.ts";
 import { openStore, type Store, type StoreAccess, snapshotName } from "../backup/store.ts";
 import type { Tools } from "../clients/cluster-tools.ts";
 import type { NodeAddress } from "../clients/talosctl.ts";
@@ -55,8 +55,7 @@ export async function keepSnapshot(
   { folder, password }: SnapshotOptions,
 ): Promise<string> {
   const salt = randomBytes(8);
-  const derived = pbkdf2Sync(await password(), salt, iterations, 48, "sha256");
-  const cipher = createCipheriv("aes-256-cbc", derived.subarray(0, 32), derived.subarray(32));
+  const cipher = createCipheriv("aes-256-cbc", ...keyOf(await password(), salt));
   mkdirSync(folder, { recursive: true, mode: 0o700 });
   let path = join(folder, `${name}.db.enc`);
   for (let number = 2; existsSync(path); number += 1) path = join(folder, `${name}-${number}.db.enc`);

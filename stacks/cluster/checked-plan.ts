@@ -1,8 +1,10 @@
 /** Plans a cluster and checks the plan against what runs. */
+import { join } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
 import { ConfigError, clusterKey, locate, type StackFiles, stackFileName } from "../../config/index.ts";
 import type { SharedFacts } from "../../facts/facts.ts";
 import type { UnfinishedVm } from "../../machines/proxmox/leftovers.ts";
+import { exposedWarnings } from "../../operations/backup/exposed-snapshots.ts";
 import { rejectUnlessDestroyed } from "../../operations/guards/rejection.ts";
 import { withRunningVersions } from "../../operations/nodes/deployed-nodes.ts";
 import { refuseOutdatedState } from "../checks/outdated-state.ts";
@@ -63,7 +65,9 @@ export async function checkedPlan(
     const start = isPreview ? undefined : (vm: UnfinishedVm) => leftovers.start(vm);
     leftovers.vms = await checkRunningNodes(stack, plan, deployed, guests, start);
     const found = { published, guests, deployed, unfinished: leftovers.vms, heldBecause: held?.reason };
-    for (const warning of clusterWarnings(stack, plan, found)) pulumi.log.warn(warning);
+    const snapshots = join(folder, ".orrery", "snapshots");
+    const exposed = await exposedWarnings({ stack, cluster: plan.facts.name }, snapshots, deployed.hasPublicSnapshots);
+    for (const warning of [...clusterWarnings(stack, plan, found), ...exposed]) pulumi.log.warn(warning);
     await provideCharts(plan, folder);
   }
   return { ...args, ...plan, destroying, published, secrets: readSecrets(expectedSecrets(plan), stack) };

@@ -5,6 +5,7 @@ import { deployedDownstream } from "../../components/downstream-clusters/deploye
 import type { Deployed, DeployedNode, NodePlan } from "../../facts/facts.ts";
 import { deployedAccess } from "../../machines/proxmox/cluster-api-access.ts";
 import { hasEmptyEntry, isEmptied, isPodVolume } from "../../machines/proxmox/vm-changes.ts";
+import { publicPassword } from "../../operations/backup/identity.ts";
 import { revertsKey } from "../../operations/nodes/bootstrap-request.ts";
 
 /** Resources in the state of a stack, by URN. Outputs can contain secrets. */
@@ -79,6 +80,7 @@ export function deployedIn(state: State): Deployed {
     firstTalos: keys?.talosVersion as string | undefined,
     isBootstrapped: bootstrap && true,
     isCiliumFirst: cluster?.isCiliumFirst as true | undefined,
+    hasPublicSnapshots: stack.snapshotPassword === publicPassword || undefined,
     reverts: reverts || undefined,
     release,
     endpoint: typeof stack.endpoint === "string" ? stack.endpoint : undefined,

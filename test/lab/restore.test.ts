@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
-import { writeFileSync } from "node:fs";
+import { execFileSync, spawnSync } from "node:child_process";
+import { readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { generateX25519Identity, identityToRecipient } from "age-encryption";
+import { sha256 } from "../../io/checksums.ts";
 import { requireWithin } from "../../machines/wait.ts";
 import { Store } from "../../operations/backup/store.ts";
 import { startWeed } from "../support/s3.ts";
@@ -76,6 +77,23 @@ describe("backup and restore in the lab", () => {
       luna.summary.nodes.map(({ state }) => state),
       ["ready", "ready"],
     );
+  });
+
+  it("restores the file from before the upgrade, which only the stack's password decrypts", async () => {
+    const [name = assert.fail()] = readdirSync(join(site.folder, ".orrery/lab/snapshots"));
+    const file = join(site.folder, ".orrery/lab/snapshots", name);
+    const decrypted = (PASSWORD: unknown) =>
+      spawnSync("openssl", ["enc", "-d", "-aes-256-cbc", "-pbkdf2", "-pass", "env:PASSWORD", "-in", file], {
+        env: { ...process.env, PASSWORD: String(PASSWORD) },
+      }).stdout.includes("bootstrap-token");
+    assert.equal(decrypted(sha256("snapshot undefined")), false);
+    await site.withEngine("luna", async (stack) => assert.ok(decrypted((await stack.outputs()).snapshotPassword)));
+
+    await withLab(site, ({ env }) => stopVms(env, ["lunacp01"], "delete"));
+    const [lost] = (await site.run("up luna --only")).stacks;
+    assert.equal(lost?.failure?.next, `npm run fleet -- restore luna --from <snapshot> --lab --folder ${site.folder}`);
+    assert.equal((await orrery(0, "restore", "--from", name)).snapshot, name);
+    await site.succeed("up luna --only --refresh");
   });
 
   it("starts a control plane that is off with `up --refresh`, and then refreshes the add-ons", async () => {

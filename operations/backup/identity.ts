@@ -1,0 +1,43 @@
+/** Values that relate a snapshot to its cluster. They stay the same when certificate authorities are rotated. */
+import { sha256 } from "../../io/checksums.ts";
+import { documentsOf, mainDocumentOf } from "../configuration/configuration-diff.ts";
+
+export interface ClusterIdentity {
+  /** Key in etcd of the Secret with the cluster's bootstrap token, which Talos creates. */
+  tokenKey: string;
+  /** Password of the files in `.orrery/snapshots`; secret. */
+  password: string;
+}
+
+/** The parts of the Talos provider's `machineSecrets` that identify a cluster. */
+export interface IdentitySecrets {
+  cluster?: { secret?: string };
+  secrets?: { bootstrapToken?: string };
+}
+
+/** Password that Orrery 0.1.0 derived from a missing secret. It only decrypts. */
+export const publicPassword: string = sha256("snapshot undefined");
+
+/** Returns the password for a cluster's secrets; empty if they are not known, and then nothing can be encrypted. */
+export function passwordOf({ cluster }: IdentitySecrets = {}): string {
+  return typeof cluster?.secret === "string" && cluster.secret !== "" ? sha256(`snapshot ${cluster.secret}`) : "";
+}
+
+/** @throws Error if one of the secrets is missing */
+export function identityIn(secrets: IdentitySecrets, source: string): ClusterIdentity {
+  const password = passwordOf(secrets);
+  const [tokenId] = secrets.secrets?.bootstrapToken?.split(".") ?? [];
+  if (!password || !tokenId) throw new Error(`${source} has no ${password ? "bootstrap token" : "cluster secret"}`);
+  return { tokenKey: `/registry/secrets/kube-system/bootstrap-token-${tokenId}`, password };
+}
+
+/**
+ * Returns the identity in the configuration of a control plane.
+ * Source: Talos 1.14 documentation, "DiscoveryIdentityConfig": this document replaces `cluster.secret`.
+ */
+export function identityOf(machineConfiguration: string): ClusterIdentity {
+  const { token, secret } = (mainDocumentOf(machineConfiguration).cluster ?? {}) as Record<string, string>;
+  const discovery = documentsOf(machineConfiguration).find(({ kind }) => kind === "DiscoveryIdentityConfig");
+  const cluster = { secret: secret ?? (discovery?.clusterSecret as string | undefined) };
+  return identityIn({ cluster, secrets: { bootstrapToken: token } }, "the machine configuration");
+}

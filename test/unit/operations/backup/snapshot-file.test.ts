@@ -1,0 +1,75 @@
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { createHash, randomBytes } from "node:crypto";
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { sha256 } from "../../../../io/checksums.ts";
+import { exposedWarnings } from "../../../../operations/backup/exposed-snapshots.ts";
+import { identityOf, passwordOf } from "../../../../operations/backup/identity.ts";
+import { decrypt } from "../../../../operations/backup/snapshot-file.ts";
+import { keepSnapshot } from "../../../../operations/upgrade/snapshot.ts";
+import { deployedIn } from "../../../../stacks/read/deployed.ts";
+
+describe("files with a snapshot of etcd", () => {
+  const database = randomBytes(512 * 300);
+  const snapshot = Buffer.concat([database, createHash("sha256").update(database).digest()]);
+  const oldPassword = sha256("snapshot undefined");
+  let folder: string;
+
+  beforeEach(() => {
+    folder = mkdtempSync(join(tmpdir(), "orrery-snapshots-"));
+  });
+  afterEach(() => rmSync(folder, { recursive: true }));
+
+  function encrypted(name: string, password: string, input: Buffer = snapshot): string {
+    const args = ["enc", "-aes-256-cbc", "-pbkdf2", "-pass", "env:PASSWORD", "-out", join(folder, name)];
+    execFileSync("openssl", args, { env: { ...process.env, PASSWORD: password }, input });
+    return join(folder, name);
+  }
+
+  async function opened(file: string, identities: string[] = []): Promise<Buffer> {
+    await decrypt("it", file, join(folder, "plain"), { password: async () => "own", identities: () => identities });
+    return readFileSync(join(folder, "plain"));
+  }
+
+  it("opens those with the cluster's password, and those with the password of earlier versions", async () => {
+    for (const password of ["own", oldPassword]) assert.ok(snapshot.equals(await opened(encrypted("file", password))));
+  });
+
+  it("warns about a cluster's files with the password of earlier versions, or once without them", async () => {
+    const luna = { stack: "staging", cluster: "luna" };
+    const warning = (subject: string) =>
+      `anyone can decrypt ${subject}, because an earlier version of Orrery used the same password for all clusters; ` +
+      "run npm run fleet -- backup staging, then delete these snapshots and their copies, such as artifacts of CI";
+    encrypted("luna-talos-v1.13.9-kubernetes-1.35.1.db.enc", "own");
+    encrypted("luna-2-talos-v1.13.9-kubernetes-1.34.1.db.enc", oldPassword);
+    writeFileSync(join(folder, "luna-talos-v1.db.enc"), "");
+    assert.deepEqual(await exposedWarnings(luna, folder), []);
+
+    const isInState = (snapshotPassword: string) =>
+      deployedIn({ stack: { type: "pulumi:pulumi:Stack", outputs: { snapshotPassword } } }).hasPublicSnapshots;
+    assert.deepEqual(await exposedWarnings(luna, folder, isInState("own")), []);
+    assert.deepEqual(await exposedWarnings(luna, join(folder, "none"), isInState(oldPassword)), [
+      warning("the snapshots of etcd from earlier upgrades of luna, if any"),
+    ]);
+
+    encrypted("luna-talos-v1.13.9-kubernetes-1.34.1.db.enc", oldPassword);
+    assert.deepEqual(await exposedWarnings(luna, folder), [
+      warning("luna-talos-v1.13.9-kubernetes-1.34.1.db.enc in .orrery/snapshots"),
+    ]);
+  });
+
+  it("derives no key from a missing secret", async () => {
+    const main = "cluster:\n  token: abcdef.0123\n";
+    assert.throws(() => identityOf(main), { message: "the machine configuration has no cluster secret" });
+    assert.throws(() => identityOf("cluster:\n  secret: a\n"), /has no bootstrap token$/);
+    const since114 = `${main}---\nkind: DiscoveryIdentityConfig\nclusterSecret: a\n`;
+    assert.equal(identityOf(since114).password, sha256("snapshot a"));
+
+    writeFileSync(join(folder, "plain"), snapshot);
+    const password = async () => passwordOf({ cluster: {} });
+    await assert.rejects(keepSnapshot(join(folder, "plain"), "luna", { folder, password }), /password .* is missing/);
+    assert.deepEqual(readdirSync(folder), ["plain"]);
+  });
+});
