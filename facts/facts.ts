@@ -102,6 +102,8 @@ export interface MetalLink {
   /** Name of the port or bond, if configured. */
   interface?: string;
   bond?: MetalNode["bond"];
+  /** Whether a patch defines `interface` as a bond, a bridge or a VLAN. @default false */
+  isVirtual?: true;
   /** Tag of a VLAN on the port or bond. @default untagged */
   vlanId?: number;
   /** Whether the IPv4 address is leased. @default false */

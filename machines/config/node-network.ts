@@ -75,8 +75,8 @@ function linkOf({ macAddress, metal }: NodePlan): Pick<NetworkInterface, "interf
     // Without monitoring, Linux does not notice that a port is down.
     return { interface: metal.interface, bond: { mode, miimon: 100, ...ports } };
   }
-  // A VLAN that a patch defines has the MAC address of its port.
-  if (metal?.interface?.includes(".")) return { interface: metal.interface };
+  // A bond, a bridge or a VLAN that a patch defines has the MAC address of its port.
+  if (metal?.isVirtual || metal?.interface?.includes(".")) return { interface: metal.interface };
   if (macAddress) return { deviceSelector: { hardwareAddr: macAddress, physical: true } };
   return metal?.interface ? { interface: metal.interface } : { deviceSelector: { physical: true } };
 }

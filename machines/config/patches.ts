@@ -9,6 +9,7 @@ import { apiServerPatch, certificatesPatch, etcdPatch, managersPatch, scheduling
 import { encryptionPatches, userVolumePatches } from "./disk-volumes.ts";
 import { nodeObjectPatch } from "./kubelet.ts";
 import { hostnamePatch, interfacesPatch, resolverOf } from "./node-network.ts";
+import { removeDoubleDeletions } from "./patch-deletions.ts";
 import { exemptionLists, removeDoubleEntries, replaceDefaults } from "./patch-lists.ts";
 import { isWritten, type PlacedPatch, type Plain, stackPatches, volumePath } from "./stack-patches.ts";
 import { featuresPatch, installPatch, selectedDiskPatch, sysctlsPatch, watchdogPatch } from "./system.ts";
@@ -58,6 +59,7 @@ export function mergedPatches(
   if (!machine.ntpServers) replaceDefaults(copies, "machine.time.servers");
   mergeContainerdFiles(copies);
   removeDoubleEntries(copies);
+  removeDoubleDeletions(copies);
   return copies;
 }
 
@@ -66,6 +68,7 @@ export function leastMerged(patches: readonly PlacedPatch[]): readonly PlacedPat
   const copies = patches.map((patch) => structuredClone(patch));
   mergeContainerdFiles(copies);
   removeDoubleEntries(copies, [exemptionLists]);
+  removeDoubleDeletions(copies);
   return copies;
 }
 

@@ -2,6 +2,7 @@
 import type { ClusterConfig, MetalNode } from "../../config/index.ts";
 import { leavesOf } from "../../config/leaves.ts";
 import { type Problem, problemIf } from "../../config/problems.ts";
+import { valueAt } from "../../config/schema-tree.ts";
 import { otherSubnetsOf } from "../../facts/addressing.ts";
 import type { AddressPlan, MetalLink } from "../../facts/facts.ts";
 import { canonicalAddress, familyOf } from "../../facts/ranges.ts";
@@ -17,18 +18,32 @@ export function planMetalLink(metal: MetalNode, config: ClusterConfig): MetalLin
   return {
     ...(name ? { interface: parent ?? name } : {}),
     ...(bond ? { bond } : {}),
+    ...(name && !bond && isVirtual(parent ?? name, metal, config) ? { isVirtual: true } : {}),
     ...(vlanId === undefined ? {} : { vlanId }),
     ...(dhcp ? { dhcp } : {}),
   };
 }
 
 /** Returns whether a patch names the link, or defines VLANs in the older form, which does not name them. */
-function isInPatches(name: string, metal: MetalNode, { machine, nodes }: ClusterConfig): boolean {
-  const ofRole = metal.role === "worker" ? machine.workerPatches : machine.controlPlanePatches;
-  return leavesOf([metal.patches, nodes.patches, machine.patches, ofRole]).some(
+function isInPatches(name: string, metal: MetalNode, config: ClusterConfig): boolean {
+  return leavesOf(patchesOf(metal, config)).some(
     ({ leaf, path }) =>
       (leaf === name && path.at(-1) === "name") || (path.at(-1) === "vlanId" && name.endsWith(`.${leaf}`)),
   );
+}
+
+/** Returns whether a patch defines the link on top of others. */
+function isVirtual(name: string, metal: MetalNode, config: ClusterConfig): boolean {
+  return patchesOf(metal, config).some((patch) => {
+    if (/^(Bond|Bridge|VLAN)Config$/.test(String(patch.kind))) return patch.name === name;
+    const links = valueAt(patch, ["machine", "network", "interfaces"]);
+    return Array.isArray(links) && links.some((link) => link?.interface === name && (link.bond || link.bridge));
+  });
+}
+
+function patchesOf(metal: MetalNode, { machine, nodes }: ClusterConfig): Record<string, unknown>[] {
+  const ofRole = metal.role === "worker" ? machine.workerPatches : machine.controlPlanePatches;
+  return [metal.patches, nodes.patches, machine.patches, ofRole].flatMap((patches = []) => patches.flat());
 }
 
 /** Returns the name of the link that has the node's addresses; undefined if it is selected by its MAC address. */

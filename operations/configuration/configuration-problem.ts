@@ -1,5 +1,5 @@
 import { isEphemeralUnlimited, volumesOnSystemDisk } from "../../machines/config/checks/volumes.ts";
-import { documentId } from "../../machines/config/stack-patches.ts";
+import { documentId, listAt } from "../../machines/config/stack-patches.ts";
 import type { Talosctl } from "../clients/talosctl.ts";
 import { controlPlanesOf, type GateNode } from "../health/health.ts";
 import { documentsOf, mainDocumentOf } from "./configuration-diff.ts";
@@ -110,7 +110,8 @@ interface Link {
 }
 
 /**
- * Rejects a network interface that the machine does not have. Only its console could bring the node back.
+ * Rejects a network interface that the machine does not have, or that becomes a port of a bond or a bridge. Only its
+ * console could bring the node back.
  * @param running configuration; empty for a new machine
  */
 export async function linkProblem(
@@ -122,10 +123,37 @@ export async function linkProblem(
   const [before, after] = [running, next].map((text) => linkWith(address, text));
   const wanted = selectedBy(after);
   const isNew = after?.bond ?? after?.bridge ?? documentsOf(next).find(({ name }) => name === wanted);
-  if (wanted === undefined || isNew || wanted === selectedBy(before)) return undefined;
+  if (wanted === undefined || isNew) return undefined;
+  const isSame = wanted === selectedBy(before);
+  const known = portsIn(running, before).map(({ port }) => port);
+  const added = portsIn(next, after).filter(({ port }) => !isSame || !known.includes(port));
+  if (isSame && added.length === 0) return undefined;
   const links = await talosctl.links({ name: "", address: maintenanceAddress, leasedAddress });
-  if (links.some((link) => link.includes(wanted))) return undefined;
+  const own = links.filter((link) => link.includes(wanted)).flat();
+  const taken = added.find(({ port }) => own.includes(port));
+  if (taken) {
+    return `its addresses are on ${taken.port}, which would become a port of ${taken.parent}, so it would no longer be reachable; set \`interface: ${taken.parent}\` in its entry of \`metal\``;
+  }
+  if (own.length > 0 || isSame) return undefined;
   return `it has no network interface ${wanted} and would no longer be reachable; available: ${links.map((link) => link.join(" ")).join(", ")}`;
+}
+
+/**
+ * Returns the named ports of bonds and bridges.
+ * @param link with the node's addresses. Its VLANs still work in a bridge
+ */
+function portsIn(configuration: string, link: Link | undefined): { port: string; parent: unknown }[] {
+  const kinds = link?.vlans?.length && !link.addresses?.length ? ["bond"] : ["bond", "bridge"];
+  return documentsOf(configuration).flatMap((document) =>
+    kinds.flatMap((kind) => {
+      if (String(document.kind).toLowerCase() === `${kind}config`) {
+        return listAt<string>(document, "links").map((port) => ({ port, parent: document.name }));
+      }
+      return listAt(document, "machine.network.interfaces").flatMap((each) =>
+        listAt<string>(each, `${kind}.interfaces`).map((port) => ({ port, parent: each.interface })),
+      );
+    }),
+  );
 }
 
 function selectedBy(link: Link | undefined): string | undefined {

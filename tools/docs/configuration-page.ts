@@ -79,7 +79,10 @@ config:
       registryCredentials:
         registry.example.net: { username: robot, password: "\${secret:registryPassword}" }
       patches:
-        - machine: { env: { https_proxy: "http://orrery:\${secret:proxyPassword}@proxy.example.net:3128" } }
+        - machine:
+            env:
+              https_proxy: "http://orrery:\${secret:proxyPassword}@proxy.example.net:3128"
+              no_proxy: localhost,10.0.0.0/8,fd00::/8 # the ranges of nodes, pods and services
 \`\`\`
 
 \`\`\`bash

@@ -3,9 +3,9 @@
  * Source: github.com/siderolabs/talos, v1.13.9: internal/app/machined/pkg/controllers/network/nftables_chain_config.go.
  */
 import type { NodePlan } from "../../../facts/facts.ts";
-import { contains, parseRange } from "../../../facts/ranges.ts";
+import { contains, parseRange, type Range } from "../../../facts/ranges.ts";
 import { documentId, listAt, type Plain, settingAt } from "../stack-patches.ts";
-import { type Check, findingAt, type Subject } from "./subject.ts";
+import { type Check, type Finding, findingAt, type Subject } from "./subject.ts";
 
 interface Port {
   number: number;
@@ -28,56 +28,118 @@ const ports: Port[] = [
   { number: 50_001, service: "trustd", on: "controlplane", from: "worker" },
 ];
 
+/** Linux uses these ports for the connections that a node opens. */
+const ephemeralPorts = [32_768, 60_999];
+
+/** Sources that never leave their machine or their link. */
+const localRanges = ["127.0.0.0/8", "169.254.0.0/16", "::1", "fe80::/10"];
+
 export const closedPorts: Check = (subject) => {
   const rules = subject.documents.filter(({ kind }) => kind === "NetworkRuleConfig");
   const needed = ports.filter(({ on = subject.role }) => on === subject.role);
-  const subnet = subject.addresses.nodeSubnets[0]?.cidr;
   const isBlocking = subject.documents.some(
     ({ kind, ingress }) => kind === "NetworkDefaultActionConfig" && ingress === "block",
   );
-  if (isBlocking) {
-    const closed = needed.filter((port) => {
-      const own = rules.filter((rule) => selects(rule, port));
-      if (port.isRemote && own.length === 0) return true;
-      return clientsOf(subject, port).some((client) => !own.some((rule) => allows(rule, client)));
-    });
-    if (closed.length === 0) return [];
-    const hint = `add a NetworkRuleConfig that allows them from ${subnet}, and the APIs also from where Orrery runs`;
-    return findingAt(
-      subject,
-      "ingress",
-      { value: "block", message: closes(closed, subject), hint },
-      "NetworkDefaultActionConfig",
-    );
-  }
-  // Without a default action, each rule drops what does not come from its subnets.
-  return rules.flatMap((rule) => {
-    const closed = needed.filter(
-      (port) => selects(rule, port) && clientsOf(subject, port).some((client) => !allows(rule, client)),
-    );
-    if (closed.length === 0) return [];
-    const hint = `add the subnet ${subnet} to its ingress`;
-    return findingAt(subject, "portSelector", { message: closes(closed, subject), hint }, documentId(rule));
-  });
+  return isBlocking ? closedByDefault(subject, rules, needed) : closedByRules(subject, rules, needed);
 };
 
-function closes(closed: readonly Port[], { role }: Subject): string {
-  const names = closed.map(({ number, service }) => `${number} (${service})`).join(", ");
-  return `closes TCP ports that the cluster needs on ${role === "worker" ? "workers" : "control planes"}: ${names}`;
+/** With `ingress: block`, a client needs one rule that allows it. */
+function closedByDefault(subject: Subject, rules: readonly Plain[], needed: readonly Port[]): Finding[] {
+  const closed = needed.filter((port) => {
+    const own = rules.filter((rule) => selects(rule, port.number));
+    return isClosed(subject, port, own, (client) => own.some((rule) => allows(rule, client)));
+  });
+  if (closed.length === 0) return [];
+  const hint = `add a NetworkRuleConfig that allows them from ${nodeSubnetOf(subject).cidr}, and the APIs also from where Orrery runs`;
+  const finding = { value: "block", message: closes(closed, subject), hint };
+  return findingAt(subject, "ingress", finding, "NetworkDefaultActionConfig");
 }
 
-/** Returns the addresses of the other nodes that connect to a port; undefined stands for an unknown one. */
-function clientsOf({ node, nodes }: Subject, { from }: Port): (string | undefined)[] {
-  if (!node) return [undefined];
-  return nodes.flatMap(({ name, role, addresses }) =>
-    name !== node.name && role === (from ?? role) ? addresses.slice(0, 1) : [],
-  );
+/** Without a default action, each rule drops what does not come from its subnets, so all rules must allow a client. */
+function closedByRules(subject: Subject, rules: readonly Plain[], needed: readonly Port[]): Finding[] {
+  const isClosedBy = (chosen: readonly Plain[], port: Port) => {
+    const own = chosen.filter((rule) => selects(rule, port.number));
+    return own.length > 0 && isClosed(subject, port, own, (client) => own.every((rule) => allows(rule, client)));
+  };
+  return rules.flatMap((rule, index) => {
+    const closesTogether = (port: Port) =>
+      isClosedBy(rules.slice(0, index + 1), port) && !isClosedBy(rules.slice(0, index), port);
+    const closed = needed.filter((port) => isClosedBy([rule], port) || closesTogether(port));
+    const remote = hasRemoteSource(subject, rules, closed) ? "" : ", and that from which Orrery runs";
+    const hint = `add the subnet ${nodeSubnetOf(subject).cidr} to its ingress${remote}`;
+    const finding = closed.length > 0 ? { message: closes(closed, subject), hint } : warningFor(subject, rule, needed);
+    return finding ? findingAt(subject, "portSelector", finding, documentId(rule)) : [];
+  });
+}
+
+/** Returns whether Orrery can reach the ports from somewhere, without a default action. */
+function hasRemoteSource(subject: Subject, rules: readonly Plain[], closed: readonly Port[]): boolean {
+  const own = rules.filter((rule) => closed.some(({ number, isRemote }) => isRemote && selects(rule, number)));
+  return remoteSourcesOf(subject, own).some((source) => own.every((rule) => allows(rule, source)));
+}
+
+/** Warns about a rule whose effect depends on addresses that the plan does not know. */
+function warningFor(subject: Subject, rule: Plain, needed: readonly Port[]): Omit<Finding, "path"> | undefined {
+  const subnet = nodeSubnetOf(subject);
+  const sources = remoteSourcesOf(subject, [rule]);
+  if (sources.every((source) => allows(rule, source))) return undefined;
+  // Talos only tracks connections with `ingress: block`.
+  if (["tcp", "udp"].some((protocol) => ephemeralPorts.every((port) => selects(rule, port, protocol)))) {
+    const message = "also drops the answers of registries, name servers and time servers outside its subnets";
+    const hint = `leave out the ports ${ephemeralPorts.join("-")}, or add a NetworkDefaultActionConfig with ingress: block`;
+    return { message, hint, isWarning: true };
+  }
+  const apis = needed.filter(({ number, isRemote }) => isRemote && selects(rule, number));
+  if (apis.length === 0 || sources.some((source) => contains(subnet, source) && allows(rule, source))) return undefined;
+  const message = `drops all other sources on ${namesOf(apis)}, so Orrery must run in one of its subnets`;
+  return { message, hint: `otherwise, add ${subnet.cidr} and the subnet from which Orrery runs`, isWarning: true };
+}
+
+/** @param rules that select the port */
+function isClosed(subject: Subject, port: Port, rules: readonly Plain[], isAllowed: (client: Range) => boolean) {
+  if (port.isRemote && !remoteSourcesOf(subject, rules).some(isAllowed)) return true;
+  const { node, nodes } = subject;
+  // Cluster API chooses the addresses of its machines.
+  const isOfMachines = (source: Range) => contains(nodeSubnetOf(subject), source) && isAllowed(source);
+  if (!node) return !remoteSourcesOf(subject, rules).some(isOfMachines);
+  const clients = nodes.filter(({ name, role }) => name !== node.name && role === (port.from ?? role));
+  return clients.some(({ addresses: [address] }) => address !== undefined && !isAllowed(parseRange(address)));
+}
+
+/**
+ * Returns addresses from which Orrery can connect to the first address of a node: one for each part of the network that
+ * the rules can distinguish. Pods, services and nodes are not among them.
+ */
+function remoteSourcesOf(subject: Subject, rules: readonly Plain[]): Range[] {
+  const { podSubnets, serviceSubnets, loopbackRanges, vip } = subject.addresses;
+  const ofNodes = subject.nodes.flatMap(({ addresses }) => addresses);
+  const inside = [...podSubnets, ...serviceSubnets, ...loopbackRanges, ...localRanges, ...ofNodes, vip].map(parseRange);
+  const subnet = nodeSubnetOf(subject);
+  const all = parseRange(subnet.family === "ipv4" ? "0.0.0.0/0" : "::/0");
+  const written = rules.flatMap((rule) => [...rangesOf(rule, "subnet"), ...rangesOf(rule, "except")]);
+  return [all, subnet, ...inside, ...written]
+    .filter(({ family }) => family === all.family)
+    .flatMap(({ first, last }) => [first, last + 1n])
+    .map((address) => ({ ...all, first: address, last: address }))
+    .filter((source) => contains(all, source) && !inside.some((range) => contains(range, source)));
+}
+
+function nodeSubnetOf({ addresses }: Subject): Range {
+  return parseRange(addresses.nodeSubnets[0]?.cidr ?? "");
+}
+
+function closes(closed: readonly Port[], { role }: Subject): string {
+  return `closes TCP ports that the cluster needs on ${role === "worker" ? "workers" : "control planes"}: ${namesOf(closed)}`;
+}
+
+function namesOf(listed: readonly Port[]): string {
+  return listed.map(({ number, service }) => `${number} (${service})`).join(", ");
 }
 
 /** Ports are numbers, or ranges such as `50000-50001`. */
-function selects(rule: Plain, { number }: Port): boolean {
+function selects(rule: Plain, number: number, protocol = "tcp"): boolean {
   return (
-    settingAt(rule, "portSelector.protocol") === "tcp" &&
+    settingAt(rule, "portSelector.protocol") === protocol &&
     listAt<unknown>(rule, "portSelector.ports").some((port) => {
       const [first = 0, last = first] = String(port).split("-").map(Number);
       return first <= number && number <= last;
@@ -85,10 +147,11 @@ function selects(rule: Plain, { number }: Port): boolean {
   );
 }
 
-function allows(rule: Plain, address: string | undefined): boolean {
-  if (address === undefined) return true;
-  const ingress = listAt(rule, "ingress");
-  const isIn = (key: string) =>
-    ingress.some((entry) => entry[key] && contains(parseRange(String(entry[key])), parseRange(address)));
+function allows(rule: Plain, source: Range): boolean {
+  const isIn = (key: "subnet" | "except") => rangesOf(rule, key).some((range) => contains(range, source));
   return isIn("subnet") && !isIn("except");
+}
+
+function rangesOf(rule: Plain, key: "subnet" | "except"): Range[] {
+  return listAt(rule, "ingress").flatMap((entry) => (entry[key] ? parseRange(String(entry[key])) : []));
 }

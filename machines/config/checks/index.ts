@@ -15,13 +15,14 @@ import { closedPorts } from "./firewall.ts";
 import { evictionThresholds, kubeletConflicts, kubeletKeys } from "./kubelet.ts";
 import { nodeLink } from "./links.ts";
 import { otherDns, overridingFlags, taintsOfWorkers, unreachableEtcd, unusedServices } from "./overrides.ts";
+import { proxiedCluster } from "./proxy.ts";
 import type { Check, Finding, Subject } from "./subject.ts";
 import { partitionedDisks, systemDiskVolumes } from "./volumes.ts";
 
 const checks: Check[] = [
   ...[missingFiles, unwritableMounts, kubeletKeys, evictionThresholds, kubeletConflicts, componentFlags],
   ...[unregisteredNodes, closedPorts, systemDiskVolumes, partitionedDisks, nodeLink],
-  ...[overridingFlags, otherDns, taintsOfWorkers, unreachableEtcd],
+  ...[overridingFlags, otherDns, taintsOfWorkers, unreachableEtcd, proxiedCluster],
 ];
 
 export interface CheckedConfigurations {

@@ -27,7 +27,7 @@ export const nodeLink: Check = (subject) => {
           ...listAt<string>(link, `${kind}.interfaces`).map((name) => ({ interface: name })),
           ...listAt(link, `${kind}.deviceSelectors`).map((deviceSelector) => ({ deviceSelector })),
         ];
-        return members.some(isOwn) ? [enslaved(`${place}.${kind}`, node)] : [];
+        return memberFindings(`${place}.${kind}`, kind, link, members, subject);
       });
     });
   });
@@ -69,9 +69,42 @@ function documentFindings(path: string, document: Plain, isOwn: (link: Plain) =>
     const routes = listAt(document, "routes").map((route) => ({ ...route, network: route.destination }));
     return linkFindings(path, { addresses, routes }, node, subject);
   }
-  const isParent = kind === "BondConfig" || kind === "BridgeConfig";
-  const hasOwn = isParent && listAt<string>(document, "links").some((member) => isOwn({ interface: member }));
-  return hasOwn ? [enslaved(`${path}.links`, node)] : [];
+  if (kind !== "BondConfig" && kind !== "BridgeConfig") return [];
+  const members = listAt<string>(document, "links").map((member) => aliased(member, subject));
+  const addresses = listAt(document, "addresses").map(({ address }) => address);
+  const parent = { interface: name, addresses };
+  return memberFindings(`${path}.links`, kind === "BondConfig" ? "bond" : "bridge", parent, members, subject);
+}
+
+/** Returns the selector for the name of a `LinkAliasConfig` that compares one MAC address or matches all links. */
+function aliased(name: string, { documents }: Subject): Plain {
+  const alias = documents.find((document) => document.kind === "LinkAliasConfig" && document.name === name);
+  const match = String(settingAt(alias, "selector.match")).trim();
+  const [, hardwareAddr] = match.match(/^mac\(link\.\w+\) *== *["']([0-9a-f:]+)["']$/i) ?? [];
+  if (hardwareAddr) return { deviceSelector: { hardwareAddr } };
+  return match === "true" ? { deviceSelector: { physical: true } } : { interface: name };
+}
+
+/** Reports a bond or a bridge that contains the port with the node's addresses, or that can contain it. */
+function memberFindings(path: string, kind: string, parent: Plain, members: Plain[], subject: Subject): Finding[] {
+  const node = subject.node as NodePlan;
+  const { metal, macAddress } = node;
+  // A VLAN still works on the port of a bridge, but not on that of a bond.
+  const port = metal && kind === "bond" ? { ...node, metal: { ...metal, vlanId: undefined } } : node;
+  if (members.some((member) => isLinkOf(port, subject, member))) return [enslaved(path, node)];
+  if (!metal || members.length === 0 || metal.interface === parent.interface) return [];
+  const addresses = listAt<unknown>(parent, "addresses").map(addressIn);
+  const hint = `set metal[].interface to ${parent.interface}`;
+  const isBelow = metal.interface?.startsWith(`${parent.interface}.`) || metal.isVirtual;
+  if (!isBelow && node.addresses.some((address) => addresses.includes(canonicalAddress(address)))) {
+    return [{ path, message: "has an address of the node, which Orrery gives to another link", hint }];
+  }
+  // Only the machine knows which name belongs to a MAC address.
+  const isUnused = addresses.length === 0 && parent.dhcp !== true && listAt(parent, "vlans").length === 0;
+  const isUnknown = members.some(({ deviceSelector }) => !/Addr/.test(Object.keys(deviceSelector ?? {}).join()));
+  if (!macAddress || metal.interface || !isUnused || !isUnknown) return [];
+  const message = `cuts the node off if it contains the port ${macAddress}, which has the node's addresses`;
+  return [{ path, message, hint: `to move the addresses, ${hint}`, isWarning: true }];
 }
 
 function vipFindings(path: string, vip: unknown, { addresses }: Subject): Finding[] {
@@ -90,7 +123,7 @@ function cutOff(path: string): Finding {
 }
 
 function enslaved(path: string, { metal }: NodePlan): Finding {
-  const hint = metal ? "set its name as metal[].interface, and remove macAddress" : "use a link of networkDevices";
+  const hint = metal ? "set its name as metal[].interface" : "use a link of networkDevices";
   return { path, message: "contains the link with the node's addresses, so that it could not be reached", hint };
 }
 
@@ -112,7 +145,8 @@ function addressIn(value: unknown): string | undefined {
 function isLinkOf(node: NodePlan, { release }: Subject, { interface: name, deviceSelector }: Plain): boolean {
   const { metal, settings } = node;
   // The MAC address of a VLAN or a bond also belongs to a port, which has no addresses.
-  const macAddress = metal?.bond || metal?.interface?.includes(".") ? undefined : node.macAddress;
+  const isVirtual = metal?.bond !== undefined || metal?.isVirtual || metal?.interface?.includes(".");
+  const macAddress = isVirtual ? undefined : node.macAddress;
   if (metal?.vlanId !== undefined) return name !== undefined && name === linkName(metal);
   if (typeof name === "string") {
     const own = metal ? metal.interface : machinesOf(node).describe(node, release).networkInterface;
@@ -123,8 +157,9 @@ function isLinkOf(node: NodePlan, { release }: Subject, { interface: name, devic
   if (typeof deviceSelector !== "object" || deviceSelector === null) return false;
   const { hardwareAddr, permanentAddr, physical, ...others } = deviceSelector as Plain;
   const pattern = hardwareAddr ?? permanentAddr;
-  // A link with only a name can be a bond, which no selector of physical links matches.
-  if (physical === false || (metal?.interface && !macAddress)) return false;
+  if (physical === false || isVirtual) return false;
+  // The MAC address of a port with only a name is unknown.
+  if (metal?.interface && !macAddress) return pattern === undefined && Object.keys(others).length === 0;
   if (pattern !== undefined) {
     const expression = String(pattern)
       .replace(/[^0-9a-f:*]/gi, "_")

@@ -239,6 +239,76 @@ describe("ingress firewalls", () => {
       nodes,
     ],
   ]);
+
+  describe("of a single node", () => {
+    const from = (...subnets: string[]) => subnets.map((subnet) => ({ subnet }));
+    const apis = "6443 (Kubernetes API), 50000 (Talos API)";
+    const lockedOut = (index: number, ports = "50000 (Talos API)") =>
+      `[${index}].portSelector: ${closes} control planes: ${ports} (add the subnet 192.168.1.0/24 to its ingress, and that from which Orrery runs)`;
+    const cases: [what: string, patches: object[], says: string[]][] = [
+      [
+        "refuses a rule that only allows pods",
+        [rule("pods", ["1-65535"], from("172.16.0.0/16"))],
+        [lockedOut(0, apis)],
+      ],
+      [
+        "refuses a rule that only allows the node, services and the other family",
+        [rule("own", [50000], from("192.168.1.11/32", "127.0.0.0/8", "172.17.0.0/16", "::/0"))],
+        [lockedOut(0)],
+      ],
+      [
+        "refuses rules without a common source",
+        [rule("one", [50000]), rule("other", [50000], from("10.0.0.0/8"))],
+        [lockedOut(1)],
+      ],
+      [
+        "refuses a default action with a rule that only allows pods",
+        [block, rule("pods", ["1-65535"], from("172.16.0.0/16"))],
+        [`[0].ingress: ${closes} control planes: ${apis} ${hint}`],
+      ],
+      [
+        "warns about a rule that only allows another network",
+        [rule("office", [50000], from("10.0.0.0/8"))],
+        [
+          "warning: [0].portSelector: drops all other sources on 50000 (Talos API), so Orrery must run in one of its subnets (otherwise, add 192.168.1.0/24 and the subnet from which Orrery runs)",
+        ],
+      ],
+      [
+        "warns about a rule that drops answers",
+        [rule("all", ["1-65535"])],
+        [
+          "warning: [0].portSelector: also drops the answers of registries, name servers and time servers outside its subnets (leave out the ports 32768-60999, or add a NetworkDefaultActionConfig with ingress: block)",
+        ],
+      ],
+      ["accepts rules that leave a way in", [others, rule("metrics", [9100], from("172.16.0.0/16"))], []],
+    ];
+    for (const [what, patches, says] of cases) it(what, () => assert.deepEqual(findings(patches), says));
+  });
+});
+
+describe("proxies", () => {
+  const proxy = "http://proxy.example.net:3128";
+  const env = (variables: object) => ({ machine: { env: variables } });
+  const warning = (path: string, missing: string, who = "etcd and the nodes") => [
+    `warning: [0].${path}: also sends connections of ${who} inside the cluster to the proxy (add ${missing} to no_proxy)`,
+  ];
+  const ranges = "192.168.1.0/24,172.16.0.0/16,172.17.0.0/16";
+  check([
+    [env({ http_proxy: proxy, https_proxy: proxy }), warning("machine.env.https_proxy", `${ranges},localhost`)],
+    [
+      env({ HTTPS_PROXY: proxy, no_proxy: "*", NO_PROXY: "localhost, 192.168.*, 172.16.0.0/12, 10.0.0.0/99" }),
+      warning("machine.env.HTTPS_PROXY", "192.168.1.0/24"),
+    ],
+    [
+      document("EnvironmentConfig", { variables: { https_proxy: proxy } }),
+      warning("variables.https_proxy", `${ranges},localhost`),
+    ],
+    [
+      { cluster: { apiServer: { env: { https_proxy: proxy } } } },
+      warning("cluster.apiServer.env.https_proxy", `${ranges},.svc`, "the API server"),
+    ],
+    [[env({ https_proxy: proxy }), env({ no_proxy: "192.168.1.10,192.168.1.11,172.16.0.0/12" })], []],
+  ]);
 });
 
 describe("volumes on the system disk", () => {

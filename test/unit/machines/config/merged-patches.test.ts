@@ -50,6 +50,17 @@ describe("settings of containerd in patches", () => {
   });
 });
 
+describe("a deletion in a patch", () => {
+  const label = "node.kubernetes.io/exclude-from-external-load-balancers";
+  const deletion = { machine: { nodeLabels: { [label]: { $patch: "delete" } } } };
+
+  it("can name a label that Orrery also deletes", () => {
+    assert.deepEqual(generated({ machine: { controlPlanePatches: [deletion] } }).machine.nodeLabels, {
+      ...withPatches().machine.nodeLabels,
+    });
+  });
+});
+
 describe("lists in patches", () => {
   const servers = { machine: { network: { nameservers: ["192.168.1.53"] }, time: { servers: ["192.168.1.1"] } } };
 

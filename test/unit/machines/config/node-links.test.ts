@@ -56,6 +56,60 @@ describe("the link of a bare-metal machine", () => {
     ]);
   });
 
+  describe("with a bond in a patch", () => {
+    const bond = { mode: "802.3ad", interfaces: ["enp1s0", "enp2s0"] };
+    const link = (entry) => [{ machine: { network: { interfaces: [{ interface: "bond0", ...entry }] } } }];
+    const findingsOf = (machine) => {
+      const { problems, warnings } = planned(onMetal(machine));
+      return [problems, warnings].map((texts) => texts.map((text) => text.replace(/^.*?: /, "")));
+    };
+    const enslaved =
+      "contains the link with the node's addresses, so that it could not be reached (set its name as metal[].interface)";
+
+    it("is the bond that `interface` names, even if the MAC address is set", () => {
+      const named = { macAddress, interface: "bond0" };
+      assert.deepEqual(linksOf(onMetal({ ...named, patches: link({ bond }) })), [
+        { interface: "bond0", bond, ...addressed },
+      ]);
+      assert.deepEqual(linksOf(onMetal({ ...named, vlanId: 30, patches: link({ bond }) })), [
+        { interface: "bond0", bond, ...tagged },
+      ]);
+      const patches = [document("BridgeConfig", { name: "br0", links: ["enp1s0"] })];
+      assert.deepEqual(linksOf(onMetal({ macAddress, interface: "br0", patches })), [
+        { interface: "br0", ...addressed },
+      ]);
+    });
+
+    it("cannot be one of its ports", () => {
+      const match = `mac(link.permanent_addr) == "${macAddress}"`;
+      const documents = [
+        document("LinkAliasConfig", { name: "up0", selector: { match } }),
+        document("BondConfig", { name: "bond0", links: ["up0"], bondMode: "active-backup" }),
+      ];
+      for (const machine of [
+        { macAddress, patches: documents },
+        { interface: "enp1s0", vlanId: 30, patches: link({ bond }) },
+        { interface: "enp1s0", patches: link({ bond: { mode: "802.3ad", deviceSelectors: [{ physical: true }] } }) },
+      ]) {
+        assert.deepEqual(findingsOf(machine), [[enslaved], []]);
+      }
+    });
+
+    it("needs `interface` to get the addresses", () => {
+      assert.deepEqual(findingsOf({ macAddress, patches: link({ bond, addresses: ["192.168.1.11/24"] }) }), [
+        ["has an address of the node, which Orrery gives to another link (set metal[].interface to bond0)"],
+        [],
+      ]);
+      assert.deepEqual(findingsOf({ macAddress, patches: link({ bond }) }), [
+        [],
+        [
+          `cuts the node off if it contains the port ${macAddress}, which has the node's addresses (to move the addresses, set metal[].interface to bond0)`,
+        ],
+      ]);
+      assert.deepEqual(findingsOf({ macAddress, patches: link({ bond, addresses: ["10.9.0.11/24"] }) }), [[], []]);
+    });
+  });
+
   it("can use a DHCP reservation", () => {
     assert.deepEqual(linksOf(onMetal({ interface: "eth0", dhcp: true })), [
       { interface: "eth0", mtu: 1500, dhcp: true, vip: addressed.vip },

@@ -58,6 +58,14 @@ describe("the configuration of a running node", () => {
       assert.equal(await problem(on({ interface: "bond0", bond: {} })), undefined);
       assert.equal(await problem(on({ interface: "bond0" }, { kind: "BondConfig", name: "bond0" })), undefined);
       assert.equal(tools.calls(/links/).length, 6);
+
+      const own = { deviceSelector: { hardwareAddr: "a0:36:9f:00:00:11" } };
+      const bonded = (port: string) => on(own, { kind: "BondConfig", name: "bond0", links: [port] });
+      assert.equal(
+        await problem(bonded("enp1s0"), on(own)),
+        "its addresses are on enp1s0, which would become a port of bond0, so it would no longer be reachable; set `interface: bond0` in its entry of `metal`",
+      );
+      assert.equal(await problem(bonded("enp2s0"), on(own)), undefined);
     } finally {
       tools.close();
     }
