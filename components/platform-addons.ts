@@ -26,6 +26,8 @@ export interface PlatformAddonsArgs extends Omit<DeliveryHooksArgs, "allowDataLo
   secrets: SecretKeys;
   /** Configurations of nodes that wait for Cilium, and that all add-ons after it wait for. @default none wait for it */
   nodes?: (pulumi.Resource | NodeSummary)[];
+  /** Objects of the deployed Cilium, which stay in the cluster if it is disabled. @default none */
+  ciliumObjects?: readonly KubernetesObject[];
 }
 
 /**
@@ -63,6 +65,7 @@ export class PlatformAddons extends pulumi.ComponentResource {
 
     this.createNamespaces();
     for (const addon of args.addons) this.apply(addon);
+    if (!this.applied.has("cilium")) this.retainCiliumObjects();
 
     this.registerOutputs({});
   }
@@ -119,6 +122,17 @@ export class PlatformAddons extends pulumi.ComponentResource {
     const made = [...early, ...chart, ...objects];
     // An add-on without resources passes its dependencies on.
     this.applied.set(addon.name, made.length > 0 ? made : before);
+  }
+
+  /**
+   * Keeps the address pools and BGP settings of a Cilium that another tool takes over. Only an option in the state
+   * prevents a deletion, so this run sets it, and the next one removes them from the state.
+   */
+  private retainCiliumObjects(): void {
+    const opts = { ...this.opts, retainOnDelete: true, ignoreChanges: ["metadata", "spec"] };
+    for (const object of this.args.ciliumObjects ?? []) {
+      new KubernetesResource(`${this.name}-cilium-${object.kind.toLowerCase()}-${object.metadata.name}`, object, opts);
+    }
   }
 
   /** Returns the resources of add-ons; empty for those that the cluster does not have. */

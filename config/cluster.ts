@@ -290,6 +290,11 @@ export const clusterSchema = z.strictObject({
    */
   allowDataLoss: z.array(z.string()).default([]),
   /**
+   * Allows `up` to change the network plugin or kube-proxy of a running cluster, which interrupts the traffic of its pods.
+   * Remove it afterwards. @default false
+   */
+  allowNetworkPluginChange: z.boolean().optional(),
+  /**
    * Objects that another tool installs in the cluster, so that add-ons can refer to them: `cluster-issuer:<name>`,
    * `storage-class:<name>`, `default-storage-class`, `gateway:<namespace>/<name>`, `secret:<namespace>/<name>`,
    * `service:<namespace>/<name>`, `load-balancer`, `reloader`. With `cni`, the cluster keeps the network plugin and

@@ -297,6 +297,10 @@ export interface Deployed {
   isCiliumFirst?: true;
   /** Whether the last `up` encrypted snapshots with a password that anyone can compute. @default false */
   hasPublicSnapshots?: true;
+  /** Whether the last successful `up` had no Cilium. @default false */
+  hasOtherCni?: true;
+  /** Objects that Orrery has created for its Cilium, without their content. @default none, also without its Helm release */
+  ciliumObjects?: KubernetesObject[];
   /** Number of interrupted upgrades that the user has reverted. @default 0 */
   reverts?: number;
   /** Durations of the last upgrade that was not interrupted. @default unknown */

@@ -69,6 +69,8 @@ export default defineAddon({
   selectedBy: [{ cni: "cilium" }],
   byDefault: true,
   directOnly: "no other add-on can run without a network",
+  // Running pods would lose their network.
+  keptBy: "another tool",
   // The first installation pulls large images on every node.
   timeoutSeconds: 1200,
 });

@@ -123,11 +123,14 @@ export function deliveryHooks(name: string, args: DeliveryHooksArgs): DeliveryHo
   /** Whether Pulumi has reinstalled a release over the old one, and now deletes the old one. */
   const isReinstalled = ({ name: addon, namespace }: ReleasePlace) =>
     deliveryOf(addon) === "direct" && byName.get(addon)?.namespace.name === namespace && deployed.isReplaced();
+  /** Whether a disabled add-on stays a Helm release, which another tool can upgrade. */
+  const isLeftToHelm = ({ name: addon }: ReleasePlace) => addon === "cilium" && !byName.has(addon);
   const handOver = hook("hand-over", async ({ oldInputs }, config) => {
     const place = placeOfRelease(oldInputs, config);
     const delivery = deliveryOf(place.name);
     const isKept = catalogue().some((addon) => addon.name === place.name && addon.keptBy !== undefined);
-    if (delivery === undefined) await (isKept ? protectFromUninstall(place, false) : revertProtection(place));
+    if (delivery === undefined)
+      await (isKept ? protectFromUninstall(place, isLeftToHelm(place)) : revertProtection(place));
     if (isReinstalled(place)) await protectFromUninstall(place, true);
     if (delivery !== undefined && delivery !== "direct") {
       // Flux may be reconciling the release, and would reinstall it after it was uninstalled.
@@ -139,7 +142,7 @@ export function deliveryHooks(name: string, args: DeliveryHooksArgs): DeliveryHo
     const place = placeOfRelease(oldInputs, config);
     const delivery = deliveryOf(place.name);
     const hasRecords = delivery !== undefined && keepsRecords.includes(delivery);
-    if (hasRecords || isReinstalled(place)) await restoreRecords(place);
+    if (hasRecords || isReinstalled(place) || isLeftToHelm(place)) await restoreRecords(place);
     if (isManagedByFlux(place.name)) await suspend(place.name, config, false);
   });
 

@@ -15,6 +15,8 @@ export interface RunningCluster {
   nodes: GateNode[];
   /** True until the first bootstrap has succeeded, so there is nothing to protect. @default false */
   isNew?: boolean;
+  /** Whether its network plugin and kube-proxy can change. @default false */
+  allowsPluginChange?: boolean;
   talosconfig: () => Promise<string>;
 }
 

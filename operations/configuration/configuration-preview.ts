@@ -72,7 +72,7 @@ export class ConfigurationPreview extends Operation<ConfigurationPreviewOptions>
       const running = await talosctl.machineConfiguration(node, { timeoutSeconds: 10 });
       const paths = changedPathsOf(running, next);
       if (paths.length === 0) return "only its format";
-      const problem = await configurationProblem(node, running, next, this.options.cluster.nodes, talosctl);
+      const problem = await configurationProblem(node, running, next, this.options.cluster, talosctl);
       if (problem) return `${listed(paths)}, which \`up\` rejects: ${problem}`;
       if (!sameVersions(versionsIn(running), versionsIn(next))) {
         await this.options.describeUpgrade();

@@ -1,24 +1,23 @@
 import { isEphemeralUnlimited, volumesOnSystemDisk } from "../../machines/config/checks/volumes.ts";
-import { documentId, listAt } from "../../machines/config/stack-patches.ts";
+import { documentId, listAt, settingAt } from "../../machines/config/stack-patches.ts";
+import type { RunningCluster } from "../clients/cluster-tools.ts";
 import type { Talosctl } from "../clients/talosctl.ts";
 import { controlPlanesOf, type GateNode } from "../health/health.ts";
 import { documentsOf, mainDocumentOf } from "./configuration-diff.ts";
 
-/**
- * Returns why a running node cannot get a configuration; undefined if it can.
- * @param nodes of the cluster
- */
+/** Returns why a running node cannot get a configuration; undefined if it can. */
 export async function configurationProblem(
   node: GateNode,
   running: string,
   next: string,
-  nodes: GateNode[],
+  { nodes, isNew, allowsPluginChange }: RunningCluster,
   talosctl: Talosctl,
 ): Promise<string | undefined> {
   const own =
     encryptionProblem(running, next) ??
     userVolumeProblem(running, next) ??
     systemDiskProblem(running, next) ??
+    (node.role === "worker" || isNew || allowsPluginChange ? undefined : networkPluginProblem(running, next)) ??
     (await linkProblem(node, running, next, talosctl));
   const ranges = rangeProblem(running, next);
   if (own || !ranges) return own;
@@ -165,6 +164,22 @@ function linkWith(address: string, configuration: string): Link | undefined {
   const find = (has: (link: Link) => boolean | undefined) =>
     network?.interfaces?.find((link) => [link, ...(link.vlans ?? [])].some(has));
   return find(({ addresses }) => addresses?.some((each) => each.startsWith(`${address}/`))) ?? find(({ dhcp }) => dhcp);
+}
+
+/**
+ * Rejects another network plugin, or a change of whether kube-proxy runs. A control plane would apply the new manifests
+ * under running pods, and the next upgrade of Kubernetes can delete the old ones.
+ */
+export function networkPluginProblem(running: string, next: string): string | undefined {
+  const [before, after] = [running, next].map((text) => {
+    const at = (path: string) => settingAt(mainDocumentOf(text), path);
+    return `cni \`${at("cluster.network.cni.name") ?? "flannel"}\` ${at("cluster.proxy.disabled") ? "without" : "with"} kube-proxy`;
+  });
+  if (before === after) return undefined;
+  return (
+    `the network plugin would change under running pods, from ${before} to ${after}; restore \`provided\` and the ` +
+    "patches for `cluster.network.cni` and `cluster.proxy`, or set `allowNetworkPluginChange: true`"
+  );
 }
 
 type Network = Partial<Record<"podSubnets" | "serviceSubnets", string[]>>;

@@ -71,7 +71,7 @@ export class Gate extends Operation<GateOptions> {
       const running = await talosctl.machineConfiguration(node).catch((error: unknown) => {
         throw this.refusal(name, error);
       });
-      const problem = await configurationProblem(node, running, configuration, this.options.cluster.nodes, talosctl);
+      const problem = await configurationProblem(node, running, configuration, this.options.cluster, talosctl);
       if (problem) throw new Error(`${name} was not changed: ${problem}`);
       // A configuration with another Kubernetes version would only upgrade this node. After an interrupted upgrade, all
       // nodes can have the new one, but not the manifests.

@@ -285,7 +285,7 @@ function describeChanges(
   );
 }
 
-function runningCluster({ facts, talosconfig, deployed }: NodeHooksArgs): RunningCluster {
+function runningCluster({ facts, config, talosconfig, deployed }: NodeHooksArgs): RunningCluster {
   const nodes = facts.nodes.map(({ name, role, addresses: [address = "", second], metal }) => {
     const { maintenanceAddress = address } = metal ?? {};
     if (maintenanceAddress === second) return { name, role, address, leasedAddress: second };
@@ -296,6 +296,7 @@ function runningCluster({ facts, talosconfig, deployed }: NodeHooksArgs): Runnin
     talos: facts.release.talos,
     nodes,
     isNew: deployed !== undefined && !deployed.isBootstrapped,
+    allowsPluginChange: config.allowNetworkPluginChange,
     talosconfig: () => whenKnown(talosconfig),
   };
 }

@@ -101,6 +101,7 @@ export function platformArgs(plan: CheckedPlan, talos: TalosCluster): PlatformAd
     allowDataLoss: config.allowDataLoss,
     deployed: deployedStack,
     namespaceOf: plan.deployed.namespaceOf,
+    ciliumObjects: plan.deployed.ciliumObjects,
     folder,
   };
 }

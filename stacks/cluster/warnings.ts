@@ -1,6 +1,7 @@
 import type { Deployed, SharedFacts } from "../../facts/facts.ts";
 import type { UnfinishedVm } from "../../machines/proxmox/leftovers.ts";
 import { removedRouterWarnings, schedulingWarnings } from "../checks/fixed-settings.ts";
+import { networkPluginWarnings } from "../checks/network-plugin.ts";
 import { addonWarnings, releaseWarnings } from "../checks/version-changes.ts";
 import { type Guest, lostVmWarnings, movedVmWarnings, templateWarnings } from "../checks/vm-id-conflicts.ts";
 import { threadWarnings } from "../plan/host-capacity.ts";
@@ -31,6 +32,7 @@ export function clusterWarnings(stack: string, plan: ClusterPlan, found: Found):
     ...movedVmWarnings(facts.nodes, guests, deployed, stack),
     ...removedRouterWarnings(deployed, config, facts.name),
     ...schedulingWarnings(deployed, config, facts.nodes),
+    ...networkPluginWarnings(deployed, config),
     ...templateWarnings(downstream?.templates ?? [], guests, deployed),
     ...unfinished.map(
       ({ name }) => `the VM of ${name} was left by an interrupted \`up\` and contains no data; \`up\` creates it again`,

@@ -24,6 +24,7 @@ import { planNodes } from "../../machines/nodes/node-plan.ts";
 import { fixedDiskProblems, takenDiskProblems } from "../checks/fixed-disks.ts";
 import { fixedSettingProblems, removedClusterProblems } from "../checks/fixed-settings.ts";
 import { importedDeviceProblems } from "../checks/imported-devices.ts";
+import { networkPluginProblems } from "../checks/network-plugin.ts";
 import { interfaceProblems, replacementProblems, versionProblems } from "../checks/version-changes.ts";
 import { type Guest, takenVmProblems } from "../checks/vm-id-conflicts.ts";
 import { addonStorageProblems } from "./addon-storages.ts";
@@ -168,6 +169,7 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
     ...(deployed ? takenDiskProblems(stack, deployed, config, nodes) : []),
     ...(deployed ? importedDeviceProblems(stack, deployed, config, nodes) : []),
     ...(deployed ? removedClusterProblems(deployed, config) : []),
+    ...(deployed ? networkPluginProblems(deployed, config, nodes) : []),
     // If another stack has the same ID, all VM IDs conflict too.
     ...(hasOwnId && guests ? takenVmProblems(nodes, config, addresses.plan.clusterName, guests, deployed) : []),
     // Workers stay on their hosts, which must be known.

@@ -2,7 +2,7 @@ import { deployedNamespaces } from "../../catalogue/addon-namespaces.ts";
 import { releaseIn } from "../../catalogue/delivery/release-inputs.ts";
 import { withoutUndefined } from "../../catalogue/merge.ts";
 import { deployedDownstream } from "../../components/downstream-clusters/deployed.ts";
-import type { Deployed, DeployedNode, NodePlan } from "../../facts/facts.ts";
+import type { Deployed, DeployedNode, KubernetesObject, NodePlan } from "../../facts/facts.ts";
 import { deployedAccess } from "../../machines/proxmox/cluster-api-access.ts";
 import { hasEmptyEntry, isEmptied, isPodVolume } from "../../machines/proxmox/vm-changes.ts";
 import { publicPassword } from "../../operations/backup/identity.ts";
@@ -81,6 +81,8 @@ export function deployedIn(state: State): Deployed {
     isBootstrapped: bootstrap && true,
     isCiliumFirst: cluster?.isCiliumFirst as true | undefined,
     hasPublicSnapshots: stack.snapshotPassword === publicPassword || undefined,
+    hasOtherCni: (Array.isArray(stack.addons) && !stack.addons.some(({ name }) => name === "cilium")) || undefined,
+    ciliumObjects: ciliumObjectsIn(state),
     reverts: reverts || undefined,
     release,
     endpoint: typeof stack.endpoint === "string" ? stack.endpoint : undefined,
@@ -105,6 +107,18 @@ export function deployedIn(state: State): Deployed {
     hasSecrets: keys !== undefined,
     urns: Object.keys(state),
   };
+}
+
+function ciliumObjectsIn(state: State): KubernetesObject[] | undefined {
+  const platform = Object.entries(state).filter(([urn]) => urn.includes("::orrery:index:PlatformAddons$"));
+  const [release] =
+    platform.find(([, { type, outputs }]) => type.endsWith(":Release") && outputs.name === "cilium") ?? [];
+  if (release === undefined) return undefined;
+  return platform.flatMap(([urn, { outputs }]) => {
+    const { apiVersion, kind, metadata } = outputs as Partial<KubernetesObject>;
+    const isOwn = urn.endsWith(`::${release.split("::").at(-1)}-${kind?.toLowerCase()}-${metadata?.name}`);
+    return isOwn && apiVersion && kind && metadata ? [{ apiVersion, kind, metadata: { name: metadata.name } }] : [];
+  });
 }
 
 function nodeOf(name: string, outputs: Record<string, unknown>): DeployedNode {

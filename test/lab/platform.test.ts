@@ -1,4 +1,6 @@
 import assert from "node:assert/strict";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { withPulumi } from "./support/automation.ts";
 import { changed } from "./support/judge.ts";
 import { TestSite } from "./support/site.ts";
@@ -144,6 +146,68 @@ describe("a platform in the lab", () => {
       "Release luna-istiod",
     ]);
     assert.deepEqual(dns(), before);
+  });
+
+  describe("keeps its network plugin", () => {
+    const patch = { cluster: { network: { cni: { name: "none" } }, proxy: { disabled: true } } };
+    const provide = (...patches: object[]) =>
+      site.edit("luna", (config) => {
+        config.provided = ["cni", "load-balancer"];
+        config.addons = { ...(config.addons as object), cilium: false, "network-policies": false };
+        config.machine = { ...(config.machine as object), patches };
+      });
+    const refusal = async () => JSON.stringify((await site.run("up luna --only")).stacks[0]);
+    const ofCilium = () => {
+      const { workloads: running, objects } = kubernetes();
+      const kept = /^(DaemonSet.*\/cilium$|Cilium(LoadBalancer|L2|BGP)|Secret.*helm\.release\.v1\.cilium)/;
+      const found = Object.entries({ ...objects, ...running }).filter(([name]) => kept.test(name));
+      // Helm's records get another label for a moment.
+      return JSON.stringify(found, (key, value) => (key === "resourceVersion" ? undefined : value), 1);
+    };
+    let original = "";
+    const restore = () => writeFileSync(join(site.folder, "Pulumi.luna.yaml"), original);
+    before(() => {
+      original = site.read("Pulumi.luna.yaml");
+    });
+    after(restore);
+
+    it("if Talos would start another one", async () => {
+      provide();
+      assert.match(await refusal(), /provided: would make Talos start its own network plugin or kube-proxy/);
+    });
+
+    it("if another tool takes Cilium over", async () => {
+      const [before, mark] = [ofCilium(), site.mark()];
+      for (const kind of ["DaemonSet", "CiliumLoadBalancerIPPool", "Secret"])
+        assert.ok(before.includes(`"${kind}.`), kind);
+      provide(patch);
+      const { luna } = await site.succeed("up luna --only");
+      assert.ok(luna?.warnings.some((text) => text.startsWith("Orrery no longer manages Cilium")));
+      await site.succeed("up luna --only");
+      assert.equal(ofCilium(), before);
+      assert.deepEqual(
+        site.recordsSince(mark).filter(({ kind }) => kind.startsWith("node.")),
+        [],
+      );
+    });
+
+    it("if its patch is removed afterwards", async () => {
+      provide();
+      assert.match(
+        await refusal(),
+        /would change under running pods, from cni `none` without kube-proxy to cni `flannel`/,
+      );
+    });
+
+    it("until the stack file allows Orrery's Cilium again", async () => {
+      restore();
+      assert.match(await refusal(), /provided: no longer contains cni, so Cilium would be installed over/);
+      site.edit("luna", (config) => {
+        config.allowNetworkPluginChange = true;
+      });
+      const { luna } = await site.succeed("up luna --only");
+      assert.ok(changed(luna, "create").includes("Release luna-cilium"));
+    });
   });
 
   describe("keeps data", () => {

@@ -1,0 +1,50 @@
+/** Keeps the network plugin of a running cluster. Pure functions. */
+import { type ClusterConfig, type Problem, problemIf } from "../../config/index.ts";
+import type { Deployed, NodePlan } from "../../facts/facts.ts";
+import { settingAt, stackPatches } from "../../machines/config/stack-patches.ts";
+
+const handOverPatch = "{ cluster: { network: { cni: { name: none } }, proxy: { disabled: true } } }";
+
+/**
+ * Returns changes from or to Orrery's Cilium that would start a second network plugin. The gate finds changes between
+ * other plugins, which only the nodes know.
+ */
+export function networkPluginProblems(deployed: Deployed, config: ClusterConfig, nodes: NodePlan[]): Problem[] {
+  if (config.allowNetworkPluginChange || !deployed.isBootstrapped) return [];
+  if (!config.provided.includes("cni")) {
+    return problemIf(deployed.hasOtherCni && !hasCilium(deployed), {
+      path: "provided",
+      message: "no longer contains cni, so Cilium would be installed over the network plugin of the running cluster",
+      hint: "add cni again and set addons.cilium to false; to change the plugin, set allowNetworkPluginChange: true",
+    });
+  }
+  const controlPlanes = nodes.filter(({ role }) => role === "controlplane");
+  return problemIf(hasCilium(deployed) && !controlPlanes.every((node) => startsNoPlugin(config, node)), {
+    path: "provided",
+    value: "cni",
+    message: "would make Talos start its own network plugin or kube-proxy, although the cluster runs Cilium",
+    hint: `to hand Cilium over to another tool, add ${handOverPatch} to machine.patches; to change the plugin, set allowNetworkPluginChange: true`,
+  });
+}
+
+export function networkPluginWarnings(deployed: Deployed, config: ClusterConfig): string[] {
+  const handedOver =
+    "Orrery no longer manages Cilium after this `up`; its Helm release and its objects stay in the cluster for another tool";
+  const allowed =
+    "allowNetworkPluginChange is set, so `up` can change the network plugin under running pods; remove it after the change";
+  return [
+    ...(config.provided.includes("cni") && hasCilium(deployed) ? [handedOver] : []),
+    ...(config.allowNetworkPluginChange ? [allowed] : []),
+  ];
+}
+
+function hasCilium({ chartOf }: Deployed): boolean {
+  return chartOf?.("cilium") !== undefined;
+}
+
+function startsNoPlugin(config: ClusterConfig, node: NodePlan): boolean {
+  const patches = stackPatches(config, node);
+  const last = (path: string) =>
+    patches.map(({ content }) => settingAt(content, path)).findLast((value) => value !== undefined);
+  return last("cluster.network.cni.name") === "none" && last("cluster.proxy.disabled") === true;
+}
