@@ -2,8 +2,9 @@
  * The machine configuration of a node in each step of a rotation.
  * Source: github.com/siderolabs/talos, v1.13.9: pkg/rotate/pki.
  */
-import { type Document, isMap, parseAllDocuments } from "yaml";
+import { type Document, isMap } from "yaml";
 import { mainDocumentOf } from "../configuration/configuration-diff.ts";
+import { editedConfiguration } from "../configuration/edited-configuration.ts";
 import type { Api, Authority, Step } from "./record.ts";
 
 export interface Change {
@@ -38,12 +39,14 @@ export function issuerIn(configuration: string, api: Api): string | undefined {
 
 /**
  * Returns a configuration as it must be after a step. The result does not depend on the steps that it has been through.
- * Other accepted authorities stay.
+ * Other accepted authorities stay. After the last step, the text is the one that the provider generates with the new
+ * authority, which an import compares.
  */
-export function configurationAfter(step: Exclude<Step, "restart">, text: string, { api, old, next }: Change): string {
-  const documents = parseAllDocuments(text, { prettyErrors: false });
-  const main = documents.find((document) => isMap(document.contents) && !document.has("kind"));
-  if (!main) throw new Error("the machine configuration has no v1alpha1 document");
+export function configurationAfter(step: Exclude<Step, "restart">, text: string, change: Change): string {
+  return editedConfiguration(text, (main) => editFor(step, main, text, change));
+}
+
+function editFor(step: Exclude<Step, "restart">, main: Document, text: string, { api, old, next }: Change): void {
   const section = sections[api];
   const isControlPlane = roleIn(text) === "controlplane";
   const [issuer, other] = step === "accept" ? [old, next] : [next, old];
@@ -57,7 +60,6 @@ export function configurationAfter(step: Exclude<Step, "restart">, text: string,
   else main.deleteIn([section, "acceptedCAs"]);
 
   if (api === "kubernetes" && isControlPlane) setPublisher(main, step === "drop");
-  return documents.map((document) => document.toString({ lineWidth: 0 })).join("");
 }
 
 function setPublisher(main: Document, isEnabled: boolean): void {

@@ -1,11 +1,12 @@
 import assert from "node:assert/strict";
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { hostname } from "node:os";
 import { join } from "node:path";
 import talosBackup from "../../../catalogue/addons/talos-backup.ts";
 import { runCli } from "../../../fleet/cli.ts";
 import type { FaultRule } from "../../../lab/world/faults.ts";
 import { runCommand } from "../support/certificates.ts";
+import { changesOf, importOf } from "../support/import.ts";
 import { credentialsOf, errorsOf, rotateLuna } from "../support/rotation.ts";
 import { argumentsSeen, holds, secretsOf } from "../support/secrets.ts";
 import { TestSite } from "../support/site.ts";
@@ -129,6 +130,13 @@ describe("rotation with three control planes", () => {
       [],
     );
     assert.deepEqual(await errorsOf(site, ["fd00:102::21", "fd00:102::22"]), ["", "", ""]);
+  });
+
+  it("leaves configurations in which an import finds no change", async () => {
+    rmSync(join(site.folder, ".orrery/lab/state"), { recursive: true });
+    await importOf(site, "luna");
+    const { luna } = await site.succeed("preview luna --only");
+    assert.doesNotMatch(changesOf(luna).join(), /ConfigurationApply/);
   });
 });
 

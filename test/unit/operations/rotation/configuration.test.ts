@@ -1,10 +1,15 @@
 import assert from "node:assert/strict";
+import { parse } from "yaml";
+import { generationOf } from "../../../../machines/config/checks/index.ts";
+import { clusterPatches } from "../../../../machines/config/patches.ts";
+import { generate } from "../../../../machines/config/talosctl-generate.ts";
 import {
   changedPathsOf,
   documentsOf,
   mainDocumentOf,
 } from "../../../../operations/configuration/configuration-diff.ts";
 import { type Change, configurationAfter } from "../../../../operations/rotation/configuration.ts";
+import { planned } from "../../machines/config/planned.ts";
 
 const [old, next] = [
   { crt: "old-crt", key: "old-key" },
@@ -52,6 +57,8 @@ describe("machine configurations in a rotation", () => {
     "other flags": `${manager}        extraArgs:\n            profiling: "false"\n`,
     "own controllers": `${manager}        extraArgs:\n            controllers: -ttl,bootstrapsigner\n`,
     "a list of controllers": `${manager}        extraArgs:\n            controllers: [-ttl, bootstrapsigner]\n`,
+    "controllers in quotes": `${manager}        extraArgs:\n            controllers: '*,-ttl'\n            profiling: "false"\n`,
+    "controllers on lines": `${manager}        extraArgs:\n            controllers:\n                - -ttl\n`,
     "an own accepted authority": `${manager}    acceptedCAs:\n        - crt: own\n`,
   };
   for (const [name, cluster] of Object.entries(own)) {
@@ -64,6 +71,27 @@ describe("machine configurations in a rotation", () => {
         assert.deepEqual(changedPathsOf(text, configurationAfter(step, text, kubernetes)), [], `${step} twice`);
       }
       assert.deepEqual(changedPathsOf(first, text), ["cluster.ca.crt", "cluster.ca.key"]);
+      // Talos never writes a list in brackets.
+      if (!cluster.includes("[")) assert.equal(text, first.replace(/(?<=cluster:.*)old-/gs, "new-"));
     });
   }
+
+  it("end with the text that Talos generates for the new authorities, so that an import finds no change", () => {
+    const { plan } = planned({ workers: { wk: { count: 1 } } });
+    assert.ok(plan);
+    const patchesOf = clusterPatches({ ...plan, requirements: [] });
+    for (const node of plan.facts.nodes) {
+      const patches = patchesOf(node, "installer:v1").map((patch) => parse(patch));
+      const { text: first = "" } = generate(generationOf(plan.facts, node), patches);
+      for (const [api, section] of [
+        ["talos", "machine"],
+        ["kubernetes", "cluster"],
+      ] as const) {
+        const { ca } = mainDocumentOf(first)[section] as { ca: Change["old"] };
+        const last = steps.reduce((text, step) => configurationAfter(step, text, { api, old: ca, next }), first);
+        const expected = first.replace(ca.crt, next.crt);
+        assert.ok(last === (ca.key ? expected.replace(ca.key, next.key) : expected), `${api} on ${node.name}`);
+      }
+    }
+  });
 });
