@@ -2,14 +2,16 @@
  * Patches for machines that Cluster API creates. Its providers set addresses, names and ranges.
  * Source: github.com/siderolabs/talos-cloud-controller-manager, v1.12.0: docs/install.md.
  */
+import { minorNumber } from "../../config/compatibility.ts";
 import type { DownstreamCluster } from "../../facts/downstream-cluster.ts";
 import { sorted } from "../../facts/downstream-names.ts";
 import type { NodePlan } from "../../facts/facts.ts";
 import type { ClusterApiMachines } from "../infrastructure.ts";
 import { commonPatches } from "./common.ts";
 import { oidcArguments } from "./control-plane.ts";
+import { familyMasksSince, withFamilyMask } from "./node-masks.ts";
 import { leastMerged, patchTexts, requiredPatches } from "./patches.ts";
-import { type Plain, placedPatches } from "./stack-patches.ts";
+import { type PlacedPatch, type Plain, placedPatches } from "./stack-patches.ts";
 import { installPatch } from "./system.ts";
 import type { MachinePatch, Patch } from "./types.ts";
 
@@ -45,13 +47,26 @@ export function clusterApiPatches(
 }
 
 /** Returns patches that only some clusters have: for a renewal, for add-ons, and from the stack file. */
-export function specificPatches({ config, requirements }: DownstreamCluster, role: NodePlan["role"]): string[] {
+export function specificPatches(cluster: DownstreamCluster, role: NodePlan["role"]): string[] {
+  const { config, requirements } = cluster;
   const { renewal, patches } = config;
   // A changed configuration makes Cluster API replace the machine.
   const renewed: Patch[] =
     renewal === undefined ? [] : [{ machine: { nodeAnnotations: { [renewalAnnotation]: `${renewal}` } } }];
   const own = [...renewed, ...requiredPatches(requirements, { role })].map((patch) => ({ content: patch as Plain }));
-  return patchTexts(leastMerged([...own, ...placedPatches("patches", patches)]).map(({ content }) => content));
+  const merged = mergedDownstreamPatches([...own, ...placedPatches("patches", patches)], cluster, role);
+  return patchTexts(merged.map(({ content }) => content));
+}
+
+/** Returns the patches that Talos gets. A flag only changes with the Talos version that needs it, which replaces the machines anyway. */
+export function mergedDownstreamPatches(
+  patches: readonly PlacedPatch[],
+  { release, addresses }: DownstreamCluster,
+  role: NodePlan["role"],
+): readonly PlacedPatch[] {
+  const needsFamilyMask = role === "controlplane" && minorNumber(release.talos) >= familyMasksSince;
+  const merged = leastMerged(patches);
+  return needsFamilyMask ? withFamilyMask(merged, addresses.podSubnets) : merged;
 }
 
 /** Joins patches of different sections. Existing machines have them as one text, with the keys in this order. */

@@ -1,4 +1,5 @@
 import { podsOnControlPlanes } from "../../facts/scheduling.ts";
+import { nodeMasks } from "./node-masks.ts";
 import type { MachinePatch, PatchContext } from "./types.ts";
 
 /**
@@ -66,10 +67,4 @@ export function schedulingPatch({ facts, config }: PatchContext): MachinePatch |
     machine: { nodeLabels: { "node.kubernetes.io/exclude-from-external-load-balancers": { $patch: "delete" } } },
     cluster: { allowSchedulingOnControlPlanes: true },
   };
-}
-
-/** Returns flags for a /64 and a /24 per node. Kubernetes uses other flags for a single family than for two. */
-function nodeMasks(podSubnets: string[]): Record<string, string> {
-  if (podSubnets.length > 1) return { "node-cidr-mask-size-ipv4": "24", "node-cidr-mask-size-ipv6": "64" };
-  return { "node-cidr-mask-size": podSubnets[0]?.includes(":") ? "64" : "24" };
 }

@@ -8,6 +8,7 @@ import { containerdPatch, mergeContainerdFiles } from "./containerd.ts";
 import { apiServerPatch, certificatesPatch, etcdPatch, managersPatch, schedulingPatch } from "./control-plane.ts";
 import { encryptionPatches, userVolumePatches } from "./disk-volumes.ts";
 import { nodeObjectPatch } from "./kubelet.ts";
+import { withFamilyMask } from "./node-masks.ts";
 import { hostnamePatch, interfacesPatch, resolverOf } from "./node-network.ts";
 import { removeDoubleDeletions } from "./patch-deletions.ts";
 import { exemptionLists, removeDoubleEntries, replaceDefaults } from "./patch-lists.ts";
@@ -20,7 +21,7 @@ export function clusterPatches(context: PatchContext): (node: NodePlan, installe
   const patchesOf = placedClusterPatches(context);
   const texts = new WeakMap<object, string>();
   return (node, installer) =>
-    mergedPatches(patchesOf(node, installer), context).map(({ content }) => {
+    mergedPatches(patchesOf(node, installer), context, node.role).map(({ content }) => {
       const [text = ""] = texts.has(content) ? [texts.get(content)] : patchTexts([content]);
       texts.set(content, text);
       return text;
@@ -46,14 +47,19 @@ export function placedClusterPatches(context: PatchContext): (node: NodePlan, in
 
 /**
  * Returns the patches that Talos gets: those of the stack file replace the default name and time servers, add to the
- * settings of containerd, and double no entry of a list.
+ * settings of containerd, double no entry of a list, and use the flag of their family for the size of pod ranges.
  */
 export function mergedPatches(
   patches: readonly PlacedPatch[],
-  { config: { machine }, isFirstForm }: PatchContext,
+  context: PatchContext,
+  role: NodePlan["role"],
 ): readonly PlacedPatch[] {
   if (!patches.some(isWritten)) return patches;
-  if (isFirstForm) return leastMerged(patches);
+  const merged = context.isFirstForm ? leastMerged(patches) : fullyMerged(patches, context);
+  return role === "worker" ? merged : withFamilyMask(merged, context.facts.addresses.podSubnets);
+}
+
+function fullyMerged(patches: readonly PlacedPatch[], { config: { machine } }: PatchContext): readonly PlacedPatch[] {
   const copies = patches.map((patch) => structuredClone(patch));
   if (!machine.dnsServers) replaceDefaults(copies, "machine.network.nameservers");
   if (!machine.ntpServers) replaceDefaults(copies, "machine.time.servers");

@@ -15,7 +15,7 @@ import type { PatchContext } from "./types.ts";
  * @throws Error if `talosctl` is not installed or fails
  */
 export function printedConfiguration(context: PatchContext, node: NodePlan, installer: string): string {
-  const patches = mergedPatches(placedClusterPatches(context)(node, installer), context);
+  const patches = mergedPatches(placedClusterPatches(context)(node, installer), context, node.role);
   const contents = patches.map(({ content }) => content);
   const { text, error } = generate(generationOf(context.facts, node), contents);
   if (text === undefined) {

@@ -1,9 +1,11 @@
 /** Describes in a preview what an upgrade will do. */
 import type { UpgradeTimes } from "../../facts/facts.ts";
 import { upgradePrefix } from "../../facts/message.ts";
+import { legacyMaskFlag } from "../../machines/config/node-masks.ts";
 import type { Tools } from "../clients/cluster-tools.ts";
 import { controlPlanesOf } from "../health/health.ts";
 import { describeReboots } from "../nodes/rollout.ts";
+import { pendingMaskFlags } from "./mask-flag.ts";
 import { removedApis } from "./removed-apis.ts";
 import { existingNodes, type SurveyOptions, stepsOf, survey } from "./survey.ts";
 import { type ClusterVersions, isCiliumFirst, type UpgradeStep } from "./upgrade-order.ts";
@@ -34,7 +36,9 @@ export async function describeUpgrade(options: UpgradePreviewOptions, tools: Too
           ],
   };
   const { first, last } = describeCilium(options);
-  const steps = [...first, ...stepsOf(found).flatMap((step) => lines[step]), ...last];
+  const flagged = (await pendingMaskFlags(found, tools)).map(({ node }) => node.name).join(", ");
+  const flags = flagged ? [`  Flags        ${legacyMaskFlag} is replaced first, without a reboot: ${flagged}`] : [];
+  const steps = [...first, ...flags, ...stepsOf(found).flatMap((step) => lines[step]), ...last];
   if (steps.length + problems.length === 0) return "";
   const duration = describeDuration(times, {
     talos: waves.length,

@@ -8,12 +8,13 @@ import { messageOf } from "../../facts/message.ts";
 import { Operation, type OperationOptions, type Tools } from "../clients/cluster-tools.ts";
 import { controlPlanesOf } from "../health/health.ts";
 import { upgradeKubernetes } from "./kubernetes-upgrade.ts";
+import { replaceMaskFlags } from "./mask-flag.ts";
 import { type SnapshotOptions, saveSnapshot } from "./snapshot.ts";
 import { existingNodes, lowestVersions, type Survey, stepsOf, survey, versionsOf } from "./survey.ts";
 import { pullInstallers, TalosUpgrade, type TalosUpgradeOptions } from "./talos-upgrade.ts";
 import { describeUpgrade, type UpgradePreviewOptions } from "./upgrade-preview.ts";
 
-interface UpgradeOptions extends UpgradePreviewOptions, Pick<OperationOptions, "healthTimeoutSeconds" | "log"> {
+interface UpgradeOptions extends UpgradePreviewOptions, OperationOptions {
   /** Removes nodes that are no longer planned. Their Talos version can be too old for the new Kubernetes version. */
   removeNodes: () => Promise<void>;
   /** Location of the etcd snapshot before the upgrade. */
@@ -41,6 +42,7 @@ export class Upgrade extends Operation<UpgradeOptions> {
     await removeNodes();
 
     this.hasChanged = true;
+    await replaceMaskFlags(found, this.options, tools);
     const times: UpgradeTimes = {};
     // Talos comes first, unless its new version does not support the current Kubernetes version.
     for (const step of steps) {

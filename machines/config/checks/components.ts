@@ -1,4 +1,5 @@
 /** Components that a patch keeps from starting, disables without a replacement, or makes depend on a missing add-on. */
+import { legacyMaskFlag, managerFlags, maskFlagOf } from "../node-masks.ts";
 import { listAt, settingAt } from "../stack-patches.ts";
 import { type Check, entriesAt, type Finding, findingAt, isSetByOrrery, type Subject } from "./subject.ts";
 
@@ -50,6 +51,20 @@ export const componentFlags: Check = (subject) =>
         return findingAt(subject, keys, { message, hint: "remove it from the patch" });
       }),
     );
+
+/** The controller manager only checks these flags when it becomes the leader. */
+export const maskFlags: Check = (subject) => {
+  const allowed = subject.addresses.podSubnets.map(maskFlagOf);
+  const flags = entriesAt(subject.main, managerFlags.join(".")).flatMap(([flag]) =>
+    /^node-cidr-mask-size(-ipv[46])?$/.test(flag) ? flag : [],
+  );
+  const isAlone = allowed.length === 1 && flags.join() === legacyMaskFlag;
+  if (subject.role === "worker" || isAlone) return [];
+  const message = "does not fit the pod ranges or the other flags for them, so the controller manager would exit";
+  return flags
+    .filter((flag) => !allowed.includes(flag))
+    .flatMap((flag) => findingAt(subject, [...managerFlags, flag], { message, allowed: allowed.join(" and ") }));
+};
 
 interface Dependency {
   key: string;

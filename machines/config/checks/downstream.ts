@@ -3,9 +3,8 @@ import { parse } from "yaml";
 import { describe, pathOf } from "../../../config/problems.ts";
 import type { DownstreamCluster } from "../../../facts/downstream-cluster.ts";
 import { clusterApiMachines } from "../../infrastructures.ts";
-import { clusterApiPatches } from "../cluster-api-patches.ts";
+import { clusterApiPatches, mergedDownstreamPatches } from "../cluster-api-patches.ts";
 import { patchProblems } from "../patch-problems.ts";
-import { leastMerged } from "../patches.ts";
 import { placedPatches } from "../stack-patches.ts";
 import { type CheckedConfigurations, checkCandidates } from "./index.ts";
 import { findingAt } from "./subject.ts";
@@ -31,7 +30,7 @@ export function checkDownstreamConfigurations(cluster: DownstreamCluster): Check
       extensions: [...release.extensions, ...release.customExtensions].map((extension) => extension.name),
     };
   });
-  const checked = checkCandidates(candidates, leastMerged);
+  const checked = checkCandidates(candidates, (patches, role) => mergedDownstreamPatches(patches, cluster, role));
   const appended = Object.entries(defaultLists).flatMap(([list, key]) =>
     findingAt({ patches: written }, list, { message: `come after ${key} of orrery:shared, and do not replace them` }),
   );

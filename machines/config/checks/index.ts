@@ -9,7 +9,14 @@ import { isWritten, type PlacedPatch, type Plain } from "../stack-patches.ts";
 import { validate } from "../talos-validation.ts";
 import type { Generation } from "../talosctl-generate.ts";
 import type { PatchContext } from "../types.ts";
-import { componentFlags, manifestsOf, missingDependencies, missingModules, unregisteredNodes } from "./components.ts";
+import {
+  componentFlags,
+  manifestsOf,
+  maskFlags,
+  missingDependencies,
+  missingModules,
+  unregisteredNodes,
+} from "./components.ts";
 import { missingFiles, unwritableMounts } from "./files.ts";
 import { closedPorts } from "./firewall.ts";
 import { evictionThresholds, kubeletConflicts, kubeletKeys } from "./kubelet.ts";
@@ -22,7 +29,7 @@ import { partitionedDisks, systemDiskVolumes } from "./volumes.ts";
 const checks: Check[] = [
   ...[missingFiles, unwritableMounts, kubeletKeys, evictionThresholds, kubeletConflicts, componentFlags],
   ...[unregisteredNodes, closedPorts, systemDiskVolumes, partitionedDisks, nodeLink],
-  ...[overridingFlags, otherDns, taintsOfWorkers, unreachableEtcd, proxiedCluster],
+  ...[overridingFlags, otherDns, taintsOfWorkers, unreachableEtcd, proxiedCluster, maskFlags],
 ];
 
 export interface CheckedConfigurations {
@@ -54,7 +61,7 @@ export function checkConfigurations(context: PatchContext, reported: readonly Pr
     generation: generationOf(facts, node),
     extensions: node.image?.extensions ?? ofRelease,
   }));
-  return checkCandidates(candidates, (patches) => mergedPatches(patches, context));
+  return checkCandidates(candidates, (patches, role) => mergedPatches(patches, context, role));
 }
 
 export function generationOf(facts: ClusterFacts, { role }: NodePlan): Generation {
@@ -66,7 +73,7 @@ export function generationOf(facts: ClusterFacts, { role }: NodePlan): Generatio
 /** @param merge returns the patches that Talos gets for a list, in the same order */
 export function checkCandidates(
   candidates: readonly Candidate[],
-  merge: (patches: readonly PlacedPatch[]) => readonly PlacedPatch[],
+  merge: (patches: readonly PlacedPatch[], role: Subject["role"]) => readonly PlacedPatch[],
 ): CheckedConfigurations {
   const findings: Finding[] = [];
   const generated = new Map<string, Plain[] | undefined>();
@@ -75,7 +82,7 @@ export function checkCandidates(
     if (patches.every(({ path }) => path === undefined)) return [];
     const shape = shapeOf(candidate);
     if (!generated.has(shape)) {
-      const { text, problems, isSkipped } = validate(generation, patches, merge);
+      const { text, problems, isSkipped } = validate(generation, patches, (list) => merge(list, candidate.role));
       const message = `patches and volumes are not checked, because talosctl ${generation.talos} is not installed`;
       if (isSkipped) findings.push({ path: "", message, hint: `run \`${orrery("setup")}\``, isWarning: true });
       findings.push(...problems, ...patches.filter(isWritten).flatMap(patchWarnings));

@@ -1,5 +1,8 @@
 import assert from "node:assert/strict";
 import { parse } from "smol-toml";
+import { parse as parseYaml } from "yaml";
+import { specificPatches } from "../../../../machines/config/cluster-api-patches.ts";
+import { exampleCluster } from "../../components/downstream-clusters/example.ts";
 import { document, findings, generated } from "./planned.ts";
 
 const path = "/etc/cri/conf.d/20-customization.part";
@@ -58,6 +61,56 @@ describe("a deletion in a patch", () => {
     assert.deepEqual(generated({ machine: { controlPlanePatches: [deletion] } }).machine.nodeLabels, {
       ...withPatches().machine.nodeLabels,
     });
+  });
+});
+
+describe("the size of a node's pod range", () => {
+  const [legacy, ipv4, ipv6] = ["", "-ipv4", "-ipv6"].map((family) => `node-cidr-mask-size${family}`) as string[];
+  const flags = (extraArgs: object) => ({ cluster: { controllerManager: { extraArgs } } });
+  const flagsOf = (value: Record<string, unknown>) => generated(value).cluster.controllerManager.extraArgs;
+  const deletion = { [legacy]: { $patch: "delete" } };
+
+  it("has only the flag of the cluster's family, because Talos 1.14 adds that one", () => {
+    assert.deepEqual(flagsOf({ release: "next" }), { [ipv4]: "24" });
+    const ranges = { nodeSubnets: ["fd11::/64"], podSubnets: ["fd12::/56"], serviceSubnets: ["fd13::/112"] };
+    const network = { mode: "external", gateways: ["fd11::1"], vip: "fd11::10", ...ranges };
+    assert.deepEqual(flagsOf({ network }), { [ipv6]: "64" });
+  });
+
+  const cases: [what: string, patches: object[], size: string][] = [
+    ["sets the legacy flag", [{ [legacy]: 25 }], "25"],
+    ["sets the flag of the family", [{ [ipv4]: "25" }], "25"],
+    ["sets both", [{ [ipv4]: "26" }, { [legacy]: "25" }], "26"],
+    ["replaces the legacy flag of earlier versions", [{ [ipv4]: "26" }, deletion], "26"],
+    ["deletes it", [deletion], "24"],
+    ["deletes it and sets it again", [deletion, { [legacy]: "25" }], "25"],
+    ["deletes all flags in between", [{ [legacy]: "25" }, { $patch: "delete" }, { [ipv4]: "26" }], "26"],
+  ];
+  for (const [what, patches, size] of cases) {
+    it(`keeps its value if a patch ${what}`, () => {
+      assert.deepEqual(flagsOf({ machine: { controlPlanePatches: patches.map(flags) } }), { [ipv4]: size });
+    });
+  }
+
+  it("only gets another flag in a downstream cluster with Talos 1.14, because a changed patch replaces machines", () => {
+    const patch = flags({ [legacy]: "25" });
+    const patchesFor = (talos: string, role: "controlplane" | "worker") =>
+      specificPatches(exampleCluster("media", { patches: [patch] }, { talos, ...versions }), role).map((text) =>
+        parseYaml(text),
+      );
+    const versions = { kubernetes: "1.36.4", cilium: "1.20.5" };
+    assert.deepEqual(patchesFor("v1.13.9", "controlplane"), [patch]);
+    assert.deepEqual(patchesFor("v1.14.1", "worker"), [patch]);
+    assert.deepEqual(patchesFor("v1.14.1", "controlplane"), [patch, flags({ ...deletion, [ipv4]: "25" })]);
+  });
+
+  it("refuses flags that do not fit the families", () => {
+    const exits = "does not fit the pod ranges or the other flags for them, so the controller manager would exit";
+    const path = "[0].cluster.controllerManager.extraArgs";
+    assert.deepEqual(findings([flags({ [ipv6]: "64" })]), [`${path}.${ipv6}: ${exits} (expected ${ipv4})`]);
+    assert.deepEqual(findings([flags({ [legacy]: "24" })], { network: { mode: "vlan" } }), [
+      `${path}.${legacy}: ${exits} (expected ${ipv6} and ${ipv4})`,
+    ]);
   });
 });
 

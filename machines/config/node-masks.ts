@@ -1,0 +1,59 @@
+/**
+ * Flags of the controller manager for the size of each node's pod range. It exits if it gets the flag without a family
+ * together with that of a family, which Talos sets itself from 1.14 on.
+ * Source: github.com/siderolabs/talos, v1.14.0-rc.1: internal/app/machined/pkg/controllers/k8s/control_plane_final.go;
+ * github.com/kubernetes/kubernetes: `setNodeCIDRMaskSizes` in cmd/kube-controller-manager/app/core.go.
+ */
+import { familyOf } from "../../facts/ranges.ts";
+import { isDeletion, isWritten, type PlacedPatch, type Plain, settingAt } from "./stack-patches.ts";
+
+export const managerFlags = ["cluster", "controllerManager", "extraArgs"];
+
+export const legacyMaskFlag = "node-cidr-mask-size";
+
+/** Minor version of Talos from which the legacy flag stops the controller manager. */
+export const familyMasksSince = 14;
+
+export function maskFlagOf(podSubnet: string): string {
+  return `${legacyMaskFlag}-${familyOf(podSubnet)}`;
+}
+
+/** Returns flags for a /24 and a /64 per node. */
+export function nodeMasks(podSubnets: readonly string[]): Record<string, string> {
+  const masks = podSubnets.map((cidr) => [maskFlagOf(cidr), familyOf(cidr) === "ipv6" ? "64" : "24"]);
+  return Object.fromEntries(masks.sort());
+}
+
+/**
+ * Returns the patches of a control plane, followed by one that gives the value of the legacy flag to the flag of the only
+ * family, unless the stack file also sets that one.
+ */
+export function withFamilyMask(patches: readonly PlacedPatch[], podSubnets: readonly string[]): readonly PlacedPatch[] {
+  const [only, second] = podSubnets;
+  const deletesAll = ({ content }: PlacedPatch) =>
+    [2, 3].some((length) => isDeletion(settingAt(content, managerFlags.slice(0, length))));
+  const effective = patches.slice(patches.findLastIndex(deletesAll) + 1).filter(isWritten);
+  const valuesOf = (name: string) =>
+    effective.map(({ content }) => flagsIn(content)?.[name]).filter((value) => value !== undefined);
+  const legacy = valuesOf(legacyMaskFlag);
+  if (only === undefined || second !== undefined || legacy.length === 0) return patches;
+  const flag = maskFlagOf(only);
+  const value = valuesOf(flag).findLast((each) => !isDeletion(each)) ?? legacy.at(-1);
+  const extraArgs = { [legacyMaskFlag]: { $patch: "delete" }, [flag]: value };
+  return [
+    // Stack files delete the legacy flag that earlier versions of Orrery set, and Talos only deletes what exists.
+    ...patches.map((patch) => (!isWritten(patch) && flagsIn(patch.content)?.[flag] ? withLegacy(patch, flag) : patch)),
+    ...(isDeletion(legacy.at(-1)) ? [] : [{ content: { cluster: { controllerManager: { extraArgs } } } }]),
+  ];
+}
+
+function withLegacy(patch: PlacedPatch, flag: string): PlacedPatch {
+  const copy = structuredClone(patch);
+  const flags = flagsIn(copy.content) as Plain;
+  flags[legacyMaskFlag] = flags[flag];
+  return copy;
+}
+
+function flagsIn(content: Plain): Plain | undefined {
+  return settingAt(content, managerFlags) as Plain | undefined;
+}

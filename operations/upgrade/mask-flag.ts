@@ -1,0 +1,64 @@
+/**
+ * Replaces the flag `node-cidr-mask-size` on running control planes before one of them boots Talos 1.14, with which its
+ * controller manager would exit. Their planned configurations are only applied after the upgrade.
+ */
+import { minorNumber } from "../../config/compatibility.ts";
+import { familyMasksSince, legacyMaskFlag, managerFlags, maskFlagOf } from "../../machines/config/node-masks.ts";
+import { listAt, settingAt } from "../../machines/config/stack-patches.ts";
+import type { OperationOptions, Tools } from "../clients/cluster-tools.ts";
+import { mainDocumentOf } from "../configuration/configuration-diff.ts";
+import { editedConfiguration } from "../configuration/edited-configuration.ts";
+import { Gate } from "../health/gate.ts";
+import type { GateNode } from "../health/health.ts";
+import type { Survey } from "./survey.ts";
+
+/** Pod range of a configuration without one. */
+const defaultPodSubnet = "10.244.0.0/16";
+
+/**
+ * Returns the control planes that still have the flag, with their configurations without it. Those that already run the
+ * new version come first, because their controller manager is broken.
+ */
+export async function pendingMaskFlags({ to, nodes, waves }: Survey, { talosctl }: Tools) {
+  if (minorNumber(to.talos) < familyMasksSince || waves.length === 0) return [];
+  const outdated = waves.flat();
+  const pending: { node: GateNode; configuration: string }[] = [];
+  for (const { node } of [...nodes.filter((each) => !outdated.includes(each)), ...outdated]) {
+    const configuration =
+      node.role === "worker" ? undefined : withFamilyFlag(await talosctl.machineConfiguration(node));
+    if (configuration !== undefined) pending.push({ node, configuration });
+  }
+  return pending;
+}
+
+/** Changes one control plane at a time through the gate, without a reboot. */
+export async function replaceMaskFlags(found: Survey, options: OperationOptions, tools: Tools): Promise<void> {
+  const pending = await pendingMaskFlags(found, tools);
+  const gate = new Gate({
+    ...options,
+    machineConfiguration: async (name) => pending.find(({ node }) => node.name === name)?.configuration ?? "",
+    // This is a step of the upgrade, which has restored absent nodes.
+    rejoin: async () => {},
+    upgrade: async () => {},
+  });
+  for (const { node, configuration } of pending) {
+    options.log(`${node.name}: replacing the flag ${legacyMaskFlag}, which does not work with Talos ${found.to.talos}`);
+    await gate.before(node.name);
+    const file = await tools.write(`${node.name}-flags.yaml`, configuration);
+    await tools.talosctl.call(node, ["apply-config", "--mode", "auto", "--file", file]);
+    await gate.after(node.name);
+  }
+}
+
+/** Returns a configuration with the same size for the flag of its family; undefined if it lacks the legacy flag. */
+function withFamilyFlag(running: string): string | undefined {
+  const main = mainDocumentOf(running);
+  const size = settingAt(main, [...managerFlags, legacyMaskFlag]);
+  if (size === undefined) return undefined;
+  const [first = defaultPodSubnet, second] = listAt<string>(main, "cluster.network.podSubnets");
+  const path = [...managerFlags, maskFlagOf(first)];
+  return editedConfiguration(running, (document) => {
+    document.deleteIn([...managerFlags, legacyMaskFlag]);
+    if (second === undefined && !document.hasIn(path)) document.setIn(path, size);
+  });
+}
