@@ -1,6 +1,7 @@
 /** Runs `talosctl` and `kubectl` without a shell, without secrets in the arguments, and with a timeout. */
 import { AsyncLocalStorage } from "node:async_hooks";
 import { spawn } from "node:child_process";
+import { inTurn } from "./tool-turns.ts";
 
 export { reasonOf } from "./tool-errors.ts";
 
@@ -40,6 +41,8 @@ export interface RunOptions {
   signal?: AbortSignal;
   /** Working directory. @default that of this process */
   cwd?: string;
+  /** Command and node, for the message of a timeout. @default the program */
+  what?: string;
 }
 
 const signals = new AsyncLocalStorage<AbortSignal>();
@@ -49,9 +52,21 @@ export function stoppedBy<T>(signal: AbortSignal, work: () => T): T {
   return signals.run(signal, work);
 }
 
+const listeners = new AsyncLocalStorage<() => void>();
+
+/** Runs `work`, and calls back whenever one of the programs that it starts has succeeded. */
+export function onSuccess<T>(listener: () => void, work: () => T): T {
+  return listeners.run(listener, work);
+}
+
+/** Returns the signal of the enclosing {@link stoppedBy}. */
+export function stopSignal(): AbortSignal | undefined {
+  return signals.getStore();
+}
+
 /** Throws the abort reason if the signal of the enclosing {@link stoppedBy} is aborted. */
 export function throwIfStopped(): void {
-  signals.getStore()?.throwIfAborted();
+  stopSignal()?.throwIfAborted();
 }
 
 /** Credentials that the tools do not need. */
@@ -66,7 +81,13 @@ export function toolEnvironment(): NodeJS.ProcessEnv {
  * Runs a program and returns its output, regardless of the exit code.
  * @throws ToolError if it cannot be started or times out
  */
-export function run(program: string, args: string[], options: RunOptions = {}): Promise<ToolResult> {
+export async function run(program: string, args: string[], options: RunOptions = {}): Promise<ToolResult> {
+  const result = await inTurn(() => runNow(program, args, options));
+  if (result.code === 0) listeners.getStore()?.();
+  return result;
+}
+
+function runNow(program: string, args: string[], options: RunOptions): Promise<ToolResult> {
   const timeoutSeconds = options.timeoutSeconds ?? 60;
   const env = toolEnvironment();
   const signal = options.signal ?? signals.getStore();
@@ -79,7 +100,7 @@ export function run(program: string, args: string[], options: RunOptions = {}): 
     const terminateAfter = (seconds: number, problem: string) =>
       setTimeout(() => {
         child.kill("SIGKILL");
-        reject(new ToolTimeout(`${program} ${problem} ${seconds} seconds`));
+        reject(new ToolTimeout(`${options.what ?? program} ${problem} ${seconds} seconds`));
       }, seconds * 1000);
     const timer = terminateAfter(timeoutSeconds, "did not respond within");
     const stall = options.stallSeconds ? terminateAfter(options.stallSeconds, "made no progress for") : undefined;

@@ -44,6 +44,11 @@ export function isConnectionError(reason: string): boolean {
   );
 }
 
+/** Returns the words of a command line before its first flag, at most two: `etcd status`. */
+export function commandOf([verb = "", object = "-"]: readonly string[]): string {
+  return object.startsWith("-") ? verb : `${verb} ${object}`;
+}
+
 function oneLine(lines: string[]): string {
   const reasons = lines.map((line) => line.trim()).filter((line) => line !== "" && !/^[|^]/.test(line));
   return reasons.map((reason) => reason.replace(/^\* /, "").replace(/:$/, "")).join("; ");

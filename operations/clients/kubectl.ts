@@ -1,7 +1,7 @@
 import { messageOf } from "../../facts/message.ts";
 import { type PrivateFolder, withPrivateFolder } from "../../machines/tools/private-folder.ts";
 import { run, ToolError } from "../../machines/tools/run-tool.ts";
-import { withoutNoise } from "../../machines/tools/tool-errors.ts";
+import { commandOf, withoutNoise } from "../../machines/tools/tool-errors.ts";
 
 /**
  * Flag of every command that changes an object of another tool.
@@ -21,7 +21,8 @@ export function kubectlFor(kubeconfig: string, signal?: AbortSignal): Kubectl {
     // kubectl ends after the time of `--timeout`, and then reports what it has waited for.
     const [limit = "0"] = args.flatMap((arg) => /^--timeout=(\d+)s$/.exec(arg)?.[1] ?? []);
     const timeoutSeconds = Math.max(60, Number(limit) + 30);
-    const answer = await run("kubectl", ["--kubeconfig", kubeconfig, ...args], { timeoutSeconds, signal });
+    const what = `kubectl ${commandOf(args)}`;
+    const answer = await run("kubectl", ["--kubeconfig", kubeconfig, ...args], { timeoutSeconds, signal, what });
     if (answer.code === 0) return answer.stdout;
     throw new ToolError(withoutNoise(answer.stderr) || `kubectl ended with ${answer.code}`, answer);
   };

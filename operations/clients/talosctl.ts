@@ -4,7 +4,15 @@
  */
 
 import { talosctlProgram } from "../../machines/tools/required-tools.ts";
-import { type RunOptions, reasonOf, run, ToolError, type ToolResult } from "../../machines/tools/run-tool.ts";
+import {
+  type RunOptions,
+  reasonOf,
+  run,
+  ToolError,
+  type ToolResult,
+  ToolTimeout,
+} from "../../machines/tools/run-tool.ts";
+import { commandOf } from "../../machines/tools/tool-errors.ts";
 
 export interface NodeAddress {
   name: string;
@@ -42,6 +50,9 @@ export interface ServiceStatus {
 
 /** For requests that are repeated. Without a running etcd, those for its state never get a response. */
 const quick: RunOptions = { timeoutSeconds: 10 };
+
+/** Requests that only read. Those for etcd are missing, because they hang wherever it does not run. */
+const repeatable = /^(get |version$|list |containers |kubeconfig -$|service \S+$|apply-config .*--dry-run)/;
 
 /** Time for the download of a snapshot, in seconds. The database has up to 8 GB. */
 const snapshotSeconds = 1800;
@@ -255,10 +266,17 @@ export class Talosctl {
     return answer;
   }
 
-  /** Like {@link call}, but returns the output regardless of the exit code. */
-  tryCall(node: NodeAddress, args: string[], options: RunOptions = {}): Promise<ToolResult> {
+  /** Like {@link call}, but returns the output regardless of the exit code. A read is repeated once after a timeout. */
+  async tryCall(node: NodeAddress, args: string[], options: RunOptions = {}): Promise<ToolResult> {
     const target = ["--talosconfig", this.talosconfig, "-n", node.address, "-e", node.address];
-    return run(this.program, [...target, ...args], { signal: this.signal, ...options });
+    const what = `talosctl ${commandOf(args)} on ${node.name} (${node.address})`;
+    const attempt = () => run(this.program, [...target, ...args], { signal: this.signal, what, ...options });
+    try {
+      return await attempt();
+    } catch (error) {
+      if (error instanceof ToolTimeout && repeatable.test(args.join(" "))) return attempt();
+      throw error;
+    }
   }
 }
 

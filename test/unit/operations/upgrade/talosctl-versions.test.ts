@@ -56,7 +56,9 @@ describe("a talosctl that is old, hangs or loses its connection", () => {
   it("is started again when an upgrade of Kubernetes stalls", async () => {
     tools.answer(node.address, `${request} --manifests-no-prune`, noResponse, "");
     await afterSeconds(330, upgrade);
-    assert.deepEqual(logged, ["repeating the upgrade of Kubernetes: talosctl made no progress for 330 seconds"]);
+    assert.deepEqual(logged, [
+      "repeating the upgrade of Kubernetes: talosctl upgrade-k8s on solcp01 (10.0.0.11) made no progress for 330 seconds",
+    ]);
   });
 
   it("is given up after four connection errors", async () => {

@@ -1,0 +1,31 @@
+/** Time limit for previews, which often run without access to the nodes, and must not give up on slow ones. */
+import { setMaxListeners } from "node:events";
+import { onSuccess, stoppedBy, stopSignal } from "./run-tool.ts";
+
+/** Seconds until the first program must have succeeded, and between two later ones. */
+const usualLimits = { first: 15, later: 60 };
+
+/**
+ * Runs `work` for as long as its programs keep succeeding, and terminates them otherwise.
+ * @returns undefined if it has given up
+ */
+export async function whileAnswering<T>(work: () => Promise<T>, limits = usualLimits): Promise<T | undefined> {
+  const controller = new AbortController();
+  const { promise: givenUp, resolve } = Promise.withResolvers<undefined>();
+  const giveUp = () => {
+    resolve(undefined);
+    controller.abort();
+  };
+  let timer = setTimeout(giveUp, limits.first * 1000);
+  const extend = () => {
+    clearTimeout(timer);
+    timer = setTimeout(giveUp, limits.later * 1000).unref();
+  };
+  const signal = AbortSignal.any([controller.signal, stopSignal() ?? controller.signal]);
+  setMaxListeners(0, signal);
+  try {
+    return await Promise.race([givenUp, stoppedBy(signal, () => onSuccess(extend, work))]);
+  } finally {
+    clearTimeout(timer);
+  }
+}
