@@ -13,6 +13,7 @@ import { sveltosFor } from "./engines/sveltos.ts";
 import { deliver, deliverInto } from "./engines.ts";
 import { pushSecrets } from "./external-secrets.ts";
 import { registeredClusters } from "./gitops/application-sets.ts";
+import { electionsOf, isElection, takeLease } from "./leader-election.ts";
 import { nodesOf } from "./nodes.ts";
 import { podsOf } from "./pods.ts";
 import { publishRootCa } from "./root-ca.ts";
@@ -118,6 +119,7 @@ export class Clusters {
     const running = this.downstreamNodes.get(clusterId) ?? this.machines.runningNodes(clusterId);
     if (/^(nodes?|no)$/.test(resource)) return nodesOf(api, running, this.cniRunning(clusterId));
     if (/^(pods?|po)$/.test(resource)) return podsOf(api, running);
+    if (/^leases?(\.|$)/.test(resource)) return [...electionsOf(api, running), ...api.all("leases")];
     return api.list(resource);
   }
 
@@ -138,7 +140,8 @@ export class Clusters {
   /** Replaces the object with the same name. */
   replaceObject(clusterId: string, object: KubernetesObject, change: FieldChange): void {
     const api = this.api(clusterId);
-    api.apply(object);
+    if (isElection(object)) takeLease(api, object);
+    else api.apply(object);
     api.note(object, change);
     // Controllers must process the object before it is deleted.
     this.refresh(clusterId);

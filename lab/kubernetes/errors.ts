@@ -1,4 +1,4 @@
-type ApiReason = "NotFound" | "Forbidden" | "AlreadyExists" | "Invalid" | "BadRequest" | "NoMatch";
+type ApiReason = "NotFound" | "Forbidden" | "AlreadyExists" | "Conflict" | "Invalid" | "BadRequest" | "NoMatch";
 
 /** An error of the Kubernetes API with the message that clients print. */
 export class ApiError extends Error {

@@ -91,6 +91,14 @@ export interface ClusterApiState {
   made: number;
 }
 
+export interface Leadership {
+  identity: string;
+  node: string;
+  container: string;
+  sinceMs: number;
+  renewedMs: number;
+}
+
 export interface ClusterState {
   /** By `<Kind>.<group>/<namespace>/<name>`; secret data is stored as digests. */
   objects: Record<string, KubernetesObject>;
@@ -113,6 +121,8 @@ export interface ClusterState {
   byKubectl?: Record<string, Record<string, unknown>>;
   /** Namespaces that are being deleted, with the earliest time of their removal. */
   terminating?: Record<string, number>;
+  /** Leaders of the controller manager and the scheduler, by the name of their lease. */
+  leaders?: Record<string, Leadership>;
   /** Names of cordoned nodes. */
   unschedulable: string[];
   /** Deletion time of nodes by name. A node is registered again when its kubelet restarts. */

@@ -67,7 +67,14 @@ export function openApiServers(world: World, part: TalosPart, machines: Machines
     const isReady =
       (isPrevious || nowMs >= (run?.readyAtMs ?? Number.NaN)) && (name !== "kube-apiserver" || hasEtcd(machine));
     const crashes = !isPrevious && run?.readyAtMs === Number.MAX_SAFE_INTEGER;
-    return { version, isReady, crashes, container: `${machine.hardware.key}/${name}/${boots}/${version}` };
+    const exitsAsLeader = !isPrevious && machine.active?.components?.[name]?.exitsAsLeader === true;
+    return {
+      version,
+      isReady,
+      crashes,
+      exitsAsLeader,
+      container: `${machine.hardware.key}/${name}/${boots}/${version}`,
+    };
   }
 
   /** An API server only uses the etcd member of its machine, which must vote. */

@@ -30,9 +30,17 @@ export function componentsOf(text: string): Record<StaticPod | "kubelet", Compon
   return {
     kubelet: factsOf(machine?.kubelet, lacksGracePeriod),
     "kube-apiserver": factsOf(cluster?.apiServer, hasPlainIssuer),
-    "kube-controller-manager": factsOf(cluster?.controllerManager),
+    "kube-controller-manager": {
+      ...factsOf(cluster?.controllerManager),
+      ...(hasBothMasks(cluster?.controllerManager?.extraArgs ?? {}) ? { exitsAsLeader: true } : {}),
+    },
     "kube-scheduler": factsOf(cluster?.scheduler),
   };
+}
+
+/** Source: kubernetes/kubernetes, cmd/kube-controller-manager/app/core.go (`setNodeCIDRMaskSizes`). */
+function hasBothMasks(flags: Yaml): boolean {
+  return "node-cidr-mask-size" in flags && Object.keys(flags).some((flag) => flag.startsWith("node-cidr-mask-size-"));
 }
 
 function isUnknownFlag(flag: string): boolean {

@@ -41,6 +41,8 @@ export interface MirrorPod {
   container: string;
   isReady: boolean;
   crashes: boolean;
+  /** Whether it only runs as a standby. @default false */
+  exitsAsLeader?: boolean;
 }
 
 /** A node that runs Talos with a configuration. */

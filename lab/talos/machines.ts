@@ -65,12 +65,12 @@ export function openMachines(world: World, part: TalosPart, etcd: Etcd) {
     if (machine && machine.phase !== "off") enter(machine, "off");
   }
 
-  function disconnect(key: string): void {
+  function disconnect(key: string, forMs = durationsMs.disconnect): void {
     const machine = part.machines[key];
     if (!machine) return;
     setDisconnected(machine, true);
     world.clock.cancel("talos.network", key);
-    world.clock.schedule(durationsMs.disconnect, "talos.network", key);
+    world.clock.schedule(forMs, "talos.network", key);
   }
 
   function setDisconnected(machine: Machine, disconnected: boolean): void {

@@ -12,6 +12,7 @@ import { isSilent, openKubelets } from "./kubelets.ts";
 import { addressesOf, type Machines, openMachines, talosVersionOf } from "./machines.ts";
 import { openNetboot } from "./netboot.ts";
 import { openReadiness } from "./node-readiness.ts";
+import { handleOutages } from "./outages.ts";
 import { talosProvider } from "./provider.ts";
 import { emptyTalosPart } from "./state.ts";
 import { kubernetesCas, kubernetesRefusal, lockedOutKubelets } from "./trust.ts";
@@ -28,6 +29,7 @@ export function openTalos(world: World, folder: string, kubeconfig?: string) {
   const contents = openContents(join(folder, "talos"));
   const etcd = openEtcd(world, part);
   const machines = openMachines(world, part, etcd);
+  handleOutages(world, machines);
   let kubernetes: Clusters | undefined;
   const readiness = openReadiness(world, machines, etcd, (clusterId) => kubernetes?.cniRunning(clusterId) ?? false);
   const apiServers = openApiServers(world, part, machines, etcd);

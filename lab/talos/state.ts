@@ -55,6 +55,8 @@ export interface ComponentFacts {
   version: string;
   /** Whether it does not start with its configuration. */
   crashes: boolean;
+  /** Whether it only runs as a standby. @default false */
+  exitsAsLeader?: boolean;
 }
 
 /** A static pod with one configuration in one boot. Kubernetes shows the previous one until `stopsAtMs`. */

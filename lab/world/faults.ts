@@ -21,9 +21,12 @@ export interface FaultRule {
   times?: number;
   /**
    * `error` fails before the operation, `lost` after it (the response is lost), and `delay` only takes time. `kill`
-   * kills the engine after the operation, like a power failure: the engine does not record the result.
+   * kills the engine after the operation, like a power failure: the engine does not record the result. `meanwhile` runs
+   * {@link happens} before the caller gets the response.
    */
-  kind: "error" | "lost" | "delay" | "kill";
+  kind: "error" | "lost" | "delay" | "kill" | "meanwhile";
+  /** Another event in the lab, such as an outage or a second command. @default nothing */
+  happens?: (clock: Clock) => unknown;
   /** @default "injected fault" */
   message?: string;
   /** Delay in virtual milliseconds. @default 0 */
@@ -52,7 +55,8 @@ export function openFaults(initial: FaultRule[], seed: number) {
       entry.hits += 1;
       if (rule.delayMs) await clock.sleep(rule.delayMs);
       if (rule.kind === "kill") killEngines();
-      if (rule.kind !== "delay") throw new Error(rule.message ?? `injected fault: ${described}`);
+      if (rule.kind === "meanwhile") await rule.happens?.(clock);
+      else if (rule.kind !== "delay") throw new Error(rule.message ?? `injected fault: ${described}`);
     }
   }
 
@@ -62,7 +66,7 @@ export function openFaults(initial: FaultRule[], seed: number) {
     /** @throws Error of the first matching `error` rule */
     before: (call: LabCall, clock: Clock) => act(call, clock, ["error", "delay"]),
     /** @throws Error of the first matching `lost` or `kill` rule */
-    after: (call: LabCall, clock: Clock) => act(call, clock, ["lost", "kill"]),
+    after: (call: LabCall, clock: Clock) => act(call, clock, ["meanwhile", "lost", "kill"]),
   };
 }
 

@@ -279,6 +279,9 @@ function patch(command: Command, words: string[]): string {
   const object = byName(selected(command, type), type, name);
   const fields = parse(text) as Record<string, unknown>;
   const patched = merged(object, fields) as KubernetesObject;
+  if (patched.metadata.resourceVersion !== object.metadata.resourceVersion) {
+    throw new ApiError("Conflict", `Operation cannot be fulfilled on ${type} "${name}": the object has been modified`);
+  }
   if (isDeepStrictEqual(patched, object)) return `${qualified(object)}/${name} patched (no change)\n`;
   kubernetes.replaceObject(clusterId, patched, {
     manager: lastOf(parsed, "field-manager") ?? "kubectl-patch",
