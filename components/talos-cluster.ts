@@ -5,7 +5,7 @@ import { Kubeconfig } from "@pulumiverse/talos/cluster/kubeconfig.js";
 import { ConfigurationApply } from "@pulumiverse/talos/machine/configurationApply.js";
 import { getConfigurationOutput as getMachineConfiguration } from "@pulumiverse/talos/machine/getConfiguration.js";
 import { Secrets } from "@pulumiverse/talos/machine/secrets.js";
-import type { MachineRequirement, NodePlan } from "../facts/facts.ts";
+import type { Deployed, MachineRequirement, NodePlan, UpgradeTimes } from "../facts/facts.ts";
 import { messageOf } from "../facts/message.ts";
 import { clusterPatches } from "../machines/config/patches.ts";
 import type { MachineContext } from "../machines/infrastructure.ts";
@@ -23,10 +23,12 @@ import {
   joinProgram,
   revertsKey,
 } from "../operations/nodes/bootstrap-request.ts";
-import { type NodeHooks, nodeHooks } from "../operations/nodes/node-hooks.ts";
+import { NodeHooks } from "../operations/nodes/node-hooks.ts";
+import { NoUpdate } from "../operations/nodes/repairs.ts";
 import { controlPlanePredecessors, rolloutPredecessors, rolloutWaves } from "../operations/nodes/rollout.ts";
 import { resolveTexts, type SecretKeys } from "./secrets/secret-references.ts";
 import { appliedConfiguration } from "./talos-cluster/applied-configuration.ts";
+import { readDeployed } from "./talos-cluster/deployed-cluster.ts";
 import { nodeRecords } from "./talos-cluster/node-records.ts";
 import { type NodeSummary, summaryOf } from "./talos-cluster/node-summary.ts";
 
@@ -78,12 +80,14 @@ export class TalosCluster extends pulumi.ComponentResource {
   /** Exists once etcd and Kubernetes are available. */
   readonly ready: pulumi.Resource;
 
-  /** Waits until the nodes have changed, and restores absent ones. A preview returns their names. */
-  readonly settle: NodeHooks["rejoin"];
-  readonly isUpgraded: NodeHooks["isUpgraded"];
-  readonly upgradeTimes: NodeHooks["upgradeTimes"];
+  /** Waits until the nodes have changed. An update then restores absent ones, and a preview returns their names. */
+  readonly settle: () => Promise<string[]>;
+  /** Returns whether the nodes run the release. */
+  readonly isUpgraded: () => Promise<boolean>;
+  readonly upgradeTimes: () => UpgradeTimes | undefined;
 
   private readonly name: string;
+  private readonly state: Promise<Deployed>;
   private readonly netboot: TalosClusterArgs["netboot"];
   private readonly machines = new Map<string, pulumi.Resource>();
   private readonly configured = new Map<string, ConfigurationApply>();
@@ -92,13 +96,15 @@ export class TalosCluster extends pulumi.ComponentResource {
     super("orrery:index:TalosCluster", name, {}, opts);
     this.name = name;
     this.netboot = args.netboot;
+    this.state = readDeployed(name, args.facts, args.deployed);
     const secrets = this.createSecrets(args);
     this.talosconfig = this.renderTalosconfig(args, secrets);
     const configurations = this.renderConfigurations(args, secrets);
     this.snapshotPassword = pulumi.secret(secrets.machineSecrets.apply(snapshotPassword));
     const guard = machineGuard(name, args.facts.nodes, args.config.protect, args.deployedStack);
-    const hooks = nodeHooks(this, name, {
+    const hooks = new NodeHooks(this, name, {
       ...args,
+      state: this.state,
       snapshots: { folder: args.snapshotFolder ?? ".orrery/snapshots", password: this.snapshotPassword },
       talosconfig: this.talosconfig,
       configurations,
@@ -116,16 +122,16 @@ export class TalosCluster extends pulumi.ComponentResource {
     this.endpoint = args.facts.addresses.endpoint;
     this.nodes = args.facts.nodes.map((node) => summaryOf(node, this.configured.get(node.name)));
     this.ready = bootstrap;
-    this.isUpgraded = hooks.isUpgraded;
-    this.upgradeTimes = hooks.upgradeTimes;
+    this.isUpgraded = () => hooks.isUpgraded();
+    this.upgradeTimes = () => hooks.upgradeTimes;
+    // A preview changes no nodes, so it can already ask them while resources are planned.
+    const changing = pulumi.runtime.isDryRun() ? [] : [...this.configured.values(), bootstrap];
+    const changed = Promise.all(changing.map(({ urn }) => whenKnown(urn))).then(() => hooks.endRollout());
     this.settle = async () => {
-      // A preview changes no nodes, so it can already ask them while resources are planned.
-      const changed = pulumi.runtime.isDryRun() ? [] : [...this.configured.values(), bootstrap];
-      await Promise.all(changed.map(({ urn }) => whenKnown(urn)));
       try {
-        return await hooks.rejoin();
+        return await hooks.rejoin(changed);
       } catch (error) {
-        await rejectUnlessDestroyed(`${name}-nodes`, messageOf(error));
+        if (!(error instanceof NoUpdate)) await rejectUnlessDestroyed(`${name}-nodes`, messageOf(error));
         return [];
       }
     };
@@ -135,7 +141,10 @@ export class TalosCluster extends pulumi.ComponentResource {
     // The stack has no outputs before the first `up` succeeds. Until then, these describe the cluster.
     this.registerOutputs({
       talosconfig: this.talosconfig,
-      release: hooks.revert ? bootstrap.urn.apply(() => ({ ...release, ...hooks.revertedUpgrade() })) : release,
+      // The previous release must have been read first.
+      release: pulumi
+        .output(hooks.revert ? bootstrap.urn : this.state.then(() => ""))
+        .apply(() => ({ ...release, ...hooks.revertedUpgrade })),
       nodes: nodeRecords(args.facts, args.deployed),
       ...(args.cilium ? { isCiliumFirst: true } : {}),
     });
@@ -150,7 +159,7 @@ export class TalosCluster extends pulumi.ComponentResource {
     return this.netboot?.nodes.includes(node) === true;
   }
 
-  private createSecrets({ facts, config, deployed }: TalosClusterArgs): Secrets {
+  private createSecrets({ facts, config }: TalosClusterArgs): Secrets {
     return new Secrets(
       `${this.name}-secrets`,
       { talosVersion: facts.release.talos },
@@ -160,7 +169,7 @@ export class TalosCluster extends pulumi.ComponentResource {
         additionalSecretOutputs: ["machineSecrets", "clientConfiguration"],
         // The version only matters when the secrets are created: a lower one would replace them.
         ignoreChanges: ["talosVersion"],
-        hooks: { beforeCreate: keepSecrets(this.name, deployed) },
+        hooks: { beforeCreate: [keepSecrets(this.name, this.state)] },
         // Without these secrets, the cluster is permanently inaccessible.
         protect: config.protect,
       },
@@ -204,35 +213,38 @@ export class TalosCluster extends pulumi.ComponentResource {
   }
 
   private configureNodes(
-    { facts, config, deployed, cilium, network }: TalosClusterArgs,
+    { facts, config, cilium, network }: TalosClusterArgs,
     secrets: Secrets,
     configurations: Map<string, pulumi.Output<string>>,
-    { configuration: hooks, vipHolder }: NodeHooks,
+    hooks: NodeHooks,
   ): void {
-    const { machines, configured } = this;
+    const { machines, configured, state } = this;
     const waves = rolloutWaves(facts.nodes, config.rollout.workersAtOnce);
-    const predecessors = rolloutPredecessors(waves, deployed);
+    const predecessors = state.then((deployed) => rolloutPredecessors(waves, deployed));
     // All machines are created and changed before the first node is configured, so that a node only leaves the cluster
     // for one reason at a time. `dependsOn` requires a resource, and every node already depends on the secrets.
     const afterMachines = whenRegistered([...machines.values()]).then(() => secrets);
     const resourcesOf = (names: string[] = []) => names.flatMap((name) => configured.get(name) ?? []);
     // The order of the control planes follows the VIP, so the state must not record it: it could contain a cycle.
     const turns = afterMachines
-      .then(vipHolder)
-      .then((holder) => controlPlanePredecessors(facts.nodes, deployed, holder));
+      .then(() => Promise.all([state, hooks.vipHolder()]))
+      .then(([deployed, holder]) => controlPlanePredecessors(facts.nodes, deployed, holder));
     const afterTurn = async ({ name }: NodePlan) => {
       if (this.isNetbooted(name)) await this.netboot?.tinkerbell.then(whenRegistered);
       return whenRegistered(resourcesOf((await turns).get(name))).then(() => secrets);
     };
-    for (const node of waves.flat()) {
+    const dependenciesOf = async (node: NodePlan) => {
       const vm = machines.get(node.name);
-      const before = resourcesOf(predecessors.get(node.name));
+      const names = (await predecessors).get(node.name);
+      const before = resourcesOf(names);
       // The state records this order only for the first nodes of a rollout. With all new workers, its size would be
       // quadratic.
-      const isNewWorker = node.role === "worker" && !predecessors.has(node.name);
+      const isNewWorker = node.role === "worker" && !names;
       const after = before.length > 0 || isNewWorker ? before : [...machines.values()];
-      const nodes = [afterTurn(node), ...(vm ? [vm] : network), ...after];
-      const dependsOn = cilium ? cilium.then((resources) => [...nodes, ...resources]) : nodes;
+      return [await afterTurn(node), ...(vm ? [vm] : network), ...after, ...((await cilium) ?? [])];
+    };
+    for (const node of waves.flat()) {
+      const vm = machines.get(node.name);
       const apply = new ConfigurationApply(
         node.name,
         {
@@ -246,7 +258,12 @@ export class TalosCluster extends pulumi.ComponentResource {
           clientConfigurationWo: pulumi.secret(secrets.clientConfiguration),
           machineConfigurationInputWo: configurations.get(node.name),
         },
-        { parent: this, dependsOn, hooks, ...(vm ? { deletedWith: vm } : {}) },
+        {
+          parent: this,
+          dependsOn: dependenciesOf(node),
+          hooks: hooks.configuration,
+          ...(vm ? { deletedWith: vm } : {}),
+        },
       );
       configured.set(node.name, apply);
     }

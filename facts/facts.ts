@@ -303,6 +303,8 @@ export interface Deployed {
   ciliumObjects?: KubernetesObject[];
   /** Number of interrupted upgrades that the user has reverted. @default 0 */
   reverts?: number;
+  /** Time of the last repair that an `up` without other changes to nodes has begun. @default none */
+  lastRepair?: string;
   /** Durations of the last upgrade that was not interrupted. @default unknown */
   upgradeTimes?: UpgradeTimes;
   /** Returns the chart of a deployed add-on. A function, because its values can contain secrets. @default unknown */

@@ -7,8 +7,9 @@ export const upgradePrefix = "upgrade to release ";
 /** Prefix of the debug message that marks a warning of a preview as something that `up` refuses. */
 export const refusalPrefix = "up refuses: ";
 
-/** Message of a preview that could not look for absent nodes. The fleet program deploys then, even without changes. */
-export const uncheckedNodes = "the nodes did not report in time; `up` checks whether all of them are in the cluster";
+/** Warning of a preview that could not look for absent nodes. The fleet program deploys then, even without changes. */
+export const uncheckedNodes =
+  "the nodes did not report in time; `up` checks whether all of them are in the cluster, and can reboot those that are not";
 
 export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);

@@ -124,11 +124,13 @@ export function renderFailure({ causes, state, next }: Failure): string {
   return [...errors, `  state: ${state}`, `  next:  ${next}`].join("\n");
 }
 
-/** Shortens quoted commands to a part of a line. */
+/** Shortens quoted commands to a part of a line, and omits their progress. */
 function readable(message: string): string {
-  return message.replace(/running "((?:[^"\\]|\\.)*)"/, (quote, command: string) =>
-    command.length > 100 ? `running "${command.slice(0, 97)}..."` : quote,
-  );
+  return message
+    .replace(/\nwaiting for .*/g, "")
+    .replace(/running "((?:[^"\\]|\\.)*)"/, (quote, command: string) =>
+      command.length > 100 ? `running "${command.slice(0, 97)}..."` : quote,
+    );
 }
 
 function stateOf(tracker: Tracker, during: string): string {

@@ -80,29 +80,29 @@ export async function rebootNodes(
   const session = lab ? await openLabSession(foldersOf(project, lab), files, options) : undefined;
   try {
     for (const { cluster: name, summary, names } of targets) {
-      const reboot = new Reboot({
+      const given = {
         ...(files.clusters[name] as ClusterConfig).rollout,
         cluster: {
           name,
           talos: summary.release.talos,
           nodes: summary.nodes.map(({ name, role, addresses: [address = ""] }) => ({
             name,
-            role: role === "worker" ? "worker" : "controlplane",
+            role: role === "worker" ? ("worker" as const) : ("controlplane" as const),
             address,
           })),
           talosconfig: async () => readFileSync(summary.talosconfig, "utf8"),
         },
         endpoint: summary.endpoint,
-        retry: "reboot",
         log,
-        progress: (message) => log(`  ${message}`),
+        progress: (message: string) => log(`  ${message}`),
+      };
+      await Reboot.onRequest(given, names, {
+        before(node) {
+          options.stop.run.throwIfAborted();
+          log(`rebooting ${node} of cluster ${name}`);
+        },
+        after: (node) => void rebooted.push(node),
       });
-      for (const node of await reboot.order(names)) {
-        options.stop.run.throwIfAborted();
-        log(`rebooting ${node} of cluster ${name}`);
-        await reboot.run(node);
-        rebooted.push(node);
-      }
     }
     return { ok: true, rebooted, remaining: [] };
   } catch (error) {

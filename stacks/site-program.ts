@@ -2,11 +2,11 @@ import * as pulumi from "@pulumi/pulumi";
 import { useAddonsOf } from "../catalogue/addon-folder.ts";
 import { writeStoredCommands } from "../components/stored-commands.ts";
 import { messageOf } from "../facts/message.ts";
+import { readOwnState } from "../operations/hooks/read-state.ts";
 import { fleetRun } from "./fleet-run.ts";
 import { program as stackProgram } from "./index.ts";
 import type { Outputs, Transform } from "./options.ts";
 import { isEmpty } from "./read/deployed.ts";
-import { readState } from "./read/read-state.ts";
 
 export interface SiteOptions {
   /** Folder with `Pulumi.yaml`, the stack files and `addons`. @default the working directory, which Pulumi sets */
@@ -36,7 +36,7 @@ export async function program({ folder = process.cwd(), transforms = [] }: SiteO
 
 /** The CLI prints all outputs of a new stack below the plan. The long ones are therefore left out of its first preview. */
 async function shortened(outputs: Outputs): Promise<Outputs> {
-  if (!isEmpty(await readState(pulumi.getStack()))) return outputs;
+  if (!isEmpty(await readOwnState())) return outputs;
   const long = ["nodes", "release", "addons", "routerConfiguration", "downstream", "releases", "images"];
   return Object.fromEntries(Object.entries(outputs).filter(([name]) => !long.includes(name)));
 }

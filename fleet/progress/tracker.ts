@@ -170,10 +170,11 @@ export class Tracker {
     // Without color tags such as `<{%fg 1%}>`.
     const text = event.message.replace(/<\{%.*?%\}>/g, "").trim();
     if (text.startsWith(refusalPrefix)) this.refusals.push(text.slice(refusalPrefix.length));
+    if (text === uncheckedNodes) this.hasUncheckedNodes = true;
     if (event.severity === "info" && event.urn) {
       if (text.startsWith(upgradePrefix)) this.upgrade = text;
-      else if (text === uncheckedNodes) this.hasUncheckedNodes = true;
-      else if (isComponent(event.urn)) this.recentMessages.set(event.urn, { text, atMs: performance.now() });
+      else if (isComponent(event.urn) || isWaitingBootstrap(event.urn, text))
+        this.recentMessages.set(event.urn, { text, atMs: performance.now() });
       else if (text.startsWith(effectPrefix)) this.effects.set(event.urn, text.slice(effectPrefix.length));
     }
     if (event.ephemeral || (event.severity !== "error" && event.severity !== "warning")) return;
@@ -192,6 +193,10 @@ function isCustom(step: Step): boolean {
 /** Only components of this project have short messages; those of providers do not fit into a line. */
 function isComponent(urn: string): boolean {
   return urn.split("::")[2]?.split("$").at(-1)?.startsWith("orrery:") ?? false;
+}
+
+function isWaitingBootstrap(urn: string, text: string): boolean {
+  return urn.endsWith("-bootstrap") && text.startsWith("waiting for ");
 }
 
 function propertiesOf(step: Step): string[] {

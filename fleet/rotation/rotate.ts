@@ -1,9 +1,10 @@
 /** The command `rotate`, without its command line. The Pulumi program does not run, so nothing else is deployed. */
 import { messageOf } from "../../facts/message.ts";
+import { ClusterLock } from "../../operations/guards/cluster-lock.ts";
 import { controlPlanesOf } from "../../operations/health/health.ts";
 import { createAuthority, issueTalosClient, joined, withCredentials } from "../../operations/rotation/certificates.ts";
 import { KubernetesSteps } from "../../operations/rotation/kubernetes-steps.ts";
-import { readNodes, requireStartable } from "../../operations/rotation/preflight.ts";
+import { readNodes, requireLost, requireStartable } from "../../operations/rotation/preflight.ts";
 import { type Api, apiNames, flagsOf, type RotationRecord, type Step } from "../../operations/rotation/record.ts";
 import type { StepOptions } from "../../operations/rotation/steps.ts";
 import { TalosSteps } from "../../operations/rotation/talos-steps.ts";
@@ -31,8 +32,15 @@ export async function rotate(cluster: string, request: RotateRequest, terminal: 
     const stored = await StoredRotation.open(cluster, folders);
     try {
       const options = await prepare(cluster, stored, request, found);
-      if (!stored.record) await stored.save(await newRecord(apis, 0, options));
-      while (stored.record) await finish(stored.record, stored, request, options);
+      const current = { ...options.cluster, talosconfig: () => currentTalosconfig(stored, found) };
+      const lock = new ClusterLock({ ...options, cluster: current, command: "rotate" });
+      await lock.use(async () => {
+        if (!stored.record) {
+          await requireStartable(options, [...stored.deployed.nodes.keys()], apis.includes("kubernetes"));
+          await stored.save(await newRecord(apis, 0, options));
+        }
+        while (stored.record) await finish(stored.record, stored, request, { ...options, lock });
+      });
     } catch (error) {
       if (error instanceof UsageError) throw error;
       throw new Error(
@@ -51,8 +59,13 @@ async function prepare(
   stack: string,
   stored: StoredRotation,
   request: RotateRequest,
-  { cluster: { name, talos, talosconfig }, config: { rollout }, log }: DeployedCluster,
+  found: DeployedCluster,
 ): Promise<Options> {
+  const {
+    cluster: { name, talos },
+    config: { rollout },
+    log,
+  } = found;
   const { record, deployed } = stored;
   const { apis, without } = request;
   if (record && record.apis.join() !== apis.join()) {
@@ -69,12 +82,7 @@ async function prepare(
     throw new Error(`an \`up\` has not finished; wait for it, or run ${fleetCommand("up", [stack], request)}`);
   }
 
-  // The certificate in the state can have expired.
-  const { crt } = stored.authority("talos");
-  const nextTalos = record?.api === "talos" ? record : undefined;
-  const issuer = nextTalos && nextTalos.step !== "accept" ? nextTalos.authority : stored.authority("talos");
-  const client = { ...(await issueTalosClient(issuer, talos)), ca: joined(crt, nextTalos?.authority.crt ?? "") };
-  const first = withCredentials(await talosconfig(), client);
+  const first = await currentTalosconfig(stored, found);
   const issuers = Object.fromEntries(
     apis.map((api) => [api, [stored.authority(api).crt, ...(record?.api === api ? [record.authority.crt] : [])]]),
   );
@@ -93,8 +101,22 @@ async function prepare(
     log,
     progress: (message: string) => log(`  ${message}`),
   };
-  if (!record) await requireStartable(options, names, apis.includes("kubernetes"));
+  const leftOut = all.filter((node) => without.includes(node.name));
+  await requireLost(
+    options.cluster,
+    leftOut.map((node) => ({ ...node, role: deployed.nodes.get(node.name)?.role ?? "controlplane" })),
+  );
   return options;
+}
+
+/** Returns credentials for the current step. The certificate in the state can have expired. */
+async function currentTalosconfig(stored: StoredRotation, { cluster }: DeployedCluster): Promise<string> {
+  const { record } = stored;
+  const old = stored.authority("talos");
+  const next = record?.api === "talos" ? record : undefined;
+  const issuer = next && next.step !== "accept" ? next.authority : old;
+  const client = { ...(await issueTalosClient(issuer, cluster.talos)), ca: joined(old.crt, next?.authority.crt ?? "") };
+  return withCredentials(await cluster.talosconfig(), client);
 }
 
 async function newRecord(apis: Api[], index: number, { cluster }: Options): Promise<RotationRecord> {

@@ -27,8 +27,10 @@ export interface MirrorPod {
   ready: boolean;
   /** Changes with every restart; empty before the first start. */
   container: string;
-  /** Why its container does not run, such as `CrashLoopBackOff`; empty if it runs. */
+  /** Why its container does not run or keeps stopping, such as `CrashLoopBackOff`; empty otherwise. */
   problem: string;
+  /** False if its leader election is disabled. */
+  isElected: boolean;
 }
 
 /** Annotation of nodes that this program has cordoned. */
@@ -82,15 +84,19 @@ export class KubernetesNodes {
   /** Returns the API servers, controller managers and schedulers of all control planes. */
   async mirrorPods(): Promise<MirrorPod[]> {
     const pods = await this.list<PodObject>("pods", "--namespace", "kube-system", "--selector", "tier=control-plane");
-    return pods.map(({ metadata: { name, annotations = {} }, status }) => {
-      const [{ containerID = "", state = {} } = {}] = status?.containerStatuses ?? [];
+    return pods.map(({ metadata: { name, annotations = {} }, spec, status }) => {
+      const [{ containerID = "", state = {}, lastState = {} } = {}] = status?.containerStatuses ?? [];
+      const [{ command = [], args = [] } = {}] = spec?.containers ?? [];
       const ready = (status?.conditions ?? []).some((each) => each.type === "Ready" && each.status === "True");
+      // Kubernetes only reports this reason during the pauses between the starts.
+      const isCrashing = !ready && lastState.terminated?.reason === "Error";
       return {
         name,
         annotations,
         ready,
         container: containerID,
-        problem: (state.waiting ?? state.terminated)?.reason ?? "",
+        problem: isCrashing ? "CrashLoopBackOff" : ((state.waiting ?? state.terminated)?.reason ?? ""),
+        isElected: ![...command, ...args].includes("--leader-elect=false"),
       };
     });
   }
@@ -200,12 +206,17 @@ interface AttachmentObject {
   spec: { attacher: string; nodeName: string; source: { persistentVolumeName?: string } };
 }
 
+type ContainerState = Partial<Record<string, { reason?: string }>>;
+
 interface PodObject {
   metadata: { name: string; namespace: string; annotations?: Record<string, string> };
-  spec?: { volumes?: { persistentVolumeClaim?: object; ephemeral?: object }[] };
+  spec?: {
+    volumes?: { persistentVolumeClaim?: object; ephemeral?: object }[];
+    containers?: { command?: string[]; args?: string[] }[];
+  };
   status?: {
     phase?: string;
     conditions?: Condition[];
-    containerStatuses?: { containerID?: string; state?: Partial<Record<string, { reason?: string }>> }[];
+    containerStatuses?: { containerID?: string; state?: ContainerState; lastState?: ContainerState }[];
   };
 }

@@ -47,11 +47,12 @@ export class ConfigurationPreview extends Operation<ConfigurationPreviewOptions>
 
   /**
    * Describes the effect of an `up` on a node, without values: `machine.sysctls["vm.max_map_count"], without a reboot`.
-   * If no node is available, returns the reason for the first two only, because the others would cause more timeouts.
+   * If no node is available, only asks the first two, because the others would cause more timeouts.
    */
   async describe(name: string): Promise<string | undefined> {
     const node = this.options.cluster.nodes.find((candidate) => candidate.name === name);
-    if (!node || (!this.hasAnswer && this.failures > 1)) return undefined;
+    if (!node) return undefined;
+    if (!this.hasAnswer && this.failures > 1) return "not known, because other nodes did not answer; it can reboot";
     if (node.maintenanceAddress) {
       return `nothing until \`maintenanceAddress\` is removed from the stack file: the node is installed and now has the address ${node.address}`;
     }
@@ -61,7 +62,7 @@ export class ConfigurationPreview extends Operation<ConfigurationPreviewOptions>
       return changes;
     } catch (error) {
       this.failures += 1;
-      return `not known, because ${messageOf(error)}`;
+      return `not known, because ${messageOf(error)}; it can reboot`;
     }
   }
 

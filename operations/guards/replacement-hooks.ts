@@ -7,13 +7,16 @@ import type { Deployed, NodePlan } from "../../facts/facts.ts";
 import { refusalHook } from "../hooks/hooks.ts";
 import type { DeployedStack } from "./deployed-stack.ts";
 
-export function keepSecrets(cluster: string, deployed?: Deployed): pulumi.ResourceHook[] {
-  const configured = [...(deployed?.nodes.values() ?? [])].some(({ address }) => address !== undefined);
-  if (!deployed?.hasSecrets && !configured) return [];
-  const problem = deployed?.hasSecrets
-    ? `the secrets of cluster ${cluster} cannot be replaced, because its nodes accept no others; to get new ones, destroy the cluster and deploy it again`
-    : `the secrets of cluster ${cluster} are missing from the state, and its nodes accept no others; restore the state from its backup: pulumi stack import`;
-  return [refusalHook(`${cluster}-keep-secrets`, async () => problem, "fails")];
+export function keepSecrets(cluster: string, state: Promise<Deployed>): pulumi.ResourceHook {
+  const problemOf = async () => {
+    const { hasSecrets, nodes } = await state;
+    if (hasSecrets) {
+      return `the secrets of cluster ${cluster} cannot be replaced, because its nodes accept no others; to get new ones, destroy the cluster and deploy it again`;
+    }
+    if ([...nodes.values()].every(({ address }) => address === undefined)) return undefined;
+    return `the secrets of cluster ${cluster} are missing from the state, and its nodes accept no others; restore the state from its backup: pulumi stack import`;
+  };
+  return refusalHook(`${cluster}-keep-secrets`, problemOf, "fails");
 }
 
 export function replacedMachine(name: string): string {

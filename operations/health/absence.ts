@@ -20,10 +20,11 @@ interface Timeouts {
 export const noWait: Timeouts = { answer: 0, boot: 0, registration: 0 };
 
 /**
- * Remedy for an absent node: apply its configuration, reboot it, or only uncordon it. A cluster without data is restored
- * by the user, who also decides to wipe a node that cannot join because of its data.
+ * Remedy for an absent node: apply its configuration, reboot it, finish its change with a drain and a reboot, or only
+ * uncordon it. A cluster without data is restored by the user, who also decides to wipe a node that cannot join because of
+ * its data.
  */
-type Remedy = "configure" | "reboot" | "uncordon" | "restore" | "wipe";
+type Remedy = "configure" | "reboot" | "finish" | "uncordon" | "restore" | "wipe";
 
 export interface Absence {
   node: GateNode;
@@ -130,4 +131,26 @@ async function registers({ name }: GateNode, { kubectl }: Tools, timeoutSeconds:
     return nodes.some((node) => node.name === name) ? [] : [`Kubernetes has no node ${name}`];
   }, timeoutSeconds);
   return missing.length === 0;
+}
+
+/** Returns the nodes whose configuration an interrupted run has applied without the reboot that it needs. */
+export function owingReboot(plan: GateNode[], seen: KubernetesNode[]): GateNode[] {
+  return plan.filter(({ name }) => seen.some((node) => node.name === name && node.pending?.configuration));
+}
+
+/** Returns what is wrong with a node, and what `up` does about it. */
+export function describeAbsence({ node: { name, address }, remedy }: Absence, cluster: string): string {
+  if (remedy === "configure")
+    return `${name} has no configuration: \`up\` applies it, and the node joins cluster ${cluster} again`;
+  if (remedy === "reboot") return `${name} has left cluster ${cluster}: \`up\` reboots it, and it joins again`;
+  if (remedy === "wipe") {
+    return (
+      `${name} is not a member of etcd in cluster ${cluster}, and cannot join with its old data: ` +
+      `\`talosctl -n ${address} -e ${address} reset --graceful=false --reboot --system-labels-to-wipe EPHEMERAL\` deletes it, ` +
+      "and all volumes on its system disk; then run `up` again"
+    );
+  }
+  if (remedy === "finish") return `${name} has a configuration that needs a reboot: \`up\` drains and reboots it`;
+  if (remedy === "restore") return `${name} has lost its etcd data: \`up\` explains how to restore a snapshot`;
+  return `${name} was left cordoned by an interrupted run: \`up\` uncordons it`;
 }

@@ -1,6 +1,7 @@
 /**
  * Gate for all changes to running nodes, including upgrades. The program changes one node after another, and the gate
- * decides whether the next change can start. If the state of the cluster is unknown, it rejects the change.
+ * decides whether the next change can start. If the state of the cluster is unknown, it rejects the change. A drain takes
+ * minutes, so the gate decides again after it.
  */
 
 import { messageOf } from "../../facts/message.ts";
@@ -8,9 +9,13 @@ import { requireWithin, waitUntil } from "../../machines/wait.ts";
 import { Operation, type OperationOptions, type Tools } from "../clients/cluster-tools.ts";
 import { changesBootSettings, changesOnlyInstaller } from "../configuration/boot-settings.ts";
 import { configurationProblem, linkProblem } from "../configuration/configuration-problem.ts";
+import { LockedError } from "../guards/cluster-lock.ts";
+import { uncordonAfter } from "../nodes/drain.ts";
 import { WaveDrain } from "../nodes/wave-drain.ts";
 import { sameVersions, versionsIn } from "../upgrade/node-versions.ts";
-import { type EtcdHealth, type GateNode, readEtcdHealth } from "./health.ts";
+import { describeAbsence, owingReboot } from "./absence.ts";
+import { controlPlanesOf, type EtcdHealth, type GateNode, readEtcdHealth } from "./health.ts";
+import { changesLeaders, Leaders, waitForLeaders } from "./leaders.ts";
 import { Lock } from "./lock.ts";
 import { type Before, nodeReasons } from "./node-health.ts";
 import { reporting } from "./progress.ts";
@@ -37,6 +42,10 @@ interface Passage {
   /** Whether the gate reboots the node after its configuration was applied, because Talos does not. @default false */
   owesReboot?: boolean;
   cordoned: boolean;
+  /** Whether the change can stop its controller manager or scheduler. @default false */
+  changesLeaders?: boolean;
+  /** Leaders that must work after the change. @default those of other control planes remain */
+  leaders?: Leaders;
   /** Change of the node, for messages. @default "applied its new configuration" */
   change?: string;
   /** Starts the next change of a machine. */
@@ -66,6 +75,7 @@ export class Gate extends Operation<GateOptions> {
       const { talosctl, write } = tools;
       const etcd = await readEtcdHealth(this.options.cluster.nodes, talosctl);
       if (!etcd.some(({ healthy }) => healthy) && (await this.tools.notBootstrapped(talosctl))) return;
+      await this.options.lock?.hold();
       await this.options.rejoin("configurations");
       const configuration = await this.options.machineConfiguration(name);
       const running = await talosctl.machineConfiguration(node).catch((error: unknown) => {
@@ -84,7 +94,8 @@ export class Gate extends Operation<GateOptions> {
           throw this.refusal(name, error);
         });
       const owesReboot = !reboot && changesBootSettings(running, configuration);
-      const passage = { reboot: reboot || owesReboot, owesReboot, cordoned: false };
+      const leaders = { changesLeaders: changesLeaders(running, configuration) };
+      const passage = { reboot: reboot || owesReboot, owesReboot, cordoned: false, ...leaders };
       await this.enter(node, tools, passage, isUpgrade ? undefined : etcd);
     });
   }
@@ -102,6 +113,7 @@ export class Gate extends Operation<GateOptions> {
   /** Runs before a node joins with a new Kubernetes version: its kubelet must not be newer than the API server. */
   async beforeJoin(): Promise<void> {
     if (!(await this.tools.use((tools) => this.hasCluster(tools)))) return;
+    await this.options.lock?.hold();
     await this.options.rejoin("configurations");
     await this.options.upgrade();
   }
@@ -109,11 +121,12 @@ export class Gate extends Operation<GateOptions> {
   /**
    * Drains a node, runs work that reboots it, and waits until it is healthy again.
    * @param change description of the work for messages: "was upgraded"
+   * @param isSame whether the node starts with the same system and configuration. @default false
    */
-  async restart(name: string, change: string, work: (tools: Tools) => Promise<void>): Promise<void> {
+  async restart(name: string, change: string, work: (tools: Tools) => Promise<void>, isSame = false): Promise<void> {
     const node = this.node(name);
     await this.tools.use(async (tools) => {
-      const passage: Passage = { reboot: true, cordoned: false, change };
+      const passage: Passage = { reboot: true, cordoned: false, change, changesLeaders: !isSame };
       await this.enter(node, tools, passage);
       try {
         await work(tools);
@@ -129,26 +142,32 @@ export class Gate extends Operation<GateOptions> {
 
   /** Drains and reboots a node, and waits until it is healthy again. */
   reboot(name: string): Promise<void> {
-    return this.restart(name, "was rebooted", ({ talosctl }) => talosctl.reboot(this.node(name)));
+    return this.restart(name, "was rebooted", ({ talosctl }) => talosctl.reboot(this.node(name)), true);
   }
 
-  /** Reboots the nodes whose configuration an interrupted run has applied without the reboot that it needs. */
-  async finishReboots(): Promise<void> {
+  /**
+   * Reboots the nodes whose configuration an interrupted run has applied without the reboot that it needs.
+   * @param beforeRepair runs before each reboot, and can reject it. @default nothing
+   */
+  async finishReboots(beforeRepair?: () => Promise<void>): Promise<void> {
     const seen = await this.tools.use(async ({ kubectl }) => (await kubectl()).nodes()).catch(() => []);
-    for (const { name } of this.options.cluster.nodes) {
-      if (!seen.some((node) => node.name === name && node.pending?.configuration)) continue;
-      this.options.log(`${name} has a configuration that needs a reboot: \`up\` drains and reboots it`);
-      await this.reboot(name);
+    for (const node of owingReboot(this.options.cluster.nodes, seen)) {
+      await beforeRepair?.();
+      this.options.log(describeAbsence({ node, remedy: "finish" }, this.options.cluster.name));
+      await this.reboot(node.name);
     }
   }
 
-  /** Waits until the cluster tolerates a reboot of these nodes, and changes nothing. @throws Error if it does not */
+  /** Waits until the cluster tolerates another system on these nodes, and changes none. @throws Error if it does not */
   async admit(names: string[]): Promise<void> {
-    const [name = ""] = names;
+    const node = this.node(names[0] ?? "");
     await this.tools
-      .use((tools) => this.waitForOthers(this.node(name), true, tools, undefined, names))
+      .use(async (tools) => {
+        await this.waitForOthers(node, true, tools, undefined, names);
+        if (node.role === "controlplane") await waitForLeaders(this.options, tools, node.name);
+      })
       .catch((error: unknown) => {
-        throw this.refusal(name, error);
+        throw this.refusal(node.name, error);
       });
   }
 
@@ -157,9 +176,13 @@ export class Gate extends Operation<GateOptions> {
     this.passing.set(node.name, passage);
     try {
       const seen = await this.waitForOthers(node, passage.reboot, tools, etcd);
-      if (!passage.reboot) return;
-      passage.before = await stateBefore(node, seen, tools);
-      await this.drain(node, passage, seen, tools);
+      const isLeading = passage.changesLeaders && node.role === "controlplane" && this.options.requireReady;
+      if (isLeading && controlPlanesOf(this.options.cluster.nodes).length === 1) passage.leaders = new Leaders();
+      else if (isLeading) await waitForLeaders(this.options, tools, node.name);
+      if (passage.reboot) {
+        passage.before = await stateBefore(node, seen, tools);
+        await this.drain(node, passage, seen, tools);
+      } else if (isLeading && !passage.leaders) await this.waitForOthers(node, false, tools);
     } catch (error) {
       this.passing.delete(node.name);
       throw this.refusal(node.name, error);
@@ -176,6 +199,7 @@ export class Gate extends Operation<GateOptions> {
     try {
       await this.tools.use(async (tools) => {
         if (!(await this.hasCluster(tools))) return done();
+        await this.options.lock?.hold();
         await this.options.rejoin("machines");
         const passage: Passage = { reboot: false, cordoned: false, change: "has a changed VM", done };
         this.passing.set(name, passage);
@@ -225,6 +249,9 @@ export class Gate extends Operation<GateOptions> {
     try {
       await this.tools.use(async (tools) => {
         if (passage.reboot && passage.owesReboot) {
+          await this.waitForOthers(node, false, tools).catch((error: unknown) => {
+            throw this.refusal(name, error, "has its new configuration but was not rebooted");
+          });
           await tools.talosctl.reboot(node);
           await this.waitForBoot(node, passage, tools);
         }
@@ -248,10 +275,11 @@ export class Gate extends Operation<GateOptions> {
   }
 
   /** Returns what a node still lacks, and uncordons it if that is nothing. */
-  private async settle(node: GateNode, passage: Passage, { talosctl, kubectl }: Tools): Promise<string[]> {
+  private async settle(node: GateNode, passage: Passage, tools: Tools): Promise<string[]> {
     try {
-      const api = await kubectl();
-      const missing = await nodeReasons(node, passage.before, passage.reboot, talosctl, api);
+      const api = await tools.kubectl();
+      const missing = await nodeReasons(node, passage.before, passage.reboot, tools.talosctl, api);
+      if (missing.length === 0 && passage.leaders) missing.push(...(await passage.leaders.reasons(tools)));
       if (missing.length > 0) return missing;
       if (passage.cordoned) await api.uncordon(node.name, passage.reboot);
       if (passage.before) this.tolerance.recovery.restart();
@@ -280,6 +308,7 @@ export class Gate extends Operation<GateOptions> {
     const check = reporting(`waiting to change ${node.name}`, progress, async () => {
       const change = { node, interrupts, etcd, changing: new Set([...wave, ...this.passing.keys()]) };
       etcd = undefined;
+      await this.options.lock?.hold();
       verdict = await this.tolerance.check(change, tools);
       return [...new Set([...verdict.reasons, ...(requireReady ? await this.unhealthyReasons(tools) : [])])];
     });
@@ -299,30 +328,36 @@ export class Gate extends Operation<GateOptions> {
     return (await Promise.all(reasons)).flat();
   }
 
-  private async drain({ name }: GateNode, passage: Passage, { nodes }: Verdict, { kubectl }: Tools): Promise<void> {
-    const seen = (nodes ?? (await (await kubectl()).nodes())).find((node) => node.name === name);
+  /** Drains a node, and checks the others again. Uncordons it if the cluster no longer tolerates its absence. */
+  private async drain(node: GateNode, passage: Passage, { nodes }: Verdict, tools: Tools): Promise<void> {
+    const seen = (nodes ?? (await (await tools.kubectl()).nodes())).find(({ name }) => name === node.name);
     if (!seen) return;
-    const api = await kubectl();
+    const api = await tools.kubectl();
     passage.cordoned = await this.drains.drain(seen, api);
-    if (passage.owesReboot) await api.markPending(seen, "configuration", "applied");
+    try {
+      // Replicas are not checked again, because the drain itself has evicted some.
+      const { pods } = await this.waitForOthers(node, false, tools);
+      if (passage.before && pods) passage.before.containers = pods.map(({ container }) => container);
+      if (passage.owesReboot) await api.markPending(seen, "configuration", "applied");
+    } catch (error) {
+      throw passage.cordoned ? await uncordonAfter(error, node.name, api) : error;
+    }
   }
 
-  private notHealthy(
-    { name, address }: GateNode,
-    { cordoned, change = "applied its new configuration" }: Passage,
-    missing: string[],
-  ): Error {
-    const seconds = this.options.healthTimeoutSeconds;
+  private notHealthy({ name, address }: GateNode, { cordoned, change }: Passage, missing: string[]): Error {
+    const { healthTimeoutSeconds: seconds, retry } = this.options;
+    const revert = change || retry ? "" : "if the change is the cause, revert it in the stack file, ";
     return new Error(
-      `${name} ${change} but is not healthy after ${seconds} seconds: ${missing.join("; ")}; ` +
-        `check \`talosctl -n ${address} dmesg\` and \`talosctl -n ${address} services\`, then run ${this.retry} again` +
+      `${name} ${change ?? "applied its new configuration"} but is not healthy after ${seconds} seconds: ${missing.join("; ")}; ` +
+        `check \`talosctl -n ${address} dmesg\` and \`talosctl -n ${address} services\`${revert ? `; ${revert}` : ", "}then run ${this.retry} again` +
         `${cordoned ? ` and \`kubectl uncordon ${name}\`` : ""}`,
     );
   }
 
-  private refusal(name: string, error: unknown): Error {
+  private refusal(name: string, error: unknown, result = "was not changed"): Error {
+    if (error instanceof LockedError) return new Error(`${name} ${result}: ${error.message}`);
     return new Error(
-      `${name} was not changed, because cluster ${this.options.cluster.name} cannot lose it now: ${messageOf(error)}; ` +
+      `${name} ${result}, because cluster ${this.options.cluster.name} cannot lose it now: ${messageOf(error)}; ` +
         `fix the cause, then run ${this.retry} again; if this change fixes the other nodes, set \`rollout.requireReady: false\``,
     );
   }

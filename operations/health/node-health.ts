@@ -52,7 +52,7 @@ export async function nodeReasons(
     const { reasons, processes = {} } = await check();
     if (reasons.length > 0) return reasons;
     const restarted = Object.keys(processes).filter((what) => processes[what] !== first.processes?.[what]);
-    if (restarted.length > 0) return restarted.map((what) => `the ${what} on ${node.name} has restarted`);
+    if (restarted.length > 0) return restarted.map((what) => restartReason(node, what));
   }
   return [];
 }
@@ -121,6 +121,14 @@ async function observe(
 function runsWith(pod: MirrorPod, annotations: Record<string, string>, stale: Before | undefined): boolean {
   const isCurrent = Object.entries(annotations).every(([key, value]) => pod.annotations[key] === value);
   return pod.ready && isCurrent && !(pod.container !== "" && stale?.containers?.includes(pod.container));
+}
+
+function restartReason({ name, address }: NodeAddress, what: string): string {
+  const [component] = Object.entries(components).find(([, description]) => description === what) ?? [];
+  const logs = component
+    ? `kubectl -n kube-system logs --previous ${component}-${name}`
+    : `talosctl -n ${address} logs kubelet`;
+  return `the ${what} on ${name} has restarted, see \`${logs}\``;
 }
 
 export function kubeletReason({ name, address }: NodeAddress, { state, event }: ServiceStatus): string {

@@ -10,6 +10,9 @@ export const joinProgram = `${bootstrapProgram} join`;
 /** Environment variable with the number of reverted upgrades. The program ignores it. */
 export const revertsKey = "ORRERY_REVERTS";
 
+/** Environment variable with the time of the last repair, in a command without a program. */
+export const repairedKey = "ORRERY_REPAIRED";
+
 export interface BootstrapRequest {
   cluster: string;
   talos: string;

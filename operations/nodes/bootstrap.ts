@@ -8,6 +8,7 @@ import { kubectlFor } from "../clients/kubectl.ts";
 import { KubernetesNodes } from "../clients/kubernetes-nodes.ts";
 import { type NodeAddress, Talosctl } from "../clients/talosctl.ts";
 import { queryControlPlanes } from "../health/health.ts";
+import { reporting } from "../health/progress.ts";
 import type { BootstrapRequest } from "./bootstrap-request.ts";
 
 type EtcdState = "has-cluster" | "empty" | "not-ready";
@@ -16,6 +17,7 @@ type EtcdState = "has-cluster" | "empty" | "not-ready";
  * Bootstraps the first control plane, but only if all control planes report that they have no etcd cluster.
  * @param joining true for an existing cluster: control planes without etcd are about to join, and nothing is
  * bootstrapped
+ * @param progress receives what it is waiting for. @default not reported
  * @throws Error if a control plane is not available, because it can have data, and a second bootstrap would create a
  * second cluster; or if talosctl or kubectl is not installed
  */
@@ -23,14 +25,16 @@ export async function bootstrap(
   request: BootstrapRequest,
   talosconfig: string,
   joining = false,
+  progress?: (message: string) => void,
 ): Promise<"bootstrapped" | "exists"> {
   requireTools(request.talos);
   return withPrivateFolder(async (folder) => {
     const talosctl = new Talosctl(request.talos, await folder.write("talosconfig", talosconfig));
     const result = await ensureEtcd(request, talosctl, joining);
+    progress?.("waiting for Kubernetes");
     await waitForKubernetes(request, talosctl, (kubeconfig) => folder.write("kubeconfig", kubeconfig));
     // Control planes that join a running cluster can get their configuration later in the run.
-    if (!joining) await waitForVoters(request, talosctl);
+    if (!joining) await waitForVoters(request, talosctl, progress);
     return result;
   });
 }
@@ -135,15 +139,19 @@ export async function waitForKubernetes(
 }
 
 /** New members are learners, which Talos promotes one at a time. Until then, the cluster survives no failure. */
-export async function waitForVoters({ cluster, controlPlanes, timeoutSeconds }: BootstrapRequest, talosctl: Talosctl) {
-  const ask = async () => {
+export async function waitForVoters(
+  { cluster, controlPlanes, timeoutSeconds }: BootstrapRequest,
+  talosctl: Talosctl,
+  progress?: (message: string) => void,
+): Promise<void> {
+  const ask = reporting("waiting for etcd, which can take 3 minutes for each control plane", progress, async () => {
     const members = await queryControlPlanes(controlPlanes, (node) => talosctl.etcdMembers(node));
     return controlPlanes.flatMap(({ name, address }) => {
       const member = members.find((each) => each.hostname === name || each.address === address);
       if (!member) return [`${name} has not joined`];
       return member.learner ? [`${name} is still a learner`] : [];
     });
-  };
+  });
   // Each promotion can take minutes, so each gets the whole timeout.
   let missing: string[] = [];
   let waiting = controlPlanes.length;

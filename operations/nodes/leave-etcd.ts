@@ -38,7 +38,6 @@ export class EtcdDepartures {
     let mustRemove = false;
     try {
       if (replacement) throw new Error(`its address now belongs to ${replacement}`);
-      await this.handOverVip(node, talosctl);
       await talosctl.leaveEtcd(node);
     } catch (error) {
       log(`${node.name} could not leave etcd, so ${witness.name} removes it: ${messageOf(error)}`);
@@ -57,8 +56,13 @@ export class EtcdDepartures {
   /**
    * Makes a node give up the VIP, which it does when its kubelet restarts. After it has left etcd, it cannot resign, and
    * the endpoint is down until its lease ends. Its own request to leave also hangs, if the VIP is the source address.
+   * A node that does not answer has no VIP to give up.
    */
-  private async handOverVip(node: NodeAddress, talosctl: Talosctl): Promise<void> {
+  handOverVip(node: NodeAddress, talosctl: Talosctl): Promise<void> {
+    return this.releaseVip(node, talosctl).catch((error: unknown) => this.options.log(messageOf(error)));
+  }
+
+  private async releaseVip(node: NodeAddress, talosctl: Talosctl): Promise<void> {
     const vip = await vipOf(node, talosctl).catch(() => undefined);
     // Without a VIP, the endpoint can be the node's own address.
     if (vip === undefined || vip === node.address) return;

@@ -1,4 +1,5 @@
 import { Operation, type OperationOptions } from "../clients/cluster-tools.ts";
+import { ClusterLock } from "../guards/cluster-lock.ts";
 import { Gate } from "../health/gate.ts";
 import { controlPlanesOf, type GateNode } from "../health/health.ts";
 import { holderLast, vipHolder } from "../health/vip.ts";
@@ -18,6 +19,26 @@ export class Reboot extends Operation<RebootOptions> {
     rejoin: async () => {},
     upgrade: async () => {},
   });
+
+  /**
+   * Reboots nodes for the command `reboot`, while no other run changes the cluster.
+   * @param each is called before and after each reboot. @default nothing
+   */
+  static onRequest(
+    options: Omit<RebootOptions, "retry" | "lock">,
+    names: readonly string[],
+    each?: Record<"before" | "after", (node: string) => void>,
+  ): Promise<void> {
+    const lock = new ClusterLock({ ...options, command: "reboot" });
+    const reboot = new Reboot({ ...options, lock, retry: "reboot" });
+    return lock.use(async () => {
+      for (const node of await reboot.order(names)) {
+        each?.before(node);
+        await reboot.run(node);
+        each?.after(node);
+      }
+    });
+  }
 
   /**
    * Returns the nodes in the order of their reboots: one that an interrupted run has left cordoned, control planes with

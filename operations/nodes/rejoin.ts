@@ -14,21 +14,25 @@ import { ClusterTools, Operation, type OperationOptions, type Tools } from "../c
 import {
   type Absence,
   type Created,
+  describeAbsence,
   lostMachine,
   type Membership,
   noWait,
+  owingReboot,
   possiblyAbsent,
   readMembership,
   remedyFor,
   stageOf,
 } from "../health/absence.ts";
-import { controlPlanesOf, type GateNode } from "../health/health.ts";
+import { controlPlanesOf, type GateNode, quorumReasons, readEtcdHealth } from "../health/health.ts";
 import { nodeReasons } from "../health/node-health.ts";
 import { versionsIn, withRunningKubernetes } from "../upgrade/node-versions.ts";
 import { waitForJoining } from "./joining.ts";
 
 interface RejoinOptions extends Omit<OperationOptions, "drainTimeoutSeconds" | "requireReady"> {
   created: Created;
+  /** Runs before a node is changed, and can reject that. @default nothing */
+  beforeRepair?: () => Promise<void>;
 }
 
 const answerSeconds = 30;
@@ -83,7 +87,7 @@ export class Rejoin extends Operation<RejoinOptions> {
    * Finds the nodes that {@link run} will restore or report. Empty if no node answers.
    * @param signal cancels all calls: a preview waits for all programs that it has started
    */
-  preview(signal: AbortSignal): Promise<Absence[]> {
+  preview(signal?: AbortSignal): Promise<Absence[]> {
     const { cluster, created } = this.options;
     return new ClusterTools(cluster, signal).use(async (tools) => {
       const membership = await readMembership(cluster.nodes, tools).catch(() => undefined);
@@ -92,7 +96,8 @@ export class Rejoin extends Operation<RejoinOptions> {
         const remedy = await remedyFor(node, membership, created, tools, noWait).catch(() => undefined);
         return remedy ? [{ node, remedy }] : [];
       });
-      return (await Promise.all(absent)).flat();
+      const owing = owingReboot(cluster.nodes, membership.nodes).map((node): Absence => ({ node, remedy: "finish" }));
+      return [...(await Promise.all(absent)).flat(), ...owing];
     });
   }
 
@@ -109,11 +114,14 @@ export class Rejoin extends Operation<RejoinOptions> {
       if (!isWanted(node, membership)) continue;
       const remedy = await remedyFor(node, membership, created, tools, timeouts);
       if (!remedy) continue;
-      if (remedy === "wipe") throw new RunError(describe({ node, remedy }, cluster.name));
-      log(describe({ node, remedy }, cluster.name));
+      if (remedy === "wipe") throw new RunError(describeAbsence({ node, remedy }, cluster.name));
+      await this.options.beforeRepair?.();
+      // The node can be absent because of another run.
+      await this.options.lock?.hold();
+      log(describeAbsence({ node, remedy }, cluster.name));
       try {
         if (remedy === "configure") await this.configure(node, membership, tools);
-        if (remedy === "reboot") await this.reboot(node, tools);
+        if (remedy === "reboot") await this.reboot(node, membership, tools);
         // A node that a user has cordoned stays cordoned after its machine was replaced.
         const seen = membership.nodes.find(({ name }) => name === node.name);
         if (remedy !== "configure" || seen?.cordonedByRun) await this.uncordon(node, tools);
@@ -149,6 +157,7 @@ export class Rejoin extends Operation<RejoinOptions> {
           "ensure that the other control planes run, then run `up` again",
       );
     }
+    await this.options.beforeRepair?.();
     // The quorum is lost too. A snapshot can only be restored on configured control planes.
     // New nodes wait for their resource: without it in the state, nothing would remove them from the cluster again.
     const isRecorded = ({ name }: GateNode) => !created.configurations.has(name);
@@ -195,7 +204,14 @@ export class Rejoin extends Operation<RejoinOptions> {
     await talosctl.configure(node, await write(`${node.name}.yaml`, configuration));
   }
 
-  private async reboot(node: GateNode, tools: Tools): Promise<void> {
+  /** A control plane that Kubernetes does not know can still be a member of etcd. */
+  private async reboot(node: GateNode, { members }: Membership, tools: Tools): Promise<void> {
+    const { cluster, healthTimeoutSeconds } = this.options;
+    if (members.some(({ hostname }) => hostname === node.name)) {
+      await requireWithin(healthTimeoutSeconds, async () =>
+        quorumReasons(await readEtcdHealth(cluster.nodes, tools.talosctl), node, tools.talosctl),
+      );
+    }
     const before = await tools.talosctl.machineStatus(node);
     await tools.talosctl.reboot(node);
     await this.waitUntilHealthy(node, tools, before);
@@ -214,19 +230,4 @@ export class Rejoin extends Operation<RejoinOptions> {
   private uncordon({ name }: GateNode, { kubectl }: Tools): Promise<void> {
     return requireWithin(this.options.healthTimeoutSeconds, async () => (await kubectl()).uncordon(name));
   }
-}
-
-export function describe({ node: { name, address }, remedy }: Absence, cluster: string): string {
-  if (remedy === "configure")
-    return `${name} has no configuration: \`up\` applies it, and the node joins cluster ${cluster} again`;
-  if (remedy === "reboot") return `${name} has left cluster ${cluster}: \`up\` reboots it, and it joins again`;
-  if (remedy === "wipe") {
-    return (
-      `${name} is not a member of etcd in cluster ${cluster}, and cannot join with its old data: ` +
-      `\`talosctl -n ${address} -e ${address} reset --graceful=false --reboot --system-labels-to-wipe EPHEMERAL\` deletes it, ` +
-      "and all volumes on its system disk; then run `up` again"
-    );
-  }
-  if (remedy === "restore") return `${name} has lost its etcd data: \`up\` explains how to restore a snapshot`;
-  return `${name} was left cordoned by an interrupted run: \`up\` uncordons it`;
 }

@@ -8,9 +8,11 @@
 import { messageOf } from "../../facts/message.ts";
 import { requireWithin, tryUntil } from "../../machines/wait.ts";
 import { ClusterTools, Operation, type OperationOptions, type Tools } from "../clients/cluster-tools.ts";
+import type { KubernetesNodes } from "../clients/kubernetes-nodes.ts";
 import { localClaims } from "../clients/persistent-volumes.ts";
 import type { EtcdMember, NodeAddress, Talosctl } from "../clients/talosctl.ts";
 import { type GateNode, memberStates, readEtcdHealth } from "../health/health.ts";
+import { waitForLeaders } from "../health/leaders.ts";
 import { Lock } from "../health/lock.ts";
 import { bootstrapState } from "./bootstrap.ts";
 import { uncordonAfter, waitUntilDetached } from "./drain.ts";
@@ -61,14 +63,26 @@ export class Removal extends Operation<RemovalOptions> {
     try {
       const membership = await this.waitForQuorum(node, tools);
       if (!membership) return;
-      const loss = node.isReplaced ? undefined : await this.lossOf(node.name, tools);
-      if (loss) throw new Error(loss);
-      const { member, witness } = membership;
+      const { member } = membership;
+      await this.options.lock?.hold();
+      await this.refuseLoss(node, tools);
       if (member && (this.unfinished ?? node.name) !== node.name)
         throw new Error(`the removal of ${this.unfinished} has failed`);
       if (member) this.unfinished = node.name;
-      await this.drain(node, tools);
+      if (member) await waitForLeaders(this.options, tools, node.name);
+      const cordonedBy = await this.drain(node, tools);
       const replacement = this.replacementOf(node)?.name;
+      try {
+        if (member && !replacement) await this.departures.handOverVip(node, tools.talosctl);
+        // Both can take minutes.
+        await this.refuseLoss(node, tools);
+        const now = member && (await this.waitForQuorum(node, tools));
+        await this.options.lock?.hold();
+        if (now?.member) Object.assign(membership, now);
+      } catch (error) {
+        throw cordonedBy ? await uncordonAfter(error, node.name, cordonedBy) : error;
+      }
+      const { witness } = membership;
       if (member) await this.departures.leave({ node, id: member.id, witness, replacement }, tools.talosctl);
       await this.deleteFromKubernetes(node, tools);
       if (node.keepsRunning && !replacement) await this.reset(node);
@@ -126,6 +140,11 @@ export class Removal extends Operation<RemovalOptions> {
     return bootstrapped ? found : undefined;
   }
 
+  private async refuseLoss({ name, isReplaced }: LeavingNode, tools: Tools): Promise<void> {
+    const loss = isReplaced ? undefined : await this.lossOf(name, tools);
+    if (loss) throw new Error(loss);
+  }
+
   /** Returns why the removal of a node would lose data; undefined if it would not. */
   private async lossOf(name: string, { kubectl }: Tools): Promise<string | undefined> {
     const reading = kubectl().then((api) => localClaims(api.kubectl, name));
@@ -135,24 +154,31 @@ export class Removal extends Operation<RemovalOptions> {
   }
 
   /** Returns why {@link leave} will refuse to remove a node because of its data. @param signal cancels all calls */
-  async preview(name: string, signal: AbortSignal): Promise<string | undefined> {
+  async preview(name: string, signal?: AbortSignal): Promise<string | undefined> {
     if (this.isPlanned(name)) return undefined;
     const tools = new ClusterTools(this.options.cluster, signal);
     const loss = await tools.use((each) => this.lossOf(name, each)).catch(() => undefined);
     return loss && `\`up\` will not remove ${name}: ${loss}`;
   }
 
-  /** Drains a node. If it is not ready, its pods cannot be evicted. */
-  private async drain({ name }: NodeAddress, { kubectl }: Tools): Promise<void> {
+  /**
+   * Drains a node. If it is not ready, its pods cannot be evicted.
+   * @returns the API if this function has cordoned the node
+   */
+  private async drain({ name }: NodeAddress, { kubectl }: Tools): Promise<KubernetesNodes | undefined> {
     const { drainTimeoutSeconds, requireReady, log } = this.options;
+    let cordonedBy: KubernetesNodes | undefined;
     try {
       const api = await kubectl();
       const seen = (await api.nodes()).find((node) => node.name === name);
-      if (!seen) return;
-      if (!seen.cordoned) await api.cordon(name);
+      if (!seen) return undefined;
+      if (!seen.cordoned) {
+        await api.cordon(name);
+        cordonedBy = api;
+      }
       if (!seen.ready) {
         log(`${name} is not ready, so Kubernetes must move its pods`);
-        return;
+        return cordonedBy;
       }
       try {
         await api.drain(name, drainTimeoutSeconds);
@@ -165,6 +191,7 @@ export class Removal extends Operation<RemovalOptions> {
       if (requireReady) throw error;
       log(`removing ${name} although its pods were not evicted: ${messageOf(error)}`);
     }
+    return cordonedBy;
   }
 
   /** Returns the planned node with the address of a removed one: the renamed machine, or its replacement. */

@@ -14,15 +14,14 @@ import {
   tpmProblem,
   wasOnlyRead,
 } from "../../machines/proxmox/vm-changes.ts";
-import type { DiskGate } from "../health/disk-gate.ts";
-import type { Gate } from "../health/gate.ts";
 import { previewHook, resourceHook } from "../hooks/hooks.ts";
+import type { NodeOperations } from "./node-operations.ts";
 
 interface VmGates {
-  gate: () => Promise<Gate>;
-  diskGate: () => Promise<DiskGate>;
-  /** Removes a node from its cluster if its VM loses its system disk; returns false otherwise. */
-  empty: (node: string) => Promise<boolean>;
+  /** Runs a part of a hook. */
+  step: (work: (operations: NodeOperations) => Promise<void>) => Promise<void>;
+  /** Must be called after a failure of the provider. */
+  end: () => Promise<void>;
   machineOf: (node: string) => pulumi.Resource | undefined;
   /** Returns whether a VM keeps the hardware that another tool has given it. @default none does */
   isImported?: (node: string) => boolean;
@@ -34,7 +33,7 @@ interface VmGates {
 type Machine = Record<string, unknown> | undefined;
 
 export function vmHooks(name: string, gates: VmGates): pulumi.ResourceHookBinding {
-  const { gate, diskGate, empty } = gates;
+  const { step } = gates;
   // Gates that a node has passed, in order.
   const entered = new Map<string, (() => Promise<void>)[]>();
   const leave = async (node: string) => {
@@ -42,22 +41,25 @@ export function vmHooks(name: string, gates: VmGates): pulumi.ResourceHookBindin
     entered.delete(node);
     for (const exit of exits.reverse()) await exit();
   };
-  const before = resourceHook(`${name}-disks`, async ({ name: node, newInputs, oldInputs, oldOutputs }) => {
+  const enter = async (
+    { name: node, newInputs, oldInputs, oldOutputs }: pulumi.ResourceHookArgs,
+    operations: NodeOperations,
+  ) => {
     const [old, next] = [oldOutputs as Machine, newInputs as Machine];
     const rejection = await rejectionOf(old, next, gates);
     if (rejection) throw new Error(`${node} was not changed: ${rejection.reason}`);
-    if (await empty(node)) return;
+    if (await operations.empty(node)) return;
     const exits: (() => Promise<void>)[] = [];
     entered.set(node, exits);
     try {
       if (devicesDiffer(old?.disks, next?.disks)) {
-        const disks = await diskGate();
+        const disks = await operations.diskGate();
         await disks.before(node);
         exits.push(() => disks.after(node));
       }
       const effect = effectOf(oldInputs, old, next);
       if (effect) {
-        const machines = await gate();
+        const machines = await operations.gate();
         await machines.beforeMachine(node, effect === "restarts");
         exits.push(() => machines.after(node));
       }
@@ -65,17 +67,19 @@ export function vmHooks(name: string, gates: VmGates): pulumi.ResourceHookBindin
       await leave(node);
       throw error;
     }
-  });
-  const after = resourceHook(`${name}-disks-changed`, async ({ name: node, newInputs, oldOutputs, newOutputs }) => {
+  };
+  const finish = async ({ name: node, newInputs, oldOutputs, newOutputs }: pulumi.ResourceHookArgs) => {
     await leave(node);
     if (!wasOnlyRead(oldOutputs, newOutputs, newInputs)) return;
     throw new Error(
       `the VM of ${node} still has other cores, memory, disks or devices than the stack file, because an earlier change has failed or another tool has changed it; run \`up\` again`,
     );
-  });
+  };
+  const before = resourceHook(`${name}-disks`, (args) => step((operations) => enter(args, operations)));
+  const after = resourceHook(`${name}-disks-changed`, (args) => step(() => finish(args)));
   // No other hook runs after a failed update.
   const failed = new pulumi.ErrorHook(`${name}-disks-failed`, async ({ name: node }) => {
-    await leave(node);
+    await step(() => leave(node).finally(gates.end));
     return false;
   });
   const isPreview = pulumi.runtime.isDryRun();

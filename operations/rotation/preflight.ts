@@ -1,12 +1,17 @@
 /** Checks of a cluster before a rotation starts or continues. They change nothing. */
 import { messageOf } from "../../facts/message.ts";
-import { tryUntil } from "../../machines/wait.ts";
+import { tryUntil, waitUntil } from "../../machines/wait.ts";
 import { ClusterTools, type OperationOptions, type RunningCluster } from "../clients/cluster-tools.ts";
 import type { NodeAddress } from "../clients/talosctl.ts";
 import { controlPlanesOf, type GateNode } from "../health/health.ts";
 import { nodeReasons } from "../health/node-health.ts";
 import { issuerIn, roleIn } from "./configuration.ts";
 import { type Api, apiNames } from "./record.ts";
+
+/** Time in which a node must pass its checks once. Requests can time out on a busy workstation. */
+const healthySeconds = 60;
+/** Time for Kubernetes to notice that a node is down. */
+const noticedSeconds = 90;
 
 /**
  * Returns the nodes with their roles.
@@ -43,6 +48,36 @@ export async function readNodes(
 }
 
 /**
+ * Checks the nodes that a rotation leaves out. They keep the old authority, so that no command can reach them again.
+ * @throws Error if one of them still runs, or if the others cannot replace them
+ */
+export async function requireLost(cluster: RunningCluster, leftOut: GateNode[]): Promise<void> {
+  if (leftOut.length === 0) return;
+  const [staying, lost] = [cluster.nodes, leftOut].map((nodes) => controlPlanesOf(nodes).length) as [number, number];
+  if (staying <= lost) {
+    throw new Error(
+      `--without leaves ${staying} of ${staying + lost} control planes, and etcd needs a majority to replace the others; ` +
+        "start them, or restore the cluster first (docs/recovery.md)",
+    );
+  }
+  const reasons = await new ClusterTools(cluster).use(async ({ talosctl, kubectl }) => {
+    const stages = await Promise.all(leftOut.map((node) => talosctl.stage(node).catch(() => undefined)));
+    const answering = leftOut.filter((_, index) => stages[index] !== undefined && stages[index] !== "maintenance");
+    if (answering.length > 0) return answering.map(({ name }) => `${name} answers`);
+    // A node can be out of reach only from here.
+    return waitUntil(async () => {
+      const seen = await kubectl()
+        .then((api) => api.nodes())
+        .catch(() => []);
+      const ready = seen.filter(({ name, ready }) => ready && leftOut.some((node) => node.name === name));
+      return ready.map(({ name }) => `${name} is ready in Kubernetes`);
+    }, noticedSeconds);
+  });
+  if (reasons.length === 0) return;
+  throw new Error(`--without is only for lost nodes, but ${reasons.join(", ")}; include such a node, or power it off`);
+}
+
+/**
  * @param known nodes in the state, including those that are left out
  * @param needsHealth whether kubelets and API servers will restart. The Talos API does not depend on Kubernetes.
  * @throws Error if the cluster has other nodes, or cannot tolerate the rotation
@@ -70,7 +105,9 @@ export async function requireStartable(
     if (busy) throw new Error(`another run is changing ${busy.name}; wait for it, or repeat it if it was interrupted`);
     const api = await kubectl();
     const checked = requireReady ? cluster.nodes : controlPlanesOf(cluster.nodes);
-    const reasons = await Promise.all(checked.map((node) => nodeReasons(node, undefined, false, talosctl, api)));
+    const reasons = await Promise.all(
+      checked.map((node) => waitUntil(() => nodeReasons(node, undefined, false, talosctl, api), healthySeconds)),
+    );
     if (reasons.flat().length > 0) throw new Error(`not all nodes are healthy: ${reasons.flat().join("; ")}`);
   });
 }

@@ -7,6 +7,7 @@ import type { UpgradeTimes } from "../../facts/facts.ts";
 import { messageOf } from "../../facts/message.ts";
 import { Operation, type OperationOptions, type Tools } from "../clients/cluster-tools.ts";
 import { controlPlanesOf } from "../health/health.ts";
+import { waitForLeaders } from "../health/leaders.ts";
 import { upgradeKubernetes } from "./kubernetes-upgrade.ts";
 import { replaceMaskFlags } from "./mask-flag.ts";
 import { type SnapshotOptions, saveSnapshot } from "./snapshot.ts";
@@ -99,12 +100,15 @@ export class Upgrade extends Operation<UpgradeOptions> {
   }
 
   /** Returns the number of nodes, or 0 if there was nothing to do. */
-  private async upgradeKubernetes(found: Survey, { talosctl }: Tools): Promise<number> {
+  private async upgradeKubernetes(found: Survey, tools: Tools): Promise<number> {
     const { nodes, otherKubernetes, endpoint, to } = found;
     const controlPlanes = controlPlanesOf(existingNodes(this.options));
     if (controlPlanes.length === 0 || this.hasKubernetes(found)) return 0;
     this.options.log(`Kubernetes ${otherKubernetes.join(", ") || to.kubernetes} -> ${to.kubernetes}`);
-    await upgradeKubernetes(talosctl, { ...this.options, version: to.kubernetes, controlPlanes, endpoint });
+    await this.options.lock?.hold();
+    await upgradeKubernetes(tools.talosctl, { ...this.options, version: to.kubernetes, controlPlanes, endpoint });
+    // talosctl changes all control planes, and only waits until their pods are ready.
+    await waitForLeaders(this.options, tools);
     return nodes.length;
   }
 

@@ -6,6 +6,7 @@ import { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { Leftovers } from "../../machines/proxmox/leftovers.ts";
 import { collectResources, DeletionGuard } from "../../operations/guards/deletion-guard.ts";
 import { DeployedStack } from "../../operations/guards/deployed-stack.ts";
+import { readOwnState } from "../../operations/hooks/read-state.ts";
 import { unfinishedRotation } from "../../operations/rotation/record.ts";
 import { ignoredSettings } from "../checks/ignored-settings.ts";
 import { cluster } from "../cluster.ts";
@@ -14,7 +15,6 @@ import type { Outputs, ProgramOptions } from "../options.ts";
 import { problemsOfOthers } from "../plan/plan.ts";
 import { proxmoxProvider } from "../proxmox-provider.ts";
 import { deployedIn, isEmpty, scriptsIn } from "../read/deployed.ts";
-import { readState } from "../read/read-state.ts";
 import { writtenConfig } from "../read/stack-config.ts";
 import {
   filesInDrives,
@@ -37,7 +37,7 @@ export async function guardedStack(stack: string, files: StackFiles, options: Pr
   for (const warning of ignored) pulumi.log.warn(warning);
   const resources = collectResources();
   const providers = proxmoxProvider(files.shared);
-  const state = await readState(stack);
+  const state = await readOwnState();
   // The state has the old authority until the end, and its configurations would bring that back.
   const rotation = destroying ? undefined : unfinishedRotation(stack, Object.values(state));
   if (rotation !== undefined) throw new pulumi.RunError(rotation);

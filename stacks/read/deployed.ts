@@ -1,15 +1,14 @@
 import { deployedNamespaces } from "../../catalogue/addon-namespaces.ts";
 import { releaseIn } from "../../catalogue/delivery/release-inputs.ts";
-import { withoutUndefined } from "../../catalogue/merge.ts";
 import { deployedDownstream } from "../../components/downstream-clusters/deployed.ts";
+import { isOfCluster, nodesIn, resourcesIn } from "../../components/talos-cluster/deployed-cluster.ts";
 import type { Deployed, DeployedNode, KubernetesObject, NodePlan } from "../../facts/facts.ts";
 import { deployedAccess } from "../../machines/proxmox/cluster-api-access.ts";
-import { hasEmptyEntry, isEmptied, isPodVolume } from "../../machines/proxmox/vm-changes.ts";
 import { publicPassword } from "../../operations/backup/identity.ts";
-import { revertsKey } from "../../operations/nodes/bootstrap-request.ts";
+import type { State } from "../../operations/hooks/read-state.ts";
+import { repairedKey, revertsKey } from "../../operations/nodes/bootstrap-request.ts";
 
-/** Resources in the state of a stack, by URN. Outputs can contain secrets. */
-export type State = Record<string, { type: string; outputs: Record<string, unknown> }>;
+export type { State };
 
 /** Returns whether a state contains only the stack itself and its providers. */
 export function isEmpty(state: State): boolean {
@@ -24,29 +23,20 @@ export function scriptsIn(state: State): Record<string, string> {
 }
 
 export function deployedIn(state: State): Deployed {
-  const all = Object.entries(state).map(([urn, resource]) => ({
-    ...resource,
-    urn,
-    name: urn.split("::").at(-1) ?? "",
-  }));
-  // Other components also have VMs and secrets.
-  const own = all.filter(({ urn }) => urn.includes("::orrery:index:TalosCluster"));
+  const all = resourcesIn(state);
+  const own = all.filter(isOfCluster);
   const ofType = (wanted: string) => own.filter(({ type }) => type === wanted);
   const lastOutputs = (type: string) => ofType(type).at(-1)?.outputs;
   const stack = all.find(({ type }) => type === "pulumi:pulumi:Stack")?.outputs ?? {};
   const cluster = lastOutputs("orrery:index:TalosCluster");
   const keys = lastOutputs("talos:machine/secrets:Secrets");
-  const bootstrap = lastOutputs("command:local:Command");
+  const commands = ofType("command:local:Command").map(({ outputs }) => outputs);
+  const variable = (key: string) =>
+    commands.map(({ environment }) => (environment as Record<string, string> | undefined)?.[key]).find(Boolean);
+  const bootstrap = ofType("command:local:Command").find(({ name }) => !name.endsWith("-repairs"));
   const access = lastOutputs("talos:cluster/kubeconfig:Kubeconfig");
 
-  const nodes = new Map<string, DeployedNode>();
-  for (const { name, type, outputs } of own) {
-    if (type === "proxmoxve:index/vmLegacy:VmLegacy") nodes.set(name, { ...nodes.get(name), ...nodeOf(name, outputs) });
-    if (type !== "talos:machine/configurationApply:ConfigurationApply") continue;
-    const hash = outputs.machineConfigurationHash;
-    const applied = typeof hash === "string" ? { configurationHash: hash } : {};
-    nodes.set(name, { ...nodes.get(name), address: String(outputs.node), ...applied });
-  }
+  const nodes = nodesIn(own);
   const planned = (stack.nodes ?? []) as (Pick<NodePlan, "name" | "role"> & { vmId?: number })[];
   for (const { name, role, vmId } of planned) {
     const node = nodes.get(name);
@@ -75,7 +65,7 @@ export function deployedIn(state: State): Deployed {
     .filter(({ urn }) => urn.includes("::orrery:index:PlatformAddons$"))
     .map(({ outputs }) => outputs);
   const charts = platform.map(releaseIn);
-  const reverts = Number((bootstrap?.environment as Record<string, string> | undefined)?.[revertsKey] ?? 0);
+  const reverts = Number(variable(revertsKey) ?? 0);
   const optional: Partial<Deployed> = {
     firstTalos: keys?.talosVersion as string | undefined,
     isBootstrapped: bootstrap && true,
@@ -84,6 +74,7 @@ export function deployedIn(state: State): Deployed {
     hasOtherCni: (Array.isArray(stack.addons) && !stack.addons.some(({ name }) => name === "cilium")) || undefined,
     ciliumObjects: ciliumObjectsIn(state),
     reverts: reverts || undefined,
+    lastRepair: variable(repairedKey),
     release,
     endpoint: typeof stack.endpoint === "string" ? stack.endpoint : undefined,
     downstream: downstream.size > 0 ? downstream : undefined,
@@ -118,47 +109,5 @@ function ciliumObjectsIn(state: State): KubernetesObject[] | undefined {
     const { apiVersion, kind, metadata } = outputs as Partial<KubernetesObject>;
     const isOwn = urn.endsWith(`::${release.split("::").at(-1)}-${kind?.toLowerCase()}-${metadata?.name}`);
     return isOwn && apiVersion && kind && metadata ? [{ apiVersion, kind, metadata: { name: metadata.name } }] : [];
-  });
-}
-
-function nodeOf(name: string, outputs: Record<string, unknown>): DeployedNode {
-  const { vmId, nodeName, agent, started, disks, hostpcis, networkDevices, scsiHardware } = outputs;
-  const { ipConfigs } = (outputs.initialization ?? {}) as { ipConfigs?: { ipv4?: { gateway?: string } }[] };
-  const [device] = Array.isArray(networkDevices) ? networkDevices : [];
-  const gaps = [
-    ...(hasEmptyEntry(disks, "interface") ? ["disks" as const] : []),
-    ...(hasEmptyEntry(networkDevices, "macAddress") ? ["networkDevices" as const] : []),
-  ];
-  return withoutUndefined<DeployedNode>({
-    vmId: Number(vmId),
-    host: typeof nodeName === "string" ? nodeName : undefined,
-    vmName: typeof outputs.name === "string" && outputs.name !== name ? outputs.name : undefined,
-    hasAgent: (agent as { enabled?: boolean } | undefined)?.enabled === true || undefined,
-    isOff: started === false || undefined,
-    isEmptied: isEmptied(outputs) || undefined,
-    disks: Array.isArray(disks)
-      ? disks
-          .filter((disk) => disk?.interface && !isPodVolume(disk.pathInDatastore))
-          .map((disk) => ({
-            interface: String(disk.interface),
-            sizeGiB: Number(disk.size),
-            storage: String(disk.datastoreId),
-          }))
-      : undefined,
-    takenDisk: Array.isArray(disks) ? disks.find((disk) => isPodVolume(disk?.pathInDatastore))?.interface : undefined,
-    gaps: gaps.length > 0 ? gaps : undefined,
-    scsiHardware: (scsiHardware as string | undefined) || undefined,
-    osType: (outputs.operatingSystem as { type?: string } | undefined)?.type ?? undefined,
-    withoutFirmware: Array.isArray(hostpcis)
-      ? hostpcis.flatMap(({ mapping, rombar }) => (rombar ? [] : mapping))
-      : undefined,
-    pciMappings: Array.isArray(hostpcis) ? hostpcis.map(({ mapping }) => String(mapping)) : undefined,
-    macAddress: typeof device?.macAddress === "string" ? device.macAddress.toLowerCase() : undefined,
-    // The provider returns 0 for an untagged device.
-    network:
-      typeof device?.bridge === "string"
-        ? { bridge: device.bridge, vlanId: Number(device.vlanId) || undefined }
-        : undefined,
-    bootGateway: ipConfigs?.[0]?.ipv4?.gateway || undefined,
   });
 }

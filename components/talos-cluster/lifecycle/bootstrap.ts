@@ -16,7 +16,7 @@ try {
     throw new Error("ORRERY_BOOTSTRAP and ORRERY_TALOSCONFIG must be set; `pulumi up` runs this program");
   }
   endWithParent();
-  const result = await bootstrap(request, talosconfig, process.argv[2] === "join");
+  const result = await bootstrap(request, talosconfig, process.argv[2] === "join", console.log);
   console.log(`cluster ${request.cluster}: ${result === "exists" ? "was there already" : "bootstrapped"}`);
 } catch (error) {
   console.error(messageOf(error));

@@ -121,6 +121,9 @@ describe("rotation with three control planes", () => {
   });
 
   it("gives the new authorities to a node that is added later, and to one that was left out", async () => {
+    site.changeWorld(({ parts }) =>
+      Object.assign(parts.talos?.machines["vm/102021"] ?? assert.fail(), { phase: "off" }),
+    );
     await rotateLuna(site, { apis: ["talos"], without: ["lunawk01"] });
     await site.replace("luna", "lunawk01");
     site.edit("luna", (config) => Object.assign(config, { workers: { wk: { count: 2 } } }));

@@ -37,8 +37,8 @@ function track(events: EngineEvent[], expected = 0): Tracker {
 describe("fleet/progress", () => {
   it("notices a preview that could not check the nodes, without a warning", () => {
     const cluster = "urn:pulumi:luna::orrery::orrery:index:TalosCluster::luna";
-    const tracker = track([say("info", `${uncheckedNodes}\n`, cluster)]);
-    assert.deepEqual([tracker.hasUncheckedNodes, tracker.warnings], [true, []]);
+    const tracker = track([say("warning", `${uncheckedNodes}\n`, cluster)]);
+    assert.deepEqual([tracker.hasUncheckedNodes, tracker.warnings.map(({ text }) => text)], [true, [uncheckedNodes]]);
     assert.equal(track([say("info", "draining lunawk01", cluster)]).hasUncheckedNodes, false);
   });
 

@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
+import { outage } from "../../../../lab/talos/outages.ts";
 import { Gate } from "../../../../operations/health/gate.ts";
+import { Removal } from "../../../../operations/nodes/removal.ts";
 import { fewestApiServers } from "../../support/judge.ts";
-import { openRig, type Rig } from "./operations-rig.ts";
+import { installerOf, openRig, type Rig } from "./operations-rig.ts";
 
 describe("the gate on nodes of the lab", () => {
   let rig: Rig;
@@ -56,6 +58,96 @@ describe("the gate on nodes of the lab", () => {
       assert.ok(rig.lab.talos.apiServers.serves(rig.machineOf(name)), name);
     }
     assert.equal(fewestApiServers(rig.lab.world.state.records.slice(mark)), 2);
+  });
+
+  describe("when another control plane fails during the drain", () => {
+    const machine = { files: [{ path: "/var/etc/motd", op: "create", permissions: 0o644, content: "hello" }] };
+    const quorum = /etcd (has 3|would have 2) members.* node13/;
+    const failAfter = (operation: string, forMs = 3_600_000) => {
+      const happens = outage("crash", [rig.machineOf("node13").hardware.key], forMs);
+      rig.lab.world.faults.add({ operation, kind: "meanwhile", happens, times: 1 });
+    };
+    const hasKeptQuorum = () => rig.lab.records("etcd.quorum").every(({ details }) => details?.quorum);
+    const remove = () => {
+      const nodes = rig.options.cluster.nodes.filter(({ name }) => name !== "node12");
+      const removal = new Removal({ ...rig.options, cluster: { ...rig.options.cluster, nodes } });
+      return removal.leave({
+        name: "node12",
+        address: rig.options.cluster.nodes[1]?.address ?? "",
+        keepsRunning: true,
+      });
+    };
+
+    for (const [what, run] of Object.entries({
+      "a reboot": () => new Gate(rig.options).reboot("node12"),
+      "a configuration": () => rig.change("node12", { machine }),
+      "a change of the VM": () => new Gate(rig.options).beforeMachine("node12", true),
+      "an upgrade": () => rig.upgrade({ installer: installerOf("v1.13.10"), to: "v1.13.10" }).run(),
+      "a removal": remove,
+    })) {
+      it(`refuses ${what}, and uncordons the node`, async () => {
+        rig = await openRig("v1.13.9");
+        failAfter("drain");
+        await assert.rejects(run(), quorum);
+        assert.deepEqual(rig.events("node.reboot", "etcd.leave", "node.uncordon"), ["node.uncordon node12"]);
+        assert.ok(hasKeptQuorum());
+      });
+    }
+
+    it("continues when it is back in time", async () => {
+      rig = await openRig("v1.13.9");
+      failAfter("drain", 30_000);
+      await new Gate({ ...rig.options, healthTimeoutSeconds: 300 }).reboot("node12");
+      assert.deepEqual(rig.events("node.outage", "node.reboot"), ["node.outage node13", "node.reboot node12"]);
+      assert.ok(hasKeptQuorum());
+    });
+
+    it("does not reboot a node of Talos 1.14 that has just got its configuration", async () => {
+      rig = await openRig("v1.14.1");
+      const options = rig.optionsWith({ machine });
+      const gate = new Gate(options);
+      await gate.before("node12");
+      await rig.lab.talos.api.apply(rig.machineOf("node12"), await options.machineConfiguration("node12"));
+      rig.lab.talos.api.machines.powerOff(rig.machineOf("node13").hardware.key);
+      await assert.rejects(gate.after("node12"), /node12 has its new configuration but was not rebooted.*needs 2/);
+      assert.deepEqual(rig.events("node.reboot"), []);
+    });
+  });
+
+  describe("with a controller manager that only exits as leader", () => {
+    const extraArgs = { "node-cidr-mask-size": "24", "node-cidr-mask-size-ipv4": "24" };
+    const bothMasks = { cluster: { controllerManager: { extraArgs } } };
+    const isChanged = (name: string) =>
+      rig.machineOf(name).active?.components?.["kube-controller-manager"]?.exitsAsLeader === true;
+
+    it("keeps the last control plane without the setting, and reverts the others", async () => {
+      rig = await openRig("v1.13.9");
+      for (const name of ["node12", "node13"]) await rig.change(name, bothMasks);
+      await assert.rejects(
+        rig.change("node11", bothMasks),
+        /node11 was not changed.*the controller manager on node1[23] stops when it becomes the leader.*revert it/,
+      );
+      assert.equal(isChanged("node11"), false);
+      for (const name of ["node12", "node13"]) await rig.change(name);
+      assert.deepEqual(["node12", "node13"].filter(isChanged), []);
+    });
+
+    it("reports it on the only control plane", async () => {
+      rig = await openRig("v1.13.9", [11, 21]);
+      await assert.rejects(rig.change("node11", bothMasks), /node11 applied .* controller manager .*leader.*revert it/);
+      await rig.change("node11");
+    });
+
+    it("passes the leadership on before the leader gets a correct setting, and not for other settings", async () => {
+      rig = await openRig("v1.13.9");
+      await rig.change("node11", { machine: { sysctls: { "vm.swappiness": "1" } } });
+      assert.deepEqual(rig.events("leader.evicted"), []);
+      await rig.change("node11", { cluster: { scheduler: { extraArgs: { profiling: "false" } } } });
+      assert.deepEqual(rig.events("leader.evicted").sort(), [
+        "leader.evicted kube-controller-manager-node11",
+        "leader.evicted kube-scheduler-node11",
+      ]);
+    });
   });
 
   describe("with Talos 1.14, which never reboots to apply a configuration", () => {

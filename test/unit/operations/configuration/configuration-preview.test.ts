@@ -151,10 +151,10 @@ describe("the effect of a changed machine configuration", () => {
     const changes = preview();
     assert.equal(
       await changes.describe("solwk01"),
-      "not known, because talosctl get machineconfig on solwk01 (10.0.0.21) failed: no route",
+      "not known, because talosctl get machineconfig on solwk01 (10.0.0.21) failed: no route; it can reboot",
     );
     assert.match((await changes.describe("solwk02")) ?? "", /^not known, because/);
-    assert.equal(await changes.describe("solwk03"), undefined);
+    assert.equal(await changes.describe("solwk03"), "not known, because other nodes did not answer; it can reboot");
     assert.deepEqual(tools.calls(/10\.0\.0\.23/), []);
   });
 

@@ -189,6 +189,20 @@ describe("gate for changes to running nodes", () => {
     });
   }
 
+  it("reports a crashing static pod as such, also at the instant of a start", async () => {
+    const through = gate();
+    await through.before("solcp01");
+    for (const state of [{ running: {} }, { terminated: { reason: "Error" } }]) {
+      const containerStatuses = [{ containerID: "a", state, lastState: { terminated: { reason: "Error" } } }];
+      pods.set("kube-scheduler-solcp01", {
+        metadata: { name: "kube-scheduler-solcp01" },
+        status: { containerStatuses },
+      });
+      await assert.rejects(gate().before("solcp02"), /the scheduler on solcp01 is not ready \(CrashLoopBackOff\)/);
+    }
+    await assert.rejects(through.after("solcp01"), /\(CrashLoopBackOff\).*revert it in the stack file/);
+  });
+
   it("shows why a kubelet crashes, without the rest of its log", async () => {
     const lines = [{ msg: "Adding pod source" }, { msg: "command failed", err: "grace period must be specified" }];
     const log = JSON.stringify(lines.map((line) => JSON.stringify(line)).join("\n"));
@@ -275,8 +289,8 @@ describe("gate for changes to running nodes", () => {
       assert.equal(
         error.message,
         "solwk01 applied its new configuration but is not healthy after 15 seconds: solwk01 has not rebooted yet; " +
-          "check `talosctl -n 10.0.0.21 dmesg` and `talosctl -n 10.0.0.21 services`, " +
-          "then run `up` again and `kubectl uncordon solwk01`",
+          "check `talosctl -n 10.0.0.21 dmesg` and `talosctl -n 10.0.0.21 services`; " +
+          "if the change is the cause, revert it in the stack file, then run `up` again and `kubectl uncordon solwk01`",
       );
       return true;
     });
@@ -533,10 +547,12 @@ describe("gate for changes to running nodes", () => {
     await assert.rejects(gate().beforeMachine("solcp01", false), /solcp01 was not changed/);
   });
 
-  it("sends no request twice for a node", async () => {
+  it("sends no request twice before the drain, or after it", async () => {
     dryRun("10.0.0.11", "solcp01", "with");
     await gate().before("solcp01");
-    assert.equal(new Set(tools.calls(/./)).size, tools.calls(/./).length, tools.record);
+    const parts = tools.record.split(/\nkubectl cluster drain .*\n/).map((part) => part.split("\n"));
+    assert.equal(parts.length, 2);
+    for (const calls of parts) assert.equal(new Set(calls).size, calls.length, tools.record);
   });
 
   it("keeps a node cordoned that was cordoned before, and reports it", async () => {

@@ -50,8 +50,10 @@ describe("bootstrap", () => {
       members(false, false, true),
       members(false, false, false),
     );
-    await bootstrap(request, "talosconfig-secret");
+    const reported: string[] = [];
+    await bootstrap(request, "talosconfig-secret", false, (message) => void reported.push(message));
     assert.equal(tools.calls(/etcd members/).length, 3);
+    assert.match(reported.at(-1) ?? "", /^waiting for etcd, .*: solcp03 is still a learner$/);
     tools.answer("10.0.0.11", "etcd members", members(false, true));
     await assert.rejects(bootstrap(request, "talosconfig-secret"), {
       message:
@@ -220,7 +222,10 @@ describe("bootstrap", () => {
     installTools("Preparing");
     const credentials = { ORRERY_TALOSCONFIG: "talosconfig-secret" };
     const done = run({ ORRERY_BOOTSTRAP: JSON.stringify(request), ...credentials });
-    assert.deepEqual([done.status, done.stdout, done.stderr], [0, "cluster sol: bootstrapped\n", ""]);
+    assert.deepEqual(
+      [done.status, done.stdout, done.stderr],
+      [0, "waiting for Kubernetes\ncluster sol: bootstrapped\n", ""],
+    );
     const hasty = { ORRERY_BOOTSTRAP: JSON.stringify({ ...request, timeoutSeconds: 1 }), ...credentials };
     assert.match(run(hasty, "join").stderr, /^cluster sol was bootstrapped before/);
   });

@@ -33,6 +33,7 @@ describe("removal of nodes", () => {
       tools.answer("cluster", drain(name), "");
       tools.answer("cluster", `delete node ${name} --ignore-not-found`, "");
     }
+    tools.answer("cluster", "get pods --namespace kube-system --selector tier=control-plane -o json", "{}");
     attached([]);
     volumesOn("solwk01");
     kubernetes(["solcp01", "solcp02", "solcp03", "solwk01", "solwk02"]);

@@ -1,0 +1,94 @@
+/** Reads what the state of a stack says about the resources of `TalosCluster`. */
+import { withoutUndefined } from "../../catalogue/merge.ts";
+import type { ClusterFacts, Deployed, DeployedNode } from "../../facts/facts.ts";
+import { hasEmptyEntry, isEmptied, isPodVolume } from "../../machines/proxmox/vm-changes.ts";
+import { readOwnState, type State } from "../../operations/hooks/read-state.ts";
+
+const clusterType = "orrery:index:TalosCluster";
+
+export type StoredResource = State[string] & { urn: string; name: string };
+
+export function resourcesIn(state: State): StoredResource[] {
+  return Object.entries(state).map(([urn, resource]) => ({ ...resource, urn, name: urn.split("::").at(-1) ?? "" }));
+}
+
+/** Other components also have VMs and secrets. */
+export function isOfCluster({ urn }: StoredResource): boolean {
+  return urn.includes(`::${clusterType}`) || urn.includes(`$${clusterType}`);
+}
+
+/** Returns the nodes that have a VM or a configuration, by name. */
+export function nodesIn(own: StoredResource[]): Map<string, DeployedNode> {
+  const nodes = new Map<string, DeployedNode>();
+  for (const { name, type, outputs } of own) {
+    if (type === "proxmoxve:index/vmLegacy:VmLegacy") nodes.set(name, { ...nodes.get(name), ...nodeOf(name, outputs) });
+    if (type !== "talos:machine/configurationApply:ConfigurationApply") continue;
+    const hash = outputs.machineConfigurationHash;
+    const applied = typeof hash === "string" ? { configurationHash: hash } : {};
+    nodes.set(name, { ...nodes.get(name), address: String(outputs.node), ...applied });
+  }
+  return nodes;
+}
+
+/**
+ * Returns what runs of a cluster. The order of changes and the guards depend on it, so the component reads the state
+ * itself, and only takes details from its caller. A stack can have several clusters.
+ * @param name of the component
+ */
+export async function readDeployed(name: string, facts: ClusterFacts, given: Deployed | undefined): Promise<Deployed> {
+  const own = resourcesIn(await readOwnState()).filter(isOfCluster);
+  const has = (resource: string) => own.some((each) => each.name === `${name}-${resource}`);
+  const { release, talosconfig } = own.find((each) => each.type === clusterType && each.name === name)?.outputs ?? {};
+  const nodes = nodesIn(own.filter((each) => facts.nodes.some((node) => node.name === each.name)));
+  for (const [node, details] of given?.nodes ?? []) nodes.set(node, { ...nodes.get(node), ...details });
+  const isConfigured = [...nodes.values()].some(({ address }) => address !== undefined);
+  const stored = withoutUndefined<Partial<Deployed>>({
+    isBootstrapped: has("bootstrap") || undefined,
+    release: isConfigured ? (release as Deployed["release"]) : undefined,
+    talosconfig: typeof talosconfig === "string" ? () => talosconfig : undefined,
+  });
+  const hasSecrets = has("secrets") || given?.hasSecrets === true;
+  return { clusterNames: [], urns: [], ...stored, ...given, nodes, hasSecrets };
+}
+
+function nodeOf(name: string, outputs: Record<string, unknown>): DeployedNode {
+  const { vmId, nodeName, agent, started, disks, hostpcis, networkDevices, scsiHardware } = outputs;
+  const { ipConfigs } = (outputs.initialization ?? {}) as { ipConfigs?: { ipv4?: { gateway?: string } }[] };
+  const [device] = Array.isArray(networkDevices) ? networkDevices : [];
+  const gaps = [
+    ...(hasEmptyEntry(disks, "interface") ? ["disks" as const] : []),
+    ...(hasEmptyEntry(networkDevices, "macAddress") ? ["networkDevices" as const] : []),
+  ];
+  return withoutUndefined<DeployedNode>({
+    vmId: Number(vmId),
+    host: typeof nodeName === "string" ? nodeName : undefined,
+    vmName: typeof outputs.name === "string" && outputs.name !== name ? outputs.name : undefined,
+    hasAgent: (agent as { enabled?: boolean } | undefined)?.enabled === true || undefined,
+    isOff: started === false || undefined,
+    isEmptied: isEmptied(outputs) || undefined,
+    disks: Array.isArray(disks)
+      ? disks
+          .filter((disk) => disk?.interface && !isPodVolume(disk.pathInDatastore))
+          .map((disk) => ({
+            interface: String(disk.interface),
+            sizeGiB: Number(disk.size),
+            storage: String(disk.datastoreId),
+          }))
+      : undefined,
+    takenDisk: Array.isArray(disks) ? disks.find((disk) => isPodVolume(disk?.pathInDatastore))?.interface : undefined,
+    gaps: gaps.length > 0 ? gaps : undefined,
+    scsiHardware: (scsiHardware as string | undefined) || undefined,
+    osType: (outputs.operatingSystem as { type?: string } | undefined)?.type ?? undefined,
+    withoutFirmware: Array.isArray(hostpcis)
+      ? hostpcis.flatMap(({ mapping, rombar }) => (rombar ? [] : mapping))
+      : undefined,
+    pciMappings: Array.isArray(hostpcis) ? hostpcis.map(({ mapping }) => String(mapping)) : undefined,
+    macAddress: typeof device?.macAddress === "string" ? device.macAddress.toLowerCase() : undefined,
+    // The provider returns 0 for an untagged device.
+    network:
+      typeof device?.bridge === "string"
+        ? { bridge: device.bridge, vlanId: Number(device.vlanId) || undefined }
+        : undefined,
+    bootGateway: ipConfigs?.[0]?.ipv4?.gateway || undefined,
+  });
+}

@@ -1,0 +1,153 @@
+/** The operations of one run on the nodes of a cluster. Each one is imported on demand, because most runs need none. */
+import * as pulumi from "@pulumi/pulumi";
+import type { Deployed, DeployedNode, NodePlan, UpgradeTimes } from "../../facts/facts.ts";
+import type { MachineContext } from "../../machines/infrastructure.ts";
+import type { OperationOptions, RunningCluster } from "../clients/cluster-tools.ts";
+import type { Created } from "../health/absence.ts";
+import type { Gate } from "../health/gate.ts";
+import type { GateNode } from "../health/health.ts";
+import { whenKnown } from "../hooks/hooks.ts";
+import type { SnapshotOptions } from "../upgrade/snapshot.ts";
+import { rolloutWaves } from "./rollout.ts";
+
+export interface NodeOperationsArgs
+  extends Pick<MachineContext, "facts" | "config" | "emptiedNode">,
+    Pick<OperationOptions, "log" | "progress" | "lock" | "machineConfiguration"> {
+  deployed: Deployed;
+  talosconfig: pulumi.Output<string>;
+  snapshot: SnapshotOptions;
+  /** Logs what the user should see without a warning. */
+  report: (message: string) => void;
+  /** Runs before an absent node is changed, and can reject that. */
+  beforeRepair: () => Promise<void>;
+  /** Receives the durations of an upgrade that was not interrupted. */
+  measured: (times: UpgradeTimes) => void;
+}
+
+export class NodeOperations {
+  readonly options: OperationOptions;
+  readonly created: Created;
+  /** True if the last successful `up` had another Kubernetes version. */
+  readonly isUpgrade: boolean;
+  private readonly args: NodeOperationsArgs;
+
+  constructor(args: NodeOperationsArgs) {
+    const { facts, config, deployed, talosconfig, machineConfiguration, log, progress, lock } = args;
+    this.args = args;
+    const cluster = {
+      ...runningCluster(facts, talosconfig),
+      isNew: !deployed.isBootstrapped,
+      allowsPluginChange: config.allowNetworkPluginChange,
+    };
+    this.options = { ...config.rollout, cluster, machineConfiguration, log, progress, lock };
+    this.created = createdIn(args);
+    this.isUpgrade = deployed.release !== undefined && deployed.release.kubernetes !== facts.release.kubernetes;
+  }
+
+  /** Returns whether a preview cannot ask a machine, because `up` creates or starts it. */
+  readonly isMissing = (node: string): boolean =>
+    pulumi.runtime.isDryRun() &&
+    (this.created.machines.has(node) || this.args.deployed.nodes.get(node)?.isOff === true);
+
+  readonly rejoin = lazily(async () => {
+    const { Rejoin } = await import("./rejoin.ts");
+    return new Rejoin({ ...this.options, created: this.created, beforeRepair: this.args.beforeRepair });
+  });
+
+  readonly gate: () => Promise<Gate> = lazily(async () => {
+    const { Gate } = await import("../health/gate.ts");
+    const upgrade = async () => (await this.upgrade()).run();
+    return new Gate({ ...this.options, rejoin: this.rejoinBefore, upgrade, isUpgrade: this.isUpgrade });
+  });
+
+  readonly diskGate = lazily(async () => {
+    const { DiskGate } = await import("../health/disk-gate.ts");
+    return new DiskGate({ ...this.options, rejoin: this.rejoinBefore });
+  });
+
+  readonly upgrade = lazily(async () => {
+    const { Upgrade } = await import("../upgrade/upgrade.ts");
+    const { facts, config, deployed, snapshot, report, measured } = this.args;
+    return new Upgrade({
+      ...this.options,
+      release: { ...facts.release, name: facts.releaseName },
+      before: deployed.release,
+      snapshot,
+      removeNodes: () => this.removeNodes(),
+      isNew: (node) => this.created.configurations.has(node) || this.isMissing(node),
+      gate: this.gate,
+      waves: rolloutWaves(facts.nodes, config.rollout.workersAtOnce).map((wave) => wave.map((node) => node.name)),
+      times: deployed.upgradeTimes,
+      // A continued upgrade takes less time.
+      measured: deployed.upgradingTo ? () => {} : measured,
+      log: report,
+    });
+  });
+
+  /** Reports the upgrade in a preview, once. */
+  readonly describeUpgrade = lazily(async () => {
+    const text = await (await this.upgrade()).preview();
+    if (text) this.args.report(text);
+  });
+
+  readonly configurationPreview = lazily(async () => {
+    const { ConfigurationPreview } = await import("../configuration/configuration-preview.ts");
+    return new ConfigurationPreview({ ...this.options, describeUpgrade: this.describeUpgrade });
+  });
+
+  readonly removal = lazily(() => this.removalFrom(this.options.cluster.nodes));
+
+  /** Removes a node from the cluster before its VM loses its system disk. Returns false for a node that is not emptied. */
+  async empty(node: string): Promise<boolean> {
+    const { nodes } = this.options.cluster;
+    const leaving = nodes.find((each) => each.name === node);
+    if (!leaving || node !== this.args.emptiedNode) return false;
+    await (await import("../guards/system-disk.ts")).refuseLostVolumes(node, this.args.facts.nodes, this.options);
+    const removal = await this.removalFrom(nodes.filter((each) => each !== leaving));
+    await removal.leave({ ...leaving, keepsRunning: false, isReplaced: true });
+    return true;
+  }
+
+  private readonly rejoinBefore = async (change: "machines" | "configurations"): Promise<void> =>
+    (await this.rejoin()).runBefore(change);
+
+  private async removalFrom(nodes: GateNode[]) {
+    const { Removal } = await import("./removal.ts");
+    return new Removal({ ...this.options, cluster: { ...this.options.cluster, nodes } });
+  }
+
+  private async removeNodes(): Promise<void> {
+    for (const [name, { address, vmId }] of this.args.deployed.nodes) {
+      if (address) await (await this.removal()).leave({ name, address, keepsRunning: vmId === undefined });
+    }
+  }
+}
+
+/** Returns nodes whose machine or configuration is not in the state yet, and those with an emptied or another machine. */
+function createdIn({ facts, deployed }: NodeOperationsArgs): Created {
+  const nodesWith = (isCreated: (node: NodePlan, state: DeployedNode | undefined) => unknown) =>
+    new Set(facts.nodes.filter((node) => isCreated(node, deployed.nodes.get(node.name))).map(({ name }) => name));
+  return {
+    machines: nodesWith(({ vm, macAddress }, state) =>
+      vm ? !state?.disks || state.isEmptied : state?.netbootMac && macAddress && state.netbootMac !== macAddress,
+    ),
+    configurations: nodesWith((_, state) => state?.address === undefined),
+  };
+}
+
+export function runningCluster(facts: MachineContext["facts"], talosconfig: pulumi.Output<string>): RunningCluster {
+  const nodes = facts.nodes.map(({ name, role, addresses: [address = "", second], metal }) => {
+    const { maintenanceAddress = address } = metal ?? {};
+    if (maintenanceAddress === second) return { name, role, address, leasedAddress: second };
+    return { name, role, address, ...(maintenanceAddress === address ? {} : { maintenanceAddress }) };
+  });
+  return { name: facts.name, talos: facts.release.talos, nodes, talosconfig: () => whenKnown(talosconfig) };
+}
+
+export function lazily<T>(make: () => Promise<T>): () => Promise<T> {
+  let made: Promise<T> | undefined;
+  return () => {
+    made ??= make();
+    return made;
+  };
+}
