@@ -4,10 +4,10 @@
  * github.com/siderolabs/talos, v1.11.5: internal/app/machined/pkg/controllers/k8s/control_plane_static_pod.go.
  */
 import type { World } from "../world/world.ts";
-import { type StaticPod, staticPods } from "./components.ts";
+import { isStandbyOnly, type StaticPod, staticPods } from "./components.ts";
 import type { Etcd } from "./etcd.ts";
 import type { MirrorPod } from "./interface.ts";
-import type { Machines } from "./machines.ts";
+import { type Machines, talosVersionOf } from "./machines.ts";
 import type { Machine, PodRun, TalosPart } from "./state.ts";
 
 /** Time until the kubelet restarts a pod with another configuration, and until it is ready. */
@@ -67,7 +67,7 @@ export function openApiServers(world: World, part: TalosPart, machines: Machines
     const isReady =
       (isPrevious || nowMs >= (run?.readyAtMs ?? Number.NaN)) && (name !== "kube-apiserver" || hasEtcd(machine));
     const crashes = !isPrevious && run?.readyAtMs === Number.MAX_SAFE_INTEGER;
-    const exitsAsLeader = !isPrevious && machine.active?.components?.[name]?.exitsAsLeader === true;
+    const exitsAsLeader = !isPrevious && isStandbyOnly(machine.active?.components?.[name], talosVersionOf(machine));
     return {
       version,
       isReady,

@@ -1,5 +1,6 @@
 /** What a machine configuration means for the kubelet and the static pods. Talos does not check their settings. */
 import { distance } from "fastest-levenshtein";
+import { minorNumber } from "../../config/compatibility.ts";
 import { sha256 } from "../../io/checksums.ts";
 import { mainDocumentOf } from "../../operations/configuration/configuration-diff.ts";
 import type { Yaml } from "./interface.ts";
@@ -33,9 +34,18 @@ export function componentsOf(text: string): Record<StaticPod | "kubelet", Compon
     "kube-controller-manager": {
       ...factsOf(cluster?.controllerManager),
       ...(hasBothMasks(cluster?.controllerManager?.extraArgs ?? {}) ? { exitsAsLeader: true } : {}),
+      ...(cluster?.controllerManager?.extraArgs?.["node-cidr-mask-size"] ? { hasLegacyMask: true } : {}),
     },
     "kube-scheduler": factsOf(cluster?.scheduler),
   };
+}
+
+/**
+ * Returns whether a static pod only runs as a standby. From 1.14 on, Talos adds the mask flag of each family itself.
+ * Source: github.com/siderolabs/talos, v1.14.0-rc.1: internal/app/machined/pkg/controllers/k8s/control_plane_final.go.
+ */
+export function isStandbyOnly(facts: ComponentFacts | undefined, talosVersion: string): boolean {
+  return facts?.exitsAsLeader === true || (facts?.hasLegacyMask === true && minorNumber(talosVersion) >= 14);
 }
 
 /** Source: kubernetes/kubernetes, cmd/kube-controller-manager/app/core.go (`setNodeCIDRMaskSizes`). */

@@ -57,6 +57,8 @@ export interface ComponentFacts {
   crashes: boolean;
   /** Whether it only runs as a standby. @default false */
   exitsAsLeader?: boolean;
+  /** Whether it has the flag `node-cidr-mask-size`. @default false */
+  hasLegacyMask?: boolean;
 }
 
 /** A static pod with one configuration in one boot. Kubernetes shows the previous one until `stopsAtMs`. */

@@ -38,3 +38,16 @@ describe("an upgrade to Talos 1.14 of control planes with the flag node-cidr-mas
     );
   });
 });
+
+describe("a control plane with Talos 1.14", () => {
+  it("has no working controller manager with node-cidr-mask-size, but with the flag of its family", async () => {
+    const flag = (name: string) => ({ cluster: { controllerManager: { extraArgs: { [name]: "24" } } } });
+    const rig = await openRig("v1.14.1", [11]);
+    try {
+      await assert.rejects(rig.change("node11", flag("node-cidr-mask-size")), /controller manager .*leader/);
+      await rig.change("node11", flag("node-cidr-mask-size-ipv4"));
+    } finally {
+      rig.close();
+    }
+  });
+});
