@@ -2,7 +2,7 @@
 import { withoutUndefined } from "../../catalogue/merge.ts";
 import type { ClusterFacts, Deployed, DeployedNode } from "../../facts/facts.ts";
 import { hasEmptyEntry, isEmptied, isPodVolume } from "../../machines/proxmox/vm-changes.ts";
-import { readOwnState, type State } from "../../operations/hooks/read-state.ts";
+import type { State } from "../../operations/hooks/read-state.ts";
 
 const clusterType = "orrery:index:TalosCluster";
 
@@ -36,6 +36,8 @@ export function nodesIn(own: StoredResource[]): Map<string, DeployedNode> {
  * @param name of the component
  */
 export async function readDeployed(name: string, facts: ClusterFacts, given: Deployed | undefined): Promise<Deployed> {
+  // The fleet program imports this file, and must not load the Pulumi SDK for a stack that it skips.
+  const { readOwnState } = await import("../../operations/hooks/read-state.ts");
   const own = resourcesIn(await readOwnState()).filter(isOfCluster);
   const has = (resource: string) => own.some((each) => each.name === `${name}-${resource}`);
   const { release, talosconfig } = own.find((each) => each.type === clusterType && each.name === name)?.outputs ?? {};
