@@ -2,6 +2,7 @@ import { setMaxListeners } from "node:events";
 import type { Client } from "@grpc/grpc-js";
 import * as pulumi from "@pulumi/pulumi";
 import { stoppedBy } from "../../machines/tools/run-tool.ts";
+import { exitIfInterrupted, interruptSignal, untilAborted } from "./interrupt.ts";
 
 /** State of a connection that was lost or closed: `connectivityState` of @grpc/grpc-js from `TRANSIENT_FAILURE`. */
 const lost = 3;
@@ -11,25 +12,31 @@ const signals = new WeakMap<object, AbortSignal>();
 /**
  * Binds a function to the engine of this run: the tools that it starts are terminated when the engine ends. Hooks run
  * in the process of the program, which can outlive a killed engine: they would continue to drain nodes and delete
- * objects while the next `up` already runs.
+ * objects while the next `up` already runs. After Ctrl-C in plain `pulumi up`, the function also fails immediately.
  */
-export function endsWithEngine<A extends unknown[], R>(work: (...args: A) => R): (...args: A) => R {
+export function endsWithEngine<A extends unknown[], R>(
+  work: (...args: A) => R | Promise<R>,
+): (...args: A) => Promise<R> {
   const engine = pulumi.runtime.getEngine() as unknown as Partial<Client> | undefined;
   // Unit tests have no connection to an engine.
-  if (!engine?.getChannel) return work;
+  if (!engine?.getChannel) return async (...args) => work(...args);
   const signal = signals.get(engine) ?? watchChannel(engine.getChannel());
   signals.set(engine, signal);
-  return (...args) => stoppedBy(signal, () => work(...args));
+  const bound = async (...args: A) => stoppedBy(signal, () => work(...args));
+  const interrupted = interruptSignal();
+  return interrupted ? (...args) => untilAborted(interrupted, () => bound(...args)) : bound;
 }
 
 function watchChannel(channel: ReturnType<Client["getChannel"]>): AbortSignal {
   const controller = new AbortController();
   // All tools of a run wait for it.
   setMaxListeners(0, controller.signal);
+  interruptSignal()?.addEventListener("abort", () => controller.abort());
   const watch = () => {
     const state = channel.getConnectivityState(true);
-    if (state >= lost) controller.abort();
-    else channel.watchConnectivityState(state, Number.POSITIVE_INFINITY, watch);
+    if (state < lost) return channel.watchConnectivityState(state, Number.POSITIVE_INFINITY, watch);
+    controller.abort();
+    exitIfInterrupted();
   };
   watch();
   return controller.signal;

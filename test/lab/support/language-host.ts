@@ -20,6 +20,7 @@ type Answer = (error: null, response: unknown) => void;
 export async function serveLanguageHost(program: string, env: NodeJS.ProcessEnv) {
   const server = new grpc.Server();
   const closed = new AbortController();
+  const cancelled = new AbortController();
   server.addService(LanguageRuntimeService, {
     getPluginInfo: (_: unknown, answer: Answer) => answer(null, new PluginInfo().setVersion("1.0.0")),
     getRequiredPlugins: (_: unknown, answer: Answer) => answer(null, new GetRequiredPluginsResponse()),
@@ -42,6 +43,10 @@ export async function serveLanguageHost(program: string, env: NodeJS.ProcessEnv)
         stdio: ["ignore", "ignore", "inherit"],
       });
       closed.signal.addEventListener("abort", () => child.kill("SIGKILL"));
+      cancelled.signal.addEventListener("abort", () => {
+        child.kill("SIGINT");
+        setTimeout(() => child.kill("SIGKILL"), 5000).unref();
+      });
       child.on("exit", (code) => {
         const error = code === 0 || code === reported ? "" : `Program exited with non-zero exit code: ${code}`;
         answer(null, new RunResponse().setBail(code === reported).setError(error));
@@ -54,5 +59,6 @@ export async function serveLanguageHost(program: string, env: NodeJS.ProcessEnv)
     closed.abort();
     server.forceShutdown();
   };
-  return { address: `127.0.0.1:${port}`, close };
+  // After Ctrl-C, the engine only cancels a language host that it has started itself.
+  return { address: `127.0.0.1:${port}`, close, cancel: () => cancelled.abort() };
 }

@@ -13,6 +13,8 @@ import type { TestSite } from "./site.ts";
 
 interface CliOptions {
   faults?: FaultRule[];
+  /** Output after which the user presses Ctrl-C. */
+  interruptAt?: RegExp;
   /** Arguments of commands that run first. */
   prepare?: string[][];
   /** Changes the environment of the lab. */
@@ -22,7 +24,11 @@ interface CliOptions {
 const root = join(import.meta.dirname, "..", "..", "..");
 
 /** Runs the Pulumi CLI in the lab, with the program in its own process. */
-export async function pulumiCli(site: TestSite, args: string[], { faults, prepare = [], env }: CliOptions = {}) {
+export async function pulumiCli(
+  site: TestSite,
+  args: string[],
+  { faults, prepare = [], env, interruptAt }: CliOptions = {},
+) {
   const folders = foldersOf(site.folder, true);
   copyStackFiles(folders, true);
   const { work } = folders;
@@ -48,6 +54,8 @@ export default () => program({ folder: import.meta.dirname, env: process.env });
     for (const stream of [child.stdout, child.stderr]) {
       stream.setEncoding("utf8").on("data", (text: string) => {
         output += text;
+        if (interruptAt?.test(output) && !child.killed) child.kill("SIGINT");
+        if (output.includes("^C received")) host.cancel();
       });
     }
     const [code] = await once(child, "close");
