@@ -13,15 +13,16 @@ import { SetupError } from "./setup/run-quietly.js";
  * @param {string[]} args
  * @param {string[]} [stackFolders] folders whose tools are installed; without them, the file installs its own
  * @param {boolean} [forLab] whether the file never connects to real nodes
+ * @param {NodeJS.ProcessEnv} [variables] for the file, but not for the set-up
  */
-export async function launch(entry, args, stackFolders, forLab = true) {
+export async function launch(entry, args, stackFolders, forLab = true, variables = {}) {
   const stopped = new AbortController();
   const stop = () => stopped.abort();
   process.on("SIGINT", stop).on("SIGTERM", stop);
   try {
     const { node, env } = await setUpNode(process.env, stopped.signal);
     const withTools = stackFolders ? await setUpTools(env, stopped.signal, stackFolders, forLab) : env;
-    run(node, path.resolve(projectFolder, entry), args, withTools);
+    run(node, path.resolve(projectFolder, entry), args, { ...withTools, ...variables });
   } catch (error) {
     if (!(error instanceof SetupError)) throw error;
     console.error(stopped.signal.aborted ? "set-up: interrupted" : `set-up: ${error.message}`);

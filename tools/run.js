@@ -4,7 +4,9 @@
  * Node.js. Without a file, it only installs.
  */
 import { launch } from "./launch.js";
+import { inTests } from "./setup/in-tests.js";
 import { exampleFolder, frrFolder, projectFolder } from "./setup/places.js";
+import { installTestTools, needsOf } from "./test-tools.js";
 
 const fleet = "fleet/main.ts";
 const [entry = fleet, ...args] = process.argv.length > 2 ? process.argv.slice(2) : [fleet, "setup"];
@@ -14,7 +16,11 @@ if (entry === fleet) {
   if (process.env.INIT_CWD) process.chdir(process.env.INIT_CWD);
   await launch(entry, args);
 } else {
-  await launch(entry, args, [projectFolder, ...examplesOf(entry)], entry !== "test/talos/main.ts");
+  const [isMocha, isOnTalos] = [entry.includes("mocha"), entry === "test/talos/main.ts"];
+  const needs = needsOf(isOnTalos ? ["test/talos"] : isMocha ? args : []);
+  for (const problem of installTestTools(needs)) console.error(`set-up: ${problem}; the tests that need it will fail`);
+  const forLab = !isOnTalos && !needs.includes("talosctl for real nodes");
+  await launch(entry, args, [projectFolder, ...examplesOf(entry)], forLab, isMocha ? { [inTests]: "1" } : {});
 }
 
 /**

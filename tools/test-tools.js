@@ -1,38 +1,118 @@
 #!/usr/bin/env node
-/** Programs that only tests need: Chromium, and packages from conda-forge. `node tools/test-tools.js` installs them. */
+/**
+ * Programs that only tests need. `run.js` installs those of the selected files before the tests start, and
+ * `node tools/test-tools.js` installs Chromium and the packages from conda-forge.
+ */
 import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { fileURLToPath } from "node:url";
 import { installChromium } from "./chromium.js";
-import { toolsFolder } from "./setup/places.js";
+import { refuseInTests } from "./setup/in-tests.js";
+import { projectFolder, toolsFolder } from "./setup/places.js";
 
-const common = ["actionlint=1.7.12", "seaweedfs=4.18", "shellcheck=0.11.0"];
+const environments = {
+  conda: ["actionlint=1.7.12", "seaweedfs=4.18", "shellcheck=0.11.0"],
+  etcd: ["etcd=3.4.16"],
+};
+
+/** Files and folders with the tests that need a tool, in addition to the Pulumi CLI and the lab's `talosctl`. */
+const users = {
+  conda: ["test/lab", "test/services"],
+  etcd: ["test/lab", "test/talos"],
+  chromium: ["test/lab/long/report.test.ts"],
+  "talosctl for real nodes": ["test/lab/long/built-talosctl.test.ts"],
+};
+
+/** @typedef {keyof typeof users} Need */
 
 /**
- * Returns the path of a program, and installs all of them if they are missing.
- * @param {"actionlint" | "shellcheck" | "weed" | "etcd"} name
- * @throws {Error} if they cannot be installed, so that a test fails and is not skipped
+ * Returns the tools that tests need.
+ * @param {string[]} args of Mocha, with files, folders and patterns
+ * @returns {Need[]}
  */
-export function testTool(name) {
-  const [folder, packages] = name === "etcd" ? ["etcd", ["etcd=3.4.16"]] : ["conda", common];
-  const prefix = path.join(toolsFolder(process.env), "test", folder);
-  const record = path.join(prefix, "packages.txt");
-  if (!existsSync(record) || readFileSync(record, "utf8") !== packages.join(" ")) {
-    rmSync(prefix, { recursive: true, force: true });
-    const args = ["create", "--yes", "--quiet", "--prefix", prefix, "--channel", "conda-forge", ...packages];
-    const { status, error, stderr } = spawnSync("micromamba", args, { encoding: "utf8" });
-    if (status !== 0) {
-      throw new Error(
-        `cannot install ${packages.join(", ")}: ${error ? "micromamba is not on the PATH" : stderr.trim()}`,
-      );
-    }
-    writeFileSync(record, packages.join(" "));
-  }
-  return path.join(prefix, "bin", name);
+export function needsOf(args) {
+  const patterns = args.map((arg) => path.relative(projectFolder, path.resolve(arg)).split(path.sep));
+  return /** @type {Need[]} */ (Object.keys(users)).filter((need) =>
+    users[need].some((user) => patterns.some((pattern) => overlaps(pattern, user.split("/")))),
+  );
 }
 
-if (process.argv[1] === fileURLToPath(import.meta.url))
-  console.log(
-    `tools for tests: ${path.dirname(testTool("weed"))}, ${path.dirname(testTool("etcd"))}, ${installChromium()}`,
-  );
+/**
+ * Returns whether a pattern can match a file, or a file in a folder.
+ * @param {string[]} pattern
+ * @param {string[]} place
+ * @returns {boolean}
+ */
+function overlaps([part, ...pattern], [name, ...place]) {
+  if (part === undefined || name === undefined || part === "**") return true;
+  const [start = "", end = ""] = [part.split("*")[0], part.split("*").at(-1)];
+  const matches = part.includes("*") ? name.startsWith(start) && name.endsWith(end) : part === name;
+  return matches && overlaps(pattern, place);
+}
+
+/**
+ * Installs the missing tools, except `talosctl`.
+ * @param {Need[]} needs
+ * @returns {string[]} the reasons why tools could not be installed
+ */
+export function installTestTools(needs) {
+  return needs.flatMap((need) => {
+    try {
+      if (need === "conda" || need === "etcd") install(need);
+      if (need === "chromium") installChromium();
+      return [];
+    } catch (error) {
+      return [/** @type {Error} */ (error).message];
+    }
+  });
+}
+
+/**
+ * Returns the path of a program from conda-forge.
+ * @param {"actionlint" | "shellcheck" | "weed" | "etcd"} name
+ * @throws {Error} if it is not installed, so that a test fails and is not skipped
+ */
+export function testTool(name) {
+  const environment = name === "etcd" ? "etcd" : "conda";
+  if (!isInstalled(environment)) {
+    throw new Error(
+      `${name} is not installed, and a test must not install it; put micromamba on the PATH, and run: node tools/test-tools.js`,
+    );
+  }
+  return path.join(prefixOf(environment), "bin", name);
+}
+
+/** @param {keyof typeof environments} environment */
+function prefixOf(environment) {
+  return path.join(toolsFolder(process.env), "test", environment);
+}
+
+/** @param {keyof typeof environments} environment */
+function isInstalled(environment) {
+  const record = path.join(prefixOf(environment), "packages.txt");
+  return existsSync(record) && readFileSync(record, "utf8") === environments[environment].join(" ");
+}
+
+/** @param {keyof typeof environments} environment */
+function install(environment) {
+  if (isInstalled(environment)) return;
+  const [prefix, packages] = [prefixOf(environment), environments[environment]];
+  refuseInTests(packages.join(", "), process.env);
+  console.error(`one-time set-up for tests: ${packages.join(", ")}`);
+  rmSync(prefix, { recursive: true, force: true });
+  const args = ["create", "--yes", "--quiet", "--prefix", prefix, "--channel", "conda-forge", ...packages];
+  const { status, error, stderr } = spawnSync("micromamba", args, { encoding: "utf8" });
+  if (status !== 0) {
+    throw new Error(
+      `cannot install ${packages.join(", ")}: ${error ? "micromamba is not on the PATH" : stderr.trim()}`,
+    );
+  }
+  writeFileSync(path.join(prefix, "packages.txt"), packages.join(" "));
+}
+
+if (process.argv[1] === fileURLToPath(import.meta.url)) {
+  const problems = installTestTools(["conda", "etcd", "chromium"]);
+  for (const problem of problems) console.error(`set-up: ${problem}`);
+  process.exitCode = problems.length > 0 ? 1 : 0;
+}

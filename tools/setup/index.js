@@ -1,5 +1,6 @@
 import path from "node:path";
 import { dependenciesTask } from "./dependencies.js";
+import { refuseInTests } from "./in-tests.js";
 import { planNode } from "./node.js";
 import { isCompiled, projectFolder, toolsFolder } from "./places.js";
 import { runTasks } from "./progress.js";
@@ -14,7 +15,7 @@ import { planTalosctl } from "./talosctl.js";
  */
 export async function setUpNode(env, signal) {
   const node = planNode(process.versions.node, env);
-  await runAll([isCompiled ? undefined : dependenciesTask(projectFolder, env), node.task], signal);
+  await runAll([isCompiled ? undefined : dependenciesTask(projectFolder, env), node.task], env, signal);
   return { node: node.file, env: withPath(env, node.file === process.execPath ? undefined : path.dirname(node.file)) };
 }
 
@@ -27,17 +28,46 @@ export async function setUpNode(env, signal) {
  * @returns {Promise<NodeJS.ProcessEnv>} the environment in which the tools are found
  */
 export async function setUpTools(env, signal, stackFolders, forLab) {
-  const pulumi = await planPulumi(env);
-  await runAll([pulumi.task, ...planTalosctl(env, stackFolders, forLab)], signal);
-  return { ...withPath(env, pulumi.folder), ORRERY_TOOLS: toolsFolder(env), PULUMI_SKIP_UPDATE_CHECK: "true" };
+  await runAll(await planTools(env, stackFolders, forLab), env, signal);
+  return environmentWithTools(env);
+}
+
+/**
+ * @param {NodeJS.ProcessEnv} env
+ * @param {string[]} stackFolders
+ * @param {boolean} [forLab]
+ */
+export async function isMissingTools(env, stackFolders, forLab) {
+  return (await planTools(env, stackFolders, forLab)).some((task) => task !== undefined);
+}
+
+/**
+ * Returns the environment in which the installed tools are found.
+ * @param {NodeJS.ProcessEnv} env
+ * @returns {Promise<NodeJS.ProcessEnv>}
+ */
+export async function environmentWithTools(env) {
+  const { folder } = await planPulumi(env);
+  return { ...withPath(env, folder), ORRERY_TOOLS: toolsFolder(env), PULUMI_SKIP_UPDATE_CHECK: "true" };
+}
+
+/**
+ * @param {NodeJS.ProcessEnv} env
+ * @param {string[]} stackFolders
+ * @param {boolean} [forLab]
+ */
+async function planTools(env, stackFolders, forLab) {
+  return [(await planPulumi(env)).task, ...planTalosctl(env, stackFolders, forLab)];
 }
 
 /**
  * @param {(import("./progress.js").Task | undefined)[]} planned
+ * @param {NodeJS.ProcessEnv} env
  * @param {AbortSignal} signal
  */
-async function runAll(planned, signal) {
+async function runAll(planned, env, signal) {
   const tasks = planned.filter((task) => task !== undefined);
+  for (const { title } of tasks) refuseInTests(title, env);
   if (tasks.length > 0) await runTasks(tasks, process.stderr, signal);
 }
 

@@ -1,6 +1,7 @@
 import { mkdirSync, renameSync, rmSync } from "node:fs";
 import path from "node:path";
 import { buildFromModule } from "./go.js";
+import { refuseInTests } from "./in-tests.js";
 import { pinnedPulumi, pulumiBinary, toolModule } from "./places.js";
 import { findOnPath, isRunnable, versionOf } from "./programs.js";
 import { downloadAsset } from "./release.js";
@@ -28,6 +29,7 @@ export async function planPulumi(env) {
       title: `Pulumi CLI ${version}`,
       expected: "a download, or a build of 4 to 10 minutes",
       async run(report, signal) {
+        refuseInTests(`Pulumi CLI ${version}`, env);
         report("downloading");
         if (await download(version, target, env, signal)) return;
         report("building from its Go module");

@@ -2,6 +2,7 @@ import { createHash } from "node:crypto";
 import { copyFileSync, existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { buildFromModule } from "./go.js";
+import { inTests, refuseInTests } from "./in-tests.js";
 import { executable, talosctlBinary, toolModule, toolsFolder } from "./places.js";
 import { findOnPath, isRunnable, versionOf } from "./programs.js";
 import { downloadAsset } from "./release.js";
@@ -26,12 +27,16 @@ const labProgram = toolModule("talosctl-lab.go");
  * @returns {Task[]}
  */
 export function planTalosctl(env, folders, forLab = false) {
+  // Tests download nothing, and the lab works with another version.
+  const isReplaced = (/** @type {string} */ version) => forLab && env[inTests] && !existsSync(moduleOf(version));
   return requiredVersions(folders)
+    .filter((version) => !isReplaced(version))
     .filter((version) => !isCurrent(version, env) && !(forLab && isCurrent(`${version}-lab`, env)))
     .map((version) => ({
       title: `talosctl ${version}`,
       expected: `a download, or a build of ${forLab ? "1 to 4" : "2 to 10"} minutes`,
       async run(report, signal) {
+        refuseInTests(`talosctl ${version}`, env);
         report("searching the PATH");
         if (await copyFromPath(version, env)) return;
         report("downloading");

@@ -7,6 +7,7 @@ import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { sha256 } from "../../../io/checksums.ts";
+import { refuseInTests } from "../../../tools/setup/in-tests.js";
 import { toolsFolder } from "../../../tools/setup/places.js";
 
 const source = join(import.meta.dirname, "functions");
@@ -55,7 +56,10 @@ function evaluate(question: Record<string, unknown>): Answer {
 
 function run(input: string): Answer {
   const file = binary();
-  if (!existsSync(file)) build(file);
+  if (!existsSync(file)) {
+    refuseInTests("the Go program for the lab's Crossplane", process.env);
+    build(file);
+  }
   const { status, stdout, stderr, error } = spawnSync(file, { input, encoding: "utf8", maxBuffer: 64 * 1024 * 1024 });
   if (status !== 0) throw new Error(`${file}: ${error?.message ?? stderr}`);
   return JSON.parse(stdout) as Answer;

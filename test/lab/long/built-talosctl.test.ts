@@ -42,10 +42,9 @@ describe("talosctl as set-up installs it for real nodes", () => {
   let server: Server;
   let node: string;
 
-  before(async function () {
-    this.timeout("30m");
-    const tasks = planTalosctl(process.env, [exampleFolder, frrFolder]);
-    await Promise.all(tasks.map((task) => task.run(() => {}, new AbortController().signal)));
+  before(async () => {
+    const missing = planTalosctl(process.env, [exampleFolder, frrFolder]).map(({ title }) => title);
+    assert.deepEqual(missing, [], `not installed: ${missing.join(", ")}; run npm run test:long`);
     folder = await mkdtemp(path.join(tmpdir(), "talosctl-"));
     await runTalosctl(undefined, ["gen", "ca", "--organization", "test"], folder);
     const key = privateKeyOf(await readFile(path.join(folder, "test.key"), "utf8"));
