@@ -43,6 +43,8 @@ export interface Command<O extends Options = Options> {
   options: O;
   /** Whether the Pulumi CLI and talosctl are installed first. @default true */
   needsTools?: boolean;
+  /** Whether the tools are only installed for a user who is logged in to a backend. @default true, except in the lab */
+  needsLogin?: false;
   /**
    * @returns the exit code
    * @throws UsageError or ConfigError for exit code 2, any other error for exit code 1

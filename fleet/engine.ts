@@ -8,9 +8,11 @@ import { writeAtomically } from "../io/write-atomically.ts";
 import { sharedStack } from "../stacks/names.ts";
 import type { Purpose } from "../stacks/options.ts";
 import { deployedIn } from "../stacks/read/deployed.ts";
+import { backendUrl, canBeCloud } from "./backend/login.ts";
 import { noUpdateCheck, runCli } from "./cli.ts";
 import { runEntry } from "./entry.ts";
 import type { Folders } from "./folders.ts";
+import { userAgent } from "./resume/cloud-locks.ts";
 import type { Bag } from "./resume/identities.ts";
 import { type ExportedState, plainOutputs } from "./resume/repair.ts";
 
@@ -45,7 +47,7 @@ interface SecretsProvider {
 }
 
 /** Options of every operation of the engine. */
-const quiet = { color: "never", suppressOutputs: true } as const;
+const common = { color: "never", suppressOutputs: true, userAgent } as const;
 
 /** Opens stacks with the Pulumi CLI, in any backend. The program runs in this process. */
 export class Engine {
@@ -154,6 +156,11 @@ export class EngineStack {
     );
   }
 
+  /** False if the backend is known to be self-managed. */
+  get canBeInCloud(): boolean {
+    return canBeCloud(backendUrl(this.engine.folders.work));
+  }
+
   /** File with the objects to check before the next operation. */
   get notesFile(): string {
     return join(this.engine.folders.root, `${this.name}.pending.json`);
@@ -166,14 +173,14 @@ export class EngineStack {
     // By default, the engine compares one resource at a time, and a VM takes 40 ms. Updates keep this default.
     stack.workspace.envVars.PULUMI_PARALLEL_DIFF = "true";
     try {
-      await stack.preview({ ...options, ...quiet, refresh });
+      await stack.preview({ ...options, ...common, refresh });
     } finally {
       delete stack.workspace.envVars.PULUMI_PARALLEL_DIFF;
     }
   }
 
   async up(options: OperationOptions): Promise<StackOutputs> {
-    const { outputs } = await (await this.stack()).up({ ...options, ...quiet });
+    const { outputs } = await (await this.stack()).up({ ...options, ...common });
     return Object.fromEntries(Object.entries(outputs).map(([name, { value }]) => [name, value]));
   }
 
@@ -181,7 +188,7 @@ export class EngineStack {
   async emptyNode(node: string, machine: string, options: OperationOptions): Promise<void> {
     this.purpose.emptiedNode = node;
     try {
-      await (await this.stack()).up({ ...options, ...quiet, target: [machine] });
+      await (await this.stack()).up({ ...options, ...common, target: [machine] });
     } finally {
       delete this.purpose.emptiedNode;
     }
@@ -190,12 +197,12 @@ export class EngineStack {
   /** Deletes all resources of the stack. Runs the program, because the resources have hooks. */
   async destroy(options: OperationOptions): Promise<void> {
     this.purpose.destroying = true;
-    await (await this.stack()).destroy({ ...options, ...quiet, runProgram: true });
+    await (await this.stack()).destroy({ ...options, ...common, runProgram: true });
   }
 
   /** Refreshes the given resources, or all for an empty list, and removes those that no longer exist from the state. */
   async refresh(urns: string[], options: OperationOptions): Promise<void> {
-    await (await this.stack()).refresh({ ...options, ...quiet, target: urns });
+    await (await this.stack()).refresh({ ...options, ...common, target: urns });
   }
 
   /**

@@ -38,8 +38,12 @@ const stopped = [
 /** Suggestions for errors without a useful suggestion from the engine. */
 const remedies = [
   {
-    pattern: /PULUMI_ACCESS_TOKEN must be set/,
+    pattern: /PULUMI_ACCESS_TOKEN must be set|not logged in to a backend/,
     remedy: "log in to a backend (pulumi login, pulumi login file://<folder>, or set PULUMI_BACKEND_URL)",
+  },
+  {
+    pattern: /A region must be set when sending requests to S3/,
+    remedy: "add the region to the URL of the backend (s3://<bucket>?region=<region>)",
   },
   {
     pattern: /passphrase must be set|incorrect passphrase/,

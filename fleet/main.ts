@@ -32,7 +32,7 @@ async function main(argv: string[]): Promise<number> {
       const call = parseCall(name, command, argv);
       if (!call) return help(commandHelp(name, entry.summary, command));
       const { lab, folder } = call.options as { lab?: boolean; folder?: string };
-      if (command.needsTools !== false) await installTools({ lab, folder });
+      if (command.needsTools !== false) await installTools({ lab, folder, needsLogin: command.needsLogin });
       return await command.run(call);
     }
     const request = parseArguments(argv, commandTable);

@@ -2,6 +2,7 @@ import { existsSync } from "node:fs";
 import { netbootServers } from "../config/netboot.ts";
 import { sharedStack } from "../stacks/names.ts";
 import { type FleetRequest, fleetCommand, type Verb } from "./arguments.ts";
+import { resolveBackend } from "./backend/relative-paths.ts";
 import { backendFolder } from "./cli.ts";
 import { type Context, type RunOptions, Work } from "./commands/context.ts";
 import { destroy } from "./commands/destroy.ts";
@@ -36,6 +37,7 @@ export async function runFleet(request: FleetRequest, options: RunOptions): Prom
     return undefined;
   }
   copyStackFiles(folders, request.lab, source);
+  if (!request.lab) await resolveBackend(folders);
   let lab: ReturnType<typeof openLabSession> | undefined;
   const environment = async (): Promise<EngineEnvironment> => {
     if (!request.lab) return { env: {} };

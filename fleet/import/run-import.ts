@@ -8,6 +8,7 @@ import { discoverCluster, surveyCluster } from "../../operations/import/survey.t
 import { unfinishedImportType } from "../../stacks/guards/unfinished-import.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { UsageError } from "../arguments.ts";
+import { resolveBackend } from "../backend/relative-paths.ts";
 import { backendFolder } from "../cli.ts";
 import type { RunOptions } from "../commands/context.ts";
 import { Engine } from "../engine.ts";
@@ -55,6 +56,7 @@ export async function runImport(request: ImportRequest, options: Session["option
   // The lab changes the working directory.
   const talosconfig = request.talosconfig && resolve(request.talosconfig);
   copyStackFiles(folders, request.lab);
+  if (!request.lab) await resolveBackend(folders);
   const lab = request.lab ? await openLabSession(folders, files, options) : undefined;
   try {
     const engine = new Engine(folders, async () => lab ?? { env: {} }, { unprotected: request.lab });

@@ -1,8 +1,9 @@
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { hostname } from "node:os";
 import type { EngineStack } from "../engine.ts";
+import { updateInProgress } from "./cloud-locks.ts";
 
-/** A lock of a self-managed backend, such as files or S3. Pulumi Cloud ends the updates of lost engines itself. */
+/** A lock of a self-managed backend, such as files or S3. */
 export interface Lock {
   pid: number;
   hostname: string;
@@ -24,15 +25,45 @@ export function locksIn(message: string): Lock[] {
  * @throws Error if a process can still be working on the stack
  */
 export async function breakStaleLocks(stack: EngineStack, endedHost?: string): Promise<void> {
+  if (stack.canBeInCloud) await cancelStaleUpdate(stack, endedHost);
   const locks = locksIn(await stack.tryLock());
   const alive = locks.find((lock) => !isStale(lock) && (lock.hostname !== endedHost || endedHost === hostname()));
-  if (alive) {
-    throw new Error(
-      `stack "${stack.name}" is locked by process ${alive.pid} of ${alive.username} on ${alive.hostname}; ` +
-        `wait for it, or if it has ended, run: pulumi cancel --stack ${stack.name}`,
-    );
-  }
+  if (alive) throw lockedBy(`process ${alive.pid} of ${alive.username} on ${alive.hostname}`, stack);
   if (locks.length > 0) await stack.cancel();
+}
+
+/** Removes the lock of an ended process in Pulumi Cloud. */
+async function cancelStaleUpdate(stack: EngineStack, endedHost?: string): Promise<void> {
+  const update = updateInProgress(await stack.run(["stack", "history", "--json", "--page-size", "1"]));
+  if (!update) return;
+  const { kind, startTime, origin } = update;
+  if (!origin) throw lockedBy(`the ${kind} that started at ${startTime}`, stack);
+  const hasEnded = origin.hostname === hostname() ? !hasEngine(origin) : origin.hostname === endedHost;
+  if (!hasEnded) throw lockedBy(`process ${origin.pid} on ${origin.hostname}`, stack);
+  await stack.cancel().catch((error: Error) => {
+    // The update can have ended in the meantime.
+    if (!/already completed/i.test(error.message)) throw error;
+  });
+}
+
+function lockedBy(holder: string, { name }: EngineStack): Error {
+  return new Error(
+    `stack "${name}" is locked by ${holder}; wait for it, or if it has ended, run: pulumi cancel --stack ${name}`,
+  );
+}
+
+/** Returns whether a fleet program on this machine has an engine. The engine can outlive the program. */
+function hasEngine({ pid, agent }: { pid: number; agent: string }): boolean {
+  if (!existsSync("/proc/self/cmdline")) return isRunning(pid);
+  // Without permission to see the processes of other users, the program itself must have ended.
+  if (isRunning(pid) && !existsSync(`/proc/${pid}`)) return true;
+  return readdirSync("/proc").some((name) => {
+    try {
+      return /^\d+$/.test(name) && readFileSync(`/proc/${name}/cmdline`, "utf8").split("\0").includes(agent);
+    } catch {
+      return false;
+    }
+  });
 }
 
 /** Returns whether the process with the lock has ended. Processes on other machines are treated as running. */
@@ -43,10 +74,14 @@ export function isStale(lock: Lock): boolean {
     // Another program can have the same process ID later.
     return !existsSync(command) || !readFileSync(command, "utf8").startsWith("pulumi");
   }
+  return !isRunning(lock.pid);
+}
+
+function isRunning(pid: number): boolean {
   try {
-    process.kill(lock.pid, 0);
-    return false;
+    process.kill(pid, 0);
+    return true;
   } catch (error) {
-    return (error as NodeJS.ErrnoException).code === "ESRCH";
+    return (error as NodeJS.ErrnoException).code !== "ESRCH";
   }
 }

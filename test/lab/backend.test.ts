@@ -35,6 +35,13 @@ describe("a backend, through the Pulumi CLI", () => {
     assert.deepEqual(readdirSync(locks), []);
   });
 
+  it("has the machine of each update in its history, which is all that Pulumi Cloud tells about a lock", async () => {
+    await site.withEngine("shared", async (stack) => {
+      const [{ environment }] = JSON.parse(await stack.run(["stack", "history", "--json"]));
+      assert.equal(environment["exec.agent"], `orrery/${hostname()}/${process.pid}`);
+    });
+  });
+
   it("keeps the lock of another machine", async () => {
     lock(4711, "elsewhere");
     assert.deepEqual((await up())?.failure?.causes, [
@@ -52,6 +59,7 @@ describe("a backend, through the Pulumi CLI", () => {
       PULUMI_HOME: join(site.folder, "home"),
       PULUMI_BACKEND_URL: "http://127.0.0.1:1",
       PULUMI_ACCESS_TOKEN: "",
+      ORRERY_TOOLS: join(site.folder, "no-tools"),
     };
     const args = ["tools/run.js", "fleet/main.ts", "import", "luna", "--folder", site.folder];
     const { status, stderr } = spawnSync(process.execPath, args, {

@@ -1,0 +1,77 @@
+import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { exampleFolder, pinnedPulumi, projectFolder } from "../../../tools/setup/places.js";
+import { planTalosctl } from "../../../tools/setup/talosctl.js";
+import { needsOf } from "../../../tools/test-tools.js";
+
+describe("tools while tests run", () => {
+  let home: string;
+  let env: NodeJS.ProcessEnv;
+  beforeEach(() => {
+    home = mkdtempSync(join(tmpdir(), "orrery-home-"));
+    env = { PATH: home, HOME: home, ORRERY_IN_TESTS: process.env.ORRERY_IN_TESTS };
+  });
+  afterEach(() => rmSync(home, { recursive: true }));
+
+  const node = (...args: string[]) => spawnSync(process.execPath, args, { cwd: projectFolder, env, encoding: "utf8" });
+  const fleet = (line: string) => node("fleet/main.ts", ...line.split(" "), "--folder", home);
+  const addStackFile = () =>
+    writeFileSync(join(home, "Pulumi.shared.yaml"), readFileSync(join(exampleFolder, "Pulumi.shared.yaml")));
+
+  it("are installed before each script starts", () => {
+    const { scripts } = JSON.parse(readFileSync(join(projectFolder, "package.json"), "utf8"));
+    const needs = (script: string) => needsOf(scripts[script].replaceAll('"', "").split(" ").slice(3));
+    assert.deepEqual(needs("test:unit"), []);
+    assert.deepEqual(needs("test"), ["conda", "etcd"]);
+    assert.deepEqual(needs("test:long"), ["conda", "etcd", "chromium", "talosctl for real nodes"]);
+    assert.deepEqual(needs("test:lab"), needs("test:long"));
+    assert.deepEqual(needsOf(["test/lab/long/ci.test.ts", "-g", "lock"]), ["conda", "etcd"]);
+  });
+
+  it("are not installed by a command, a task or a test", async () => {
+    const { status, stderr } = fleet("start");
+    assert.equal(status, 1);
+    assert.match(stderr, /^set-up: Pulumi CLI \S+ is not installed, and a test must not install it; .*\n$/);
+    const [task] = planTalosctl(env, [exampleFolder]);
+    await assert.rejects(task.run(assert.fail, AbortSignal.abort()), /talosctl v\S+ is not installed, and a test must/);
+    for (const script of [
+      'import("./tools/test-tools.js").then(({ testTool }) => testTool("etcd"))',
+      'import("./lab/kubernetes/crossplane/functions.ts").then(({ holds }) => holds("true", {}))',
+    ]) {
+      assert.match(node("--eval", script).stderr, /is not installed, and a test must not install it/);
+    }
+    assert.deepEqual(readdirSync(home), []);
+  });
+
+  it("are not needed for the errors of a user who is not logged in", () => {
+    assert.equal(fleet("up").status, 2);
+    addStackFile();
+    for (const line of ["status", "import luna"]) {
+      const { status, stdout, stderr } = fleet(line);
+      assert.equal(status, 1);
+      assert.match(stdout + stderr, /not logged in to a backend of Pulumi.*\n(.*\n)? *next: +log in to a backend/);
+    }
+    assert.match(fleet("setup").stderr, /Pulumi CLI \S+ is not installed/);
+    assert.equal(existsSync(join(home, ".pulumi")), false);
+  });
+
+  it("include talosctl only if the CLI accepts the login", () => {
+    addStackFile();
+    env.PULUMI_BACKEND_URL = "s3://state";
+    const pulumi = (script: string) =>
+      writeFileSync(
+        join(home, "pulumi"),
+        `#!/bin/sh\n[ "$1" = version ] && echo v${pinnedPulumi()} && exit\n${script}`,
+        {
+          mode: 0o755,
+        },
+      );
+    pulumi("echo 'error: access denied' >&2; exit 1");
+    assert.match(fleet("import luna").stderr, /^error: pulumi stack export failed: error: access denied\n$/);
+    pulumi("echo kim");
+    assert.match(fleet("import luna").stderr, /^set-up: talosctl v\S+ is not installed/);
+  });
+});
