@@ -1,4 +1,4 @@
-import { existsSync, statSync } from "node:fs";
+import { existsSync, readFileSync, statSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { orrery } from "../../config/command-name.ts";
 import { stackFilesIn } from "../../config/load.ts";
@@ -44,7 +44,8 @@ export default defineCommand({
     const amended = amendedFiles(folder);
     const asks = process.stdin.isTTY && !yes;
     const answers = existing ? undefined : await (asks ? askAtTerminal(given) : completeAnswers(given));
-    Object.assign(files, answers && stackFilesFor(answers), ci && githubWorkflows());
+    const workflows = ci ? githubWorkflows() : {};
+    Object.assign(files, answers && stackFilesFor(answers), workflows);
 
     const lines = Object.entries({ ...files, ...amended }).map(([file, text]) => {
       const exists = existsSync(join(folder, file));
@@ -54,6 +55,11 @@ export default defineCommand({
     });
     if (answers) lines.push(...nextSteps(answers));
     if (ci) lines.push("", "The workflows need a runner, secrets and environments: node_modules/orrery/docs/ci.md");
+    if (Object.entries(workflows).some(([file, text]) => readFileSync(join(folder, file), "utf8") !== text)) {
+      lines.push(
+        "The kept workflows differ from those of this version: node_modules/orrery/docs/ci.md#update-the-workflows",
+      );
+    }
     process.stdout.write(`${lines.join("\n")}\n`);
     return exitCodes.ok;
   },

@@ -8,22 +8,22 @@ on:
 permissions:
   contents: read
 
-# One deployment at a time, so that an older commit never follows a newer one. `--exclusive` relies on this.
-concurrency:
-  group: orrery-deploy
-  cancel-in-progress: false
-
+# Each stack has its own concurrency group, so production never blocks staging. `--exclusive` relies on these groups.
+# The timeout of five days is the limit of a self-hosted runner. The default would cancel an upgrade after six hours.
 jobs:
   shared:
     if: github.ref == format('refs/heads/{0}', github.event.repository.default_branch)
     runs-on: ${{ vars.ORRERY_RUNNER || 'self-hosted' }}
     environment: staging
+    concurrency: orrery-stack-shared
+    timeout-minutes: 7200
     outputs:
       stages: ${{ steps.stages.outputs.stages }}
     # <credentials>
       STACK: shared
     steps:
       # <check>
+      # <newest>
       # <install>
       - name: List the clusters
         id: stages
@@ -31,6 +31,7 @@ jobs:
           stages=$(npx orrery stages --json)
           echo "stages=$stages" >> "$GITHUB_OUTPUT"
       # <deploy>
+      # <clean>
 
   staging:
     needs: shared
@@ -41,18 +42,23 @@ jobs:
         stack: ${{ fromJSON(needs.shared.outputs.stages).staging }}
     runs-on: ${{ vars.ORRERY_RUNNER || 'self-hosted' }}
     environment: staging
+    concurrency: orrery-stack-${{ matrix.stack }}
+    timeout-minutes: 7200
     # <credentials>
       STACK: ${{ matrix.stack }}
     steps:
       # <check>
+      # <newest>
       # <install>
       # <deploy>
+      # <clean>
 
-  # Waits for the required reviewers of the environment.
+  # Only if a person starts the workflow. Set ORRERY_PRODUCTION to "push" if the environment has required reviewers.
   production:
     needs: [shared, staging]
     if: >-
       !cancelled() && needs.shared.result == 'success'
+      && (github.event_name == 'workflow_dispatch' || vars.ORRERY_PRODUCTION == 'push')
       && (needs.staging.result == 'success' || needs.staging.result == 'skipped')
       && fromJSON(needs.shared.outputs.stages).production[0] != null
     strategy:
@@ -61,9 +67,13 @@ jobs:
         stack: ${{ fromJSON(needs.shared.outputs.stages).production }}
     runs-on: ${{ vars.ORRERY_RUNNER || 'self-hosted' }}
     environment: production
+    concurrency: orrery-stack-${{ matrix.stack }}
+    timeout-minutes: 7200
     # <credentials>
       STACK: ${{ matrix.stack }}
     steps:
       # <check>
+      # <newest>
       # <install>
       # <deploy>
+      # <clean>

@@ -8,29 +8,34 @@ on:
 permissions:
   contents: read
 
+# The jobs have their own environment, because required reviewers would stop them.
 jobs:
   drift:
     runs-on: ${{ vars.ORRERY_RUNNER || 'self-hosted' }}
-    environment: review
+    environment: nightly
     timeout-minutes: 120
     # <credentials>
     steps:
       # <check>
+      # <checkout>
       # <install>
       - name: Check for drift, expiring certificates and newer versions
         shell: bash
         run: npx orrery drift --format markdown | tee "$GITHUB_STEP_SUMMARY"
+      # <clean>
 
   drill:
     runs-on: ${{ vars.ORRERY_RUNNER || 'self-hosted' }}
-    environment: review
+    environment: nightly
     timeout-minutes: 120
     # <credentials>
     steps:
       # <check>
+      # <checkout>
       # <install>
       - name: Restore the newest backups into a temporary etcd
         shell: bash
         env:
           ORRERY_BACKUP_KEY: ${{ secrets.ORRERY_BACKUP_KEY }}
         run: npx orrery drill | tee "$GITHUB_STEP_SUMMARY"
+      # <clean>

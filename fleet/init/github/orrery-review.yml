@@ -21,6 +21,7 @@ jobs:
     # <credentials>
     steps:
       # <check>
+      # <checkout>
       # <install>
       - name: Preview
         shell: bash
@@ -40,6 +41,7 @@ jobs:
             const own = comments.find((each) => each.user?.login === "github-actions[bot]" && each.body.startsWith(marker));
             if (own) await github.rest.issues.updateComment({ ...context.repo, comment_id: own.id, body });
             else await github.rest.issues.createComment({ ...issue, body });
+      # <clean>
 
   # Code from a fork gets neither credentials nor your runners. Its stack files are previewed in an empty lab.
   lab:
@@ -47,6 +49,7 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 30
     steps:
+      # <checkout>
       # <install>
       - name: Preview in the lab
         shell: bash

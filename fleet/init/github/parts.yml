@@ -4,14 +4,30 @@ env:
   PULUMI_BACKEND_URL: ${{ vars.PULUMI_BACKEND_URL }}
   PULUMI_CONFIG_PASSPHRASE: ${{ secrets.PULUMI_CONFIG_PASSPHRASE }}
   PULUMI_ACCESS_TOKEN: ${{ secrets.PULUMI_ACCESS_TOKEN }}
+  # Pulumi saves its access token in this folder, which the last step deletes.
+  PULUMI_CREDENTIALS_PATH: .orrery/login
   AWS_ACCESS_KEY_ID: ${{ secrets.AWS_ACCESS_KEY_ID }}
   AWS_SECRET_ACCESS_KEY: ${{ secrets.AWS_SECRET_ACCESS_KEY }}
   PROXMOX_VE_ENDPOINT: ${{ vars.PROXMOX_VE_ENDPOINT }}
   PROXMOX_VE_API_TOKEN: ${{ secrets.PROXMOX_VE_API_TOKEN }}
-# <install>
+# <checkout>
 - uses: actions/checkout@v5
   with:
     persist-credentials: false
+# <newest>
+- uses: actions/checkout@v5
+  with:
+    # With a ref, the action gets the newest commit of the branch instead of the commit of this run.
+    ref: ${{ github.ref }}
+    persist-credentials: false
+- name: Check that this run has the newest commit
+  run: |
+    newest=$(git rev-parse HEAD)
+    if [ "$newest" != "$GITHUB_SHA" ]; then
+      echo "::error::This run is for $GITHUB_SHA, but the branch is at $newest. An older commit would undo newer changes; start a new run."
+      exit 1
+    fi
+# <install>
 - uses: actions/setup-node@v5
   with:
     node-version: 24
@@ -34,6 +50,9 @@ env:
       vendor
     include-hidden-files: true
     if-no-files-found: ignore
-- name: Delete the credentials of the cluster
+# <clean>
+- name: Delete the credentials from the runner
   if: always()
-  run: rm -rf -- ".orrery/${STACK:?}"
+  run: |
+    # The snapshots are encrypted, and can be the only copy.
+    if [ -d .orrery ]; then find .orrery -mindepth 1 -maxdepth 1 ! -name snapshots -exec rm -rf -- {} +; fi

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { execFileSync, spawnSync } from "node:child_process";
-import { existsSync, globSync, mkdtempSync, readFileSync, renameSync, rmSync } from "node:fs";
+import { existsSync, globSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -45,16 +45,20 @@ describe("the workflows for GitHub", function () {
     }
   }
 
-  const runner = (more = {}) =>
-    new Runner(site.folder, lab.env, {
-      "vars.PULUMI_BACKEND_URL": `s3://state?endpoint=${s3.endpoint}&use_path_style=true&region=us-east-1`,
-      "vars.PROXMOX_VE_ENDPOINT": lab.env.PROXMOX_VE_ENDPOINT,
-      "secrets.PROXMOX_VE_API_TOKEN": lab.env.PROXMOX_VE_API_TOKEN,
-      "secrets.PULUMI_CONFIG_PASSPHRASE": "correct horse",
-      "secrets.AWS_ACCESS_KEY_ID": "test",
-      "secrets.AWS_SECRET_ACCESS_KEY": "test",
-      ...more,
-    });
+  const runner = (more = {}, env = {}) =>
+    new Runner(
+      site.folder,
+      { ...lab.env, ...env },
+      {
+        "vars.PULUMI_BACKEND_URL": `s3://state?endpoint=${s3.endpoint}&use_path_style=true&region=us-east-1`,
+        "vars.PROXMOX_VE_ENDPOINT": lab.env.PROXMOX_VE_ENDPOINT,
+        "secrets.PROXMOX_VE_API_TOKEN": lab.env.PROXMOX_VE_API_TOKEN,
+        "secrets.PULUMI_CONFIG_PASSPHRASE": "correct horse",
+        "secrets.AWS_ACCESS_KEY_ID": "test",
+        "secrets.AWS_SECRET_ACCESS_KEY": "test",
+        ...more,
+      },
+    );
 
   async function job(workflow: string, name: string, expected = 0, stack = "luna"): Promise<Runner> {
     const fresh = runner();
@@ -101,6 +105,24 @@ describe("the workflows for GitHub", function () {
     assert.match(fresh.log, /PULUMI_CONFIG_PASSPHRASE: set this secret/);
   });
 
+  it("refuse to deploy a commit that is no longer the newest", async () => {
+    const old = ["shared", "staging", "production"].map((name) => ({ name, run: runner() }));
+    commit((config) => Object.assign(config, { rollout: { healthTimeoutSeconds: 600 } }));
+    for (const { name, run } of old) {
+      assert.equal(await run.job("deploy", name, "luna"), 1);
+      assert.match(run.log, /^::error::This run is for \w{40}, but the branch is at \w{40}\..*\n$/);
+    }
+  });
+
+  it("name the missing region of a bucket", async () => {
+    const fresh = runner(
+      { "vars.PULUMI_BACKEND_URL": "s3://state?use_path_style=true" },
+      { AWS_ENDPOINT_URL: s3.endpoint },
+    );
+    assert.equal(await fresh.job("deploy", "shared"), 1);
+    assert.match(fresh.log, /next: +add the region to the URL of the backend/);
+  });
+
   it("review a new site, and deploy it from two fresh clones in turn", async () => {
     await job("review", "preview");
     assert.match(comments[1].body, /### luna \(new cluster\)[\s\S]*lunawk01: worker on pve/);
@@ -108,12 +130,14 @@ describe("the workflows for GitHub", function () {
     assert.equal(shared.read("output"), 'stages={"staging":["luna"],"production":[]}\n');
     const staging = await job("deploy", "staging");
     assert.deepEqual(vms(), ["lunacp01", "lunawk01"]);
-    assert.equal(existsSync(join(staging.clone, ".orrery/luna/kubeconfig")), false);
+    assert.deepEqual(readdirSync(join(staging.clone, ".orrery")), []);
   });
 
   it("find no drift on another runner, until a node is changed by hand", async () => {
     const nightly = await job("nightly", "drift");
     assert.match(nightly.read("summary"), /^## Orrery: no drift/);
+    assert.deepEqual(readdirSync(join(nightly.clone, ".orrery")), []);
+    assert.equal(await nightly.run(`${fleetProgram} status luna`), 0, nightly.log);
     const talosctl = "talosctl --talosconfig .orrery/luna/talosconfig -n fd00:102::21 -e fd00:102::21";
     assert.equal(await nightly.run(`${talosctl} get machineconfig v1alpha1 -o json > running.json`), 0, nightly.log);
     const { spec } = JSON.parse(readFileSync(join(nightly.clone, "running.json"), "utf8"));

@@ -6,6 +6,7 @@ import { createRequire } from "node:module";
 import { join } from "node:path";
 import { parse } from "yaml";
 import { githubWorkflows } from "../../../fleet/init/workflows.ts";
+import { inTests } from "../../../tools/setup/in-tests.js";
 import { projectFolder, toolsFolder } from "../../../tools/setup/places.js";
 
 export const fleetProgram = `node '${join(projectFolder, "fleet/main.ts")}' --folder .`;
@@ -33,6 +34,8 @@ export class Runner {
       ...others,
       HOME: this.home,
       ORRERY_TOOLS: toolsFolder(process.env),
+      [inTests]: "1",
+      GITHUB_SHA: execFileSync("git", ["rev-parse", "HEAD"], { cwd: this.clone, encoding: "utf8" }).trim(),
       AWS_EC2_METADATA_DISABLED: "true",
       RUNNER_TEMP: this.home,
       GITHUB_OUTPUT: join(this.home, "output"),
@@ -53,6 +56,8 @@ export class Runner {
     let code = 0;
     for (const step of job.steps.filter(({ run }) => run !== "npm ci")) {
       if (code !== 0 && step.if === undefined) continue;
+      // With a ref, the action checks out the newest commit instead of that of the run.
+      if (step.with?.ref) await this.run("git pull --quiet");
       if (step.with?.script) await this.script(step.with.script, github);
       const result = step.run ? await this.run(step.run, step.shell === "bash") : 0;
       code ||= result;
@@ -74,6 +79,8 @@ export class Runner {
       });
     }
     const [code] = await once(child, "close");
+    // The last step deletes the engine's folder.
+    process.chdir(this.home);
     return code ?? 137;
   }
 

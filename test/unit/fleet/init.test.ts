@@ -102,4 +102,15 @@ describe("fleet/init", function () {
     assert.equal(readFileSync(join(folder, "Pulumi.yaml"), "utf8"), "name: mine\n");
     assert.equal(existsSync(env.ORRERY_TOOLS), false);
   });
+
+  it("reports workflows that differ from those of this version", () => {
+    const args = [join(projectFolder, "fleet/main.ts"), "init", "--ci", "github", "--folder", folder];
+    const init = () => spawnSync(process.execPath, args, { encoding: "utf8" }).stdout;
+    assert.doesNotMatch(init(), /differ/);
+    writeFileSync(join(folder, ".github/workflows/orrery-deploy.yml"), "name: older\n");
+    assert.match(
+      init(),
+      /^kept +\S+deploy\.yml\n[\s\S]*differ from those of this version: \S+#update-the-workflows\n$/m,
+    );
+  });
 });
