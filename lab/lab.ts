@@ -11,6 +11,7 @@ import { serveProvider } from "./protocol/serve.ts";
 import { endpoint, openProxmox } from "./proxmox/open.ts";
 import { openRest } from "./proxmox/rest.ts";
 import { createPulumiHome } from "./pulumi-home.ts";
+import type { MachinePower } from "./talos/interface.ts";
 import type { TalosLab } from "./talos/open.ts";
 import { openLabTools } from "./tools/register.ts";
 import { openTransit, secretsProvider } from "./vault/transit.ts";
@@ -48,6 +49,8 @@ interface LabOptions {
 export interface Lab {
   world: World;
   providers: LabProvider[];
+  /** Starts and stops Talos machines, for a hypervisor outside the lab. */
+  power: MachinePower;
   /** Environment variables for a Pulumi engine. */
   env: Record<string, string>;
   /** URL of the secrets provider for the lab's stacks. */
@@ -110,6 +113,7 @@ async function openParts(world: World, { folder, site, kubeconfig }: LabOptions,
   return {
     world,
     providers,
+    power: talos.power,
     env,
     secretsProvider,
     async close() {

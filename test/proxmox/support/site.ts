@@ -1,0 +1,113 @@
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { join } from "node:path";
+import { text } from "node:stream/consumers";
+import type { FleetOutcome, StackOutcome } from "../../../fleet/outcome.ts";
+import { nodeFlags } from "../../../tools/node-flags.js";
+import { TestSite } from "../../lab/support/site.ts";
+import type { Open } from "./client.ts";
+import { type Environment, openEnvironment } from "./environment.ts";
+import type { Target } from "./target.ts";
+
+const fleet = join(import.meta.dirname, "../../../fleet/main.ts");
+
+interface Run {
+  code: number;
+  /** What the command has printed as JSON. */
+  output: Open;
+  stderr: string;
+}
+
+/** The stacks `shared` and `luna` on real hosts. `luna` has one small control plane, and the test's cluster ID. */
+export class RealSite {
+  readonly files: TestSite;
+  readonly target: Target;
+  environment!: Environment;
+
+  constructor(target: Target, stacks: string[]) {
+    this.target = target;
+    this.files = new TestSite(stacks);
+    const { hosts, pool, id, bridge, factory, imageStorage, diskStorage } = target;
+    const storages: Open = {};
+    for (const [content, { name, shared }] of Object.entries({ iso: imageStorage, images: diskStorage })) {
+      storages[name] = { shared, content: [...(storages[name]?.content ?? []), content] };
+    }
+    this.edit("shared", (config) => {
+      config.proxmox = {
+        hosts: Object.fromEntries(hosts.map((host) => [host, {}])),
+        ...{ storages, imageStorage: imageStorage.name, diskStorage: diskStorage.name, pool },
+      };
+      // The argument gives the boot image a name that no other image has.
+      const image = { source: "factory", url: factory };
+      Object.assign(config.releases.stable, { image, kernelArguments: [`orrery.test=${id}`] });
+    });
+    if (!stacks.includes("luna")) return;
+    const controlPlanes = { count: 1, memoryMiB: 2048, diskGiB: 10 };
+    this.edit("luna", (config) =>
+      Object.assign(config, { id, network: { mode: "vlan", bridge }, controlPlanes, workers: {}, addons: {} }),
+    );
+  }
+
+  async open(): Promise<void> {
+    this.environment = await openEnvironment(this.files.folder, this.target);
+  }
+
+  edit(stack: string, change: (config: Open) => void): void {
+    this.files.edit(stack, change);
+  }
+
+  /** Runs the fleet program with `--json`, and without `--lab`. `ORRERY_TEST_LOGS=fleet` shows its progress. */
+  async run(line: string, env: NodeJS.ProcessEnv = {}): Promise<Run> {
+    await this.environment.nodes.follow();
+    const args = [...nodeFlags, fleet, ...line.split(" "), "--json", "--folder", this.files.folder];
+    const child = spawn(process.execPath, args, {
+      env: { ...this.environment.env, ...env },
+      stdio: ["ignore", "pipe", "pipe"],
+    });
+    let stderr = "";
+    child.stderr.on("data", (chunk: Buffer) => {
+      stderr += chunk;
+      if (process.env.ORRERY_TEST_LOGS?.includes("fleet")) process.stderr.write(chunk);
+    });
+    const [stdout, [code]] = await Promise.all([text(child.stdout), once(child, "close")]);
+    return { code, output: stdout.startsWith("{") ? JSON.parse(stdout) : {}, stderr };
+  }
+
+  /** Runs the fleet program, which must succeed. Returns the result of its last stack, if it has stacks. */
+  async succeed(line: string): Promise<StackOutcome> {
+    const run = await this.run(line);
+    assert.equal(run.code, 0, `${line}: ${reasonsOf(run)}`);
+    return run.output.stacks?.at(-1);
+  }
+
+  /** Runs the fleet program, which must fail. Returns its reasons. */
+  async fail(line: string): Promise<string> {
+    const run = await this.run(line);
+    assert.notEqual(run.code, 0, `${line} has succeeded`);
+    return reasonsOf(run);
+  }
+
+  /** Returns the guests with the test's IDs, from `/cluster/resources`, in the order of their IDs. */
+  async guests(): Promise<Open[]> {
+    const { api, firstVmId, lastVmId } = this.target;
+    const all: Open[] = await api.get("/cluster/resources?type=vm");
+    return all.filter(({ vmid }) => vmid >= firstVmId && vmid <= lastVmId).sort((a, b) => a.vmid - b.vmid);
+  }
+
+  /** Returns a VM with the configuration that is in effect, and the keys that are pending. @param suffix 11 for `lunacp01` */
+  async vm(suffix: number) {
+    const guest = (await this.guests()).find(({ vmid }) => vmid === this.target.firstVmId + suffix);
+    assert.ok(guest, `no VM has the suffix ${suffix}`);
+    const path = `/nodes/${guest.node}/qemu/${guest.vmid}`;
+    const parts = ["config?current=1", "status/current", "pending"];
+    const [config, status, all] = await Promise.all(parts.map((part) => this.target.api.get(`${path}/${part}`)));
+    const pending: string[] = all.flatMap((each: Open) => ("pending" in each || each.delete ? each.key : []));
+    return { path, host: guest.node as string, pool: guest.pool as string | undefined, config, status, pending };
+  }
+}
+
+function reasonsOf({ output, stderr }: Run): string {
+  const causes = (output as Partial<FleetOutcome>).stacks?.flatMap((stack) => stack.failure?.causes ?? []) ?? [];
+  return causes.map(({ message }) => message).join("\n") || `${JSON.stringify(output)}\n${stderr.slice(-3000)}`;
+}
