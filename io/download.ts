@@ -1,6 +1,6 @@
 /** HTTP requests to chart repositories, registries and the Image Factory. */
 import { createHash } from "node:crypto";
-import { useSystemNetwork } from "./system-network.ts";
+import { useSystemNetwork } from "./system-network.js";
 
 /** A chart, schema or image that is not available. */
 export class Unavailable extends Error {}
@@ -74,9 +74,9 @@ export async function download(url: string, headers: Record<string, string> = {}
 
 function routed(url: string, variable: string): string {
   const mirror = process.env[variable];
-  if (mirror) return `${mirror.replace(/\/$/, "")}/${url.replace(/^https?:\/\//, "")}`;
-  useSystemNetwork();
-  return url;
+  const target = mirror ? `${mirror.replace(/\/$/, "")}/${url.replace(/^https?:\/\//, "")}` : url;
+  useSystemNetwork(target);
+  return target;
 }
 
 /** `fetch` reports the reason as the cause of its error. */

@@ -11,6 +11,9 @@ import { isAtLeast } from "./versions.js";
 /** The first version of Node.js that runs TypeScript without a flag. */
 export const oldestNode = "22.18.0";
 
+/** The first version whose `fetch` can be told to use a proxy while it runs. */
+const oldestNodeForProxy = "24.14.0";
+
 /**
  * Selects the Node.js for the program: the running one if it is new enough, otherwise the pinned version from the npm
  * package for this platform. (The package `node` would download the same binary with an install script.)
@@ -19,7 +22,8 @@ export const oldestNode = "22.18.0";
  * @returns {{ file: string, task?: Task }} `task` if it must be installed first
  */
 export function planNode(running, env) {
-  if (isAtLeast(running, oldestNode)) return { file: process.execPath };
+  const hasProxy = Boolean(env.https_proxy || env.HTTPS_PROXY || env.http_proxy || env.HTTP_PROXY);
+  if (isAtLeast(running, hasProxy ? oldestNodeForProxy : oldestNode)) return { file: process.execPath };
   const version = pinnedNode();
   const name = nodePackage(process.platform, process.arch);
   const folder = path.join(toolsFolder(env), "node", version);

@@ -3,6 +3,7 @@ import { createWriteStream, mkdirSync, renameSync, rmSync } from "node:fs";
 import path from "node:path";
 import { Readable, Transform } from "node:stream";
 import { pipeline } from "node:stream/promises";
+import { useSystemNetwork } from "../../io/system-network.js";
 import { SetupError } from "./run-quietly.js";
 
 /** Timeout for the release site. Machines with access to package registries only must not wait long for it. */
@@ -67,6 +68,7 @@ async function get(url, signal) {
   const late = new AbortController();
   const timer = setTimeout(() => late.abort(), answerMs);
   try {
+    useSystemNetwork(url);
     const answer = await fetch(url, { signal: AbortSignal.any([signal, late.signal]) });
     return answer.ok ? answer : undefined;
   } catch (error) {
