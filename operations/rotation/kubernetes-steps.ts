@@ -16,6 +16,7 @@ import { fetchKubeconfig } from "./fetch-kubeconfig.ts";
 import { publishToPods } from "./pod-trust.ts";
 import type { Step } from "./record.ts";
 import { applyStep, type StepOptions, type Steps } from "./steps.ts";
+import { publishToSveltos } from "./sveltos-trust.ts";
 
 export interface KubernetesStepOptions extends StepOptions {
   /** Returns whether the pods of a node still have to restart. */
@@ -40,7 +41,7 @@ export class KubernetesSteps implements Steps {
   }
 
   async run(step: Step): Promise<Credentials> {
-    const { cluster, endpoint } = this.options;
+    const { cluster, change, endpoint } = this.options;
     const workers = cluster.nodes.filter(({ role }) => role === "worker");
     const all = controlPlanesOf(cluster.nodes);
     const controlPlanes = holderLast(all, await this.use(({ talosctl }) => vipHolder(all, endpoint, talosctl)));
@@ -51,6 +52,7 @@ export class KubernetesSteps implements Steps {
     // A kubelet only requests a new certificate when its own node drops the old authority. API servers must accept the
     // old certificate until then.
     if (step === "drop") await this.configure(step, [...workers, ...controlPlanes]);
+    if (step === "drop") await this.publishToSveltos(pemOf(change.next.crt));
     return credentialsIn(await fetchKubeconfig(cluster));
   }
 
@@ -82,6 +84,7 @@ export class KubernetesSteps implements Steps {
     const reboot = new Reboot({ ...this.options, retry });
     const names = cluster.nodes.map(({ name }) => name).filter(needsReboot);
     await publish();
+    await this.publishToSveltos(certificates);
     for (const name of names.length > 0 ? await reboot.order(names) : []) {
       progress?.(`rebooting ${name}`);
       await reboot.run(name);
@@ -89,6 +92,12 @@ export class KubernetesSteps implements Steps {
       // Pods of a new namespace cannot start without the ConfigMap.
       await publish();
     }
+  }
+
+  private publishToSveltos(certificates: string): Promise<void> {
+    return requireWithin(this.options.healthTimeoutSeconds, () =>
+      this.use(async ({ kubectl, write }) => publishToSveltos(certificates, (await kubectl()).kubectl, write)),
+    );
   }
 
   /** The tools keep their kubeconfig, which is only valid for one step. */

@@ -5,11 +5,13 @@ import { join } from "node:path";
 import talosBackup from "../../../catalogue/addons/talos-backup.ts";
 import { runCli } from "../../../fleet/cli.ts";
 import type { FaultRule } from "../../../lab/world/faults.ts";
+import { credentialsIn } from "../../../operations/rotation/certificates.ts";
 import { runCommand } from "../support/certificates.ts";
 import { changesOf, importOf } from "../support/import.ts";
 import { credentialsOf, errorsOf, rotateLuna } from "../support/rotation.ts";
 import { argumentsSeen, holds, secretsOf } from "../support/secrets.ts";
 import { TestSite } from "../support/site.ts";
+import { addSveltos, authoritiesOfSveltos } from "../support/sveltos.ts";
 
 const both = { apis: ["talos" as const, "kubernetes" as const] };
 const unknown = "tls: unknown certificate authority";
@@ -151,6 +153,10 @@ describe("rotation with one control plane", () => {
   it("continues after an interruption at every point, and an earlier snapshot still restores", async () => {
     const { snapshot } = JSON.parse((await runCommand(site, "backup luna --json")).text.replace(/\n}\n.*/s, "}"));
     const leaked = credentialsOf(site);
+    const authority = () => atob(credentialsIn(credentialsOf(site).kubeconfig).ca);
+    const old = authority();
+    site.changeWorld((world) => addSveltos(world, old));
+    const trusted = new Set<string>();
     const reached = new Set<string>();
     for (let isFinished = false; !isFinished; ) {
       let [step, isStopped] = ["", false];
@@ -166,7 +172,9 @@ describe("rotation with one control plane", () => {
         assert.match(error.message, /has stopped: .*interrupted/);
         return false;
       });
+      trusted.add(authoritiesOfSveltos(site.world()));
     }
+    assert.deepEqual([...trusted], [old, old + authority(), authority()]);
     assert.ok(reached.size > 25, [...reached].join("\n"));
     assert.deepEqual(await errorsOf(site, addresses, leaked), [unknown, unknown, "Unauthorized"]);
     assert.deepEqual(Object.values(site.world().parts.kubernetes?.clusters ?? {})[0]?.unschedulable, []);
