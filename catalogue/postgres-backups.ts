@@ -8,6 +8,12 @@ import { type BackupSettings, backupAddon, storeSecret, storeSecretName } from "
 
 const apiVersion = "postgresql.cnpg.io/v1";
 
+/**
+ * By default, Barman's S3 client sends checksums that several S3 services refuse.
+ * Source: github.com/cloudnative-pg/plugin-barman-cloud, object_stores.md, "S3-Compatible Storage Providers".
+ */
+const checksumVariables = ["AWS_REQUEST_CHECKSUM_CALCULATION", "AWS_RESPONSE_CHECKSUM_VALIDATION"];
+
 /** Adds WAL archiving and a daily backup to each database without its own. @param settings of all add-ons */
 export function withDatabaseBackups(
   objects: KubernetesObject[],
@@ -18,7 +24,9 @@ export function withDatabaseBackups(
   if (!store?.databases) return objects;
   const { generation, restoreFrom } = store.databases;
   return objects.flatMap((object): KubernetesObject | KubernetesObject[] => {
-    const spec = object.spec as { backup?: unknown; bootstrap?: { initdb?: Values } } | undefined;
+    const spec = object.spec as
+      | { backup?: unknown; env?: { name: string }[]; bootstrap?: { initdb?: Values } }
+      | undefined;
     if (object.apiVersion !== apiVersion || object.kind !== "Cluster" || spec?.backup) return object;
     const { name, namespace } = object.metadata;
     const folder = (number: number) => ({
@@ -39,8 +47,11 @@ export function withDatabaseBackups(
       externalClusters: [{ name: "backup", barmanObjectStore: folder(restoreFrom) }],
     };
     const backup = { barmanObjectStore: folder(generation), retentionPolicy: `${store.keepDays}d` };
+    const own = spec?.env ?? [];
+    const missing = checksumVariables.filter((variable) => !own.some(({ name }) => name === variable));
+    const env = [...own, ...missing.map((name) => ({ name, value: "when_required" }))];
     return [
-      { ...object, spec: { ...spec, ...(recovery || {}), backup } },
+      { ...object, spec: { ...spec, ...(recovery || {}), env, backup } },
       {
         apiVersion,
         kind: "ScheduledBackup",

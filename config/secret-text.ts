@@ -18,6 +18,7 @@ const secretForms = [
 const userInUrl = /(:\/\/[^\s/:@]*):[^\s/@]+@/gi;
 const userWithoutScheme = /(^|[\s"'])([\w.-]+):[^\s/@"']+@(?!sha\d+:)/g;
 const tokenOfProxmox = /(![\w.-]+=)[^\s"']+/g;
+const keyOfAge = /AGE-SECRET-KEY-[\w-]+/gi;
 const parameterInUrl = /([?&](?:token|password|secret|key|apikey|access_token)=)[^&\s]+/gi;
 const assignments = /^[ \t-]*["']?([\w.][\w.-]*)["']?[ \t]*[:=][ \t]*["']?([^\s"'#].*?)["']?$/gm;
 const secretKind = /^[ \t]*kind: Secret$/m;
@@ -28,7 +29,10 @@ const credentialNames = /token|(^|[-_])secret$|secret[-_]?(id|key)|access[-_]?ke
 
 /** Removes passwords and tokens from a text, so that a message can contain it. */
 export function redacted(text: string): string {
-  return withoutKnownForms(text).replace(userWithoutScheme, "$1$2:[secret]@").replace(tokenOfProxmox, "$1[secret]");
+  return withoutKnownForms(text)
+    .replace(keyOfAge, "[secret]")
+    .replace(userWithoutScheme, "$1$2:[secret]@")
+    .replace(tokenOfProxmox, "$1[secret]");
 }
 
 function withoutKnownForms(text: string): string {

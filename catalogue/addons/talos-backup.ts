@@ -15,7 +15,7 @@ const role = "os:etcd:backup";
 export default defineAddon({
   description: "scheduled, encrypted snapshots of etcd in an S3 bucket, with retention and an alert",
   sources: [
-    "https://github.com/siderolabs/talos-backup, v0.1.0-beta.3: cronjob.sample.yaml, pkg/config/service.go, pkg/s3/s3.go",
+    "https://github.com/siderolabs/talos-backup, 0b3984d: cronjob.sample.yaml, pkg/config/service.go, pkg/s3/s3.go",
     "https://rclone.org/commands/rclone_delete/ and https://rclone.org/s3/",
   ],
   namespace: { name, podSecurity: "restricted" },
@@ -62,18 +62,19 @@ function cronJob({ name: cluster }: ClusterFacts, settings: BackupSettings): Kub
   const prefix = snapshotPrefix(cluster);
   const snapshot = {
     name: "snapshot",
-    image: "ghcr.io/siderolabs/talos-backup:v0.1.0-beta.3",
+    // A build of the main branch. The last release sends checksums that several S3 services refuse.
+    image: "ghcr.io/siderolabs/talos-backup:v0.1.0-beta.3-10-gb9fd478",
     command: ["/talos-backup"],
     workingDir: "/tmp",
     ...container({
-      CUSTOM_S3_ENDPOINT: endpoint,
+      CUSTOM_S3_ENDPOINT: endpoint.replace(/\/$/, ""),
       AWS_REGION: region,
       BUCKET: bucket,
       S3_PREFIX: prefix,
       CLUSTER_NAME: cluster,
       AGE_X25519_PUBLIC_KEY: publicKey,
-      // This version inverts the variable: only "false" puts the bucket into the path.
-      USE_PATH_STYLE: "false",
+      USE_PATH_STYLE: "true",
+      HOME: "/tmp",
     }),
     volumeMounts: [
       { name: "tmp", mountPath: "/tmp" },
@@ -127,6 +128,8 @@ function container(env: Record<string, string>) {
   return {
     env: Object.entries(env).map(([name, value]) => ({ name, value })),
     envFrom: [{ secretRef: { name: storeSecretName } }],
+    // `orrery backup` reports this message.
+    terminationMessagePolicy: "FallbackToLogsOnError",
     resources: { requests: { cpu: "50m", memory: "64Mi" }, limits: { memory: "512Mi" } },
     securityContext: { allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: { drop: ["ALL"] } },
   };

@@ -25,7 +25,7 @@ const bucket = {
   endpoint: "http://s3.example.net:8333",
   bucket: "backups",
   accessKeyId: "a",
-  publicKey: `age1${"q".repeat(58)}`,
+  publicKey: "age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p",
 };
 
 export const variations: Readonly<Record<string, readonly Record<string, unknown>[]>> = {

@@ -1,5 +1,9 @@
 import assert from "node:assert/strict";
+import { generateX25519Identity } from "age-encryption";
+import { planAddons } from "../../../../catalogue/addon-plan.ts";
 import talosBackup from "../../../../catalogue/addons/talos-backup.ts";
+import { ConfigError } from "../../../../config/problems.ts";
+import { configOf, factsOf } from "../facts.ts";
 import { at, planned, refused, storage } from "./planned.ts";
 
 const backup = (more = {}) => ({ settings: { ...(talosBackup.example as object), ...more } });
@@ -40,8 +44,37 @@ describe("catalogue: backups", () => {
     assert.equal(at(database, "spec", "externalClusters", 0, "barmanObjectStore", "serverName"), `${name}-1`);
     const recovery = { source: "backup", database: "powerdns", owner: "powerdns" };
     assert.deepEqual(at(database, "spec", "bootstrap"), { recovery });
+    assert.deepEqual(at(database, "spec", "env"), [
+      { name: "AWS_REQUEST_CHECKSUM_CALCULATION", value: "when_required" },
+      { name: "AWS_RESPONSE_CHECKSUM_VALIDATION", value: "when_required" },
+    ]);
     assert.deepEqual([schedule?.kind, at(schedule, "spec", "cluster")], ["ScheduledBackup", { name }]);
     assert.equal(secrets.find(({ configKey }) => configKey === "backupSecretKey")?.namespace, "powerdns");
+  });
+
+  it("refuses a private key without printing it, a key with a typo, and an endpoint without a scheme", async () => {
+    const errorFor = (settings: object) => {
+      const { problems } = planAddons(configOf({ addons: { "talos-backup": backup(settings) } }), factsOf("luna"));
+      return new ConfigError(problems).message.replace(
+        "1 problem in the configuration:\n  addons.talos-backup.settings.",
+        "",
+      );
+    };
+    const key = await generateX25519Identity();
+    for (const publicKey of [key, key.toLowerCase()]) {
+      assert.equal(
+        errorFor({ publicKey }),
+        'publicKey: is not valid (found "[secret]", expected a public key from age-keygen, which starts with "age1"; ' +
+          "this is a private key, so create a new pair)",
+      );
+    }
+    assert.doesNotMatch(errorFor({ publicKey: [`# created\n${key}`] }), new RegExp(key.slice(16, 26)));
+    assert.match(errorFor({ publicKey: `age1${"q".repeat(58)}` }), /expected a public key with a correct checksum/);
+    assert.equal(
+      errorFor({ endpoint: "s3.example.net", bucket: "Home-Backups" }),
+      'endpoint: is not valid (found "s3.example.net", expected a URL with https:// or http:// and without a path, ' +
+        'such as "https://s3.example.net")',
+    );
   });
 
   it("refuses to restore a database into the folder that it reads", () => {

@@ -41,7 +41,7 @@ sol:
                     effect: NoSchedule
                 initContainers:
                   - name: snapshot
-                    image: ghcr.io/siderolabs/talos-backup:v0.1.0-beta.3
+                    image: ghcr.io/siderolabs/talos-backup:v0.1.0-beta.3-10-gb9fd478
                     command:
                       - /talos-backup
                     workingDir: /tmp
@@ -59,10 +59,13 @@ sol:
                       - name: AGE_X25519_PUBLIC_KEY
                         value: age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p
                       - name: USE_PATH_STYLE
-                        value: "false"
+                        value: "true"
+                      - name: HOME
+                        value: /tmp
                     envFrom:
                       - secretRef:
                           name: backup-store
+                    terminationMessagePolicy: FallbackToLogsOnError
                     resources:
                       requests:
                         cpu: 50m
@@ -104,6 +107,7 @@ sol:
                     envFrom:
                       - secretRef:
                           name: backup-store
+                    terminationMessagePolicy: FallbackToLogsOnError
                     resources:
                       requests:
                         cpu: 50m
