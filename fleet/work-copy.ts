@@ -28,8 +28,9 @@ const engineKeys = ["encryptionsalt", "secretsprovider", "encryptedkey"];
  * Copies the project and stack files to the engine's working directory, because the engine writes to the stack files.
  * Keeps its earlier changes, such as the encryption salt. In the lab, also keeps the generated secrets and removes
  * those of the stack files, which it cannot decrypt.
+ * @param skipped files whose copies stay as they are
  */
-export function copyStackFiles(folders: Folders, lab: boolean, source = folders.project): void {
+export function copyStackFiles(folders: Folders, lab: boolean, source = folders.project, skipped: string[] = []): void {
   mkdirSync(folders.work, { recursive: true, mode: 0o700 });
   const sources = stackFilesIn(source);
   copyPatchFiles(source, folders.work);
@@ -38,7 +39,7 @@ export function copyStackFiles(folders: Folders, lab: boolean, source = folders.
     // changes.
     if (!sources.includes(name)) renameSync(join(folders.work, name), renamed(folders.work, name));
   }
-  for (const name of sources) {
+  for (const name of sources.filter((each) => !skipped.includes(each))) {
     const target = join(folders.work, name);
     if (existsSync(renamed(folders.work, name))) renameSync(renamed(folders.work, name), target);
     const own = readFileSync(join(source, name), "utf8");

@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, readFileSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { messageOf } from "../../facts/message.ts";
 import { writeAtomically } from "../../io/write-atomically.ts";
-import { openStore, type Store } from "../../operations/backup/store.ts";
+import { isScheduled, openStore, type Store } from "../../operations/backup/store.ts";
 import type { Folders } from "../folders.ts";
 
 export interface BackupStatus {
@@ -38,12 +38,19 @@ export function storeOf(folders: Folders, stack: string): Store | undefined {
 export async function backupStatus(store: Store, nowMs = Date.now()): Promise<BackupStatus> {
   const { location, access } = store;
   try {
-    const last = (await store.list()).at(-1);
+    const all = await store.list();
+    const last = all.at(-1);
     if (!last) return { location, problem: `${location} has no snapshot of etcd` };
-    const newest = { ...last, ageSeconds: Math.max(0, Math.round((nowMs - Date.parse(last.time)) / 1000)) };
-    if (newest.ageSeconds <= access.maxAgeHours * 3600) return { location, newest };
-    const problem = `the newest snapshot of etcd is ${ageText(newest.ageSeconds)} old; check the jobs in the namespace talos-backup`;
-    return { location, newest, problem };
+    const ageOf = (time: string) => Math.max(0, Math.round((nowMs - Date.parse(time)) / 1000));
+    const newest = { ...last, ageSeconds: ageOf(last.time) };
+    const isOld = (seconds: number) => seconds > access.maxAgeHours * 3600;
+    // Snapshots from `backup` and from upgrades must not hide a job that fails.
+    const waitedSeconds = ageOf((all.findLast(isScheduled) ?? all[0] ?? last).time);
+    if (!isOld(waitedSeconds)) return { location, newest };
+    const problem = isOld(newest.ageSeconds)
+      ? `the newest snapshot of etcd is ${ageText(newest.ageSeconds)} old`
+      : `the scheduled job has saved no snapshot of etcd for ${ageText(waitedSeconds)}`;
+    return { location, newest, problem: `${problem}; check the jobs in the namespace talos-backup` };
   } catch (error) {
     return { location, problem: messageOf(error) };
   }

@@ -1,15 +1,18 @@
 /** The commands `backup`, `restore` and `drill`, without their command lines. */
-import { join, resolve } from "node:path";
-import { withPrivateFolder } from "../../machines/tools/private-folder.ts";
+import { resolve } from "node:path";
+import { type PrivateFolder, withPrivateFolder } from "../../machines/tools/private-folder.ts";
 import { Backup } from "../../operations/backup/backup.ts";
 import { countObjects, type DrillResult } from "../../operations/backup/drill.ts";
 import { Restore } from "../../operations/backup/restore.ts";
-import { decrypt, requireIntact } from "../../operations/backup/snapshot-file.ts";
+import { restoreRecordIn } from "../../operations/backup/restore-record.ts";
+import { decrypt, requireFrom, requireIntact } from "../../operations/backup/snapshot-file.ts";
 import { controlPlanesOf } from "../../operations/health/health.ts";
 import { UsageError } from "../arguments.ts";
+import { projectFolder } from "../folders.ts";
 import type { Terminal } from "../terminal.ts";
-import { type DeployedCluster, notDeployed, type Place, withCluster } from "./deployed-cluster.ts";
-import { findSnapshot, readIdentities } from "./snapshot-source.ts";
+import { backupStatus } from "./backup-status.ts";
+import { notDeployed, type Place, type StoredCluster, withCluster, withStoredCluster } from "./deployed-cluster.ts";
+import { findSnapshot, keyFileWarnings, readIdentities } from "./snapshot-source.ts";
 
 /** Value of `--from` for a cluster that starts empty. */
 export const noSnapshot = "none";
@@ -22,14 +25,15 @@ interface Source {
 
 export interface Drilled extends DrillResult {
   snapshot: string;
-  /** Time of its upload. @default unknown */
+  /** Time of the snapshot. @default unknown */
   time?: string;
   /** Duration from the download to the count. */
   seconds: number;
 }
 
 export async function backUp(cluster: string, place: Place, terminal: Terminal) {
-  const snapshot = await withCluster(cluster, place, terminal, (found) => new Backup(found).run());
+  for (const warning of keyFileWarnings(projectFolder(place))) terminal.log(`warning: ${warning}`);
+  const snapshot = await withStoredCluster(cluster, place, terminal, (found) => new Backup(found).run());
   return { cluster, snapshot: snapshot ?? notDeployed(cluster) };
 }
 
@@ -42,31 +46,43 @@ export async function restore(cluster: string, request: Place & Source & { wipe:
       const unknown = request.wipe.find((name) => !names.includes(name));
       if (unknown) throw new UsageError(`--wipe must be one of ${names.join(", ")}, got "${unknown}"`);
       const snapshot = request.from === noSnapshot ? undefined : await findSnapshot(request.from, cwd, found, folder);
-      await new Restore({
+      const continued = await new Restore({
         ...found,
         snapshot,
         identities: () => readIdentities(request.key && resolve(cwd, request.key)),
         wipe: request.wipe,
-        record: join(found.files, "restoring"),
+        record: restoreRecordIn(found.files),
         healthTimeoutSeconds: found.config.rollout.healthTimeoutSeconds,
         workersAtOnce: found.config.rollout.workersAtOnce,
       }).run();
-      return snapshot?.name ?? noSnapshot;
+      return { snapshot: snapshot?.name ?? noSnapshot, ...(continued ? { continued } : {}) };
     }),
   );
-  return { cluster, snapshot: restored ?? notDeployed(cluster) };
+  return { cluster, ...(restored ?? notDeployed(cluster)) };
 }
 
-/** Starts a snapshot in a temporary etcd. Only one from `.orrery/snapshots` needs a control plane, for its password. */
-export function drill(found: Omit<DeployedCluster, "config" | "files">, { from, key }: Source, cwd: string) {
+type Drillable = Omit<StoredCluster, "files">;
+
+/** Decrypts a snapshot into a folder, and checks it like a restore. It needs no node. */
+export async function openSnapshot(found: Drillable, { from, key }: Source, cwd: string, folder: PrivateFolder) {
+  const { name, file, time } = await findSnapshot(from, cwd, found, folder);
+  const identity = await found.identity();
+  const plain = await folder.write("drill.db", "");
+  const identities = () => readIdentities(key && resolve(cwd, key));
+  await decrypt(name, file, plain, { password: async () => identity.password, identities });
+  await requireIntact(name, plain);
+  await requireFrom(name, plain, found.cluster.name, identity);
+  return { name, file: plain, time };
+}
+
+/** Starts a snapshot in a temporary etcd. @throws Error if `latest` is older than the schedule allows */
+export function drill(found: Drillable, source: Source, cwd: string) {
   return withPrivateFolder(async (folder): Promise<Drilled> => {
     const startedMs = performance.now();
-    const { name, file, time } = await findSnapshot(from, cwd, found, folder);
-    const password = () => new Backup(found).password();
-    const plain = await folder.write("drill.db", "");
-    await decrypt(name, file, plain, { password, identities: () => readIdentities(key && resolve(cwd, key)) });
-    await requireIntact(name, plain);
-    const counted = await countObjects(plain);
+    const { name, file, time } = await openSnapshot(found, source, cwd, folder);
+    const problem = source.from === "latest" && found.store && (await backupStatus(found.store)).problem;
+    if (problem) throw new Error(problem);
+    const counted = await countObjects(file);
     return { snapshot: name, time, ...counted, seconds: Math.ceil((performance.now() - startedMs) / 1000) };
   });
 }

@@ -1,18 +1,32 @@
-/** Access to a deployed cluster and its snapshots. The Pulumi program does not run, and no state changes. */
+/**
+ * Access to a deployed cluster and its snapshots. The Pulumi program does not run, and no state changes. The state has
+ * everything, so errors in stack files must not prevent a backup.
+ */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { backupAddon } from "../../catalogue/backup-store.ts";
+import { checkFile } from "../../config/check-file.ts";
 import type { ClusterConfig } from "../../config/index.ts";
+import { checkStackFiles, stackFileName, stackFilesIn } from "../../config/load.ts";
 import { ConfigError } from "../../config/problems.ts";
+import { suggestion } from "../../config/suggest.ts";
 import { messageOf } from "../../facts/message.ts";
 import type { BackupOptions } from "../../operations/backup/backup.ts";
-import { type FleetRequest, UsageError } from "../arguments.ts";
+import { type ClusterIdentity, identityIn } from "../../operations/backup/identity.ts";
+import { sharedStack } from "../../stacks/names.ts";
+import { UsageError } from "../arguments.ts";
 import { exitCodes } from "../command.ts";
 import type { RunOptions } from "../commands/context.ts";
+import { Engine, type EngineStack } from "../engine.ts";
 import { foldersOf, projectFolder } from "../folders.ts";
 import { openLabSession } from "../lab/session.ts";
-import { runFleet } from "../run.ts";
+import { withValidCredentials } from "../rotation/expired.ts";
+import { machineSecretsIn } from "../rotation/state-edits.ts";
 import { select } from "../stack-selection.ts";
+import { clusterFiles, writeClusterFiles } from "../summary/cluster-files.ts";
+import { clusterSummary } from "../summary/stack-summary.ts";
 import { print, type Terminal } from "../terminal.ts";
+import { copyStackFiles } from "../work-copy.ts";
 import { storeOf } from "./backup-status.ts";
 
 export interface Place {
@@ -20,63 +34,132 @@ export interface Place {
   folder?: string;
 }
 
-export interface DeployedCluster extends BackupOptions {
-  config: ClusterConfig;
+/** A cluster as its state describes it. */
+export interface StoredCluster extends BackupOptions {
   /** Folder with the cluster's credentials. */
   files: string;
   /** Folder with the snapshots from before upgrades, which is another one in the lab. @default `folder` */
   upgradeFolder?: string;
+  /** Reads it from the state, so it needs no node. */
+  identity: () => Promise<ClusterIdentity>;
 }
 
-/** Returns the clusters whose stack file enables scheduled snapshots. */
-export function clustersWithStore(place: Place): string[] {
-  const { plans } = select(projectFolder(place), statusOf([], place));
-  return Object.keys(plans).filter((name) => plans[name]?.addons.some((addon) => addon.name === "talos-backup"));
+export interface DeployedCluster extends StoredCluster {
+  config: ClusterConfig;
+}
+
+interface Output {
+  options: RunOptions;
+  log: (line: string) => void;
+}
+
+/** Returns the clusters whose stack file enables scheduled snapshots. If the files have errors, their states decide. */
+export async function clustersWithStore(place: Place, { options }: Output): Promise<string[]> {
+  const project = projectFolder(place);
+  try {
+    const { plans } = select(project, { ...place, verb: "status", stacks: [], json: false, yes: false, parallel: 1 });
+    return Object.keys(plans).filter((name) => plans[name]?.addons.some((addon) => addon.name === backupAddon));
+  } catch (error) {
+    if (!(error instanceof ConfigError)) throw error;
+  }
+  const found: string[] = [];
+  for (const name of clustersIn(project)) {
+    const hasJob = withStoredCluster(name, place, { options, log() {} }, async ({ hasJob }) => hasJob);
+    // The caller reports a stack that cannot be read.
+    if (await hasJob.catch(() => true)) found.push(name);
+  }
+  return found;
+}
+
+/**
+ * Like {@link withStoredCluster}, with the settings of the cluster's stack file.
+ * @throws ConfigError if that file has errors
+ */
+export async function withCluster<T>(
+  name: string,
+  place: Place,
+  output: Output,
+  work: (cluster: DeployedCluster) => Promise<T>,
+): Promise<T | undefined> {
+  const project = projectFolder(place);
+  requireCluster(project, name);
+  const { cluster: config, problems } = checkFile(join(project, stackFileName(name)), stackFileName(name));
+  if (!config || problems.length > 0) throw new ConfigError(problems);
+  return withStoredCluster(name, place, output, (found) => work({ ...found, config }));
 }
 
 /**
  * Runs `work` with a cluster from its stack's outputs.
  * @returns undefined if it is not deployed
  */
-export async function withCluster<T>(
+export async function withStoredCluster<T>(
   name: string,
   place: Place,
-  { options, log }: { options: RunOptions; log: (line: string) => void },
-  work: (cluster: DeployedCluster) => Promise<T>,
+  { options, log }: Output,
+  work: (cluster: StoredCluster) => Promise<T>,
 ): Promise<T | undefined> {
   const project = projectFolder(place);
-  const request = statusOf([name], place);
-  const { files } = select(project, request);
-  const config = files.clusters[name];
-  if (!config) throw new UsageError(`"${name}" is not a cluster; available: ${Object.keys(files.clusters).join(", ")}`);
-  const { result, failure, skipped, summary } = (await runFleet(request, options))?.stacks[0] ?? {};
-  if (result === "failed" || result === "skipped") {
-    throw new Error(
-      `cannot read stack ${name}: ${failure?.causes.map(({ message }) => message).join("; ") ?? skipped}`,
-    );
-  }
-  if (summary?.kind !== "cluster") return undefined;
+  requireCluster(project, name);
   const folders = foldersOf(project, place.lab);
-  const nodes = summary.nodes.map(({ name, role, addresses: [address = ""] }) => ({
-    name,
-    role: role === "worker" ? ("worker" as const) : ("controlplane" as const),
-    address,
-  }));
-  const talosconfig = async () => readFileSync(summary.talosconfig, "utf8");
-  const session = place.lab ? await openLabSession(folders, files, options) : undefined;
+  const { shared, clusters, problems } = checkStackFiles(project);
+  // The lab builds its data center from this file.
+  if (place.lab && !shared) throw new ConfigError(problems);
+  const invalid = [...new Set(problems.flatMap(({ file }) => file ?? []))];
+  if (invalid.length > 0) log(`warning: ignoring errors in ${invalid.join(", ")}; a preview lists them`);
+  copyStackFiles(folders, place.lab, project, invalid);
+  const session = place.lab && shared ? await openLabSession(folders, { shared, clusters }, options) : undefined;
   try {
+    const engine = new Engine(folders, async () => session ?? { env: {} });
+    const unreadable = (error: unknown): never => {
+      throw new Error(`cannot read stack ${name}: ${messageOf(error)}`);
+    };
+    const stack = await engine.open(name).catch(unreadable);
+    const outputs = (await stack?.outputs().catch(unreadable)) ?? {};
+    const summary = clusterSummary(outputs, undefined, clusterFiles(folders, name));
+    if (!stack || !summary) return undefined;
+    // Another machine can have deployed the cluster.
+    writeClusterFiles(folders, name, await withValidCredentials(stack, outputs));
+    const nodes = summary.nodes.map(({ name, role, addresses: [address = ""] }) => ({
+      name,
+      role: role === "worker" ? ("worker" as const) : ("controlplane" as const),
+      address,
+    }));
+    const talosconfig = async () => readFileSync(summary.talosconfig, "utf8");
     return await work({
       cluster: { name, talos: summary.release.talos, nodes, talosconfig },
-      config,
       files: join(folders.root, name),
       folder: join(project, ".orrery", "snapshots"),
       upgradeFolder: join(folders.root, "snapshots"),
       store: storeOf(folders, name),
+      hasJob: summary.addons.some((addon) => addon.name === backupAddon),
+      identity: () => identityOf(stack),
       log,
     });
   } finally {
     await session?.close();
   }
+}
+
+async function identityOf(stack: EngineStack): Promise<ClusterIdentity> {
+  const { deployment } = JSON.parse(await stack.run(["stack", "export", "--show-secrets"]));
+  return identityIn(machineSecretsIn(deployment.resources), `the state of stack ${stack.name}`);
+}
+
+function clustersIn(project: string): string[] {
+  const stacks = stackFilesIn(project).map((file) => file.replace(/^Pulumi\.|\.yaml$/g, ""));
+  return stacks.filter((stack) => stack !== sharedStack);
+}
+
+/** @throws UsageError if a cluster has no stack file */
+export function requireCluster(project: string, name: string): void {
+  const known = clustersIn(project);
+  if (known.includes(name)) return;
+  const problem =
+    name === sharedStack
+      ? `"${name}" is not a cluster`
+      : `unknown stack "${name}": ${stackFileName(name)} does not exist`;
+  const hint = suggestion(name, known);
+  throw new UsageError(`${problem}; available: ${known.join(", ")}${hint ? `; ${hint}` : ""}`);
 }
 
 export function notDeployed(cluster: string): never {
@@ -94,10 +177,6 @@ export async function report<T extends object>(json: boolean, work: Promise<T>, 
     await print(`${JSON.stringify({ ok: false, error: messageOf(error) }, undefined, 2)}\n`);
     return exitCodes.failed;
   }
-}
-
-function statusOf(stacks: string[], { lab, folder }: Place): FleetRequest {
-  return { verb: "status", stacks, lab, folder, json: false, yes: false, parallel: 1 };
 }
 
 /** Ends the process at the first interrupt. These commands can stop at any point. */

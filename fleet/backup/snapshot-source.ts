@@ -10,7 +10,7 @@ import { UsageError } from "../arguments.ts";
 export interface FoundSnapshot {
   name: string;
   file: string;
-  /** Time of its upload. @default unknown */
+  /** Time of the snapshot. @default unknown */
   time?: string;
 }
 
@@ -45,6 +45,14 @@ export async function findSnapshot(
   const file = await write("download", "");
   await store.download(found.name, file);
   return { ...found, file };
+}
+
+/** Returns a warning if the private key is where earlier versions of the manual created it. */
+export function keyFileWarnings(project: string): string[] {
+  if (!existsSync(join(project, "backup-key.txt"))) return [];
+  return [
+    "backup-key.txt is in the project; move it to your password manager, and create a new key if it was committed",
+  ];
 }
 
 /** Returns the private keys in a file from `age-keygen`, or in the variable ORRERY_BACKUP_KEY. */

@@ -4,6 +4,7 @@ export default defineCommand({
   names: "<cluster>",
   details:
     "Saves an encrypted snapshot of etcd: in the bucket of the add-on talos-backup, or in .orrery/snapshots without it.\n" +
+    "With the add-on, it also runs the scheduled job, unless that has already succeeded with its current settings.\n" +
     "If etcd has no quorum, it copies the database of a control plane.",
   options: commonOptions,
   async run({ names: [cluster = ""], options }) {

@@ -1,7 +1,9 @@
+import { ConfigError } from "../../config/problems.ts";
 import { messageOf } from "../../facts/message.ts";
 import { UsageError } from "../arguments.ts";
 import type { Drilled } from "../backup/commands.ts";
 import { commonOptions, defineCommand, exitCodes } from "../command.ts";
+import { projectFolder } from "../folders.ts";
 
 type Result = { cluster: string } & (Drilled | { error: string });
 
@@ -9,6 +11,7 @@ export default defineCommand({
   names: "[clusters...]",
   details:
     "Restores the newest backup into a temporary etcd on this machine and counts its objects. The cluster does not change.\n" +
+    "It fails for a snapshot of another cluster, and if the scheduled job has missed two snapshots.\n" +
     "Without names, it tests all deployed clusters with the add-on talos-backup. Requires the programs of etcd on the PATH.",
   options: {
     from: { type: "string", value: "snapshot", description: "test this snapshot of one cluster (default: latest)" },
@@ -24,14 +27,16 @@ export default defineCommand({
     ]);
     const terminal = deployed.interruptible(openTerminal({ ...options, json: true }));
     const cwd = process.cwd();
+    for (const name of names) deployed.requireCluster(projectFolder(options), name);
     const clusters: Result[] = [];
-    for (const cluster of names.length > 0 ? names : deployed.clustersWithStore(options)) {
-      const result = await deployed.withCluster(cluster, options, terminal, (found) =>
-        drill(found, { from: options.from ?? "latest", key: options.key }, cwd).catch((error: unknown) => {
-          if (error instanceof UsageError && names.length === 1) throw error;
+    for (const cluster of names.length > 0 ? names : await deployed.clustersWithStore(options, terminal)) {
+      const source = { from: options.from ?? "latest", key: options.key };
+      const result = await deployed
+        .withStoredCluster(cluster, options, terminal, (found) => drill(found, source, cwd))
+        .catch((error: unknown) => {
+          if (error instanceof ConfigError || (error instanceof UsageError && names.length === 1)) throw error;
           return { error: messageOf(error) };
-        }),
-      );
+        });
       if (result) clusters.push({ cluster, ...result });
       else if (names.length > 0) deployed.notDeployed(cluster);
     }

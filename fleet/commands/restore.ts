@@ -31,10 +31,16 @@ export default defineCommand({
     ]);
     const work = restore(cluster, options, interruptible(openTerminal(options)));
     const next = orrery(`up ${cluster} --refresh${options.lab ? " --lab" : ""}`);
-    return report(options.json, work, ({ snapshot }) =>
-      snapshot === noSnapshot
+    return report(options.json, work, ({ snapshot, continued }) => {
+      if (continued) {
+        return (
+          `finished the interrupted restore of cluster ${cluster} from ${continued}; etcd keeps all changes since then\n` +
+          `to deploy what is missing, run ${next}`
+        );
+      }
+      return snapshot === noSnapshot
         ? `started cluster ${cluster} with an empty etcd\nto deploy its add-ons, run ${next}`
-        : `restored cluster ${cluster} from ${snapshot}\nto deploy what has changed since, run ${next}`,
-    );
+        : `restored cluster ${cluster} from ${snapshot}\nto deploy what has changed since, run ${next}`;
+    });
   },
 });

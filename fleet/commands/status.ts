@@ -18,7 +18,7 @@ export async function status(work: Work): Promise<void> {
   const expired = expiryProblem(work, outputs);
   if (expired) work.outcome.warnings.push(expired);
   // Another machine can have deployed the cluster.
-  writeClusterFiles(folders, work.stack, stack && expired ? await withValidCredentials(work, stack, outputs) : outputs);
+  writeClusterFiles(folders, work.stack, stack && expired ? await withValidCredentials(stack, outputs) : outputs);
   work.outcome.summary = await summaryOf(folders, work.stack, outputs);
   const { upgradingTo } = stack?.deployed ?? {};
   if (work.outcome.summary?.kind === "cluster" && upgradingTo) work.outcome.summary.upgradingTo = upgradingTo;

@@ -1,5 +1,7 @@
 import { existsSync } from "node:fs";
+import { join } from "node:path";
 import { ConfigError } from "../../config/problems.ts";
+import { abandonRestore, restoreRecordIn } from "../../operations/backup/restore-record.ts";
 import { waitForNodes } from "../../operations/health/node-states.ts";
 import { vmsOf } from "../../stacks/checks/vm-id-conflicts.ts";
 import { lostVm, sharedStack } from "../../stacks/names.ts";
@@ -51,6 +53,7 @@ export async function up(work: Work): Promise<void> {
   }
   if (request.exclusive) await handBack(stack);
   const { summary, warnings } = work.outcome;
+  warnings.push(...abandonRestore(restoreRecordIn(join(folders.root, work.stack))));
   if (!plan?.downstream || summary?.kind !== "cluster") return;
   // Controllers create downstream clusters after `up`, so their problems are only warnings.
   warnings.push(...machineWarnings(work.stack, summary.downstream, plan.downstream.delivery));

@@ -7,7 +7,7 @@ export const firstRelease = { talos: "v1.13.9", kubernetes: "1.35.12", cilium: "
 /** Makes editors complete and check a stack file. */
 const schemaLine = "# yaml-language-server: $schema=node_modules/orrery/config/stack.schema.json";
 
-export const ignoredFiles = ["node_modules/", ".orrery/", "*.kubeconfig", "*.talosconfig"];
+export const ignoredFiles = ["node_modules/", ".orrery/", "*.kubeconfig", "*.talosconfig", "backup-key.txt"];
 
 export const entryText = `import { program } from "orrery";
 

@@ -32,12 +32,12 @@ export function expiryProblem({ stack, context }: Work, outputs: StackOutputs): 
  * Returns outputs with new credentials for this machine instead of expired ones. The state does not change. A restore
  * needs them, because no `up` succeeds before it.
  */
-export async function withValidCredentials({ context }: Work, stack: EngineStack, outputs: StackOutputs) {
+export async function withValidCredentials(stack: EngineStack, outputs: StackOutputs) {
   const { release, nodes } = stack.deployed;
   const talos = release?.talos ?? "";
   const valid = { ...outputs };
   if (isExpired(outputs.talosconfig)) {
-    const { deployment } = JSON.parse(await context.engine.run(stack.name, ["stack", "export", "--show-secrets"]));
+    const { deployment } = JSON.parse(await stack.run(["stack", "export", "--show-secrets"]));
     const client = await issueTalosClient(authorityIn(deployment.resources, "talos"), talos);
     valid.talosconfig = withCredentials(String(outputs.talosconfig), client);
   }

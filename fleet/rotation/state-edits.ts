@@ -25,12 +25,15 @@ function edited(value: unknown, edit: (value: unknown) => unknown): unknown {
   return edit(Object.fromEntries(Object.entries(value).map(([key, item]) => [key, edited(item, edit)])));
 }
 
-/** Returns an authority from the cluster's secrets. Other components can also have secrets. */
-export function authorityIn(resources: DeploymentResource[], api: Api): Authority {
+/** Returns the cluster's secrets. Other components can also have secrets. */
+export function machineSecretsIn<T>(resources: DeploymentResource[]): T {
   const secrets = resources.findLast(({ urn }) => urn.includes(`:TalosCluster$${secretsType}::`));
-  const { certs } = revealed<{ certs: Record<string, { cert: string; key: string }> }>(
-    secrets?.outputs?.machineSecrets,
-  );
+  return revealed<T>(secrets?.outputs?.machineSecrets ?? {});
+}
+
+/** Returns an authority from the cluster's secrets. */
+export function authorityIn(resources: DeploymentResource[], api: Api): Authority {
+  const { certs } = machineSecretsIn<{ certs: Record<string, { cert: string; key: string }> }>(resources);
   const { cert = "", key = "" } = certs[bundleKeys[api]] ?? {};
   return { crt: cert, key };
 }

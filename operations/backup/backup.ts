@@ -4,6 +4,7 @@ import { Operation, type RunningCluster } from "../clients/cluster-tools.ts";
 import { controlPlanesOf, queryControlPlanes } from "../health/health.ts";
 import { keepSnapshot, uploadSnapshot } from "../upgrade/snapshot.ts";
 import { identityOf } from "./identity.ts";
+import { scheduledJobProblem } from "./scheduled-job.ts";
 import { requireIntact } from "./snapshot-file.ts";
 import type { Store } from "./store.ts";
 import { copyDatabase, withQuorum } from "./take.ts";
@@ -14,15 +15,34 @@ export interface BackupOptions {
   folder: string;
   /** @default none */
   store?: Store;
+  /** Whether the cluster has the add-on talos-backup. @default false */
+  hasJob?: boolean;
   log: (message: string) => void;
 }
+
+/** Time for the scheduled job to pull its images and upload a snapshot, in seconds. */
+const jobSeconds = 600;
 
 export class Backup extends Operation<BackupOptions> {
   /**
    * Saves a snapshot in the store, or in the folder if there is no store. Returns its location.
-   * @throws Error if the upload fails; the snapshot is then in the folder
+   * @throws Error with the location of the snapshot if the upload or the scheduled job fails
    */
-  run(): Promise<string> {
+  async run(): Promise<string> {
+    const { hasJob, log } = this.options;
+    const { location, healthy } = await this.save();
+    if (!hasJob || !healthy) return location;
+    const problem = await this.tools
+      .use(async ({ kubectl, write }) =>
+        scheduledJobProblem({ kubectl: (await kubectl()).kubectl, write, log, timeoutSeconds: jobSeconds }),
+      )
+      // A user also takes a snapshot because Kubernetes is down.
+      .catch((error: unknown) => log(`warning: cannot test the scheduled backups: ${messageOf(error)}`));
+    if (typeof problem !== "string") return location;
+    throw new Error(`the scheduled backups do not work: ${problem}; this snapshot is saved as ${location}`);
+  }
+
+  private save(): Promise<{ location: string; healthy: boolean }> {
     const { cluster, folder, store, log } = this.options;
     const controlPlanes = controlPlanesOf(cluster.nodes);
     return this.tools.use(async (tools) => {
@@ -39,15 +59,16 @@ export class Backup extends Operation<BackupOptions> {
       await requireIntact(`the snapshot from ${node.name}`, file);
       const password = () => this.password();
       const keep = () => keepSnapshot(file, `${cluster.name}-${fileTime()}`, { folder, password });
-      if (!store) return keep();
-      return uploadSnapshot(file, cluster.name, store).catch(async (error: unknown) => {
+      if (!store) return { location: await keep(), healthy };
+      const location = await uploadSnapshot(file, cluster.name, store).catch(async (error: unknown) => {
         throw new Error(`${messageOf(error)}; the snapshot is saved as ${await keep()} instead`);
       });
+      return { location, healthy };
     });
   }
 
   /** Returns the password of the snapshots in the folder. */
-  password(): Promise<string> {
+  private password(): Promise<string> {
     return this.tools.use(async ({ talosctl }) => {
       const controlPlanes = controlPlanesOf(this.options.cluster.nodes);
       return identityOf(await queryControlPlanes(controlPlanes, (node) => talosctl.machineConfiguration(node)))

@@ -3,11 +3,9 @@
  * Source: Talos documentation, "Disaster recovery"; github.com/siderolabs/talos, v1.13.9:
  * internal/app/machined/pkg/system/services/etcd.go (`recoverFromSnapshot`).
  */
-import { existsSync, mkdirSync, readFileSync, rmSync } from "node:fs";
-import { dirname } from "node:path";
+import { rmSync } from "node:fs";
 import { orrery } from "../../config/command-name.ts";
 import { messageOf } from "../../facts/message.ts";
-import { writeAtomically } from "../../io/write-atomically.ts";
 import { requireWithin, tryUntil } from "../../machines/wait.ts";
 import { Operation, type Tools } from "../clients/cluster-tools.ts";
 import type { NodeAddress } from "../clients/talosctl.ts";
@@ -16,8 +14,9 @@ import { waitForKubernetes, waitForVoters } from "../nodes/bootstrap.ts";
 import { keepSnapshot } from "../upgrade/snapshot.ts";
 import { type BackupOptions, fileTime } from "./backup.ts";
 import { identityOf } from "./identity.ts";
-import { decrypt, isFrom, requireIntact, type SnapshotKeys } from "./snapshot-file.ts";
-import { type RunningWorker, readWorkers, restartWorkers } from "./stale-workers.ts";
+import { abandonRestore, type Progress, readProgress, writeProgress } from "./restore-record.ts";
+import { decrypt, requireFrom, requireIntact, type SnapshotKeys } from "./snapshot-file.ts";
+import { readWorkers, restartWorkers } from "./stale-workers.ts";
 import { copyDatabase, transferSeconds, withQuorum } from "./take.ts";
 
 export interface RestoreOptions extends Omit<BackupOptions, "store"> {
@@ -33,24 +32,23 @@ export interface RestoreOptions extends Omit<BackupOptions, "store"> {
   workersAtOnce?: number;
 }
 
-interface Progress {
-  /** Of the snapshot; empty without one. */
-  checksum: string;
-  workers: RunningWorker[];
-}
-
 interface ControlPlane extends NodeAddress {
   state: "unconfigured" | "empty" | "has-data";
 }
 
 export class Restore extends Operation<RestoreOptions> {
-  /** @throws Error before anything changes if etcd has a quorum, or the snapshot is damaged or from another cluster */
-  run(): Promise<void> {
+  /**
+   * @returns the time of an interrupted restore if this run has only finished it, and has not changed etcd
+   * @throws Error before anything changes if etcd has a quorum, or the snapshot is damaged or from another cluster
+   */
+  run(): Promise<string | undefined> {
     return this.tools.use(async (tools) => {
       const { cluster, record, log } = this.options;
       const readQuorum = () => withQuorum(controlPlanesOf(cluster.nodes), tools.talosctl);
       let working = await readQuorum();
-      let begun = readProgress(record);
+      const found = readProgress(record);
+      if (found?.isOutdated) for (const warning of abandonRestore(record)) log(`warning: ${warning}`);
+      let begun: Progress | undefined = found?.isOutdated ? undefined : found;
       if (working.length > 0 && begun === undefined) throw this.quorumError(working);
       const all = await this.controlPlanes(tools);
       const configured = all.filter(({ state }) => state !== "unconfigured");
@@ -86,6 +84,7 @@ export class Restore extends Operation<RestoreOptions> {
         throw new Error(`the restore of cluster ${cluster.name} has stopped: ${reason}; the same command continues it`);
       }
       rmSync(record, { force: true });
+      return working.length > 0 ? found?.startedAt : undefined;
     });
   }
 
@@ -130,10 +129,8 @@ export class Restore extends Operation<RestoreOptions> {
     const file = await write("restored.db", "");
     await decrypt(snapshot.name, snapshot.file, file, { password: async () => identity.password, identities });
     const checksum = await requireIntact(snapshot.name, file);
-    if (await isFrom(file, identity)) return { file, checksum, password: identity.password };
-    throw new Error(
-      `${snapshot.name} is not a snapshot of cluster ${cluster.name}: it is from a cluster with other secrets`,
-    );
+    await requireFrom(snapshot.name, file, cluster.name, identity);
+    return { file, checksum, password: identity.password };
   }
 
   private requireConsent(used: NodeAddress[]): void {
@@ -181,8 +178,7 @@ export class Restore extends Operation<RestoreOptions> {
   ): Promise<void> {
     const { record, snapshot, healthTimeoutSeconds, log } = this.options;
     log(snapshot ? `restoring ${snapshot.name} on ${node.name}` : `starting an empty etcd on ${node.name}`);
-    mkdirSync(dirname(record), { recursive: true, mode: 0o700 });
-    writeAtomically(record, JSON.stringify(progress), 0o600);
+    writeProgress(record, progress);
     // Talos rejects the request for a short time after a boot. The response to an accepted one can be lost.
     await requireWithin(healthTimeoutSeconds, async () => {
       if (await talosctl.hasEtcdData(node)) return;
@@ -191,13 +187,6 @@ export class Restore extends Operation<RestoreOptions> {
       });
     });
   }
-}
-
-function readProgress(record: string): Progress | undefined {
-  if (!existsSync(record)) return undefined;
-  const text = readFileSync(record, "utf8");
-  // Earlier versions have only saved the checksum.
-  return text.startsWith("{") ? JSON.parse(text) : { checksum: text, workers: [] };
 }
 
 function namesOf(nodes: NodeAddress[]): string {

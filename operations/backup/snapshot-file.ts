@@ -3,19 +3,19 @@
  * Source: github.com/etcd-io/etcd, v3.6: etcdutl/snapshot/v3_snapshot.go (a snapshot is the database and its SHA-256).
  */
 import { createDecipheriv, createHash, pbkdf2Sync } from "node:crypto";
-import { createReadStream, createWriteStream, statSync } from "node:fs";
+import { createReadStream, createWriteStream, renameSync, rmSync, statSync } from "node:fs";
 import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
+import { createZstdDecompress } from "node:zlib";
 import { type ClusterIdentity, publicPassword } from "./identity.ts";
-
-export { identityOf } from "./identity.ts";
 
 /** Iterations of `openssl enc -pbkdf2`. */
 const iterations = 10_000;
 
 const hashBytes = 32;
 const blockBytes = 16;
+const zstdMagic = "28b52ffd";
 const salted = "Salted__";
 
 /** Keys of a snapshot. Each is only requested for a file in its format. */
@@ -27,7 +27,7 @@ export interface SnapshotKeys {
 }
 
 /**
- * Writes the content of a file from age or `openssl enc` to `target`. Other files are copied.
+ * Writes the content of a file from age or `openssl enc` to `target`, and decompresses zstd. Other files are copied.
  * @param name of the snapshot in messages
  * @throws Error if the key is wrong or the file is damaged
  */
@@ -37,7 +37,14 @@ export async function decrypt(name: string, file: string, target: string, keys: 
   const output = () => createWriteStream(target, { mode: 0o600 });
   if (text.startsWith("age-encryption.org/")) {
     const decrypter = new (await import("age-encryption")).Decrypter();
-    for (const identity of keys.identities()) decrypter.addIdentity(identity);
+    for (const identity of keys.identities()) {
+      try {
+        decrypter.addIdentity(identity);
+      } catch {
+        // The error of the library contains the key.
+        throw new Error(`cannot decrypt snapshot ${name}: a private key has a wrong checksum; copy it again`);
+      }
+    }
     try {
       await pipeline(await decrypter.decrypt(webStream(file)), output());
     } catch (error) {
@@ -53,6 +60,21 @@ export async function decrypt(name: string, file: string, target: string, keys: 
       throw new Error(`cannot decrypt snapshot ${name}: it is from another cluster, or damaged`);
     });
   } else await pipeline(createReadStream(file), output());
+  await decompress(name, target);
+}
+
+/** Replaces a file with its content if it is in the format of zstd, which talos-backup applies before age. */
+async function decompress(name: string, file: string): Promise<void> {
+  if ((await buffer(createReadStream(file, { end: 3 }))).toString("hex") !== zstdMagic) return;
+  const compressed = `${file}.zst`;
+  renameSync(file, compressed);
+  try {
+    await pipeline(createReadStream(compressed), createZstdDecompress(), createWriteStream(file, { mode: 0o600 }));
+  } catch (error) {
+    throw isFileError(error) ? error : new Error(`cannot decompress snapshot ${name}: it is damaged`);
+  } finally {
+    rmSync(compressed);
+  }
 }
 
 /** Returns the key and the initialization vector of `openssl enc -aes-256-cbc -pbkdf2`. */
@@ -114,15 +136,18 @@ export async function hashOf(file: string, bytes: number): Promise<Buffer> {
   return hash.digest();
 }
 
-/** Returns whether a decrypted snapshot is from a cluster. The database stores its keys as plain text. */
-export async function isFrom(file: string, { tokenKey }: ClusterIdentity): Promise<boolean> {
+/**
+ * Checks that a decrypted snapshot is from a cluster. The database stores its keys as plain text.
+ * @throws Error if it is not
+ */
+export async function requireFrom(name: string, file: string, cluster: string, { tokenKey }: ClusterIdentity) {
   let tail = Buffer.alloc(0);
   for await (const chunk of createReadStream(file)) {
     const part = Buffer.concat([tail, chunk]);
-    if (part.includes(tokenKey)) return true;
+    if (part.includes(tokenKey)) return;
     tail = part.subarray(-tokenKey.length);
   }
-  return false;
+  throw new Error(`${name} is not a snapshot of cluster ${cluster}: it is from a cluster with other secrets`);
 }
 
 function webStream(file: string): ReadableStream<Uint8Array> {

@@ -1,11 +1,12 @@
 /**
  * A cluster's snapshots in an S3 bucket, with the names that talos-backup uses.
- * Source: github.com/siderolabs/talos-backup, v0.1.0-beta.3: pkg/talos/talos.go, pkg/s3/s3.go.
+ * Source: github.com/siderolabs/talos-backup, 0b3984d: pkg/talos/talos.go, pkg/s3/s3.go, pkg/compression.
  */
 import { createWriteStream, openAsBlob } from "node:fs";
 import { pipeline } from "node:stream/promises";
 import { AwsClient } from "aws4fetch";
 import { messageOf } from "../../facts/message.ts";
+import { useSystemNetwork } from "../../io/system-network.js";
 
 export interface StoreAccess {
   endpoint: string;
@@ -24,7 +25,7 @@ export interface StoreAccess {
 
 export interface StoredSnapshot {
   name: string;
-  /** Time of the upload in ISO 8601. */
+  /** Time of the snapshot in ISO 8601. */
   time: string;
 }
 
@@ -54,8 +55,8 @@ export class Store {
       if (!page.includes("<ListBucketResult")) throw new Error(`${this.access.endpoint} is not an S3 endpoint`);
       for (const entry of page.split("<Contents>").slice(1)) {
         const name = element(entry, "Key")?.slice(prefix.length) ?? "";
-        if (!/^[^/]+\.snap\.age$/.test(name)) continue;
-        found.push({ name, time: new Date(element(entry, "LastModified") ?? 0).toISOString() });
+        if (!/^[^/]+\.snap(\.zst)?\.age$/.test(name)) continue;
+        found.push({ name, time: timeOf(name, element(entry, "LastModified")) });
       }
       token = element(page, "NextContinuationToken");
     } while (token);
@@ -84,6 +85,7 @@ export class Store {
     const { endpoint, bucket, region, accessKeyId, secretAccessKey } = this.access;
     const client = new AwsClient({ accessKeyId, secretAccessKey, region, service: "s3", retries: 2 });
     const url = `${endpoint.replace(/\/+$/, "")}/${bucket}${path}`;
+    useSystemNetwork(url);
     const response = await client.fetch(url, { ...init, signal: AbortSignal.timeout(timeoutMs) }).catch((error) => {
       throw new Error(`cannot ${action} at ${endpoint}: ${messageOf(error.cause ?? error)}`);
     });
@@ -102,6 +104,19 @@ export function openStore(access: StoreAccess | undefined, isLab = "ORRERY_LAB" 
 /** Returns the name of a snapshot from now: `luna-2026-01-31T04:00:00.123Z.snap.age`. */
 export function snapshotName(label: string): string {
   return `${label}-${new Date().toISOString()}.snap.age`;
+}
+
+/** Returns whether the scheduled job has uploaded a snapshot. Its names have no milliseconds. */
+export function isScheduled({ name }: StoredSnapshot): boolean {
+  return /:\d\d(Z|[+-]\d\d:\d\d)\.snap/.test(name);
+}
+
+/** Prefers the time in the name, because a copy of an old snapshot has a new upload time. */
+function timeOf(name: string, uploaded = ""): string {
+  const uploadedMs = Date.parse(uploaded) || 0;
+  const namedMs = Date.parse(/\d{4}-\d\d-\d\dT[\d:.]+(Z|[+-]\d\d:\d\d)/.exec(name)?.[0] ?? "");
+  // A snapshot from a clock that is ahead must not remain the newest.
+  return new Date(namedMs < uploadedMs + 60_000 ? namedMs : uploadedMs).toISOString();
 }
 
 function element(xml: string, name: string): string | undefined {

@@ -1,7 +1,12 @@
 /** `orrery backup` and `orrery restore` in random days. */
+import { existsSync, readdirSync } from "node:fs";
+import { join } from "node:path";
 import { messageOf } from "../../facts/message.ts";
-import { backUp, restore } from "../../fleet/backup/commands.ts";
+import { backUp, openSnapshot, restore } from "../../fleet/backup/commands.ts";
+import { withStoredCluster } from "../../fleet/backup/deployed-cluster.ts";
 import type { WorldState } from "../../lab/world/state.ts";
+import { withPrivateFolder } from "../../machines/tools/private-folder.ts";
+import { hasPublicPassword } from "../../operations/backup/snapshot-file.ts";
 import { type Mishaps, silent, type TestSite } from "../lab/support/site.ts";
 import { boundClaims } from "./invariants.ts";
 
@@ -31,6 +36,29 @@ export async function restoreSnapshot(site: TestSite, stack: string, { file }: S
     if (!wipe) throw error;
     return run(wipe);
   });
+}
+
+/** Returns the paths of all snapshots that Orrery has written: by `backup`, before upgrades, and before a wipe. */
+export function writtenSnapshots(site: TestSite): string[] {
+  const folders = [".orrery/snapshots", ".orrery/lab/snapshots"].map((path) => join(site.folder, path));
+  const files = folders.filter(existsSync).flatMap((folder) => readdirSync(folder).map((name) => join(folder, name)));
+  return files.filter((file) => file.endsWith(".db.enc"));
+}
+
+/** Returns why snapshots fail the checks of a restore, or that anyone can read them. Checks nothing without a state. */
+export async function snapshotProblems(site: TestSite, stack: string, files = writtenSnapshots(site)) {
+  const problems: string[] = [];
+  await withStoredCluster(stack, { lab: true, folder: site.folder }, terminalWith({}), async (found) => {
+    const identity = await found.identity();
+    const cluster = { ...found, identity: async () => identity };
+    for (const from of files) {
+      if (await hasPublicPassword(from)) problems.push(`anyone can decrypt ${from}`);
+      await withPrivateFolder((folder) => openSnapshot(cluster, { from }, site.folder, folder)).catch(
+        (error: unknown) => problems.push(messageOf(error)),
+      );
+    }
+  });
+  return problems;
 }
 
 /** Returns whether the disks of half of etcd's voting members, or more, no longer exist. */

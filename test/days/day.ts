@@ -151,6 +151,8 @@ class Player {
     const isDown = hasLostEtcd(before);
     const isRestore = step.run === "fleet restore" && (isDown || this.isRestoring);
     if (isRestore) this.isRestoring = failure !== undefined && (this.isRestoring || kinds.has("etcd.restore"));
+    // A successful `up` ends an interrupted restore.
+    if (step.run === "fleet up" && !step.stack && failure === undefined) this.isRestoring = false;
     const readOnly = /preview|refresh|backup|restore|import/.test(step.run) && !isRestore;
     const recovery = { isDown, restored: isRestore ? this.cluster.snapshot.claims : undefined };
     if (!this.destroyed)

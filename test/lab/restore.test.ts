@@ -1,11 +1,12 @@
 import assert from "node:assert/strict";
 import { execFileSync, spawnSync } from "node:child_process";
-import { readdirSync, writeFileSync } from "node:fs";
+import { existsSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { generateX25519Identity, identityToRecipient } from "age-encryption";
 import { sha256 } from "../../io/checksums.ts";
 import { requireWithin } from "../../machines/wait.ts";
 import { Store } from "../../operations/backup/store.ts";
+import { snapshotProblems } from "../days/backups.ts";
 import { startWeed } from "../support/s3.ts";
 import { runCommand } from "./support/command-line.ts";
 import { stopVms, withLab } from "./support/outside-pulumi.ts";
@@ -53,12 +54,18 @@ describe("backup and restore in the lab", () => {
   });
 
   it("returns a cluster with its Secrets after all VMs of Proxmox VE are lost", async () => {
+    // Errors in other stack files prevent none of the commands.
+    const others = { sol: "config: [\n", terra: "config: { orrery:cluster: { id: 103, relaese: stable } }\n" };
+    const otherFile = (stack: string) => join(site.folder, `Pulumi.${stack}.yaml`);
+    for (const [stack, text] of Object.entries(others)) writeFileSync(otherFile(stack), text);
     const snapshot = (await orrery(0, "backup")).snapshot.replace("s3://backups/etcd/luna/", "");
+    assert.match(JSON.stringify(site.world().parts.kubernetes), /Job\.batch\/talos-backup\/talos-backup-test-/);
     const latest = ["--from", "latest", "--key", key];
     assert.match((await orrery(1, "restore", ...latest)).error, /etcd has a quorum/);
     // As in the nightly workflow. The snapshot is decrypted and checked, but those of the lab are text.
     const [{ cluster, error }] = (await runCommand(site, 1, "drill", "--key", key)).clusters;
     assert.match(`${cluster}: ${error}`, /^luna: etcd/);
+    for (const stack of Object.keys(others)) rmSync(otherFile(stack));
 
     const up = async () => (await site.run("up luna --only", silent, { skipUpToDate: true })).stacks;
     await up();
@@ -90,10 +97,16 @@ describe("backup and restore in the lab", () => {
     await site.withEngine("luna", async (stack) => assert.ok(decrypted((await stack.outputs()).snapshotPassword)));
 
     await withLab(site, ({ env }) => stopVms(env, ["lunacp01"], "delete"));
+    // As in a drill, without a control plane.
+    assert.deepEqual(await snapshotProblems(site, "luna"), []);
     const [lost] = (await site.run("up luna --only")).stacks;
     assert.equal(lost?.failure?.next, `npm run fleet -- restore luna --from <snapshot> --lab --folder ${site.folder}`);
     assert.equal((await orrery(0, "restore", "--from", name)).snapshot, name);
+    // After an `up`, an interrupted restore cannot continue.
+    const record = join(site.folder, ".orrery/lab/luna/restoring");
+    writeFileSync(record, '{"checksum":"","workers":[]}');
     await site.succeed("up luna --only --refresh");
+    assert.equal(existsSync(record), false);
   });
 
   it("starts a control plane that is off with `up --refresh`, and then refreshes the add-ons", async () => {
@@ -103,6 +116,8 @@ describe("backup and restore in the lab", () => {
     site.changeWorld(({ parts }) => {
       for (const { objects } of Object.values(parts.kubernetes?.clusters ?? {})) delete objects[secret];
     });
+    // The scheduled job cannot start without the Secret.
+    assert.match((await orrery(1, "backup")).error, /^the scheduled backups do not work: .* is saved as s3:/);
     await withLab(site, ({ env }) => stopVms(env, ["lunacp01"]));
     const { luna } = await site.succeed("up luna --only --refresh", silent, true);
     assert.deepEqual(

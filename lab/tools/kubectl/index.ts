@@ -4,6 +4,7 @@ import { downstreamFor } from "../../kubernetes/cluster-api/credentials.ts";
 import type { Clusters } from "../../kubernetes/clusters.ts";
 import { violatesBudget } from "../../kubernetes/disruption-budget.ts";
 import { ApiError, notFound } from "../../kubernetes/errors.ts";
+import { runJob } from "../../kubernetes/jobs.ts";
 import { conditionOf } from "../../kubernetes/wait-for.ts";
 import { isRecord } from "../../protocol/properties.ts";
 import { decode } from "../../talos/client-credentials.ts";
@@ -327,7 +328,9 @@ function create({ kubernetes, clusterId, parsed, files }: Command): string {
   const text = files[path];
   if (text === undefined) throw new ToolFailure(`error: the path "${path}" does not exist`);
   const object = parse(text) as KubernetesObject;
-  kubernetes.api(clusterId).create(object);
+  const api = kubernetes.api(clusterId);
+  const created = api.create(object);
+  if (created.kind === "Job") runJob(api, created);
   return `${qualified(object)}/${object.metadata.name} created\n`;
 }
 

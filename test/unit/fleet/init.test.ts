@@ -85,7 +85,10 @@ describe("fleet/init", function () {
       type: "module",
       dependencies: { orrery: "1" },
     });
-    assert.equal(files[".gitignore"], "node_modules/\r\nnotes\n.orrery/\n*.kubeconfig\n*.talosconfig\n");
+    assert.equal(
+      files[".gitignore"],
+      "node_modules/\r\nnotes\n.orrery/\n*.kubeconfig\n*.talosconfig\nbackup-key.txt\n",
+    );
     writeFileSync(join(folder, "server.js"), "");
     assert.throws(() => amendedFiles(folder), /can break server\.js/);
   });

@@ -4,6 +4,7 @@ import { once } from "node:events";
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
+import { zstdCompressSync } from "node:zlib";
 import { generateX25519Identity, identityToRecipient } from "age-encryption";
 import { backupStatus, backupText, storeOf, writeStoreFile } from "../../../../fleet/backup/backup-status.ts";
 import { drill } from "../../../../fleet/backup/commands.ts";
@@ -14,7 +15,8 @@ import { requireWithin } from "../../../../machines/wait.ts";
 import { Backup } from "../../../../operations/backup/backup.ts";
 import { countObjects } from "../../../../operations/backup/drill.ts";
 import { Restore } from "../../../../operations/backup/restore.ts";
-import { Store, type StoreAccess } from "../../../../operations/backup/store.ts";
+import { encrypt } from "../../../../operations/backup/snapshot-file.ts";
+import { Store, type StoreAccess, snapshotName } from "../../../../operations/backup/store.ts";
 import { ClusterTools } from "../../../../operations/clients/cluster-tools.ts";
 import { saveSnapshot, uploadSnapshot } from "../../../../operations/upgrade/snapshot.ts";
 import { testTool } from "../../../../tools/test-tools.js";
@@ -97,7 +99,8 @@ describe("backups in SeaweedFS", () => {
     }
   });
 
-  it("drills the newest backup in a real etcd, and fails for a damaged one", async () => {
+  it("drills the newest backup in a real etcd, and fails for an old, a foreign or a damaged one", async () => {
+    const tokenKey = "/registry/secrets/kube-system/bootstrap-token-abcdef";
     const { PATH } = process.env;
     const bin = dirname(testTool("etcd"));
     const options = { cwd: folder, env: { PATH: bin } };
@@ -109,6 +112,8 @@ describe("backups in SeaweedFS", () => {
       await requireWithin(120, async () => ctl("put", "/registry/pods/shop/web", "x"));
       ctl("snapshot", "save", "without-namespaces.db");
       for (const name of ["namespaces/shop", "secrets/shop/a", "secrets/shop/b"]) ctl("put", `/registry/${name}`, "x");
+      ctl("snapshot", "save", "foreign.db");
+      ctl("put", tokenKey, "x");
       ctl("del", "/registry/secrets/shop/b");
       ctl("snapshot", "save", "real.db");
     } finally {
@@ -119,16 +124,35 @@ describe("backups in SeaweedFS", () => {
     await assert.rejects(countObjects(join(folder, "real.db"), folder), /etcd is not on the PATH/);
 
     const store = new Store({ ...access, prefix: "etcd/sol" });
-    await uploadSnapshot(join(folder, "real.db"), "sol", store);
+    const upload = (name: string) => uploadSnapshot(join(folder, name), "sol", store);
+    const hoursAgo = (hours: number) => new Date(Date.now() - hours * 3_600_000).toISOString().replace(/\.\d+/, "");
+    /** Uploads a compressed snapshot with a name of the scheduled job. */
+    const scheduled = async (hours: number) => {
+      const [compressed, name] = [join(folder, "real.db.zst"), `sol-${hoursAgo(hours)}.snap.zst.age`];
+      writeFileSync(compressed, zstdCompressSync(readFileSync(join(folder, "real.db"))));
+      await encrypt(compressed, `${compressed}.age`, access.publicKey);
+      await store.upload(name, `${compressed}.age`);
+      return name;
+    };
     const cluster = { name: "sol", talos: "v1.13.9", nodes: [], talosconfig: async () => "" };
-    const run = () => drill({ cluster, folder, store, log() {} }, { from: "latest", key }, folder);
+    const identity = async () => ({ tokenKey, password: "unused" });
+    const run = (from = "latest") => drill({ cluster, folder, store, identity, log() {} }, { from, key }, folder);
     process.env.PATH = bin;
     try {
+      const old = await scheduled(5.5);
+      await assert.rejects(run(), /^Error: the newest snapshot of etcd is 5 hours old; check the jobs/);
+      assert.equal((await run(old)).objects, 4);
+      await upload("real.db");
+      await assert.rejects(run(), /^Error: the scheduled job has saved no snapshot of etcd for 5 hours; /);
+      await scheduled(1);
       const { objects, kinds } = await run();
-      assert.deepEqual({ objects, kinds }, { objects: 3, kinds: { namespaces: 1, pods: 1, secrets: 1 } });
+      assert.deepEqual({ objects, kinds }, { objects: 4, kinds: { namespaces: 1, pods: 1, secrets: 2 } });
+      await upload("foreign.db");
+      await assert.rejects(run(), /is not a snapshot of cluster sol: it is from a cluster with other secrets$/);
       const body = readFileSync(join(folder, "real.db.age")).subarray(0, -100);
-      await s3.call("/etcd/sol/sol-cut.snap.age", { method: "PUT", body });
-      await assert.rejects(run(), { message: "cannot decrypt snapshot sol-cut.snap.age: it is damaged" });
+      const cut = snapshotName("sol");
+      await s3.call(`/etcd/sol/${cut}`, { method: "PUT", body });
+      await assert.rejects(run(), { message: `cannot decrypt snapshot ${cut}: it is damaged` });
     } finally {
       process.env.PATH = PATH;
     }

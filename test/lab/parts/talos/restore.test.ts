@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
-import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Backup } from "../../../../operations/backup/backup.ts";
+import { identityOf } from "../../../../operations/backup/identity.ts";
 import { Restore, type RestoreOptions } from "../../../../operations/backup/restore.ts";
-import { identityOf } from "../../../../operations/backup/snapshot-file.ts";
 import { openRig, type Rig } from "./operations-rig.ts";
 
 describe("backup and restore of etcd", () => {
@@ -121,7 +121,7 @@ describe("backup and restore of etcd", () => {
         message: "the restore of cluster luna has stopped: interrupted; the same command continues it",
       });
     }
-    await restore({ wipe });
+    assert.match((await restore({ wipe })) ?? "", /^\d{4}-/);
     assert.deepEqual(changesSince(), ["node.reset node11", "etcd.restore node11"]);
     assert.deepEqual(members().sort(), names);
     assert.ok(objects()["Namespace./shop"]);
@@ -151,6 +151,19 @@ describe("backup and restore of etcd", () => {
     assert.ok(
       rig.logged.includes("node24 has not answered; if it has been running since before the restore, reboot it"),
     );
+  });
+
+  it("does not take the record of an old restore for this one, and names the workers that it has left", async () => {
+    rig.close();
+    rig = await openRig("v1.13.9", [11, 21]);
+    file = await new Backup(base()).run();
+    await lose("node11");
+    await assert.rejects(restore(stopAt("rebooting node21")), /has stopped/);
+    const yesterday = new Date(Date.now() - 86_400_000);
+    utimesSync(record(), yesterday, yesterday);
+    await assert.rejects(restore(), /etcd has a quorum/);
+    assert.match(rig.logged.at(-1) ?? "", /^warning: the restore from \S+ was interrupted; reboot node21 unless/);
+    assert.equal(existsSync(record()), false);
   });
 
   it("starts an empty etcd without a snapshot, under the same conditions", async () => {

@@ -4,10 +4,12 @@ import { createHash, randomBytes } from "node:crypto";
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { zstdCompressSync } from "node:zlib";
+import { generateX25519Identity, identityToRecipient } from "age-encryption";
 import { sha256 } from "../../../../io/checksums.ts";
 import { exposedWarnings } from "../../../../operations/backup/exposed-snapshots.ts";
 import { identityOf, passwordOf } from "../../../../operations/backup/identity.ts";
-import { decrypt } from "../../../../operations/backup/snapshot-file.ts";
+import { decrypt, encrypt } from "../../../../operations/backup/snapshot-file.ts";
 import { keepSnapshot } from "../../../../operations/upgrade/snapshot.ts";
 import { deployedIn } from "../../../../stacks/read/deployed.ts";
 
@@ -35,6 +37,20 @@ describe("files with a snapshot of etcd", () => {
 
   it("opens those with the cluster's password, and those with the password of earlier versions", async () => {
     for (const password of ["own", oldPassword]) assert.ok(snapshot.equals(await opened(encrypted("file", password))));
+  });
+
+  it("opens those that talos-backup has compressed, and never prints a private key", async () => {
+    const [compressed, file] = [join(folder, "a.snap.zst"), join(folder, "a.snap.zst.age")];
+    const key = await generateX25519Identity();
+    writeFileSync(compressed, zstdCompressSync(snapshot));
+    await encrypt(compressed, file, await identityToRecipient(key));
+    assert.ok(snapshot.equals(await opened(file, [key])));
+    assert.ok(snapshot.equals(await opened(compressed)));
+    await assert.rejects(opened(file, [`${key.slice(0, -1)}${key.endsWith("Q") ? "P" : "Q"}`]), {
+      message: "cannot decrypt snapshot it: a private key has a wrong checksum; copy it again",
+    });
+    writeFileSync(compressed, readFileSync(compressed).fill(0xff, 4, 20));
+    await assert.rejects(opened(compressed), { message: "cannot decompress snapshot it: it is damaged" });
   });
 
   it("warns about a cluster's files with the password of earlier versions, or once without them", async () => {
