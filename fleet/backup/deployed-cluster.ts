@@ -15,6 +15,7 @@ import type { BackupOptions } from "../../operations/backup/backup.ts";
 import { type ClusterIdentity, identityIn } from "../../operations/backup/identity.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { UsageError } from "../arguments.ts";
+import { resolveBackend } from "../backend/relative-paths.ts";
 import { exitCodes } from "../command.ts";
 import type { RunOptions } from "../commands/context.ts";
 import { Engine, type EngineStack } from "../engine.ts";
@@ -107,6 +108,7 @@ export async function withStoredCluster<T>(
   const invalid = [...new Set(problems.flatMap(({ file }) => file ?? []))];
   if (invalid.length > 0) log(`warning: ignoring errors in ${invalid.join(", ")}; a preview lists them`);
   copyStackFiles(folders, place.lab, project, invalid);
+  if (!place.lab) await resolveBackend(folders);
   const session = place.lab && shared ? await openLabSession(folders, { shared, clusters }, options) : undefined;
   try {
     const engine = new Engine(folders, async () => session ?? { env: {} });

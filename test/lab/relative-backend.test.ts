@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
-import { spawnSync } from "node:child_process";
-import { appendFileSync, existsSync, mkdirSync, renameSync, writeFileSync } from "node:fs";
+import { execFileSync, spawnSync } from "node:child_process";
+import { appendFileSync, existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { parse } from "yaml";
+import { asSecret } from "../../fleet/resume/state-secrets.ts";
 import { projectFolder } from "../../tools/setup/places.js";
 import { TestSite } from "./support/site.ts";
 
@@ -47,6 +49,29 @@ describe("a backend in a relative folder", () => {
     assert.equal(spawnSync("pulumi", ["login", "file://."], { cwd: project, env }).status, 0);
     assert.equal(status().state, project);
     assert.equal(existsSync(join(project, ".orrery/work/.pulumi")), false);
+  });
+
+  it("is the same for the commands for backups, which need no valid stack file", () => {
+    renameSync(project, join(site.folder, "site"));
+    project = join(site.folder, "site");
+    env.PULUMI_BACKEND_URL = "file://state";
+    const options = { cwd: project, env, encoding: "utf8" } as const;
+    const pulumi = (args: string[], input = "") => execFileSync("pulumi", ["stack", ...args], { ...options, input });
+    pulumi(["init", "luna"]);
+    const state = JSON.parse(pulumi(["export"]));
+    const release = { name: "stable", talos: "v1.13.9", kubernetes: "1.36.4" };
+    const outputs = { endpoint: "", nodes: [], release, talosconfig: asSecret("access") };
+    const urn = "urn:pulumi:luna::orrery::pulumi:pulumi:Stack::orrery-luna";
+    const { encryptionsalt: salt } = parse(readFileSync(join(project, "Pulumi.luna.yaml"), "utf8"));
+    state.deployment.secrets_providers = { type: "passphrase", state: { salt } };
+    state.deployment.resources = [{ urn, type: "pulumi:pulumi:Stack", outputs }];
+    pulumi(["import"], JSON.stringify(state));
+    for (const stack of ["shared", "luna"]) appendFileSync(join(project, `Pulumi.${stack}.yaml`), "typo: [\n");
+
+    const args = [join(projectFolder, "fleet/main.ts"), "drill", "luna", "--from", "Pulumi.yaml", "--folder", project];
+    const { stdout, stderr } = spawnSync(process.execPath, args, options);
+    assert.equal(stdout, "luna: failed: the state of stack luna has no cluster secret\n", stderr);
+    assert.equal(readFileSync(join(project, ".orrery/luna/talosconfig"), "utf8"), "access");
   });
 
   it("is in the project if the environment or the project file names it", () => {
