@@ -44,6 +44,9 @@ export async function openEnvironment(folder: string, target: Target) {
   });
   const served = await Promise.all(providers.map((provider) => serveProvider(provider, lab.world)));
   env.PULUMI_DEBUG_PROVIDERS = served.map(({ attachment }) => attachment).join(",");
+  // The lab's Kubernetes provider reads charts by relative paths.
+  const previous = process.cwd();
+  process.chdir(folder);
   return {
     env,
     nodes,
@@ -51,6 +54,7 @@ export async function openEnvironment(folder: string, target: Target) {
     requests: relay.requests,
     async close(): Promise<void> {
       clearInterval(timer);
+      process.chdir(previous);
       for (const part of [relay, command, ...served]) part.close();
       await lab.close();
     },
