@@ -79,10 +79,11 @@ export class ProxmoxApi {
         const chunks: Buffer[] = [];
         response.on("data", (chunk) => chunks.push(chunk));
         response.on("end", () => {
-          // Proxmox VE returns the reason of an error as the status message.
-          if (response.statusCode !== 200) return fail(`${response.statusCode} ${response.statusMessage}`);
+          const text = Buffer.concat(chunks).toString("utf8");
+          const { statusCode, statusMessage = "" } = response;
+          if (statusCode !== 200) return fail(`${statusCode} ${reasonOf(statusMessage, text)}`);
           try {
-            return resolve(JSON.parse(Buffer.concat(chunks).toString("utf8")).data);
+            return resolve(JSON.parse(text).data);
           } catch {
             return fail("the response is not from the API of Proxmox VE");
           }
@@ -94,6 +95,22 @@ export class ProxmoxApi {
       sent.end(body);
     });
   }
+}
+
+/**
+ * Returns the reason of an error, with that for each rejected parameter. Only newer versions repeat the status message in
+ * the body, and a reverse proxy can replace it.
+ */
+function reasonOf(statusMessage: string, body: string): string {
+  let reply: { message?: unknown; errors?: object } | null = null;
+  try {
+    reply = JSON.parse(body);
+  } catch {
+    // Errors of the HTTP server have no JSON.
+  }
+  const parameters = Object.entries(reply?.errors ?? {}).map(([name, reason]) => `${name}: ${String(reason).trim()}`);
+  const message = typeof reply?.message === "string" ? reply.message : statusMessage;
+  return `${message} ${parameters.sort().join("; ")}`.replace(/\s+/g, " ").trim();
 }
 
 function currentVariables({ endpoint }: ProxmoxServer): Variables {

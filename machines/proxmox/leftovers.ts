@@ -1,6 +1,6 @@
 /**
  * Deletes objects that an interrupted `up` has created without recording them in the state. The provider refuses to
- * create them again: "config file already exists", "Existing rules detected", "already defined". It also replaces VMs
+ * create them again: "already exists on node", "Existing rules detected", "already defined". It also replaces VMs
  * that were deleted too early and the system disks of emptied nodes, and disables firewalls without rules.
  */
 import * as pulumi from "@pulumi/pulumi";
@@ -160,8 +160,9 @@ export class Leftovers {
     await this.api.run("DELETE", `${path}?purge=1`);
   }
 
-  /** Deletes references to the security group. */
+  /** Deletes a VM's references to the security group. */
   private async deleteRules({ nodeName, vmId, rules }: Bag): Promise<void> {
+    if (vmId === undefined) return;
     const own = (rules as { securityGroup?: string }[] | undefined)?.map(({ securityGroup }) => securityGroup);
     const path = `/nodes/${nodeName}/qemu/${vmId}/firewall/rules`;
     const found = (await this.find<{ pos: number; type: string; action: string }[]>(path)) ?? [];

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { createServer, type Server } from "node:http";
+import { createServer, type Server, type ServerResponse } from "node:http";
 import { createServer as createSecureServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
@@ -35,6 +35,7 @@ describe("ProxmoxApi", () => {
       requests.push(`${line} ${headers.authorization ?? headers.cookie ?? ""}`.trim());
       const found = responses[line];
       if (found === undefined) response.writeHead(500, "VM 102011 does not exist").end();
+      else if (typeof found === "function") found(response);
       else response.end(JSON.stringify({ data: found }));
     });
     await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
@@ -64,6 +65,19 @@ describe("ProxmoxApi", () => {
     responses["GET /nodes/pve01/tasks/UPID%3Apve01%3A/status"] = { status: "stopped", exitstatus: "VM is running" };
     await assert.rejects(api.run("DELETE", "/vm"), { message: "Proxmox VE: DELETE /vm: VM is running" });
     await assert.rejects(api.call("GET", "/x"), { message: "Proxmox VE: GET /x: 500 VM 102011 does not exist" });
+  });
+
+  it("reports the reasons for rejected parameters, also if a proxy has replaced the status message", async () => {
+    const errors = { vmid: "VM 900 already exists", name: "invalid format\n" };
+    const refusal = (statusMessage: string, body: object) => (response: ServerResponse) =>
+      response.writeHead(400, statusMessage).end(JSON.stringify({ data: null, errors, ...body }));
+    responses["GET /direct"] = refusal("Parameter verification failed.", {});
+    responses["GET /proxied"] = refusal("Bad Request", { message: "Parameter verification failed.\n" });
+    for (const path of ["/direct", "/proxied"]) {
+      await assert.rejects(new ProxmoxApi({ insecure: false }).call("GET", path), {
+        message: `Proxmox VE: GET ${path}: 400 Parameter verification failed. name: invalid format; vmid: VM 900 already exists`,
+      });
+    }
   });
 
   it("logs in once with a user name and a password", async () => {
