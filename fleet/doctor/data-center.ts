@@ -40,7 +40,7 @@ export async function checkDataCenter(
   try {
     // One request first: Proxmox VE delays and counts failed logins.
     const release = await get<{ version: string }>("/version");
-    found = [release, ...(await Promise.all([get<Host[]>("/nodes"), readGuests(get)]))];
+    found = [release, ...(await Promise.all([get<Host[]>("/nodes"), readGuests(planned, get)]))];
   } catch (reason) {
     const message = messageOf(reason);
     const fix = remedies.find(([pattern]) => pattern.test(message))?.[1] ?? reachEndpoint;
@@ -57,7 +57,7 @@ export async function checkDataCenter(
     ({ vmId, node }) => !guests.some((guest) => guest.vmId === vmId && guest.name === node.name),
   );
   const checks: (() => Promise<Finding[]>)[] = [
-    () => checkPrivileges(planned, get, account, [major, minor]),
+    () => checkPrivileges(planned, get, account, [major, minor], guests),
     async () => [...checkHosts(planned, hosts, added), ...(await checkPool(planned, get))],
     () => checkStorages(planned, get, online, added),
     () => checkBridges(get, online, vms),

@@ -14,6 +14,7 @@ import { copyStackFiles } from "../work-copy.ts";
 import { checkAddresses, probeInLab, probePort } from "./addresses.ts";
 import { checkDataCenter, withoutApi } from "./data-center.ts";
 import { type CheckResult, error, type Finding, resultOf, skipped } from "./findings.ts";
+import { accountOf } from "./needs.ts";
 import { checkBackend, checkTools, pulumiJson } from "./workstation.ts";
 
 /** @throws UsageError or ConfigError if the command line or a stack file is invalid */
@@ -67,8 +68,7 @@ async function checkProxmox(selection: Selection, folder: string): ReturnType<ty
   if (problems.length > 0) return { results: withoutApi(problems.map(findingOf)) };
   const env = { ...process.env, ...stackVariables(process.env, config, shared.proxmox.endpoint) };
   const api = new ProxmoxApi(shared.proxmox, env);
-  const account = env.PROXMOX_VE_API_TOKEN?.split("=")[0] || env.PROXMOX_VE_USERNAME || "<user>";
-  return checkDataCenter(selection, (path) => api.call("GET", path), account);
+  return checkDataCenter(selection, (path) => api.call("GET", path), accountOf(env));
 }
 
 /** Returns the configuration of the first stack that can have credentials, unless the environment has all settings. */

@@ -46,6 +46,10 @@ export function checkHosts({ files }: Planned, hosts: Host[], added: PlannedVm[]
   return Object.keys(files.shared.proxmox.hosts).flatMap((name): Finding | Finding[] => {
     const host = hosts.find(({ node }) => node === name);
     if (!host) return error(`host ${name} does not exist`, correct("proxmox.hosts in Pulumi.shared.yaml", name, names));
+    if (host.status === "unknown") {
+      const message = `host ${name} sends no status, so its storages, bridges and VMs cannot be checked`;
+      return error(message, `run \`systemctl restart pvestatd\` on ${name}`);
+    }
     if (host.status !== "online") {
       return error(`host ${name} is not online`, "start it, or remove it from proxmox.hosts in Pulumi.shared.yaml");
     }

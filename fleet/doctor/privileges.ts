@@ -1,30 +1,14 @@
-/**
- * Compares the privileges of the credentials with those that the stack files need: docs/privileges.md.
- * Source: github.com/proxmox/pve-access-control: src/PVE/API2/AccessControl.pm (`permissions`). Every user can read its
- * own. The value of a privilege only says whether it propagates.
- */
-import { error, type Finding, type Get, type Planned, plannedVms, warning } from "./findings.ts";
-
-interface Need {
-  privileges: string[];
-  /** Each privilege is needed on one of them. */
-  paths: string[];
-  /** Completes "needed to". */
-  purpose: string;
-  /** Path and role of the documented token. */
-  grant: [path: string, role: string];
-  /** Whether the first `up` succeeds without it. @default false */
-  isLater?: boolean;
-}
-
-const configuration = ["CDROM", "CPU", "Cloudinit", "Disk", "HWType", "Memory", "Network", "Options"];
-const ofVms = ["VM.Allocate", "VM.Audit", ...configuration.map((part) => `VM.Config.${part}`), "VM.PowerMgmt"];
+/** Compares the privileges of the credentials with those that the stack files need: docs/privileges.md. */
+import type { Guest } from "../../stacks/checks/vm-id-conflicts.ts";
+import { error, type Get, type Planned, plannedVms } from "./findings.ts";
+import { type Need, Permissions } from "./needs.ts";
+import { vmPrivileges } from "./roles.ts";
 
 /**
  * @param account `user@realm`, or `user@realm!token`
  * @param version of Proxmox VE, such as `[9, 2]`
  */
-export async function checkPrivileges(planned: Planned, get: Get, account: string, version: number[]) {
+export async function checkPrivileges(planned: Planned, get: Get, account: string, version: number[], guests: Guest[]) {
   const [user, token] = account.split("!");
   if (token && Object.keys(await get<object>("/access/permissions")).length === 0) {
     return [
@@ -35,19 +19,14 @@ export async function checkPrivileges(planned: Planned, get: Get, account: strin
     ];
   }
   const needs = [...vmNeeds(planned, version), ...hostNeeds(planned), ...networkNeeds(planned)];
-  const granted = new Map<string, object>();
-  for (const path of new Set(needs.flatMap(({ paths }) => paths))) {
-    const answer = await get<Record<string, object>>(`/access/permissions?${new URLSearchParams({ path })}`);
-    granted.set(path, answer[path] ?? {});
-  }
-  return needs.flatMap(({ privileges, paths, purpose, grant: [path, role], isLater }): Finding | [] => {
-    const missing = privileges.filter((privilege) => !paths.some((each) => privilege in (granted.get(each) ?? {})));
-    if (missing.length === 0) return [];
-    return (isLater ? warning : error)(
-      `${account} lacks ${missing.join(", ")} on ${path}, needed to ${purpose}`,
-      `pveum acl modify ${path} --users ${user} --roles ${role}${path === "/" ? " --propagate 0" : ""} (docs/privileges.md explains the role)`,
-    );
-  });
+  const existing = plannedVms(planned)
+    .filter(({ vmId, node, isImported }) =>
+      guests.some((guest) => guest.vmId === vmId && (isImported || guest.name === node.name)),
+    )
+    .map(({ vmId }) => vmId);
+  const permissions = new Permissions(get, account);
+  const outside = await permissions.checkMembers(planned.files.shared.proxmox.pool, existing, vmPrivileges);
+  return [...(await permissions.check(needs)), ...outside];
 }
 
 function vmNeeds(planned: Planned, [major = 0, minor = 0]: number[]): Need[] {
@@ -59,7 +38,7 @@ function vmNeeds(planned: Planned, [major = 0, minor = 0]: number[]): Need[] {
   return plannedVms(planned).flatMap(({ vmId, disks }): Need[] => {
     const paths = [...inPool, `/vms/${vmId}`];
     return [
-      { privileges: ofVms, paths, purpose: "create VMs", grant: own },
+      { privileges: vmPrivileges, paths, purpose: "create VMs", grant: own },
       { privileges: pool ? ["Pool.Audit"] : [], paths: inPool, purpose: "read the resource pool", grant: own },
       {
         privileges: pool && checksTagsFirst ? ["VM.Config.Options"] : [],

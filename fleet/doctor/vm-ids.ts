@@ -4,14 +4,18 @@ import { messageOf } from "../../facts/message.ts";
 import { type Guest, takenVmProblems } from "../../stacks/checks/vm-id-conflicts.ts";
 import { error, type Finding, type Get, type Planned, plannedVms } from "./findings.ts";
 
-/** Returns the VMs and containers that the credentials can see. */
-export async function readGuests(get: Get): Promise<Guest[]> {
+/**
+ * Returns the VMs and containers that the credentials can see. Those of a host that sends no status have no name. Such a
+ * VM counts as the node that has its ID.
+ */
+export async function readGuests(planned: Planned, get: Get): Promise<Guest[]> {
   type Resource = { type: "qemu" | "lxc"; vmid: number; node: string; name?: string };
   const resources = await get<Resource[]>("/cluster/resources?type=vm");
-  return resources.map(({ type, vmid, node, name = "" }) => ({
+  const nodes = new Map(plannedVms(planned).map(({ vmId, node }) => [vmId, node.name]));
+  return resources.map(({ type, vmid, node, name }) => ({
     kind: type === "qemu" ? "VM" : "container",
     vmId: vmid,
-    name,
+    name: name ?? (type === "qemu" ? nodes.get(vmid) : undefined) ?? "",
     host: node,
   }));
 }

@@ -5,6 +5,8 @@ import { describe, it } from "mocha";
 import { type Answer, checkAddresses, probePort } from "../../../fleet/doctor/addresses.ts";
 import { checkDataCenter } from "../../../fleet/doctor/data-center.ts";
 import { type Get, renderResults } from "../../../fleet/doctor/findings.ts";
+import { accountOf } from "../../../fleet/doctor/needs.ts";
+import { documentedRoles } from "../../../fleet/doctor/roles.ts";
 import { checkTools } from "../../../fleet/doctor/workstation.ts";
 import { planCluster } from "../../../stacks/plan/plan.ts";
 import { externalNetwork, testCluster, testShared } from "../../support/site.ts";
@@ -49,6 +51,7 @@ async function findings(changes: Record<string, unknown> = {}, withoutRole = "")
     "/nodes": [host("pve01"), host("pve02")],
     "/nodes/*/storage": [local, lvm],
     "/nodes/*/network": bridge(),
+    "/access/roles": Object.entries(documentedRoles).map(([roleid, privs]) => ({ roleid, privs: privs.join() })),
     "/pools": [],
     "/cluster/resources": [],
     "/cluster/nextid": "101011",
@@ -57,7 +60,9 @@ async function findings(changes: Record<string, unknown> = {}, withoutRole = "")
   const get = async (request: string) => {
     const [path, query] = request.split("?");
     const asked = new URLSearchParams(query).get("path");
-    if (asked) return { [asked]: documented(asked, withoutRole) };
+    // A member of a pool has its privileges.
+    const source = String(answers[`${path}?path=${asked}`] ?? asked);
+    if (asked) return { [asked]: documented(source, withoutRole) };
     const answer = answers[path.replace(/pve0\d/, "*")];
     if (answer instanceof Error) throw answer;
     return answer;
@@ -74,14 +79,51 @@ describe("doctor", () => {
   it("names missing privileges and the command that grants them", async () => {
     assert.deepEqual(await findings({}, "OrreryDisks"), [
       "error: orrery@pve!pulumi lacks Datastore.AllocateSpace, Datastore.Audit on /storage/local-lvm, needed to create disks; " +
-        "pveum acl modify /storage/local-lvm --users orrery@pve --roles OrreryDisks (docs/privileges.md explains the role)",
+        "pveum acl modify /storage/local-lvm --users orrery@pve --roles OrreryDisks",
     ]);
+  });
+
+  it("first creates a role that does not exist, and completes one that lacks privileges", async () => {
+    const fix = async (roles: object[]) =>
+      (await findings({ "/access/roles": roles }, "OrreryDisks"))[0].split("; ")[1];
+    const grant = "pveum acl modify /storage/local-lvm --users orrery@pve --roles OrreryDisks";
+    assert.equal(
+      await fix([]),
+      `pveum role add OrreryDisks --privs "Datastore.AllocateSpace Datastore.Audit" && ${grant}`,
+    );
+    assert.equal(
+      await fix([{ roleid: "OrreryDisks", privs: "Datastore.Audit" }]),
+      `pveum role modify OrreryDisks --append 1 --privs "Datastore.AllocateSpace" && ${grant}`,
+    );
+  });
+
+  it("knows the roles of the manual", () => {
+    const pages = ["first-cluster", "privileges"].map((name) => new URL(`../../../docs/${name}.md`, import.meta.url));
+    const roles = pages.flatMap((page) => [
+      ...readFileSync(page, "utf8").matchAll(/role add (Orrery\w+) --privs "(.*)"/g),
+    ]);
+    assert.deepEqual(documentedRoles, Object.fromEntries(roles.map(([, role, all]) => [role, all.split(" ")])));
+  });
+
+  it("never names the secret of a token", () => {
+    assert.equal(accountOf({ PROXMOX_VE_API_TOKEN: `${account}=secret` }), account);
+    assert.equal(accountOf({ PROXMOX_VE_API_TOKEN: "secret" }), "<user>");
+  });
+
+  it("does not take a VM on a silent host for a foreign one", async () => {
+    const found = await findings({
+      "/nodes": [host("pve01"), { node: "pve02", status: "unknown" }],
+      "/cluster/resources": [{ type: "qemu", vmid: 101011, node: "pve02", status: "unknown" }],
+      "/access/permissions?path=/vms/101011": "/pool/orrery",
+    });
+    assert.equal(found.length, 1, found.join("\n"));
+    assert.match(found[0], /^error: host pve02 sends no status, .*; run `systemctl restart pvestatd` on pve02$/);
   });
 
   for (const role of ["OrreryVMs", "OrreryGuests", "OrreryImages", "OrreryNetworks", "OrreryHosts", "PVEAuditor"]) {
     it(`misses the role ${role}`, async () => {
       const found = await findings({}, role);
-      assert.ok(found.length > 0 && found.every((line) => line.includes(`--roles ${role} `)), found.join("\n"));
+      assert.ok(found.length > 0 && found.every((line) => line.includes(`--roles ${role}`)), found.join("\n"));
     });
   }
 
@@ -113,6 +155,10 @@ describe("doctor", () => {
     [
       { "/cluster/resources": [{ type: "lxc", vmid: 101011, node: "pve02", name: "dns" }] },
       /the VM ID of solcp01 is used by the container "dns" on host pve02.*; choose another ID/,
+    ],
+    [
+      { "/cluster/resources": [{ type: "qemu", vmid: 101011, node: "pve02", name: "solcp01" }] },
+      /^error: .* outside the resource pool orrery: 101011; pveum pool modify orrery --vms 101011 /,
     ],
     [{ "/cluster/nextid": refusal("400 Parameter verification failed.") }, /101011 of solcp01 is used by a guest that/],
   ];

@@ -1,0 +1,45 @@
+/** The roles of docs/first-cluster.md and docs/privileges.md, and the commands that grant them. */
+
+const configuration = ["CDROM", "CPU", "Cloudinit", "Disk", "HWType", "Memory", "Network", "Options"];
+
+/** Privileges that `up` needs on a VM. */
+export const vmPrivileges = [
+  ...["VM.Allocate", "VM.Audit"],
+  ...configuration.map((part) => `VM.Config.${part}`),
+  "VM.PowerMgmt",
+];
+
+export const documentedRoles: Record<string, string[]> = {
+  OrreryVMs: ["Pool.Audit", ...vmPrivileges, "VM.Migrate"].sort(),
+  OrreryGuests: ["VM.Audit", "VM.Config.Options"],
+  OrreryDisks: ["Datastore.AllocateSpace", "Datastore.Audit"],
+  OrreryImages: ["Datastore.Allocate", "Datastore.AllocateTemplate", "Datastore.Audit"],
+  OrreryNetworks: ["SDN.Audit", "SDN.Use"],
+  OrreryHosts: ["Sys.AccessNetwork", "Sys.Audit"],
+  OrreryFirewall: ["Sys.Audit", "Sys.Modify"],
+  OrreryMappings: ["Mapping.Audit", "Mapping.Modify", "Mapping.Use"],
+};
+
+/** An entry of `/access/roles`, which every user can read. */
+export interface Role {
+  roleid: string;
+  /** Separated by commas. */
+  privs?: string;
+}
+
+export type Grant = [path: string, role: string];
+
+/**
+ * Returns the commands that give a user missing privileges. They first create the role, or add what it lacks.
+ * @param roles that exist
+ */
+export function grantCommands([path, role]: Grant, user: string, missing: string[], roles: Role[]): string {
+  const existing = roles.find(({ roleid }) => roleid === role);
+  const lacking = missing.filter((privilege) => !existing?.privs?.split(",").includes(privilege));
+  const prepare = existing
+    ? `pveum role modify ${role} --append 1 --privs "${lacking.join(" ")}"`
+    : `pveum role add ${role} --privs "${[...new Set([...(documentedRoles[role] ?? []), ...missing])].join(" ")}"`;
+  const grant = `pveum acl modify ${path} --users ${user} --roles ${role}${path === "/" ? " --propagate 0" : ""}`;
+  // The roles of Proxmox VE exist, and cannot be changed.
+  return lacking.length > 0 && !role.startsWith("PVE") ? `${prepare} && ${grant}` : grant;
+}
