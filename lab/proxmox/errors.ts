@@ -2,12 +2,33 @@
 export class ProxmoxError extends Error {
   readonly status: number;
   readonly reason: string;
+  /** Reasons by rejected parameter. */
+  readonly errors?: Record<string, string>;
 
-  constructor(status: number, reason: string) {
-    super(`received an HTTP ${status} response - Reason: ${reason}`);
+  constructor(status: number, reason: string, errors?: Record<string, string>) {
+    const parameters = Object.entries(errors ?? {}).map(([name, text]) => `${name}: ${text}`);
+    super(`received an HTTP ${status} response - Reason: ${reason}${errors ? ` (${parameters.join(" - ")})` : ""}`);
+    this.errors = errors;
     this.status = status;
     this.reason = reason;
   }
+}
+
+/** A failed task, with the provider's message. The request that has started it has succeeded. */
+export class TaskError extends Error {
+  readonly upid: string;
+  readonly exitStatus: string;
+
+  constructor(upid: string, exitStatus: string) {
+    super(`task "${upid}" failed to complete with exit code: ${exitStatus}`);
+    this.upid = upid;
+    this.exitStatus = exitStatus;
+  }
+}
+
+/** Returns the error for parameters that the API rejects. @param errors reasons by parameter */
+export function rejected(errors: Record<string, string>): ProxmoxError {
+  return new ProxmoxError(400, "Parameter verification failed.", errors);
 }
 
 /** Returns whether an error means that an object does not exist. */

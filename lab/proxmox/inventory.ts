@@ -1,28 +1,22 @@
 /**
- * Lists of Proxmox' REST API. The lab's token has the privileges of an administrator.
- * Sources: github.com/proxmox/pve-manager: PVE/API2/{Cluster,Nodes,Pool}.pm; pve-storage: src/PVE/API2/Storage/Status.pm;
- * pve-access-control: src/PVE/API2/AccessControl.pm.
+ * Lists of Proxmox' REST API.
+ * Sources: github.com/proxmox/pve-manager: PVE/API2/{Cluster,Nodes,Pool}.pm; pve-storage: src/PVE/API2/Storage/Status.pm.
  */
-import { ProxmoxError } from "./errors.ts";
+import { privilegesOn, roles } from "./access.ts";
+import { ProxmoxError, rejected } from "./errors.ts";
 import type { ProxmoxState } from "./state.ts";
-
-const privileges = Object.entries({
-  Datastore: "Allocate AllocateSpace AllocateTemplate Audit",
-  Mapping: "Audit Modify Use",
-  Pool: "Allocate Audit",
-  SDN: "Allocate Audit Use",
-  Sys: "AccessNetwork Audit Modify",
-  VM: "Allocate Audit Clone Migrate PowerMgmt",
-  "VM.Config": "CDROM CPU Cloudinit Disk HWType Memory Network Options",
-}).flatMap(([group, names]) => names.split(" ").map((name) => [`${group}.${name}`, 1]));
 
 /** Returns the data for a GET request; undefined for other paths. */
 export function inventory(state: ProxmoxState, pathname: string, query: URLSearchParams): unknown {
   switch (pathname.replace(/^\/api2\/json/, "").replace(/^\/nodes\/[^/]+\//, "/nodes/{node}/")) {
     case "/version":
       return { version: "9.2.2", release: "9.2" };
-    case "/access/permissions":
-      return { [query.get("path") ?? "/"]: Object.fromEntries(privileges) };
+    case "/access/permissions": {
+      const path = query.get("path") ?? "/";
+      return { [path]: Object.fromEntries(privilegesOn(state, path).map((name) => [name, 1])) };
+    }
+    case "/access/roles":
+      return roles;
     case "/nodes":
       return Object.entries(state.hosts).map(([node, { threads, memoryMiB }]) =>
         state.offlineHosts?.includes(node)
@@ -39,10 +33,13 @@ export function inventory(state: ProxmoxState, pathname: string, query: URLSearc
       return [{ poolid }];
     }
     case "/cluster/resources":
-      return guestsOf(state);
+      // All other values come from the status that the guest's host sends.
+      return guestsOf(state).map(({ type, vmid, node, ...reported }) => {
+        return { type, vmid, node, ...(state.offlineHosts?.includes(node) ? { status: "unknown" } : reported) };
+      });
     case "/cluster/nextid":
       if (!guestsOf(state).some(({ vmid }) => String(vmid) === query.get("vmid"))) return query.get("vmid");
-      throw new ProxmoxError(400, "Parameter verification failed.");
+      throw rejected({ vmid: `VM ${query.get("vmid")} already exists` });
     default:
       return undefined;
   }

@@ -1,10 +1,11 @@
 /** The part of Proxmox' REST API that the program calls without its provider. Source: pve.proxmox.com/pve-docs/api-viewer. */
 import type { IncomingMessage } from "node:http";
 import { text } from "node:stream/consumers";
+import { messageOf } from "../../facts/message.ts";
 import { type LoopbackServer, serveHttp } from "../loopback.ts";
 import type { Properties } from "../protocol/properties.ts";
 import type { DataCenter } from "./datacenter.ts";
-import { ProxmoxError } from "./errors.ts";
+import { ProxmoxError, rejected, TaskError } from "./errors.ts";
 import { scopeOf } from "./firewall.ts";
 import { inventory } from "./inventory.ts";
 import { deleteSdn, readSdn } from "./sdn.ts";
@@ -13,13 +14,27 @@ import type { VirtualMachines } from "./vm.ts";
 import { bridgeMtu } from "./vm-network.ts";
 
 export async function openRest(dataCenter: DataCenter, vms: VirtualMachines): Promise<LoopbackServer> {
+  /** Exit statuses by the ID of their task. */
+  const failedTasks = new Map<string, string>();
+  const asTask = (error: unknown) => {
+    if (!(error instanceof TaskError)) throw error;
+    const upid = `${error.upid}:${failedTasks.size}`;
+    failedTasks.set(upid, error.exitStatus);
+    return upid;
+  };
   return serveHttp(async (request, response) => {
     try {
-      const data = await respond(dataCenter, vms, request);
+      const [, upid = ""] = /\/tasks\/([^/]+)\/status$/.exec(request.url ?? "") ?? [];
+      const exitstatus = failedTasks.get(decodeURIComponent(upid));
+      const data = exitstatus
+        ? { status: "stopped", exitstatus }
+        : await respond(dataCenter, vms, request).catch(asTask);
       response.writeHead(200).end(JSON.stringify({ data }));
     } catch (error) {
-      const { message } = error as Error;
-      response.writeHead(error instanceof ProxmoxError ? error.status : 500, message.replace(/\s+/g, " ")).end();
+      const { status, reason, errors } =
+        error instanceof ProxmoxError ? error : new ProxmoxError(500, messageOf(error));
+      const body = JSON.stringify({ data: null, message: `${reason}\n`, errors });
+      response.writeHead(status, reason.replace(/\s+/g, " ")).end(body);
     }
   });
 }
@@ -27,9 +42,11 @@ export async function openRest(dataCenter: DataCenter, vms: VirtualMachines): Pr
 async function respond(dataCenter: DataCenter, vms: VirtualMachines, request: IncomingMessage): Promise<unknown> {
   const { method, url = "", headers } = request;
   if (headers.authorization !== `PVEAPIToken=${dataCenter.state.apiToken}`) {
-    throw new ProxmoxError(401, "authentication failure");
+    throw new ProxmoxError(401, "Authentication failed!");
   }
   const { pathname, searchParams } = new URL(url, "http://lab");
+  const [, wrongId] = /^\/api2\/json\/nodes\/[^/]+\/qemu\/([^/\d][^/]*)/.exec(pathname) ?? [];
+  if (wrongId) throw rejected({ vmid: `type check ('integer') failed - got '${wrongId}'` });
   const listed = method === "GET" ? inventory(dataCenter.state, pathname, searchParams) : undefined;
   if (listed !== undefined) return listed;
   if (pathname.startsWith("/api2/json/cluster/sdn/")) return respondSdn(dataCenter, method, pathname);

@@ -85,6 +85,8 @@ export interface ProxmoxState {
   /** Absent in state from earlier versions. */
   usbMappings?: Record<string, Properties>;
   pools: string[];
+  /** Pool outside of which the token can only list VMs, like that of the manual. @default none: it can change all */
+  tokenPool?: string;
   /** Whether the token of Cluster API can create VMs outside of pools. @default false */
   clonesAnywhere?: boolean;
 }

@@ -1,5 +1,6 @@
 import { messageOf } from "../../facts/message.ts";
 import type { World } from "../world/world.ts";
+import { TaskError } from "./errors.ts";
 
 const workersPerHost = 3;
 
@@ -43,7 +44,7 @@ export function taskRunner(world: World) {
     } catch (error) {
       const reason = messageOf(error);
       world.record("task.failed", host, { type, subject, reason });
-      throw new Error(`task "UPID:${host}:${type}:${subject}" failed to complete with exit code: ${reason}`);
+      throw new TaskError(`UPID:${host}:${type}:${subject}`, reason);
     } finally {
       for (const name of [host, ...locks]) held.splice(held.indexOf(name), 1);
       for (const wake of waiting.splice(0)) wake();

@@ -185,11 +185,11 @@ export function openVirtualMachines(dataCenter: DataCenter, power: MachinePower)
   }
 
   async function destroy(vmId: number): Promise<void> {
-    const check = ({ config }: VmState) => {
+    const check = ({ config, status }: VmState) => {
       if (config.protection === true) throw new ProxmoxError(500, `can't remove VM ${vmId} - protection mode enabled`);
+      if (status === "running") throw new ProxmoxError(500, `VM ${vmId} is running - destroy failed`);
     };
-    const remove = ({ status }: VmState) => {
-      if (status === "running") throw new Error(`VM ${vmId} is running - destroy failed`);
+    const remove = () => {
       // Attached volumes of other VMs are always kept.
       delete state.vms[vmId];
       delete state.firewall[`vm/${vmId}`];
@@ -234,9 +234,9 @@ export function openVirtualMachines(dataCenter: DataCenter, power: MachinePower)
   }
 
   function assertFree(vmId: number): void {
-    if (state.vms[vmId]) throw new ProxmoxError(500, `unable to create VM ${vmId}: config file already exists`);
-    const container = state.containers?.[vmId];
-    if (container) throw new ProxmoxError(500, `CT ${vmId} already exists on node '${container.host}'`);
+    const { host } = state.vms[vmId] ?? state.containers?.[vmId] ?? {};
+    const reason = `${state.vms[vmId] ? "VM" : "CT"} ${vmId} already exists on node '${host}'`;
+    if (host) throw new ProxmoxError(500, `unable to create VM ${vmId} - ${reason}`);
   }
 }
 

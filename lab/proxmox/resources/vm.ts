@@ -1,6 +1,7 @@
 import { messageOf } from "../../../facts/message.ts";
 import { type Properties, withoutNotes } from "../../protocol/properties.ts";
 import { type CallContext, PartialFailure, type ResourceState, type ResourceType } from "../../protocol/provider.ts";
+import { privilegesOn } from "../access.ts";
 import { pluggedDisks } from "../csi-volumes.ts";
 import { ProxmoxError } from "../errors.ts";
 import type { VmState } from "../state.ts";
@@ -133,6 +134,10 @@ async function read(
   if (!vm) return undefined;
   await vms.config(vmId);
   await vms.status(vmId);
+  // The provider asks the storage for the formats of the disks.
+  if (!privilegesOn(vms.dataCenter.state, `/vms/${vmId}`).includes("VM.Config.Disk")) {
+    throw new ProxmoxError(403, `Permission check failed (/vms/${vmId}, VM.Config.Disk)`);
+  }
   const providerSettings = Object.fromEntries(
     providerOnly.flatMap((name) => {
       const value = inputs[name] ?? vmDefaults[name];

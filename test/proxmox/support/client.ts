@@ -57,15 +57,18 @@ export class Client {
   async change(method: "POST" | "PUT" | "DELETE", path: string, values?: Values): Promise<void> {
     const task = await this.data(method, path, values);
     if (!String(task).startsWith("UPID:")) return;
-    const place = `/nodes/${task.split(":")[1]}/tasks/${encodeURIComponent(task)}`;
-    let result: string | undefined;
-    while (result === undefined) {
-      await sleep(500);
-      result = (await this.get(`${place}/status`)).exitstatus;
-    }
-    if (/^(OK|WARNINGS)/.test(result)) return;
-    const log: { t: string }[] = await this.get(`${place}/log?limit=1000`);
+    if (/^(OK|WARNINGS)/.test(await this.resultOf(task))) return;
+    const log: { t: string }[] = await this.get(`${placeOf(task)}/log?limit=1000`);
     throw new Error([`${method} ${path}:`, ...log.slice(-10).map(({ t }) => t)].join("\n"));
+  }
+
+  /** Waits for a task, and returns its exit status. */
+  async resultOf(task: string): Promise<string> {
+    for (;;) {
+      const { exitstatus } = await this.get(`${placeOf(task)}/status`);
+      if (exitstatus !== undefined) return exitstatus;
+      await sleep(500);
+    }
   }
 
   private async data(method: string, path: string, values?: Values): Promise<Open> {
@@ -73,4 +76,8 @@ export class Client {
     if (status !== 200) throw new Error(`${method} ${path}: ${status} ${statusMessage} ${body}`.trim());
     return JSON.parse(body.toString()).data;
   }
+}
+
+function placeOf(task: string): string {
+  return `/nodes/${task.split(":")[1]}/tasks/${encodeURIComponent(task)}`;
 }

@@ -3,6 +3,7 @@ import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { readStackFiles } from "../../../config/load.ts";
+import { foldersOf } from "../../../fleet/folders.ts";
 import { openCommand } from "../../../lab/command/index.ts";
 import { openLab, siteOf } from "../../../lab/lab.ts";
 import type { LabProvider } from "../../../lab/protocol/provider.ts";
@@ -44,9 +45,11 @@ export async function openEnvironment(folder: string, target: Target) {
   });
   const served = await Promise.all(providers.map((provider) => serveProvider(provider, lab.world)));
   env.PULUMI_DEBUG_PROVIDERS = served.map(({ attachment }) => attachment).join(",");
-  // The lab's Kubernetes provider reads charts by relative paths.
+  // The lab's providers run commands and read charts by relative paths.
+  const { work } = foldersOf(folder, false);
+  mkdirSync(work, { recursive: true });
   const previous = process.cwd();
-  process.chdir(folder);
+  process.chdir(work);
   return {
     env,
     nodes,

@@ -8,7 +8,7 @@ import { nodeFlags } from "../../../tools/node-flags.js";
 import { TestSite } from "../../lab/support/site.ts";
 import type { Open } from "./client.ts";
 import { type Environment, openEnvironment } from "./environment.ts";
-import type { Target } from "./target.ts";
+import { guestsOf, type Target } from "./target.ts";
 
 const fleet = join(import.meta.dirname, "../../../fleet/main.ts");
 
@@ -53,6 +53,10 @@ export class RealSite {
     this.environment = await openEnvironment(this.files.folder, this.target);
   }
 
+  guests(): Promise<Open[]> {
+    return guestsOf(this.target);
+  }
+
   edit(stack: string, change: (config: Open) => void): void {
     this.files.edit(stack, change);
   }
@@ -88,16 +92,9 @@ export class RealSite {
     return reasonsOf(run);
   }
 
-  /** Returns the guests with the test's IDs, from `/cluster/resources`, in the order of their IDs. */
-  async guests(): Promise<Open[]> {
-    const { api, firstVmId, lastVmId } = this.target;
-    const all: Open[] = await api.get("/cluster/resources?type=vm");
-    return all.filter(({ vmid }) => vmid >= firstVmId && vmid <= lastVmId).sort((a, b) => a.vmid - b.vmid);
-  }
-
   /** Returns a VM with the configuration that is in effect, and the keys that are pending. @param suffix 11 for `lunacp01` */
   async vm(suffix: number) {
-    const guest = (await this.guests()).find(({ vmid }) => vmid === this.target.firstVmId + suffix);
+    const guest = (await guestsOf(this.target)).find(({ vmid }) => vmid === this.target.firstVmId + suffix);
     assert.ok(guest, `no VM has the suffix ${suffix}`);
     const path = `/nodes/${guest.node}/qemu/${guest.vmid}`;
     const parts = ["config?current=1", "status/current", "pending"];

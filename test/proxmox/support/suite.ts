@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import type { Open } from "./client.ts";
 import { configurationOf } from "./configuration.ts";
 import { RealSite } from "./site.ts";
-import { target as findTarget } from "./target.ts";
+import { target as findTarget, guestsOf } from "./target.ts";
 
 export const target = await findTarget();
 
@@ -28,16 +28,16 @@ export function siteOfSuite(stacks = ["shared", "luna"]): RealSite {
       assert.deepEqual(await configurationOf(target), original);
     } finally {
       await site.environment.close();
-      await deleteGuests(site);
+      await deleteGuests();
     }
   });
   return site;
 }
 
 /** Deletes the VMs with the test's IDs. No other guest had one when the test started. */
-export async function deleteGuests(site: Pick<RealSite, "guests">): Promise<void> {
+export async function deleteGuests(): Promise<void> {
   const { api, admin = api } = target;
-  for (const { node, vmid } of await site.guests()) {
+  for (const { node, vmid } of await guestsOf(target)) {
     await admin.change("POST", `/nodes/${node}/qemu/${vmid}/status/stop`);
     await admin.change("DELETE", `/nodes/${node}/qemu/${vmid}?purge=1`);
   }

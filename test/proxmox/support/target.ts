@@ -32,6 +32,12 @@ export function target(): Promise<Target> {
   return found;
 }
 
+/** Returns the guests with the test's IDs, from `/cluster/resources`, in the order of their IDs. */
+export async function guestsOf({ api, firstVmId, lastVmId }: Target): Promise<Open[]> {
+  const all: Open[] = await api.get("/cluster/resources?type=vm");
+  return all.filter(({ vmid }) => vmid >= firstVmId && vmid <= lastVmId).sort((a, b) => a.vmid - b.vmid);
+}
+
 async function discover(env: NodeJS.ProcessEnv): Promise<Target> {
   const { PROXMOX_VE_ENDPOINT: endpoint = "", PROXMOX_VE_API_TOKEN: token, ORRERY_PROXMOX_ADMIN_TOKEN: admin } = env;
   if (!/^https:\/\/[^/@]+\/?$/.test(endpoint) || !token) {

@@ -254,7 +254,7 @@ describe("virtual machines of the lab", () => {
     await dataCenter.create(tokens.vm, vmArgs(102_011));
     await assert.rejects(
       dataCenter.create(tokens.vm, vmArgs(102_011)),
-      /unable to create VM 102011: config file already exists/,
+      /unable to create VM 102011 - VM 102011 already exists on node 'pve01'/,
     );
   });
 

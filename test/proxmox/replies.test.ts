@@ -1,0 +1,18 @@
+import assert from "node:assert/strict";
+import { writeFileSync } from "node:fs";
+import { labReplies } from "./support/lab-replies.ts";
+import { differences, play } from "./support/scenario.ts";
+import { deleteGuests, target } from "./support/suite.ts";
+
+describe("the replies of the hosts", () => {
+  after(deleteGuests);
+
+  it("are those of the lab", async () => {
+    const { api, hosts, pool, firstVmId, diskStorage, bridge } = target;
+    const real = await play(api, { host: hosts[0], pool, vm: `${firstVmId + 900}`, storage: diskStorage.name, bridge });
+    if (process.env.ORRERY_PROXMOX_RECORD) {
+      writeFileSync(new URL("fixtures/replies.json", import.meta.url), `${JSON.stringify(real, undefined, 2)}\n`);
+    }
+    assert.deepEqual(differences(await labReplies(), real), []);
+  });
+});
