@@ -16,6 +16,7 @@ import { copyStackFiles, mergeStackFile } from "../work-copy.ts";
 import { locateNodes } from "./describe-network.ts";
 import { listedGuests, runningVms } from "./existing-vms.ts";
 import { describeCluster, type StackFile } from "./stack-file.ts";
+import { requireVmAccess } from "./vm-access.ts";
 
 export interface ImportRequest {
   stack: string;
@@ -46,6 +47,8 @@ export async function describeNewStack(
   const api = new ProxmoxApi(files.shared.proxmox, process.env);
   const guests = hasHosts ? await listedGuests(api) : [];
   const nodes = locateNodes(cluster, request.metal ? [] : await runningVms(api, guests));
+  const vmIds = nodes.flatMap(({ vm }) => vm?.vmId ?? []);
+  if (!request.dryRun) await requireVmAccess(files.shared, vmIds);
   const taken = new Set([
     ...Object.values(files.clusters).map(({ id }) => id),
     ...guests.map(({ vmid }) => Math.floor(vmid / 1000)),

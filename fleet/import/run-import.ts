@@ -28,6 +28,7 @@ import { listedGuests } from "./existing-vms.ts";
 import { describeNewStack, type ImportRequest, saveNewStack } from "./new-stack.ts";
 import { resourcesOf } from "./secrets-state.ts";
 import { readTalosconfig } from "./talos-access.ts";
+import { requireVmAccess } from "./vm-access.ts";
 
 export interface ImportResult {
   /** Stacks that have got a state. */
@@ -104,6 +105,8 @@ async function importStacks(session: Session): Promise<ImportResult> {
   const up = { verb: "up", json: false, yes: false, parallel: 1, lab: request.lab } as const;
   const plan = select(folders.project, { ...up, stacks: [name] }).plans[name];
   if (!plan) throw new Error(`${stackFileName(name)} has no cluster`);
+  const vmIds = plan.facts.nodes.flatMap(({ vm }) => vm?.vmId ?? []);
+  if (!isNew) await requireVmAccess(files.shared, vmIds);
   log(`${name}: reading the nodes`);
   const planned = plan.facts.nodes.map(({ name, role, addresses: [address = ""] }) => ({ name, role, address }));
   const survey = await surveyCluster({ ...access, talos: plan.facts.release.talos }, planned, stackFileName(name));

@@ -12,9 +12,12 @@ describe("an imported VM", () => {
   const describeAs = (settings: object) =>
     site.edit("home", ({ overrides }) => Object.assign((overrides as { homecp01: object }).homecp01, settings));
 
+  let talosconfig: string;
+  const importHome = () => importOf(site, "home", { talosconfig, nodes: ["192.168.1.50"] });
+
   before(async () => {
     await site.succeed("up shared");
-    const talosconfig = await startForeignCluster(site);
+    talosconfig = await startForeignCluster(site);
     byHand((vm) => {
       // What the provider reads after a `qm create` without `--scsihw` and `--ostype`.
       Object.assign(vm.config, { scsiHardware: undefined, operatingSystem: { type: "" } });
@@ -22,9 +25,22 @@ describe("an imported VM", () => {
       vm.volumes.virtio1 = { storage: "rbd-vm", sizeGiB: 50 };
       vm.plugged = { scsi1: "rbd-vm:vm-9999-pvc-first" };
     });
-    await importOf(site, "home", { talosconfig, nodes: ["192.168.1.50"] });
+    site.changeWorld(({ parts }) => Object.assign(parts.proxmox ?? assert.fail(), { tokenPool: "orrery" }));
   });
   after(() => site.remove());
+
+  it("must be in the token's pool before anything is written", async () => {
+    await assert.rejects(
+      importHome(),
+      /outside the resource pool orrery: 800\n +fix: pveum pool modify orrery --vms 800/,
+    );
+    assert.deepEqual(
+      site.files().filter((file) => /home\.(yaml|json)$/.test(file)),
+      [],
+    );
+    byHand((vm) => Object.assign(vm.config, { poolId: "orrery" }));
+    await importHome();
+  });
 
   it("keeps the defaults of Proxmox VE, and the volumes that pods have attached since the import", async () => {
     const plugged = { scsi2: "rbd-vm:vm-9999-pvc-second" };
