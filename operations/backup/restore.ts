@@ -9,6 +9,7 @@ import { messageOf } from "../../facts/message.ts";
 import { requireWithin, tryUntil } from "../../machines/wait.ts";
 import { Operation, type Tools } from "../clients/cluster-tools.ts";
 import type { NodeAddress } from "../clients/talosctl.ts";
+import { ClusterLock } from "../guards/cluster-lock.ts";
 import { controlPlanesOf } from "../health/health.ts";
 import { waitForKubernetes, waitForVoters } from "../nodes/bootstrap.ts";
 import { keepSnapshot } from "../upgrade/snapshot.ts";
@@ -76,9 +77,13 @@ export class Restore extends Operation<RestoreOptions> {
         const timeoutSeconds = this.options.healthTimeoutSeconds;
         const request = { cluster: cluster.name, talos: cluster.talos, controlPlanes: configured, timeoutSeconds };
         await waitForKubernetes(request, tools.talosctl, (kubeconfig) => tools.write("kubeconfig", kubeconfig));
-        await restartWorkers(begun.workers, tools.talosctl, this.options);
-        if (configured.length > 1) log("waiting for the other control planes to join etcd");
-        await waitForVoters(request, tools.talosctl);
+        const { workers } = begun;
+        // Until now, there was no API to hold the lock.
+        await new ClusterLock({ cluster, command: "restore", progress: log }).use(async () => {
+          await restartWorkers(workers, tools.talosctl, this.options);
+          if (configured.length > 1) log("waiting for the other control planes to join etcd");
+          await waitForVoters(request, tools.talosctl);
+        });
       } catch (error) {
         const reason = messageOf(error).replace(/, then run `up` again$/, "");
         throw new Error(`the restore of cluster ${cluster.name} has stopped: ${reason}; the same command continues it`);
@@ -157,6 +162,9 @@ export class Restore extends Operation<RestoreOptions> {
       const path = await keepSnapshot(copy, name, { folder, password: async () => password });
       log(`saved the old data of ${node.name} as ${path}`);
     }
+    // Saving can take minutes, in which the cluster can have recovered, or another run can have restored it.
+    const working = await withQuorum(controlPlanesOf(cluster.nodes), talosctl);
+    if (working.length > 0) throw new Error(`etcd now has a quorum on ${namesOf(working)}, and nothing was deleted`);
     const reset = ["reset", "--graceful=false", "--reboot", "--wait=false", "--system-labels-to-wipe", "EPHEMERAL"];
     for (const node of nodes) {
       log(`deleting the old data of ${node.name}`);

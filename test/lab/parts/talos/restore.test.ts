@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { Backup } from "../../../../operations/backup/backup.ts";
 import { identityOf } from "../../../../operations/backup/identity.ts";
 import { Restore, type RestoreOptions } from "../../../../operations/backup/restore.ts";
+import { ClusterLock } from "../../../../operations/guards/cluster-lock.ts";
 import { openRig, type Rig } from "./operations-rig.ts";
 
 describe("backup and restore of etcd", () => {
@@ -111,6 +112,25 @@ describe("backup and restore of etcd", () => {
     for (const name of ["node12", "node13"]) rig.lab.talos.api.machines.reboot(rig.machineOf(name), "test");
     await assert.rejects(restore({ wipe: names }), /etcd has a quorum/);
     assert.deepEqual(changes(), []);
+  });
+
+  it("deletes nothing if etcd gets a quorum while the old data is saved", async () => {
+    await lose("node12", "node13");
+    const other = async () => void (await restore({ wipe: ["node11"] }));
+    rig.lab.world.faults.add({ operation: "copy", kind: "meanwhile", happens: other, times: 1 });
+    await assert.rejects(restore({ wipe: ["node11"] }), /etcd now has a quorum on node11/);
+    assert.deepEqual(changesSince(), ["node.reset node11", "etcd.restore node11"]);
+  });
+
+  it("keeps other runs out as soon as Kubernetes answers", async () => {
+    await lose(...names);
+    let refusal: Promise<unknown> | undefined;
+    const log = (message: string) => {
+      if (message.includes("to join etcd"))
+        refusal = new ClusterLock({ ...base(), command: "up" }).hold().catch(String);
+    };
+    await restore({ log });
+    assert.match(String(await refusal), /another run is changing the nodes of cluster luna \(restore on /);
   });
 
   it("continues after an interruption at each step, saves the old data, and restores once", async () => {
