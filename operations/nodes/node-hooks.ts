@@ -110,6 +110,13 @@ export class NodeHooks {
    */
   rejoin(changed: Promise<unknown>): Promise<string[]> {
     const run = async () => {
+      const { nodes } = await this.args.state;
+      // Only an update gives a new VM its ID.
+      for (const { name } of this.args.facts.nodes.filter(({ name }) => nodes.get(name)?.vmId === undefined)) {
+        (this.args.machineOf(name) as pulumi.CustomResource | undefined)?.id.apply(
+          (id) => id && this.repairs.noteUpdate(),
+        );
+      }
       await changed;
       const operations = await this.operations();
       // New nodes cannot be absent.

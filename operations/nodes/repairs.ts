@@ -33,7 +33,7 @@ export class Repairs {
     };
   }
 
-  /** Must be called by hooks that only run in an update. */
+  /** Must be called after something that only happens in an update, such as a hook before a change. */
   noteUpdate(): void {
     this.isUpdate = true;
   }
