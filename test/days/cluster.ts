@@ -3,13 +3,17 @@ import { cpSync, existsSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { readStackFiles } from "../../config/load.ts";
 import { ConfigError } from "../../config/problems.ts";
+import { rebootNodes } from "../../fleet/reboot.ts";
 import type { WorldState } from "../../lab/world/state.ts";
 import { planCluster } from "../../stacks/plan/plan.ts";
+import { withPulumi } from "../lab/support/automation.ts";
 import { importOf } from "../lab/support/import.ts";
 import { hooksEnded } from "../lab/support/kill-engine.ts";
 import { type PulumiCommand, runPulumi } from "../lab/support/plain-pulumi.ts";
-import { silent, TestSite } from "../lab/support/site.ts";
-import { hasLostEtcd, restoreSnapshot, type Snapshot, takeSnapshot } from "./backups.ts";
+import { rotateLuna } from "../lab/support/rotation.ts";
+import { type Mishaps, neverStopped, silent, TestSite } from "../lab/support/site.ts";
+import { hasLostEtcd, restoreSnapshot, type Snapshot, takeSnapshot, writtenSnapshots } from "./backups.ts";
+import { ruleOf } from "./meanwhile.ts";
 import { type Command, disasters, type Edit, pulumiState, rulesOf } from "./steps.ts";
 
 const stack = "luna";
@@ -73,6 +77,12 @@ export class DaysCluster {
     rmSync(join(this.site.folder, "Pulumi.terra.yaml"), { force: true });
     this.copy(this.beginning, this.site.folder);
     this.snapshot = this.firstSnapshot;
+    for (const file of this.newSnapshots) rmSync(file);
+  }
+
+  /** Snapshots that Orrery has written during the day. */
+  get newSnapshots(): string[] {
+    return writtenSnapshots(this.site).filter((file) => file !== this.firstSnapshot.file);
   }
 
   /** Deletes all files. */
@@ -147,7 +157,8 @@ export class DaysCluster {
 
   /** Runs a command for the cluster's stack. */
   async run(command: Command, only = true): Promise<Result> {
-    const mishaps = { faults: rulesOf(command), seed: 1 };
+    const event = command.meanwhile ? [ruleOf(command.meanwhile, this.site)] : [];
+    const mishaps = { faults: [...rulesOf(command), ...event], seed: 1 };
     const name = "PULUMI_SKIP_CHECKPOINTS";
     const usual = process.env[name];
     // The engine only needs to save its state after every step if it is killed.
@@ -156,7 +167,10 @@ export class DaysCluster {
       if (command.run === "fleet backup") this.snapshot = await takeSnapshot(this.site, stack, mishaps);
       if (command.run === "fleet restore") await restoreSnapshot(this.site, stack, this.snapshot, mishaps);
       if (command.run === "fleet import") await this.importState();
-      if (/^fleet (backup|restore|import)$/.test(command.run)) return { changes: [] };
+      if (command.run === "fleet rotate") await rotateLuna(this.site, { apis: ["talos", "kubernetes"] }, mishaps);
+      if (command.run === "fleet reboot") await this.reboot(command.node ?? "", mishaps);
+      if (command.run === "pulumi refresh --run-program") await this.refreshWithProgram();
+      if (/^fleet (backup|restore|import|rotate|reboot)$|program$/.test(command.run)) return { changes: [] };
       const options = `${only ? " --only" : ""}${command.refresh ? " --refresh" : ""}`;
       if (command.run.startsWith("fleet "))
         return await this.fleetUp({ ...mishaps, replacedNode: command.node }, options);
@@ -173,6 +187,19 @@ export class DaysCluster {
       process.env[name] = usual;
       if (command.killedAfter !== undefined) await hooksEnded();
     }
+  }
+
+  private async reboot(node: string, mishaps: Mishaps): Promise<void> {
+    const request = { cluster: stack, nodes: [node], lab: true, folder: this.site.folder };
+    const { error } = await rebootNodes(request, { display: () => silent, stop: neverStopped, ...mishaps }, () => {});
+    if (error) throw new Error(error);
+  }
+
+  private async refreshWithProgram(): Promise<void> {
+    const errors = await withPulumi(this.site, stack, (each, options) =>
+      each.refresh({ ...options, runProgram: true }),
+    );
+    if (errors.length > 0) throw new Error(errors.join("\n"));
   }
 
   /** After an import, the hidden state is never found again. */

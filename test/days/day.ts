@@ -1,7 +1,8 @@
 import { parse, stringify } from "yaml";
-import { hasLostEtcd } from "./backups.ts";
+import { hasLostEtcd, type Snapshot, snapshotProblems } from "./backups.ts";
 import type { DaysCluster, Result } from "./cluster.ts";
-import { brokenInvariants, unfinished } from "./invariants.ts";
+import { boundClaims, brokenInvariants, unfinished } from "./invariants.ts";
+import { recoverySeconds } from "./meanwhile.ts";
 import { type Command, pulumiState, type Step, textOf } from "./steps.ts";
 
 /** Result of a day. */
@@ -22,6 +23,7 @@ export async function playDay(cluster: DaysCluster, steps: Step[]): Promise<Day>
     await player.play(step);
   }
   if (!player.isOver) await player.settle(steps);
+  if (!player.isOver) await player.restoreAll();
   return { steps, broken: player.broken, log: player.log };
 }
 
@@ -35,7 +37,11 @@ class Player {
   private planned: Record<number, string>;
   /** Stack files before each edit. */
   private readonly edited: Record<string, string>[] = [];
+  /** Snapshots that the commands have written. */
+  private readonly snapshots: Snapshot[] = [];
   private destroyed = false;
+  /** True after a rotation has failed. */
+  private isRotating = false;
   /** True after a restore has stopped halfway. */
   private isRestoring = false;
   /** Result of the last step if it was an `up` that failed without faults. */
@@ -73,8 +79,13 @@ class Player {
   async settle(steps: Step[]): Promise<void> {
     // Plain Pulumi does not adopt the objects of a killed run.
     const mishaps = steps.some(
-      (step) => "lose" in step || ("run" in step && (step.fault || step.killedAfter !== undefined)),
+      (step) => "lose" in step || ("run" in step && (step.fault || step.meanwhile || step.killedAfter !== undefined)),
     );
+    if (steps.some((step) => "run" in step && step.meanwhile)) await this.cluster.wait(recoverySeconds);
+    if (this.isRotating) {
+      const { failure } = await this.command({ run: "fleet rotate" });
+      if (failure !== undefined) this.broken.push(`the rotation cannot be finished: ${failure}`);
+    }
     const shared = steps.some(
       (step) => ("set" in step && step.file === "shared") || ("lose" in step && step.lose === pulumiState),
     );
@@ -101,6 +112,22 @@ class Player {
     if (this.isOver) return;
     if (this.unfinished.length > 0) await this.cluster.wait(600);
     this.broken.push(...this.unfinished);
+  }
+
+  /** Loses all control planes once for each snapshot of the day, and restores it. */
+  async restoreAll(): Promise<void> {
+    const snapshots = [...this.snapshots];
+    const files = snapshots.map(({ file }) => file);
+    if (files.length > 0) this.broken.push(...(await snapshotProblems(this.cluster.site, "luna", files)));
+    for (const snapshot of snapshots) {
+      if (this.isOver) return;
+      this.cluster.snapshot = snapshot;
+      await this.play({ lose: "all control planes" });
+      await this.recover(true);
+      if (this.isOver) return;
+      const { failure } = await this.command({ run: "fleet up", refresh: true });
+      if (failure !== undefined) this.broken.push(`up fails after the restore of ${snapshot.file}: ${failure}`);
+    }
   }
 
   /** Follows docs/recovery.md, if necessary without the edits that `up` refuses. */
@@ -137,7 +164,10 @@ class Player {
     const { failure, changes } = result;
     this.log.push(`${textOf(step)}: ${failure === undefined ? "ok" : `failed: ${failure}`}; ${changes.join(", ")}`);
     const isUp = step.run.endsWith(" up");
-    const isDisturbed = step.fault !== undefined || step.killedAfter !== undefined;
+    const isDisturbed = [step.fault, step.killedAfter, step.meanwhile].some((each) => each !== undefined);
+    if (step.run === "fleet rotate") this.isRotating = failure !== undefined;
+    const written = this.cluster.newSnapshots.filter((file) => !this.snapshots.some((each) => each.file === file));
+    this.snapshots.push(...written.map((file) => ({ file, claims: boundClaims(before) })));
     this.refusal = isUp && !isDisturbed && failure !== undefined ? result : undefined;
     if ((isUp || step.run === "fleet replace") && failure === undefined) {
       const { shared = "", ...own } = this.cluster.files;

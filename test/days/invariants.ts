@@ -22,15 +22,16 @@ const secretsToken = "talos:machine/secrets:Secrets";
 
 /** Records that a preview or refresh must not create. */
 const changes =
-  /^(vm\.(create|delete|start|stop|config|resize|migrate)|node\.(install|configure|reboot|reset)|etcd\.leave)$/;
+  /^(vm\.(create|delete|start|stop|config|resize|migrate)|node\.(install|configure|reboot|reset|uncordon)|etcd\.leave)$/;
 
 /** Returns the invariants that a command has broken, as text. */
 export function brokenInvariants(run: CommandRun): string[] {
   const records = run.after.records.slice(run.before.records.length);
+  const own = withoutOutages(run.after.records, run.before.records.length);
   const restores = records.filter(({ kind }) => kind === "etcd.restore").length;
   const restored = run.isDown && restores === 1 ? run.restored : undefined;
   return [
-    ...(run.isDown ? [] : [...quorumLosses(records, run.planned), ...apiLosses(records)]),
+    ...(run.isDown ? [] : [...quorumLosses(own, run.planned), ...apiLosses(own)]),
     ...bootstraps(records).slice(restored ? 1 : 0),
     ...secretChanges(run),
     ...vmLosses(run, records),
@@ -39,6 +40,21 @@ export function brokenInvariants(run: CommandRun): string[] {
     ...versionJumps(run),
     ...(run.readOnly ? records.filter(({ kind }) => changes.test(kind)).map(unexpected) : []),
   ];
+}
+
+/**
+ * Returns the records from an index on, without those about etcd and the API while an outage has taken the quorum. No
+ * check can prevent an outage from hitting a cluster whose other control plane is already down.
+ */
+function withoutOutages(records: WorldRecord[], first: number): WorldRecord[] {
+  let outageMs: number | undefined;
+  let isExcused = false;
+  return records.filter(({ kind, atMs, details }, index) => {
+    if (kind === "node.outage") outageMs = atMs;
+    if (kind === "etcd.quorum") isExcused = details?.quorum !== true && (isExcused || atMs === outageMs);
+    const isOfOutage = (isExcused || atMs === outageMs) && (kind === "etcd.quorum" || kind === "kubernetes.api");
+    return index >= first && !isOfOutage;
+  });
 }
 
 function unexpected({ kind, subject }: WorldRecord): string {

@@ -17,6 +17,7 @@ Usage
 
 Options
   --runs <n>    number of random days (default 100); those that once failed come first
+  --minutes <n> starts no day after this time (default: no limit)
   --seed <n>    decides which days (default: the date)
   --first <n>   number of the first day; with --runs 1 it repeats a day (default 1)
   --jobs <n>    days to run in parallel (default: one per processor)
@@ -27,6 +28,7 @@ const { values } = parseArgs({
   options: {
     runs: { type: "string", default: "100" },
     seed: { type: "string", default: new Date().toISOString().slice(0, 10).replaceAll("-", "") },
+    minutes: { type: "string" },
     first: { type: "string", default: "1" },
     jobs: { type: "string", default: String(availableParallelism()) },
     verbose: { type: "boolean", default: false },
@@ -59,6 +61,7 @@ async function lead(): Promise<void> {
   const startedMs = performance.now();
   const tasks = tasksOf(number(values.first), number(values.runs, 0), number(values.seed));
   const count = tasks.length;
+  const limitMs = values.minutes === undefined ? Number.POSITIVE_INFINITY : number(values.minutes) * 60_000;
   const problems: Problem[] = [];
   let done = 0;
   const take = ({ options }: Task, day: Day) => {
@@ -79,7 +82,7 @@ async function lead(): Promise<void> {
     let task: Task | undefined;
     worker.on("message", (day: Day | "ready") => {
       if (task && day !== "ready") take(task, day);
-      task = tasks.shift();
+      task = performance.now() - startedMs < limitMs ? tasks.shift() : undefined;
       worker.send({ steps: task?.steps, known: problems.map((problem) => problem.day) });
     });
     const [code] = await once(worker, "close");

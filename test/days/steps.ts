@@ -1,6 +1,7 @@
 /** Steps of random days: edits, commands, and faults. */
 import fc from "fast-check";
 import type { FaultRule } from "../../lab/world/faults.ts";
+import { type Meanwhile, moments, textOfEvent } from "./meanwhile.ts";
 
 /** One step of a day. */
 export type Step = Edit | Undo | Command | Loss;
@@ -26,15 +27,18 @@ export interface Command {
     | "pulumi up"
     | "pulumi preview"
     | "pulumi refresh"
+    | "pulumi refresh --run-program"
     | "pulumi destroy"
     | "fleet up"
     | "fleet replace"
+    | "fleet reboot"
+    | "fleet rotate"
     | "fleet backup"
     | "fleet restore"
     | "fleet import";
   /** Option of `fleet up`. @default false */
   refresh?: boolean;
-  /** Node that `fleet replace` creates again. */
+  /** Node that `fleet replace` creates again, or that `fleet reboot` reboots. */
   node?: string;
   /** @default luna */
   stack?: "shared";
@@ -42,6 +46,8 @@ export interface Command {
   killedAfter?: number;
   /** Name in {@link faults} or {@link backupFaults}. */
   fault?: keyof typeof faults | keyof typeof backupFaults;
+  /** @default nothing */
+  meanwhile?: Meanwhile;
 }
 
 /** A node's VM or a group of {@link disasters} is lost, or Pulumi is logged in to an empty backend. */
@@ -216,6 +222,40 @@ export const days: fc.Arbitrary<Step[]> = fc
     place < 6 ? steps.toSpliced(place % (steps.length + 1), 0, ...(kind === 2 ? importedState : more)) : steps,
   );
 
+/** Changes that drain nodes or restart control planes. */
+const disruptions: Values = {
+  release: ["candidate"],
+  controlPlanes: [{ count: 1 }, { suffixes: [12, 13, 14] }, { count: 3, memoryMiB: 6144 }],
+  "workers.wk": [{ count: 1 }],
+  "machine.patches": changes["machine.patches"] ?? [],
+  "machine.controlPlanePatches": [[{ cluster: { scheduler: { extraArgs: { profiling: "false" } } } }]],
+};
+
+const controlPlane = fc.constantFrom("lunacp01", "lunacp02", "lunacp03");
+const meanwhile: fc.Arbitrary<Meanwhile> = fc.record({
+  during: fc.constantFrom("a drain", ...(Object.keys(moments) as Meanwhile["during"][])),
+  skip: fc.constantFrom(0, 0, 0, 1, 2),
+  event: fc.constantFrom("crashes", "loses its network", "loses its host", "is rebooted by another user"),
+  node: fc.oneof({ weight: 4, arbitrary: controlPlane }, { weight: 1, arbitrary: fc.constant("lunawk01") }),
+  seconds: fc.constantFrom(20, 90, 900),
+});
+
+const ownCommand = (run: Command["run"]) =>
+  fc.tuple(controlPlane, meanwhile).map(([node, event]): Step[] => [{ run, node, meanwhile: { ...event, skip: 0 } }]);
+
+/** Days on which something happens in the middle of a step. */
+export const stormyDays: fc.Arbitrary<Step[]> = fc
+  .tuple(
+    fc.oneof(
+      { weight: 5, arbitrary: fc.tuple(edits(disruptions), fc.record({ run: up, meanwhile })) },
+      { weight: 1, arbitrary: ownCommand("fleet reboot") },
+      { weight: 1, arbitrary: ownCommand("fleet replace") },
+      { weight: 2, arbitrary: meanwhile.map((event): Step[] => [{ run: "fleet rotate", meanwhile: event }]) },
+    ),
+    maybe(fc.constant<Step>({ run: "pulumi refresh --run-program" })),
+  )
+  .map((parts) => parts.flat());
+
 /** Formats a step: `set workers.wk.count to 3`. */
 export function textOf(step: Step): string {
   if ("undo" in step) return `take back ${step.undo}`;
@@ -224,6 +264,7 @@ export function textOf(step: Step): string {
     const where = step.file ? `Pulumi.${step.file}.yaml: ` : "";
     return `${where}${step.to === null ? `remove ${step.set}` : `set ${step.set} to ${JSON.stringify(step.to)}`}`;
   }
+  const event = step.meanwhile ? ` while ${textOfEvent(step.meanwhile)}` : "";
   const killed = step.killedAfter === undefined ? "" : `, killed after ${step.killedAfter} changes`;
-  return `${step.run}${step.refresh ? " --refresh" : ""}${step.node ? ` ${step.node}` : ""}${step.stack ? ` -s ${step.stack}` : ""}${killed}${step.fault ? ` while ${step.fault}` : ""}`;
+  return `${step.run}${step.refresh ? " --refresh" : ""}${step.node ? ` ${step.node}` : ""}${step.stack ? ` -s ${step.stack}` : ""}${killed}${step.fault ? ` while ${step.fault}` : ""}${event}`;
 }

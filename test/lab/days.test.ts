@@ -5,17 +5,25 @@ import { playDay } from "../days/day.ts";
 import { found } from "../days/found.ts";
 import { dayOf } from "../days/search.ts";
 import { type Event, eventSequences, playEvents } from "../days/skips.ts";
-import { textOf } from "../days/steps.ts";
+import { type Step, textOf } from "../days/steps.ts";
 
 /** Seed of the days; `npm run days` plays more. */
 const seed = 1;
+
+const stormyDay: Step[] = [
+  {
+    run: "fleet reboot",
+    node: "lunacp02",
+    meanwhile: { during: "a drain", skip: 0, event: "loses its host", node: "lunacp03", seconds: 900 },
+  },
+];
 
 describe("random days of a running cluster in the lab", () => {
   const cluster = new DaysCluster();
   before(() => cluster.prepare());
   after(() => cluster.remove());
 
-  for (const steps of [dayOf(seed, 4), dayOf(seed, 34), ...found.slice(-2)]) {
+  for (const steps of [dayOf(seed, 4), dayOf(seed, 34), stormyDay, ...found.slice(-2)]) {
     it(`lose nothing: ${steps.map(textOf).join("; ")}`, async () => {
       const { broken, log } = await playDay(cluster, steps);
       assert.deepEqual(broken, [], log.join("\n"));

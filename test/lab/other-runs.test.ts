@@ -6,12 +6,11 @@ import { withPulumi } from "./support/automation.ts";
 import { changed, fewestMembers, rebootOrder } from "./support/judge.ts";
 import { rotateLuna } from "./support/rotation.ts";
 import { rebootMeanwhile } from "./support/second-command.ts";
-import { silent, TestSite } from "./support/site.ts";
+import { neverStopped, silent, TestSite } from "./support/site.ts";
 
 describe("runs beside `up` in the lab", () => {
   const site = new TestSite();
   const nodes = ["lunacp01", "lunacp02", "lunacp03", "lunawk01"];
-  const { signal } = new AbortController();
   before(async () => {
     const rollout = { healthTimeoutSeconds: 200 };
     site.edit("luna", (config) => Object.assign(config, { workers: { wk: { count: 1 } }, addons: {}, rollout }));
@@ -29,7 +28,7 @@ describe("runs beside `up` in the lab", () => {
       "Lease.coordination.k8s.io/kube-system/orrery-maintenance"
     ];
   const reboot = (node: string, faults: FaultRule[]) => {
-    const options = { display: () => silent, stop: { run: signal, engine: signal }, faults };
+    const options = { display: () => silent, stop: neverStopped, faults };
     return rebootNodes({ cluster: "luna", nodes: [node], lab: true, folder: site.folder }, options, () => {});
   };
 

@@ -38,7 +38,7 @@ const examples = join(project, "examples");
 export const silent: Display = { phase() {}, finish() {}, async close() {} };
 
 const { signal } = new AbortController();
-const neverStopped = { run: signal, engine: signal };
+export const neverStopped = { run: signal, engine: signal };
 
 /** A temporary project folder with the example's stack files and an empty lab. */
 export class TestSite {

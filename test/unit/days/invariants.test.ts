@@ -7,7 +7,7 @@ const planned = { 102011: "lunacp01", 102021: "lunawk01" };
 
 /** Returns a world with one running node, recorded events, and a claim that is bound to a volume. */
 function world(
-  records: Omit<WorldRecord, "atMs">[] = [],
+  records: (Omit<WorldRecord, "atMs"> & { atMs?: number })[] = [],
   { claim = true, secrets = 1, kubernetes = "v1.31.4" } = {},
 ): WorldState {
   const active = { nodeName: "lunacp01", kubeletVersion: kubernetes };
@@ -40,6 +40,16 @@ describe("invariants of random days", () => {
       title: "require etcd's quorum",
       after: world([{ kind: "etcd.quorum", subject: "luna", details: { running: 1, members: 2, quorum: false } }]),
       broken: ["etcd lost its quorum: 1 of 2 members ran"],
+    },
+    {
+      title: "excuse a quorum that an outage takes, and not one that a later reboot takes",
+      after: world([
+        { kind: "node.outage", subject: "lunacp02" },
+        { kind: "etcd.quorum", subject: "luna", details: { running: 0, members: 3, quorum: false } },
+        { kind: "etcd.quorum", subject: "luna", details: { running: 2, members: 3, quorum: true } },
+        { kind: "etcd.quorum", subject: "luna", details: { running: 1, members: 3, quorum: false }, atMs: 1 },
+      ]),
+      broken: ["etcd lost its quorum: 1 of 3 members ran"],
     },
     {
       title: "allow the reboot of a single control plane",
