@@ -1,0 +1,19 @@
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { join, resolve } from "node:path";
+
+const root = resolve(import.meta.dirname, "../../..");
+
+describe("docs/guarantees.md", () => {
+  it("names an existing test in each line", () => {
+    const rows = readFileSync(join(root, "docs/guarantees.md"), "utf8").match(/^\| \*\*.*/gm) ?? assert.fail();
+    const problems = rows.flatMap((row) => {
+      const tests = [...row.matchAll(/`([\w/-]+\.test\.ts)`: _(.*?)_/g)];
+      const missing = tests.filter(
+        ([, file = "", title = ""]) => !readFileSync(join(root, file), "utf8").includes(title),
+      );
+      return tests.length === 0 ? [row] : missing.map(([text]) => text);
+    });
+    assert.deepEqual(problems, []);
+  });
+});
