@@ -23,6 +23,8 @@ export function inventory(state: ProxmoxState, pathname: string, query: URLSearc
           ? { node, status: "offline" }
           : { node, status: "online", maxcpu: threads, maxmem: memoryMiB * 1024 ** 2, mem: 0 },
       );
+    case "/nodes/{node}/status":
+      return { cpuinfo: { model: state.hosts[pathname.split("/").at(-2) ?? ""]?.cpuModel ?? "Lab CPU" } };
     case "/nodes/{node}/storage":
       return Object.entries(state.storages).map(([storage, { shared, content, sizeGiB }]) => {
         return { storage, content: content.join(), shared: +shared, enabled: 1, active: 1, avail: sizeGiB * 1024 ** 3 };
@@ -47,11 +49,13 @@ export function inventory(state: ProxmoxState, pathname: string, query: URLSearc
 
 function guestsOf({ vms, containers = {} }: ProxmoxState) {
   return [
-    ...Object.values(vms).map(({ vmId, host, config, status }) => ({
+    ...Object.values(vms).map(({ vmId, host, config, status, lock }) => ({
       type: "qemu",
       vmid: vmId,
       node: host,
       name: config.name,
+      tags: config.tags?.join(";") || undefined,
+      lock,
       status,
     })),
     ...Object.entries(containers).map(([id, { host, name }]) => ({ type: "lxc", vmid: Number(id), node: host, name })),

@@ -10,6 +10,7 @@ import { firewallResources } from "./resources/firewall.ts";
 import { mappingResources } from "./resources/hardware-mappings.ts";
 import { sdnResources } from "./resources/sdn.ts";
 import { vmResource } from "./resources/vm.ts";
+import { haResources } from "./resources/vm-ha.ts";
 import { openVirtualMachines } from "./vm.ts";
 
 /** Fictional URL of the Proxmox API. */
@@ -36,6 +37,7 @@ export function openProxmox(dataCenter: DataCenter, site: Site, power: MachinePo
     },
     resources: Object.fromEntries([
       vmResource(vms),
+      ...haResources(dataCenter),
       ...fileResources(dataCenter),
       ...sdnResources(dataCenter),
       ...firewallResources(dataCenter),

@@ -7,11 +7,13 @@ import type { Properties } from "../protocol/properties.ts";
 import type { DataCenter } from "./datacenter.ts";
 import { ProxmoxError, rejected, TaskError } from "./errors.ts";
 import { scopeOf } from "./firewall.ts";
+import { respondHa } from "./ha.ts";
 import { inventory } from "./inventory.ts";
 import { deleteSdn, readSdn } from "./sdn.ts";
 import type { VmState } from "./state.ts";
 import type { VirtualMachines } from "./vm.ts";
 import { bridgeMtu } from "./vm-network.ts";
+import { optionsOf, respondVm, task } from "./vm-rest.ts";
 
 export async function openRest(dataCenter: DataCenter, vms: VirtualMachines): Promise<LoopbackServer> {
   /** Exit statuses by the ID of their task. */
@@ -49,6 +51,8 @@ async function respond(dataCenter: DataCenter, vms: VirtualMachines, request: In
   if (wrongId) throw rejected({ vmid: `type check ('integer') failed - got '${wrongId}'` });
   const listed = method === "GET" ? inventory(dataCenter.state, pathname, searchParams) : undefined;
   if (listed !== undefined) return listed;
+  const [, ha] = pathname.split("/cluster/ha/");
+  if (ha) return respondHa(dataCenter.state, method, ha);
   if (pathname.startsWith("/api2/json/cluster/sdn/")) return respondSdn(dataCenter, method, pathname);
   if (method === "PUT" && pathname === "/api2/json/cluster/firewall/options") {
     const inputPolicy = new URLSearchParams(await text(request)).get("policy_in");
@@ -70,6 +74,9 @@ async function respond(dataCenter: DataCenter, vms: VirtualMachines, request: In
   if (dataCenter.state.vms[vmId]?.host !== host) {
     throw new ProxmoxError(500, `Configuration file 'nodes/${host}/qemu-server/${id}.conf' does not exist`);
   }
+  const vm = dataCenter.state.vms[vmId] as VmState;
+  const answer = await respondVm(vms, vm, `${method} ${rest}`, async () => new URLSearchParams(await text(request)));
+  if (answer !== undefined) return answer === task ? upidOf(host, vmId) : answer;
   const [, pos] = /^\/firewall\/rules\/(\d+)$/.exec(rest) ?? [];
   const rules = dataCenter.state.firewall[`vm/${vmId}`]?.rules ?? [];
   if (method === "GET" && rest === "/firewall/rules") {
@@ -84,7 +91,7 @@ async function respond(dataCenter: DataCenter, vms: VirtualMachines, request: In
     return null;
   }
   if (method === "DELETE" && pos !== undefined) return void rules.splice(Number(pos), 1);
-  if (method === "GET" && rest === "/config") return configFile(dataCenter.state.vms[vmId] as VmState);
+  if (method === "GET" && rest === "/config") return { ...optionsOf(vm), ...configFile(vm) };
   if (method === "GET" && rest === "/status/current") return { status: await vms.status(vmId) };
   if (method === "POST" && rest === "/config") await vms.renewDisk(vmId, new URLSearchParams(await text(request)));
   else if (method === "POST" && rest === "/status/stop") await vms.stop(vmId);

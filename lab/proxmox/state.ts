@@ -4,6 +4,8 @@ import type { Properties } from "../protocol/properties.ts";
 export interface HostState {
   threads: number;
   memoryMiB: number;
+  /** @default that of all other hosts */
+  cpuModel?: string;
   /** PCI devices by address, such as `0000:00:02.0`, and USB devices by port, such as `1-8.2`. */
   devices: Record<string, { id: string }>;
 }
@@ -40,6 +42,10 @@ export interface VmState {
   config: Properties;
   /** Memory since the last start; a change requires a power cycle. */
   running?: { memory?: Properties };
+  /** Hardware that it still runs with, as in the configuration file. @default no change is pending */
+  applied?: Record<string, string>;
+  /** Task that blocks others, such as `backup`. @default none */
+  lock?: string;
   /** By interface: `scsi0`, `efidisk0`, `ide2`. */
   volumes: Record<string, VolumeState>;
   /** Attached volumes of other VMs, by interface: `rbd-vm:vm-9999-pvc-1` on `scsi1`. @default none */
@@ -84,6 +90,8 @@ export interface ProxmoxState {
   pciMappings: Record<string, Properties>;
   /** Absent in state from earlier versions. */
   usbMappings?: Record<string, Properties>;
+  /** High availability: resources and rules by their IDs. @default none */
+  ha?: Record<"resources" | "rules", Record<string, Properties>>;
   pools: string[];
   /** Pool outside of which the token can only list VMs, like that of the manual. @default none: it can change all */
   tokenPool?: string;

@@ -89,3 +89,17 @@ export function talosImage(text: string | undefined): MachineHardware["bootImage
   if (name) return { talosVersion: name[1] ?? "", schematic: name[2] ?? "", platform: name[3] as "nocloud" | "metal" };
   return undefined;
 }
+
+/**
+ * Returns the settings that only change when a VM starts, by their names in the configuration file.
+ * Source: github.com/proxmox/qemu-server, 9.2.6: src/PVE/QemuServer.pm (`vmconfig_hotplug_pending`).
+ */
+export function hardwareSettings({ agent, cpu, memory, scsiHardware, hostpcis = [], usbs = [] }: Properties) {
+  const devices = (prefix: string, list: Properties[]) =>
+    list.map(({ mapping }, index) => [`${prefix}${index}`, `mapping=${mapping}`]);
+  const { cores, sockets, numa, type } = cpu ?? {};
+  const sizes = { cores, sockets, numa: numa && 1, cpu: type, memory: memory?.dedicated, scsihw: scsiHardware };
+  const all = [["agent", agent?.enabled && "enabled=1"], ...Object.entries(sizes)];
+  const set = [...all, ...devices("hostpci", hostpcis), ...devices("usb", usbs)].filter(([, value]) => value);
+  return Object.fromEntries(set.map(([key, value]) => [key, String(value)])) as Record<string, string>;
+}

@@ -55,7 +55,7 @@ function assertMemory(dataCenter: DataCenter, vm: VmState, neighbors: VmState[])
       `start failed: cannot set up guest memory: Cannot allocate memory (${wanted} MiB wanted, ${host.memoryMiB - used} MiB free on ${vm.host})`,
     );
   }
-  const cores = vm.config.cpu?.cores ?? 1;
+  const cores = (vm.config.cpu?.cores ?? 1) * (vm.config.cpu?.sockets ?? 1);
   if (cores > host.threads) throw new Error(`MAX ${host.threads} vcpus allowed per VM on this node`);
 }
 

@@ -3,9 +3,10 @@ import type { MachinePower } from "../talos/interface.ts";
 import { migrationProblem, pluggedSizeGiB, unplug } from "./csi-volumes.ts";
 import type { DataCenter } from "./datacenter.ts";
 import { ProxmoxError } from "./errors.ts";
+import { blockingResources, purgeResource } from "./ha.ts";
 import { fileKey, type VmState } from "./state.ts";
 import { hasImage, reserve } from "./storage.ts";
-import { detectedHardware, volumesOf } from "./vm-config.ts";
+import { detectedHardware, hardwareSettings, volumesOf } from "./vm-config.ts";
 import { interruptsNetwork, isIsolated, mtuProblem } from "./vm-network.ts";
 import { assertCanStart } from "./vm-start.ts";
 
@@ -84,6 +85,7 @@ export function openVirtualMachines(dataCenter: DataCenter, power: MachinePower)
       if (vm.status === "running") throw new Error(`VM ${vmId} already running`);
       assertCanStart(dataCenter, vm);
       vm.status = "running";
+      delete vm.applied;
       vm.running = { memory: vm.config.memory };
       world.record("vm.start", `vm/${vmId}`, { host: vm.host });
       power.powerOn(detectedHardware(dataCenter, vm));
@@ -126,6 +128,7 @@ export function openVirtualMachines(dataCenter: DataCenter, power: MachinePower)
       }
     }
     const isCut = vm.status === "running" && interruptsNetwork(vm.config, config);
+    if (vm.status === "running") vm.applied ??= hardwareSettings(vm.config);
     vm.volumes = volumes;
     vm.config = config;
     world.record("vm.config", key);
@@ -172,6 +175,8 @@ export function openVirtualMachines(dataCenter: DataCenter, power: MachinePower)
       if (vm.status === "running" && vm.config.hostpcis?.length > 0) {
         throw new Error("can't migrate running VM which uses passed-through devices: hostpci0");
       }
+      const [blocking] = blockingResources(state, vmId, target);
+      if (blocking) throw new Error(`resource '${blocking}' on target node '${target}' in negative affinity`);
       const problem = migrationProblem(dataCenter, vm);
       if (problem !== undefined) throw new Error(problem);
       for (const { storage, sizeGiB } of Object.values(vm.volumes)) {
@@ -192,6 +197,7 @@ export function openVirtualMachines(dataCenter: DataCenter, power: MachinePower)
     const remove = () => {
       // Attached volumes of other VMs are always kept.
       delete state.vms[vmId];
+      purgeResource(state, `vm:${vmId}`);
       delete state.firewall[`vm/${vmId}`];
       world.record("vm.delete", `vm/${vmId}`);
       power.destroyed(`vm/${vmId}`);
@@ -222,6 +228,7 @@ export function openVirtualMachines(dataCenter: DataCenter, power: MachinePower)
     if (vm.status === "stopped") return;
     vm.status = "stopped";
     delete vm.running;
+    delete vm.applied;
     world.record(kind, `vm/${vm.vmId}`, { host: vm.host });
     power.powerOff(`vm/${vm.vmId}`);
   }

@@ -101,7 +101,7 @@ export const vmType = withSome({
 
 /** Returns the problems that the provider and Proxmox report before a VM is created. */
 export function validateVm(inputs: Properties): CheckFailure[] {
-  const failures = unsupported(inputs, ["amdSev", "clone", "startup", "vga"]);
+  const failures = unsupported(inputs, ["amdSev", "clone", "vga"]);
   const { cdrom, initialization } = inputs;
   if (cdrom && cdrom.interface === initialization?.interface) {
     failures.push({ property: "cdrom.interface", reason: `${cdrom.interface} is taken by the cloud-init drive` });

@@ -251,6 +251,7 @@ const changedInPlace = [
   "onBoot",
   "poolId",
   "protection",
+  "startup",
   "tags",
 ];
 

@@ -18,7 +18,7 @@ import { upgradeKubernetes } from "./upgrade-k8s.ts";
 const flags: FlagSet = {
   values: "talosconfig nodes endpoints output file mode timeout image to system-labels-to-wipe recover-from namespace",
   switches:
-    "insecure dry-run wait graceful reboot drain with-docs with-examples no-reboot manifests-no-prune kubernetes",
+    "insecure force dry-run wait graceful reboot drain with-docs with-examples no-reboot manifests-no-prune kubernetes",
   short: { n: "nodes", e: "endpoints", o: "output", f: "file", m: "mode", i: "insecure" },
 };
 
@@ -70,6 +70,11 @@ export function talosctlTool(world: World, talos: TalosLab): Tool {
       case "reboot":
       case "reset":
         return restart(verb, parsed, session(`error executing ${verb}`));
+      case "shutdown":
+        // Without the flag, Talos cordons and drains the node.
+        if (!parsed.switches.force) throw new ToolFailure("the lab requires the flag --force");
+        api.machines.powerOff(session("error executing shutdown").machine.hardware.key);
+        return "";
       case "image":
         return pull(world, talos, words, session("error pulling image"));
       case "upgrade":

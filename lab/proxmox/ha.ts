@@ -1,0 +1,57 @@
+/**
+ * The configuration of high availability. The lab has no manager that recovers the VMs of a failed host.
+ * Source: github.com/proxmox/pve-ha-manager: src/PVE/API2/HA/{Resources,Rules}.pm and src/PVE/HA/Config.pm.
+ */
+import type { Properties } from "../protocol/properties.ts";
+import { ProxmoxError } from "./errors.ts";
+import type { ProxmoxState } from "./state.ts";
+
+export function haOf(state: ProxmoxState): NonNullable<ProxmoxState["ha"]> {
+  state.ha ??= { resources: {}, rules: {} };
+  return state.ha;
+}
+
+/** Returns the resources on a host that a rule keeps apart from a VM. */
+export function blockingResources({ ha, vms }: ProxmoxState, vmId: number, host: string): string[] {
+  const own = `vm:${vmId}`;
+  return Object.values(ha?.rules ?? {})
+    .filter(({ affinity, resources }) => affinity === "negative" && resources.includes(own))
+    .flatMap(({ resources }): string[] => resources)
+    .filter((id) => id !== own && vms[id.slice("vm:".length)]?.host === host);
+}
+
+/** Deletes a resource, also from all rules. */
+export function purgeResource({ ha }: ProxmoxState, id: string): void {
+  if (!ha) return;
+  delete ha.resources[id];
+  for (const [name, rule] of Object.entries(ha.rules)) {
+    rule.resources = rule.resources.filter((each: string) => each !== id);
+    if (rule.resources.length === 0) delete ha.rules[name];
+  }
+}
+
+/** @throws ProxmoxError if the API refuses a rule */
+export function assertRule(state: ProxmoxState, { rule, type, resources, nodes = {} }: Properties): void {
+  const unmanaged = resources.filter((id: string) => !state.ha?.resources[id]);
+  if (unmanaged.length > 0) throw new ProxmoxError(500, `cannot use unmanaged resource(s) ${unmanaged.join(", ")}.`);
+  const unknown = Object.keys(nodes).filter((host) => !state.hosts[host]);
+  if (unknown.length > 0) throw new ProxmoxError(500, `cannot use non-existent node(s) ${unknown.join(", ")}.`);
+  const isInfeasible = resources.length < 2 || resources.length > Object.keys(state.hosts).length;
+  if (type === "resource-affinity" && isInfeasible) throw new ProxmoxError(400, `Rule '${rule}' is invalid.`);
+}
+
+/** Answers a request below `/cluster/ha/`. */
+export function respondHa(state: ProxmoxState, method: string | undefined, path: string): unknown {
+  const ha = haOf(state);
+  if (path === "status/manager_status") {
+    const hosts = Object.keys(ha.resources).length > 0 ? Object.keys(state.hosts) : [];
+    return { manager_status: { node_status: Object.fromEntries(hosts.map((host) => [host, "online"])) } };
+  }
+  const [list, id = ""] = path.split("/");
+  const found = (list === "rules" ? ha.rules : ha.resources)[id];
+  if (!found) throw new ProxmoxError(500, `no such ${list === "rules" ? "ha rule" : "resource"} '${id}'`);
+  if (method !== "DELETE") return found;
+  if (list === "rules") delete ha.rules[id];
+  else purgeResource(state, id);
+  return null;
+}
