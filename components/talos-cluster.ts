@@ -10,6 +10,7 @@ import { messageOf } from "../facts/message.ts";
 import { clusterPatches } from "../machines/config/patches.ts";
 import type { MachineContext } from "../machines/infrastructure.ts";
 import { machinesOf } from "../machines/infrastructures.ts";
+import { protectVms } from "../machines/proxmox/proxmox.ts";
 import { type IdentitySecrets, passwordOf } from "../operations/backup/identity.ts";
 import type { StoreAccess } from "../operations/backup/store.ts";
 import { DeployedStack } from "../operations/guards/deployed-stack.ts";
@@ -210,6 +211,7 @@ export class TalosCluster extends pulumi.ComponentResource {
       machine.urn.apply(() => guard.registered.add(node.name));
       this.machines.set(node.name, machine);
     }
+    protectVms(args, this.machines, this);
   }
 
   private configureNodes(

@@ -33,6 +33,11 @@ const otherNames: Record<string, string[]> = {
   ],
 };
 
+/** Options of Proxmox VE for VMs that stack files do not have. */
+const vmOptions =
+  /^(acpi|affinity|aio|args|bios|cache|cpu(flags|limit|units)|hookscript|hotplug|hugepages|keyboard|protection|rng0?|scsihw|smbios1?|tablet|vga)$/;
+const transformHint = "set other options of VMs with a transform: docs/site.md";
+
 /** Returns a hint for an unknown key at a path: a similar key, or the place where it belongs. */
 export function keyHint(
   root: z.core.$ZodType,
@@ -49,6 +54,9 @@ export function keyHint(
     path.length === (path[0] === "workers" ? 2 : 1) && /^(workers|controlPlanes|nodes)$/.test(String(path[0]));
   const own = ["name", "vmId", "macAddress"].find((name) => new RegExp(`^(host)?${name}(e?s)?$`, "i").test(key));
   if (isPool && own) return `set it for each VM in overrides.<node>.${own}`;
+  if (path.at(-1) === "ha" && key === "group") {
+    return "Proxmox VE 9 has rules instead of groups, and Orrery creates them: set ha: true, and `hosts` of the pool";
+  }
   if (key.startsWith("x-")) return "move anchors above config, to the beginning of the file";
   const schemas = schemasAt(root, value, path);
   const known = knownKeys(schemas);
@@ -63,6 +71,7 @@ export function keyHint(
     suggestion(key, known) ??
     entryHint(schemas, key, found) ??
     [key, ...names].map((name) => placeHint(root, path, name, found)).find((hint) => hint !== undefined) ??
+    (known.includes("cpuType") && known.includes("ha") && vmOptions.test(plain) ? transformHint : undefined) ??
     generalHint(path, key)
   );
 }

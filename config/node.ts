@@ -69,6 +69,26 @@ const networkDevice = z.strictObject({
     .default([]),
 });
 
+/** Place of a VM in the order in which its host starts and stops guests. */
+const startup = z.strictObject({
+  /** Lower numbers start first and stop last. */
+  order: z.number().int().min(0),
+  /** Time that the host waits before it starts the next guest, in seconds. @default 0 */
+  upSeconds: z.number().int().min(0).optional(),
+  /** Time that the host waits for the VM to shut down, in seconds. @default 180 */
+  downSeconds: z.number().int().min(0).optional(),
+});
+
+/** Settings of a VM with high availability. */
+const highAvailability = z.strictObject({
+  /** Attempts to start the VM on the same host again. @default 1 */
+  maxRestart: z.number().int().min(0).max(10).optional(),
+  /** Attempts to start the VM on another host. @default 1 */
+  maxRelocate: z.number().int().min(0).max(10).optional(),
+  /** Allows disks on a local storage, which you replicate to the other hosts. @default false */
+  replicated: z.boolean().optional(),
+});
+
 /** Settings of all kinds of machines. */
 const machineSettings = z.strictObject({
   /** Labels of the Kubernetes node. */
@@ -107,7 +127,7 @@ const machineSettings = z.strictObject({
   patches: z.array(patch).optional(),
 });
 
-/** Settings of nodes. Those of a node override those of its pool; patches, volumes and extensions add up. */
+/** Settings of nodes. Those of a node override those of its pool; patches, volumes, extensions and tags add up. */
 export const nodeSettings = machineSettings.extend({
   /** CPU cores of the VM. @default 2 for control planes, 4 for workers */
   cores: z.number().int().min(1).max(512).optional(),
@@ -125,9 +145,32 @@ export const nodeSettings = machineSettings.extend({
   storage: z.string().optional(),
   /** CPU type of the VM. @default host */
   cpuType: cpuType.optional(),
+  /** CPU sockets of the VM, over which `cores` are spread. @default 1 */
+  sockets: z.number().int().min(1).max(4).optional(),
+  /** Gives the VM a NUMA node for each socket. @default false */
+  numa: z.boolean().optional(),
+  /** Adds a balloon device, with which Proxmox VE shows the used memory. It never takes memory away. @default false */
+  ballooning: z.boolean().optional(),
+  /** Gives each disk of the VM its own controller and I/O thread. @default false */
+  iothread: z.boolean().optional(),
+  /** Includes the disks of the VM in the backups of Proxmox VE. @default true */
+  backup: z.boolean().optional(),
+  /** Starts the VM when its host boots. @default true */
+  onBoot: z.boolean().optional(),
+  /** Order in which the host starts and stops the VM. @default after the guests that have an order */
+  startup: startup.optional(),
+  /** Additional tags of the VM. Those of `nodes`, the pool and the node add up. */
+  tags: z
+    .array(z.string().regex(/^[a-z0-9_]([a-z0-9_.-]*[a-z0-9_.])?$/, "lower-case letters, digits, dots and dashes"))
+    .optional(),
+  /**
+   * Lets Proxmox VE 9 start the VM on another host of its pool if its host fails. Control planes stay on different hosts.
+   * @default false
+   */
+  ha: z.union([z.boolean(), highAvailability]).optional(),
   /**
    * PCI devices that are passed through to the VM, by their names in `proxmox.pciMappings` of `orrery:shared`. The VM
-   * runs on a host that has them. `up` restarts a running VM if it has a guest agent; otherwise, power it off and on.
+   * runs on a host that has them. `up` restarts a running VM if it has a guest agent; otherwise, run `orrery reboot --power-cycle`.
    */
   pciDevices: z.array(z.string()).max(15).optional(),
   /** USB devices that are passed through to the VM, by their names in `proxmox.usbMappings` of `orrery:shared`. */

@@ -186,6 +186,18 @@ export interface DeployedNode {
   isMetal?: boolean;
   /** Host of the VM. */
   host?: string;
+  /** Host at the last successful `up`, if a refresh has stored another one since. */
+  plannedHost?: string;
+  /** The VM as Proxmox VE reports it now. @default unknown */
+  live?: {
+    host: string;
+    isOffline: boolean;
+    isRunning: boolean;
+    /** Host that `maintain` has emptied. @default none */
+    maintainedHost?: string;
+    /** Whether `shutdown` has stopped it. */
+    isShutDown: boolean;
+  };
   /** Name of the VM, if it is not that of the node yet. */
   vmName?: string;
   /** Whether the VM is off. */
@@ -271,6 +283,8 @@ export interface UpgradeTimes {
 export interface Deployed {
   /** Nodes by name, including those that were removed from the stack file. */
   nodes: ReadonlyMap<string, DeployedNode>;
+  /** Hosts that must get no VMs now, with the reason: "is offline". @default none */
+  unavailableHosts?: ReadonlyMap<string, string>;
   /** Names of the nodes' clusters: one, or none before the first `up`. */
   clusterNames: readonly string[];
   hasSecrets: boolean;

@@ -14,3 +14,6 @@ export const uncheckedNodes =
 export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
+
+/** Part of the warnings about work that a later run must do. The fleet program does not skip such a stack. */
+export const leavesVm = "`up` leaves the VM";

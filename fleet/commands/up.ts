@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { ConfigError } from "../../config/problems.ts";
+import { leavesVm } from "../../facts/message.ts";
 import { abandonRestore, restoreRecordIn } from "../../operations/backup/restore-record.ts";
 import { waitForNodes } from "../../operations/health/node-states.ts";
 import { vmsOf } from "../../stacks/checks/vm-id-conflicts.ts";
@@ -45,9 +46,10 @@ export async function up(work: Work): Promise<void> {
     const outputs = request.refresh
       ? await deployRefreshed(work, stack, () => deploy(work, stack))
       : await deploy(work, stack);
+    const postponed = work.warnings.filter((text) => text.includes(leavesVm));
     writeClusterFiles(folders, work.stack, outputs);
-    if (plan && work.touched) await reportUnreadyNodes(work, plan);
-    await recordUp(work, stack);
+    if (plan && work.touched) await reportUnreadyNodes(work, plan, postponed);
+    await (postponed.length > 0 ? clearLastUp : recordUp)(work, stack);
     work.begin("reading the result");
     work.outcome.summary = await summaryOf(folders, work.stack, outputs);
   }
@@ -182,12 +184,17 @@ async function upWithRetry(work: Work, stack: EngineStack, options: OperationOpt
   }
 }
 
-/** Nodes that do not become ready in time are reported as a warning, because the engine's operation succeeded. */
-async function reportUnreadyNodes(work: Work, { facts, config }: ClusterPlan): Promise<void> {
+/**
+ * Nodes that do not become ready in time are reported as a warning, because the engine's operation succeeded.
+ * @param postponed warnings that name nodes which can be off on purpose
+ */
+async function reportUnreadyNodes(work: Work, { facts, config }: ClusterPlan, postponed: string[]): Promise<void> {
   const { kubeconfig } = clusterFiles(work.context.folders, work.stack);
   if (!existsSync(kubeconfig)) return;
   work.begin("waiting for nodes");
-  const names = facts.nodes.map(({ name }) => name);
+  const words = postponed.flatMap((text) => text.split(leavesVm)[1]?.split(";")[0]?.split(/,? /) ?? []);
+  const names = facts.nodes.map(({ name }) => name).filter((name) => !words.includes(name));
+  if (names.length === 0) return;
   const problems = await waitForNodes(kubeconfig, names, config.rollout.healthTimeoutSeconds, work.context.stop.run);
   if (problems.length > 0) {
     work.outcome.warnings.push(`${problems.join(", ")} after ${config.rollout.healthTimeoutSeconds} seconds`);

@@ -1,6 +1,8 @@
 /** Selects the host of each virtual node and the storages of its disks. */
 import { type ClusterConfig, type SharedConfig, unknownName } from "../../config/index.ts";
 import type { Problem } from "../../config/problems.ts";
+import type { Deployed } from "../../facts/facts.ts";
+import { homeOf } from "../proxmox/vm-holds.ts";
 import { devicesOf, hostsWith, type Placed, unknownMappings } from "./node-devices.ts";
 import { type Member, rangeOf } from "./node-members.ts";
 import { overrideKey } from "./node-settings.ts";
@@ -9,24 +11,26 @@ type Proxmox = SharedConfig["proxmox"];
 type Node = Pick<Member, "name" | "derivedName" | "role" | "pool" | "suffix">;
 
 /**
- * Selects the hosts of control planes in a deployed cluster: each stays on its host unless too many others are there. New
- * ones fill the gaps.
+ * Selects the hosts of control planes in a deployed cluster: each stays on its host unless too many others are there. Of
+ * those, the one that a new cluster would have there stays, because the others were moved. New ones fill the gaps.
  * @param deployed nodes with their hosts
  */
 export function controlPlaneHosts(
   members: readonly Member[],
   { controlPlanes, overrides }: ClusterConfig,
   { hosts }: Proxmox,
-  deployed: ReadonlyMap<string, { host?: string }> = new Map(),
+  deployed: Deployed["nodes"] = new Map(),
 ): ReadonlyMap<string, string> {
   const names = (controlPlanes.hosts ?? Object.keys(hosts)).filter((name) => hosts[name]);
   const virtual = members.filter(({ role, metal }) => role === "controlplane" && !metal);
   const most = Math.ceil(virtual.length / names.length);
   const placed = new Map<string, string>();
   const hasSpace = (host: string) => [...placed.values()].filter((each) => each === host).length < most;
-  for (const member of virtual) {
+  const isMoved = ({ name, suffix }: Member) =>
+    Number(homeOf(deployed.get(name)) !== names[(suffix - rangeOf("controlplane").first) % names.length]);
+  for (const member of virtual.toSorted((a, b) => isMoved(a) - isMoved(b))) {
     const { name } = member;
-    const { host = "" } = deployed.get(name) ?? {};
+    const host = homeOf(deployed.get(name)) ?? "";
     if (!overrides[overrideKey(member)]?.host && names.includes(host) && hasSpace(host)) placed.set(name, host);
   }
   if (placed.size === 0) return placed;

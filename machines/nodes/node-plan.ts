@@ -7,6 +7,8 @@ import type { AddressPlan, Deployed, NodePlan } from "../../facts/facts.ts";
 import { patchProblems } from "../config/patch-problems.ts";
 import { sysctlProblems } from "../config/reserved-settings.ts";
 import { importedVmProblems } from "../proxmox/imported-vm.ts";
+import { homeOf } from "../proxmox/vm-holds.ts";
+import { vmOptionProblems } from "../proxmox/vm-options.ts";
 import { metalLinkProblems, planMetalLink } from "./metal-link.ts";
 import { addressProblems, planNodeAddresses, smallSubnetProblems } from "./node-addresses.ts";
 import { sharedDeviceProblems } from "./node-devices.ts";
@@ -44,7 +46,7 @@ export function planNodes(
 ): { nodes: NodePlan[]; problems: Problem[] } {
   const { members, problems } = planMembers(config, addresses.clusterName);
   const planes = controlPlaneHosts(members, config, shared.proxmox, deployed);
-  const hostOf = ({ name, role }: Member) => (role === "controlplane" ? planes.get(name) : deployed?.get(name)?.host);
+  const hostOf = ({ name, role }: Member) => (role === "controlplane" ? planes.get(name) : homeOf(deployed?.get(name)));
   // Nodes with a suffix outside their range are reported, and cannot be planned.
   const planned = members.filter(inRange).map((member) => planNode(member, config, shared, addresses, hostOf(member)));
   const nodes = planned.map(({ node }) => node);
@@ -70,6 +72,7 @@ export function planNodes(
     ...volumeSizeProblems(config, nodes),
     ...overrideProblems(config, members),
     ...importedVmProblems(config.overrides),
+    ...vmOptionProblems(config, shared, nodes),
     ...identifierProblems(config, members.filter(inRange)),
     ...capacityProblems(nodes, addresses),
   );

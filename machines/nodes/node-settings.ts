@@ -81,8 +81,8 @@ export function settingsPlaces(
 const keys = Object.keys(nodeSettings.shape) as (keyof NodeSettings)[];
 
 /**
- * Merges settings from general to specific. Later values take precedence; records are merged by key. Patches, extensions and
- * user volumes are combined, and a volume replaces an earlier one with the same name. Ignores keys of pools, overrides and
+ * Merges settings from general to specific. Later values take precedence; records are merged by key. Patches, extensions, tags
+ * and user volumes are combined, and a volume replaces an earlier one with the same name. Ignores keys of pools, overrides and
  * bare-metal nodes that are not settings of nodes.
  */
 export function mergeSettings(...layers: readonly NodeSettings[]): NodeSettings {
@@ -96,6 +96,8 @@ export function mergeSettings(...layers: readonly NodeSettings[]): NodeSettings 
   ) as NodeSettings;
   const patches = layers.flatMap((layer) => layer.patches ?? []);
   if (patches.length > 0) merged.patches = patches;
+  const tags = layers.flatMap((layer) => layer.tags ?? []);
+  if (tags.length > 0) merged.tags = tags;
   const volumes = layers.flatMap((layer) => layer.userVolumes ?? []);
   if (volumes.length > 0) merged.userVolumes = [...new Map(volumes.map((volume) => [volume.name, volume])).values()];
   return { ...merged, ...mergeExtensions(layers) };

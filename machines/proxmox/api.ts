@@ -34,16 +34,16 @@ export class ProxmoxApi {
   }
 
   /** Sends a request that starts a task, and waits until it has ended. */
-  async run(method: Method, path: string, parameters?: Record<string, string>): Promise<void> {
+  async run(method: Method, path: string, parameters?: Record<string, string>, seconds = taskTimeoutSeconds) {
     const task = await this.call<string>(method, path, parameters);
     const [, host = ""] = task.split(":");
     const place = `/nodes/${host}/tasks/${encodeURIComponent(task)}/status`;
     const [problem] = await waitUntil(async () => {
       const { status, exitstatus = "" } = await this.call<{ status: string; exitstatus?: string }>("GET", place);
-      if (status !== "stopped") return [`the task on ${host} has not ended after ${taskTimeoutSeconds} seconds`];
+      if (status !== "stopped") return [`the task on ${host} has not ended after ${seconds} seconds`];
       if (exitstatus === "OK" || exitstatus.startsWith("WARNINGS")) return [];
       throw new Error(`Proxmox VE: ${method} ${path}: ${exitstatus}`);
-    }, taskTimeoutSeconds);
+    }, seconds);
     if (problem) throw new Error(`Proxmox VE: ${method} ${path}: ${problem}`);
   }
 

@@ -33,7 +33,10 @@ export function importedArguments(planned: VmLegacyArgs, before: DeployedNode = 
   };
 }
 
-const hardwareKeys = ["storage", "cpuType", "gpu", "pciDevices", "usbDevices", "networkDevices"] as const;
+const hardwareKeys = [
+  ...(["storage", "cpuType", "gpu", "pciDevices", "usbDevices", "networkDevices"] as const),
+  ...(["sockets", "numa", "ballooning", "iothread", "backup", "onBoot", "startup", "tags"] as const),
+];
 
 /** Reports settings of imported VMs that would have no effect. */
 export function importedVmProblems(overrides: Record<string, NodeOverride>): Problem[] {

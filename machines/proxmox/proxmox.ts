@@ -47,6 +47,12 @@ export const proxmox: { own: OwnMachines; clusterApi: ClusterApiMachines } = {
   },
 };
 
+/** Adds the VMs with `ha` to the high availability of Proxmox VE. Other clusters do not load its part of the SDK. */
+export function protectVms(...args: Parameters<typeof import("./vm-ha.ts").createHighAvailability>): void {
+  if (!args[0].facts.nodes.some(({ vm, settings }) => vm && settings.ha)) return;
+  (require("./vm-ha.ts") as typeof import("./vm-ha.ts")).createHighAvailability(...args);
+}
+
 /** A Proxmox cluster is a region, and its hosts are zones, so that replicas are spread over the hosts. */
 function topology(host: string): Record<string, string> {
   return { "topology.kubernetes.io/region": "proxmox", "topology.kubernetes.io/zone": host };

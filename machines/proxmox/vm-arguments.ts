@@ -36,6 +36,7 @@ export function vmArguments(context: MachineContext, node: NodePlan, vm: VmPlan)
   const { addresses, release } = facts;
   const storage = vm.disks[0]?.storage;
   const before = context.deployed?.nodes.get(node.name);
+  const { sockets, numa, ballooning, iothread, backup, onBoot, startup } = vm.isImported ? {} : node.settings;
   return {
     nodeName: vm.host,
     vmId: vm.vmId,
@@ -44,8 +45,20 @@ export function vmArguments(context: MachineContext, node: NodePlan, vm: VmPlan)
     description: descriptionOf(facts, node),
     tags: tagsOf(context, node),
     ...hardware(release, storage, node.image),
-    cpu: { cores: vm.cores, type: vm.cpuType },
-    memory: { dedicated: vm.memoryMiB },
+    cpu: {
+      cores: vm.cores / (sockets ?? 1),
+      type: vm.cpuType,
+      ...(sockets ? { sockets } : {}),
+      ...(numa ? { numa } : {}),
+    },
+    // The kubelet relies on the memory that it has found at its start, so the balloon never takes any.
+    memory: { dedicated: vm.memoryMiB, ...(ballooning ? { floating: vm.memoryMiB } : {}) },
+    // Threads need a controller for each disk. The disks keep their LUNs.
+    ...(iothread ? { scsiHardware: "virtio-scsi-single" } : {}),
+    ...(onBoot === undefined ? {} : { onBoot }),
+    ...(startup
+      ? { startup: { order: startup.order, upDelay: startup.upSeconds, downDelay: startup.downSeconds } }
+      : {}),
     disks: vm.disks.map((disk) => ({
       interface: disk.interface,
       datastoreId: disk.storage,
@@ -53,6 +66,8 @@ export function vmArguments(context: MachineContext, node: NodePlan, vm: VmPlan)
       fileFormat: "raw",
       discard: "on",
       ssd: true,
+      ...(iothread ? { iothread } : {}),
+      ...(backup === undefined ? {} : { backup }),
     })),
     // The machine type q35 only has ide0 and ide2.
     cdrom: { interface: "ide0", fileId: image.fileIds[vm.host] },
@@ -142,6 +157,7 @@ function tagsOf({ facts, shared }: MachineContext, node: NodePlan): string[] {
     node.role,
     facts.purpose,
     facts.owner,
+    ...(node.settings.tags ?? []),
     ...Object.entries(shared.tags).map(([key, value]) => (value ? `${key}-${value}` : key)),
   ];
   const valid = tags.map((tag) =>

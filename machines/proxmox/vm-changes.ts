@@ -19,7 +19,8 @@ export function devicesDiffer(state: unknown, desired: unknown): boolean {
     const { interface: disk } = device;
     const same = disk === undefined ? before[index] : before.find((other) => other.interface === disk);
     if (!same) return true;
-    const names = Object.keys(device).filter((name) => !ignoredProperties.includes(name));
+    // The inputs lack `iothread` when it is disabled again.
+    const names = [...Object.keys(device), "iothread"].filter((name) => !ignoredProperties.includes(name));
     // The provider treats missing values, zero, false and empty text as equal.
     return names.some((name) => same[name] !== device[name] && (same[name] || device[name]));
   });
@@ -94,6 +95,7 @@ const changedInPlace = [
   "protection",
   "rebootAfterUpdate",
   "started",
+  "startup",
   "stopOnDestroy",
   "tags",
 ];

@@ -8,11 +8,17 @@ import type { MachineContext } from "../infrastructure.ts";
 import { importedArguments } from "./imported-vm.ts";
 import { vmArguments } from "./vm-arguments.ts";
 import { emptied } from "./vm-changes.ts";
+import { heldInputs, isHeld, reachableHost } from "./vm-holds.ts";
 
 export function createVm(node: NodePlan, context: MachineContext, opts: pulumi.CustomResourceOptions): VmLegacy {
   const { vm: plan } = node;
   if (!plan) throw new Error(`${node.name} has no plan for a VM`);
-  const args = vmArguments(context, node, plan);
+  const before = context.deployed?.nodes.get(node.name);
+  const nodeName = reachableHost(node.name, plan.host, context.deployed);
+  // After a maintenance, the VM returns to its planned host.
+  const host = isHeld(before) ? plan.host : nodeName;
+  const args = { ...vmArguments(context, node, { ...plan, host }), nodeName };
+  const held = heldInputs(before);
   // `Leftovers` replaces the system disk. The provider cannot: a VM keeps its only disk, and a new one gets the volume
   // that was at its position in the list.
   const isEmptied = context.emptiedNode === node.name;
@@ -21,11 +27,11 @@ export function createVm(node: NodePlan, context: MachineContext, opts: pulumi.C
       `cannot replace ${node.name}, because an imported VM has no boot image; remove the node from the stack file, run \`up\`, then add it again without \`imported\``,
     );
   }
-  const before = context.deployed?.nodes.get(node.name);
   const isInstalled = before?.address !== undefined && !before.isEmptied && !isEmptied;
   if (plan.isImported) {
     const imported = importedArguments(args, before);
-    return new VmLegacy(node.name, imported.args, { ...opts, ignoreChanges: imported.ignoreChanges });
+    const ignoreChanges = [...new Set([...imported.ignoreChanges, ...held])];
+    return new VmLegacy(node.name, imported.args, { ...opts, ignoreChanges });
   }
   const vm = new VmLegacy(node.name, isEmptied ? { ...args, ...emptied } : args, {
     ...opts,
@@ -35,11 +41,12 @@ export function createVm(node: NodePlan, context: MachineContext, opts: pulumi.C
       // The configuration of an installed node overrides these addresses. The provider would restart the VM, which then
       // has its previous configuration: with an old gateway, it could not synchronize its clock, and etcd would not start.
       ...(isInstalled ? ["initialization.ipConfigs"] : []),
+      ...held,
     ],
   });
   const { securityGroup } = context;
   if (!securityGroup) return vm;
-  const target = { nodeName: plan.host, vmId: plan.vmId };
+  const target = { nodeName: host, vmId: plan.vmId };
   const { parent } = opts;
   // The rules come first, because the options drop all other traffic. Both are deleted before the VM: if its deletion
   // failed, the provider would refuse to create rules that still exist.

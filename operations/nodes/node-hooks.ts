@@ -6,6 +6,7 @@ import type { Deployed, UpgradeTimes, Versions } from "../../facts/facts.ts";
 import { messageOf, uncheckedNodes } from "../../facts/message.ts";
 import type { MachineContext } from "../../machines/infrastructure.ts";
 import { ProxmoxApi } from "../../machines/proxmox/api.ts";
+import { VmControl } from "../../machines/proxmox/vm-control.ts";
 import { whileAnswering } from "../../machines/tools/patience.ts";
 import type { StoreAccess } from "../backup/store.ts";
 import { ClusterTools } from "../clients/cluster-tools.ts";
@@ -17,6 +18,7 @@ import { endsWithEngine } from "../hooks/ends-with-engine.ts";
 import { hookLog, previewHook, refusalHook, resourceHook, whenKnown } from "../hooks/hooks.ts";
 import { revertedUpgrade } from "../upgrade/upgrade-order.ts";
 import { lazily, NodeOperations, runningCluster } from "./node-operations.ts";
+import { describePending, findPendingVms, restartVm } from "./pending-vms.ts";
 import { Repairs } from "./repairs.ts";
 import { RolloutLock } from "./rollout-lock.ts";
 import { vmHooks } from "./vm-hooks.ts";
@@ -59,6 +61,8 @@ export class NodeHooks {
   private readonly name: string;
   private readonly args: NodeHooksArgs;
   private readonly isPreview = pulumi.runtime.isDryRun();
+  private readonly stack = pulumi.getStack();
+  private readonly proxmox: ProxmoxApi;
   private readonly lock: RolloutLock;
   private readonly repairs: Repairs;
   private readonly operations: () => Promise<NodeOperations>;
@@ -67,6 +71,7 @@ export class NodeHooks {
     const { facts, deployed, talosconfig, configurations, snapshots, backupStore } = args;
     this.name = name;
     this.args = args;
+    this.proxmox = new ProxmoxApi(args.shared.proxmox);
     const [log, report] = [hookLog("warn", component), hookLog("info", component)];
     // A status, which the engine does not repeat at the end. As with `hookLog`, it must come from the program itself.
     const progress = AsyncResource.bind((text: string) => void pulumi.log.info(text, component, undefined, true));
@@ -121,8 +126,15 @@ export class NodeHooks {
       const operations = await this.operations();
       // New nodes cannot be absent.
       if (this.args.facts.nodes.every((node) => operations.created.configurations.has(node.name))) return [];
-      if (this.isPreview) return this.describeAbsent(operations);
-      await this.lock.step(() => this.repair(operations).then(() => this.lock.end()));
+      if (this.isPreview) {
+        const found = await Promise.all([this.describeAbsent(operations), this.finishVms(operations)]);
+        return [...new Set(found.flat())];
+      }
+      await this.lock.step(async () => {
+        await this.repair(operations);
+        await this.finishVms(operations);
+        await this.lock.end();
+      });
       return [];
     };
     return this.repairs.during(endsWithEngine(run));
@@ -154,14 +166,14 @@ export class NodeHooks {
 
   private machineHooks(): pulumi.ResourceHookBinding {
     const { facts, shared, machineOf } = this.args;
-    const proxmox = new ProxmoxApi(shared.proxmox);
     return vmHooks(this.name, {
       step: (work) => this.step(work),
       end: () => this.lock.end(),
       machineOf,
       isImported: (node) => facts.nodes.some((each) => each.name === node && each.vm?.isImported),
-      site: { stack: pulumi.getStack(), storages: shared.proxmox.storages },
-      interfacesOf: (host) => proxmox.call("GET", `/nodes/${host}/network`),
+      deployedNode: (node) => this.args.deployed?.nodes.get(node),
+      site: { stack: this.stack, storages: shared.proxmox.storages },
+      interfacesOf: (host) => this.proxmox.call("GET", `/nodes/${host}/network`),
     });
   }
 
@@ -242,6 +254,21 @@ export class NodeHooks {
     await (await rejoin()).run((node) => installing.has(node));
     if (minorNumber(this.args.facts.release.talos) < 14) return;
     await (await gate()).finishReboots(() => this.repairs.requireUpdate());
+  }
+
+  /** Restarts VMs with pending changes, and returns their nodes. A preview only reports them. */
+  private async finishVms({ gate, options }: NodeOperations): Promise<string[]> {
+    const vms = new VmControl(this.proxmox);
+    const { facts, deployed } = this.args;
+    const existing = facts.nodes.filter(({ name }) => deployed?.nodes.get(name)?.live);
+    const pending = await findPendingVms(vms, facts.name, existing);
+    for (const vm of pending) {
+      const isDue = vm.isRestarted && !this.isPreview;
+      if (isDue) await this.repairs.requireUpdate();
+      options.log(describePending(vm, this.stack));
+      if (isDue) await restartVm(await gate(), vms, vm.node, vm);
+    }
+    return pending.flatMap(({ node, isRestarted }) => (isRestarted ? node : []));
   }
 
   private async describeAbsent({ rejoin, options }: NodeOperations): Promise<string[]> {

@@ -3,6 +3,7 @@
  * loses its network. Other changes are not delayed.
  */
 import * as pulumi from "@pulumi/pulumi";
+import type { DeployedNode } from "../../facts/facts.ts";
 import {
   devicesDiffer,
   disksGrow,
@@ -14,6 +15,7 @@ import {
   tpmProblem,
   wasOnlyRead,
 } from "../../machines/proxmox/vm-changes.ts";
+import { obstacleOf } from "../../machines/proxmox/vm-holds.ts";
 import { previewHook, resourceHook } from "../hooks/hooks.ts";
 import type { NodeOperations } from "./node-operations.ts";
 
@@ -25,6 +27,8 @@ interface VmGates {
   machineOf: (node: string) => pulumi.Resource | undefined;
   /** Returns whether a VM keeps the hardware that another tool has given it. @default none does */
   isImported?: (node: string) => boolean;
+  /** Returns a node with the current host of its VM. @default unknown */
+  deployedNode?: (node: string) => DeployedNode | undefined;
   site: Parameters<typeof migrationProblem>[2];
   /** Returns the network interfaces of a host. */
   interfacesOf: (host: string) => Promise<HostInterface[]>;
@@ -45,8 +49,8 @@ export function vmHooks(name: string, gates: VmGates): pulumi.ResourceHookBindin
     { name: node, newInputs, oldInputs, oldOutputs }: pulumi.ResourceHookArgs,
     operations: NodeOperations,
   ) => {
-    const [old, next] = [oldOutputs as Machine, newInputs as Machine];
-    const rejection = await rejectionOf(old, next, gates);
+    const [old, next] = [currentState(node, oldOutputs, gates), newInputs as Machine];
+    const rejection = await rejectionOf(node, old, next, gates);
     if (rejection) throw new Error(`${node} was not changed: ${rejection.reason}`);
     if (await operations.empty(node)) return;
     const exits: (() => Promise<void>)[] = [];
@@ -90,6 +94,12 @@ export function vmHooks(name: string, gates: VmGates): pulumi.ResourceHookBindin
   };
 }
 
+/** Returns the state of a VM. One that was started after a refresh has stored it as off must still pass the gate. */
+function currentState(node: string, outputs: Machine, { deployedNode }: VmGates): Machine {
+  const { live, isEmptied } = deployedNode?.(node) ?? {};
+  return live?.isRunning && !isEmptied ? { ...outputs, started: true } : outputs;
+}
+
 /**
  * Returns the effect of a VM update on its node. The provider restarts VMs with changed hardware if it is allowed to. A
  * guest can crash when it moves to a host with another CPU.
@@ -107,7 +117,9 @@ function effectOf(
 }
 
 /** Returns the part of a VM that cannot change, and why; undefined if the update can succeed. */
-async function rejectionOf(old: Machine, next: Machine, { site, interfacesOf }: VmGates) {
+async function rejectionOf(node: string, old: Machine, next: Machine, { site, interfacesOf, deployedNode }: VmGates) {
+  const obstacle = obstacleOf(deployedNode?.(node), site.stack);
+  if (obstacle) return { part: "VM", reason: obstacle };
   const networks = [old?.networkDevices, next?.networkDevices] as const;
   const interfaces = devicesDiffer(...networks) ? await interfacesOf(String(next?.nodeName)).catch(() => []) : [];
   return [
@@ -121,10 +133,10 @@ function describeChanges(name: string, gates: VmGates): pulumi.ResourceHook {
   return previewHook(
     `${name}-machine-changes`,
     async ({ name: node, newInputs, oldInputs: stored, oldOutputs }) => {
-      const [old, next] = [oldOutputs as Machine, newInputs as Machine];
+      const [old, next] = [currentState(node, oldOutputs, gates), newInputs as Machine];
       // The inputs of an import lack the provider's defaults, which would look like other hardware.
       const oldInputs = gates.isImported?.(node) ? newInputs : stored;
-      const rejection = await rejectionOf(old, next, gates);
+      const rejection = await rejectionOf(node, old, next, gates);
       if (rejection) return `${rejection.part}, which \`up\` rejects: ${rejection.reason}`;
       const effect = effectOf(oldInputs, old, next);
       if (effect === "restarts") return "hardware, with a drain and a restart";

@@ -151,9 +151,9 @@ export function lostVmWarnings(nodes: NodePlan[], guests: Guest[], deployed: Dep
 export function movedVmWarnings(nodes: NodePlan[], guests: Guest[], deployed: Deployed, stack: string): string[] {
   return nodes.flatMap((node) => {
     const { name, role, vm } = node;
-    const { vmId, host } = deployed.nodes.get(name) ?? {};
+    const { vmId, host, live } = deployed.nodes.get(name) ?? {};
     const guest = guests.find((each) => each.vmId === vmId && isVmOf(name, each));
-    if (!vm || !guest || host === undefined || guest.host === host) return [];
+    if (!vm || !guest || host === undefined || guest.host === host || live?.maintainedHost) return [];
     const next =
       role === "worker" || vm.host === guest.host
         ? ""

@@ -10,6 +10,7 @@ import { withRunningVersions } from "../../operations/nodes/deployed-nodes.ts";
 import { refuseOutdatedState } from "../checks/outdated-state.ts";
 import { checkRunningNodes } from "../checks/running-nodes.ts";
 import { holdRelease } from "../checks/staging.ts";
+import { newVmProblem } from "../checks/unavailable-hosts.ts";
 import { reusedIdProblems } from "../checks/vm-id-conflicts.ts";
 import { provideCharts } from "../plan/charts.ts";
 import { type ClusterPlan, checkCluster, planCluster } from "../plan/plan.ts";
@@ -33,10 +34,10 @@ export interface CheckedPlan extends ClusterPlan, ClusterArgs {
 export async function checkedPlan(
   stack: string,
   files: StackFiles,
-  { available, guests }: Surroundings,
+  { available, guests, deployed }: Surroundings,
   args: ClusterArgs,
 ): Promise<CheckedPlan> {
-  const { deployed, leftovers, folder } = args;
+  const { leftovers, folder } = args;
   let { destroying } = args;
   const own = files.clusters[stack];
   const reused = reusedIdProblems(deployed, own?.name ?? stack, guests);
@@ -61,6 +62,8 @@ export async function checkedPlan(
   // The deployed resources can differ from the stack file.
   const plan = planCluster(stack, files, destroying ? existing : { ...existing, deployed: running });
   await refuseOutdatedState(plan, deployed, guests);
+  const unplaced = destroying || args.importing ? undefined : newVmProblem(plan.facts.nodes, deployed);
+  if (unplaced) await rejectUnlessDestroyed(`${stack}-hosts`, unplaced);
   if (!destroying) {
     const start = isPreview ? undefined : (vm: UnfinishedVm) => leftovers.start(vm);
     leftovers.vms = await checkRunningNodes(stack, plan, deployed, guests, start);
@@ -70,5 +73,5 @@ export async function checkedPlan(
     for (const warning of [...clusterWarnings(stack, plan, found), ...exposed]) pulumi.log.warn(warning);
     await provideCharts(plan, folder);
   }
-  return { ...args, ...plan, destroying, published, secrets: readSecrets(expectedSecrets(plan), stack) };
+  return { ...args, deployed, ...plan, destroying, published, secrets: readSecrets(expectedSecrets(plan), stack) };
 }

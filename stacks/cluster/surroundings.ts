@@ -1,9 +1,10 @@
 /** Reads what a cluster finds outside of its own stack: the outputs of `shared`, and the guests on the hosts. */
 import type { StackFiles } from "../../config/index.ts";
-import type { SharedFacts } from "../../facts/facts.ts";
+import type { Deployed, SharedFacts } from "../../facts/facts.ts";
 import { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { type Guest, hasVms, vmsOf } from "../checks/vm-id-conflicts.ts";
 import { hiddenVms, listGuests } from "../read/guests.ts";
+import { withLiveVms } from "../read/live-vms.ts";
 import { readShared } from "../read/shared-facts.ts";
 import { publishedImages } from "../shared.ts";
 import type { ClusterArgs } from "./args.ts";
@@ -12,6 +13,8 @@ export interface Surroundings {
   /** Outputs of the stack `shared`; for a preview that follows its deployment, those that it will have. */
   available: SharedFacts;
   guests: Guest[];
+  /** The deployed cluster, with the current hosts and marks of its VMs. */
+  deployed: Deployed;
 }
 
 export async function readSurroundings(
@@ -24,7 +27,9 @@ export async function readSurroundings(
     readShared(afterShared ? { releases: {}, images: {} } : undefined),
     usesHosts ? listGuests(providers.proxmoxve, deployed.nodes) : [],
   ]);
-  const guests = listed.length > 0 ? listed : await hiddenVms(new ProxmoxApi(files.shared.proxmox), deployed);
+  const api = new ProxmoxApi(files.shared.proxmox);
+  const guests = listed.length > 0 ? listed : await hiddenVms(api, deployed);
+  const live = await withLiveVms(deployed, listed, Object.keys(files.shared.proxmox.hosts), api);
   const { releases } = files.shared;
   const sdn = outputs.sdn ?? (files.shared.sdn && { zone: files.shared.sdn.zone, mtu: files.shared.sdn.mtu });
   const available = afterShared
@@ -35,5 +40,5 @@ export async function readSurroundings(
         ...(sdn ? { sdn: { ...sdn, mtu: files.shared.sdn?.mtu ?? sdn.mtu } } : {}),
       }
     : outputs;
-  return { available, guests };
+  return { available, guests, deployed: live };
 }

@@ -2,6 +2,7 @@ import type { Deployed, SharedFacts } from "../../facts/facts.ts";
 import type { UnfinishedVm } from "../../machines/proxmox/leftovers.ts";
 import { removedRouterWarnings, schedulingWarnings } from "../checks/fixed-settings.ts";
 import { networkPluginWarnings } from "../checks/network-plugin.ts";
+import { postponedWarnings } from "../checks/unavailable-hosts.ts";
 import { addonWarnings, releaseWarnings } from "../checks/version-changes.ts";
 import { type Guest, lostVmWarnings, movedVmWarnings, templateWarnings } from "../checks/vm-id-conflicts.ts";
 import { threadWarnings } from "../plan/host-capacity.ts";
@@ -30,6 +31,7 @@ export function clusterWarnings(stack: string, plan: ClusterPlan, found: Found):
     ...addonWarnings(addons, facts.release.kubernetes),
     ...lostVmWarnings(facts.nodes, guests, deployed, stack),
     ...movedVmWarnings(facts.nodes, guests, deployed, stack),
+    ...postponedWarnings(facts.nodes, deployed, stack),
     ...removedRouterWarnings(deployed, config, facts.name),
     ...schedulingWarnings(deployed, config, facts.nodes),
     ...networkPluginWarnings(deployed, config),

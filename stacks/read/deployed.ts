@@ -37,10 +37,11 @@ export function deployedIn(state: State): Deployed {
   const access = lastOutputs("talos:cluster/kubeconfig:Kubeconfig");
 
   const nodes = nodesIn(own);
-  const planned = (stack.nodes ?? []) as (Pick<NodePlan, "name" | "role"> & { vmId?: number })[];
-  for (const { name, role, vmId } of planned) {
+  const planned = (stack.nodes ?? []) as (Pick<NodePlan, "name" | "role"> & { vmId?: number; host?: string })[];
+  for (const { name, role, vmId, host } of planned) {
     const node = nodes.get(name);
-    if (node) nodes.set(name, { ...node, role, isMetal: vmId === undefined });
+    const moved = host && node?.host && host !== node.host ? { plannedHost: host } : {};
+    if (node) nodes.set(name, { ...node, role, isMetal: vmId === undefined, ...moved });
   }
 
   for (const [name, record] of Object.entries((cluster?.nodes ?? {}) as Record<string, DeployedNode>)) {

@@ -1,0 +1,41 @@
+/** Decides which VMs `up` leaves as they are, because of their hosts or of other commands. Pure functions. */
+import { orrery } from "../../config/command-name.ts";
+import type { Deployed, DeployedNode } from "../../facts/facts.ts";
+
+/**
+ * Returns the inputs that `maintain` and `shutdown` change, if `up` must keep them. After `resume` has moved a VM back, the
+ * state can still have their values, and the provider cannot correct them before a refresh.
+ */
+export function heldInputs(node: DeployedNode = {}): string[] {
+  const isMoved = node.live !== undefined && node.live.host !== node.host;
+  return isHeld(node) || isMoved ? ["started", "onBoot", "tags"] : [];
+}
+
+/** Returns whether `maintain` or `shutdown` has stopped or moved a VM. */
+export function isHeld({ live }: DeployedNode = {}): boolean {
+  return live?.maintainedHost !== undefined || live?.isShutDown === true;
+}
+
+/** Returns the host that a deployed node keeps if possible. A refresh during a maintenance stores a temporary one. */
+export function homeOf({ live, host, plannedHost }: DeployedNode = {}): string | undefined {
+  return live?.maintainedHost ?? (plannedHost !== undefined && live?.host === plannedHost ? plannedHost : host);
+}
+
+/** Returns the host for the provider: the planned one, unless the VM cannot move there now. */
+export function reachableHost(node: string, planned: string, deployed?: Deployed): string {
+  const before = deployed?.nodes.get(node);
+  if (before?.host === undefined || !before.live) return planned;
+  const isStuck = isHeld(before) || before.live.isOffline || before.live.host !== before.host;
+  return isStuck || deployed?.unavailableHosts?.has(planned) ? before.host : planned;
+}
+
+/** Returns why the provider must not or cannot update a VM now; undefined if it can. */
+export function obstacleOf({ live, host }: DeployedNode = {}, stack: string): string | undefined {
+  if (live?.maintainedHost) {
+    return `host ${live.maintainedHost} is in maintenance; run \`${orrery(`resume ${live.maintainedHost}`)}\` first`;
+  }
+  if (live?.isShutDown) return `it is shut down; run \`${orrery(`power-on ${stack}`)}\` first`;
+  if (live?.isOffline) return `its host ${live.host} is offline; start the host first`;
+  if (live && live.host !== host) return `it was moved to ${live.host}; run \`pulumi refresh -s ${stack}\` first`;
+  return undefined;
+}

@@ -1,0 +1,54 @@
+/**
+ * Finds changes that Proxmox VE has accepted for running VMs, but only applies at their next start. The provider reads
+ * them as applied, so they would take effect at some later power cycle, without the gate.
+ */
+import { orrery } from "../../config/command-name.ts";
+import type { NodePlan } from "../../facts/facts.ts";
+import { leavesVm } from "../../facts/message.ts";
+import { pendingKeys, type VmAddress, type VmControl } from "../../machines/proxmox/vm-control.ts";
+import { vmOfNode } from "../../machines/proxmox/vm-inventory.ts";
+import type { Gate } from "../health/gate.ts";
+
+export interface PendingVm extends VmAddress {
+  node: string;
+  keys: string[];
+  /** Whether `up` restarts it. As for other changes of hardware, that needs a guest agent and a VM of Orrery. */
+  isRestarted: boolean;
+}
+
+/** Settings that follow from the stack file. Others were changed by an administrator, who also decides on the restart. */
+const ownKeys = /^(balloon|cores|cpu|memory|numa|scsihw|sockets|watchdog|(hostpci|net|scsi|usb)\d+)$/;
+
+/** Skips VMs that cannot be read, and those of hosts in maintenance. */
+export async function findPendingVms(
+  vms: VmControl,
+  cluster: string,
+  nodes: readonly Pick<NodePlan, "name" | "vm">[],
+): Promise<PendingVm[]> {
+  const inventory = nodes.some(({ vm }) => vm) ? await vms.inventory().catch(() => undefined) : undefined;
+  if (!inventory) return [];
+  const found = nodes.map(async ({ name, vm }): Promise<PendingVm[]> => {
+    const guest = vmOfNode(inventory, cluster, { name, vmId: vm?.vmId });
+    const isOffline = inventory.hosts.some((host) => host.name === guest?.host && host.status === "offline");
+    if (!guest || guest.maintainedHost || isOffline) return [];
+    const settings = await vms.settings(guest);
+    const keys = pendingKeys(settings);
+    if (keys.length === 0 || !(await vms.isRunning(guest))) return [];
+    const agent = String(settings.find(({ key }) => key === "agent")?.value);
+    const hasAgent = /(^|enabled=)1/.test(agent) && !keys.includes("agent");
+    const isRestarted = hasAgent && !vm?.isImported && keys.some((key) => ownKeys.test(key));
+    return [{ node: name, vmId: guest.vmId, host: guest.host, keys, isRestarted }];
+  });
+  return (await Promise.all(found.map((each) => each.catch(() => [])))).flat();
+}
+
+export function describePending({ node, keys, isRestarted }: PendingVm, stack: string): string {
+  const subject = `the VM of ${node} has pending changes (${keys.join(", ")})`;
+  if (isRestarted) return `${subject}: \`up\` drains and restarts it`;
+  return `${subject}, and ${leavesVm} running; \`${orrery(`reboot ${stack} ${node} --power-cycle`)}\` drains and restarts it`;
+}
+
+/** Drains a node, and restarts its VM with the pending changes. */
+export function restartVm(gate: Gate, vms: VmControl, node: string, vm: Pick<VmAddress, "vmId">): Promise<void> {
+  return gate.restart(node, "was restarted", async () => vms.restart(await vms.locate(vm)), true);
+}

@@ -1,0 +1,42 @@
+/** Reports what `up` does not do while hosts are offline or in maintenance, or VMs are shut down. Pure functions. */
+import { orrery } from "../../config/command-name.ts";
+import type { Deployed, NodePlan } from "../../facts/facts.ts";
+import { leavesVm } from "../../facts/message.ts";
+import { overrideKey } from "../../machines/nodes/node-settings.ts";
+
+export function postponedWarnings(nodes: readonly NodePlan[], deployed: Deployed, stack: string): string[] {
+  const reasons = nodes.flatMap(({ name, vm }) => {
+    const { live } = deployed.nodes.get(name) ?? {};
+    if (!vm || !live) return [];
+    const { host, maintainedHost } = live;
+    if (maintainedHost) {
+      const remedy = `\`${orrery(`resume ${maintainedHost}`)}\` ends the maintenance`;
+      return { name, cause: `host ${maintainedHost} is in maintenance`, effect: `unchanged; ${remedy}` };
+    }
+    if (live.isShutDown) {
+      const remedy = `\`${orrery(`power-on ${stack}`)}\` starts it`;
+      return { name, cause: `cluster ${stack} was shut down`, effect: `off; ${remedy}` };
+    }
+    const blocked = [vm.host, ...(live.isOffline ? [host] : [])].find((each) => deployed.unavailableHosts?.has(each));
+    if (vm.host === host || blocked === undefined) return [];
+    const cause = `host ${blocked} ${deployed.unavailableHosts?.get(blocked)}`;
+    return { name, cause, effect: `on ${host}; a later \`up\` moves it to ${vm.host}` };
+  });
+  return [...Map.groupBy(reasons, ({ cause, effect }) => cause + effect).values()].map((group) => {
+    const [{ cause, effect } = { cause: "", effect: "" }] = group;
+    return `${cause}, so ${leavesVm}${group.length > 1 ? "s" : ""} of ${group.map(({ name }) => name).join(", ")} ${effect}`;
+  });
+}
+
+/** Returns why new VMs cannot be created; undefined if their hosts are available. */
+export function newVmProblem(nodes: readonly NodePlan[], deployed: Deployed): string | undefined {
+  const problems = nodes.flatMap((node) => {
+    const reason = node.vm && deployed.unavailableHosts?.get(node.vm.host);
+    if (!reason || deployed.nodes.get(node.name)?.vmId !== undefined) return [];
+    return (
+      `cannot create the VM of ${node.name}, because host ${node.vm?.host} ${reason}; ` +
+      `wait until it is back, or set \`overrides.${overrideKey(node)}.host\` to another one`
+    );
+  });
+  return problems.length > 0 ? problems.join("\n") : undefined;
+}

@@ -1,0 +1,39 @@
+/** Adds what Proxmox VE reports now to what the state says about the VMs of a cluster. */
+import type { Deployed, DeployedNode } from "../../facts/facts.ts";
+import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
+import { type Inventory, readInventory, unavailableHosts } from "../../machines/proxmox/vm-inventory.ts";
+import { marksIn } from "../../machines/proxmox/vm-marks.ts";
+import { type Guest, vmsOf } from "../checks/vm-id-conflicts.ts";
+
+/**
+ * @param guests as the provider lists them, which leaves out those of offline hosts. They suffice for a new cluster, and
+ * if only the provider can reach the API
+ */
+export async function withLiveVms(
+  deployed: Deployed,
+  guests: readonly Guest[],
+  hosts: readonly string[],
+  api: Pick<ProxmoxApi, "call">,
+): Promise<Deployed> {
+  const read = vmsOf(deployed).length > 0 ? await readInventory(api).catch(() => undefined) : undefined;
+  const inventory = read ?? inventoryOf(guests, hosts);
+  const nodes = [...deployed.nodes].map(([name, node]): [string, DeployedNode] => {
+    const guest = inventory.guests.find(({ vmId }) => vmId === node.vmId);
+    if (!guest) return [name, node];
+    const { host, maintainedHost } = guest;
+    const isOffline = inventory.hosts.some((each) => each.name === host && each.status === "offline");
+    // The provider has asked the host itself, whose answer is more recent.
+    const isRunning = !isOffline && guests.some(({ vmId, isOff }) => vmId === node.vmId && !isOff);
+    const isShutDown = guest.isShutDown === true && !isRunning;
+    return [name, { ...node, live: { host, isOffline, isRunning, maintainedHost, isShutDown } }];
+  });
+  return { ...deployed, nodes: new Map(nodes), unavailableHosts: unavailableHosts(inventory) };
+}
+
+function inventoryOf(guests: readonly Guest[], hosts: readonly string[]): Inventory {
+  const listed = guests.map(({ kind, vmId, host, tags = [] }) => ({
+    ...{ vmId, isVm: kind === "VM", host, tags, status: "unknown" },
+    ...marksIn(tags, hosts),
+  }));
+  return { hosts: [], guests: listed };
+}
