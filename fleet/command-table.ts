@@ -19,6 +19,13 @@ export const commandTable: Record<string, Entry> = {
     load: () => import("./commands/kubeconfig.ts"),
   },
   reboot: { summary: "drain, reboot and uncordon nodes, one at a time", load: () => import("./commands/reboot.ts") },
+  maintain: {
+    summary: "take the nodes of all clusters off a host",
+    load: () => import("./commands/maintain.ts"),
+  },
+  resume: { summary: "return the nodes to a host after `maintain`", load: () => import("./commands/resume.ts") },
+  shutdown: { summary: "stop clusters in order", load: () => import("./commands/shutdown.ts") },
+  "power-on": { summary: "start clusters in order", load: () => import("./commands/power-on.ts") },
   backup: { summary: "save an encrypted snapshot of etcd", load: () => import("./commands/backup.ts") },
   restore: { summary: "restore etcd from a snapshot", load: () => import("./commands/restore.ts") },
   drill: { summary: "test the newest backup in a temporary etcd", load: () => import("./commands/drill.ts") },

@@ -1,16 +1,11 @@
 /** Reboots nodes of deployed clusters through the gate. The Pulumi program does not run, and no state changes. */
-import { readFileSync } from "node:fs";
-import type { ClusterConfig } from "../config/index.ts";
-import { suggestion } from "../config/suggest.ts";
 import { messageOf } from "../facts/message.ts";
+import { type Inventory, vmOfNode } from "../machines/proxmox/vm-inventory.ts";
+import { nodesOf } from "../operations/hosts/hosted-cluster.ts";
 import { Reboot } from "../operations/nodes/reboot.ts";
-import { type FleetRequest, UsageError } from "./arguments.ts";
+import { UsageError } from "./arguments.ts";
 import type { RunOptions } from "./commands/context.ts";
-import { foldersOf, projectFolder } from "./folders.ts";
-import { openLabSession } from "./lab/session.ts";
-import { runFleet } from "./run.ts";
-import { select } from "./stack-selection.ts";
-import type { ClusterSummary } from "./summary/stack-summary.ts";
+import { isBadInput, requireKnown, type Session, withClusters } from "./hosts/session.ts";
 
 export interface RebootRequest {
   /** @default all clusters */
@@ -18,6 +13,8 @@ export interface RebootRequest {
   nodes: string[];
   /** Selects the nodes instead of their names. @default none */
   host?: string;
+  /** Restarts the VMs, which applies their pending changes. @default false */
+  powerCycle?: boolean;
   lab: boolean;
   folder?: string;
 }
@@ -30,101 +27,59 @@ export interface RebootOutcome {
   error?: string;
 }
 
-interface Target {
-  cluster: string;
-  summary: ClusterSummary;
-  names: string[];
-}
-
 /** @throws UsageError or ConfigError before anything is started */
 export async function rebootNodes(
   request: RebootRequest,
   options: RunOptions,
   log: (line: string) => void,
 ): Promise<RebootOutcome> {
-  const { cluster, host, lab, folder } = request;
-  const project = projectFolder(request);
-  const status: FleetRequest = {
-    verb: "status",
-    stacks: cluster ? [cluster] : [],
-    lab,
-    folder,
-    json: false,
-    yes: false,
-    parallel: 2,
-  };
-  const { files } = select(project, status);
-  if (host !== undefined) requireKnown("host", host, Object.keys(files.shared.proxmox.hosts));
-  if (cluster !== undefined) requireKnown("cluster", cluster, Object.keys(files.clusters));
-  const { stacks = [] } =
-    (await runFleet({ ...status, stacks: cluster ? [cluster] : Object.keys(files.clusters) }, options)) ?? {};
-  const unread = stacks.find(({ result }) => result === "failed" || result === "skipped");
-  if (unread) {
-    const reason = unread.failure?.causes.map(({ message }) => message).join("; ") ?? unread.skipped;
-    return { ok: false, rebooted: [], remaining: request.nodes, error: `cannot read stack ${unread.stack}: ${reason}` };
-  }
-  const targets = stacks.flatMap(({ stack, summary }) =>
-    summary?.kind === "cluster" ? targetOf(stack, summary, request) : [],
-  );
-  if (targets.length === 0) {
-    const isDeployed = stacks.some(({ summary }) => summary?.kind === "cluster");
-    throw new UsageError(
-      cluster && !isDeployed
-        ? `cluster "${cluster}" is not deployed`
-        : `host ${host} has no node of ${cluster ?? "a deployed cluster"}`,
-    );
-  }
-
+  const { cluster, host, powerCycle } = request;
   const rebooted: string[] = [];
-  const remaining = () => targets.flatMap(({ names }) => names).filter((name) => !rebooted.includes(name));
-  const session = lab ? await openLabSession(foldersOf(project, lab), files, options) : undefined;
+  let chosen = request.nodes;
   try {
-    for (const { cluster: name, summary, names } of targets) {
-      const given = {
-        ...(files.clusters[name] as ClusterConfig).rollout,
-        cluster: {
-          name,
-          talos: summary.release.talos,
-          nodes: summary.nodes.map(({ name, role, addresses: [address = ""] }) => ({
-            name,
-            role: role === "worker" ? ("worker" as const) : ("controlplane" as const),
-            address,
-          })),
-          talosconfig: async () => readFileSync(summary.talosconfig, "utf8"),
-        },
-        endpoint: summary.endpoint,
-        log,
-        progress: (message: string) => log(`  ${message}`),
-      };
-      await Reboot.onRequest(given, names, {
-        before(node) {
-          options.stop.run.throwIfAborted();
-          log(`rebooting ${node} of cluster ${name}`);
-        },
-        after: (node) => void rebooted.push(node),
-      });
-    }
+    await withClusters({ ...request, clusters: cluster ? [cluster] : [] }, { options, log }, async (session) => {
+      const inventory = host === undefined && !powerCycle ? undefined : await locateVms(session, request, log);
+      const targets = session.clusters.map((each) => ({ each, names: namesIn(each, request, inventory) }));
+      chosen = targets.flatMap(({ names }) => names);
+      if (chosen.length === 0) throw new UsageError(`host ${host} has no node of ${cluster ?? "a deployed cluster"}`);
+      for (const { each, names } of targets.filter((target) => target.names.length > 0)) {
+        const vmOf = (name: string) => {
+          const node = nodesOf(each).find((candidate) => candidate.name === name);
+          return node && inventory && vmOfNode(inventory, each.tag, node);
+        };
+        const restarts = powerCycle ? { vms: session.vms, vmOf } : undefined;
+        await Reboot.onRequest({ ...each, endpoint: each.summary?.endpoint ?? "", restarts }, names, {
+          before(node) {
+            options.stop.run.throwIfAborted();
+            log(`rebooting ${node} of cluster ${each.cluster.name}`);
+          },
+          after: (node) => void rebooted.push(node),
+        });
+      }
+    });
     return { ok: true, rebooted, remaining: [] };
   } catch (error) {
-    return { ok: false, rebooted, remaining: remaining(), error: messageOf(error) };
-  } finally {
-    await session?.close();
+    if (isBadInput(error)) throw error;
+    const remaining = chosen.filter((name) => !rebooted.includes(name));
+    return { ok: false, rebooted, remaining, error: messageOf(error) };
   }
 }
 
-function targetOf(cluster: string, summary: ClusterSummary, { host, nodes }: RebootRequest): Target[] {
-  for (const node of nodes)
-    requireKnown(
-      `node of cluster ${cluster}`,
-      node,
-      summary.nodes.map(({ name }) => name),
-    );
-  const chosen = summary.nodes.filter((node) => (host === undefined ? nodes.includes(node.name) : node.host === host));
-  return chosen.length > 0 ? [{ cluster, summary, names: chosen.map(({ name }) => name) }] : [];
+/** Returns undefined if Proxmox VE cannot be asked, and the reboots do not need it. */
+function locateVms({ vms }: Session, { powerCycle }: RebootRequest, log: (line: string) => void) {
+  return vms.inventory().catch((error: unknown) => {
+    if (powerCycle) throw error;
+    log(`warning: using the hosts of the last \`up\`, which misses VMs that have moved: ${messageOf(error)}`);
+    return undefined;
+  });
 }
 
-function requireKnown(what: string, name: string, known: string[]): void {
-  if (known.includes(name)) return;
-  const hint = suggestion(name, known);
-  throw new UsageError(`"${name}" is not a ${what}; available: ${known.join(", ")}${hint ? `; ${hint}` : ""}`);
+function namesIn(hosted: Session["clusters"][number], { host, nodes }: RebootRequest, inventory?: Inventory): string[] {
+  const deployed = hosted.summary?.nodes ?? [];
+  const known = deployed.map(({ name }) => name);
+  for (const node of nodes) requireKnown(`node of cluster ${hosted.cluster.name}`, node, known);
+  if (host === undefined) return known.filter((name) => nodes.includes(name));
+  const hostOf = (node: (typeof deployed)[number]) =>
+    ((inventory && vmOfNode(inventory, hosted.tag, node)) ?? node).host;
+  return deployed.filter((node) => hostOf(node) === host).map(({ name }) => name);
 }

@@ -8,6 +8,7 @@ export default defineCommand({
     "nodes, or use --host for the nodes on a Proxmox VE host: those of all clusters, unless you name one.",
   options: {
     host: { type: "string", value: "name", description: "reboot all nodes on this host" },
+    "power-cycle": { type: "boolean", description: "restart the VMs, which applies their pending changes" },
     ...commonOptions,
   },
   async run({ names: [cluster, ...nodes], options }) {
@@ -21,7 +22,8 @@ export default defineCommand({
     const terminal = openTerminal(options);
     // The first interrupt finishes the current node.
     terminal.options.stop.run.addEventListener("abort", () => process.once("SIGINT", () => process.exit(130)));
-    const outcome = await rebootNodes({ ...options, cluster, nodes }, terminal.options, terminal.log);
+    const request = { ...options, cluster, nodes, powerCycle: options["power-cycle"] };
+    const outcome = await rebootNodes(request, terminal.options, terminal.log);
     if (options.json) await print(`${JSON.stringify(outcome, undefined, 2)}\n`);
     else if (outcome.ok) await print(`rebooted ${outcome.rebooted.join(", ")}\n`);
     else {

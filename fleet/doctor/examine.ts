@@ -72,7 +72,7 @@ async function checkProxmox(selection: Selection, folder: string): ReturnType<ty
 }
 
 /** Returns the configuration of the first stack that can have credentials, unless the environment has all settings. */
-async function stackConfig({ texts, files }: Selection, folder: string): Promise<Variables> {
+export async function stackConfig({ texts, files }: Selection, folder: string): Promise<Variables> {
   const [stack] = Object.entries(texts).find(([, text]) => hasProxmoxKeys(text)) ?? [];
   const hasEndpoint = process.env.PROXMOX_VE_ENDPOINT || files.shared.proxmox.endpoint;
   if (stack === undefined || (hasEndpoint && hasCredentials(process.env))) return {};

@@ -1,13 +1,17 @@
+import type { VmAddress, VmControl } from "../../machines/proxmox/vm-control.ts";
 import { Operation, type OperationOptions } from "../clients/cluster-tools.ts";
 import { ClusterLock } from "../guards/cluster-lock.ts";
 import { Gate } from "../health/gate.ts";
 import { controlPlanesOf, type GateNode } from "../health/health.ts";
 import { holderLast, vipHolder } from "../health/vip.ts";
+import { restartVm } from "./pending-vms.ts";
 
 export interface RebootOptions extends Omit<OperationOptions, "machineConfiguration"> {
   endpoint: string;
   /** Command that tries again after a failure, for messages. */
   retry: string;
+  /** Restarts the VMs of the nodes that have one. @default Talos reboots inside its VM */
+  restarts?: { vms: VmControl; vmOf: (node: string) => VmAddress | undefined };
 }
 
 /** Reboots nodes on request, outside of an `up`. */
@@ -74,6 +78,8 @@ export class Reboot extends Operation<RebootOptions> {
 
   /** Drains, reboots and uncordons a node. @throws Error if the gate refuses it, or it does not become healthy */
   run(name: string): Promise<void> {
-    return this.gate.reboot(name);
+    const { restarts } = this.options;
+    const vm = restarts?.vmOf(name);
+    return restarts && vm ? restartVm(this.gate, restarts.vms, name, vm) : this.gate.reboot(name);
   }
 }

@@ -1,0 +1,31 @@
+import { orrery } from "../../config/command-name.ts";
+import { commonOptions, defineCommand } from "../command.ts";
+
+export default defineCommand({
+  names: "<host>",
+  details:
+    "Shows a plan, and then takes the nodes of all clusters off a Proxmox VE host. It migrates their VMs where that\n" +
+    "works, and otherwise drains the nodes and shuts them down. It refuses if a cluster would lose its quorum or its last\n" +
+    "node for pods. `resume` brings everything back.",
+  options: {
+    "dry-run": { type: "boolean", description: "only show the plan" },
+    "no-migration": { type: "boolean", description: "shut all VMs down instead of migrating them" },
+    yes: { type: "boolean", short: "y", description: "do not ask for confirmation" },
+    ...commonOptions,
+  },
+  async run({ names: [host = ""], options }) {
+    const [{ confirm }, { openStoppable, printResult }, { maintainHost }] = await Promise.all([
+      import("../terminal.ts"),
+      import("../hosts/result.ts"),
+      import("../hosts/maintenance.ts"),
+    ]);
+    const { "dry-run": dryRun, "no-migration": noMigration } = options;
+    const ask = options.yes || options.lab ? undefined : () => confirm(`This takes all nodes off ${host}.`, host);
+    const outcome = await maintainHost({ ...options, host, dryRun, noMigration, confirm: ask }, openStoppable(options));
+    const isPlan = dryRun && outcome.plan.length > 0;
+    const text = isPlan
+      ? "nothing was changed"
+      : `no node runs on ${host}; afterwards, run \`${orrery(`resume ${host}`)}\``;
+    return printResult(outcome, options.json, text);
+  },
+});

@@ -1,0 +1,22 @@
+import { commonOptions, defineCommand } from "../command.ts";
+
+export default defineCommand({
+  names: "[clusters...]",
+  details:
+    "Starts the control planes, and then the workers, of the named clusters or of all, and waits until they are healthy.\n" +
+    "It waits for hosts that are still starting. Switch bare-metal machines on yourself.",
+  options: {
+    yes: { type: "boolean", short: "y", description: "has no effect, because the command never asks" },
+    ...commonOptions,
+  },
+  async run({ names: clusters, options }) {
+    const [{ openTerminal }, { interruptible }, { printResult }, { powerOn }] = await Promise.all([
+      import("../terminal.ts"),
+      import("../backup/deployed-cluster.ts"),
+      import("../hosts/result.ts"),
+      import("../hosts/power.ts"),
+    ]);
+    const outcome = await powerOn({ ...options, clusters }, interruptible(openTerminal(options)));
+    return printResult(outcome, options.json, `healthy: ${outcome.done.join(", ") || "no node"}`);
+  },
+});

@@ -1,0 +1,34 @@
+import { UsageError } from "../arguments.ts";
+import { commonOptions, defineCommand } from "../command.ts";
+
+export default defineCommand({
+  names: "[clusters...]",
+  details:
+    "Shuts down the workers, and then the control planes, of the named clusters or of all. It drains no node, continues\n" +
+    "after failures, and leaves the hosts running. For a UPS script, add --yes and --force.",
+  options: {
+    yes: { type: "boolean", short: "y", description: "do not ask for confirmation" },
+    force: { type: "boolean", description: "continue although another run is changing nodes" },
+    timeout: { type: "string", value: "seconds", description: "time before a VM loses its power (default: 180)" },
+    ...commonOptions,
+  },
+  async run({ names: clusters, options }) {
+    const { timeout } = options;
+    if (timeout !== undefined && !/^[1-9]\d{0,4}$/.test(timeout)) {
+      throw new UsageError(`--timeout must be a number of seconds from 1 to 99999, got "${timeout}"`);
+    }
+    const [{ confirm, openTerminal }, { interruptible }, { printResult }, { shutDown }] = await Promise.all([
+      import("../terminal.ts"),
+      import("../backup/deployed-cluster.ts"),
+      import("../hosts/result.ts"),
+      import("../hosts/power.ts"),
+    ]);
+    const ask = (names: string[]) => confirm(`This stops all nodes of ${names.join(", ")}.`, "shutdown");
+    const request = {
+      ...{ ...options, clusters, timeoutSeconds: timeout === undefined ? undefined : Number(timeout) },
+      confirm: options.yes || options.lab ? undefined : ask,
+    };
+    const outcome = await shutDown(request, interruptible(openTerminal(options)));
+    return printResult(outcome, options.json, `off: ${outcome.done.join(", ") || "no cluster is deployed"}`);
+  },
+});

@@ -1,0 +1,110 @@
+/** `maintain` and `resume`. */
+import { orrery } from "../../config/command-name.ts";
+import { messageOf } from "../../facts/message.ts";
+import type { Step } from "../../operations/hosts/evacuation.ts";
+import { type OtherGuest, planMaintenance, requireOnline } from "../../operations/hosts/maintenance.ts";
+import { Resumption } from "../../operations/hosts/resumption.ts";
+import type { Place } from "../backup/deployed-cluster.ts";
+import { isBadInput, type Surroundings, withClusters } from "./session.ts";
+
+export interface MaintainRequest extends Place {
+  host: string;
+  /** Only shows the plan. @default false */
+  dryRun?: boolean;
+  /** Shuts all VMs down instead of migrating them. @default false */
+  noMigration?: boolean;
+  /** Runs after the plan was shown. @default the plan is accepted */
+  confirm?: () => Promise<boolean>;
+}
+
+export interface MaintainOutcome {
+  ok: boolean;
+  host: string;
+  plan: Step[];
+  /** Can differ from the plan after a failed migration. */
+  done: Step[];
+  /** Running guests of the host that Orrery does not change. */
+  others: OtherGuest[];
+  error?: string;
+}
+
+export interface ResumeOutcome {
+  ok: boolean;
+  host: string;
+  returned: string[];
+  remaining: string[];
+  error?: string;
+}
+
+/** @throws UsageError or ConfigError before anything is changed */
+export async function maintainHost(request: MaintainRequest, surroundings: Surroundings): Promise<MaintainOutcome> {
+  const { host, dryRun, noMigration, confirm } = request;
+  const outcome: MaintainOutcome = { ok: false, host, plan: [], done: [], others: [] };
+  let hasStarted = false;
+  try {
+    await withClusters(request, surroundings, async ({ clusters, vms }) => {
+      const { steps, others, problems, run } = await planMaintenance(host, clusters, vms, !noMigration);
+      Object.assign(outcome, { plan: steps, others });
+      for (const line of describePlan(outcome)) surroundings.log(line);
+      if (problems.length > 0) throw new Error(problems.join("\n"));
+      if (dryRun || steps.length === 0) return;
+      if (confirm && !(await confirm())) throw new Error("the plan was not confirmed");
+      hasStarted = true;
+      await run({ signal: surroundings.options.stop.run, done: (step) => void outcome.done.push(step) });
+    });
+    return { ...outcome, ok: true };
+  } catch (error) {
+    if (isBadInput(error)) throw error;
+    const next = `${host} is not empty; run \`${orrery(`maintain ${host}`)}\` again, or undo it with \`${orrery(`resume ${host}`)}\``;
+    return { ...outcome, error: `${messageOf(error)}\n${hasStarted ? next : "nothing was changed"}` };
+  }
+}
+
+/** @throws UsageError or ConfigError before anything is changed */
+export async function resumeHost(
+  request: Place & { host: string },
+  surroundings: Surroundings,
+): Promise<ResumeOutcome> {
+  const { host } = request;
+  const returned: string[] = [];
+  const errors: string[] = [];
+  let marked: string[] = [];
+  await withClusters({ ...request, withoutState: true }, surroundings, async ({ clusters, vms }) => {
+    const inventory = await vms.inventory();
+    const all = clusters.map((cluster) => new Resumption(cluster, host));
+    marked = all.flatMap((each) => each.marked(inventory).map(({ node }) => node.name));
+    requireOnline(host, inventory);
+    // A cluster that does not recover must not keep the nodes of the others off.
+    for (const each of all) {
+      const running = each.run(surroundings.options.stop.run, (node) => void returned.push(node));
+      await running.catch((error: unknown) => errors.push(messageOf(error)));
+    }
+  }).catch((error: unknown) => {
+    if (isBadInput(error)) throw error;
+    errors.push(messageOf(error));
+  });
+  const outcome = {
+    ok: errors.length === 0,
+    host,
+    returned,
+    remaining: marked.filter((node) => !returned.includes(node)),
+  };
+  if (outcome.ok) return outcome;
+  return { ...outcome, error: [...errors, `fix the cause, then run \`${orrery(`resume ${host}`)}\` again`].join("\n") };
+}
+
+function describePlan({ host, plan, others }: MaintainOutcome): string[] {
+  const width = Math.max(0, ...plan.map(({ node }) => node.length));
+  const steps = plan.map(
+    ({ node, target, reason }) =>
+      `  ${node.padEnd(width)}  ${target ? `migrate to ${target}` : `drain and shut down: ${reason}`}`,
+  );
+  return [
+    ...(plan.length > 0 ? [`plan for host ${host}:`, ...steps] : []),
+    ...(others.length > 0 ? [`other guests keep running on ${host}: ${describeGuests(others)}`] : []),
+  ];
+}
+
+export function describeGuests(guests: readonly OtherGuest[]): string {
+  return guests.map(({ vmId, name }) => (name ? `${name} (${vmId})` : vmId)).join(", ");
+}

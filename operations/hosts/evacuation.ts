@@ -1,0 +1,194 @@
+/** Takes the nodes of one cluster off a host: it migrates their VMs, or drains the nodes and shuts them down. */
+import { orrery } from "../../config/command-name.ts";
+import { messageOf } from "../../facts/message.ts";
+import type { Inventory } from "../../machines/proxmox/vm-inventory.ts";
+import { controlPlanesOf, readEtcdHealth, waitsForNetwork } from "../health/health.ts";
+import { WaveDrain } from "../nodes/wave-drain.ts";
+import { type HostedCluster, type HostedNode, HostOperation, nodesOf, placedNodes } from "./hosted-cluster.ts";
+import type { Destination, MigrationTargets } from "./migration-target.ts";
+
+/** What happens to a node. Without a target, it is drained and shut down. */
+export type Step = Destination & { cluster: string; node: string; vmId: number };
+
+export interface Control {
+  /** Stops before the next node. */
+  signal: AbortSignal;
+  /** Receives each step when it is done. */
+  done: (step: Step) => void;
+}
+
+export class Evacuation extends HostOperation {
+  private readonly host: string;
+  private readonly steps = new Map<HostedNode, Step>();
+  /** Nodes of the host that are off. */
+  private readonly off: string[] = [];
+
+  constructor(options: HostedCluster, host: string) {
+    super(options, "maintain");
+    this.host = host;
+  }
+
+  /**
+   * Decides what happens to each running node of the host, and changes nothing.
+   * @param targets undefined if no VM may migrate
+   */
+  async plan(inventory: Inventory, targets?: MigrationTargets): Promise<{ steps: Step[]; problems: string[] }> {
+    const { cluster, vms } = this.options;
+    const placed = placedNodes(this.options, inventory);
+    const problems: string[] = [];
+    for (const each of placed.filter(({ vm }) => vm.host === this.host)) {
+      const { node, vm } = each;
+      if (vm.maintainedHost && vm.maintainedHost !== this.host) {
+        const resume = orrery(`resume ${vm.maintainedHost}`);
+        problems.push(`${node.name} is there because ${vm.maintainedHost} is in maintenance; run \`${resume}\` first`);
+      } else if (vm.lock) {
+        problems.push(`the VM of ${node.name} is locked (${vm.lock}); wait until that task has ended`);
+      } else if (await vms.isRunning(vm)) {
+        const peers = placed.filter((other) => other.node.role === node.role);
+        const avoided = peers.map((other) => this.steps.get(other.node)?.target ?? other.vm.host);
+        const destination = (await targets?.choose(each, avoided)) ?? { reason: "migration is disabled" };
+        this.steps.set(node, { cluster: cluster.name, node: node.name, vmId: vm.vmId, ...destination });
+      } else this.off.push(node.name);
+    }
+    if (problems.length === 0 && this.steps.size > 0) problems.push(...(await this.objections()));
+    return { steps: [...this.steps.values()], problems };
+  }
+
+  /** Carries out the plan. A VM whose migration fails is shut down instead, if the cluster can lose it. */
+  async run(control: Control): Promise<void> {
+    if (this.steps.size === 0) return;
+    await this.lock.use(async () => {
+      for (const [node, step] of this.steps) {
+        if (step.target === undefined) continue;
+        control.signal.throwIfAborted();
+        if (await this.migrate(node, step, step.target)) control.done(step);
+      }
+      await this.shutDown(control);
+    });
+  }
+
+  /** Workers first, so that the Kubernetes API is complete for as long as possible. */
+  private get stopping(): HostedNode[] {
+    return [...this.steps].flatMap(([node, { target }]) => (target ? [] : [node])).reverse();
+  }
+
+  private get away(): string[] {
+    return [...this.off, ...this.stopping.map(({ name }) => name)];
+  }
+
+  private async objections(): Promise<string[]> {
+    const { name } = this.options.cluster;
+    try {
+      const loss = await this.loss();
+      if (loss) return [loss];
+      const nodes = [...this.steps.keys()];
+      const reasons = await Promise.all(nodes.map((node) => this.reasonsToKeep(node, this.away, false)));
+      return [...new Set(reasons.flat())].map((reason) => `cluster ${name} cannot lose a node now: ${reason}`);
+    } catch (error) {
+      return [`cannot check cluster ${name}: ${messageOf(error)}`];
+    }
+  }
+
+  /** Returns how the cluster would fail without all nodes that stop. The gate lets a single control plane reboot. */
+  private async loss(): Promise<string | undefined> {
+    const { stopping, away } = this;
+    if (stopping.length === 0) return undefined;
+    const { cluster, podsOnControlPlanes } = this.options;
+    const without = `without ${stopping.map(({ name }) => name).join(", ")}`;
+    const remedy = `to accept an outage, run \`${orrery(`shutdown ${cluster.name}`)}\` first`;
+    return this.tools.use(async ({ talosctl, kubectl }) => {
+      if (controlPlanesOf(stopping).length > 0) {
+        const etcd = await readEtcdHealth(cluster.nodes, talosctl);
+        const left = etcd.filter(({ node, healthy }) => healthy && !away.includes(node.name)).length;
+        if (2 * left <= etcd.length) {
+          return `cluster ${cluster.name} would lose the quorum of etcd: ${without}, ${left} of ${etcd.length} members would be healthy; ${remedy}`;
+        }
+      }
+      const takesPods = ({ role }: HostedNode) => role === "worker" || podsOnControlPlanes;
+      if (!stopping.some(takesPods)) return undefined;
+      const open = (await (await kubectl()).nodes()).filter(
+        (seen) => (seen.ready || waitsForNetwork(seen)) && !seen.cordoned && !away.includes(seen.name),
+      );
+      if (nodesOf(this.options).some((node) => takesPods(node) && open.some(({ name }) => name === node.name))) return;
+      return `cluster ${cluster.name} would have no node for its pods ${without}; ${remedy}`;
+    });
+  }
+
+  /** Returns false if the VM still runs on the host, and must be shut down instead. */
+  private async migrate(node: HostedNode, step: Step, target: string): Promise<boolean> {
+    const { vms, log } = this.options;
+    await this.admit(node, this.off, this.off.length === 0);
+    const vm = await this.vmOf(node);
+    if (vm.host !== this.host) return true;
+    log(`migrating ${node.name} to ${target}`);
+    await vms.markMaintenance(vm, this.host, false);
+    try {
+      await vms.migrate(vm, target);
+    } catch (error) {
+      const { host, lock } = await this.vmOf(node);
+      if (host !== this.host || lock) throw error;
+      const reason = `its migration has failed: ${messageOf(error)}`;
+      log(`${node.name} stays on ${host}, because ${reason}`);
+      this.steps.set(node, { cluster: step.cluster, node: step.node, vmId: step.vmId, reason });
+      await vms.unmarkMaintenance(vm);
+      return false;
+    }
+    await this.waitUntilBack(node);
+    return true;
+  }
+
+  /** Drains all nodes before the first one stops, so that a disruption budget can still keep all of them. */
+  private async shutDown({ signal, done }: Control): Promise<void> {
+    const { vms, log } = this.options;
+    const { stopping, away } = this;
+    const running: HostedNode[] = [];
+    try {
+      for (const node of stopping) {
+        signal.throwIfAborted();
+        await this.requireNoLoss();
+        await this.admit(node, away, this.off.length + running.length === 0);
+        running.push(node);
+        await vms.markMaintenance(await this.vmOf(node), this.host, true);
+        await this.drain(node);
+      }
+      for (const node of stopping) {
+        signal.throwIfAborted();
+        await this.admit(node, away, false);
+        await this.requireNoLoss();
+        log(`shutting down ${node.name}`);
+        // From now on, only `resume` can return the node.
+        running.shift();
+        await vms.shutdown(await this.vmOf(node));
+        done(this.steps.get(node) as Step);
+      }
+    } catch (error) {
+      // If this fails too, the mark remains for `resume`.
+      for (const node of running) await this.release(node).catch(() => {});
+      throw error;
+    }
+  }
+
+  private async requireNoLoss(): Promise<void> {
+    const loss = await this.loss();
+    if (loss) throw new Error(loss);
+  }
+
+  private drain({ name }: HostedNode): Promise<void> {
+    return this.tools.use(async ({ kubectl }) => {
+      const api = await kubectl();
+      const seen = (await api.nodes()).find((node) => node.name === name);
+      if (seen)
+        await new WaveDrain({ ...this.options, machineConfiguration: async () => "" }, new Map()).drain(seen, api);
+    });
+  }
+
+  /** Returns a node that still runs to its cluster. */
+  private async release(node: HostedNode): Promise<void> {
+    await this.tools.use(async ({ kubectl }) => {
+      const api = await kubectl();
+      const seen = (await api.nodes()).find(({ name }) => name === node.name);
+      if (seen?.cordonedByRun) await api.uncordon(node.name);
+    });
+    await this.options.vms.unmarkMaintenance(await this.vmOf(node));
+  }
+}

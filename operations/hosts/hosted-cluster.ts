@@ -1,0 +1,104 @@
+/** A running cluster together with its VMs, for the commands that act on hosts. */
+import type { VmControl } from "../../machines/proxmox/vm-control.ts";
+import { type Inventory, type ListedGuest, vmOfNode } from "../../machines/proxmox/vm-inventory.ts";
+import { requireWithin } from "../../machines/wait.ts";
+import { Operation, type OperationOptions, type RunningCluster } from "../clients/cluster-tools.ts";
+import { ClusterLock } from "../guards/cluster-lock.ts";
+import type { GateNode } from "../health/health.ts";
+import { nodeReasons } from "../health/node-health.ts";
+import { reporting } from "../health/progress.ts";
+import { Tolerance } from "../health/tolerance.ts";
+
+export interface HostedNode extends GateNode {
+  /** Absent for bare metal. */
+  vmId?: number;
+  /** Hosts that its VM can run on. @default none */
+  hosts?: readonly string[];
+}
+
+export interface HostedCluster extends Omit<OperationOptions, "machineConfiguration" | "lock"> {
+  /** Its name is that of the stack. */
+  cluster: RunningCluster & { nodes: HostedNode[] };
+  /** Tag of its VMs. */
+  tag: string;
+  podsOnControlPlanes: boolean;
+  vms: VmControl;
+}
+
+export interface PlacedNode {
+  node: HostedNode;
+  vm: ListedGuest;
+}
+
+export function nodesOf({ cluster }: HostedCluster): HostedNode[] {
+  return cluster.nodes;
+}
+
+/** Returns the nodes whose VMs exist, control planes first. */
+export function placedNodes(hosted: HostedCluster, inventory: Inventory): PlacedNode[] {
+  return nodesOf(hosted)
+    .toSorted((a, b) => Number(a.role === "worker") - Number(b.role === "worker"))
+    .flatMap((node) => {
+      const vm = vmOfNode(inventory, hosted.tag, node);
+      return vm ? [{ node, vm }] : [];
+    });
+}
+
+/** Base of the operations that stop, start and move the VMs of a cluster. */
+export class HostOperation extends Operation<HostedCluster> {
+  protected readonly lock: ClusterLock;
+  private readonly tolerance = new Tolerance(this.options);
+
+  /** @param command name of the run for others */
+  constructor(options: HostedCluster, command: string) {
+    super(options);
+    this.lock = new ClusterLock({ ...options, command });
+  }
+
+  /** Reads the VMs again. @throws Error if the node's VM no longer exists */
+  protected async vmOf(node: HostedNode): Promise<ListedGuest> {
+    const vm = vmOfNode(await this.options.vms.inventory(), this.options.tag, node);
+    if (!vm) throw new Error(`VM ${node.vmId} of ${node.name} no longer exists`);
+    return vm;
+  }
+
+  /**
+   * Returns why the cluster cannot lose a node now, with the checks of the gate.
+   * @param away other nodes that are off or leave together with it
+   * @param waitsForReplicas false once one of them has left, because its replicas are missing from then on
+   */
+  protected async reasonsToKeep(node: GateNode, away: readonly string[], waitsForReplicas: boolean): Promise<string[]> {
+    const change = { node, interrupts: waitsForReplicas, changing: new Set([node.name, ...away]) };
+    return (await this.tools.use((tools) => this.tolerance.check(change, tools))).reasons;
+  }
+
+  /** Waits until {@link reasonsToKeep} is empty, with the lock. @throws Error if it is not */
+  protected async admit(node: GateNode, away: readonly string[], waitsForReplicas: boolean): Promise<void> {
+    const { cluster, progress, healthTimeoutSeconds } = this.options;
+    const check = reporting(`waiting to change ${node.name}`, progress, () =>
+      this.reasonsToKeep(node, away, waitsForReplicas),
+    );
+    await requireWithin(healthTimeoutSeconds, check).catch(({ message }: Error) => {
+      throw new Error(`cluster ${cluster.name} cannot lose ${node.name} now: ${message}`);
+    });
+    await this.lock.hold();
+  }
+
+  /** Waits until a node is healthy, and uncordons it unless a user has cordoned it. @throws Error if it is not in time */
+  protected async waitUntilBack(node: GateNode): Promise<void> {
+    const { progress, healthTimeoutSeconds } = this.options;
+    await this.tools.use(async ({ talosctl, kubectl }) => {
+      const settle = reporting(`waiting for ${node.name}`, progress, async () => {
+        const api = await kubectl();
+        const reasons = await nodeReasons(node, undefined, false, talosctl, api);
+        if (reasons.length > 0) return reasons;
+        const seen = (await api.nodes()).find(({ name }) => name === node.name);
+        if (seen?.cordonedByRun) await api.uncordon(node.name);
+        return [];
+      });
+      await requireWithin(healthTimeoutSeconds, settle).catch(({ message }: Error) => {
+        throw new Error(`${node.name} is not healthy after ${healthTimeoutSeconds} seconds: ${message}`);
+      });
+    });
+  }
+}

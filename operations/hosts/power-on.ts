@@ -1,0 +1,74 @@
+/** Starts a cluster: its control planes, and its workers once the Kubernetes API answers. */
+import { messageOf } from "../../facts/message.ts";
+import { requireWithin, tryUntil } from "../../machines/wait.ts";
+import { controlPlanesOf } from "../health/health.ts";
+import { reporting } from "../health/progress.ts";
+import { type HostedCluster, type HostedNode, HostOperation, nodesOf } from "./hosted-cluster.ts";
+import type { NodeFailure } from "./shutdown.ts";
+
+export class PowerOn extends HostOperation {
+  private readonly failures: NodeFailure[] = [];
+  /** Nodes that stay off, because their hosts are in maintenance. */
+  private readonly skipped: string[] = [];
+
+  constructor(options: HostedCluster) {
+    super(options, "power-on");
+  }
+
+  /**
+   * Waits until all nodes are healthy. A node that fails does not stop the others.
+   * @throws LockedError if another run is changing the cluster
+   */
+  run(): Promise<{ failures: NodeFailure[]; skipped: string[] }> {
+    const nodes = nodesOf(this.options);
+    return this.lock.use(async () => {
+      // A majority suffices, so the workers do not wait for a host that stays off.
+      const controlPlanes = controlPlanesOf(nodes).map((node) => this.attempt(node, () => this.start(node)));
+      await this.waitForApi();
+      await this.lock.hold().catch(async (error: unknown) => {
+        await Promise.all(controlPlanes);
+        throw error;
+      });
+      const workers = nodes.filter(({ role }) => role === "worker");
+      await Promise.all([...controlPlanes, ...workers.map((node) => this.attempt(node, () => this.start(node)))]);
+      const absent = [...this.skipped, ...this.failures.map(({ node }) => node)];
+      const started = nodes.filter(({ name }) => !absent.includes(name));
+      await Promise.all(started.map((node) => this.attempt(node, () => this.waitUntilBack(node))));
+      return { failures: this.failures, skipped: this.skipped };
+    });
+  }
+
+  /** Tries until the timeout, because hosts and their storages can still be starting. */
+  private async start(node: HostedNode): Promise<void> {
+    const { vms, log, progress, healthTimeoutSeconds } = this.options;
+    if (node.vmId === undefined) return log(`${node.name} is bare metal: switch it on if it is off`);
+    log(`starting ${node.name}`);
+    const start = reporting(`waiting to start ${node.name}`, progress, async () => {
+      const vm = await this.vmOf(node);
+      if (vm.maintainedHost === vm.host) {
+        await vms.markShutdown(vm, false).catch(() => {});
+        log(`${node.name} is not started, because ${vm.host} is in maintenance`);
+        this.skipped.push(node.name);
+        return [];
+      }
+      // Without the mark, `up` can change a VM that does not start.
+      await vms.markShutdown(vm, false);
+      await vms.start(vm);
+      return [];
+    });
+    await requireWithin(healthTimeoutSeconds, start);
+  }
+
+  /** Workers also start without it, and their health check reports the reason. */
+  private async waitForApi(): Promise<void> {
+    const { cluster, progress, healthTimeoutSeconds } = this.options;
+    const isReady = reporting(`waiting for cluster ${cluster.name}`, progress, () =>
+      this.tools.use(async ({ kubectl }) => ((await (await kubectl()).ready()) ? [] : ["its API is not ready"])),
+    );
+    await tryUntil(isReady, healthTimeoutSeconds);
+  }
+
+  private async attempt({ name }: HostedNode, work: () => Promise<void>): Promise<void> {
+    await work().catch((error: unknown) => this.failures.push({ node: name, error: messageOf(error) }));
+  }
+}

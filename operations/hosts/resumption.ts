@@ -1,0 +1,68 @@
+/** Ends the maintenance of a host for one cluster. A VM keeps its mark until its node is back, so a later run continues. */
+import type { Inventory } from "../../machines/proxmox/vm-inventory.ts";
+import { type HostedCluster, type HostedNode, HostOperation, type PlacedNode, placedNodes } from "./hosted-cluster.ts";
+
+export class Resumption extends HostOperation {
+  private readonly host: string;
+
+  constructor(options: HostedCluster, host: string) {
+    super(options, "resume");
+    this.host = host;
+  }
+
+  /** Returns the nodes that `maintain` has taken off the host. */
+  marked(inventory: Inventory): PlacedNode[] {
+    return placedNodes(this.options, inventory).filter(({ vm }) => vm.maintainedHost === this.host);
+  }
+
+  /**
+   * Starts the VMs that are off, and then migrates the others back, which needs a complete cluster.
+   * @param signal stops before the next migration
+   * @param done receives each node that is back
+   */
+  async run(signal: AbortSignal, done: (node: string) => void): Promise<void> {
+    const { vms } = this.options;
+    const inventory = await vms.inventory();
+    const marked = this.marked(inventory);
+    if (marked.length === 0) return;
+    const running = new Set<HostedNode>();
+    for (const { node, vm } of placedNodes(this.options, inventory)) {
+      if (await vms.isRunning(vm).catch(() => false)) running.add(node);
+    }
+    // `power-on` starts a cluster that was shut down in the meantime.
+    const isShutDown = running.size === 0 && marked.some(({ vm }) => vm.isShutDown);
+    const finish = async (node: HostedNode) => {
+      if (!isShutDown) await this.waitUntilBack(node);
+      await vms.unmarkMaintenance(await this.vmOf(node));
+      done(node.name);
+    };
+    const away = marked.filter(({ node, vm }) => running.has(node) && vm.host !== this.host).map(({ node }) => node);
+    const staying = marked.map(({ node }) => node).filter((node) => !away.includes(node));
+    await this.lock.use(async () => {
+      for (const node of staying) {
+        // The manager for high availability also moves stopped VMs off a host that reboots.
+        await this.moveBack(node);
+        if (!isShutDown && !running.has(node)) await this.start(node);
+      }
+      for (const node of staying) await finish(node);
+      for (const node of away) {
+        signal.throwIfAborted();
+        await this.admit(node, [], true);
+        await this.moveBack(node);
+        await finish(node);
+      }
+    });
+  }
+
+  private async start(node: HostedNode): Promise<void> {
+    this.options.log(`starting ${node.name}`);
+    await this.options.vms.start(await this.vmOf(node));
+  }
+
+  private async moveBack(node: HostedNode): Promise<void> {
+    const vm = await this.vmOf(node);
+    if (vm.host === this.host) return;
+    this.options.log(`migrating ${node.name} back to ${this.host}`);
+    await this.options.vms.migrate(vm, this.host);
+  }
+}

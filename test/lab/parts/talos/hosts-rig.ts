@@ -1,0 +1,52 @@
+import assert from "node:assert/strict";
+import { DataCenter } from "../../../../lab/proxmox/datacenter.ts";
+import { openProxmox } from "../../../../lab/proxmox/open.ts";
+import { openRest } from "../../../../lab/proxmox/rest.ts";
+import { ProxmoxApi } from "../../../../machines/proxmox/api.ts";
+import { VmControl } from "../../../../machines/proxmox/vm-control.ts";
+import type { HostedCluster } from "../../../../operations/hosts/hosted-cluster.ts";
+import { site } from "../proxmox/data-center.ts";
+import { openRig } from "./operations-rig.ts";
+
+export type HostsRig = Awaited<ReturnType<typeof openHostsRig>>;
+
+/** A running cluster whose machines are VMs on a shared storage. @param places hosts by the suffixes of the nodes */
+export async function openHostsRig(places: Record<number, string>) {
+  const rig = await openRig("v1.13.9", Object.keys(places).map(Number));
+  const hosts = ["pve01", "pve02", "pve03"];
+  const dataCenter = new DataCenter(rig.lab.world);
+  const hardware = Object.fromEntries(hosts.map((name) => [name, { threads: 16, memoryMiB: 32_768, devices: {} }]));
+  const proxmox = openProxmox(dataCenter, { ...site, hosts: hardware }, rig.lab.talos.power);
+  const { state } = dataCenter;
+  const idOf = (node: string) => 102_000 + Number(node.slice("node".length));
+  for (const [suffix, host] of Object.entries(places)) {
+    const name = `node${suffix}`;
+    const config = {
+      ...{ name, tags: ["luna"], onBoot: true, agent: { enabled: true } },
+      ...{ cpu: { cores: 2, type: "host" }, memory: { dedicated: 4096 }, disks: [{ interface: "scsi0", size: 40 }] },
+    };
+    state.vms[idOf(name)] = { vmId: idOf(name), host, status: "running", config, volumes: {} };
+  }
+  const rest = await openRest(dataCenter, proxmox.vms);
+  const env = { ORRERY_PROXMOX_MIRROR: rest.url, PROXMOX_VE_API_TOKEN: state.apiToken };
+  const vms = new VmControl(new ProxmoxApi({ insecure: false }, env));
+  const nodes = rig.options.cluster.nodes.map((node) => ({ ...node, vmId: idOf(node.name), hosts }));
+  const hosted: HostedCluster = {
+    ...{ ...rig.options, healthTimeoutSeconds: 200, tag: "luna", podsOnControlPlanes: false, vms },
+    cluster: { ...rig.options.cluster, nodes },
+  };
+  const vmOf = (node: string) => state.vms[idOf(node)] ?? assert.fail(node);
+  return {
+    ...{ ...rig, state, vms, hosted, vmOf },
+    /** Returns the VMs as `<node> <host> <status> <tags>`, with a note if they do not start at boot. */
+    vmStates: () =>
+      Object.values(state.vms).map(({ config, host, status }) =>
+        [config.name, host, status, ...config.tags, ...(config.onBoot ? [] : ["(no start at boot)"])].join(" "),
+      ),
+    cordoned: () => Object.values(rig.lab.world.state.parts.kubernetes?.clusters ?? {})[0]?.unschedulable ?? [],
+    close(): void {
+      rest.close();
+      rig.close();
+    },
+  };
+}

@@ -1,0 +1,144 @@
+import assert from "node:assert/strict";
+import { ClusterLock } from "../../../../operations/guards/cluster-lock.ts";
+import type { Step } from "../../../../operations/hosts/evacuation.ts";
+import { planMaintenance } from "../../../../operations/hosts/maintenance.ts";
+import { Resumption } from "../../../../operations/hosts/resumption.ts";
+import { type HostsRig, openHostsRig } from "./hosts-rig.ts";
+
+describe("the maintenance of a host", () => {
+  let rig: HostsRig;
+  let initial: string[];
+  beforeEach(async () => {
+    rig = await openHostsRig({ 11: "pve01", 12: "pve02", 13: "pve03", 21: "pve01", 22: "pve02" });
+    initial = rig.vmStates();
+  });
+  afterEach(() => rig.close());
+
+  const { signal } = new AbortController();
+  const text = ({ node, target, reason }: Step) => `${node}: ${target ?? reason}`;
+  const plan = (migrates = true, host = "pve01") => planMaintenance(host, [rig.hosted], rig.vms, migrates);
+  async function maintain(migrates = true): Promise<string[]> {
+    const done: string[] = [];
+    await (await plan(migrates)).run({ signal, done: (step) => void done.push(text(step)) });
+    return done;
+  }
+  const resume = () => new Resumption(rig.hosted, "pve01").run(signal, () => {});
+  const changedVms = () => rig.vmStates().filter((line) => !initial.includes(line));
+  const actions = () => rig.events("node.drain", "vm.shutdown", "vm.migrate", "vm.start");
+  const stopped = (node: string) =>
+    `${node} pve01 stopped luna orrery-maintenance-pve01 orrery-start-at-boot (no start at boot)`;
+
+  it("migrates what can move, shuts down the rest, and returns both", async () => {
+    rig.vmOf("node11").plugged = { scsi1: "local:vm-9999-pvc-1" };
+    assert.deepEqual(await maintain(), [
+      "node21: pve03",
+      "node11: the volume local:vm-9999-pvc-1 is on a local storage",
+    ]);
+    assert.deepEqual(actions(), ["vm.migrate vm/102021", "node.drain node11", "vm.shutdown vm/102011"]);
+    assert.deepEqual(changedVms(), [stopped("node11"), "node21 pve03 running luna orrery-maintenance-pve01"]);
+    assert.deepEqual(await maintain(), []);
+    assert.match((await plan(true, "pve03")).problems.join(), /^node21 is there because pve01 is in maintenance/);
+    await resume();
+    assert.deepEqual(actions().slice(3), ["vm.start vm/102011", "vm.migrate vm/102021"]);
+    assert.deepEqual([changedVms(), rig.cordoned()], [[], []]);
+  });
+
+  it("names the reason why a VM cannot migrate, and lists other guests", async () => {
+    const first = async () => (await plan()).steps.map(text)[0];
+    const { config } = rig.vmOf("node11");
+    rig.state.ha = { resources: {}, rules: { apart: { affinity: "negative", resources: ["vm:102011", "vm:102012"] } } };
+    Object.assign(rig.state.hosts.pve03 ?? {}, { cpuModel: "other" });
+    assert.equal(
+      await first(),
+      "node11: pve02 is excluded by a rule for high availability, pve03 has another CPU model",
+    );
+    config.cpu.type = "x86-64-v2-AES";
+    assert.equal(await first(), "node11: pve03");
+    rig.state.offlineHosts = ["pve02"];
+    Object.assign(rig.state.hosts.pve03 ?? {}, { memoryMiB: 2048 });
+    assert.equal(await first(), "node11: pve03 has too little free memory");
+    config.cdrom = { fileId: "local:iso/talos.iso" };
+    assert.equal(await first(), "node11: its CD drive contains an image on a local storage");
+    config.usbs = [{ mapping: "zigbee" }];
+    assert.equal(await first(), "node11: it uses devices of its host");
+    // Another machine has taken the ID.
+    Object.assign(config, { name: "nas", tags: [] });
+    const { steps, others } = await plan();
+    assert.deepEqual(
+      [steps.map(({ node }) => node), others],
+      [["node21"], [{ vmId: 102_011, name: "nas", host: "pve01" }]],
+    );
+  });
+
+  it("refuses what would cost the cluster, and changes nothing", async () => {
+    const problems = async (migrates = false) => (await plan(migrates)).problems.join("\n");
+    rig.vmOf("node12").host = "pve01";
+    assert.match(
+      await problems(),
+      /^cluster luna would lose the quorum of etcd: without node21, node12, node11, 1 of 3/,
+    );
+    await assert.rejects(maintain(false), /would lose the quorum of etcd.* shutdown luna` first$/);
+    assert.equal(await problems(true), "");
+    rig.vmOf("node12").host = "pve02";
+    rig.vmOf("node22").host = "pve01";
+    assert.match(await problems(), /^cluster luna would have no node for its pods without node22, node21, node11;/);
+    rig.vmOf("node22").host = "pve02";
+    rig.vmOf("node21").lock = "backup";
+    assert.equal(await problems(), "the VM of node21 is locked (backup); wait until that task has ended");
+    delete rig.vmOf("node21").lock;
+    const other = new ClusterLock({ cluster: rig.hosted.cluster, command: "up" });
+    await other.use(() => assert.rejects(maintain(), /another run is changing the nodes of cluster luna \(up on/));
+    assert.deepEqual([actions(), changedVms()], [[], []]);
+  });
+
+  it("keeps a control plane if another one fails during the drain", async () => {
+    const { progress: _, ...hosted } = rig.hosted;
+    rig.hosted = {
+      ...hosted,
+      healthTimeoutSeconds: 10,
+      progress: (message) => message === "draining node11" && rig.lab.talos.power.powerOff("vm/102013"),
+    };
+    await assert.rejects(maintain(false), /cannot lose node|would lose the quorum/);
+    assert.deepEqual([rig.events("vm.shutdown"), changedVms(), rig.cordoned()], [[], [], []]);
+  });
+
+  it("keeps all nodes if a disruption budget blocks one", async () => {
+    const metadata = { name: "web", namespace: "default", labels: { app: "web" } };
+    const ownerReferences = [{ apiVersion: "apps/v1", kind: "ReplicaSet", name: "web", uid: "1" }];
+    const status = { phase: "Running", conditions: [{ type: "Ready", status: "True" }] };
+    const spec = { nodeName: "node11", containers: [{ name: "web", image: "web" }] };
+    rig
+      .kubernetes()
+      .create({ apiVersion: "v1", kind: "Pod", metadata: { ...metadata, ownerReferences }, spec, status });
+    const budget = { minAvailable: 1, selector: { matchLabels: { app: "web" } } };
+    rig.kubernetes().create({ apiVersion: "policy/v1", kind: "PodDisruptionBudget", metadata, spec: budget });
+    await assert.rejects(maintain(false), /evicting default\/web would violate a disruption budget/);
+    assert.deepEqual([rig.events("vm.shutdown"), changedVms(), rig.cordoned()], [[], [], []]);
+  });
+
+  it("shuts a VM down whose migration fails, unless the cluster needs it", async () => {
+    for (const node of ["node11", "node21"]) rig.vmOf(node).config.networkDevices = [{ bridge: "vmbr9" }];
+    rig.vmOf("node22").host = "pve01";
+    rig.vmOf("node22").config.networkDevices = [{ bridge: "vmbr9" }];
+    await assert.rejects(maintain(), /would have no node for its pods/);
+    rig.vmOf("node22").host = "pve02";
+    assert.deepEqual([actions(), changedVms()], [[], []]);
+    assert.match((await maintain()).join("\n"), /^node21: its migration has failed: .*vmbr9.*\nnode11: its migration/);
+    assert.deepEqual(changedVms(), [stopped("node11"), stopped("node21")]);
+  });
+
+  it("continues after interruptions, and keeps the cordon of a user", async () => {
+    const stop = new AbortController();
+    await assert.rejects((await plan(false)).run({ signal: stop.signal, done: () => stop.abort() }));
+    assert.deepEqual(changedVms(), [stopped("node21")]);
+    rig.cordoned().push("node11");
+    assert.deepEqual(await maintain(false), ["node11: migration is disabled"]);
+    const impatient = new Resumption({ ...rig.hosted, healthTimeoutSeconds: 1 }, "pve01");
+    await assert.rejects(
+      impatient.run(signal, () => {}),
+      /^Error: node11 is not healthy after 1 seconds/,
+    );
+    await resume();
+    assert.deepEqual([changedVms(), rig.cordoned()], [[], ["node11"]]);
+  });
+});

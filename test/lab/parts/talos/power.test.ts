@@ -1,0 +1,104 @@
+import assert from "node:assert/strict";
+import { ClusterLock } from "../../../../operations/guards/cluster-lock.ts";
+import { planMaintenance } from "../../../../operations/hosts/maintenance.ts";
+import { PowerOn } from "../../../../operations/hosts/power-on.ts";
+import { Resumption } from "../../../../operations/hosts/resumption.ts";
+import { shutDownClusters } from "../../../../operations/hosts/shutdown.ts";
+import { describePending, findPendingVms } from "../../../../operations/nodes/pending-vms.ts";
+import { Reboot } from "../../../../operations/nodes/reboot.ts";
+import { type HostsRig, openHostsRig } from "./hosts-rig.ts";
+
+describe("the power of VMs", () => {
+  let rig: HostsRig;
+  let initial: string[];
+  beforeEach(async () => {
+    rig = await openHostsRig({ 11: "pve01", 12: "pve02", 13: "pve03", 21: "pve01", 22: "pve02" });
+    initial = rig.vmStates();
+  });
+  afterEach(() => rig.close());
+
+  const { signal } = new AbortController();
+  const shutDown = async (force = false) =>
+    shutDownClusters([rig.hosted], await rig.vms.inventory(), { timeoutSeconds: 60, force });
+  const powerOn = () => new PowerOn(rig.hosted).run();
+  /** Returns the order of events by role: 1 for control planes, 2 for workers. */
+  const roles = (kind: string) => rig.lab.records(kind).map(({ subject }) => subject.at(-2));
+  const running = () => rig.lab.talos.api.machines.all().filter(({ phase }) => phase !== "off");
+
+  it("stops workers first and starts them last, without a drain", async () => {
+    assert.deepEqual(await shutDown(), []);
+    assert.deepEqual(roles("vm.shutdown"), ["2", "2", "1", "1", "1"]);
+    assert.equal(rig.vmStates()[0], "node11 pve01 stopped luna orrery-shutdown");
+    assert.deepEqual(await shutDown(), []);
+    assert.deepEqual(await powerOn(), { failures: [], skipped: [] });
+    const order = rig.events("vm.start", "node.running");
+    const firstWorker = order.findIndex((event) => event.startsWith("vm.start vm/10202"));
+    assert.ok(
+      order.slice(0, firstWorker).filter((event) => event.startsWith("node.running")).length >= 5 + 2,
+      `${order}`,
+    );
+    assert.deepEqual([rig.vmStates(), rig.events("node.cordon", "node.drain")], [initial, []]);
+  });
+
+  it("waits for no other run only if it is forced", async () => {
+    await new ClusterLock({ cluster: rig.hosted.cluster, command: "up" }).use(async () => {
+      await assert.rejects(shutDown(), /another run is changing the nodes of cluster luna/);
+      assert.deepEqual(rig.vmStates(), initial);
+      assert.deepEqual([await shutDown(true), running()], [[], []]);
+    });
+  });
+
+  it("stops machines with Talos if Proxmox VE refuses or does not answer", async () => {
+    rig.vmOf("node21").lock = "backup";
+    rig.state.offlineHosts = ["pve03"];
+    assert.deepEqual([await shutDown(), running()], [[], []]);
+    assert.deepEqual(roles("vm.shutdown"), ["2", "1", "1"]);
+    const [failure] = await shutDownClusters([rig.hosted], undefined, { timeoutSeconds: 60, force: false });
+    assert.deepEqual(failure, { node: "node21", error: "neither Proxmox VE nor the node answers" });
+  });
+
+  it("starts a cluster although a host stays off", async () => {
+    await shutDown();
+    rig.state.offlineHosts = ["pve03"];
+    const { failures } = await powerOn();
+    assert.deepEqual([failures.map(({ node }) => node), running().length], [["node13"], 4]);
+    rig.state.offlineHosts = [];
+    assert.deepEqual([(await powerOn()).failures, rig.vmStates()], [[], initial]);
+  });
+
+  it("keeps a maintenance and a shutdown apart", async () => {
+    await (await planMaintenance("pve01", [rig.hosted], rig.vms, false)).run({ signal, done: () => {} });
+    await shutDown();
+    assert.deepEqual((await powerOn()).skipped.sort(), ["node11", "node21"]);
+    assert.equal(running().length, 3);
+    await shutDown();
+    await new Resumption(rig.hosted, "pve01").run(signal, () => {});
+    assert.deepEqual(running(), []);
+    assert.deepEqual([await powerOn(), rig.vmStates(), rig.cordoned()], [{ failures: [], skipped: [] }, initial, []]);
+  });
+
+  it("leaves pending changes of an administrator, or without a guest agent, to `reboot --power-cycle`", async () => {
+    const nodes = ["node11", "node21", "node22"].map((name) => ({
+      name,
+      vm: { vmId: rig.vmOf(name).vmId, host: "", cores: 2, memoryMiB: 4096, cpuType: "host", disks: [] },
+    }));
+    const applied = { agent: "enabled=1", cores: "2", cpu: "host", memory: "4096" };
+    rig.vmOf("node11").applied = { ...applied, cores: "1" };
+    rig.vmOf("node21").applied = { ...applied, vga: "std" };
+    rig.vmOf("node22").applied = { ...applied, agent: "0", memory: "2048" };
+    const found = async () => (await findPendingVms(rig.vms, "luna", nodes)).map((vm) => describePending(vm, "luna"));
+    const [own, foreign, withoutAgent] = await found();
+    assert.equal(own, "the VM of node11 has pending changes (cores): `up` drains and restarts it");
+    assert.match(
+      foreign ?? "",
+      /\(vga\), and `up` leaves the VM running; `.* reboot luna node21 --power-cycle` drains/,
+    );
+    assert.match(withoutAgent ?? "", /\(agent, memory\), and `up` leaves the VM running/);
+    const restarts = { vms: rig.vms, vmOf: rig.vmOf };
+    await Reboot.onRequest({ ...rig.hosted, endpoint: "", restarts }, ["node22"]);
+    assert.deepEqual(rig.events("node.drain", "vm.shutdown", "vm.start", "node.uncordon"), [
+      ...["node.drain node22", "vm.shutdown vm/102022", "vm.start vm/102022", "node.uncordon node22"],
+    ]);
+    assert.deepEqual(await found(), [own, foreign]);
+  });
+});
