@@ -22,7 +22,9 @@ create() {
   for address in ${3//,/ }; do
     if [[ $address == *:* ]]; then options+=(--ip6 "${address%/*}"); else options+=(--ip "${address%/*}"); fi
   done
-  for path in /run /system /tmp; do options+=(--mount "type=tmpfs,destination=$path"); done
+  # If /sys/kernel/security exists, Talos mounts it into the kubelet's /sys. In a container, that mount propagates back, so
+  # each start of the kubelet doubles the mounts, until containerd stalls. An empty /sys/kernel hides the folder.
+  for path in /run /system /tmp /sys/kernel; do options+=(--mount "type=tmpfs,destination=$path"); done
   for path in /var /system/state /etc/cni /etc/kubernetes /usr/libexec/kubernetes /opt; do
     options+=(--mount "type=volume,destination=$path")
   done
