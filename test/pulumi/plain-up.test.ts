@@ -1,13 +1,14 @@
 /** `npm run test:pulumi`: see docs/contributing.md. */
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
-import { copyFileSync, mkdirSync, symlinkSync } from "node:fs";
+import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { promisify } from "node:util";
 import { readStackFiles } from "../../config/load.ts";
 import { type Lab, openLab, siteOf } from "../../lab/lab.ts";
 import { TestSite } from "../lab/support/site.ts";
+import { addProgram } from "./add-program.ts";
 
 const project = join(import.meta.dirname, "../..");
 
@@ -30,11 +31,7 @@ describe("index.ts with the Pulumi CLI and its language host", () => {
   const vms = () => Object.values(lab.world.state.parts.proxmox?.vms ?? {}).map(({ config }) => config.name);
 
   before(async () => {
-    // A copy, because it reads the stack files in its own folder.
-    copyFileSync(join(project, "index.ts"), join(folder, "index.ts"));
-    for (const name of ["components", "node_modules", "package.json", "stacks", "tools"]) {
-      symlinkSync(join(project, name), join(folder, name));
-    }
+    addProgram(folder);
     mkdirSync(join(folder, "state"));
     // The lab's providers run in this process, and read the charts in the project's folder.
     process.chdir(folder);

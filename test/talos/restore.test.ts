@@ -1,7 +1,6 @@
 /** Follows docs/recovery.md. */
 import assert from "node:assert/strict";
-import { writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { dirname } from "node:path";
 import { pause } from "../../machines/wait.ts";
 import { testTool } from "../../tools/test-tools.js";
 import { stopVms } from "../lab/support/outside-pulumi.ts";
@@ -13,23 +12,12 @@ const up = "up luna --only --refresh";
 
 const orrery = (line: string) => cluster.dataCenter.command(line);
 const lose = (...names: string[]) => stopVms(cluster.dataCenter.env, names, "delete");
-const createSecret = (name: string) => cluster.kubectl("create", "secret", "generic", name, `--from-literal=a=${name}`);
-
-/** Returns the values of the test's Secrets, which the API server must decrypt. */
-async function secrets(): Promise<string[]> {
-  const values = await cluster.kubectl("get", "secrets", "-o", "jsonpath={.items[*].data.a}");
-  return values.split(" ").flatMap((value) => atob(value) || []);
-}
-
-async function create(items: object[]): Promise<void> {
-  const file = join(cluster.site.folder, "objects.json");
-  writeFileSync(file, JSON.stringify({ apiVersion: "v1", kind: "List", items }));
-  await cluster.kubectl("create", "-f", file);
-}
 
 async function runOnWorker(name: string): Promise<void> {
   const containers = [{ name, image: "registry.k8s.io/pause:3.10" }];
-  await create([{ apiVersion: "v1", kind: "Pod", metadata: { name }, spec: { nodeName: "lunawk01", containers } }]);
+  await cluster.create([
+    { apiVersion: "v1", kind: "Pod", metadata: { name }, spec: { nodeName: "lunawk01", containers } },
+  ]);
   await cluster.kubectl("wait", "--for=condition=Ready", `pod/${name}`);
 }
 
@@ -38,7 +26,7 @@ describe("backup and restore on real Talos", () => {
   let snapshot: string;
 
   it("saves a snapshot that a drill can read, and refuses to restore it while etcd works", async () => {
-    await createSecret("first");
+    await cluster.createSecret("first");
     ({ snapshot } = await orrery("backup luna"));
     cluster.dataCenter.env.PATH = `${process.env.PATH}:${dirname(testTool("etcd"))}`;
     const [{ kinds }] = (await orrery(`drill luna --from ${snapshot}`)).clusters;
@@ -53,15 +41,15 @@ describe("backup and restore on real Talos", () => {
     async () => {
       // The restored etcd must not reach the worker's revision during the test.
       const names = Array.from({ length: 2000 }, (_, index) => `later-${index}`);
-      await create(names.map((name) => ({ apiVersion: "v1", kind: "ConfigMap", metadata: { name } })));
-      await createSecret("later");
+      await cluster.create(names.map((name) => ({ apiVersion: "v1", kind: "ConfigMap", metadata: { name } })));
+      await cluster.createSecret("later");
       await runOnWorker("later");
       await lose("lunacp01");
       assert.match(await cluster.fail(up), /has lost its data/);
       assert.deepEqual(await orrery(`restore luna --from ${snapshot}`), { ok: true, cluster: "luna", snapshot });
       await cluster.succeed(up);
       await cluster.assertComplete();
-      assert.deepEqual(await secrets(), ["first"]);
+      assert.deepEqual(await cluster.secrets(), ["first"]);
       await runOnWorker("after");
       const containers = await cluster.talosctl("lunawk01", "containers", "--kubernetes");
       assert.doesNotMatch(containers, /default\/later.*CONTAINER_RUNNING/);
@@ -74,7 +62,7 @@ describe("backup and restore on real Talos", () => {
     assert.equal((await orrery(`restore luna --from ${snapshot}`)).error, undefined);
     await cluster.succeed(up);
     await runOnWorker("again");
-    assert.deepEqual(await secrets(), ["first"]);
+    assert.deepEqual(await cluster.secrets(), ["first"]);
   });
 
   it("starts an empty cluster without a snapshot", async () => {
@@ -83,14 +71,14 @@ describe("backup and restore on real Talos", () => {
     assert.equal((await orrery("restore luna --from none")).error, undefined);
     await cluster.succeed(up);
     await cluster.assertComplete();
-    assert.deepEqual(await secrets(), []);
+    assert.deepEqual(await cluster.secrets(), []);
   });
 
   itWithReboot("restores three control planes from the data of the last one", async () => {
     cluster.edit((config) => Object.assign(config, { controlPlanes: { count: 3 } }));
     await cluster.succeed(up);
     await cluster.assertComplete();
-    await createSecret("newest");
+    await cluster.createSecret("newest");
     // etcd writes its database file after it has answered.
     await pause(5);
     await lose("lunacp01", "lunacp03");
@@ -100,6 +88,6 @@ describe("backup and restore on real Talos", () => {
     assert.equal((await orrery(`restore luna --from ${snapshot} --wipe lunacp02`)).error, undefined);
     await cluster.assertComplete();
     await cluster.succeed(up);
-    assert.deepEqual(await secrets(), ["newest"]);
+    assert.deepEqual(await cluster.secrets(), ["newest"]);
   });
 });

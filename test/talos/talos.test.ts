@@ -10,20 +10,6 @@ const up = "up luna --only --refresh";
 const configuration = ["get", "machineconfig", "v1alpha1", "-o", "yaml"];
 const metal = "lunametal";
 
-/** Returns the boot IDs of all nodes. */
-function boots(): Promise<string[]> {
-  return Promise.all(
-    cluster.facts.nodes.map(({ name }) => cluster.talosctl(name, "read", "/proc/sys/kernel/random/boot_id")),
-  );
-}
-
-async function holderOfVip(): Promise<string> {
-  await cluster.kubectl("get", "--raw", "/readyz");
-  const [holder, ...others] = await cluster.nodesWith(`${cluster.facts.addresses.vip}/`, "get", "addresses");
-  assert.ok(holder && others.length === 0);
-  return holder;
-}
-
 /** Deploys a wrong setting, which must stop at one node, and then reverts it. Returns the error. */
 async function breakAndRevert(text: string, change: Parameters<RealCluster["edit"]>[0]): Promise<string> {
   let before = {};
@@ -50,7 +36,7 @@ describe("luna on real Talos", () => {
   });
 
   it("changes all nodes without a reboot", async () => {
-    const before = await boots();
+    const before = await cluster.boots();
     cluster.edit((config) => {
       config.nodes = { labels: { changed: "yes" } };
       config.machine.controlPlanePatches = [{ cluster: { apiServer: { extraArgs: { "event-ttl": "2h" } } } }];
@@ -59,11 +45,11 @@ describe("luna on real Talos", () => {
     const running = await cluster.nodesWith("--event-ttl=2h", "processes");
     assert.deepEqual(running, ["lunacp01", "lunacp02", "lunacp03"]);
     for (const { metadata } of Object.values(await cluster.nodes())) assert.equal(metadata.labels.changed, "yes");
-    assert.deepEqual(await boots(), before);
+    assert.deepEqual(await cluster.boots(), before);
   });
 
   it("reverts a wrong flag of the API server on the holder of the VIP", async () => {
-    const holder = await holderOfVip();
+    const holder = await cluster.holderOfVip();
     const patches = [{ cluster: { apiServer: { extraArgs: { "no-such-flag": "true" } } } }];
     const reasons = await breakAndRevert("no-such-flag", (config) => {
       config.overrides = { [holder]: { patches } };
@@ -90,7 +76,7 @@ describe("luna on real Talos", () => {
   });
 
   it("scales down: drains a worker, and removes the holder of the VIP from etcd", async () => {
-    const holder = await holderOfVip();
+    const holder = await cluster.holderOfVip();
     const staying = cluster.facts.nodes.find(({ name, role }) => role === "controlplane" && name !== holder);
     cluster.edit((config) => {
       Object.assign(config, { controlPlanes: { suffixes: [staying?.suffix] }, workers: { wk: { count: 1 } } });
@@ -146,7 +132,7 @@ describe("luna on real Talos", () => {
   });
 
   itWithReboot("installs another system on all nodes", async () => {
-    const before = await boots();
+    const before = await cluster.boots();
     cluster.editRelease((release) => release.extensions.push({ name: "siderolabs/iscsi-tools" }));
     await cluster.succeed("up luna");
     const [schematic = "?"] =
@@ -154,7 +140,7 @@ describe("luna on real Talos", () => {
     const names = cluster.facts.nodes.map(({ name }) => name);
     assert.deepEqual(await cluster.nodesWith(schematic, "get", "extensions"), names);
     assert.deepEqual(
-      (await boots()).filter((id) => before.includes(id)),
+      (await cluster.boots()).filter((id) => before.includes(id)),
       [],
     );
     await cluster.assertComplete();

@@ -114,6 +114,39 @@ export class RealCluster {
     return names.filter((_, index) => outputs[index]?.includes(text));
   }
 
+  bootOf(name: string): Promise<string> {
+    return this.talosctl(name, "read", "/proc/sys/kernel/random/boot_id");
+  }
+
+  /** Returns the boot IDs of all nodes. */
+  boots(): Promise<string[]> {
+    return Promise.all(this.facts.nodes.map(({ name }) => this.bootOf(name)));
+  }
+
+  async holderOfVip(): Promise<string> {
+    await this.kubectl("get", "--raw", "/readyz");
+    const [holder, ...others] = await this.nodesWith(`${this.facts.addresses.vip}/`, "get", "addresses");
+    assert.ok(holder && others.length === 0);
+    return holder;
+  }
+
+  /** Creates objects in Kubernetes. */
+  async create(items: object[]): Promise<void> {
+    const file = join(this.site.folder, "objects.json");
+    writeFileSync(file, JSON.stringify({ apiVersion: "v1", kind: "List", items }));
+    await this.kubectl("create", "-f", file);
+  }
+
+  async createSecret(name: string): Promise<void> {
+    await this.kubectl("create", "secret", "generic", name, `--from-literal=a=${name}`);
+  }
+
+  /** Returns the values of the test's Secrets, which the API server must decrypt. */
+  async secrets(): Promise<string[]> {
+    const values = await this.kubectl("get", "secrets", "-o", "jsonpath={.items[*].data.a}");
+    return values.split(" ").flatMap((value) => atob(value) || []);
+  }
+
   /** Asserts that etcd and Kubernetes have exactly the planned nodes, and that all become ready for pods. */
   async assertComplete(): Promise<void> {
     const names = this.facts.nodes.map(({ name }) => name).sort();

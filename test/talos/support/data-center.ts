@@ -1,6 +1,6 @@
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdirSync } from "node:fs";
+import { existsSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { pathToFileURL } from "node:url";
@@ -12,6 +12,7 @@ import { openCommand } from "../../../lab/command/index.ts";
 import { openLab, siteOf } from "../../../lab/lab.ts";
 import { serveProvider } from "../../../lab/protocol/serve.ts";
 import { nodeFlags } from "../../../tools/node-flags.js";
+import { installedPlugin, linkPlugin, wrapTalosPlugin } from "./plugins.ts";
 import { Power } from "./power.ts";
 import { talosForRealNodes, withoutAddons } from "./providers.ts";
 
@@ -41,7 +42,16 @@ export async function openDataCenter(folder: string, talos: string, canUpgrade: 
     return provider.name === "command" ? command.provider : provider;
   });
   const served = await Promise.all(providers.map((provider) => serveProvider(provider, lab.world)));
-  env.PULUMI_DEBUG_PROVIDERS = served.map(({ attachment }) => attachment).join(",");
+  const attachments = providers.flatMap((provider, index) => {
+    const [attachment, home] = [served[index]?.attachment ?? "", env.PULUMI_HOME ?? ""];
+    const program = ["talos", "command"].includes(provider.name) && installedPlugin(provider);
+    if (!program) return [attachment];
+    console.log(`The ${provider.name} provider is ${program}.`);
+    if (provider.name === "command") linkPlugin(home, provider, program);
+    else wrapTalosPlugin(home, provider, program, attachment.slice("talos:".length), canUpgrade);
+    return [];
+  });
+  env.PULUMI_DEBUG_PROVIDERS = attachments.join(",");
   const power = new Power(lab.world);
   /** Runs the fleet program, and returns its JSON. Its progress goes to the terminal. */
   async function runCommand(line: string) {
@@ -64,10 +74,28 @@ export async function openDataCenter(folder: string, talos: string, canUpgrade: 
       if (!outcome) throw new Error(`${line} ended without a result: ${JSON.stringify(output)}`);
       return outcome;
     },
+    /** Runs the Pulumi CLI in the project's folder. Its output also goes to the terminal. */
+    async pulumi(line: string): Promise<{ ok: boolean; output: string }> {
+      const child = spawn("pulumi", [...line.split(" "), "--non-interactive", "--color", "never"], {
+        cwd: folder,
+        env: { ...process.env, ...env, PULUMI_SKIP_UPDATE_CHECK: "1" },
+        stdio: ["ignore", "pipe", "pipe"],
+      });
+      let output = "";
+      for (const stream of [child.stdout, child.stderr]) {
+        stream.setEncoding("utf8").on("data", (part: string) => {
+          output += part;
+          process.stderr.write(part);
+        });
+      }
+      const [code] = await once(child, "close");
+      return { ok: code === 0, output };
+    },
     /** Returns an output of a stack. */
     async output(stack: string, name: string): Promise<string> {
       const args = ["stack", "output", name, "--show-secrets", "--stack", stack];
-      const options = { cwd: foldersOf(folder, false).work, env: { ...process.env, ...env } };
+      const { work } = foldersOf(folder, false);
+      const options = { cwd: existsSync(work) ? work : folder, env: { ...process.env, ...env } };
       return (await promisify(execFile)("pulumi", args, options)).stdout;
     },
     /** The nodes keep running. */

@@ -8,7 +8,7 @@ import { withPrivateFolder } from "../../../machines/tools/private-folder.ts";
 import { talosctlPath } from "../../../machines/tools/required-tools.ts";
 import { run } from "../../../machines/tools/run-tool.ts";
 import { requireWithin } from "../../../machines/wait.ts";
-import { driver } from "./driver.ts";
+import { forContainer } from "./for-container.ts";
 
 const applyToken = "talos:machine/configurationApply:ConfigurationApply";
 const kubeconfigToken = "talos:cluster/kubeconfig:Kubeconfig";
@@ -73,19 +73,6 @@ export function talosForRealNodes(lab: LabProvider, talos: string, canUpgrade: b
       },
     },
   };
-}
-
-/**
- * Adapts a patch: a container has no physical link, Talos requires it to forward DNS, and the digest of the lab's
- * installer is not that of a real image.
- */
-async function forContainer(patch: string, canUpgrade: boolean): Promise<string> {
-  const [pinned, installer] = patch.match(/(\S+installer\S+)@sha256:[0-9a-f]+/) ?? [];
-  if (canUpgrade && pinned && installer)
-    return patch.replace(pinned, `${installer}@${await driver("digest", installer)}`);
-  return patch
-    .replaceAll("physical: true", "driver: veth")
-    .replace("forwardKubeDNSToHost: false", "forwardKubeDNSToHost: true");
 }
 
 /** A Kubernetes provider that accepts everything and creates nothing. `npm run test:real` tests the add-ons. */

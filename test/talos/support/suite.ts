@@ -19,11 +19,16 @@ export async function realCluster(settings: object = {}): Promise<RealCluster> {
 /**
  * Creates the cluster before the tests of the current suite, and deletes it after them unless one has failed.
  * @param otherNodes that the tests start without a VM
+ * @param create deploys the stacks. @default with the fleet program
  */
-export function deployForSuite(cluster: RealCluster, otherNodes: string[] = []): void {
+export function deployForSuite(
+  cluster: RealCluster,
+  otherNodes: string[] = [],
+  create = (): Promise<unknown> => cluster.succeed("up luna"),
+): void {
   before("creates the cluster", async () => {
     await cluster.open();
-    if (!process.env.ORRERY_TALOS_SITE) await cluster.succeed("up luna");
+    if (!process.env.ORRERY_TALOS_SITE) await create();
     await cluster.saveCredentials();
   });
 
