@@ -1,7 +1,11 @@
+import { setTimeout as sleep } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
 import { hideLaterRejections, withoutStackTrace } from "../guards/failed-calls.ts";
 import { lostEngine } from "../names.ts";
 import { currentRun, inlineRun, type RunStore } from "./run-store.ts";
+
+/** Time in which all open calls fail once the engine has ended them. */
+const callsEndMs = 500;
 
 /**
  * Ensures that a program only succeeds if every resource has reached the engine. When a program succeeds, the engine
@@ -19,7 +23,8 @@ export async function registerAllResources<T>(build: () => Promise<T>): Promise<
     if (store.settings) store.settings.rpcDone = Promise.resolve();
     reject(reason);
   };
-  const lostMessage = `${lostEngine}; not all resources were registered; run the command again to continue`;
+  // The engine also ends all calls after a failed step, and the program cannot tell that from a broken connection.
+  const lostMessage = `${lostEngine}; not all resources were registered; unless another error is the cause, run the command again`;
   const lose = () => end(new pulumi.RunError(lostMessage));
   const note = (reason: unknown) => {
     if (currentRun() !== store) return;
@@ -36,6 +41,10 @@ export async function registerAllResources<T>(build: () => Promise<T>): Promise<
     // Rejections are reported after the microtasks that cause them.
     await Promise.race([new Promise(setImmediate), lost]);
     return outputs;
+  } catch (error) {
+    // Each call that ends makes the SDK close its connection, also the new one for this error.
+    if (store.terminated && !inlineRun()) await sleep(callsEndMs);
+    throw error;
   } finally {
     // In its own process, calls of the program can still fail after it has ended.
     if (inlineRun()) process.off("unhandledRejection", note);

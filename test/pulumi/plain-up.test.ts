@@ -57,6 +57,16 @@ describe("index.ts with the Pulumi CLI and its language host", () => {
     await pulumi("preview --expect-no-changes --stack luna");
   });
 
+  it("reports a failed step without errors of the SDK, and does not advise to only run it again", async () => {
+    site.edit("luna", (config) => Object.assign(config, { nodes: { labels: { changed: "yes" } } }));
+    lab.world.faults.add({ provider: "talos", operation: "update", kind: "error" });
+    const error = await pulumi("up --yes --skip-preview --stack luna").then(assert.fail, ({ message }) => message);
+    lab.world.faults.clear();
+    assert.match(error, /injected fault/);
+    assert.doesNotMatch(error, /failed to deliver|Channel has been shut down|; run the command again/);
+    site.edit("luna", (config) => Object.assign(config, { nodes: {} }));
+  });
+
   it("runs the hooks: a removed control plane leaves etcd", async () => {
     site.edit("luna", (config) => Object.assign(config, { controlPlanes: { count: 1 } }));
     await pulumi("up --yes --skip-preview --stack luna");
