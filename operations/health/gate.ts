@@ -14,7 +14,7 @@ import { uncordonAfter } from "../nodes/drain.ts";
 import { WaveDrain } from "../nodes/wave-drain.ts";
 import { sameVersions, versionsIn } from "../upgrade/node-versions.ts";
 import { describeAbsence, owingReboot } from "./absence.ts";
-import { controlPlanesOf, type EtcdHealth, type GateNode, readEtcdHealth } from "./health.ts";
+import { type EtcdHealth, type GateNode, readEtcdHealth } from "./health.ts";
 import { changesLeaders, Leaders, waitForLeaders } from "./leaders.ts";
 import { Lock } from "./lock.ts";
 import { type Before, nodeReasons } from "./node-health.ts";
@@ -44,7 +44,7 @@ interface Passage {
   cordoned: boolean;
   /** Whether the change can stop its controller manager or scheduler. @default false */
   changesLeaders?: boolean;
-  /** Leaders that must work after the change. @default those of other control planes remain */
+  /** Leaders that must work after the change. @default not checked */
   leaders?: Leaders;
   /** Change of the node, for messages. @default "applied its new configuration" */
   change?: string;
@@ -177,12 +177,15 @@ export class Gate extends Operation<GateOptions> {
     try {
       const seen = await this.waitForOthers(node, passage.reboot, tools, etcd);
       const isLeading = passage.changesLeaders && node.role === "controlplane" && this.options.requireReady;
-      if (isLeading && controlPlanesOf(this.options.cluster.nodes).length === 1) passage.leaders = new Leaders();
-      else if (isLeading) await waitForLeaders(this.options, tools, node.name);
+      if (isLeading) {
+        await waitForLeaders(this.options, tools, node.name);
+        // No other control plane may run yet.
+        passage.leaders = new Leaders();
+      }
       if (passage.reboot) {
         passage.before = await stateBefore(node, seen, tools);
         await this.drain(node, passage, seen, tools);
-      } else if (isLeading && !passage.leaders) await this.waitForOthers(node, false, tools);
+      } else if (isLeading) await this.waitForOthers(node, false, tools);
     } catch (error) {
       this.passing.delete(node.name);
       throw this.refusal(node.name, error);

@@ -3,6 +3,7 @@ import { outage } from "../../../../lab/talos/outages.ts";
 import { Gate } from "../../../../operations/health/gate.ts";
 import { Removal } from "../../../../operations/nodes/removal.ts";
 import { fewestApiServers } from "../../support/judge.ts";
+import { address } from "./helpers.ts";
 import { installerOf, openRig, type Rig } from "./operations-rig.ts";
 
 describe("the gate on nodes of the lab", () => {
@@ -136,6 +137,12 @@ describe("the gate on nodes of the lab", () => {
       rig = await openRig("v1.13.9", [11, 21]);
       await assert.rejects(rig.change("node11", bothMasks), /node11 applied .* controller manager .*leader.*revert it/);
       await rig.change("node11");
+    });
+
+    it("reports it on the first control plane, before others join", async () => {
+      rig = await openRig("v1.13.9", [11]);
+      rig.options.cluster.nodes.push({ name: "node12", role: "controlplane", address: address(12) });
+      await assert.rejects(rig.change("node11", bothMasks), /node11 applied .* controller manager .*leader/);
     });
 
     it("passes the leadership on before the leader gets a correct setting, and not for other settings", async () => {
