@@ -206,7 +206,7 @@ export const nodeOverride = nodeSettings.extend({
   macAddress: macAddress.optional(),
   /**
    * Marks a VM that another tool has created. It keeps its firmware, disks, devices and firewall; only its name, `host`,
-   * `cores` and `memoryMiB` follow the stack file. @default false
+   * `cores`, `sockets` and `memoryMiB` follow the stack file. @default false
    */
   imported: z.boolean().optional(),
   /** Proxmox host of the VM. @default spread over the hosts of the pool */

@@ -12,10 +12,11 @@ export function describeNode(node: FoundNode, release: Release): Plain {
   const addresses = link.addresses.map(({ address }) => address);
   const common = { addresses, ...extensionsOf(node, release) };
   if (vm) {
-    const { vmId, host, cores, memoryMiB, disksGiB } = vm;
+    const { vmId, host, cores, sockets, memoryMiB, disksGiB } = vm;
+    const sizes = { cores, ...(sockets ? { sockets } : {}), memoryMiB };
     const [diskGiB, ...dataDisksGiB] = disksGiB;
     const disks = { diskGiB, ...(dataDisksGiB.length > 0 ? { dataDisksGiB } : {}) };
-    return { name, imported: true, vmId, macAddress: link.macAddress, host, cores, memoryMiB, ...disks, ...common };
+    return { name, imported: true, vmId, macAddress: link.macAddress, host, ...sizes, ...disks, ...common };
   }
   const secureBoot = image.secureBoot === hasSecureBoot(release) ? undefined : image.secureBoot;
   return {

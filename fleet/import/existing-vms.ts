@@ -15,7 +15,10 @@ export interface ExistingVm {
   vmId: number;
   host: string;
   name: string;
+  /** Of all sockets. */
   cores: number;
+  /** @default 1 */
+  sockets?: number;
   memoryMiB: number;
   /** The disk that boots comes first. */
   disksGiB: number[];
@@ -53,11 +56,13 @@ export function vmOf({ vmid, node, name = "" }: ListedGuest, config: Record<stri
       return [key, { macAddress, bridge: option(text, "bridge"), vlanId: Number(option(text, "tag")) || undefined }];
     });
   const memory = String(config.memory ?? 512);
+  const sockets = Number(config.sockets ?? 1);
   return {
     vmId: vmid,
     host: node,
     name,
-    cores: Number(config.cores ?? 1),
+    cores: Number(config.cores ?? 1) * sockets,
+    ...(sockets > 1 ? { sockets } : {}),
     memoryMiB: Number(option(memory, "current") ?? memory),
     disksGiB: disks.map(([, text]) => gibibytes(option(text, "size"))).filter((size) => size > 0),
     networks: Object.fromEntries(networks),

@@ -112,7 +112,7 @@ function configFile({ volumes, config }: VmState) {
     `net${index}`,
     `virtio=${macAddress},bridge=${bridge}${vlanId ? `,tag=${vlanId}` : ""}`,
   ]);
-  const sizes = { cores: cpu?.cores, memory: memory && String(memory.dedicated) };
+  const sizes = { cores: cpu?.cores, sockets: cpu?.sockets, memory: memory && String(memory.dedicated) };
   return { ...sizes, boot: `order=${bootOrders.join(";")}`, ...Object.fromEntries([...disks, ...networks]) };
 }
 

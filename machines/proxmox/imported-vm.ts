@@ -26,16 +26,18 @@ export function importedArguments(planned: VmLegacyArgs, before: DeployedNode = 
     ...(before.vmId !== undefined && !before.scsiHardware ? { scsiHardware: "lsi" } : {}),
     ...(before.osType === "" ? { operatingSystem: { type: "other" } } : {}),
   };
+  // Without `sockets` in the stack file, `cores` are those of each socket that the VM has.
+  const followed = [...Object.keys(unset), ...(planned.cpu && "sockets" in planned.cpu ? ["cpu.sockets"] : [])];
   return {
     // The provider must never restart it without the gate because of a setting that it has read differently.
     args: { ...planned, ...unset, rebootAfterUpdate: false } satisfies VmLegacyArgs,
-    ignoreChanges: keptHardware.filter((name) => !(name in unset)),
+    ignoreChanges: keptHardware.filter((name) => !followed.includes(name)),
   };
 }
 
 const hardwareKeys = [
   ...(["storage", "cpuType", "gpu", "pciDevices", "usbDevices", "networkDevices"] as const),
-  ...(["sockets", "numa", "ballooning", "iothread", "backup", "onBoot", "startup", "tags"] as const),
+  ...(["numa", "ballooning", "iothread", "backup", "onBoot", "startup", "tags"] as const),
 ];
 
 /** Reports settings of imported VMs that would have no effect. */

@@ -36,7 +36,8 @@ export function vmArguments(context: MachineContext, node: NodePlan, vm: VmPlan)
   const { addresses, release } = facts;
   const storage = vm.disks[0]?.storage;
   const before = context.deployed?.nodes.get(node.name);
-  const { sockets, numa, ballooning, iothread, backup, onBoot, startup } = vm.isImported ? {} : node.settings;
+  const { sockets } = node.settings;
+  const { numa, ballooning, iothread, backup, onBoot, startup } = vm.isImported ? {} : node.settings;
   return {
     nodeName: vm.host,
     vmId: vm.vmId,

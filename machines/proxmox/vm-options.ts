@@ -13,7 +13,7 @@ export function vmOptionProblems(config: ClusterConfig, { proxmox }: SharedConfi
     const local = vm.disks.find(({ storage }) => proxmox.storages[storage]?.shared === false);
     const isReplicated = typeof ha === "object" && ha.replicated;
     return [
-      ...problemIf(!vm.isImported && vm.cores % sockets !== 0, {
+      ...problemIf(vm.cores % sockets !== 0, {
         path: settingsPath(config, node, "sockets"),
         value: sockets,
         message: `the ${vm.cores} cores of ${name} cannot be spread evenly over its sockets`,

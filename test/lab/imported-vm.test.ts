@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { parse } from "yaml";
 import type { VmState } from "../../lab/proxmox/state.ts";
 import { foreign, startForeignCluster } from "./support/foreign-cluster.ts";
 import { changesOf, importOf } from "./support/import.ts";
@@ -21,6 +22,7 @@ describe("an imported VM", () => {
     byHand((vm) => {
       // What the provider reads after a `qm create` without `--scsihw` and `--ostype`.
       Object.assign(vm.config, { scsiHardware: undefined, operatingSystem: { type: "" } });
+      Object.assign(vm.config.cpu, { sockets: 2, cores: 1 });
       vm.config.disks.push({ ...vm.config.disks[0], interface: "virtio1", size: 50 });
       vm.volumes.virtio1 = { storage: "rbd-vm", sizeGiB: 50 };
       vm.plugged = { scsi1: "rbd-vm:vm-9999-pvc-first" };
@@ -40,6 +42,11 @@ describe("an imported VM", () => {
     );
     byHand((vm) => Object.assign(vm.config, { poolId: "orrery" }));
     await importHome();
+  });
+
+  it("is described with the cores of all its sockets", () => {
+    const { cores, sockets } = parse(site.read("Pulumi.home.yaml")).config["orrery:cluster"].overrides.homecp01;
+    assert.deepEqual({ cores, sockets }, { cores: 2, sockets: 2 });
   });
 
   it("keeps the defaults of Proxmox VE, and the volumes that pods have attached since the import", async () => {
@@ -62,6 +69,6 @@ describe("an imported VM", () => {
     describeAs({ dataDisksGiB: undefined, cores: 4 });
     await site.succeed("up home --only");
     const { cpu, disks } = vm().config;
-    assert.deepEqual([cpu.cores, disks.length, Object.keys(vm().plugged ?? {})], [4, 1, ["scsi2"]]);
+    assert.deepEqual([cpu.sockets, cpu.cores, disks.length, Object.keys(vm().plugged ?? {})], [2, 2, 1, ["scsi2"]]);
   });
 });

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { describe, it } from "mocha";
-import { requireVmAccess } from "../../../fleet/import/vm-access.ts";
-import { serveHttp } from "../../../lab/loopback.ts";
-import { testShared } from "../../support/site.ts";
+import { requireVmAccess } from "../../../../fleet/import/vm-access.ts";
+import { serveHttp } from "../../../../lab/loopback.ts";
+import { testShared } from "../../../support/site.ts";
 
 /** Returns the fixes for VM 800. @param granted privileges by path */
 async function fixes(config: object, granted: Record<string, string[]>): Promise<string[]> {
