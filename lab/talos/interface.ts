@@ -15,6 +15,8 @@ export interface MachineHardware {
   disks: { name: string; sizeGiB: number; busPath?: string; isData?: boolean }[];
   /** IDs of PCI devices, such as `10de:2504`, and names of ports to the hypervisor. @default none */
   devices?: string[];
+  /** Of a VM outside the lab. @default that of the lab's VM, or the one in the key */
+  macAddress?: string;
   /** @default eth0 */
   networkInterface?: string;
   /** Addresses in maintenance mode, without prefix lengths: from cloud-init or DHCP. */

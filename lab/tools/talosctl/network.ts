@@ -8,7 +8,7 @@ import type { Yaml } from "../../talos/interface.ts";
 import type { Machine } from "../../talos/state.ts";
 
 export function networkOf(api: TalosApi, machine: Machine) {
-  const { key, networkInterface: name = "eth0" } = machine.hardware;
+  const { key, macAddress, networkInterface: name = "eth0" } = machine.hardware;
   const [kind, id = ""] = key.split("/");
   const vm = kind === "vm" ? api.world.state.parts.proxmox?.vms[Number(id)]?.config : undefined;
   const settings: Yaml = mainDocumentOf(api.activeConfiguration(machine) ?? "").machine ?? {};
@@ -22,7 +22,7 @@ export function networkOf(api: TalosApi, machine: Machine) {
   ];
   return {
     name,
-    hardwareAddr: kind === "vm" ? String(vm?.networkDevices?.[0]?.macAddress ?? "").toLowerCase() : id,
+    hardwareAddr: kind === "vm" ? String(macAddress ?? vm?.networkDevices?.[0]?.macAddress ?? "").toLowerCase() : id,
     mtu: links.find((link) => link.mtu)?.mtu ?? 1500,
     /** Returns an address with its prefix length. */
     prefixOf: (address: string) =>

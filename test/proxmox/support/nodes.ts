@@ -83,6 +83,7 @@ function hardwareOf(key: string, config: Record<string, string>): MachineHardwar
       busPath: name.startsWith("scsi") ? `${controller}/host2/target2:0:0/2:0:0:${name.slice(4)}` : controller,
       ...(index > 0 ? { isData: true } : {}),
     })),
+    macAddress: /([0-9A-F]{2}:){5}[0-9A-F]{2}/i.exec(config.net0 ?? "")?.[0],
     addresses: [...String(config.ipconfig0).matchAll(/ip6?=([^/,]+)\//g)].map(([, address]) => address),
     devices: /^1|enabled=1/.test(config.agent ?? "") ? ["org.qemu.guest_agent.0"] : [],
     bootImage: talosImage(config.ide0),

@@ -4,6 +4,7 @@ import { once } from "node:events";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import type { FleetOutcome, StackOutcome } from "../../../fleet/outcome.ts";
+import { requireWithin } from "../../../machines/wait.ts";
 import { nodeFlags } from "../../../tools/node-flags.js";
 import { TestSite } from "../../lab/support/site.ts";
 import type { Open } from "./client.ts";
@@ -55,6 +56,13 @@ export class RealSite {
 
   guests(): Promise<Open[]> {
     return guestsOf(this.target);
+  }
+
+  /** Waits until the cluster's list shows a guest with a status, which takes up to ten seconds. */
+  untilListed(vmId: number, status: string): Promise<void> {
+    return requireWithin(120, async () => {
+      assert.equal((await this.guests()).find(({ vmid }) => vmid === vmId)?.status, status);
+    });
   }
 
   edit(stack: string, change: (config: Open) => void): void {
