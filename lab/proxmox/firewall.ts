@@ -61,3 +61,9 @@ function validateRule({ state }: DataCenter, { securityGroup: group, source = ""
     throw new ProxmoxError(400, `Parameter verification failed. (${reason})`);
   }
 }
+
+/** Source: github.com/proxmox/pve-firewall: src/PVE/Firewall.pm (`parse_ip_or_cidr`), src/PVE/API2/Firewall/IPSet.pm. */
+export function storedRange(range: string): string {
+  if (/\/0+$/.test(range)) throw new ProxmoxError(400, "a zero prefix is not allowed in ipset entries");
+  return range.replace(range.includes(":") ? /\/128$/ : /\/32$/, "");
+}

@@ -9,7 +9,7 @@ import { ProxmoxError, rejected, TaskError } from "./errors.ts";
 import { scopeOf } from "./firewall.ts";
 import { respondHa } from "./ha.ts";
 import { inventory } from "./inventory.ts";
-import { deleteSdn, readSdn } from "./sdn.ts";
+import { respondNetwork } from "./rest-network.ts";
 import type { VmState } from "./state.ts";
 import type { VirtualMachines } from "./vm.ts";
 import { bridgeMtu } from "./vm-network.ts";
@@ -53,12 +53,8 @@ async function respond(dataCenter: DataCenter, vms: VirtualMachines, request: In
   if (listed !== undefined) return listed;
   const [, ha] = pathname.split("/cluster/ha/");
   if (ha) return respondHa(dataCenter.state, method, ha);
-  if (pathname.startsWith("/api2/json/cluster/sdn/")) return respondSdn(dataCenter, method, pathname);
-  if (method === "PUT" && pathname === "/api2/json/cluster/firewall/options") {
-    const inputPolicy = new URLSearchParams(await text(request)).get("policy_in");
-    Object.assign(scopeOf(dataCenter, "cluster").options ?? {}, { inputPolicy });
-    return null;
-  }
+  const network = await respondNetwork(dataCenter, request);
+  if (network !== undefined) return network;
   if (/^\/api2\/json\/nodes\/[^/]+\/network$/.test(pathname)) {
     return dataCenter.state.bridges.map((iface) => ({ iface, type: "bridge", active: 1, mtu: bridgeMtu }));
   }
@@ -119,22 +115,4 @@ function configFile({ volumes, config }: VmState) {
 /** The lab's tasks have ended when its functions return. */
 function upidOf(host: string, vmId: number): string {
   return `UPID:${host}:00000001:00000001:00000001:task:${vmId}:orrery@pve:`;
-}
-
-const kinds = { vnets: "vnet", zones: "zone", controllers: "controller" } as const;
-
-async function respondSdn(dataCenter: DataCenter, method = "", pathname: string): Promise<unknown> {
-  const [, list = "", id = "", subnets, subnet] =
-    /^\/api2\/json\/cluster\/sdn\/(\w+)\/([^/]+)(\/subnets)?(?:\/(.+))?$/.exec(pathname) ?? [];
-  const kind = kinds[list as keyof typeof kinds];
-  if (method === "DELETE") return deleteSdn(dataCenter, subnet ? "subnet" : kind, subnet ?? id);
-  if (subnets) {
-    return Object.values(dataCenter.state.sdn.wanted)
-      .filter((object) => object.kind === "subnet" && object.config.vnet === id)
-      .map((object) => ({ subnet: object.id, cidr: object.config.cidr }));
-  }
-  const object = await readSdn(dataCenter, kind, id);
-  if (!object) throw new ProxmoxError(500, `sdn '${id}' does not exist`);
-  const { vrfVxlan, ...config } = object.config;
-  return { ...config, ...(vrfVxlan === undefined ? {} : { "vrf-vxlan": vrfVxlan }) };
 }

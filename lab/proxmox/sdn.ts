@@ -85,6 +85,9 @@ export async function applySdn(dataCenter: DataCenter): Promise<void> {
         bridgesOf(config).flatMap((bridge) => (hasBridge(dataCenter, host, bridge) ? { vmId, host, bridge } : [])),
       );
       sdn.applied = structuredClone(sdn.wanted);
+      sdn.skipped = Object.fromEntries(
+        (sdn.withoutIpv6Route ?? []).map((host) => [host, needingIpv6Route(sdn.applied)]),
+      );
       for (const { vmId, host, bridge } of used) {
         if (!hasBridge(dataCenter, host, bridge)) dataCenter.world.record("vm.cut-off", `vm/${vmId}`, { bridge });
       }
@@ -93,11 +96,31 @@ export async function applySdn(dataCenter: DataCenter): Promise<void> {
   });
 }
 
+/**
+ * Returns the errors of VNets on a host without an IPv6 default route. Every host looks it up for a subnet with SNAT.
+ * Source: github.com/proxmox/pve-network, src/PVE/Network/SDN/Zones/EvpnPlugin.pm (`generate_sdn_config`).
+ */
+function needingIpv6Route(applied: Record<string, SdnObject>): Record<string, string> {
+  const subnets = Object.values(applied).filter(({ config }) => config.snat && config.cidr?.includes(":"));
+  const reason = "command '/sbin/ip route get 2001:4860:4860::8888' failed: exit code 2";
+  return Object.fromEntries(
+    subnets.map(({ config: { vnet } }) => [
+      vnet,
+      `zone ${applied[`vnet/${vnet}`]?.config.zone} : vnet ${vnet} : ${reason}`,
+    ]),
+  );
+}
+
 /** Returns whether a bridge exists on the host: a configured one, or an applied VNet. */
 export function hasBridge(dataCenter: DataCenter, host: string, bridge: string): boolean {
   if (dataCenter.state.bridges.includes(bridge)) return true;
+  return isInZone(dataCenter, host, bridge) && !dataCenter.state.sdn.skipped?.[host]?.[bridge];
+}
+
+/** Returns whether an applied VNet is in a zone of the host. */
+export function isInZone(dataCenter: DataCenter, host: string, vnet: string): boolean {
   const { applied } = dataCenter.state.sdn;
-  const zone = applied[`zone/${applied[`vnet/${bridge}`]?.config.zone}`];
+  const zone = applied[`zone/${applied[`vnet/${vnet}`]?.config.zone}`];
   if (!zone) return false;
   const nodes = zone.config.nodes;
   return !Array.isArray(nodes) || nodes.length === 0 || nodes.includes(host);

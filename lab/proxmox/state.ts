@@ -83,7 +83,14 @@ export interface ProxmoxState {
   /** Containers by ID; the lab does not create any. @default none */
   containers?: Record<string, { host: string; name: string }>;
   /** Configured and applied objects, by `<kind>/<id>`. */
-  sdn: { wanted: Record<string, SdnObject>; applied: Record<string, SdnObject> };
+  sdn: {
+    wanted: Record<string, SdnObject>;
+    applied: Record<string, SdnObject>;
+    /** Hosts without an IPv6 default route. @default none */
+    withoutIpv6Route?: string[];
+    /** Log lines of the VNets that the last reload has skipped, by host and VNet. @default none */
+    skipped?: Record<string, Record<string, string>>;
+  };
   /** By `cluster`, `vm/<id>`. */
   firewall: Record<string, FirewallScope>;
   securityGroups: Record<string, { comment?: string; rules: Properties[] }>;

@@ -5,8 +5,8 @@ import { type Properties, withoutNotes } from "../../protocol/properties.ts";
 import type { ResourceType } from "../../protocol/provider.ts";
 import { unsupported, withSome } from "../../schema/check-inputs.ts";
 import type { DataCenter } from "../datacenter.ts";
-import { isMissing, ProxmoxError } from "../errors.ts";
-import { prune, type RuleList, replaceRules, routeOf, scopeOf } from "../firewall.ts";
+import { isMissing } from "../errors.ts";
+import { prune, type RuleList, replaceRules, routeOf, scopeOf, storedRange } from "../firewall.ts";
 import { type Definition, define } from "./define.ts";
 import { logLevel, policy, rules, rulesOf, securityGroup, withPositions } from "./security-group.ts";
 import { storedObject } from "./stored-object.ts";
@@ -56,12 +56,6 @@ export function firewallResources(dataCenter: DataCenter): [string, ResourceType
 
 function rangesOf({ cidrs = [] }: Properties): string[] {
   return cidrs.map(({ name }: Properties) => name);
-}
-
-/** Source: github.com/proxmox/pve-firewall: src/PVE/Firewall.pm (`parse_ip_or_cidr`), src/PVE/API2/Firewall/IPSet.pm. */
-function storedRange(range: string): string {
-  if (/\/0+$/.test(range)) throw new ProxmoxError(400, "a zero prefix is not allowed in ipset entries");
-  return range.replace(range.includes(":") ? /\/128$/ : /\/32$/, "");
 }
 
 /** Returns the provider's ID for lists of rules and options, a number derived from their path. */
@@ -144,10 +138,13 @@ function ruleList(dataCenter: DataCenter): [string, ResourceType] {
       await replaceRules(dataCenter, listOf(news), rulesOf(news));
       return withPositions(news);
     },
-    async delete(_id, inputs) {
+    // The provider deletes whatever is at the positions in the state. Source: rules.go (`RulesDelete`).
+    async delete(_id, inputs, outputs) {
       try {
         const list = listOf(inputs);
-        await replaceRules(dataCenter, list, []);
+        await dataCenter.call(`DELETE ${list.route}/{pos}`, list.subject, () =>
+          list.rules().splice(0, rulesOf(outputs).length),
+        );
         prune(dataCenter, list.subject);
       } catch (error) {
         if (!isMissing(error)) throw error;

@@ -69,8 +69,7 @@ export function securityGroup(dataCenter: DataCenter): [string, ResourceType] {
       return dataCenter.call(`GET ${route}`, id, () => {
         const group = dataCenter.state.securityGroups[id];
         if (!group) return undefined;
-        const current = { ...inputs, name: id, rules: group.rules };
-        if (group.comment !== undefined) Object.assign(current, { comment: group.comment });
+        const current = { ...inputs, name: id, comment: group.comment, rules: group.rules };
         return { id, inputs: current, outputs: withPositions(current) };
       });
     },

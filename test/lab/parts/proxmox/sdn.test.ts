@@ -70,7 +70,7 @@ describe("software-defined network of the lab", () => {
     await dataCenter.remove(tokens.zone, made.zone);
     await dataCenter.remove(tokens.controller, made.controller);
     await dataCenter.remove(tokens.applier, finalizer);
-    assert.deepEqual(dataCenter.dataCenter.state.sdn, { wanted: {}, applied: {} });
+    assert.deepEqual(dataCenter.dataCenter.state.sdn, { wanted: {}, applied: {}, skipped: {} });
   });
 
   it("must be deleted in the reverse order", async () => {

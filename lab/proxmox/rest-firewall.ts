@@ -1,0 +1,106 @@
+/**
+ * The REST API of the data center's firewall. The lab stores it in the provider's format.
+ * Source: github.com/proxmox/pve-firewall, 6.0.4: src/PVE/API2/Firewall (Cluster.pm, Groups.pm, IPSet.pm, Rules.pm).
+ */
+import { sha256 } from "../../io/checksums.ts";
+import type { Properties } from "../protocol/properties.ts";
+import type { DataCenter } from "./datacenter.ts";
+import { ProxmoxError } from "./errors.ts";
+import { prune, scopeOf, storedRange } from "./firewall.ts";
+import type { FirewallScope } from "./state.ts";
+
+type Parameters = Record<string, string>;
+
+const optionNames: Parameters = {
+  enable: "enabled",
+  policy_in: "inputPolicy",
+  policy_out: "outputPolicy",
+  policy_forward: "forwardPolicy",
+};
+
+/** @param path below `/cluster/firewall/` */
+export async function respondFirewall(dataCenter: DataCenter, method: string, path: string, parameters: Parameters) {
+  const [part = "", name = "", member = ""] = path.split("/").map(decodeURIComponent);
+  const { firewall, securityGroups } = dataCenter.state;
+  if (method === "GET" && part === "groups") {
+    return Object.entries(securityGroups).map(([group, { comment }]) => ({ group, comment }));
+  }
+  if (method === "GET") return read(firewall.cluster ?? { rules: [], ipsets: {} }, part, name);
+  await dataCenter.call(`${method} /cluster/firewall/${part}`, name, () => {
+    const scope = scopeOf(dataCenter, "cluster");
+    if (part === "options") setOptions(scope, parameters);
+    else if (part === "rules") changeRules(scope, method, Number(name), parameters);
+    else if (name === "") writeSet(scope, parameters);
+    else changeSet(scope, method, name, member, parameters);
+    dataCenter.world.record("firewall.change", "cluster", { ...scope.options });
+    prune(dataCenter, "cluster");
+  });
+  return null;
+}
+
+function read(scope: FirewallScope, part: string, name: string): unknown {
+  if (part === "options") {
+    const { enabled, ...others } = scope.options ?? {};
+    const values: Properties = { ...others, enabled: enabled === undefined ? undefined : Number(enabled) };
+    return Object.fromEntries(Object.entries(optionNames).map(([key, stored]) => [key, values[stored]]));
+  }
+  if (part === "rules") {
+    const digest = digestOf(scope);
+    return scope.rules.map(({ enabled = true, ...rule }, pos) => ({ ...rule, enable: Number(enabled), pos, digest }));
+  }
+  if (name === "") return Object.entries(scope.ipsets).map(([name, { comment }]) => ({ name, comment }));
+  return (setOf(scope, name).cidrs ?? []).map(({ name, comment }: Properties) => ({ cidr: name, comment }));
+}
+
+function setOptions(scope: FirewallScope, { delete: deleted = "", ...values }: Parameters): void {
+  const options = { ...scope.options };
+  for (const key of deleted.split(",")) delete options[optionNames[key] ?? key];
+  for (const [key, value] of Object.entries(values)) {
+    options[optionNames[key] ?? key] = key === "enable" ? value !== "0" : value;
+  }
+  scope.options = Object.keys(options).length > 0 ? options : undefined;
+}
+
+function digestOf({ rules }: FirewallScope): string {
+  return sha256(JSON.stringify(rules));
+}
+
+function changeRules(scope: FirewallScope, method: string, pos: number, parameters: Parameters): void {
+  const { digest, enable, moveto, ...values } = parameters;
+  const { rules } = scope;
+  if (method === "POST") return void rules.unshift({ ...values, enabled: enable === "1" });
+  if (digest !== undefined && digest !== digestOf(scope)) {
+    throw new ProxmoxError(500, "detected modified configuration - file changed by other user? Try again.");
+  }
+  const [rule] = rules.splice(pos, 1);
+  if (!rule) throw new ProxmoxError(500, `no rule at position ${pos}`);
+  if (method === "DELETE") return;
+  // The rule moves before the one that was at that position.
+  if (moveto !== undefined) rules.splice(Number(moveto) - (Number(moveto) > pos ? 1 : 0), 0, rule);
+  else rules.splice(pos, 0, { ...rule, ...values, ...(enable === undefined ? {} : { enabled: enable === "1" }) });
+}
+
+function writeSet(scope: FirewallScope, { name = "", comment, rename }: Parameters): void {
+  if (rename === undefined && scope.ipsets[name]) throw new ProxmoxError(400, `IPSet '${name}' already exists`);
+  scope.ipsets[name] = { name, cidrs: [], ...(rename === undefined ? {} : setOf(scope, rename)), comment };
+}
+
+function changeSet(scope: FirewallScope, method: string, name: string, member: string, parameters: Parameters): void {
+  const set = setOf(scope, name);
+  const members: Properties[] = set.cidrs ?? [];
+  const { cidr = "", comment } = parameters;
+  if (method === "POST") {
+    const range = storedRange(cidr);
+    if (members.some((each) => each.name === range)) throw new ProxmoxError(400, `address '${range}' already exists`);
+    set.cidrs = [...members, { name: range, comment }];
+  } else if (method === "PUT") set.cidrs = members.map((each) => (each.name === member ? { ...each, comment } : each));
+  else if (member !== "") set.cidrs = members.filter((each) => each.name !== member);
+  else if (members.length > 0) throw new ProxmoxError(500, `IPSet '${name}' is not empty`);
+  else delete scope.ipsets[name];
+}
+
+function setOf({ ipsets }: FirewallScope, name: string): Properties {
+  const set = ipsets[name];
+  if (!set) throw new ProxmoxError(500, `no such IPSet '${name}'`);
+  return set;
+}
