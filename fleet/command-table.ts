@@ -54,4 +54,8 @@ export const commandTable: Record<string, Entry> = {
     summary: "print the machine configuration of a node, without secrets",
     load: () => import("./commands/machine-config.ts"),
   },
+  network: {
+    summary: "print the routes, host script or router configuration of a cluster",
+    load: () => import("./commands/network.ts"),
+  },
 };

@@ -16,9 +16,22 @@ if [ "$(grep -cxF "$begin" "$frr")" != "$(grep -cxF "$end" "$frr")" ]; then
   exit 1
 fi
 
-cat >"$etc/network/interfaces.d/orrery-${vnet}" <<'GATEWAY'
+# All hosts have the same gateway addresses in the VNet. Duplicate address detection would disable them on all but the first.
+cat >"$etc/network/orrery-gateway" <<'ADDRESSES'
+#!/bin/sh
+set -eu
+sysctl -qw "net.ipv6.conf.$1.accept_dad=0"
+for address in $(ip -6 -o address show dev "$1" tentative | awk '{ print $4 }'); do
+  ip address del "$address" dev "$1"
+  ip address add "$address" dev "$1" nodad
+done
+ADDRESSES
+chmod 755 "$etc/network/orrery-gateway"
+
+cat >"$etc/network/interfaces.d/orrery-${vnet}" <<GATEWAY
 iface ${vnet} inet6 static
     address ${peer}/64
+    post-up $etc/network/orrery-gateway ${vnet}
 GATEWAY
 
 cp -p "$frr" "$frr.new"

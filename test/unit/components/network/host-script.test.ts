@@ -10,7 +10,7 @@ describe("script for Proxmox hosts", () => {
     const etc = mkdtempSync(join(tmpdir(), "host-"));
     try {
       for (const folder of ["frr", "network/interfaces.d"]) mkdirSync(join(etc, folder), { recursive: true });
-      for (const tool of ["ifreload", "pvesh"]) {
+      for (const tool of ["ifreload", "pvesh", "sysctl"]) {
         writeFileSync(join(etc, tool), `#!/bin/sh\necho ${tool} "$@"\n`, { mode: 0o755 });
       }
       const file = join(etc, "frr/frr.conf.local");
@@ -24,6 +24,18 @@ describe("script for Proxmox hosts", () => {
       const block = (vnet: string, text: string) => `! begin of orrery ${vnet}\n${text}\n! end of orrery ${vnet}\n`;
       assert.equal(readFileSync(file, "utf8"), `mine\n${block("vnet102", "other")}${block("vnet10", "new $x")}`);
       assert.match(readFileSync(join(etc, "network/interfaces.d/orrery-vnet10"), "utf8"), /address fe80::1\/64/);
+
+      // At each start of the bridge, addresses that another host has too are added again without detection.
+      const failed = "7: vnet10 inet6 fe80::1/64 scope link dadfailed tentative";
+      const ip = `#!/bin/sh\ncase "$*" in *show*) echo ${failed};; *) echo ip "$@";; esac\n`;
+      writeFileSync(join(etc, "ip"), ip, { mode: 0o755 });
+      const [, hook = "false"] =
+        /post-up (.*)/.exec(readFileSync(join(etc, "network/interfaces.d/orrery-vnet10"), "utf8")) ?? [];
+      assert.deepEqual(execFileSync("sh", ["-c", hook], { env, encoding: "utf8" }).trim().split("\n"), [
+        "sysctl -qw net.ipv6.conf.vnet10.accept_dad=0",
+        "ip address del fe80::1/64 dev vnet10",
+        "ip address add fe80::1/64 dev vnet10 nodad",
+      ]);
       writeFileSync(file, "! begin of orrery vnet10\nmine\n");
       assert.throws(() => run("vnet10", "new\n"), /only one of the lines/);
     } finally {

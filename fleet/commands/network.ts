@@ -1,0 +1,42 @@
+import { routerConfiguration } from "../../components/network/router.ts";
+import { staticRoutes } from "../../components/network/routes.ts";
+import { checkStackFiles, stackFileName } from "../../config/load.ts";
+import { ConfigError } from "../../config/problems.ts";
+import { either } from "../../config/suggest.ts";
+import { routerOf } from "../../stacks/plan/network/router-access.ts";
+import { planCluster } from "../../stacks/plan/plan.ts";
+import { UsageError } from "../arguments.ts";
+import { commonOptions, defineCommand, exitCodes } from "../command.ts";
+import { projectFolder } from "../folders.ts";
+
+export default defineCommand({
+  names: "<cluster> <part>",
+  details: `Reads only the stack files, so it works before the first up. The parts:
+  routes  static routes to a cluster in mode sdn, for your machine or your router
+  hosts   script for every Proxmox host, in mode sdn with BGP on the nodes
+  vyos    commands for a VyOS router
+  frr     configuration for FRR`,
+  options: commonOptions,
+  async run({ names: [stack = "", part = ""], options }) {
+    const { shared, clusters, problems } = checkStackFiles(projectFolder(options));
+    if (!shared || problems.length > 0) throw new ConfigError(problems);
+    if (!(stack in clusters)) {
+      const available = Object.keys(clusters).join(", ");
+      const reason = stack === "shared" ? "it has no nodes" : `${stackFileName(stack)} does not exist`;
+      throw new UsageError(`unknown cluster "${stack}": ${reason}; available: ${available}`);
+    }
+    const { facts, config } = planCluster(stack, { shared, clusters });
+    const { addresses, nodes } = facts;
+    const hostAddresses = Object.values(shared.proxmox.hosts).flatMap((host) => host.addresses);
+    const router = routerOf(config, shared);
+    const parts = {
+      routes: staticRoutes(addresses, shared),
+      hosts: `# cluster ${addresses.clusterName} needs no script on the hosts\n`,
+      ...routerConfiguration({ addresses, nodes, zone: shared.sdn?.zone, hostAddresses, router }),
+    };
+    const text = new Map(Object.entries(parts)).get(part);
+    if (text === undefined) throw new UsageError(`unknown part "${part}"; use ${either(Object.keys(parts))}`);
+    process.stdout.write(options.json ? `${JSON.stringify({ [part]: text }, undefined, 2)}\n` : text);
+    return exitCodes.ok;
+  },
+});
