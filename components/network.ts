@@ -1,17 +1,17 @@
 import { GroupLegacy } from "@muhlba91/pulumi-proxmoxve/cluster/firewall/security/groupLegacy.js";
-import { Applier } from "@muhlba91/pulumi-proxmoxve/sdn/applier.js";
 import { Subnet } from "@muhlba91/pulumi-proxmoxve/sdn/subnet.js";
-import { Vnet } from "@muhlba91/pulumi-proxmoxve/sdn/vnet.js";
 import { Command } from "@pulumi/command/remote/command.js";
 import * as pulumi from "@pulumi/pulumi";
 import type { RouterConfig } from "../config/index.ts";
 import type { AddressPlan, NodePlan, SharedFacts } from "../facts/facts.ts";
-import { previewHook, whenKnown } from "../operations/hooks/hooks.ts";
-import { securityGroup } from "./network/firewall.ts";
+import { previewHook, refusalHook, whenKnown } from "../operations/hooks/hooks.ts";
+import type { ApiContext } from "./network/api-resources.ts";
+import { foreignGroup, securityGroup } from "./network/firewall.ts";
 import { type RouterConfiguration, type RouterFacts, routerConfiguration, vyosPlan } from "./network/router.ts";
 import { applyCommand, changedLines, removeCommand, routerScript } from "./network/router-script.ts";
 import type { VyosPlan } from "./network/router-vyos.ts";
 import { planSdn, type SdnPlan } from "./network/sdn.ts";
+import { SdnResources } from "./network/sdn-resources.ts";
 
 export interface NetworkArgs {
   addresses: AddressPlan;
@@ -28,6 +28,11 @@ export interface NetworkArgs {
   router?: RouterAccess;
   /** Router of downstream clusters, with its configuration. @default none: the configuration is only an output */
   downstreamRouter?: RouterAccess & { plan: VyosPlan };
+  /**
+   * Access to the REST API, for the checks of the SDN and the security group. `controller` is the name of the zone's
+   * controller. @default none: only the provider is used
+   */
+  proxmox?: ApiContext & { controller?: string };
 }
 
 export interface RouterAccess {
@@ -55,7 +60,8 @@ export class Network extends pulumi.ComponentResource {
     super("orrery:index:Network", name, {}, opts);
     const zone = args.shared.sdn?.zone;
     const sdn = zone ? planSdn(args.addresses, zone) : undefined;
-    const applied = sdn ? [this.createSdn(name, sdn)] : [];
+    const resources = new SdnResources(args.proxmox, [zone ?? [], args.proxmox?.controller ?? []].flat());
+    const applied = sdn ? [this.createSdn(name, sdn, resources)] : [];
     const group = args.firewall ? this.createSecurityGroup(name, args) : undefined;
 
     const { addresses, nodes, hostAddresses = [] } = args;
@@ -79,25 +85,22 @@ export class Network extends pulumi.ComponentResource {
    * SDN changes are pending until they are applied, on all hosts at once. Two appliers do this in the right order: the
    * last one after all objects were created, the finalizer after all were deleted.
    */
-  private createSdn(name: string, plan: SdnPlan): pulumi.Resource {
-    const finalizer = new Applier(`${name}-sdn-finalizer`, { onCreate: false }, { parent: this });
-    const vnet = new Vnet(`${name}-vnet`, plan.vnet, { parent: this, dependsOn: finalizer });
+  private createSdn(name: string, plan: SdnPlan, resources: SdnResources): pulumi.Resource {
+    const finalizer = resources.finalizer(`${name}-sdn-finalizer`, {}, { parent: this });
+    const vnet = resources.vnet(`${name}-vnet`, plan.vnet, { parent: this, dependsOn: finalizer });
     const subnets = plan.subnets.map(({ family, ...subnet }) => {
       const args = { vnet: plan.vnet.resourceId, ...subnet };
       // The provider replaces a changed subnet, and Proxmox VE rejects a second one with the same range.
       const opts = { parent: this, dependsOn: vnet, deleteBeforeReplace: true };
       return new Subnet(`${name}-subnet-${family}`, args, opts);
     });
-    return new Applier(
-      `${name}-sdn-applier`,
-      { onDestroy: false },
-      {
-        parent: this,
-        dependsOn: [vnet, ...subnets],
-        // An applier has no inputs from its VNet. It is recreated, and therefore applies, if one of them has changed.
-        replacementTrigger: plan.hash,
-      },
-    );
+    const {
+      hash,
+      vnet: { resourceId, zone },
+    } = plan;
+    const opts = { parent: this, dependsOn: [vnet, ...subnets] };
+    const applier = resources.applier(`${name}-sdn-applier`, {}, { hash, object: `${name}-vnet` }, opts);
+    return resources.bridge(`${name}-bridge`, { zone, vnet: resourceId, hash }, applier, opts);
   }
 
   /**
@@ -164,8 +167,10 @@ export class Network extends pulumi.ComponentResource {
   }
 
   private createSecurityGroup(name: string, args: NetworkArgs) {
-    const group = securityGroup(args.addresses, args.managementRanges);
-    const resource = new GroupLegacy(`${name}-security-group`, group, { parent: this });
+    const group = securityGroup(args.addresses, args.managementRanges, args.nodes);
+    const api = args.proxmox?.api;
+    const beforeCreate = api ? [refusalHook("foreign-security-group", () => foreignGroup(api, group))] : [];
+    const resource = new GroupLegacy(`${name}-security-group`, group, { parent: this, hooks: { beforeCreate } });
     return { name: group.name, rules: group.rules.length, resource };
   }
 }

@@ -20,6 +20,7 @@ import {
   registryMirrors,
   server,
 } from "./values.ts";
+import { snat } from "./vnets.ts";
 
 const bgp = z.strictObject({
   /** Link-local address of the host's side of every node's link. @default fe80::255:ffff */
@@ -45,10 +46,11 @@ const sdnNetwork = z.strictObject({
   primaryFamily: z.enum(["ipv4", "ipv6"]).optional(),
   /**
    * Exit nodes translate source addresses of traffic that leaves the zone. Nodes then reach the Internet even if your
-   * routers have no routes to the cluster.
+   * routers have no routes to the cluster. `ipv4` or `ipv6` translates one family. Every host needs a default route in
+   * each translated family.
    * @default true
    */
-  snat: z.boolean().default(true),
+  snat: snat.default(true),
   /** BGP between nodes and hosts. Needs a `bgpSpeaker` in the release. */
   bgp: bgp.default(bgpDefault),
   /** Name of the router in `routers` of `orrery:shared` that accepts the cluster from the hosts. @default none */

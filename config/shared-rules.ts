@@ -76,7 +76,7 @@ function hostProblems({ proxmox, sdn }: SharedConfig): Problem[] {
 /** Settings with which hosts would lose their connections. */
 function accessProblems({ proxmox, sdn, firewall }: SharedConfig): Problem[] {
   const hosts = Object.values(proxmox.hosts);
-  const isClosed = firewall.enabled && firewall.inputPolicy !== "ACCEPT";
+  const isClosed = firewall.enabled && (firewall.inputPolicy ?? "ACCEPT") !== "ACCEPT";
   const sharesNetwork = hosts.length > 1 && (sdn || Object.values(proxmox.storages).some(({ shared }) => shared));
   const hasPeers = sdn?.peers?.length || hosts.some(({ addresses }) => addresses.length > 0);
   return [

@@ -304,17 +304,23 @@ export const sharedSchema = z.strictObject({
   ntpServers: z.array(server).min(1).default(["time.cloudflare.com"]),
   /** Global IPv6 prefixes for clusters that are reachable from outside. Cluster C gets the /64 number C of each. */
   ipv6GlobalPrefixes: z.array(globalCidr).default([]),
-  /** The Proxmox firewall. */
+  /** The Proxmox firewall: [firewall.md](firewall.md). */
   firewall: z
     .strictObject({
       /** Enables the Proxmox firewall for the whole data center. @default false */
       enabled: z.boolean().default(false),
-      /** Handling of packets that no rule allows, on hosts and VMs. @default ACCEPT */
-      inputPolicy: z.enum(["ACCEPT", "DROP", "REJECT"]).default("ACCEPT"),
-      /** Ranges with access to the Talos API and the Kubernetes API of all nodes. @default all */
+      /**
+       * Handling of packets to the hosts that no rule allows.
+       * @default the policy of the data center, or ACCEPT if it has none and its firewall is disabled
+       */
+      inputPolicy: z.enum(["ACCEPT", "DROP", "REJECT"]).optional(),
+      /**
+       * Ranges with access to the Talos API and the Kubernetes API of all nodes. With `inputPolicy: DROP`, they can also
+       * manage the hosts. @default all
+       */
       managementRanges: z.array(cidr).default([]),
     })
-    .default({ enabled: false, inputPolicy: "ACCEPT", managementRanges: [] }),
+    .default({ enabled: false, managementRanges: [] }),
   /** VyOS routers by a name of your choice. Clusters refer to them in `network.router` and configure them over SSH. */
   routers: z.record(dnsLabel, routerSchema).default({}),
   /** Mirrors of container registries for all clusters, by registry. A change replaces the machines of downstream clusters. */

@@ -3,6 +3,9 @@ import { z } from "zod";
 import { type Problem, problemIf } from "./problems.ts";
 import { cidr, ipAddress } from "./values.ts";
 
+/** Whether exit nodes translate source addresses: of all families, of none, or of one. */
+export const snat = z.union([z.boolean(), z.enum(["ipv4", "ipv6"])], { error: "true, false, ipv4 or ipv6" });
+
 const vnet = z.strictObject({
   /** VNI. Clusters use 10000 plus their ID. */
   vni: z.number().int().min(1).max(16_777_215),
@@ -15,8 +18,8 @@ const vnet = z.strictObject({
       gateway: ipAddress,
     }),
   ),
-  /** Exit nodes translate source addresses of traffic that leaves the zone. @default true */
-  snat: z.boolean().default(true),
+  /** Exit nodes translate source addresses of traffic that leaves the zone; `ipv4` or `ipv6` for one family. @default true */
+  snat: snat.default(true),
 });
 
 export const vnets = z.record(

@@ -50,8 +50,8 @@ export interface AddressPlan {
   sdn?: {
     vnet: string;
     vni: number;
-    /** Whether exit nodes use source NAT for outgoing traffic. @default false */
-    snat?: boolean;
+    /** Whether exit nodes use source NAT for outgoing traffic, or the only family with it. @default false */
+    snat?: boolean | Family;
   };
   /** Absent in mode `external`, and if the release has no BGP speaker. */
   bgp?: BgpConfig & { ciliumAsn: number };

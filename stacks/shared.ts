@@ -1,12 +1,15 @@
 import { Pci } from "@muhlba91/pulumi-proxmoxve/hardware/mapping/pci.js";
 import { Usb } from "@muhlba91/pulumi-proxmoxve/hardware/mapping/usb.js";
 import * as pulumi from "@pulumi/pulumi";
+import type { ApiContext } from "../components/network/api-resources.ts";
 import { type DeployedImages, ImageRecords } from "../components/talos-image/image-checksums.ts";
 import { withoutDigest } from "../components/talos-image/image-names.ts";
 import { planImage } from "../components/talos-image/image-plan.ts";
 import { TalosImage } from "../components/talos-image.ts";
 import type { SharedConfig } from "../config/index.ts";
 import type { PublishedImage } from "../facts/facts.ts";
+import { ProxmoxApi } from "../machines/proxmox/api.ts";
+import { DeployedStack } from "../operations/guards/deployed-stack.ts";
 import type { Outputs } from "./options.ts";
 import { proxmoxProvider } from "./proxmox-provider.ts";
 import { clusterFirewall } from "./shared/firewall.ts";
@@ -22,6 +25,7 @@ export async function shared(
   config: SharedConfig,
   { proxmoxve } = proxmoxProvider(config),
   project?: Omit<DeployedImages, "installers"> & { folder: string; usedFiles: readonly string[] },
+  context: ApiContext = { api: new ProxmoxApi(config.proxmox), state: {}, deployed: new DeployedStack() },
 ): Promise<Outputs> {
   const opts = { provider: proxmoxve };
 
@@ -41,8 +45,8 @@ export async function shared(
     ready[name] = new TalosImage(`talos-${name}`, args).ready;
   }
 
-  const zone = evpnZone(config, opts);
-  clusterFirewall(config, opts);
+  const zone = evpnZone(config, context, opts);
+  clusterFirewall(config, context, opts);
   hardwareMappings(config, opts);
 
   // The output only exists once all images do, because other stacks use them.
@@ -106,11 +110,14 @@ async function previousImages(): Promise<PreviousImages> {
 }
 
 /** Creates resource mappings: names for devices of the hosts, so that VMs can use them without root's password. */
-function hardwareMappings({ proxmox }: SharedConfig, opts: pulumi.CustomResourceOptions): void {
+function hardwareMappings({ proxmox }: SharedConfig, provider: pulumi.CustomResourceOptions): void {
+  // After a failed creation, the comment tells a mapping from an administrator's. Earlier releases set none.
+  const comment = "created by Orrery";
+  const opts = { ...provider, ignoreChanges: ["comment"] };
   for (const [name, maps] of Object.entries(proxmox.pciMappings)) {
-    new Pci(`mapping-${name}`, { name, maps: maps.map(({ host, ...map }) => ({ node: host, ...map })) }, opts);
+    new Pci(`mapping-${name}`, { name, comment, maps: maps.map(({ host, ...map }) => ({ node: host, ...map })) }, opts);
   }
   for (const [name, maps] of Object.entries(proxmox.usbMappings)) {
-    new Usb(`mapping-${name}`, { name, maps: maps.map(({ host, ...map }) => ({ node: host, ...map })) }, opts);
+    new Usb(`mapping-${name}`, { name, comment, maps: maps.map(({ host, ...map }) => ({ node: host, ...map })) }, opts);
   }
 }

@@ -1,8 +1,9 @@
 /** Firewall rules for the nodes of a cluster, as one Proxmox security group per cluster. */
 
 import { nodeRanges } from "../../facts/addressing.ts";
-import type { AddressPlan, Family } from "../../facts/facts.ts";
+import type { AddressPlan, Family, NodePlan } from "../../facts/facts.ts";
 import { familyOf } from "../../facts/ranges.ts";
+import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
 
 /** A rule of Proxmox. `source` and `dest` can only contain one address family. */
 export interface FirewallRule {
@@ -34,7 +35,7 @@ const podPorts = [
 const bfdPorts = "3784:3785";
 
 /** @param managementRanges ranges that can reach the management ports; empty for all */
-export function securityGroup(plan: AddressPlan, managementRanges: string[]) {
+export function securityGroup(plan: AddressPlan, managementRanges: string[], nodes: readonly NodePlan[] = []) {
   return {
     // 2 to 18 letters, digits and dashes. The cluster's name can be longer.
     name: `cluster-${plan.clusterId}`,
@@ -42,6 +43,7 @@ export function securityGroup(plan: AddressPlan, managementRanges: string[]) {
     rules: [
       ...managementRules(managementRanges),
       ...internalRules(plan),
+      ...deviceRules(nodes),
       ...bgpRules(plan),
       ...trafficRules(plan),
       accept({ proto: "icmp", comment: "ping" }),
@@ -49,6 +51,19 @@ export function securityGroup(plan: AddressPlan, managementRanges: string[]) {
       accept({ proto: "ipv6-icmp", comment: "neighbour discovery, ping" }),
     ],
   };
+}
+
+/**
+ * Returns why a group cannot be created; undefined if it can. The provider would adopt another group with its name,
+ * replace its rules in the next run, and delete it with the cluster.
+ */
+export async function foreignGroup(
+  api: Pick<ProxmoxApi, "call">,
+  { name, comment }: { name: string; comment: string },
+) {
+  const groups = await api.call<{ group: string; comment?: string }[]>("GET", "/cluster/firewall/groups");
+  if (!groups.some((each) => each.group === name && each.comment !== comment)) return undefined;
+  return `the security group ${name} already exists, and does not have the comment "${comment}"; rename it in Proxmox VE, or use another cluster ID`;
 }
 
 function managementRules(managementRanges: string[]): FirewallRule[] {
@@ -67,6 +82,14 @@ function internalRules(plan: AddressPlan): FirewallRule[] {
       accept({ proto: "tcp", dport, source, comment: "APIs and metrics of the nodes, for pods" }),
     ),
   ];
+}
+
+/** The group also filters additional network devices. Traffic within each of their subnets is not restricted. */
+function deviceRules(nodes: readonly NodePlan[]): FirewallRule[] {
+  const subnets = nodes.flatMap(({ settings }) => settings.networkDevices ?? []).flatMap(({ subnets }) => subnets);
+  return [...new Set(subnets)]
+    .sort()
+    .map((cidr) => accept({ source: cidr, dest: cidr, comment: "additional network" }));
 }
 
 /** Sessions run between link-local addresses. */

@@ -1,7 +1,7 @@
 /** Objects of a cluster in the shared SDN zone. */
 
-import type { AddressPlan } from "../../facts/facts.ts";
-import { nthAddress, parseRange } from "../../facts/ranges.ts";
+import type { AddressPlan, Family } from "../../facts/facts.ts";
+import { familyOf, nthAddress, parseRange } from "../../facts/ranges.ts";
 import { sha256 } from "../../io/checksums.ts";
 
 export type SdnPlan = NonNullable<ReturnType<typeof planSdn>>;
@@ -18,12 +18,21 @@ export function globalSubnet(cidr: string, index: number) {
   return { family: `global-${index + 1}`, cidr, gateway, snat: false };
 }
 
+export function hasSnat(snat: boolean | Family, cidr: string): boolean {
+  return snat === true || snat === familyOf(cidr);
+}
+
 export function planSdn(plan: AddressPlan, zone: string) {
   if (!plan.sdn) return undefined;
   const snat = plan.sdn.snat ?? false;
   const vnet = { resourceId: plan.sdn.vnet, zone, tag: plan.sdn.vni, alias: plan.clusterName };
   // `family` distinguishes the subnets in resource names.
-  const own = plan.nodeSubnets.map(({ family, cidr, gateway }) => ({ family, cidr, gateway, snat }));
+  const own = plan.nodeSubnets.map(({ family, cidr, gateway }) => ({
+    family,
+    cidr,
+    gateway,
+    snat: hasSnat(snat, cidr),
+  }));
   const subnets = [...own, ...plan.globalSubnets.map(globalSubnet)];
   // SDN changes only take effect when they are applied again, so the hash changes with any of the inputs.
   const hash = sha256(JSON.stringify({ vnet, subnets })).slice(0, 16);

@@ -64,6 +64,5 @@ config:
 
     firewall:
       enabled: true
-      inputPolicy: ACCEPT
       # Ranges with access to the Talos and Kubernetes APIs. They must include the machine that runs Pulumi.
       managementRanges: ["fd00:0:0:10::/64", 10.0.10.0/24]

@@ -1,4 +1,5 @@
 /** Decides how each planned resource gets into the state of an import. Pure functions. */
+import { settingsIn } from "../../facts/api-settings.ts";
 import type { NodePlan } from "../../facts/facts.ts";
 import { nameOf, resourceOf } from "../progress/urn.ts";
 import { asCreated, type DeploymentResource, identityOf } from "../resume/identities.ts";
@@ -66,9 +67,12 @@ export function foreignReason(planned: DeploymentResource, read: DeploymentResou
   const node = planned.type === vmType ? nodeOf(planned, found) : undefined;
   const [device] = (read.outputs?.networkDevices ?? []) as { macAddress?: string }[];
   const actual = device?.macAddress?.toLowerCase();
+  // Mappings of earlier releases have no comment.
+  const isMapping = planned.type.startsWith("proxmoxve:hardware/mapping/");
+  const expected = isMapping ? { ...planned, inputs: { ...planned.inputs, comment: read.outputs?.comment } } : planned;
   const reason = node
     ? actual !== node.macAddress && `its MAC address is ${actual}, not ${node.macAddress}`
-    : planned.type !== vmType && differenceOf(planned, read);
+    : planned.type !== vmType && differenceOf(expected, read);
   return reason ? `${resourceOf(planned.urn)} exists as ${read.id}, but was not imported: ${reason}` : undefined;
 }
 
@@ -86,10 +90,11 @@ export function isAbsent({ type, outputs }: DeploymentResource, vm?: DeploymentR
 
 /**
  * Returns the resources that only do work: they apply the SDN or build an image. It counts as done if all its results
- * exist. Otherwise, the next `up` does it again.
+ * exist. Otherwise, the next `up` does it again. Resources for the REST API compare themselves with Proxmox VE in every run.
  */
 export function finishedWork(planned: DeploymentResource[], missing: DeploymentResource[]): DeploymentResource[] {
   return planned.flatMap((each) => {
+    if (settingsIn(each.inputs)) return asCreated(each, "imported");
     const isBuild = each.urn.includes("::orrery:index:TalosImage$command:local:Command::");
     if (!isBuild && !each.type.endsWith(":Applier")) return [];
     const isResult = ({ type, parent }: DeploymentResource) =>

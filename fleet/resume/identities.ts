@@ -1,4 +1,5 @@
 import { isObject } from "../../config/is-object.ts";
+import { settingsIn } from "../../facts/api-settings.ts";
 
 /** A property map in an exported state. Secrets are encrypted objects. */
 export type Bag = Record<string, unknown>;
@@ -37,8 +38,8 @@ const objectTypes: Record<string, ObjectType> = {
   "proxmoxve:cluster/firewall/security/groupLegacy:GroupLegacy": { id: ({ name }) => text(name), marks: ["comment"] },
   "proxmoxve:firewall/ipsetLegacy:IpsetLegacy": { id: ({ name }) => text(name), marks: ["comment", "cidrs"] },
   "proxmoxve:firewall/rulesLegacy:RulesLegacy": { id: rulesId, marks: ["rules"] },
-  "proxmoxve:hardware/mapping/pci:Pci": { id: ({ name }) => text(name), marks: ["maps"] },
-  "proxmoxve:hardware/mapping/usb:Usb": { id: ({ name }) => text(name), marks: ["maps"] },
+  "proxmoxve:hardware/mapping/pci:Pci": { id: ({ name }) => text(name), marks: ["maps", "comment"] },
+  "proxmoxve:hardware/mapping/usb:Usb": { id: ({ name }) => text(name), marks: ["maps", "comment"] },
   "proxmoxve:sdn/controller/evpn:Evpn": { id: (inputs) => text(inputs.sdnControllerEvpnId), marks: ["asn", "peers"] },
   "proxmoxve:sdn/zone/evpn:Evpn": { id: ({ resourceId }) => text(resourceId), marks: ["controller", "vrfVxlan"] },
   "proxmoxve:sdn/vnet:Vnet": { id: ({ resourceId }) => text(resourceId), marks: ["zone", "tag", "alias"] },
@@ -85,7 +86,8 @@ function subnetId({ vnet, cidr }: Bag, resources: DeploymentResource[]): string 
   const owner = resources.find(
     (resource) => resource.type === "proxmoxve:sdn/vnet:Vnet" && resource.inputs?.resourceId === vnet,
   );
-  const zone = text(owner?.inputs?.zone);
+  const own = resources.map(({ inputs }) => settingsIn<Bag>(inputs)).find((each) => each && each.id === vnet);
+  const zone = text(owner?.inputs?.zone ?? bag(own?.values).zone);
   const range = text(cidr);
   return zone && range ? `${zone}-${range.replace("/", "-")}` : undefined;
 }

@@ -1,3 +1,4 @@
+import type { ApiContext } from "../../components/network/api-resources.ts";
 import type { Deployed } from "../../facts/facts.ts";
 import type { Leftovers } from "../../machines/proxmox/leftovers.ts";
 import type { DeployedStack } from "../../operations/guards/deployed-stack.ts";
@@ -12,6 +13,7 @@ export interface ClusterArgs
   /** Scripts of the commands in the state, by resource name. */
   builds: Readonly<Record<string, string>>;
   leftovers: Leftovers;
+  apiContext: ApiContext;
   /** State of the stack, for hooks that must detect replacements. */
   deployedStack: DeployedStack;
   providers: ProxmoxProvider;

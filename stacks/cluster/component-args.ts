@@ -46,7 +46,8 @@ export function imageArgs(plan: CheckedPlan): TalosImageArgs {
   };
 }
 
-export function networkArgs({ facts, config, shared, published, downstream, secrets }: CheckedPlan): NetworkArgs {
+export function networkArgs(plan: CheckedPlan): NetworkArgs {
+  const { facts, config, shared, published, downstream, secrets, apiContext } = plan;
   const router = routerOf(config, shared);
   const downstreamRouter = downstreamRouterOf(config, shared);
   const privateKey = secrets[routerKey] ?? "";
@@ -57,6 +58,7 @@ export function networkArgs({ facts, config, shared, published, downstream, secr
     managementRanges: shared.firewall.managementRanges,
     firewall: shared.firewall.enabled,
     hostAddresses: Object.values(shared.proxmox.hosts).flatMap(({ addresses }) => addresses),
+    proxmox: { ...apiContext, controller: shared.sdn?.controller },
     ...(router ? { router: { config: router, privateKey } } : {}),
     ...(downstream && downstreamRouter
       ? { downstreamRouter: { config: downstreamRouter, privateKey, plan: downstream.routerPlan } }

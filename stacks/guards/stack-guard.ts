@@ -55,7 +55,8 @@ export async function guardedStack(stack: string, files: StackFiles, options: Pr
   if (refusal !== undefined) throw new pulumi.RunError(refusal);
 
   const deployedStack = new DeployedStack(urns, destroying);
-  const leftovers = new Leftovers(isEmpty(state) ? [] : urns, new ProxmoxApi(files.shared.proxmox));
+  const apiContext = { api: new ProxmoxApi(files.shared.proxmox), state, deployed: deployedStack };
+  const leftovers = new Leftovers(isEmpty(state) ? [] : urns, apiContext.api);
   let outputs: Outputs;
   if (stack === sharedStack) {
     if (isEmpty(state)) await refuseForeignVms(files.clusters, providers.proxmoxve);
@@ -67,13 +68,14 @@ export async function guardedStack(stack: string, files: StackFiles, options: Pr
     }
     const kept = await keepUnknownImages(files, providers.proxmoxve);
     const usedFiles = kept.retiredImages === "remove" ? await filesInDrives(files.clusters) : [];
-    outputs = await shared(kept, providers, { folder, urns, builds, destroying, usedFiles });
+    outputs = await shared(kept, providers, { folder, urns, builds, destroying, usedFiles }, apiContext);
   } else {
     const clusters = config ? { ...files.clusters, [stack]: { ...config, protect } } : files.clusters;
     const args = {
       deployed: deployedIn(state),
       builds,
       leftovers,
+      apiContext,
       deployedStack,
       destroying,
       afterShared,

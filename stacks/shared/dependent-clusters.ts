@@ -1,6 +1,10 @@
 /** Finds the clusters that use the stack `shared`: they boot its images and use its SDN zone. */
 import * as pulumi from "@pulumi/pulumi";
+import { outputsOf } from "../../components/network/api-resources.ts";
+import type { SdnObject } from "../../components/network/sdn-objects.ts";
+import { zoneType } from "../../components/network/sdn-resources.ts";
 import type { ClusterConfig, SharedConfig, StackFiles } from "../../config/index.ts";
+import { settingsIn } from "../../facts/api-settings.ts";
 import { nodesWithVms, wrongBackendHint } from "../checks/vm-id-conflicts.ts";
 import { sharedStack } from "../names.ts";
 import { isEmpty, type State } from "../read/deployed.ts";
@@ -37,14 +41,14 @@ export async function refuseLostResources(
 ): Promise<void> {
   const { hosts, storages } = shared.proxmox;
   const resources = Object.values(state);
-  const zone = resources.find(({ type }) => type === "proxmoxve:sdn/zone/evpn:Evpn")?.outputs ?? {};
+  const zone = deployedZone(state);
   const isRenamed = zone.resourceId !== undefined && zone.resourceId !== shared.sdn?.zone;
   const images = resources
     .filter(({ type, outputs }) => /:File(Legacy)?$/.test(type) && !hosts[String(outputs.nodeName)])
     .filter(({ outputs }) => storages[String(outputs.datastoreId)]?.shared === false);
   const used = images.length > 0 ? await filesInDrives(clusters) : [];
   const losses = {
-    network: ((zone.nodes ?? []) as string[]).filter((host) => isRenamed || !hosts[host]),
+    network: (zone.nodes ?? []).filter((host) => isRenamed || !hosts[host]),
     "boot image": images
       .filter(({ outputs }) => used.some((file) => file.startsWith(`${outputs.datastoreId}:`)))
       .map(({ outputs }) => String(outputs.nodeName)),
@@ -67,6 +71,12 @@ export async function refuseLostResources(
       `VMs on ${[...new Set(removed)].join(", ")} would lose their ${what} (${names}); ${remedy}`,
     );
   }
+}
+
+function deployedZone(state: State): { resourceId?: string; nodes?: string[] } {
+  const zone = settingsIn<SdnObject>(outputsOf({ state }, "command:local:Command", "sdn-zone"));
+  if (zone) return { resourceId: zone.id, nodes: zone.values.nodes?.split(",") };
+  return Object.values(state).find(({ type }) => type === zoneType)?.outputs ?? {};
 }
 
 /** Returns why the stack cannot be destroyed; undefined if it can. */

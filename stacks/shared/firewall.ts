@@ -1,51 +1,62 @@
-import { FirewallLegacy } from "@muhlba91/pulumi-proxmoxve/cluster/firewallLegacy.js";
-import { IpsetLegacy } from "@muhlba91/pulumi-proxmoxve/firewall/ipsetLegacy.js";
-import { RulesLegacy } from "@muhlba91/pulumi-proxmoxve/firewall/rulesLegacy.js";
 import * as pulumi from "@pulumi/pulumi";
+import { type ApiContext, ApiResources, type ChangePlan } from "../../components/network/api-resources.ts";
 import type { SharedConfig } from "../../config/index.ts";
 import { canonicalAddress, nthSubnet, parseRange } from "../../facts/ranges.ts";
-import { ProxmoxApi } from "../../machines/proxmox/api.ts";
-import { resourceHook, whenKnown } from "../../operations/hooks/hooks.ts";
+import {
+  enablingPlan,
+  type FirewallSettings,
+  type FormerFirewall,
+  ownPrefix,
+  restoringPlan,
+  takeOver,
+} from "./firewall/changes.ts";
+import { formerFirewall, retainFormerResources } from "./firewall/former-resources.ts";
+import { FirewallRequests, type HostRule } from "./firewall/requests.ts";
+
+type Settings = FirewallSettings & { isEnabled: boolean };
+
+const name = "data-center-firewall";
 
 /**
- * Enables the firewall of the data center, which also enables the firewall of every host. Never disables it, because
- * other VMs may need it. Allows traffic between hosts and from administrators before it sets the input policy.
+ * Enables the firewall of the data center, which also enables the firewall of every host. It does not use the provider,
+ * which writes all options, replaces all members of an IP set, and deletes rules by their former position.
  */
-export function clusterFirewall(config: SharedConfig, opts: pulumi.CustomResourceOptions): void {
-  const api = new ProxmoxApi(config.proxmox);
-  // The provider does not reset the options when it deletes them. Without the rules and the IP set that are deleted next,
-  // the hosts would reject administrators.
-  const accept = new pulumi.ResourceHook("firewall-accepts", () =>
-    api.call("PUT", "/cluster/firewall/options", { policy_in: "ACCEPT" }),
+export function clusterFirewall(config: SharedConfig, context: ApiContext, opts: pulumi.CustomResourceOptions): void {
+  const settings = firewallSettings(config);
+  const former = formerFirewall(context, settings.ranges);
+  const requests = new FirewallRequests(context.api);
+  const resources = new ApiResources<Settings>("firewall", context, (wanted, deployed) =>
+    planFirewall(requests, wanted, deployed, deployed ? undefined : former),
   );
-  if (!config.firewall.enabled) return;
-  const { inputPolicy, managementRanges } = config.firewall;
-  // Proxmox VE allows members of this IP set to access the API, consoles and SSH of every host. Source:
+  // The former resources have this hook in the state.
+  if (former) new pulumi.ResourceHook("firewall-accepts", () => {});
+  const deployed = resources.deployed(name);
+  // They leave the state with the next change, so that a preview of an unchanged stack shows none.
+  const isRetained = !deployed || (settings.isEnabled && JSON.stringify(deployed) === JSON.stringify(settings));
+  const dependsOn = isRetained ? retainFormerResources(context, opts) : [];
+  if (settings.isEnabled || dependsOn.length > 0) resources.add(name, settings, { dependsOn });
+}
+
+export async function planFirewall(
+  requests: FirewallRequests,
+  wanted: Settings | undefined,
+  deployed?: Settings,
+  former?: FormerFirewall,
+): Promise<ChangePlan> {
+  const found = await requests.read();
+  const { changes, firewall } = former ? takeOver(requests, found, former) : { changes: [], firewall: found };
+  const plan = wanted?.isEnabled
+    ? enablingPlan(requests, firewall, wanted, deployed ?? former)
+    : restoringPlan(requests, firewall);
+  return { ...plan, changes: [...changes, ...plan.changes] };
+}
+
+export function firewallSettings(config: SharedConfig): Settings {
+  const { enabled, inputPolicy, managementRanges } = config.firewall;
+  // Proxmox VE allows members of the IP set `management` to access the API, consoles and SSH of every host. Source:
   // pve-firewall.adoc.
-  const ranges = managementRanges.flatMap(storedRange);
-  const setArgs = { name: "management", cidrs: ranges.map((name) => ({ name })) };
-  const setOpts = { ...opts, hooks: { beforeDelete: [accept] } };
-  const management = ranges.length > 0 ? [new IpsetLegacy("management", setArgs, setOpts)] : [];
-  const dependsOn = [...management, ...hostRules(config, opts)];
-  // Without `ebtables`, the provider would disable the MAC address filter for the Ethernet frames of all VMs.
-  const args = { enabled: true, ebtables: true, inputPolicy, outputPolicy: "ACCEPT" };
-  // The provider adopts an existing IP set without adding ranges to it.
-  const complete = resourceHook("management-ranges", async () => {
-    const found = await Promise.all(management.map(({ cidrs }) => whenKnown(cidrs)));
-    const missing = ranges.filter((range) => !found.flat().some((member) => member?.name === range));
-    if (missing.length === 0) return;
-    throw new Error(
-      `the IP set management already existed without ${missing.join(", ")}; run \`up\` again to replace it`,
-    );
-  });
-  new FirewallLegacy("firewall", args, {
-    ...opts,
-    dependsOn,
-    // The provider replaces a changed IP set. The policy is set again once the new one is complete.
-    replaceWith: management,
-    deleteBeforeReplace: true,
-    hooks: { beforeCreate: [complete], beforeUpdate: [complete], beforeDelete: [accept] },
-  });
+  const ranges = [...new Set(managementRanges.flatMap(storedRange))];
+  return { isEnabled: enabled, inputPolicy, ranges, rules: hostRules(config), hasZone: config.sdn !== undefined };
 }
 
 /**
@@ -59,13 +70,10 @@ function storedRange(range: string): string[] {
 }
 
 /** Hosts exchange VXLAN and BGP traffic. Exit nodes route the zone's traffic through a separate pair of interfaces. */
-function hostRules({ firewall, proxmox, sdn }: SharedConfig, opts: pulumi.CustomResourceOptions): pulumi.Resource[] {
-  if (firewall.inputPolicy === "ACCEPT") return [];
-  const accept = { type: "in", action: "ACCEPT" };
+function hostRules({ proxmox, sdn }: SharedConfig): HostRule[] {
   const hosts = Object.entries(proxmox.hosts).flatMap(([host, { addresses }]) =>
-    addresses.map((source) => ({ ...accept, source, comment: `host ${host}` })),
+    addresses.map((source) => ({ source, comment: `${ownPrefix}host ${host}` })),
   );
   const exits = (sdn?.exitNodes.length ?? 0) > 0 ? [`xvrf_${sdn?.zone}`, `xvrfp_${sdn?.zone}`] : [];
-  const rules = [...hosts, ...exits.map((iface) => ({ ...accept, iface, comment: "exit of the EVPN zone" }))];
-  return rules.length > 0 ? [new RulesLegacy("host-rules", { rules }, opts)] : [];
+  return [...hosts, ...exits.map((iface) => ({ iface, comment: `${ownPrefix}exit of the EVPN zone` }))];
 }

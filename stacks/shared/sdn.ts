@@ -1,7 +1,8 @@
-import { Applier } from "@muhlba91/pulumi-proxmoxve/sdn/applier.js";
 import { Evpn as Controller } from "@muhlba91/pulumi-proxmoxve/sdn/controller/evpn.js";
 import { Evpn as Zone } from "@muhlba91/pulumi-proxmoxve/sdn/zone/evpn.js";
 import type * as pulumi from "@pulumi/pulumi";
+import type { ApiContext } from "../../components/network/api-resources.ts";
+import { SdnResources } from "../../components/network/sdn-resources.ts";
 import type { SharedConfig } from "../../config/index.ts";
 import { sha256 } from "../../io/checksums.ts";
 import { otherVnets } from "./vnets.ts";
@@ -13,14 +14,16 @@ import { otherVnets } from "./vnets.ts";
  */
 export function evpnZone(
   config: SharedConfig,
+  context: ApiContext,
   opts: pulumi.CustomResourceOptions,
 ): pulumi.Output<{ zone: string; mtu: number }> | undefined {
   const { sdn, proxmox } = config;
+  const resources = new SdnResources(context, sdn ? [sdn.zone, sdn.controller] : []);
   if (!sdn) return undefined;
   const hosts = Object.keys(proxmox.hosts).sort();
   const peers = sdn.peers ?? hosts.flatMap((host) => proxmox.hosts[host]?.addresses ?? []);
 
-  const finalizer = new Applier("sdn-finalizer", { onCreate: false, onDestroy: true }, opts);
+  const finalizer = resources.finalizer("sdn-finalizer", { onDestroy: true }, opts);
   const controllerArgs = { sdnControllerEvpnId: sdn.controller, asn: sdn.asn, peers };
   const controller = new Controller("sdn-controller", controllerArgs, {
     ...opts,
@@ -44,23 +47,35 @@ export function evpnZone(
     // A cluster's VIP moves between control planes. ARP replies of the hosts would hide that.
     disableArpNdSuppression: true,
   };
-  const zone = new Zone("sdn-zone", zoneArgs, {
-    ...opts,
-    dependsOn: [finalizer, controller],
-    // Proxmox VE rejects a second zone with the same VNI. Pulumi would mark the old one for deletion, and a reverted
-    // change could not be deployed again.
-    deleteBeforeReplace: true,
-    // Proxmox VE returns these in another format. Changes in the stack file only affect a new zone.
-    ignoreChanges: ["controller", "vrfVxlan"],
-  });
+  const values = {
+    controller: zoneArgs.controller,
+    "vrf-vxlan": String(zoneArgs.vrfVxlan),
+    mtu: String(zoneArgs.mtu),
+    nodes: hosts.join(),
+    exitnodes: zoneArgs.exitNodes?.join(),
+    "exitnodes-primary": zoneArgs.primaryExitNode,
+    "exitnodes-local-routing": zoneArgs.exitNodesLocalRouting ? "1" : undefined,
+    "rt-import": zoneArgs.rtImport,
+    "disable-arp-nd-suppression": "1",
+  };
+  const dependsOn = [finalizer, controller];
+  const zone =
+    resources.zone("sdn-zone", sdn.zone, values, { dependsOn }) ??
+    new Zone("sdn-zone", zoneArgs, {
+      ...opts,
+      dependsOn,
+      // Proxmox VE rejects a second zone with the same VNI. Pulumi would mark the old one for deletion, and a reverted
+      // change could not be deployed again.
+      deleteBeforeReplace: true,
+      // Proxmox VE returns these in another format. Changes in the stack file only affect a new zone.
+      ignoreChanges: ["controller", "vrfVxlan"],
+    });
 
-  const inputs = sha256(JSON.stringify([controllerArgs, zoneArgs]));
-  const applier = new Applier(
-    "sdn-applier",
-    { onCreate: true, onDestroy: false },
-    // An applier has no inputs that could change. A replacement applies the changes again.
-    { ...opts, dependsOn: [controller, zone], replacementTrigger: inputs },
-  );
-  otherVnets(sdn, applier, opts);
+  const trigger = { hash: sha256(JSON.stringify([controllerArgs, zoneArgs])), object: "sdn-zone" };
+  const applier = resources.applier("sdn-applier", { onCreate: true }, trigger, {
+    ...opts,
+    dependsOn: [controller, zone],
+  });
+  otherVnets(sdn, resources, applier, opts);
   return applier.id.apply(() => ({ zone: sdn.zone, mtu: sdn.mtu }));
 }

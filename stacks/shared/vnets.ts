@@ -1,7 +1,7 @@
-import { Applier } from "@muhlba91/pulumi-proxmoxve/sdn/applier.js";
 import { Subnet } from "@muhlba91/pulumi-proxmoxve/sdn/subnet.js";
-import { Vnet } from "@muhlba91/pulumi-proxmoxve/sdn/vnet.js";
 import type * as pulumi from "@pulumi/pulumi";
+import { hasSnat } from "../../components/network/sdn.ts";
+import type { SdnResources } from "../../components/network/sdn-resources.ts";
 import type { SharedConfig } from "../../config/index.ts";
 import { sha256 } from "../../io/checksums.ts";
 
@@ -11,6 +11,7 @@ import { sha256 } from "../../io/checksums.ts";
  */
 export function otherVnets(
   sdn: NonNullable<SharedConfig["sdn"]>,
+  resources: SdnResources,
   zone: pulumi.Resource,
   opts: pulumi.CustomResourceOptions,
 ): void {
@@ -18,8 +19,8 @@ export function otherVnets(
   let previous = zone;
   for (const [id, { vni, subnets, snat }] of Object.entries(sdn.vnets ?? {})) {
     const name = `vnet-${id}`;
-    const finalizer = new Applier(`${name}-finalizer`, { onCreate: false }, { ...opts, dependsOn: previous });
-    const vnet = new Vnet(
+    const finalizer = resources.finalizer(`${name}-finalizer`, {}, { ...opts, dependsOn: previous });
+    const vnet = resources.vnet(
       name,
       { resourceId: id, zone: sdn.zone, tag: vni },
       { ...opts, dependsOn: finalizer, deleteBeforeReplace: true },
@@ -28,15 +29,17 @@ export function otherVnets(
       (subnet) =>
         new Subnet(
           `${name}-${subnet.cidr.replaceAll(/[:/]/g, "-")}`,
-          { vnet: id, ...subnet, snat },
+          { vnet: id, ...subnet, snat: hasSnat(snat, subnet.cidr) },
           { ...opts, dependsOn: vnet, deleteBeforeReplace: true },
         ),
     );
-    const replacementTrigger = sha256(JSON.stringify([sdn.zone, vni, subnets, snat]));
-    previous = new Applier(
+    const hash = sha256(JSON.stringify([sdn.zone, vni, subnets, snat]));
+    const applier = resources.applier(
       `${name}-applier`,
-      { onDestroy: false },
-      { ...opts, dependsOn: [vnet, ...made], replacementTrigger },
+      {},
+      { hash, object: name },
+      { ...opts, dependsOn: [vnet, ...made] },
     );
+    previous = resources.bridge(`${name}-bridge`, { zone: sdn.zone, vnet: id, hash }, applier, opts);
   }
 }

@@ -72,7 +72,7 @@ describe("faults during the first up and during destroy in the lab", () => {
   it("creates no VM while the cluster's security group lacks its rules, and then updates it", async () => {
     site.changeWorld(({ parts }) => {
       assert.ok(parts.proxmox);
-      parts.proxmox.securityGroups["cluster-102"] = { rules: [] };
+      parts.proxmox.securityGroups["cluster-102"] = { comment: "nodes of cluster luna", rules: [] };
     });
     const { stacks } = await site.run("up luna --only");
     const failure = stacks.find(({ stack }) => stack === "luna")?.failure;
@@ -145,7 +145,8 @@ describe("faults during the first up and during destroy in the lab", () => {
   });
 
   it("deletes the empty VM, and fails if the response to the deleted VNet is lost", async () => {
-    assert.match(await failedDestroy({ token: "Vnet", kind: "lost" }), /injected fault/);
+    const fault: FaultRule = { provider: "proxmox", operation: "DELETE /cluster/sdn/vnets/{id}", kind: "lost" };
+    assert.match(await failedDestroy(fault), /injected fault/);
     assert.deepEqual(site.world().parts.proxmox?.vms, {});
   });
 

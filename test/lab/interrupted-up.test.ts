@@ -149,9 +149,9 @@ describe("a killed first up in the lab, continued with the Pulumi CLI", () => {
   };
 
   it("creates the SDN zone and the network again that are not in the state", async () => {
-    await killedAt({ token: "sdn/zone" }, "shared");
+    await killedAt({ provider: "proxmox", operation: "POST /cluster/sdn/zones" }, "shared");
     assert.deepEqual(await withPulumi(site, "shared", (stack, options) => stack.up(options)), []);
-    await killedAt({ token: "sdn/vnet" });
+    await killedAt({ provider: "proxmox", operation: "POST /cluster/sdn/vnets" });
     await killedAt({ token: "sdn/subnet" });
   });
 

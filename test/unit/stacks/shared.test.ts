@@ -3,6 +3,7 @@ import { createHash } from "node:crypto";
 import { describe, it } from "mocha";
 import { planImage } from "../../../components/talos-image/image-plan.ts";
 import type { Release, SharedConfig } from "../../../config/index.ts";
+import { settingsIn } from "../../../facts/api-settings.ts";
 import { imagesToKeep } from "../../../stacks/shared/images.ts";
 import { shared } from "../../../stacks/shared.ts";
 import { resolved, runMocked } from "../../support/mocks.ts";
@@ -93,20 +94,21 @@ describe("stack shared", () => {
   it("configures the zone with hosts, and so that virtual IPs can move", async () => {
     const { resources } = await run(sharedConfig({ sdn }));
     const zone = resources.find(({ name }) => name === "sdn-zone");
-    assert.deepEqual(zone?.inputs, {
-      resourceId: "evpnz1",
-      controller: "evpnctl",
-      vrfVxlan: 4096,
-      mtu: 1450,
-      nodes: ["pve01", "pve02", "pve03"],
-      exitNodes: ["pve01"],
-      primaryExitNode: "pve01",
-      exitNodesLocalRouting: true,
-      rtImport: "65000:1",
-      disableArpNdSuppression: true,
+    assert.deepEqual(settingsIn(zone?.inputs), {
+      kind: "zone",
+      id: "evpnz1",
+      values: {
+        controller: "evpnctl",
+        "vrf-vxlan": "4096",
+        mtu: "1450",
+        nodes: "pve01,pve02,pve03",
+        exitnodes: "pve01",
+        "exitnodes-primary": "pve01",
+        "exitnodes-local-routing": "1",
+        "rt-import": "65000:1",
+        "disable-arp-nd-suppression": "1",
+      },
     });
-    assert.deepEqual(zone?.ignoreChanges, ["controller", "vrfVxlan"]);
-    assert.equal(zone?.deleteBeforeReplace, true, "Proxmox VE rejects a second zone with the same VNI");
     const controller = resources.find(({ name }) => name === "sdn-controller");
     assert.deepEqual(controller?.ignoreChanges, ["sdnControllerEvpnId"]);
     assert.deepEqual(controller?.inputs, {
@@ -152,33 +154,6 @@ describe("stack shared", () => {
     assert.ok(resources.some(({ name }) => name === `${imageNames(after).candidate}-resources`));
     assert.deepEqual(Object.values(result.retiredReleases as object), [before.releases.candidate]);
     assert.deepEqual(Object.keys(await resolved(result.images as never)), ["candidate"]);
-  });
-
-  describe("firewall", () => {
-    const names = async (firewall: object) =>
-      (await run(sharedConfig({ sdn, firewall }))).resources
-        .filter(({ type }) => /firewall/i.test(type))
-        .map(({ name, dependsOn }) => `${name} (${dependsOn.join(", ")})`);
-
-    it("is only created if it is enabled", async () => {
-      assert.deepEqual(await names({ enabled: false }), []);
-      assert.deepEqual(await names({ enabled: true }), ["firewall ()"]);
-    });
-
-    // Provider v0.112.0 writes `ebtables=0` if the property is missing; the default of Proxmox VE is 1.
-    it("keeps the filter for Ethernet frames", async () => {
-      const { resources } = await run(sharedConfig({ firewall: { enabled: true } }));
-      assert.equal(resources.find(({ name }) => name === "firewall")?.inputs.ebtables, true);
-    });
-
-    it("allows administrators and hosts before it drops other traffic", async () => {
-      const dropping = { enabled: true, inputPolicy: "DROP", managementRanges: ["10.0.0.0/24"] };
-      assert.deepEqual((await names(dropping)).sort(), [
-        "firewall (host-rules, management)",
-        "host-rules ()",
-        "management ()",
-      ]);
-    });
   });
 });
 

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "mocha";
 import { type FirewallRule, securityGroup } from "../../../../components/network/firewall.ts";
+import type { NodePlan } from "../../../../facts/facts.ts";
 import { familyOf } from "../../../../facts/ranges.ts";
 import { planAddresses } from "../../../../stacks/plan/network/addresses.ts";
 import { externalNetwork, testCluster, testShared } from "../../../support/site.ts";
@@ -37,6 +38,19 @@ describe("securityGroup", () => {
       "icmp from anywhere",
       "ipv6-icmp from anywhere",
     ]);
+  });
+
+  it("allows traffic within each subnet of additional network devices", () => {
+    const { plan } = planAddresses(testCluster(), testShared(), "sol");
+    const node = (...subnets: string[]) => ({ settings: { networkDevices: [{ subnets }] } }) as NodePlan;
+    const nodes = [node("10.50.0.0/24", "fd00:50::/64"), node("10.50.0.0/24"), node()];
+    const usual = securityGroup(plan, []).rules.map(line);
+    assert.deepEqual(
+      securityGroup(plan, [], nodes)
+        .rules.map(line)
+        .filter((rule) => !usual.includes(rule)),
+      ["any from 10.50.0.0/24 to 10.50.0.0/24", "any from fd00:50::/64 to fd00:50::/64"],
+    );
   });
 
   it("allows management from anywhere if no ranges are set", () => {

@@ -1,23 +1,27 @@
 import assert from "node:assert/strict";
 import type { SharedConfig } from "../../../../config/index.ts";
 import { vnetProblems, vnets } from "../../../../config/vnets.ts";
+import { ProxmoxApi } from "../../../../machines/proxmox/api.ts";
+import { DeployedStack } from "../../../../operations/guards/deployed-stack.ts";
 import { evpnZone } from "../../../../stacks/shared/sdn.ts";
 import { runMocked } from "../../../support/mocks.ts";
 import { testShared } from "../../../support/site.ts";
 
+const context = () => ({ api: new ProxmoxApi({ insecure: false }, {}), state: {}, deployed: new DeployedStack() });
 const office = { vni: 200, subnets: [{ cidr: "10.200.0.0/24", gateway: "10.200.0.254" }] };
 
 describe("VNets without a cluster", () => {
   it("are created after the zone, between their own appliers", async () => {
     const shared = testShared();
     const config = { ...shared, sdn: { ...shared.sdn, vnets: vnets.parse({ office }) } } as SharedConfig;
-    const { resources } = await runMocked(() => evpnZone(config, {}), {}, "shared");
+    const { resources } = await runMocked(() => evpnZone(config, context(), {}), {}, "shared");
     const own = resources.filter(({ name }) => name.startsWith("vnet-"));
     assert.deepEqual(Object.fromEntries(own.map(({ name, dependsOn }) => [name, dependsOn])), {
       "vnet-office-finalizer": ["sdn-applier"],
       "vnet-office": ["vnet-office-finalizer"],
       "vnet-office-10.200.0.0-24": ["vnet-office"],
       "vnet-office-applier": ["vnet-office", "vnet-office-10.200.0.0-24"],
+      "vnet-office-bridge": ["vnet-office-applier"],
     });
   });
 

@@ -1,0 +1,126 @@
+/**
+ * Resources for objects of Proxmox VE that the program manages through the REST API. Each is a command without scripts,
+ * which stores the settings. Its hooks compare them with Proxmox VE, and make the changes.
+ */
+import { Command } from "@pulumi/command/local/command.js";
+import * as pulumi from "@pulumi/pulumi";
+import { isObject } from "../../config/is-object.ts";
+import { settingsIn } from "../../facts/api-settings.ts";
+import { effectPrefix, messageOf } from "../../facts/message.ts";
+import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
+import type { DeployedStack } from "../../operations/guards/deployed-stack.ts";
+import { hookLog, refusalLog, resourceHook } from "../../operations/hooks/hooks.ts";
+
+export interface ApiContext {
+  api: ProxmoxApi;
+  /** Resources in the state, by URN. */
+  state: Record<string, { type: string; outputs: Record<string, unknown> }>;
+  deployed: DeployedStack;
+}
+
+export interface Change {
+  /** Line in a preview. */
+  text: string;
+  apply(): Promise<unknown>;
+}
+
+export interface ChangePlan {
+  changes: Change[];
+  warnings?: string[];
+  /** Reason why no change is made. */
+  refusal?: string;
+}
+
+/** Reads Proxmox VE and returns the changes. `wanted` is undefined for a deletion, and `deployed` for a creation. */
+export type Planner<T> = (wanted: T | undefined, deployed: T | undefined) => Promise<ChangePlan>;
+
+/** Returns the outputs of a resource in the state; undefined if it has none of this type and name. */
+export function outputsOf({ state }: Pick<ApiContext, "state">, type: string, name: string) {
+  return Object.entries(state).find(([urn]) => urn.endsWith(`${type}::${name}`))?.[1].outputs;
+}
+
+/** Resources of one kind. Create it in every run: the engine needs its hooks to delete a resource that is no longer planned. */
+export class ApiResources<T> {
+  private readonly context: ApiContext;
+  private readonly plan: Planner<T>;
+  private readonly hooks: pulumi.ResourceHookBinding;
+  private readonly resources = new Map<string, { resource: pulumi.Resource; repairs: Promise<string> }>();
+
+  /** @param kind name of the hooks, which the state stores */
+  constructor(kind: string, context: ApiContext, plan: Planner<T>) {
+    this.context = context;
+    this.plan = plan;
+    const run = pulumi.runtime.isDryRun() ? this.describer() : this.applier();
+    const options = { onDryRun: true };
+    const change = resourceHook(
+      `${kind}-changes`,
+      ({ name, newInputs, oldOutputs }) => run(name, settingsIn<T>(newInputs), settingsIn<T>(oldOutputs)),
+      options,
+    );
+    // A destroy gives resources the inputs of the stack file, and only the outputs tell what is deployed.
+    const remove = resourceHook(
+      `${kind}-removal`,
+      ({ name, oldOutputs }) => run(name, undefined, settingsIn<T>(oldOutputs)),
+      options,
+    );
+    const reason = `the resource of the ${kind} cannot be replaced, because that would delete it; \`up\` alone repairs it`;
+    const keep = context.deployed.refuseReplacement(`keep-${kind}`, () => reason, "fails");
+    this.hooks = { beforeCreate: [keep, change], beforeUpdate: [change], beforeDelete: [remove] };
+  }
+
+  /** Returns the settings in the state. */
+  deployed(name: string): T | undefined {
+    return settingsIn<T>(this.outputs(name));
+  }
+
+  add(name: string, settings: T, { parent, dependsOn }: pulumi.CustomResourceOptions = {}): Command {
+    const repairs = this.countRepairs(name, settings);
+    const environment = { ORRERY_SETTINGS: JSON.stringify(settings), ORRERY_REPAIRS: repairs };
+    const args = { environment, addPreviousOutputInEnv: false };
+    const resource = new Command(name, args, { parent, dependsOn, hooks: this.hooks });
+    this.resources.set(name, { resource, repairs });
+    return resource;
+  }
+
+  /** Returns how often a resource that was added has been repaired, including this run. */
+  repairsOf(name: string): Promise<string> | undefined {
+    return this.resources.get(name)?.repairs;
+  }
+
+  private outputs(name: string) {
+    return outputsOf(this.context, "command:local:Command", name);
+  }
+
+  /** Returns a number that grows if Proxmox VE differs from unchanged settings, so that the engine runs the hook. */
+  private async countRepairs(name: string, settings: T): Promise<string> {
+    const { environment } = this.outputs(name) ?? {};
+    const count = Number(isObject(environment) ? environment.ORRERY_REPAIRS : 0);
+    const isSame = JSON.stringify(this.deployed(name)) === JSON.stringify(settings);
+    if (!isSame || this.context.deployed.isDestroyed) return String(count);
+    // A run without other changes does not need Proxmox VE.
+    const plan = await this.plan(settings, settings).catch(() => undefined);
+    return String(count + (plan?.changes.length || plan?.refusal ? 1 : 0));
+  }
+
+  private applier() {
+    const warn = hookLog("warn");
+    return async (_name: string, wanted: T | undefined, deployed: T | undefined) => {
+      const { changes, warnings = [], refusal } = await this.plan(wanted, deployed);
+      if (refusal !== undefined) throw new Error(refusal);
+      for (const warning of warnings) warn(warning);
+      for (const change of changes) await change.apply();
+    };
+  }
+
+  private describer() {
+    const [report, warn, refuse] = [hookLog("info"), hookLog("warn"), refusalLog()];
+    return async (name: string, wanted: T | undefined, deployed: T | undefined) => {
+      const unknown = (error: unknown): ChangePlan => ({ changes: [], warnings: [messageOf(error)] });
+      const { changes, warnings = [], refusal } = await this.plan(wanted, deployed).catch(unknown);
+      if (refusal !== undefined) return refuse(refusal);
+      for (const warning of warnings) warn(warning);
+      const lines = ["settings of Proxmox VE", ...changes.map(({ text }) => text)];
+      if (changes.length > 0) report(`${effectPrefix}${lines.join("\n")}`, this.resources.get(name)?.resource);
+    };
+  }
+}

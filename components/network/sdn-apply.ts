@@ -1,0 +1,137 @@
+/**
+ * Checks before and after the SDN is applied. An apply commits the pending changes of all users, and succeeds as soon
+ * as it has started a reload on each host. A host that cannot configure a VNet skips it, and only logs the reason.
+ * Source: github.com/proxmox/pve-network, 1.3.0: src/PVE/API2/Network/SDN.pm (`reload`), src/PVE/Network/SDN/Zones.pm
+ * (`generate_etc_network_config`, `status`).
+ */
+import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
+import { waitUntil } from "../../machines/wait.ts";
+import type { ChangePlan } from "./api-resources.ts";
+
+type Api = Pick<ProxmoxApi, "call" | "run">;
+
+interface Pending {
+  state?: string;
+  zone?: string;
+  vnet?: string;
+  controller?: string;
+  subnet?: string;
+  pending?: { zone?: string };
+}
+
+export interface Bridge {
+  zone: string;
+  vnet: string;
+  /** Changes with the VNet and its subnets. */
+  hash: string;
+}
+
+const reloadSeconds = 120;
+
+/**
+ * Returns why the SDN must not be applied; undefined if it can.
+ * @param own names of the program's zone and controller. All VNets in the zone count as its own
+ */
+export async function foreignChanges(api: Api, own: readonly string[]): Promise<string | undefined> {
+  const list = (path: string) => api.call<Pending[]>("GET", `/cluster/sdn/${path}?pending=1`);
+  const [controllers, zones, all] = await Promise.all([list("controllers"), list("zones"), list("vnets")]);
+  const vnets = all.filter(({ zone, pending }) => !own.includes(zone ?? pending?.zone ?? ""));
+  const subnets = await Promise.all(vnets.flatMap(({ vnet, state }) => (state ? [] : list(`vnets/${vnet}/subnets`))));
+  const names = (objects: Pending[], kind: "controller" | "zone" | "vnet" | "subnet") =>
+    objects.filter((each) => each.state && !own.includes(each[kind] ?? "")).map((each) => `${kind} ${each[kind]}`);
+  const pending = [
+    ...names(controllers, "controller"),
+    ...names(zones, "zone"),
+    ...names(vnets, "vnet"),
+    ...names(subnets.flat(), "subnet"),
+  ];
+  if (pending.length === 0) return undefined;
+  return `applying the SDN would also apply pending changes that Orrery did not make (${pending.join(", ")}); apply or revert them in Datacenter > SDN, then run the command again`;
+}
+
+/** Plans the check that every host has the bridge of a VNet. The check applies the SDN again if one has not. */
+export async function planBridge(
+  api: Api,
+  own: readonly string[],
+  wanted: Bridge | undefined,
+  deployed: Bridge | undefined,
+): Promise<ChangePlan> {
+  if (!wanted) return { changes: [] };
+  const apply = () => requireBridge(api, own, wanted);
+  if (deployed?.hash !== wanted.hash) {
+    return { changes: [{ text: `check that every host has the bridge ${wanted.vnet}`, apply }] };
+  }
+  const hosts = await hostsWithout(api, wanted);
+  const text = `apply the SDN again, because the bridge ${wanted.vnet} is missing on ${hosts.join(", ")}`;
+  return { changes: hosts.length > 0 ? [{ text, apply }] : [] };
+}
+
+async function requireBridge(api: Api, own: readonly string[], bridge: Bridge): Promise<void> {
+  if ((await afterReloads(api, bridge)).length === 0) return;
+  const refusal = await foreignChanges(api, own);
+  if (refusal !== undefined) throw new Error(refusal);
+  await api.run("PUT", "/cluster/sdn");
+  const hosts = await afterReloads(api, bridge);
+  if (hosts.length === 0) return;
+  const log = (await Promise.all(hosts.map((host) => reloadLog(api, host)))).flat();
+  // With SNAT, every host looks up its route to a public address of the subnet's family.
+  const family = /ip route get (\S+)/.exec(log.join("\n"))?.[1]?.includes(":");
+  const [missing, other] = family ? ["IPv6", "ipv4"] : ["IPv4", "ipv6"];
+  const remedy =
+    family === undefined
+      ? "fix the cause"
+      : `SNAT needs an ${missing} default route on every host: add one, or set \`snat: ${other}\``;
+  throw new Error(
+    [
+      `the SDN was applied, but the bridge ${bridge.vnet} is missing on ${hosts.join(", ")}; ${remedy}, then run \`up\` again`,
+      ...log,
+    ].join("\n  "),
+  );
+}
+
+/** Returns the hosts without the bridge, once their reloads have ended. */
+async function afterReloads(api: Api, bridge: Bridge): Promise<string[]> {
+  const hosts = await onlineHosts(api);
+  await waitUntil(async () => {
+    const reloads = await Promise.all(hosts.map((host) => lastReload(api, host)));
+    return reloads.flatMap((reload) => (reload && reload.endtime === undefined ? reload.upid : []));
+  }, reloadSeconds);
+  return hostsWithout(api, bridge);
+}
+
+async function hostsWithout(api: Api, { zone, vnet }: Bridge): Promise<string[]> {
+  type Content = { vnet: string; status?: string; statusmsg?: string }[];
+  const answers = await Promise.allSettled(
+    (await onlineHosts(api)).map(async (host) => {
+      const content = await api.call<Content>("GET", `/nodes/${host}/sdn/zones/${zone}/content`);
+      return { host, found: content.find((each) => each.vnet === vnet) };
+    }),
+  );
+  // A host that has just failed must not prevent changes on the others.
+  const hosts = answers.flatMap((answer) => (answer.status === "fulfilled" ? answer.value : []));
+  const [first] = answers;
+  if (hosts.length === 0 && first?.status === "rejected") throw first.reason;
+  // Hosts outside the zone do not list the VNet. Other errors are differences in a bridge that exists.
+  const isApplied = hosts.some(({ found }) => found);
+  return hosts
+    .filter(({ found }) => !isApplied || found?.status === "pending" || /not generated/.test(found?.statusmsg ?? ""))
+    .map(({ host }) => host);
+}
+
+async function onlineHosts(api: Api): Promise<string[]> {
+  const hosts = await api.call<{ node: string; status: string }[]>("GET", "/nodes");
+  return hosts.flatMap(({ node, status }) => (status === "offline" ? [] : node)).sort();
+}
+
+async function lastReload(api: Api, host: string) {
+  const path = `/nodes/${host}/tasks?typefilter=srvreload&source=all&limit=1`;
+  const [task] = await api.call<{ upid: string; endtime?: number }[]>("GET", path).catch(() => []);
+  return task;
+}
+
+async function reloadLog(api: Api, host: string): Promise<string[]> {
+  const task = await lastReload(api, host);
+  const path = task && `/nodes/${host}/tasks/${encodeURIComponent(task.upid)}/log`;
+  const lines = path ? await api.call<{ t: string }[]>("GET", path).catch(() => []) : [];
+  return lines.flatMap(({ t }) => (t.trim() === "" || t === "TASK OK" ? [] : `${host}: ${t}`));
+}

@@ -1,0 +1,65 @@
+/**
+ * Creates, changes and deletes a zone or a VNet through the REST API. Only the values in the settings are written.
+ * Source: github.com/proxmox/pve-network, 1.3.0: src/PVE/API2/Network/SDN (Zones.pm, Vnets.pm).
+ */
+import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
+import type { Change, ChangePlan } from "./api-resources.ts";
+
+export interface SdnObject {
+  kind: "zone" | "vnet";
+  id: string;
+  /** Parameters of the API. */
+  values: Record<string, string | undefined>;
+}
+
+type Listed = Record<string, unknown>;
+
+/** Values that tell an object from another one with its name. */
+const marks = { zone: ["controller", "vrf-vxlan"], vnet: ["zone", "tag"] };
+
+export async function planSdnObject(
+  api: Pick<ProxmoxApi, "call">,
+  wanted: SdnObject | undefined,
+  deployed: SdnObject | undefined,
+): Promise<ChangePlan> {
+  const { kind = "zone" } = wanted ?? deployed ?? {};
+  const path = `/cluster/sdn/${kind}s`;
+  const all = await api.call<Listed[]>("GET", path);
+  const find = (object?: SdnObject) => all.find((each) => object && each[kind] === object.id);
+  const name = kind === "zone" ? "zone" : "VNet";
+
+  const changes: Change[] = [];
+  const before = deployed?.id === wanted?.id ? deployed : undefined;
+  if (deployed && !before && matches(find(deployed), deployed, marks[kind])) {
+    changes.push({ text: `- ${name} ${deployed.id}`, apply: () => api.call("DELETE", `${path}/${deployed.id}`) });
+  }
+  if (!wanted) return { changes };
+
+  const { id } = wanted;
+  const values = Object.fromEntries(
+    Object.entries(wanted.values).filter((entry): entry is [string, string] => entry[1] !== undefined),
+  );
+  const found = find(wanted);
+  if (!found) {
+    const parameters = { [kind]: id, ...(kind === "zone" ? { type: "evpn" } : {}), ...values };
+    return { changes: [...changes, { text: `+ ${name} ${id}`, apply: () => api.call("POST", path, parameters) }] };
+  }
+  // An interrupted run can have written the new values.
+  if (!matches(found, wanted, [...marks[kind], "alias"]) && !(before && matches(found, before, marks[kind]))) {
+    const refusal = `the ${name} ${id} already exists with other settings, and Orrery did not create it; delete it in Proxmox VE, or use another name`;
+    return { changes: [], refusal };
+  }
+  const keys = Object.keys({ ...before?.values, ...values }).filter((key) => !matches(found, wanted, [key]));
+  const removed = keys.filter((key) => !(key in values));
+  const parameters = removed.length > 0 ? { ...values, delete: removed.join() } : values;
+  const text = keys.map((key) => `~ ${key} of ${name} ${id}: ${found[key] ?? "unset"} -> ${values[key] ?? "unset"}`);
+  if (keys.length > 0)
+    changes.push({ text: text.join("\n"), apply: () => api.call("PUT", `${path}/${id}`, parameters) });
+  return { changes };
+}
+
+/** Proxmox VE returns lists in any order. */
+function matches(found: Listed | undefined, { values }: SdnObject, keys: string[]): boolean {
+  const sorted = (value: unknown = "") => String(value).split(",").sort().join();
+  return found !== undefined && keys.every((key) => sorted(found[key]) === sorted(values[key]));
+}

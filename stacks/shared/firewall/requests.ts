@@ -1,0 +1,129 @@
+/**
+ * Reads and changes the firewall of the data center, one entry at a time.
+ * Source: github.com/proxmox/pve-firewall, src/PVE/API2/Firewall: Cluster.pm, IPSet.pm and Rules.pm.
+ */
+import type { ProxmoxApi } from "../../../machines/proxmox/api.ts";
+import type { Options } from "./options.ts";
+
+export interface HostRule {
+  source?: string;
+  iface?: string;
+  comment?: string;
+}
+
+export interface ListedRule extends HostRule {
+  pos: number;
+  action: string;
+  enable?: number;
+  digest: string;
+}
+
+export interface Member {
+  cidr: string;
+  comment?: string;
+}
+
+export interface Firewall {
+  options: Options;
+  /** Policies for outgoing and forwarded traffic that are not ACCEPT. */
+  otherPolicies: string[];
+  /** Comments of the IP sets, by name. */
+  sets: Record<string, string>;
+  /** Members of the IP set `management`. */
+  members: Member[];
+  rules: ListedRule[];
+}
+
+const root = "/cluster/firewall";
+
+export class FirewallRequests {
+  private readonly api: Pick<ProxmoxApi, "call">;
+
+  constructor(api: Pick<ProxmoxApi, "call">) {
+    this.api = api;
+  }
+
+  async read(): Promise<Firewall> {
+    const [options, sets, rules] = await Promise.all([
+      this.api.call<Record<string, string | number>>("GET", `${root}/options`),
+      this.api.call<{ name: string; comment?: string }[]>("GET", `${root}/ipset`),
+      this.rules(),
+    ]);
+    const hasMembers = sets.some(({ name }) => name === "management");
+    return {
+      options: { enable: String(options.enable ?? "unset"), policy_in: String(options.policy_in ?? "unset") },
+      otherPolicies: ["policy_out", "policy_forward"].flatMap((key) =>
+        (options[key] ?? "ACCEPT") === "ACCEPT" ? [] : `${key}: ${options[key]}`,
+      ),
+      sets: Object.fromEntries(sets.map(({ name, comment = "" }) => [name, comment])),
+      members: hasMembers ? await this.api.call<Member[]>("GET", `${root}/ipset/management`) : [],
+      rules,
+    };
+  }
+
+  setOptions(options: Options): Promise<unknown> {
+    const entries: [string, string][] = Object.entries(options);
+    const unset = entries.filter(([, value]) => value === "unset").map(([key]) => key);
+    const values = Object.fromEntries(entries.filter(([key]) => !unset.includes(key)));
+    return this.api.call("PUT", `${root}/options`, unset.length > 0 ? { ...values, delete: unset.join() } : values);
+  }
+
+  /** Creates an IP set, or changes the comment of an existing one. */
+  writeSet(name: string, comment: string, exists: boolean): Promise<unknown> {
+    return this.api.call("POST", `${root}/ipset`, { name, comment, ...(exists ? { rename: name } : {}) });
+  }
+
+  /** Proxmox VE refuses this if the set has members. */
+  deleteSet(name: string): Promise<unknown> {
+    return this.api.call("DELETE", `${root}/ipset/${name}`);
+  }
+
+  addMember(cidr: string, comment: string): Promise<unknown> {
+    return this.api.call("POST", `${root}/ipset/management`, { cidr, comment });
+  }
+
+  commentMember(cidr: string, comment: string): Promise<unknown> {
+    return this.api.call("PUT", `${root}/ipset/management/${encodeURIComponent(cidr)}`, { comment });
+  }
+
+  deleteMember(cidr: string): Promise<unknown> {
+    return this.api.call("DELETE", `${root}/ipset/management/${encodeURIComponent(cidr)}`);
+  }
+
+  /**
+   * Adds a rule after all others. Proxmox VE inserts it first, so it is disabled until it has moved. An interrupted run
+   * can have left it disabled.
+   */
+  async addRule(rule: HostRule): Promise<void> {
+    if (!(await this.rules()).some((each) => isSameRule(each, rule))) {
+      await this.api.call("POST", `${root}/rules`, { type: "in", action: "ACCEPT", enable: "0", ...rule });
+    }
+    await this.changeRule(rule, { moveto: String((await this.rules()).length) });
+    await this.changeRule(rule, { enable: "1" });
+  }
+
+  async changeRule(rule: HostRule, values: Record<string, string>): Promise<void> {
+    const { pos, digest } = await this.find(rule);
+    await this.api.call("PUT", `${root}/rules/${pos}`, { ...values, digest });
+  }
+
+  async deleteRule(rule: HostRule): Promise<void> {
+    const { pos, digest } = await this.find(rule);
+    await this.api.call("DELETE", `${root}/rules/${pos}?digest=${digest}`);
+  }
+
+  /** Rules only have positions. With the digest, Proxmox VE refuses a request if the list has changed since. */
+  private async find(rule: HostRule): Promise<ListedRule> {
+    const found = (await this.rules()).find((each) => isSameRule(each, rule));
+    if (found) return found;
+    throw new Error(`the firewall rule "${rule.comment}" was changed during this run; run the command again`);
+  }
+
+  private rules(): Promise<ListedRule[]> {
+    return this.api.call<ListedRule[]>("GET", `${root}/rules`);
+  }
+}
+
+export function isSameRule(one: HostRule, other: HostRule): boolean {
+  return one.source === other.source && one.iface === other.iface && one.comment === other.comment;
+}

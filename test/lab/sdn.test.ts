@@ -1,0 +1,96 @@
+import assert from "node:assert/strict";
+import type { ProxmoxState, SdnObject } from "../../lab/proxmox/state.ts";
+import { withPulumi } from "./support/automation.ts";
+import { TestSite } from "./support/site.ts";
+
+describe("the SDN of a data center with a zone of its own in the lab", () => {
+  const site = new TestSite();
+  const sdn = () => site.world().parts.proxmox?.sdn ?? assert.fail();
+  const change = (change: (sdn: ProxmoxState["sdn"]) => void) =>
+    site.changeWorld(({ parts }) => change(parts.proxmox?.sdn ?? assert.fail()));
+  const up = async (name: string) => (await withPulumi(site, name, (stack, options) => stack.up(options))).join("\n");
+  const zone: SdnObject = { kind: "zone", id: "office", config: { resourceId: "office" } };
+  const setNetwork = (network: object) => site.edit("luna", (config) => Object.assign(config, { network }));
+
+  before(async () => {
+    site.edit("shared", (config) => {
+      const { hosts } = config.proxmox as { hosts: Record<string, unknown> };
+      hosts.pve01 = { addresses: ["10.255.0.1"] };
+      config.sdn = { exitNodes: ["pve01"] };
+    });
+    site.edit("luna", (config) => Object.assign(config, { controlPlanes: { count: 1 }, workers: {}, addons: {} }));
+    setNetwork({ mode: "sdn" });
+    await site.pass(1);
+  });
+  after(() => site.remove());
+
+  it("does not apply the pending changes of an administrator", async () => {
+    change(({ wanted }) => Object.assign(wanted, { "zone/office": zone }));
+    assert.match(await up("shared"), /would also apply pending changes that Orrery did not make \(zone office\)/);
+    assert.deepEqual(sdn().applied, {});
+    change(({ applied }) => Object.assign(applied, { "zone/office": zone }));
+    assert.equal(await up("shared"), "");
+    assert.deepEqual(sdn().applied, sdn().wanted);
+  });
+
+  it("does not take over a VNet of an administrator", async () => {
+    const vnet: SdnObject = { kind: "vnet", id: "vnet102", config: { zone: "office", tag: 10_102 } };
+    change(({ wanted }) => Object.assign(wanted, { "vnet/vnet102": vnet }));
+    assert.match(await up("luna"), /the VNet vnet102 already exists with other settings/);
+    assert.deepEqual(sdn().wanted["vnet/vnet102"], vnet);
+    change(({ wanted }) => delete wanted["vnet/vnet102"]);
+  });
+
+  it("creates no VM while a host has skipped the VNet, and shows the log of its reload", async () => {
+    change((sdn) => Object.assign(sdn, { withoutIpv6Route: ["pve02"] }));
+    const errors = await up("luna");
+    assert.match(
+      errors,
+      /the bridge vnet102 is missing on pve02; SNAT needs an IPv6 default route .* set `snat: ipv4`/,
+    );
+    assert.match(
+      errors,
+      /pve02: zone evpnz1 : vnet vnet102 : command '\/sbin\/ip route get 2001:4860:4860::8888' failed/,
+    );
+    assert.deepEqual(site.world().parts.proxmox?.vms, {});
+  });
+
+  it("translates one family", async () => {
+    setNetwork({ mode: "sdn", snat: "ipv4" });
+    assert.equal(await up("luna"), "");
+    const translated = Object.values(sdn().applied).filter(({ config }) => config.snat);
+    assert.deepEqual(
+      translated.map(({ config }) => config.cidr),
+      ["10.102.0.0/24"],
+    );
+  });
+
+  it("applies again if a bridge is missing, although the stack file is unchanged", async () => {
+    change((sdn) => Object.assign(sdn, { skipped: { pve03: { vnet102: "a cause that was fixed" } } }));
+    const { luna } = await site.succeed("preview luna --only");
+    assert.match(
+      String(luna?.changes[0]?.effect),
+      /apply the SDN again, because the bridge vnet102 is missing on pve03/,
+    );
+    assert.equal(await up("luna"), "");
+    assert.deepEqual(sdn().skipped, { pve02: {} });
+  });
+
+  it("repairs its zone, and keeps the settings that the stack file does not have", async () => {
+    change(({ wanted, applied }) => {
+      for (const objects of [wanted, applied])
+        Object.assign(objects["zone/evpnz1"]?.config ?? {}, { mtu: 1300, dns: "a" });
+    });
+    assert.equal(await up("shared"), "");
+    const { mtu, dns } = sdn().applied["zone/evpnz1"]?.config ?? {};
+    assert.deepEqual([mtu, dns], [1450, "a"]);
+  });
+
+  it("has not used the provider's zones and VNets, and leaves only the administrator's zone", async () => {
+    for (const name of ["luna", "shared"]) {
+      assert.doesNotMatch(site.read(`.orrery/lab/state/.pulumi/stacks/orrery/${name}.json`), /sdn\/(zone|vnet)/);
+      await site.succeed(`destroy ${name} --yes`);
+    }
+    assert.deepEqual([sdn().applied, sdn().wanted], Array(2).fill({ "zone/office": zone }));
+  });
+});
