@@ -22,7 +22,7 @@ describe("import of a VM that was created by hand", () => {
   async function createVm({ fileIds }: PublishedImage): Promise<void> {
     await (admin ?? api).change("POST", `/nodes/${hosts[0]}/qemu`, {
       ...{ vmid, name: "ctrl", description: "my notes", sockets: 2, cores: 1, memory: 2048, cpu: "x86-64-v2-AES" },
-      ...{ bios: "ovmf", agent: 1, efidisk0: `${diskStorage.name}:1,efitype=4m`, virtio0: `${diskStorage.name}:10` },
+      ...{ bios: "ovmf", efidisk0: `${diskStorage.name}:1,efitype=4m`, virtio0: `${diskStorage.name}:10` },
       ...{ ide0: `${fileIds[hosts[0]]},media=cdrom`, ide2: `${diskStorage.name}:cloudinit` },
       ...{ net0: `virtio,bridge=${bridge},tag=${id}`, ipconfig0: `gw=${gateway},ip=${address}/24` },
       ...(admin ? {} : { pool }),
@@ -61,6 +61,8 @@ describe("import of a VM that was created by hand", () => {
 
   before(async () => {
     mkdirSync(cwd);
+    // The lab's nodes report no extensions.
+    site.edit("shared", ({ releases }) => Object.assign(releases.stable, { extensions: [] }));
     await site.succeed("up shared");
     const { images } = JSON.parse(await run("pulumi", "stack output --json --stack shared", "../.orrery/work"));
     await createVm(images.stable);
