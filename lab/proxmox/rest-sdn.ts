@@ -38,6 +38,15 @@ export async function respondSdn(dataCenter: DataCenter, method: string, path: s
   const [, plural = "", id, subnets, subnet] = path.split("/");
   const kind = plural.slice(0, -1) as SdnObject["kind"];
   const isPending = parameters.pending === "1";
+  if (
+    method === "GET" &&
+    kind === "vnet" &&
+    id !== undefined &&
+    !isPending &&
+    !dataCenter.state.sdn.wanted[`vnet/${id}`]
+  ) {
+    throw new ProxmoxError(500, `sdn vnet '${id}' does not exist`);
+  }
   if (method === "DELETE") return deleteSdn(dataCenter, subnet ? "subnet" : kind, subnet ?? id ?? "");
   if (subnets) return listed(dataCenter, "subnet", isPending).filter(({ vnet }) => vnet === id);
   if (method === "POST") {

@@ -35,6 +35,14 @@ const steps: Record<string, Step> = {
   storages: { request: "GET /nodes/{host}/storage", entry: { storage: "{storage}" } },
   bridges: { request: "GET /nodes/{host}/network", entry: { iface: "{bridge}" } },
   "missing pool": { request: "GET /pools?poolid={pool}/missing" },
+  "status of a host": { request: "GET /nodes/{host}/status" },
+  "missing zone": { request: "GET /cluster/sdn/zones/missing" },
+  "missing controller": { request: "GET /cluster/sdn/controllers/missing" },
+  "missing VNet": { request: "GET /cluster/sdn/vnets/missing" },
+  "subnets of a missing VNet": { request: "GET /cluster/sdn/vnets/missing/subnets" },
+  "missing IP set": { request: "GET /cluster/firewall/ipset/missing" },
+  "missing resource for high availability": { request: "GET /cluster/ha/resources/vm:{vm}" },
+  "missing rule for high availability": { request: "GET /cluster/ha/rules/missing" },
   "VM ID that is no number": { request: "GET /nodes/undefined/qemu/undefined/firewall/rules" },
   "missing VM": { request: `GET ${vm}/status/current` },
   "privileges outside the pool": { request: "GET /access/permissions?path=/vms/{vm}" },
@@ -43,6 +51,7 @@ const steps: Record<string, Step> = {
   "used VM ID": { request: "GET /cluster/nextid?vmid={vm}" },
   "second VM with the ID": create,
   "rules of a VM": { request: `GET ${vm}/firewall/rules` },
+  "reboot of a stopped VM": { request: `POST ${vm}/status/reboot` },
   start: { request: `POST ${vm}/status/start` },
   "second start": { request: `POST ${vm}/status/start` },
   "status of a VM": { request: `GET ${vm}/status/current` },
@@ -54,7 +63,8 @@ const steps: Record<string, Step> = {
 };
 
 /** Values that identify a host, or that only some hosts have. */
-const omitted = /^(ssl_fingerprint|repoid|address6?|cidr6?|gateway6?|comments|mtu)$/;
+const omitted =
+  /^(ssl_fingerprint|repoid|address6?|cidr6?|gateway6?|comments|mtu|kversion|current-kernel|flags|model|mhz|pveversion)$/;
 
 /** Sends all requests in order. Returns the replies by the name of their step. */
 export async function play(client: Client, names: Names): Promise<Record<string, Recorded>> {
