@@ -10,8 +10,13 @@ const up = "up luna --only --refresh";
 const configuration = ["get", "machineconfig", "v1alpha1", "-o", "yaml"];
 const metal = "lunametal";
 
-/** Deploys a wrong setting, which must stop at one node, and then reverts it. Returns the error. */
-async function breakAndRevert(text: string, change: Parameters<RealCluster["edit"]>[0]): Promise<string> {
+type Change = Parameters<RealCluster["edit"]>[0];
+
+/**
+ * Deploys a wrong setting, and then reverts it. Returns the error.
+ * @param most number of nodes that may get the setting
+ */
+async function breakAndRevert(text: string, change: Change, most = 1): Promise<string> {
   let before = {};
   cluster.edit((config) => {
     before = structuredClone(config);
@@ -19,7 +24,8 @@ async function breakAndRevert(text: string, change: Parameters<RealCluster["edit
     config.rollout = { healthTimeoutSeconds: 120 };
   });
   const reasons = await cluster.fail(up);
-  assert.equal((await cluster.nodesWith(text, ...configuration)).length, 1, reasons);
+  const changed = await cluster.nodesWith(text, ...configuration);
+  assert.ok(changed.length >= 1 && changed.length <= most, `[${changed}] got the setting: ${reasons}`);
   cluster.edit((config) => Object.assign(config, { overrides: {}, rollout: {} }, before));
   await cluster.succeed(up);
   assert.deepEqual(await cluster.nodesWith(text, ...configuration), []);
@@ -65,6 +71,19 @@ describe("luna on real Talos", () => {
       ];
     });
     assert.match(reasons, /controller.manager/);
+  });
+
+  it("stops a flag that only ends a leading controller manager before the last control plane, and reverts it", async () => {
+    // Only a leader starts its controllers, and one of them reads this file.
+    const extraArgs = { "pv-recycler-pod-template-filepath-nfs": "/no-such-file" };
+    const change: Change = ({ machine }) => {
+      machine.controlPlanePatches = [
+        ...(machine.controlPlanePatches ?? []),
+        { cluster: { controllerManager: { extraArgs } } },
+      ];
+    };
+    const reasons = await breakAndRevert("no-such-file", change, 2);
+    assert.match(reasons, /controller manager on \w+ stops when it becomes the leader/);
   });
 
   it("stops a crashing kubelet at the first worker, and reverts it", async () => {
