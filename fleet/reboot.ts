@@ -65,7 +65,7 @@ export async function rebootNodes(
   }
 }
 
-/** Returns undefined if Proxmox VE cannot be asked, and the reboots do not need it. */
+/** Returns undefined if Proxmox VE does not answer, and the reboots do not need it. */
 function locateVms({ vms }: Session, { powerCycle }: RebootRequest, log: (line: string) => void) {
   return vms.inventory().catch((error: unknown) => {
     if (powerCycle) throw error;

@@ -27,7 +27,7 @@ export interface Change {
 export interface ChangePlan {
   changes: Change[];
   warnings?: string[];
-  /** Reason why no change is made. */
+  /** Reason why all changes are refused. */
   refusal?: string;
 }
 

@@ -21,7 +21,7 @@ export interface Setting {
   delete?: number;
 }
 
-/** What ties a VM to its host. */
+/** Resources that tie a VM to its host. */
 export interface Preconditions {
   /** Problems by host; empty for a host without any. */
   not_allowed_nodes?: Record<string, Record<string, unknown>>;

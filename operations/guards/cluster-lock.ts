@@ -1,7 +1,7 @@
 /**
- * Lets one run at a time change the nodes of a cluster, on any machine. Pulumi's lock only covers runs of the engine, and
- * only those with the same backend. The lock is a Lease in the cluster, which expires if its holder is killed. Without a
- * Kubernetes API there is no lock, so that the cluster can be repaired.
+ * Allows one run at a time to change the nodes of a cluster, on any machine. Pulumi's lock only covers runs of the
+ * engine, and only those with the same backend. The lock is a Lease in the cluster, which expires if its holder is
+ * killed. Without a Kubernetes API there is no lock, so that the cluster can be repaired.
  */
 import { randomBytes } from "node:crypto";
 import { hostname } from "node:os";

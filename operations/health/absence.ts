@@ -138,7 +138,7 @@ export function owingReboot(plan: GateNode[], seen: KubernetesNode[]): GateNode[
   return plan.filter(({ name }) => seen.some((node) => node.name === name && node.pending?.configuration));
 }
 
-/** Returns what is wrong with a node, and what `up` does about it. */
+/** Describes the problem of a node, and what `up` does about it. */
 export function describeAbsence({ node: { name, address }, remedy }: Absence, cluster: string): string {
   if (remedy === "configure")
     return `${name} has no configuration: \`up\` applies it, and the node joins cluster ${cluster} again`;

@@ -7,7 +7,7 @@ import { WaveDrain } from "../nodes/wave-drain.ts";
 import { type HostedCluster, type HostedNode, HostOperation, nodesOf, placedNodes } from "./hosted-cluster.ts";
 import type { Destination, MigrationTargets } from "./migration-target.ts";
 
-/** What happens to a node. Without a target, it is drained and shut down. */
+/** Step for one node. Without a target, it is drained and shut down. */
 export type Step = Destination & { cluster: string; node: string; vmId: number };
 
 export interface Control {

@@ -41,7 +41,7 @@ export class PowerOn extends HostOperation {
   /** Tries until the timeout, because hosts and their storages can still be starting. */
   private async start(node: HostedNode): Promise<void> {
     const { vms, log, progress, healthTimeoutSeconds } = this.options;
-    if (node.vmId === undefined) return log(`${node.name} is bare metal: switch it on if it is off`);
+    if (node.vmId === undefined) return log(`${node.name} is bare metal: power it on if it is off`);
     log(`starting ${node.name}`);
     const start = reporting(`waiting to start ${node.name}`, progress, async () => {
       const vm = await this.vmOf(node);

@@ -1,5 +1,5 @@
 /**
- * Lets only an update repair nodes. The program also runs for `destroy --run-program` and `refresh --run-program`, and
+ * Limits repairs of nodes to updates. The program also runs for `destroy --run-program` and `refresh --run-program`, and
  * Pulumi does not tell it why it runs. But only an update calls the hooks before a creation or an update.
  * Source: github.com/pulumi/pulumi, v3.279.0: pkg/resource/deploy/step_generator.go (`refreshMode`, `destroyMode`).
  */

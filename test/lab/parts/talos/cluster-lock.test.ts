@@ -51,7 +51,7 @@ describe("the lock of a cluster", () => {
     }
   });
 
-  it("is refused while another machine renews it, also if its clock is behind", async () => {
+  it("is refused while another machine renews it, even when its clock is behind", async () => {
     const time = new Date(Date.now() - 300_000).toISOString();
     renewElsewhere(time);
     keepRenewing(time);
