@@ -35,7 +35,7 @@ function vmNeeds(planned: Planned, [major = 0, minor = 0]: number[]): Need[] {
   const own: Need["grant"] = [inPool[0] ?? "/vms", "OrreryVMs"];
   const guests: Need["grant"] = ["/vms", "OrreryGuests"];
   const checksTagsFirst = major > 9 || (major === 9 && minor >= 2);
-  return plannedVms(planned).flatMap(({ vmId, disks }): Need[] => {
+  return plannedVms(planned).flatMap(({ vmId, disks, node }): Need[] => {
     const paths = [...inPool, `/vms/${vmId}`];
     return [
       { privileges: vmPrivileges, paths, purpose: "create VMs", grant: own },
@@ -49,6 +49,7 @@ function vmNeeds(planned: Planned, [major = 0, minor = 0]: number[]): Need[] {
       { privileges: ["VM.Audit"], paths: ["/vms"], purpose: "find used VM IDs", grant: guests, isLater: true },
       { privileges: ["VM.Migrate"], paths, purpose: "move nodes", grant: own, isLater: true },
       { privileges: ["Sys.Audit"], paths: ["/"], purpose: "move nodes", grant: ["/", "PVEAuditor"], isLater: true },
+      on("/", node.settings.ha ? ["Sys.Audit", "Sys.Console"] : [], "configure high availability", "OrreryHA"),
       ...disks.map(({ storage }) =>
         on(`/storage/${storage}`, ["Datastore.AllocateSpace", "Datastore.Audit"], "create disks", "OrreryDisks"),
       ),

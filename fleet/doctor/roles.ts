@@ -17,6 +17,7 @@ export const documentedRoles: Record<string, string[]> = {
   OrreryNetworks: ["SDN.Audit", "SDN.Use"],
   OrreryHosts: ["Sys.AccessNetwork", "Sys.Audit"],
   OrreryFirewall: ["Sys.Audit", "Sys.Modify"],
+  OrreryHA: ["Sys.Audit", "Sys.Console"],
   OrreryMappings: ["Mapping.Audit", "Mapping.Modify", "Mapping.Use"],
 };
 

@@ -20,8 +20,8 @@ const proxmox = {
 };
 const account = "orrery@pve!pulumi";
 
-function planned(network: object = { mode: "vlan" }) {
-  const sol = testCluster({ network, controlPlanes: { count: 1, cores: 4 }, workers: {} });
+function planned(network: object = { mode: "vlan" }, settings = {}) {
+  const sol = testCluster({ network, controlPlanes: { count: 1, cores: 4, ...settings }, workers: {} });
   const files = { shared: testShared({ proxmox, sdn: undefined }), clusters: { sol } };
   return { files, plans: { sol: planCluster("sol", files) } };
 }
@@ -44,7 +44,7 @@ const host = (node: string, more = {}) => ({ node, status: "online", maxcpu: 8, 
 const bridge = (more = {}) => [{ iface: "vmbr0", type: "bridge", active: 1, bridge_ports: "eno1", ...more }];
 
 /** Returns the findings for a healthy data center with some other answers. */
-async function findings(changes: Record<string, unknown> = {}, withoutRole = ""): Promise<string[]> {
+async function findings(changes: Record<string, unknown> = {}, withoutRole = "", site = planned()): Promise<string[]> {
   const answers: Record<string, unknown> = {
     "/version": { version: "9.2.2" },
     "/access/permissions": { "/": {} },
@@ -67,7 +67,7 @@ async function findings(changes: Record<string, unknown> = {}, withoutRole = "")
     if (answer instanceof Error) throw answer;
     return answer;
   };
-  const { results } = await checkDataCenter(planned(), get as Get, account);
+  const { results } = await checkDataCenter(site, get as Get, account);
   return results.flatMap(({ findings }) =>
     findings.map(({ severity, message, fix }) => `${severity}: ${message}; ${fix}`),
   );
@@ -80,6 +80,13 @@ describe("doctor", () => {
     assert.deepEqual(await findings({}, "OrreryDisks"), [
       "error: orrery@pve!pulumi lacks Datastore.AllocateSpace, Datastore.Audit on /storage/local-lvm, needed to create disks; " +
         "pveum acl modify /storage/local-lvm --users orrery@pve --roles OrreryDisks",
+    ]);
+  });
+
+  it("requires the privilege for high availability, without consoles on the hosts", async () => {
+    assert.deepEqual(await findings({}, "", planned(undefined, { ha: { replicated: true } })), [
+      "error: orrery@pve!pulumi lacks Sys.Console on /, needed to configure high availability; " +
+        "pveum acl modify / --users orrery@pve --roles OrreryHA --propagate 0",
     ]);
   });
 
