@@ -149,8 +149,11 @@ function isBound(status: unknown): boolean {
 /** Returns what is missing in a cluster after a successful `up`. */
 export function unfinished({ parts }: WorldState, planned: Record<number, string>): string[] {
   const cordoned = Object.values(parts.kubernetes?.clusters ?? {}).flatMap(({ unschedulable }) => unschedulable);
-  const members = Object.values(parts.talos?.etcd ?? {}).flatMap((cluster) => cluster.members);
   const machines = parts.talos?.machines ?? {};
+  // The lab keeps the record of an etcd cluster that a restore has replaced.
+  const members = Object.values(parts.talos?.etcd ?? {})
+    .filter(({ id }) => Object.values(machines).some(({ etcd }) => etcd?.etcdId === id))
+    .flatMap((cluster) => cluster.members);
   const running = Object.entries(planned).flatMap(([id, name]) => {
     const machine = machines[`vm/${id}`];
     if (machine?.active?.nodeName !== name || machine.phase !== "running") return [`${name} does not run`];
