@@ -59,7 +59,7 @@ export class TalosImage extends pulumi.ComponentResource {
   readonly ready: pulumi.Output<PublishedImage>;
   /** Installers of bare-metal machines by node name. */
   readonly metalInstallers: Record<string, pulumi.Input<string>>;
-  /** Installers of VMs whose extensions differ from the release, by node name. */
+  /** Installers of VMs whose images differ from the release, by node name. */
   readonly vmInstallers: Record<string, pulumi.Input<string>>;
 
   /** Provider for a private Image Factory. */
@@ -122,6 +122,7 @@ export class TalosImage extends pulumi.ComponentResource {
       const pinned = !records || records.isOffline() ? pin() : exists.apply(pin);
       for (const machine of machines) references[machine] = pinned;
     }
+    for (const { name: machine, installer } of [...metal, ...vms]) if (installer) references[machine] = installer;
     const of = (machines: MetalMachine[] = []) => {
       const names = new Set(machines.map((machine) => machine.name));
       return Object.fromEntries(Object.entries(references).filter(([machine]) => names.has(machine)));

@@ -6,8 +6,10 @@ import {
   cpuType,
   dnsLabel,
   extensionName,
+  imageReference,
   interfaceName,
   ipAddress,
+  kernelArgument,
   labels,
   macAddress,
   nodeAddresses,
@@ -89,6 +91,14 @@ const highAvailability = z.strictObject({
   replicated: z.boolean().optional(),
 });
 
+/** An installer whose reference does not name its Talos version. */
+const versionedInstaller = z.strictObject({
+  /** Image with a tag or a digest. */
+  image: imageReference,
+  /** Talos version that it installs. It must be that of the release. */
+  talos: z.string().regex(/^v1\.\d+\.\d+(-[a-z]+\.\d+)?$/, 'a Talos version such as "v1.11.5"'),
+});
+
 /** Settings of all kinds of machines. */
 const machineSettings = z.strictObject({
   /** Labels of the Kubernetes node. */
@@ -123,11 +133,24 @@ const machineSettings = z.strictObject({
   excludedExtensions: z.array(z.string().min(1)).optional(),
   /** Set it to false to leave out all extensions of the release. @default true */
   releaseExtensions: z.boolean().optional(),
+  /**
+   * Kernel arguments in addition to those of the release, such as `[pci=realloc]`. Those of `nodes`, the pool and the node
+   * add up. A change upgrades the node.
+   */
+  kernelArguments: z.array(kernelArgument).optional(),
+  /** Set it to false to leave out the kernel arguments of the release. @default true */
+  releaseKernelArguments: z.boolean().optional(),
+  /**
+   * Your own installer image, such as `registry.example.net/talos/installer`. Without a tag, it gets the Talos version of the
+   * release as its tag. `false` overrides that of the pool. A change upgrades the node: [images.md](images.md#your-own-installer).
+   * @default built from the release
+   */
+  installer: z.union([imageReference, versionedInstaller, z.literal(false)]).optional(),
   /** Patches of the machine configuration and additional documents, applied last. */
   patches: z.array(patch).optional(),
 });
 
-/** Settings of nodes. Those of a node override those of its pool; patches, volumes, extensions and tags add up. */
+/** Settings of nodes. Those of a node override those of its pool; patches, volumes, extensions, kernel arguments and tags add up. */
 export const nodeSettings = machineSettings.extend({
   /** CPU cores of the VM. @default 2 for control planes, 4 for workers */
   cores: z.number().int().min(1).max(512).optional(),

@@ -8,6 +8,7 @@ import {
   globalCidr,
   hostName,
   ipAddress,
+  kernelArgument,
   mappingName,
   nameServer,
   registryMirrors,
@@ -83,17 +84,7 @@ export const releaseSchema = z.strictObject({
   /** Other extensions. Only images from the imager can contain them. */
   customExtensions: z.array(customExtension).default([]),
   /** Additional kernel arguments of the image. */
-  kernelArguments: z
-    .array(
-      z
-        .string()
-        .regex(/^\S+$/, "one argument without spaces")
-        .refine(
-          (argument) => !argument.startsWith("talos.platform="),
-          "an argument that the key platform does not set",
-        ),
-    )
-    .default([]),
+  kernelArguments: z.array(kernelArgument).default([]),
   /** BGP daemon on the nodes. Its extension must be in the image. @default none */
   bgpSpeaker: z.enum(["frr", "bird", "none"]).default("none"),
 });

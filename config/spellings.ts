@@ -7,7 +7,7 @@ type Spelling = (value: unknown, written: string | undefined) => unknown;
 
 /** Spellings by path. Segments are separated by a space, and list indexes are `#`. */
 const spellings: [RegExp, Spelling][] = [
-  [/^releases \S+ talos$/, text((version) => version.replace(/^V?(?=\d+\.\d+\.\d)/, "v"))],
+  [/^releases \S+ talos$| installer talos$/, text((version) => version.replace(/^V?(?=\d+\.\d+\.\d)/, "v"))],
   [/^releases \S+ (kubernetes|cilium|gatewayApi)$/, text((version) => version.replace(/^v(?=\d+\.\d+\.\d)/i, ""))],
   [/^releases \S+ extensions #$/, (value) => (typeof value === "string" ? { name: value } : value)],
   [/(^| )extensions #( name)?$/, text((name) => name.replace(/^(?=[a-z0-9-]+$)/, "siderolabs/"))],

@@ -29,6 +29,19 @@ export const extensionName = z
   .string()
   .regex(/^siderolabs\/[a-z0-9-]+$/, 'an official extension such as "siderolabs/crun"');
 
+export const kernelArgument = z
+  .string()
+  .regex(/^\S+$/, "one argument without spaces")
+  .refine((argument) => !argument.startsWith("talos.platform="), "an argument that the key platform does not set");
+
+/** A container image with its registry. Tag and digest are optional. */
+export const imageReference = z
+  .string()
+  .regex(
+    /^([a-z0-9.-]+|\[[0-9a-f:]+\])(:\d+)?(\/[a-z0-9._-]+)+(:\w[\w.-]{0,127})?(@sha256:[0-9a-f]{64})?$/,
+    'an image without scheme, such as "registry.example.net/talos/installer"',
+  );
+
 /** An IPv4 or IPv6 address; `stacks/plan/network/addresses.ts` parses it. */
 export const ipAddress = z
   .union([z.ipv4(), z.ipv6()], { error: "an IPv4 or IPv6 address" })

@@ -15,6 +15,10 @@ export interface NodeImage {
   secureBoot?: true;
   /** @default none */
   overlay?: Overlay;
+  /** All additional kernel arguments, in order. @default those of the release */
+  kernelArguments?: string[];
+  /** Reference of the user's own installer, which contains the extensions. @default built from the release */
+  installer?: string;
   /** Whether the node keeps extensions that cannot start on it, because it was installed with them. @default false */
   keepsExtensions?: true;
 }

@@ -19,6 +19,8 @@ export interface MetalMachine extends MachineExtensions {
   name: string;
   /** @default that of the release */
   secureBoot?: boolean;
+  /** Reference of the user's own installer. @default built from the release */
+  installer?: string;
 }
 
 export function planImage(release: Release, proxmox: SharedConfig["proxmox"]): ImagePlan {
@@ -38,17 +40,20 @@ export function planImage(release: Release, proxmox: SharedConfig["proxmox"]): I
 export function installedMachine(release: Release, node: NodePlan): MetalMachine {
   const { name, image, metal } = node;
   if (!image) return { name, extensions: metal?.extensions ?? [], releaseExtensions: metal?.releaseExtensions };
+  if (image.installer) return { name, extensions: [], installer: image.installer };
   return {
     name,
     extensions: ownExtensions(node).filter((extension) => image.extensions.includes(extension)),
     excludedExtensions: releaseExtensions(release).filter((extension) => !image.extensions.includes(extension)),
     secureBoot: image.secureBoot === true,
     overlay: image.overlay,
+    kernelArguments: image.kernelArguments,
   };
 }
 
-/** Returns the reference of a node's installer, without digest. */
+/** Returns the reference of a node's installer. Only an own one can have a digest. */
 export function installerOf(release: Release, node: NodePlan): string {
+  if (node.image?.installer) return node.image.installer;
   return planInstaller(release, installedMachine(release, node), node.metal ? "metal" : release.platform).reference;
 }
 
@@ -72,9 +77,11 @@ export interface InstallerPlan {
  */
 export function planInstallers(release: Release, metal: MetalMachine[], vms: MetalMachine[]): InstallerPlan[] {
   const published = installerReference(release, schematicId(schematicOf(release)));
+  const isBuilt = ({ installer }: MetalMachine) => installer === undefined;
   const all = [
-    ...metal.map((machine) => planInstaller(release, machine, "metal")),
+    ...metal.filter(isBuilt).map((machine) => planInstaller(release, machine, "metal")),
     ...vms
+      .filter(isBuilt)
       .map((machine) => planInstaller(release, machine, release.platform))
       .filter(({ reference }) => reference !== published),
   ];

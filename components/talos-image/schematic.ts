@@ -22,13 +22,13 @@ export interface MachineExtensions {
   excludedExtensions?: string[];
   /** @default none */
   overlay?: Overlay;
+  /** @default those of the release */
+  kernelArguments?: string[];
 }
 
-export function schematicOf(
-  release: Release,
-  { extensions, releaseExtensions = true, excludedExtensions = [], overlay }: MachineExtensions = { extensions: [] },
-): Schematic {
-  const extraKernelArguments = release.kernelArguments;
+export function schematicOf(release: Release, machine: MachineExtensions = { extensions: [] }): Schematic {
+  const { extensions, releaseExtensions = true, excludedExtensions = [], overlay } = machine;
+  const extraKernelArguments = machine.kernelArguments ?? release.kernelArguments;
   const isInherited = ({ name }: { name: string }) => releaseExtensions && !excludedExtensions.includes(name);
   const official = release.extensions.filter(isInherited);
   const enabled = release.customExtensions.filter((extension) => extension.enabled && isInherited(extension));

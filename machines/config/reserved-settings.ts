@@ -29,7 +29,7 @@ const reservedSettings: ReservedSetting[] = [
   {
     path: "machine.install.image",
     reason: "the installer of the release",
-    instead: "releases in orrery:shared, or extensions, secureBoot and overlay of the node",
+    instead: "releases in orrery:shared, or installer, extensions, secureBoot and overlay of the node",
   },
   ...["machine.install.disk", "machine.install.diskSelector"].map((path) => {
     return { path, reason: "the disk that Talos is installed on", instead: "metal[].installDisk", isOfMetal: true };
@@ -37,7 +37,7 @@ const reservedSettings: ReservedSetting[] = [
   {
     path: "machine.install.extraKernelArgs",
     reason: "a list that Talos ignores on machines with UEFI",
-    instead: "kernelArguments of the release in orrery:shared",
+    instead: "kernelArguments of the node, its pool or the release",
   },
   {
     path: "machine.network.hostname",

@@ -34,9 +34,10 @@ export function extensionProblems(config: ClusterConfig, release: Release | unde
     places.flatMap(({ path, settings }: { path: string; settings: NodeSettings }) =>
       (settings[key] ?? []).map((value, index) => ({ path: `${path}.${key}[${index}]`, value })),
     );
+  const isBuilt = (at: string) => !places.some(({ path, settings }) => settings.installer && at.startsWith(`${path}.`));
   return [
     ...each("extensions").flatMap((place) =>
-      problemIf(release.image.source === "imager" && !withImage.includes(place.value), {
+      problemIf(release.image.source === "imager" && !withImage.includes(place.value) && isBuilt(place.path), {
         ...place,
         message: "has no image, which the imager needs",
         hint: "add it to customExtensions of the release; with enabled: false, other machines do not get it",

@@ -81,8 +81,8 @@ export function settingsPlaces(
 const keys = Object.keys(nodeSettings.shape) as (keyof NodeSettings)[];
 
 /**
- * Merges settings from general to specific. Later values take precedence; records are merged by key. Patches, extensions, tags
- * and user volumes are combined, and a volume replaces an earlier one with the same name. Ignores keys of pools, overrides and
+ * Merges settings from general to specific. Later values take precedence; records are merged by key. Patches, extensions, tags,
+ * kernel arguments and user volumes are combined, and a volume replaces an earlier one with the same name. Ignores keys of pools, overrides and
  * bare-metal nodes that are not settings of nodes.
  */
 export function mergeSettings(...layers: readonly NodeSettings[]): NodeSettings {
@@ -100,7 +100,20 @@ export function mergeSettings(...layers: readonly NodeSettings[]): NodeSettings 
   if (tags.length > 0) merged.tags = tags;
   const volumes = layers.flatMap((layer) => layer.userVolumes ?? []);
   if (volumes.length > 0) merged.userVolumes = [...new Map(volumes.map((volume) => [volume.name, volume])).values()];
-  return { ...merged, ...mergeExtensions(layers) };
+  if (merged.installer) {
+    const described = layers.slice(layers.findLastIndex(({ installer }) => installer));
+    // Only the extensions next to an own installer, or below it, describe its content.
+    return { ...merged, extensions: [], ...mergeExtensions(described), releaseExtensions: false };
+  }
+  const kernelArguments = addArguments(...layers.map((layer) => layer.kernelArguments ?? []));
+  return { ...merged, ...mergeExtensions(layers), ...(kernelArguments.length > 0 ? { kernelArguments } : {}) };
+}
+
+/** Joins lists of kernel arguments in their order, without those that an earlier list has. */
+export function addArguments(...lists: readonly (readonly string[])[]): string[] {
+  return lists.flatMap((list, index) =>
+    list.filter((argument) => !lists.slice(0, index).some((earlier) => earlier.includes(argument))),
+  );
 }
 
 /** The most specific setting that names an extension decides whether the node gets it. */

@@ -1,6 +1,7 @@
 /** VMs on Proxmox VE. */
 import { createRequire } from "node:module";
 import type { ClusterApiMachines, OwnMachines } from "../infrastructure.ts";
+import { hasKernelLinkNames } from "../nodes/link-names.ts";
 import { proxmoxCredentials, proxmoxObjects, proxmoxProblems } from "./cluster-api.ts";
 
 const require = createRequire(import.meta.url);
@@ -16,11 +17,11 @@ const systemDisk = { busPath: "*/virtio*:0:0:0" };
 
 export const proxmox: { own: OwnMachines; clusterApi: ClusterApiMachines } = {
   own: {
-    describe: ({ vm }, { platform, kernelArguments }) => ({
+    describe: ({ vm, image }, { platform, kernelArguments }) => ({
       installDisk,
       systemDisk,
-      // Images for nocloud boot with `net.ifnames=0`; otherwise the first interface on q35 is called ens18.
-      networkInterface: platform === "nocloud" || kernelArguments.includes("net.ifnames=0") ? "eth0" : "ens18",
+      // The predictable name of the first interface on q35 is ens18.
+      networkInterface: hasKernelLinkNames(platform, image?.kernelArguments ?? kernelArguments) ? "eth0" : "ens18",
       labels: vm ? topology(vm.host) : {},
     }),
     // Plans do not need the provider's SDK.

@@ -47,7 +47,7 @@ export function withRunningKubernetes(configuration: string, talos: string, kube
 }
 
 export function sameVersions(a: ConfiguredVersions, b: ConfiguredVersions): boolean {
-  return tagOf(a.installer) === tagOf(b.installer) && a.kubernetes === b.kubernetes && a.kubelet === b.kubelet;
+  return isSameInstaller(a.installer, b.installer) && a.kubernetes === b.kubernetes && a.kubelet === b.kubelet;
 }
 
 /**
@@ -58,7 +58,15 @@ export function sameVersions(a: ConfiguredVersions, b: ConfiguredVersions): bool
 export function runsSystem(running: RunningVersions, talos: string, wanted: ConfiguredVersions): boolean {
   if (running.talos !== talos) return false;
   if (wanted.schematic) return running.schematic === wanted.schematic;
-  return tagOf(running.installer) === tagOf(wanted.installer) || !running.installer.includes(`:${talos}`);
+  const [, named] = /:v?(1\.\d+\.\d+(?:-(?:alpha|beta|rc)\.\d+)?)[^:/]*$/.exec(tagOf(running.installer)) ?? [];
+  const isOutdated = named !== undefined && `v${named}` !== talos && wanted.installer.includes(talos.slice(1));
+  return isOutdated || isSameInstaller(running.installer, wanted.installer);
+}
+
+/** Digests only count if both references have one, and if the name does not contain a schematic, which identifies the content. */
+function isSameInstaller(a: string, b: string): boolean {
+  if (tagOf(a) !== tagOf(b)) return false;
+  return a === b || [a, b].includes(tagOf(a)) || /\/[0-9a-f]{64}:|\/installer:v[^/]+-[0-9a-f]{12}\b/.test(tagOf(a));
 }
 
 function tagOf(reference: string): string {

@@ -2,6 +2,7 @@
 import { type Problem, problemIf, sharedKey, stackFileName } from "../../config/index.ts";
 import type { Deployed, DeployedNode, NodePlan } from "../../facts/facts.ts";
 import { guestAgent, needsOf } from "../../machines/nodes/extension-services.ts";
+import { hasKernelLinkNames } from "../../machines/nodes/link-names.ts";
 import { hasNvidiaDevice } from "../../machines/nodes/node-provisions.ts";
 import { settingsPath } from "../../machines/nodes/node-settings.ts";
 import { sharedStack } from "../names.ts";
@@ -20,7 +21,14 @@ export function fixedImageProblems(deployed: Deployed, context: ImageContext, no
     const before = deployed.nodes.get(node.name);
     if (!before) return [];
     const change = { ...context, node, before, release: deployed.release };
-    const checks = [architectureProblems, secureBootProblems, overlayProblems, agentProblems, gpuProblems];
+    const checks = [
+      architectureProblems,
+      secureBootProblems,
+      overlayProblems,
+      agentProblems,
+      gpuProblems,
+      linkNameProblems,
+    ];
     return checks.flatMap((check) => check(change));
   });
 }
@@ -64,10 +72,25 @@ function secureBootProblems(change: Change): Problem[] {
 /** The installer writes the boot loader of its overlay. Another board of the same family, or other options, are upgrades. */
 function overlayProblems({ node, before, config }: Change): Problem[] {
   const was = before.image?.overlay?.image;
-  return problemIf(was !== undefined && node.metal && was !== node.image?.overlay?.image, {
+  return problemIf(was !== undefined && node.metal && !node.image?.installer && was !== node.image?.overlay?.image, {
     path: `${machineOf(config, node)?.path}.overlay`,
     message: `${node.name} was installed with an overlay of ${was}, and would not boot without it`,
     hint: "restore it; for another board, remove the machine, deploy the cluster, then add the new one",
+  });
+}
+
+/** After an upgrade, a node starts with its previous configuration, which has the old names of its links. */
+function linkNameProblems({ node, before, release, config, facts }: Change): Problem[] {
+  const { image, metal } = node;
+  const [old, next] = [before.image?.kernelArguments, image?.kernelArguments];
+  if (before.address === undefined || !(old ?? next) || image?.installer || before.image?.installer) return [];
+  const isByName = !metal || (metal.bond ? !metal.bond.links[0]?.includes(":") : metal.interface !== undefined);
+  const platform = metal ? "metal" : facts.release.platform;
+  const was = hasKernelLinkNames(platform, old ?? release?.kernelArguments ?? []);
+  return problemIf(isByName && was !== hasKernelLinkNames(platform, next ?? facts.release.kernelArguments), {
+    path: settingsPath(config, node, "kernelArguments"),
+    message: `would rename the network interfaces of ${node.name}, which would lose its connection`,
+    hint: "restore net.ifnames; to change it anyway, remove the node, deploy the cluster, then add it again",
   });
 }
 

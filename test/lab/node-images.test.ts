@@ -100,6 +100,27 @@ describe("nodes with their own images and identifiers in the lab", () => {
     assert.deepEqual(systems(), before);
   });
 
+  it("are upgraded alone to their own kernel arguments or installer", async () => {
+    const installer = "registry.example.net/board/installer";
+    const rebootsWith = async (settings: object) => {
+      site.edit("luna", (config) => Object.assign((config.metal as object[])[0] ?? {}, settings));
+      const mark = site.mark();
+      await site.succeed("up luna");
+      return site.recordsSince(mark, "node.reboot").map(({ subject }) => subject);
+    };
+    const installed = () =>
+      Object.values(site.world().parts.talos?.machines ?? {}).find(({ active }) => active?.nodeName === "pi")
+        ?.installed;
+    assert.deepEqual(await rebootsWith({ overlay: undefined, secureBoot: false, installer }), ["pi"]);
+    assert.equal(installed()?.image, `${installer}:${installed()?.talosVersion}`);
+    const versioned = { image: `${installer}:r2`, talos: installed()?.talosVersion };
+    assert.deepEqual(await rebootsWith({ installer: versioned }), ["pi"]);
+    assert.deepEqual(await rebootsWith({ labels: { rack: "a" } }), []);
+    assert.deepEqual(await rebootsWith({ overlay, installer: undefined, kernelArguments: ["pci=realloc"] }), ["pi"]);
+    const schematic = site.world().parts.talos?.schematics[installed()?.image.split(/[/:]/)[2] ?? ""];
+    assert.equal(parse(schematic ?? "").customization.extraKernelArgs.at(-1), "pci=realloc");
+  });
+
   it("keep their names, VM IDs and overlays", async () => {
     site.edit("luna", (config) => {
       config.overrides = { lunacp01: { name: "ctrl-01", vmId: 801, addresses: ["10.102.0.99", "fd00:102::99"] } };

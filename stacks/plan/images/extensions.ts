@@ -82,7 +82,8 @@ export function blockedExtensions(context: ImageContext, node: NodePlan): Blocke
 /** Extensions of the release and of `nodes` are for all nodes that can run them. Others must start on each node. */
 function pathOf(extension: string, config: ClusterConfig, node: NodePlan): string | undefined {
   const layer = settingsLayers(config, node).findLast(({ settings }) => settings.extensions?.includes(extension));
-  if (!layer || layer.path === "nodes") return undefined;
+  // No extension can be left out of an own installer.
+  if (!layer || (layer.path === "nodes" && !node.settings.installer)) return undefined;
   return `${layer.path}.extensions[${layer.settings.extensions?.indexOf(extension)}]`;
 }
 

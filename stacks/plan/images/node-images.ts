@@ -11,6 +11,8 @@ import { needsOf, speakerService } from "../../../machines/nodes/extension-servi
 import { releaseExtensions, requestedExtensions } from "../../../machines/nodes/node-extensions.ts";
 import { fixedImageProblems } from "../../checks/fixed-images.ts";
 import { type Blocked, blockedExtensions, blockedProblems, type ImageContext } from "./extensions.ts";
+import { kernelArgumentsOf } from "./kernel-arguments.ts";
+import { ownInstallerOf, ownInstallerProblems, unusedSettings } from "./own-installer.ts";
 import { machineOf, variantOf, variantProblems } from "./variants.ts";
 
 export interface NodeImages {
@@ -33,14 +35,25 @@ export function planNodeImages(context: ImageContext, deployed?: Deployed): Node
   const { facts, config } = context;
   const planned = facts.nodes.map((member) => {
     const blocked = blockedExtensions(context, member);
-    const variant = variantOf(facts.release, machineOf(config, member)?.machine);
+    const variant = {
+      ...variantOf(facts.release, machineOf(config, member)?.machine),
+      ...(ownInstallerOf(facts.release, member) ?? kernelArgumentsOf(facts.release, member)),
+    };
     const requested = { ...variant, extensions: requestedExtensions(facts.release, member) };
     const isKept = blocked.length > 0 && isInstalledUnchecked({ ...member, image: requested }, facts.release, deployed);
     const extensions = requested.extensions.filter((name) => !blocked.some(({ extension }) => extension === name));
     const image = isKept ? { ...requested, keepsExtensions: true as const } : { ...variant, extensions };
     const node = { ...member, image };
-    const problems = [...blockedProblems(node, blocked), ...variantProblems(context, node)];
-    const texts = [...(isKept ? keptTexts : omittedTexts)(blocked, facts.release), ...otherTexts(node, facts.release)];
+    const problems = [
+      ...blockedProblems(node, blocked),
+      ...variantProblems(context, node),
+      ...ownInstallerProblems(context, node),
+    ];
+    const texts = [
+      ...(isKept ? keptTexts : omittedTexts)(blocked, facts.release),
+      ...otherTexts(node, facts.release),
+      ...unusedSettings(config, node).map((path) => `${path} has no effect on {nodes}, because of an own installer`),
+    ];
     return { node, problems, notices: texts.map((text) => ({ node: node.name, text })) };
   });
   const nodes = planned.map(({ node }) => node);

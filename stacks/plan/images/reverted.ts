@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 import { withoutDigest } from "../../../components/talos-image/image-names.ts";
 import { installerOf } from "../../../components/talos-image/image-plan.ts";
 import type { ClusterFacts, Deployed, NodePlan } from "../../../facts/facts.ts";
+import type { NodeImage } from "../../../facts/node-image.ts";
 
 /**
  * Marks a cluster as upgrading if a failed `up` has started to change the image of a node, and the stack file has returned
@@ -13,11 +14,14 @@ export function withRevertedImages(deployed: Deployed, { nodes, release }: Clust
   const isReverted = (node: NodePlan) => {
     const { image: started, address } = deployed.nodes.get(node.name) ?? {};
     if (!started || address === undefined) return false;
-    const { extensions, overlay } = node.image ?? started;
-    if (isDeepStrictEqual([started.extensions, started.overlay], [extensions, overlay])) return false;
+    if (isDeepStrictEqual(contentOf(started), contentOf(node.image ?? started))) return false;
     const last = published.metalInstallers?.[node.name] ?? published.vmInstallers?.[node.name] ?? published.installer;
-    return withoutDigest(last) === installerOf(release, node);
+    return [last, withoutDigest(last)].includes(installerOf(release, node));
   };
   const { talos, kubernetes } = release;
   return nodes.some(isReverted) ? { ...deployed, upgradingTo: { talos, kubernetes } } : deployed;
+}
+
+function contentOf({ extensions, overlay, kernelArguments, installer }: NodeImage): unknown[] {
+  return [extensions, overlay, kernelArguments, installer];
 }

@@ -29,7 +29,7 @@ export function variantProblems(context: ImageContext, node: NodePlan): Problem[
   const keys = (["secureBoot", "overlay"] as const).filter((key) => machine?.[key]);
   return [
     ...keys.flatMap((key) =>
-      problemIf(release.image.source === "imager", {
+      problemIf(release.image.source === "imager" && !node.settings.installer, {
         path: `${path}.${key}`,
         message: `needs an Image Factory, but the imager builds the images of release "${releaseName}"`,
         hint: "use a release with image.source factory",

@@ -155,7 +155,7 @@ describe("patches that override settings of the program", () => {
     ],
     [
       { machine: { install: { image: "a" } } },
-      ".machine.install.image: is the installer of the release (remove it from the patch and set releases in orrery:shared, or extensions, secureBoot and overlay of the node)",
+      ".machine.install.image: is the installer of the release (remove it from the patch and set releases in orrery:shared, or installer, extensions, secureBoot and overlay of the node)",
     ],
     [
       { machine: { install: { disk: "/dev/sdb" } } },

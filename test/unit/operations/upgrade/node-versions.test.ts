@@ -39,6 +39,10 @@ kind: HostnameConfig
     ["an own image", own("v1.12.0"), "v1.12.0", undefined, own("v1.12.0"), true],
     ["an own image with other extensions", own("v1.12.0", "0"), "v1.12.0", undefined, own("v1.12.0"), false],
     ["an own image that an interrupted upgrade installed", own("v1.11.5"), "v1.12.0", undefined, own("v1.12.0"), true],
+    ["a user's image with another tag", "r.net/i:r1", "v1.12.0", undefined, "r.net/i:r2", false],
+    ["a user's image whose tag has no v", "r.net/i:1.12.0-r1", "v1.12.0", undefined, "r.net/i:1.12.0-r2", false],
+    ["a user's image that gets a digest", "r.net/i:r1", "v1.12.0", undefined, `r.net/i:r1${digest}`, true],
+    ["a user's image with another digest", `r.net/i${digest}`, "v1.12.0", undefined, `r.net/i@sha256:0`, false],
   ];
   for (const [what, installer, talos, runs, wanted, same] of cases) {
     it(`${same ? "fit" : "do not fit"}: ${what}`, () => {

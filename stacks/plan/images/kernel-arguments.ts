@@ -1,0 +1,12 @@
+import { isDeepStrictEqual } from "node:util";
+import type { Release } from "../../../config/index.ts";
+import type { NodePlan } from "../../../facts/facts.ts";
+import type { NodeImage } from "../../../facts/node-image.ts";
+import { addArguments } from "../../../machines/nodes/node-settings.ts";
+
+/** Returns the kernel arguments of a node's image, if they differ from those of the release. */
+export function kernelArgumentsOf(release: Release, { settings }: NodePlan): Pick<NodeImage, "kernelArguments"> {
+  const inherited = settings.releaseKernelArguments === false ? [] : release.kernelArguments;
+  const kernelArguments = addArguments(inherited, settings.kernelArguments ?? []);
+  return isDeepStrictEqual(kernelArguments, release.kernelArguments) ? {} : { kernelArguments };
+}
