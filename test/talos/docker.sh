@@ -3,7 +3,7 @@
 # Source of the container's settings: github.com/siderolabs/talos, v1.13.9: pkg/provision/providers/docker/node.go.
 set -euo pipefail
 
-image=ghcr.io/siderolabs/talos:v1.13.9
+image=ghcr.io/siderolabs/talos:${7-}
 network=orrery-talos
 container=orrery-${2-}
 
@@ -56,7 +56,7 @@ case ${1-} in
     if [[ -z $(docker ps --all --quiet --filter "network=$network") ]]; then docker network rm --force "$network"; fi
     ;;
   *)
-    echo "usage: $0 describe | start <node> <MAC address> <addresses> <gateways> | stop <node> | remove <node>" >&2
+    echo "usage: $0 describe | start <node> <MAC address> <addresses> <gateways> <schematic> <Talos version> | stop <node> | remove <node>" >&2
     exit 2
     ;;
 esac

@@ -64,7 +64,7 @@ describe("a cluster from plain talosctl on real Talos", () => {
     for (const [index, patch] of own.entries()) writeFileSync(join(folder, `${index}.patch`), stringify(patch));
     const flags = own.map((_, index) => `--config-patch @${index}.patch`).join(" ");
     await talosctl(`gen config luna https://${address}:6443 --kubernetes-version ${kubernetes} ${flags}`);
-    await driver("start", node, "bc:24:11:00:00:51", `${address}/24`, "10.102.0.254");
+    await driver("start", node, "bc:24:11:00:00:51", `${address}/24`, "10.102.0.254", "", talos);
     await inMaintenance(cluster, address);
     await talosctl(`apply-config --insecure -n ${address} --file controlplane.yaml`);
     await requireWithin(300, async () => void (await cluster.talosctl(address, "bootstrap")));

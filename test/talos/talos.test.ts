@@ -141,7 +141,8 @@ describe("luna on real Talos", () => {
       await cluster.succeed(up);
       await cluster.assertComplete();
     };
-    await driver("start", metal, "02:00:00:00:66:31", "fd00:102::31/64,10.102.0.31/24", "fd00:102::fffe,10.102.0.254");
+    const link = ["02:00:00:00:66:31", "fd00:102::31/64,10.102.0.31/24", "fd00:102::fffe,10.102.0.254"];
+    await driver("start", metal, ...link, "", cluster.facts.release.talos);
     await deploy(machines);
     await deploy([]);
     await inMaintenance(cluster, "fd00:102::31");

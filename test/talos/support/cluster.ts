@@ -114,6 +114,10 @@ export class RealCluster {
     return names.filter((_, index) => outputs[index]?.includes(text));
   }
 
+  configurationOf(name: string): Promise<string> {
+    return this.talosctl(name, "get", "machineconfig", "v1alpha1", "-o", "jsonpath={.spec}");
+  }
+
   bootOf(name: string): Promise<string> {
     return this.talosctl(name, "read", "/proc/sys/kernel/random/boot_id");
   }

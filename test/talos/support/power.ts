@@ -53,8 +53,9 @@ export class Power {
     const [addresses = "", gateways = ""] = ["address", "gateway"].map((key) =>
       families.map((each) => each[key]).join(),
     );
-    const schematic = detectedHardware(this.dataCenter, vm).bootImage?.schematic ?? "";
+    const { schematic = "", talosVersion = "" } = detectedHardware(this.dataCenter, vm).bootImage ?? {};
     this.nodes.set(subject, vm.config.name);
-    await driver("start", vm.config.name, macAddresses(vm.config)[0] ?? "", addresses, gateways, schematic);
+    const [mac = ""] = macAddresses(vm.config);
+    await driver("start", vm.config.name, mac, addresses, gateways, schematic, talosVersion);
   }
 }

@@ -8,11 +8,13 @@ export const smallCluster = { controlPlanes: { count: 1 }, workers: { wk: { coun
 /**
  * Returns the cluster of a test file. {@link deployForSuite} creates its nodes.
  * @param settings for the stack file. @default three control planes and two workers
+ * @param talos version of its release. @default that of the shipped stacks
  */
-export async function realCluster(settings: object = {}): Promise<RealCluster> {
+export async function realCluster(settings: object = {}, talos?: string): Promise<RealCluster> {
   const earlier = process.env.ORRERY_TALOS_SITE;
   const cluster = new RealCluster(await describeDriver(), earlier);
   if (!earlier) cluster.edit((config) => Object.assign(config, settings));
+  if (!earlier && talos) cluster.editRelease((release) => Object.assign(release, { talos }));
   return cluster;
 }
 

@@ -1,0 +1,59 @@
+import assert from "node:assert/strict";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { requireWithin } from "../../machines/wait.ts";
+import { deployForSuite, realCluster } from "./support/suite.ts";
+
+const network = {
+  mode: "external",
+  bridge: "vmbr0",
+  nodeSubnets: ["10.102.0.0/24"],
+  gateways: ["10.102.0.254"],
+  vip: "10.102.0.10",
+  podSubnets: ["10.102.128.0/17"],
+  serviceSubnets: ["10.102.96.0/24"],
+  loadBalancerRanges: ["10.102.0.224/28"],
+};
+const cluster = await realCluster({ network, workers: { wk: { count: 1 } } }, "v1.13.9");
+const controlPlanes = ["lunacp01", "lunacp02", "lunacp03"];
+
+/** Gives a control plane the flag that Orrery 0.1.0 has set, with which the controller manager of Talos 1.14 exits. */
+async function setLegacyFlag(name: string): Promise<void> {
+  const running = await cluster.configurationOf(name);
+  assert.match(running, /node-cidr-mask-size-ipv4:/);
+  const file = join(cluster.site.folder, "legacy.yaml");
+  writeFileSync(file, running.replace("node-cidr-mask-size-ipv4:", "node-cidr-mask-size:"), { mode: 0o600 });
+  await cluster.talosctl(name, "apply-config", "--file", file);
+}
+
+(cluster.driver.canReboot ? describe : describe.skip)("an IPv4 cluster on real Talos 1.13", () => {
+  deployForSuite(cluster);
+
+  it("is upgraded to Talos 1.14 by a change of one line", async () => {
+    await cluster.assertComplete();
+    await cluster.createSecret("before");
+    for (const name of controlPlanes) await setLegacyFlag(name);
+    const versions = async () => Object.values(await cluster.nodes()).map(({ status }) => status.nodeInfo.osImage);
+    assert.deepEqual(await versions(), Array(4).fill("Talos (v1.13.9)"));
+
+    cluster.editRelease((release) => Object.assign(release, { talos: "v1.14.1" }));
+    await cluster.succeed("up luna");
+    await cluster.assertComplete();
+    assert.deepEqual(await versions(), Array(4).fill("Talos (v1.14.1)"));
+    assert.deepEqual(await cluster.secrets(), ["before"]);
+  });
+
+  it("then has a controller manager that creates pods", async () => {
+    await cluster.kubectl("create", "deployment", "after", "--image=registry.k8s.io/pause:3.10");
+    await cluster.kubectl("wait", "--for=condition=Available", "deployment/after");
+    await requireWithin(120, async () => {
+      const selector = "--selector=k8s-app=kube-controller-manager";
+      const path = "-o=jsonpath={.items[*].status.containerStatuses[0].ready}";
+      assert.equal(await cluster.kubectl("get", "pods", "-n", "kube-system", selector, path), "true true true");
+    });
+  });
+
+  it("then has no changes", async () => {
+    assert.deepEqual((await cluster.succeed("preview luna --refresh")).changes, []);
+  });
+});
