@@ -9,11 +9,13 @@ import { changesThatReboot, factsOf } from "./configuration.ts";
 import { type Contents, writeSecret } from "./contents.ts";
 import { TalosError, unreachable } from "./errors.ts";
 import type { Etcd } from "./etcd.ts";
+import { etcFilesOf } from "./extension-services.ts";
 import { kubeconfigOf } from "./kubeconfig.ts";
 import { addressesOf, type Machines, platformModeOf, talosVersionOf } from "./machines.ts";
 import { runTalosctl } from "./real-talosctl.ts";
 import type { ConfigurationFacts, EtcdCluster, Machine, TalosPart } from "./state.ts";
 import { talosTrust, withIssued } from "./trust.ts";
+import { backingError, partitionsOf } from "./volumes.ts";
 
 /** Time until a started machine's container runtime is available. */
 const criMs = 5_000;
@@ -144,10 +146,11 @@ export function openTalosApi(
       part.authorities[name] = certificate;
       return name;
     });
-    return withIssued({ ...facts, components: componentsOf(text) }, machine.active, part);
+    const more = { components: componentsOf(text), etcFiles: etcFilesOf(text), ownPartitions: partitionsOf(text) };
+    return withIssued({ ...facts, ...more }, machine.active, part);
   }
 
-  /** Validates a configuration with the machine's own Talos version; returns undefined if it is valid. */
+  /** Validates a configuration with the machine's own Talos version; returns undefined if it is valid or only has warnings. */
   async function validate(machine: Machine, text: string): Promise<string | undefined> {
     try {
       if (!documentsOf(text).some((document) => document.kind === undefined)) {
@@ -161,13 +164,13 @@ export function openTalosApi(
     const verdict = await contents.remember("validate", JSON.stringify([version, mode, sha256(text)]), () =>
       contents.inScratch(async (folder) => {
         const config = writeSecret(folder, "machine.yaml", text);
-        const run = await runTalosctl(version, ["validate", "--config", config, "--mode", mode, "--strict"], folder);
+        const run = await runTalosctl(version, ["validate", "--config", config, "--mode", mode], folder);
         return run.code === 0
           ? ""
           : run.stderr.trim() || run.stdout.trim() || `talosctl validate ended with ${run.code}`;
       }),
     );
-    return verdict || undefined;
+    return verdict || backingError(machine, text);
   }
 
   /** Returns the current configuration of a running machine; undefined if it has none. */
@@ -195,13 +198,13 @@ export function openTalosApi(
     return otherKubeconfig ?? kubeconfigOf(contents.get(machine.active.hash));
   }
 
-  /** Deletes a machine's configuration and data, and reboots it. */
-  function reset(machine: Machine, isGraceful: boolean): void {
+  /** Wipes partitions of a machine, and reboots it. @param labels @default all */
+  function reset(machine: Machine, isGraceful: boolean, labels?: string[]): void {
     if (machine.phase === "maintenance") {
       throw new TalosError("Unknown", "system partitions to wipe params is not supported in the maintenance mode");
     }
     if (isGraceful) etcd.leave(machine);
-    machines.wipe(machine);
+    machines.wipe(machine, labels?.includes("STATE") === false, labels);
   }
 
   /** Returns the etcd cluster of a machine. @throws TalosError if it runs no etcd or has no quorum */

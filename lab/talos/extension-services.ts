@@ -4,6 +4,8 @@
  * internal/app/machined/pkg/runtime/v1alpha1/v1alpha1_sequencer_tasks.go (`StartAllServices`, `BootTimeout`).
  */
 import { parse } from "yaml";
+import { minorNumber } from "../../config/compatibility.ts";
+import { documentsOf } from "../../operations/configuration/configuration-diff.ts";
 import type { World } from "../world/world.ts";
 import { schematicOfInstaller } from "./installers.ts";
 import type { Machine } from "./state.ts";
@@ -22,6 +24,9 @@ const configuration =
   (name: string): Condition =>
   ({ active }) =>
     active?.extensionServices.includes(name) === true;
+/** Source: github.com/siderolabs/talos, v1.14.0: hack/release.toml, "Multipath Configuration". */
+const multipathFile: Condition = ({ active, installed }) =>
+  minorNumber(installed?.talosVersion ?? "") < 14 || active?.etcFiles?.includes("multipath.conf") === true;
 
 const configured = "bird2 cloudflared lldpd nebula netbird newt nut-client tailscale zerotier".split(" ");
 
@@ -32,6 +37,7 @@ const services: [extension: string, service: string, ...conditions: Condition[]]
   ["nvidia-container-toolkit", "nvidia-persistenced", device("10de:"), module("nvidia")],
   ["nvidia-fabricmanager", "nvidia-fabricmanager", device("10de:"), module("nvidia")],
   ["zfs", "zfs-service", module("zfs")],
+  ["multipath-tools", "multipathd", multipathFile],
   ...configured.map((name): (typeof services)[number] => [name, name, configuration(name)]),
 ];
 
@@ -45,6 +51,10 @@ export function waitingServices(world: World, machine: Machine): string[] {
       ? `ext-${service}`
       : [],
   );
+}
+
+export function etcFilesOf(text: string): string[] {
+  return documentsOf(text).flatMap(({ kind, name }) => (kind === "EtcFileConfig" ? String(name) : []));
 }
 
 const known = new Map<string, string[]>();

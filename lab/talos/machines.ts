@@ -5,6 +5,7 @@ import { talosVersionOfImage } from "./configuration.ts";
 import type { Etcd } from "./etcd.ts";
 import type { MachineHardware } from "./interface.ts";
 import type { ConfigurationFacts, Installation, Machine, MachinePhase, TalosPart } from "./state.ts";
+import { partitionWith } from "./volumes.ts";
 
 /** Duration of the phases in virtual time. */
 const durationsMs = { boot: 20_000, install: 60_000, reboot: 30_000, disconnect: 8_000 };
@@ -142,15 +143,19 @@ export function openMachines(world: World, part: TalosPart, etcd: Etcd) {
     reboot(machine, reason);
   }
 
-  /** Deletes configuration and data, but not the installed Talos, and reboots. @param keepsState keeps the configuration */
-  function wipe(machine: Machine, keepsState = false): void {
+  /**
+   * Deletes configuration and data, but not the installed Talos, and reboots.
+   * @param keepsState keeps the configuration
+   * @param labels of the partitions whose data is deleted. @default all
+   */
+  function wipe(machine: Machine, keepsState = false, labels?: string[]): void {
     world.record("node.reset", nameOf(machine));
     if (!keepsState) {
       machine.persisted = undefined;
       machine.encryptedVolumes = undefined;
     }
-    machine.etcd = undefined;
-    machine.images = undefined;
+    if (labels?.includes(partitionWith(machine, "ETCD")) ?? true) machine.etcd = undefined;
+    if (labels?.includes("EPHEMERAL") ?? true) machine.images = undefined;
     enter(machine, "rebooting", durationsMs.reboot);
   }
 

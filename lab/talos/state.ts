@@ -44,6 +44,10 @@ export interface ConfigurationFacts extends Pick<RunningNode, "role" | "kubeletV
   externalCni: boolean;
   /** Names of configured extension services. */
   extensionServices: string[];
+  /** Files that it creates, relative to `/etc`. @default none */
+  etcFiles?: string[];
+  /** Volumes that have their own partition instead of a folder in EPHEMERAL. @default none */
+  ownPartitions?: string[];
   /** Kernel modules to load. @default none */
   kernelModules?: string[];
   /** Names of system volumes to encrypt. @default none */

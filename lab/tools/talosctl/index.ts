@@ -153,10 +153,10 @@ export function talosctlTool(world: World, talos: TalosLab): Tool {
     const { graceful = true, reboot = false, wait = true } = parsed.switches;
     if (verb === "reset" && !reboot) throw new ToolFailure("the lab requires the flag --reboot");
     const { boots } = machine;
-    const keepsState = !graceful && parsed.values["system-labels-to-wipe"]?.join() === "EPHEMERAL";
+    const labels = parsed.values["system-labels-to-wipe"];
+    const keepsState = labels?.includes("STATE") === false;
     if (verb === "reboot") api.machines.reboot(machine, "talosctl reboot");
-    else if (keepsState) api.machines.wipe(machine, true);
-    else explain("error executing reset", () => api.reset(machine, graceful));
+    else explain("error executing reset", () => api.reset(machine, graceful, labels));
     const phase = verb === "reboot" || keepsState ? "running" : "maintenance";
     const isOver = () => machine.boots > boots && machine.phase === phase;
     if (!wait || (await world.clock.until(isOver, restartMs))) return "";

@@ -97,16 +97,21 @@ export async function openRig(talos: string, suffixes = [11, 12, 13, 21, 22]) {
       await lab.world.clock.hold(api.apply(machineOf(name), await given.machineConfiguration(name)));
       await gate.after(name);
     },
+    /** Adds documents to the configuration of a node, as if it had been installed with them. */
+    installedWith(name: string, documents: string): void {
+      api.patch(machineOf(name), `${api.activeConfiguration(machineOf(name))}${documents}`);
+    },
     upgrade({
       to = talos,
       installer = installerOf(to),
       kubernetes = "1.31.4",
+      documents = "",
     }: Record<string, string | undefined>): Upgrade {
       const given: GateOptions = {
         ...options,
         cluster: { ...options.cluster, talos: to },
         machineConfiguration: async (name) =>
-          (await configurationOf(name, installing(installer))).replaceAll(":v1.31.4", `:v${kubernetes}`),
+          (await configurationOf(name, installing(installer))).replaceAll(":v1.31.4", `:v${kubernetes}`) + documents,
       };
       const gate = new Gate(given);
       return new Upgrade({
