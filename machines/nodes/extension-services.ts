@@ -4,6 +4,7 @@
  * Source: github.com/siderolabs/extensions, v1.11.5 to v1.14.0-rc.1: `depends` of each service; github.com/siderolabs/talos,
  * v1.13.9: internal/app/machined/pkg/runtime/v1alpha1/v1alpha1_sequencer_tasks.go (`StartAllServices`).
  */
+import { minorNumber } from "../../config/compatibility.ts";
 import type { Release } from "../../config/index.ts";
 
 export const guestAgent = "siderolabs/qemu-guest-agent";
@@ -18,7 +19,15 @@ export interface ExtensionNeeds {
   module?: string;
   /** Name of an `ExtensionServiceConfig`. */
   configuration?: string;
+  /** Name of an `EtcFileConfig`. */
+  file?: string;
 }
+
+/**
+ * From this minor version of Talos on, the service waits for the file. Before it, the service starts without a configuration.
+ * Source: github.com/siderolabs/talos, v1.14.0: hack/release.toml, "Multipath Configuration".
+ */
+export const multipath = { service: "multipathd", file: "multipath.conf", since: 14 } as const;
 
 const configured = [
   "bird2",
@@ -45,10 +54,14 @@ const official: [name: RegExp, needs: ExtensionNeeds][] = [
 ];
 
 /** Returns what an extension needs on its node. The only known custom extension is that of the BGP speaker FRR. */
-export function needsOf(extension: string, { bgpSpeaker }: Pick<Release, "bgpSpeaker">): ExtensionNeeds {
+export function needsOf(
+  extension: string,
+  { bgpSpeaker, talos }: Pick<Release, "bgpSpeaker" | "talos">,
+): ExtensionNeeds {
   if (bgpSpeaker === "frr" && /\bfrr\b/.test(extension)) return { configuration: "frr" };
   const [, name = ""] = /^siderolabs\/(.+)$/.exec(extension) ?? [];
   if (configured.includes(name)) return { configuration: name };
+  if (name === "multipath-tools" && minorNumber(talos) >= multipath.since) return { file: multipath.file };
   return official.find(([pattern]) => pattern.test(name))?.[1] ?? {};
 }
 

@@ -23,6 +23,11 @@ export function configuredServices(patches: readonly Document[]): string[] {
   return namesOf("ExtensionServiceConfig", patches);
 }
 
+/** Returns the paths of the files that patches create, relative to `/etc`. */
+export function etcFiles(patches: readonly Document[]): string[] {
+  return namesOf("EtcFileConfig", patches);
+}
+
 export function loadedModules(patches: readonly Document[]): string[] {
   const listed = patches.flatMap((patch) => listAt(patch, "machine", "kernel", "modules"));
   return [...listed.map(({ name }) => String(name)), ...namesOf("KernelModuleConfig", patches)];

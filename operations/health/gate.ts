@@ -22,7 +22,7 @@ import { reporting } from "./progress.ts";
 import { Tolerance, type Verdict } from "./tolerance.ts";
 
 /** Least time for a machine to answer after a reboot, in seconds: `talosctl`'s default. Servers test their hardware. */
-const bootSeconds = 1800;
+export const bootSeconds = 1800;
 
 export interface GateOptions extends OperationOptions {
   /** Restores absent nodes first, because the cluster may not tolerate another one. */

@@ -28,8 +28,12 @@ export function withExtensionSettings(running: string, next: string): string | u
   if (machine && modules.length > 0) {
     machine.kernel = { ...machine.kernel, modules: [...(machine.kernel?.modules ?? []), ...modules] };
   }
-  // Talos reads `on` and `no` as booleans unless they have quotes.
-  return [...before, ...services].map((each) => stringify(each, { lineWidth: 0, compat: "yaml-1.1" })).join("---\n");
+  return configurationText([...before, ...services]);
+}
+
+/** Talos reads `on` and `no` as booleans unless they have quotes. */
+export function configurationText(documents: readonly object[]): string {
+  return documents.map((each) => stringify(each, { lineWidth: 0, compat: "yaml-1.1" })).join("---\n");
 }
 
 function modulesOf(documents: readonly Document[]): { name: string }[] {

@@ -10,6 +10,7 @@ import { messageOf } from "../../facts/message.ts";
 import type { OperationOptions, Tools } from "../clients/cluster-tools.ts";
 import { pullInstaller, writeAndReboot, writeSystem } from "../clients/installer.ts";
 import type { Gate } from "../health/gate.ts";
+import { hasExtensionFile, rebootWithExtensionFile } from "./extension-files.ts";
 import { withExtensionSettings } from "./extension-settings.ts";
 import { runsSystem } from "./node-versions.ts";
 import { type UpgradeNode, versionsOf, writesWhileRunning } from "./survey.ts";
@@ -79,10 +80,12 @@ export class TalosUpgrade {
     const { talosctl } = this.tools;
     log(`${node.name}: Talos ${running.talos} -> ${talos}`);
     const isWritten = await this.write(upgrade);
+    const configuration = await this.options.machineConfiguration(node.name);
     let reason = "";
     await gate.restart(node.name, "was upgraded", async () => {
-      if (isWritten) await talosctl.reboot(node);
-      else reason = await writeAndReboot(talosctl, node, next.installer);
+      if (!isWritten) reason = await writeAndReboot(talosctl, node, next.installer);
+      else if (hasExtensionFile(configuration)) await rebootWithExtensionFile(node, configuration, this.tools);
+      else await talosctl.reboot(node);
       this.waiting.delete(node.name);
     });
     const after = await versionsOf(node, this.tools);

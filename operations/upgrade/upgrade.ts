@@ -8,6 +8,7 @@ import { messageOf } from "../../facts/message.ts";
 import { Operation, type OperationOptions, type Tools } from "../clients/cluster-tools.ts";
 import { controlPlanesOf } from "../health/health.ts";
 import { waitForLeaders } from "../health/leaders.ts";
+import { supplyExtensionFile } from "./extension-files.ts";
 import { upgradeKubernetes } from "./kubernetes-upgrade.ts";
 import { replaceMaskFlags } from "./mask-flag.ts";
 import { type SnapshotOptions, saveSnapshot } from "./snapshot.ts";
@@ -31,10 +32,12 @@ export class Upgrade extends Operation<UpgradeOptions> {
 
   /** The upgrade, in its order. */
   private async upgrade(tools: Tools): Promise<void> {
-    const { healthTimeoutSeconds, removeNodes, measured, progress } = this.options;
+    const { healthTimeoutSeconds, machineConfiguration, removeNodes, measured, progress } = this.options;
     const found = await survey(this.options, tools, healthTimeoutSeconds);
     requireAllNodes(found);
     const steps = stepsOf(found);
+    // An interrupted run can have left a node waiting for it.
+    for (const { node } of found.nodes) await supplyExtensionFile(node, await machineConfiguration(node.name), tools);
     if (found.waves.length === 0 && this.hasKubernetes(found)) return;
 
     if (found.waves.length > 0) progress?.("pulling the installer on all nodes");

@@ -10,8 +10,8 @@ export function waitingExtensions(release: Release, patches: readonly unknown[] 
   return all
     .map(({ name }) => name)
     .filter((name) => {
-      const { configuration, module, hardware = qemuGuest } = needsOf(name, release);
-      const wanted = configuration ?? module;
+      const { configuration, module, file, hardware = qemuGuest } = needsOf(name, release);
+      const wanted = configuration ?? module ?? file;
       // Drivers for a GPU have no service.
       return wanted ? !text.includes(wanted) : hardware !== qemuGuest && !name.includes("nvidia");
     });

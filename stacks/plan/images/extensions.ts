@@ -14,6 +14,7 @@ import {
 import { requestedExtensions } from "../../../machines/nodes/node-extensions.ts";
 import {
   configuredServices,
+  etcFiles,
   hasNvidiaDevice,
   loadedModules,
   pciMappingsOf,
@@ -61,7 +62,7 @@ export function blockedExtensions(context: ImageContext, node: NodePlan): Blocke
     if (node.metal) return isOwn(extension) || modules.includes("nvidia");
     return hasNvidiaDevice(pciMappingsOf(node), shared.proxmox);
   };
-  return wanted.flatMap(({ extension, hardware, module, configuration }): Blocked | [] => {
+  return wanted.flatMap(({ extension, hardware, module, configuration, file }): Blocked | [] => {
     const path = pathOf(extension, config, node);
     if (hardware && !has(hardware, extension)) {
       const remedy = hardware === nvidiaGpu ? "pass one through with gpu or pciDevices" : "remove the extension";
@@ -72,6 +73,12 @@ export function blockedExtensions(context: ImageContext, node: NodePlan): Blocke
       const patch = `add the patch { machine: { kernel: { modules: [{ name: ${module} }] } } }`;
       const remedy = module === "nvidia" ? `enable the add-on nvidia-device-plugin, or ${patch}` : patch;
       return { extension, missing: "module", needs: `the kernel module ${module}`, remedy, path };
+    }
+    if (file && !etcFiles(patches).includes(file)) {
+      const remedy = `add a patch with kind: EtcFileConfig and name: ${file}, or add the extension to \`excludedExtensions\``;
+      // Always an error: earlier Talos versions need no file, so an upgrade would remove the extension from under its volumes.
+      const source = path ?? (config.nodes?.extensions?.includes(extension) ? "nodes.extensions" : "release");
+      return { extension, missing: "file", needs: `the file /etc/${file}`, remedy, path: source };
     }
     if (!configuration || services.includes(configuration)) return [];
     const remedy = `add a patch with kind: ExtensionServiceConfig and name: ${configuration}`;

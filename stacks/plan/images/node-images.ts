@@ -144,8 +144,8 @@ function merged(notices: readonly Notice[]): string[] {
 /** Machines of Cluster API all get the image of their release, and no devices or patches for its extensions. */
 export function downstreamImageWarnings(cluster: string, release: Release): string[] {
   return releaseExtensions(release).flatMap((extension) => {
-    const { hardware = "", module, configuration } = needsOf(extension, release);
-    const isBlocked = module ?? configuration ?? /Hyper-V|VMware|Xen/.exec(hardware);
+    const { hardware = "", module, configuration, file } = needsOf(extension, release);
+    const isBlocked = module ?? configuration ?? file ?? /Hyper-V|VMware|Xen/.exec(hardware);
     if (!isBlocked) return [];
     return `cluster ${cluster}: the extension ${extension} of its release cannot start on its machines, which then reboot every 70 minutes; use a release without it`;
   });

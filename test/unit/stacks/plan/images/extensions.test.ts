@@ -61,6 +61,17 @@ describe("extensions of nodes", () => {
     ]);
   });
 
+  it("refuse multipath-tools without its file from Talos 1.14 on, instead of removing it in the upgrade", () => {
+    const extensions = ["siderolabs/multipath-tools"];
+    const newer = { extensions, talos: "v1.14.1" };
+    assert.deepEqual(check({}, { extensions }).extensions, { xcp01: extensions });
+    assert.deepEqual(check({}, newer).problems, [
+      `release: needs the file /etc/multipath.conf, which xcp01 does not have: ${loop} (found "siderolabs/multipath-tools"; add a patch with kind: EtcFileConfig and name: multipath.conf, or add the extension to \`excludedExtensions\`)`,
+    ]);
+    const file = { apiVersion: "v1alpha1", kind: "EtcFileConfig", name: "multipath.conf", contents: "defaults {}" };
+    assert.deepEqual(check({ machine: { patches: [file] } }, newer).extensions, { xcp01: extensions });
+  });
+
   it("contain the BGP speaker only in networks with BGP", () => {
     const release = { extensions: ["siderolabs/bird2"], bgpSpeaker: "bird" };
     const external = check({}, release);

@@ -1,0 +1,47 @@
+/**
+ * Files in `/etc` that services of extensions wait for from Talos 1.14 on. Talos 1.13 rejects their documents, even for
+ * its next boot, so a node gets them while the new version boots.
+ * Source: github.com/siderolabs/talos, v1.14.0: hack/release.toml, "Multipath Configuration".
+ */
+import { minorNumber } from "../../config/compatibility.ts";
+import { multipath } from "../../machines/nodes/extension-services.ts";
+import { requireWithin } from "../../machines/wait.ts";
+import type { Tools } from "../clients/cluster-tools.ts";
+import type { NodeAddress } from "../clients/talosctl.ts";
+import { documentsOf } from "../configuration/configuration-diff.ts";
+import { bootSeconds } from "../health/gate.ts";
+import { configurationText } from "./extension-settings.ts";
+
+type Document = Record<string, unknown>;
+
+const isFile = ({ kind, name }: Document) => kind === "EtcFileConfig" && name === multipath.file;
+const isFormerFile = ({ kind, name }: Document) => kind === "ExtensionServiceConfig" && name === multipath.service;
+
+export function hasExtensionFile(configuration: string): boolean {
+  return documentsOf(configuration).some(isFile);
+}
+
+/** Adds the file of its next configuration to a node that lacks it, if its Talos version accepts it. Nothing restarts. */
+export async function supplyExtensionFile(node: NodeAddress, next: string, { talosctl, write }: Tools): Promise<void> {
+  if (!hasExtensionFile(next) || minorNumber(await talosctl.version(node)) < multipath.since) return;
+  const running = await talosctl.machineConfiguration(node);
+  if (hasExtensionFile(running)) return;
+  const documents = [
+    ...documentsOf(running).filter((each) => !isFormerFile(each)),
+    ...documentsOf(next).filter(isFile),
+  ];
+  const file = await write(`${node.name}-files.yaml`, configurationText(documents));
+  await talosctl.call(node, ["apply-config", "--mode", "auto", "--file", file]);
+}
+
+/** Reboots a node, and supplies the file as soon as it answers again. */
+export async function rebootWithExtensionFile(node: NodeAddress, next: string, tools: Tools): Promise<void> {
+  const { talosctl } = tools;
+  const before = await talosctl.machineStatus(node);
+  await talosctl.reboot(node);
+  await requireWithin(bootSeconds, async () => {
+    if ((await talosctl.machineStatus(node)).bootedAt === before.bootedAt) return [`${node.name} has not rebooted`];
+    await supplyExtensionFile(node, next, tools);
+    return [];
+  });
+}
