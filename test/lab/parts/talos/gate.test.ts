@@ -169,6 +169,17 @@ describe("the gate on nodes of the lab", () => {
       assert.deepEqual(steps(), ["node.drain node21", "node.reboot node21", "node.uncordon node21"]);
     });
 
+    it("drains and reboots a node that gets workload isolation", async () => {
+      rig = await openRig("v1.14.1", [11, 21]);
+      const profile = "---\napiVersion: v1alpha1\nkind: SecurityProfileConfig\nworkloadIsolation: true\n";
+      const next = (await rig.options.machineConfiguration("node21")) + profile;
+      const gate = new Gate({ ...rig.options, machineConfiguration: async () => next });
+      await gate.before("node21");
+      await rig.lab.talos.api.apply(rig.machineOf("node21"), next);
+      await gate.after("node21");
+      assert.deepEqual(steps(), ["node.drain node21", "node.reboot node21", "node.uncordon node21"]);
+    });
+
     it("makes up for the reboot after an interrupted run, once", async () => {
       rig = await openRig("v1.14.1", [11, 21]);
       const options = rig.optionsWith({ machine });
