@@ -6,9 +6,11 @@
 import { rmSync } from "node:fs";
 import { orrery } from "../../config/command-name.ts";
 import { messageOf } from "../../facts/message.ts";
+import { etcdPartition } from "../../machines/nodes/system-partitions.ts";
 import { requireWithin, tryUntil } from "../../machines/wait.ts";
 import { Operation, type Tools } from "../clients/cluster-tools.ts";
 import type { NodeAddress } from "../clients/talosctl.ts";
+import { documentsOf } from "../configuration/configuration-diff.ts";
 import { ClusterLock } from "../guards/cluster-lock.ts";
 import { controlPlanesOf } from "../health/health.ts";
 import { waitForKubernetes, waitForVoters } from "../nodes/bootstrap.ts";
@@ -24,7 +26,7 @@ export interface RestoreOptions extends Omit<BackupOptions, "store"> {
   /** `name` is for messages. @default etcd starts empty */
   snapshot?: { name: string; file: string };
   identities: SnapshotKeys["identities"];
-  /** Control planes whose partition EPHEMERAL may be deleted. */
+  /** Control planes whose partition with the data of etcd may be wiped. */
   wipe: readonly string[];
   /** File that holds the {@link Progress} from the bootstrap until the restore is complete. */
   record: string;
@@ -35,6 +37,8 @@ export interface RestoreOptions extends Omit<BackupOptions, "store"> {
 
 interface ControlPlane extends NodeAddress {
   state: "unconfigured" | "empty" | "has-data";
+  /** Label of the partition with its data. */
+  partition: "ETCD" | "EPHEMERAL";
 }
 
 export class Restore extends Operation<RestoreOptions> {
@@ -115,7 +119,10 @@ export class Restore extends Operation<RestoreOptions> {
     const reasons = await Promise.all(
       controlPlanesOf(cluster.nodes).map((node, index) =>
         tryUntil(async () => {
-          found[index] = { name: node.name, address: node.address, state: await read(node) };
+          const state = await read(node);
+          const configuration = state === "has-data" ? await talosctl.machineConfiguration(node) : "";
+          const partition = etcdPartition(documentsOf(configuration));
+          found[index] = { name: node.name, address: node.address, state, partition };
         }, healthTimeoutSeconds),
       ),
     );
@@ -138,17 +145,19 @@ export class Restore extends Operation<RestoreOptions> {
     return { file, checksum, password: identity.password };
   }
 
-  private requireConsent(used: NodeAddress[]): void {
+  private requireConsent(used: ControlPlane[]): void {
     const { cluster, wipe } = this.options;
     if (used.every(({ name }) => wipe.includes(name))) return;
+    const isShared = used.some(({ partition }) => partition === "EPHEMERAL");
+    const loss = isShared ? "deleting it also deletes all volumes on the system disk" : "the restore deletes it";
     throw new Error(
-      `cannot restore cluster ${cluster.name}: old data of etcd is on ${namesOf(used)}; deleting it also deletes ` +
-        `all volumes on the system disk; to allow this, add ${used.map(({ name }) => `--wipe ${name}`).join(" ")}`,
+      `cannot restore cluster ${cluster.name}: old data of etcd is on ${namesOf(used)}; ${loss}; ` +
+        `to allow this, add ${used.map(({ name }) => `--wipe ${name}`).join(" ")}`,
     );
   }
 
   /** Saves and deletes the old data. No member may keep it, because the others would try to join it. */
-  private async wipe(nodes: NodeAddress[], password: string, tools: Tools): Promise<void> {
+  private async wipe(nodes: ControlPlane[], password: string, tools: Tools): Promise<void> {
     const { cluster, folder, healthTimeoutSeconds, log } = this.options;
     const { talosctl } = tools;
     for (const node of nodes) {
@@ -165,10 +174,9 @@ export class Restore extends Operation<RestoreOptions> {
     // Saving can take minutes, in which the cluster can have recovered, or another run can have restored it.
     const working = await withQuorum(controlPlanesOf(cluster.nodes), talosctl);
     if (working.length > 0) throw new Error(`etcd now has a quorum on ${namesOf(working)}, and nothing was deleted`);
-    const reset = ["reset", "--graceful=false", "--reboot", "--wait=false", "--system-labels-to-wipe", "EPHEMERAL"];
     for (const node of nodes) {
       log(`deleting the old data of ${node.name}`);
-      await talosctl.call(node, reset);
+      await talosctl.wipe(node, [node.partition]);
     }
     for (const node of nodes) {
       await requireWithin(healthTimeoutSeconds, async () => {

@@ -3,6 +3,7 @@
  * v1.11.5.
  */
 
+import { ownPartitions } from "../../machines/nodes/system-partitions.ts";
 import { talosctlProgram } from "../../machines/tools/required-tools.ts";
 import {
   type RunOptions,
@@ -13,6 +14,7 @@ import {
   ToolTimeout,
 } from "../../machines/tools/run-tool.ts";
 import { commandOf } from "../../machines/tools/tool-errors.ts";
+import { documentsOf } from "../configuration/configuration-diff.ts";
 
 export interface NodeAddress {
   name: string;
@@ -188,10 +190,15 @@ export class Talosctl {
     await this.call(leased(node), ["apply-config", "--insecure", "--file", file]);
   }
 
-  /** Deletes configuration and data of a node, and reboots it into maintenance mode. Talos and other disks stay. */
+  /** Deletes configuration and data of a node, and reboots it into maintenance mode. Talos and user volumes stay. */
   async reset(node: NodeAddress): Promise<void> {
-    const labels = ["STATE", "EPHEMERAL"].flatMap((label) => ["--system-labels-to-wipe", label]);
-    await this.call(node, ["reset", "--graceful=false", "--reboot", "--wait=false", ...labels]);
+    await this.wipe(node, ["STATE", "EPHEMERAL", ...ownPartitions(documentsOf(await this.machineConfiguration(node)))]);
+  }
+
+  /** Deletes the data in partitions of a node, and reboots it. */
+  async wipe(node: NodeAddress, labels: string[]): Promise<void> {
+    const flags = labels.flatMap((label) => ["--system-labels-to-wipe", label]);
+    await this.call(node, ["reset", "--graceful=false", "--reboot", "--wait=false", ...flags]);
   }
 
   async reboot(node: NodeAddress): Promise<void> {

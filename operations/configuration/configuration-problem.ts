@@ -1,5 +1,6 @@
 import { isEphemeralUnlimited, volumesOnSystemDisk } from "../../machines/config/checks/volumes.ts";
 import { documentId, listAt, settingAt } from "../../machines/config/stack-patches.ts";
+import { movableVolumes, ownPartitions } from "../../machines/nodes/system-partitions.ts";
 import type { RunningCluster } from "../clients/cluster-tools.ts";
 import type { Talosctl } from "../clients/talosctl.ts";
 import { controlPlanesOf, type GateNode } from "../health/health.ts";
@@ -17,6 +18,7 @@ export async function configurationProblem(
     encryptionProblem(running, next) ??
     userVolumeProblem(running, next) ??
     systemDiskProblem(running, next) ??
+    partitionProblem(running, next) ??
     (node.role === "worker" || isNew || allowsPluginChange ? undefined : networkPluginProblem(running, next)) ??
     (await linkProblem(node, running, next, talosctl));
   const ranges = rangeProblem(running, next);
@@ -95,6 +97,21 @@ export function systemDiskProblem(running: string, next: string): string | undef
   return (
     `EPHEMERAL already fills the system disk and cannot shrink, so the volume ${added.name} would get no space; ` +
     "put the volume on another disk, or set the size of EPHEMERAL and replace the node before you add the volume"
+  );
+}
+
+/**
+ * Rejects moving a folder of Talos into its own partition or back. Talos does not move the data, and accepts a
+ * configuration without the volume's document: etcd would then start with an empty folder.
+ * Source: github.com/siderolabs/talos, v1.14.1: pkg/machinery/config/types/block/volume_config.go (`RuntimeValidate`).
+ */
+export function partitionProblem(running: string, next: string): string | undefined {
+  const [before, after] = [ownPartitions(documentsOf(running)), ownPartitions(documentsOf(next))];
+  const moved = movableVolumes.find((label) => before.includes(label) !== after.includes(label));
+  if (moved === undefined) return undefined;
+  return (
+    `Talos cannot move the volume ${moved} of an installed node ${after.includes(moved) ? "to" : "from"} its own partition; ` +
+    "revert the patch with its VolumeConfig, or replace the node"
   );
 }
 

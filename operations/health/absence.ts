@@ -1,9 +1,11 @@
 /** Finds planned nodes that are outside their cluster although their machines run, and the remedy for each. */
 
+import { etcdPartition } from "../../machines/nodes/system-partitions.ts";
 import { tryUntil, waitUntil } from "../../machines/wait.ts";
 import type { Tools } from "../clients/cluster-tools.ts";
 import type { KubernetesNode } from "../clients/kubernetes-nodes.ts";
 import type { EtcdMember, Talosctl } from "../clients/talosctl.ts";
+import { documentsOf } from "../configuration/configuration-diff.ts";
 import { controlPlanesOf, type GateNode, queryControlPlanes, waitsForNetwork } from "./health.ts";
 
 /** Timeouts of an `up`, in seconds. */
@@ -22,9 +24,9 @@ export const noWait: Timeouts = { answer: 0, boot: 0, registration: 0 };
 /**
  * Remedy for an absent node: apply its configuration, reboot it, finish its change with a drain and a reboot, or only
  * uncordon it. A cluster without data is restored by the user, who also decides to wipe a node that cannot join because of
- * its data.
+ * its data: in EPHEMERAL, or in the partition of etcd.
  */
-type Remedy = "configure" | "reboot" | "finish" | "uncordon" | "restore" | "wipe";
+type Remedy = "configure" | "reboot" | "finish" | "uncordon" | "restore" | "wipe" | "wipe-etcd";
 
 export interface Absence {
   node: GateNode;
@@ -109,9 +111,8 @@ async function remedyOutsideEtcd(node: GateNode, witness: GateNode, talosctl: Ta
   if (state === "Preparing" || !(await talosctl.hasEtcdData(node).catch(() => false))) return undefined;
   // It can have joined in the meantime. A new member has no name yet.
   const members = await talosctl.etcdMembers(witness);
-  return members.some(({ hostname, address }) => hostname === node.name || address === node.address)
-    ? undefined
-    : "wipe";
+  if (members.some(({ hostname, address }) => hostname === node.name || address === node.address)) return undefined;
+  return etcdPartition(documentsOf(await talosctl.machineConfiguration(node))) === "ETCD" ? "wipe-etcd" : "wipe";
 }
 
 /** Waits until a machine answers. Returns undefined if it does not. */
@@ -143,11 +144,12 @@ export function describeAbsence({ node: { name, address }, remedy }: Absence, cl
   if (remedy === "configure")
     return `${name} has no configuration: \`up\` applies it, and the node joins cluster ${cluster} again`;
   if (remedy === "reboot") return `${name} has left cluster ${cluster}: \`up\` reboots it, and it joins again`;
-  if (remedy === "wipe") {
+  if (remedy === "wipe" || remedy === "wipe-etcd") {
+    const [label, more] = remedy === "wipe" ? ["EPHEMERAL", ", and all volumes on its system disk"] : ["ETCD", ""];
     return (
       `${name} is not a member of etcd in cluster ${cluster}, and cannot join with its old data: ` +
-      `\`talosctl -n ${address} -e ${address} reset --graceful=false --reboot --system-labels-to-wipe EPHEMERAL\` deletes it, ` +
-      "and all volumes on its system disk; then run `up` again"
+      `\`talosctl -n ${address} -e ${address} reset --graceful=false --reboot --system-labels-to-wipe ${label}\` deletes it${more}; ` +
+      "then run `up` again"
     );
   }
   if (remedy === "finish") return `${name} has a configuration that needs a reboot: \`up\` drains and reboots it`;

@@ -114,7 +114,8 @@ export class Rejoin extends Operation<RejoinOptions> {
       if (!isWanted(node, membership)) continue;
       const remedy = await remedyFor(node, membership, created, tools, timeouts);
       if (!remedy) continue;
-      if (remedy === "wipe") throw new RunError(describeAbsence({ node, remedy }, cluster.name));
+      if (remedy === "wipe" || remedy === "wipe-etcd")
+        throw new RunError(describeAbsence({ node, remedy }, cluster.name));
       await this.options.beforeRepair?.();
       // The node can be absent because of another run.
       await this.options.lock?.hold();

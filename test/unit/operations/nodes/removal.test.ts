@@ -219,6 +219,7 @@ describe("removal of nodes", () => {
   it("resets a bare-metal machine, or explains how to do it", async () => {
     const reset =
       "reset --graceful=false --reboot --wait=false --system-labels-to-wipe STATE --system-labels-to-wipe EPHEMERAL";
+    tools.answer("10.0.0.22", "get machineconfig v1alpha1 -o json", JSON.stringify({ spec: "machine: {}" }));
     tools.answer("10.0.0.22", reset, "");
     await removal().leave({ ...leavingWorker, keepsRunning: true });
     assert.deepEqual(logged, []);
