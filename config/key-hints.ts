@@ -107,7 +107,10 @@ function placeHint(
   if (isTop) return `"${key}" belongs directly in orrery:${root === sharedSchema ? "shared" : "cluster"}`;
   const isNear = (place: string) =>
     path[0] === "downstream" || !place.startsWith("downstream") || (place === "downstream" && path.length === 0);
-  const places = placesOf(root, key).filter(isNear).slice(0, 3);
+  // `talos` of an installer only repeats that of the release.
+  const places = placesOf(root, key)
+    .filter((place) => isNear(place) && !(key === "talos" && place.endsWith(".installer")))
+    .slice(0, 3);
   if (places.length > 0) return `"${key}" belongs in ${either(places)}`;
   if (root === sharedSchema || path[0] === "machine") return undefined;
   const shared = placesOf(sharedSchema, key).slice(0, 3);

@@ -4,7 +4,6 @@ import {
   bridgeName,
   cidr,
   cpuType,
-  dnsLabel,
   extensionName,
   imageReference,
   interfaceName,
@@ -13,6 +12,7 @@ import {
   labels,
   macAddress,
   nodeAddresses,
+  nodeName,
   patch,
   sysctls,
   taint,
@@ -212,14 +212,8 @@ const gpu = z.strictObject({
 
 /** Settings of one VM, by the name that is derived from cluster, pool and number. */
 export const nodeOverride = nodeSettings.extend({
-  /** Name of the node and its VM, such as `ctrl-00`. It cannot change later. @default the key in `overrides` */
-  name: z
-    .string()
-    .regex(
-      /^(?!\d+$)[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/,
-      "a host name: up to 63 lower-case letters, digits and dashes",
-    )
-    .optional(),
+  /** Name of the node and its VM, such as `ctrl-00` or `cp1.example.net`. It cannot change later. @default the key in `overrides` */
+  name: nodeName.optional(),
   /** ID of the VM, such as `800`. It cannot change later. @default id * 1000 + suffix */
   vmId: z.number().int().min(100).max(999_999_999).optional(),
   /**
@@ -289,8 +283,8 @@ const overlay = z.strictObject({
 
 /** A bare-metal node. */
 export const metalNode = machineSettings.extend({
-  /** Name of the node. @default derived from role and suffix */
-  name: dnsLabel.optional(),
+  /** Name of the node, which can have a domain. @default derived from role and suffix */
+  name: nodeName.optional(),
   /** Role of the machine. */
   role: z.enum(["controlplane", "worker"]),
   /** Suffix of the node: 11 to 20 for control planes, 21 to 253 for workers. */

@@ -15,8 +15,6 @@ const spellings: [RegExp, Spelling][] = [
   [/^network loadBalancerRanges #$/, text((range) => range.replace(" - ", "-"))],
   [/^proxmox (pci|usb)Mappings \S+ # (id|path|subsystemId)$/, text((id) => id.toLowerCase())],
   [/(^| )(domain|searchDomains #)$/, text((name) => name.toLowerCase().replace(/(?<=\w)\.$/, ""))],
-  // Talos also registers a node with the first label of its host name.
-  [/^(metal #|overrides \S+) name$/, text((name) => name.replace(/^([a-z][a-z0-9-]*)(\.[a-z0-9-]+)+$/, "$1"))],
   [/(^| )(sysctls|labels|annotations|tags) \S+$|(^| )taints # value$|^routers \S+ version$/, asText],
   [/^(proxmox hosts|workers|overrides) \S+$/, (value) => value ?? {}],
 ];

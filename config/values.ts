@@ -20,6 +20,14 @@ export const objectName = z.string().regex(/^[a-z0-9]([a-z0-9-]*[a-z0-9])?$/, "l
 
 const dnsNamePattern = "([a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?\\.)*[a-z]([a-z0-9-]{0,61}[a-z0-9])?";
 
+/** Host name of a node. Proxmox VE and Kubernetes accept a digit at its start. */
+export const nodeName = z
+  .string()
+  .regex(
+    /^(?![\d.]+$)(?=.{1,253}$)[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?(\.[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?)*$/,
+    "a host name: up to 63 lower-case letters, digits and dashes, with or without a domain",
+  );
+
 /** A DNS name in lower case, as Kubernetes requires. */
 export const dnsName = z
   .string()

@@ -61,8 +61,10 @@ export interface AddressPlan {
 }
 
 export interface NodePlan {
-  /** `solcp01` */
+  /** Name in Kubernetes: `solcp01` */
   name: string;
+  /** Host name with a domain. @default its name */
+  hostName?: string;
   role: "controlplane" | "worker";
   /** Name of the pool; `cp` for control planes. */
   pool: string;
@@ -222,6 +224,8 @@ export interface DeployedNode {
   macAddress?: string;
   /** MAC address of a machine that Tinkerbell boots, since the last `up` that has started. */
   netbootMac?: string;
+  /** Host name with a domain, since the last `up` that has started. @default none */
+  hostName?: string;
   /** Image since the last `up` that has started. @default unknown */
   image?: NodeImage;
   /** Cluster ID and suffix since the last `up` that has started. @default those in the VM ID */

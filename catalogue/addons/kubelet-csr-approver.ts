@@ -59,6 +59,8 @@ function nameRule({ addresses, nodes, clusterApi }: ClusterFacts): string {
       ({ name, pool, metal, derivedName }) =>
         !clusterApi && (metal || derivedName ? !ruled.test(name) : !/^[a-z]{2,6}$/.test(pool)),
     )
-    .map(({ name, pool, metal, derivedName }) => (metal || derivedName ? name : `${cluster}${pool}[0-9]{2,3}`));
+    .map(({ name, pool, metal, derivedName }) =>
+      metal || derivedName ? name.replaceAll(".", "[.]") : `${cluster}${pool}[0-9]{2,3}`,
+    );
   return `^(${[rule, ...new Set(given.sort())].join("|")})$`;
 }

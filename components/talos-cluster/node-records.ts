@@ -1,17 +1,25 @@
 import type { ClusterFacts, Deployed, DeployedNode } from "../../facts/facts.ts";
 
-type NodeRecord = Pick<DeployedNode, "image" | "number" | "netbootMac">;
+type NodeRecord = Pick<DeployedNode, "image" | "number" | "netbootMac" | "hostName">;
 
 /**
  * Returns facts about each node that no resource contains, for the outputs of the component. A node that was removed from
  * the stack file keeps its record until it has left the state.
  */
 export function nodeRecords({ nodes, addresses }: ClusterFacts, deployed?: Deployed): Record<string, NodeRecord> {
-  const before = [...(deployed?.nodes ?? [])].map(([name, { image, number }]) => [name, { image, number }]);
-  const { clusterId } = addresses;
-  const planned = nodes.map(({ name, image, suffix, metal, macAddress }) => [
+  const before = [...(deployed?.nodes ?? [])].map(([name, { image, number, hostName }]) => [
     name,
-    { image, number: { clusterId, suffix }, ...(metal?.netboot ? { netbootMac: macAddress } : {}) },
+    { image, number, ...(hostName ? { hostName } : {}) },
+  ]);
+  const { clusterId } = addresses;
+  const planned = nodes.map(({ name, image, suffix, metal, macAddress, hostName }) => [
+    name,
+    {
+      image,
+      number: { clusterId, suffix },
+      ...(metal?.netboot ? { netbootMac: macAddress } : {}),
+      ...(hostName ? { hostName } : {}),
+    },
   ]);
   return Object.fromEntries([...before, ...planned]);
 }

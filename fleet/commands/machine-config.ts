@@ -3,6 +3,7 @@ import { installerOf } from "../../components/talos-image/image-plan.ts";
 import { checkStackFiles, stackFileName } from "../../config/load.ts";
 import { ConfigError } from "../../config/problems.ts";
 import { either } from "../../config/suggest.ts";
+import { shortName } from "../../facts/node-names.ts";
 import { printedConfiguration } from "../../machines/config/printed-configuration.ts";
 import { parseDocuments } from "../../operations/configuration/configuration-diff.ts";
 import { planCluster } from "../../stacks/plan/plan.ts";
@@ -26,11 +27,10 @@ The installer has no digest, and a cluster that was created with an earlier Talo
       throw new UsageError(`unknown cluster "${stack}": ${reason}; available: ${available}`);
     }
     const plan = planCluster(stack, { shared, clusters });
-    const node = plan.facts.nodes.find((each) => each.name === name);
+    const { nodes } = plan.facts;
+    const node = nodes.find((each) => each.name === name) ?? nodes.find((each) => shortName(each.name) === name);
     if (!node) {
-      throw new UsageError(
-        `cluster ${stack} has no node "${name}"; use ${either(plan.facts.nodes.map((each) => each.name))}`,
-      );
+      throw new UsageError(`cluster ${stack} has no node "${name}"; use ${either(nodes.map((each) => each.name))}`);
     }
     const context = { ...plan, requirements: machineRequirements(plan.addons) };
     const text = printedConfiguration(context, node, installerOf(plan.facts.release, node));

@@ -1,3 +1,4 @@
+import { shortName } from "../../facts/node-names.ts";
 import { sha256 } from "../../io/checksums.ts";
 import { changedPaths, documentsOf } from "../../operations/configuration/configuration-diff.ts";
 import { filesError } from "./boot.ts";
@@ -15,11 +16,13 @@ export function factsOf(text: string, fallbackName: string, keep: (certificate: 
   const machine: Yaml = main.machine ?? {};
   const cluster: Yaml = main.cluster ?? {};
   const install: Yaml = machine.install ?? {};
-  const hostname = documents.find((document) => document.kind === "HostnameConfig")?.hostname;
+  const ofKind = (kind: string): Yaml => documents.find((document) => document.kind === kind) ?? {};
+  const hostname = machine.network?.hostname ?? ofKind("HostnameConfig").hostname ?? fallbackName;
+  const hasDomain = machine.kubelet?.registerWithFQDN ?? ofKind("KubeNodeConfig").registerWithFQDN;
   return {
     hash: sha256(text),
     role: machine.type === "worker" ? "worker" : "controlplane",
-    nodeName: machine.network?.hostname ?? hostname ?? fallbackName,
+    nodeName: hasDomain ? hostname : shortName(hostname),
     clusterId: cluster.id ?? "",
     clusterName: cluster.clusterName ?? "",
     endpoint: cluster.controlPlane?.endpoint ?? "",

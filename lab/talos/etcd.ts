@@ -1,3 +1,4 @@
+import { shortName } from "../../facts/node-names.ts";
 import { contains, parseRange } from "../../facts/ranges.ts";
 import { sha256 } from "../../io/checksums.ts";
 import type { World } from "../world/world.ts";
@@ -197,7 +198,13 @@ export function openEtcd(world: World, part: TalosPart) {
   function addMember(etcdId: string, machine: Machine, facts: ConfigurationFacts, isLearner = false): void {
     const id = newId();
     const address = advertisedAddress(facts, machine);
-    part.etcd[etcdId]?.members.push({ id, name: facts.nodeName, address, machine: machine.hardware.key, isLearner });
+    part.etcd[etcdId]?.members.push({
+      id,
+      name: shortName(facts.nodeName),
+      address,
+      machine: machine.hardware.key,
+      isLearner,
+    });
     machine.etcd = { etcdId, memberId: id };
   }
 

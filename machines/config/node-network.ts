@@ -89,9 +89,10 @@ export function hostnamePatch(
   { release, configurationVersion = release.talos }: ClusterFacts,
   node: NodePlan,
 ): MachinePatch | ConfigDocument {
-  if (minorNumber(configurationVersion) < 12) return { machine: { network: { hostname: node.name } } };
+  const hostname = node.hostName ?? node.name;
+  if (minorNumber(configurationVersion) < 12) return { machine: { network: { hostname } } };
   // The generated document contains `auto: stable`, which conflicts with a name.
-  return { apiVersion: "v1alpha1", kind: "HostnameConfig", auto: "off", hostname: node.name };
+  return { apiVersion: "v1alpha1", kind: "HostnameConfig", auto: "off", hostname };
 }
 
 /**

@@ -1,7 +1,7 @@
 /** Patches with their places in the stack file. */
 import type { ClusterConfig } from "../../config/index.ts";
 import type { NodePlan } from "../../facts/facts.ts";
-import { settingsLayers } from "../nodes/node-settings.ts";
+import { type NodeIdentity, settingsLayers } from "../nodes/node-settings.ts";
 
 export type Plain = Record<string, unknown>;
 
@@ -33,7 +33,7 @@ export function placedPatches(path: string, entries: readonly PatchEntry[] = [])
 }
 
 /** Returns the patches of the stack file for a node, from general to specific. */
-export function stackPatches(config: ClusterConfig, node: NodePlan): PlacedPatch[] {
+export function stackPatches(config: ClusterConfig, node: NodeIdentity): PlacedPatch[] {
   const ofRole = node.role === "controlplane" ? "controlPlanePatches" : "workerPatches";
   return [
     ...placedPatches("machine.patches", config.machine.patches),

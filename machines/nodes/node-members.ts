@@ -4,9 +4,11 @@
  */
 import type { ClusterConfig, MetalNode } from "../../config/index.ts";
 import { type Problem, problemIf, uniqueByPath } from "../../config/problems.ts";
-import type { NodePlan } from "../../facts/facts.ts";
+import type { Deployed, NodePlan } from "../../facts/facts.ts";
+import { shortName } from "../../facts/node-names.ts";
+import { etcdNameProblems, withKubernetesName } from "./node-names.ts";
 
-export interface Member extends Pick<NodePlan, "name" | "derivedName" | "role" | "suffix"> {
+export interface Member extends Pick<NodePlan, "name" | "hostName" | "derivedName" | "role" | "suffix"> {
   /** Name of the pool; `cp` for virtual control planes, `metal` for bare-metal workers. */
   pool: string;
   /** Path of the setting that defines the node: `workers.gpu.suffixes[1]`. */
@@ -20,17 +22,21 @@ const workerRange = { first: 21, last: 253 } as const;
 const reservedPools = new Set(["cp", "metal"]);
 
 /** Returns all nodes, control planes first, each role sorted by suffix, with the problems of their numbers. */
-export function planMembers(config: ClusterConfig, clusterName: string): { members: Member[]; problems: Problem[] } {
+export function planMembers(
+  config: ClusterConfig,
+  clusterName: string,
+  deployed?: Deployed["nodes"],
+): { members: Member[]; problems: Problem[] } {
   const problems: Problem[] = [];
   const members = [
     ...controlPlaneMembers(config, clusterName, problems),
     ...Object.keys(config.workers).flatMap((pool) => poolMembers(config, clusterName, pool, problems)),
     ...config.metal.map((metal, index) => metalMember(metal, clusterName, `metal[${index}]`)),
   ]
-    .map((member) => withOwnName(member, config))
+    .map((member) => withKubernetesName(withOwnName(member, config), config, deployed))
     .sort((a, b) => a.suffix - b.suffix || a.name.localeCompare(b.name));
   problems.push(...rangeProblems(members), ...duplicateProblems(members.filter(inRange)), ...quorumProblems(members));
-  problems.push(...lengthProblems(members));
+  problems.push(...lengthProblems(members), ...etcdNameProblems(members, deployed));
   return { members, problems };
 }
 
@@ -40,10 +46,15 @@ function withOwnName(member: Member, { overrides }: ClusterConfig): Member {
 }
 
 function lengthProblems(members: Member[]): Problem[] {
+  // Kubernetes puts the name into the label kubernetes.io/hostname.
   const long = members.filter(({ name }) => name.length > 63);
-  const allowed = "at most 63 characters, with the names of the cluster and the pool";
   return uniqueByPath(
-    long.map(({ name, path }) => ({ path, value: name, message: "is too long for a node", allowed })),
+    long.map(({ name, path, derivedName }) => ({
+      path: derivedName ? `overrides.${derivedName}.name` : path.replace(/\.suffix$/, ".name"),
+      value: name,
+      message: "is too long for a node",
+      allowed: `at most 63 characters, with ${name === shortName(name) ? "the names of the cluster and the pool" : "the domain"}`,
+    })),
   );
 }
 

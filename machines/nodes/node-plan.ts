@@ -44,7 +44,7 @@ export function planNodes(
   addresses: AddressPlan,
   deployed?: Deployed["nodes"],
 ): { nodes: NodePlan[]; problems: Problem[] } {
-  const { members, problems } = planMembers(config, addresses.clusterName);
+  const { members, problems } = planMembers(config, addresses.clusterName, deployed);
   const planes = controlPlaneHosts(members, config, shared.proxmox, deployed);
   const hostOf = ({ name, role }: Member) => (role === "controlplane" ? planes.get(name) : homeOf(deployed?.get(name)));
   // Nodes with a suffix outside their range are reported, and cannot be planned.
@@ -103,6 +103,7 @@ function planNode(member: Member, config: ClusterConfig, shared: SharedConfig, p
     settings,
   };
   if (member.derivedName) node.derivedName = member.derivedName;
+  if (member.hostName) node.hostName = member.hostName;
   if (plan.bgp) node.asn = nodeAsn(plan.clusterId, suffix);
   if (metal) {
     if (metal.macAddress) node.macAddress = metal.macAddress;

@@ -1,5 +1,6 @@
 /** Finds planned nodes that are outside their cluster although their machines run, and the remedy for each. */
 
+import { shortName } from "../../facts/node-names.ts";
 import { etcdPartition } from "../../machines/nodes/system-partitions.ts";
 import { tryUntil, waitUntil } from "../../machines/wait.ts";
 import type { Tools } from "../clients/cluster-tools.ts";
@@ -59,7 +60,7 @@ export function readMembership(nodes: GateNode[], { talosctl, kubectl }: Tools):
 export function possiblyAbsent(plan: GateNode[], { members, nodes }: Membership, created: Created): GateNode[] {
   return plan.filter(({ name, role }) => {
     const seen = nodes.find((node) => node.name === name);
-    const isMember = role === "worker" || members.some(({ hostname }) => hostname === name);
+    const isMember = role === "worker" || members.some(({ hostname }) => hostname === shortName(name));
     const isReady = seen !== undefined && (seen.ready || waitsForNetwork(seen));
     // Kubernetes reports a node as ready for some time after its machine was deleted.
     return !isMember || !isReady || seen.cordonedByRun || lostMachine(name, created);
@@ -92,7 +93,7 @@ export async function remedyFor(
   // A new machine in maintenance mode has just received its configuration.
   if (stage === "maintenance") return isNew ? undefined : "configure";
   if (stage === undefined) return undefined;
-  const isMember = membership.members.some(({ hostname }) => hostname === node.name);
+  const isMember = membership.members.some(({ hostname }) => hostname === shortName(node.name));
   if (node.role === "controlplane" && !isMember) return remedyOutsideEtcd(node, membership.witness, talosctl);
   if (stage !== "running") return undefined;
   const seen = membership.nodes.find(({ name }) => name === node.name);
@@ -111,7 +112,8 @@ async function remedyOutsideEtcd(node: GateNode, witness: GateNode, talosctl: Ta
   if (state === "Preparing" || !(await talosctl.hasEtcdData(node).catch(() => false))) return undefined;
   // It can have joined in the meantime. A new member has no name yet.
   const members = await talosctl.etcdMembers(witness);
-  if (members.some(({ hostname, address }) => hostname === node.name || address === node.address)) return undefined;
+  if (members.some(({ hostname, address }) => hostname === shortName(node.name) || address === node.address))
+    return undefined;
   return etcdPartition(documentsOf(await talosctl.machineConfiguration(node))) === "ETCD" ? "wipe-etcd" : "wipe";
 }
 

@@ -2,6 +2,7 @@
  * Checks whether etcd and the nodes tolerate the absence of a node. Functions return reasons as text; an empty list
  * means yes.
  */
+import { shortName } from "../../facts/node-names.ts";
 import type { KubernetesNode } from "../clients/kubernetes-nodes.ts";
 import type { EtcdMember, NodeAddress, Talosctl } from "../clients/talosctl.ts";
 
@@ -47,7 +48,7 @@ export function readEtcdHealth(nodes: GateNode[], talosctl: Talosctl): Promise<E
 export function memberStates(members: EtcdMember[], talosctl: Talosctl, asked: EtcdHealth[] = []) {
   return Promise.all(
     members.map(async ({ hostname: name, address }) => {
-      const planned = asked.find(({ node }) => node.name === name || node.address === address);
+      const planned = asked.find(({ node }) => shortName(node.name) === name || node.address === address);
       const healthy = planned?.healthy ?? (await talosctl.etcdHealthy({ name, address }).catch(() => false));
       return { name: planned?.node.name ?? name, healthy };
     }),
@@ -70,7 +71,7 @@ export async function quorumReasons(etcd: EtcdHealth[], leaving: GateNode, talos
   const needed = Math.floor(members.length / 2) + 1;
   // A node that is no longer planned is a member until it is removed.
   const states = await memberStates(members, talosctl, etcd);
-  const remaining = states.filter(({ name, healthy }) => healthy && name !== leaving.name).length;
+  const remaining = states.filter(({ name, healthy }) => healthy && shortName(name) !== shortName(leaving.name)).length;
   if (members.length === 1 || remaining >= needed) return [];
   const unhealthy = states.filter(({ healthy }) => !healthy).map(({ name }) => name);
   // Existing nodes change before new ones join and old ones leave.

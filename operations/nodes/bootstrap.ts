@@ -1,6 +1,7 @@
 /** Bootstraps the cluster's etcd once, and waits until Kubernetes is available and all control planes vote. */
 
 import { messageOf } from "../../facts/message.ts";
+import { shortName } from "../../facts/node-names.ts";
 import { withPrivateFolder } from "../../machines/tools/private-folder.ts";
 import { requireTools } from "../../machines/tools/required-tools.ts";
 import { tryUntil, waitUntil } from "../../machines/wait.ts";
@@ -147,7 +148,7 @@ export async function waitForVoters(
   const ask = reporting("waiting for etcd, which can take 3 minutes for each control plane", progress, async () => {
     const members = await queryControlPlanes(controlPlanes, (node) => talosctl.etcdMembers(node));
     return controlPlanes.flatMap(({ name, address }) => {
-      const member = members.find((each) => each.hostname === name || each.address === address);
+      const member = members.find((each) => each.hostname === shortName(name) || each.address === address);
       if (!member) return [`${name} has not joined`];
       return member.learner ? [`${name} is still a learner`] : [];
     });

@@ -1,4 +1,5 @@
 /** Waits for control planes that join a running cluster. Until they vote, etcd tolerates fewer failures than planned. */
+import { shortName } from "../../facts/node-names.ts";
 import type { OperationOptions } from "../clients/cluster-tools.ts";
 import type { EtcdMember, NodeAddress, Talosctl } from "../clients/talosctl.ts";
 import { controlPlanesOf, memberStates } from "../health/health.ts";
@@ -34,5 +35,5 @@ export async function waitForJoining(
 }
 
 function isNode({ hostname, address }: EtcdMember, node: NodeAddress): boolean {
-  return hostname === node.name || address === node.address;
+  return hostname === shortName(node.name) || address === node.address;
 }

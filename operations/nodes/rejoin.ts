@@ -8,6 +8,7 @@
 import { RunError } from "@pulumi/pulumi";
 import { orrery } from "../../config/command-name.ts";
 import { messageOf } from "../../facts/message.ts";
+import { shortName } from "../../facts/node-names.ts";
 import { requireTools } from "../../machines/tools/required-tools.ts";
 import { requireWithin, tryUntil } from "../../machines/wait.ts";
 import { ClusterTools, Operation, type OperationOptions, type Tools } from "../clients/cluster-tools.ts";
@@ -76,7 +77,7 @@ export class Rejoin extends Operation<RejoinOptions> {
           ({ name }, { members, nodes }) =>
             isReady(name) ||
             nodes.some((node) => node.name === name) ||
-            members.some(({ hostname }) => hostname === name),
+            members.some(({ hostname }) => hostname === shortName(name)),
         );
       });
     this.before.set(change, done);
@@ -190,7 +191,7 @@ export class Rejoin extends Operation<RejoinOptions> {
    * The node gets the cluster's current Kubernetes version, because a pending upgrade starts after it has joined.
    */
   private async configure(node: GateNode, { witness, members }: Membership, tools: Tools): Promise<void> {
-    const dead = members.find(({ hostname, address }) => hostname === node.name || address === node.address);
+    const dead = members.find(({ hostname, address }) => hostname === shortName(node.name) || address === node.address);
     if (dead) await tools.talosctl.removeEtcdMember(witness, dead.id);
     const { kubelet } = versionsIn(await tools.talosctl.machineConfiguration(witness));
     await this.apply(node, tools, kubelet);
@@ -208,7 +209,7 @@ export class Rejoin extends Operation<RejoinOptions> {
   /** A control plane that Kubernetes does not know can still be a member of etcd. */
   private async reboot(node: GateNode, { members }: Membership, tools: Tools): Promise<void> {
     const { cluster, healthTimeoutSeconds } = this.options;
-    if (members.some(({ hostname }) => hostname === node.name)) {
+    if (members.some(({ hostname }) => hostname === shortName(node.name))) {
       await requireWithin(healthTimeoutSeconds, async () =>
         quorumReasons(await readEtcdHealth(cluster.nodes, tools.talosctl), node, tools.talosctl),
       );

@@ -6,6 +6,7 @@
  */
 
 import { messageOf } from "../../facts/message.ts";
+import { shortName } from "../../facts/node-names.ts";
 import { requireWithin, tryUntil } from "../../machines/wait.ts";
 import { ClusterTools, Operation, type OperationOptions, type Tools } from "../clients/cluster-tools.ts";
 import type { KubernetesNodes } from "../clients/kubernetes-nodes.ts";
@@ -133,7 +134,7 @@ export class Removal extends Operation<RemovalOptions> {
       const isTakenOver = etcd.some(
         ({ healthy, node: { name } }) => healthy && name === this.replacementOf(node)?.name,
       );
-      const member = isTakenOver ? undefined : members.find(({ hostname }) => hostname === node.name);
+      const member = isTakenOver ? undefined : members.find(({ hostname }) => hostname === shortName(node.name));
       found = { witness, member };
       return member ? quorumProblems(member, members, talosctl) : [];
     });

@@ -37,7 +37,9 @@ export function fixedSettingProblems(
       { path: "network.primaryFamily", value: addresses.nodeSubnets[0]?.family, message, hint: `set it to ${family}` },
     ];
   }
-  const members = new Map(planMembers(config, clusterName).members.map((member) => [member.name, member]));
+  const members = new Map(
+    planMembers(config, clusterName, deployed.nodes).members.map((member) => [member.name, member]),
+  );
   const moved = movedNodes(deployed, members, nodes);
   const recorded = [...deployed.nodes.values()].flatMap(({ number, vmId }) => (vmId && number?.clusterId) || []);
   const idBefore = [...recorded, ...moved.map(({ before }) => idOf(before, config))].find(

@@ -1,6 +1,8 @@
 /** Detects a state that does not describe the running cluster: an old copy, or that of an earlier cluster with its name. */
+
 import { RunError } from "@pulumi/pulumi";
 import type { Deployed } from "../../facts/facts.ts";
+import { shortName } from "../../facts/node-names.ts";
 import { membersAt, ownershipOf } from "../../operations/guards/state-owner.ts";
 import type { ClusterPlan } from "../plan/plan.ts";
 import type { Guest } from "./vm-id-conflicts.ts";
@@ -33,7 +35,8 @@ export async function refuseOutdatedState({ facts }: ClusterPlan, deployed: Depl
   if (!isLost && namesOf("empty").length === 0) return;
   const vms = guests.filter(({ isOff, tags = [] }) => !isOff && hasTags(tags, facts.name)).map(({ name }) => name);
   const members = await membersAt(cluster, new URL(facts.addresses.endpoint).hostname.replace(/[[\]]/g, ""));
-  const isKnown = (name: string) => nodes.has(name) || facts.nodes.some((node) => node.name === name);
+  const known = [...nodes.keys(), ...facts.nodes.map(({ name }) => name)];
+  const isKnown = (name: string) => known.some((each) => each === name || shortName(each) === name);
   const others = [...new Set([...vms, ...members])].filter((name) => !isKnown(name)).sort();
   if (others.length === 0) return;
   throw new RunError(

@@ -60,7 +60,7 @@ export function takenVmProblems(
 ): Problem[] {
   if (guests.length === 0) return [];
   const ids = new Map(
-    planMembers(config, clusterName)
+    planMembers(config, clusterName, deployed?.nodes)
       .members.flatMap((member) => identifiersOf(config, member))
       .flatMap((identifier) => (identifier.kind === "VM ID" ? [[identifier.node, identifier]] : [])),
   );

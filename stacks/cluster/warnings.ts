@@ -1,4 +1,5 @@
 import type { Deployed, SharedFacts } from "../../facts/facts.ts";
+import { ignoredDomainWarnings } from "../../machines/nodes/node-names.ts";
 import type { UnfinishedVm } from "../../machines/proxmox/leftovers.ts";
 import { removedRouterWarnings, schedulingWarnings } from "../checks/fixed-settings.ts";
 import { networkPluginWarnings } from "../checks/network-plugin.ts";
@@ -26,6 +27,7 @@ export function clusterWarnings(stack: string, plan: ClusterPlan, found: Found):
     ...threadWarnings(facts.nodes, shared),
     ...(heldBecause ? [heldBecause] : releaseWarnings(config, shared, published)),
     ...networkWarnings(config, facts.nodes),
+    ...ignoredDomainWarnings(config, facts.nodes),
     ...(plan.patchWarnings ?? []),
     ...(plan.imageWarnings ?? []),
     ...addonWarnings(addons, facts.release.kubernetes),

@@ -47,7 +47,7 @@ function nodeNameProblems(own: Side, other: Side, shared: SharedConfig): Problem
   const hasSameRouter = routerOf(own) !== undefined && routerOf(own) === routerOf(other);
   return nodesOf(own.stack, own.config, shared).flatMap((node) => {
     const twin = theirs.find(({ name }) => name === node.name);
-    const index = own.config.metal.findIndex(({ name }) => name === node.name);
+    const index = own.config.metal.findIndex(({ name }) => name === (node.hostName ?? node.name));
     const owner = node.derivedName ? ["overrides", node.derivedName] : index < 0 ? [] : ["metal", index];
     return problemIf(twin && (hasSameRouter || node.vm || twin.vm), {
       path: pathOf([...owner, "name"]),

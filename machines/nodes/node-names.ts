@@ -1,0 +1,73 @@
+/**
+ * Names of nodes whose host names have a domain. Orrery calls a node as Kubernetes does: by the first label of its host name,
+ * or by all of it with `registerWithFQDN`.
+ * Source: github.com/siderolabs/talos, v1.14.1: internal/app/machined/pkg/controllers/k8s/nodename.go.
+ */
+import type { ClusterConfig } from "../../config/index.ts";
+import { type Problem, problemIf } from "../../config/problems.ts";
+import type { Deployed, DeployedNode } from "../../facts/facts.ts";
+import { shortName } from "../../facts/node-names.ts";
+import { settingAt, stackPatches } from "../config/stack-patches.ts";
+import type { NodeIdentity } from "./node-settings.ts";
+
+/** A node with the path of the setting that defines it. */
+type Named = NodeIdentity & { hostName?: string; path: string };
+
+/** @param member with the name from the stack file */
+export function withKubernetesName<Member extends Named>(
+  member: Member,
+  config: ClusterConfig,
+  deployed?: Deployed["nodes"],
+): Member {
+  const { name: hostName } = member;
+  const name = shortName(hostName);
+  if (name === hostName) return member;
+  // Earlier versions ignored the domain, and a running node cannot be renamed.
+  if (hasNoDomain(deployed?.get(name)) && !deployed?.has(hostName)) return { ...member, name };
+  return { ...member, name: registersWithDomain(config, member) ? hostName : name, hostName };
+}
+
+/** A state that an import has just begun only has the address of a node, and says nothing about its host name. */
+function hasNoDomain({ role, number, vmId, hostName }: DeployedNode = {}): boolean {
+  return hostName === undefined && (role ?? number ?? vmId) !== undefined;
+}
+
+function registersWithDomain(config: ClusterConfig, member: Named): boolean {
+  const values = stackPatches(config, member).map(({ content }) =>
+    content.kind === "KubeNodeConfig"
+      ? content.registerWithFQDN
+      : settingAt(content, "machine.kubelet.registerWithFQDN"),
+  );
+  return values.findLast((value) => value !== undefined) === true;
+}
+
+/** Reports control planes that would have the same name in etcd as another one, including one that is still to be removed. */
+export function etcdNameProblems(members: readonly Named[], deployed: Deployed["nodes"] = new Map()): Problem[] {
+  const controlPlanes = members.filter(({ role }) => role === "controlplane");
+  const running = [...deployed].flatMap(([name, { role }]) => (role === "worker" ? [] : name));
+  return controlPlanes.flatMap(({ name, derivedName, path }, index) => {
+    const others = [...controlPlanes.slice(0, index).map((each) => each.name), ...running];
+    const other = others.find((each) => each !== name && shortName(each) === shortName(name));
+    return problemIf(other, {
+      path: derivedName ? `overrides.${derivedName}.name` : path.replace(/suffix$/, "name"),
+      value: name,
+      message: `would have the same name in etcd as ${other}`,
+      allowed: "another name before the first dot",
+    });
+  });
+}
+
+/** Warns of domains in the stack file that deployed nodes do not get. */
+export function ignoredDomainWarnings(
+  config: ClusterConfig,
+  nodes: readonly Pick<Named, "name" | "hostName">[],
+): string[] {
+  const written = [...Object.values(config.overrides), ...config.metal].flatMap(({ name }) => name ?? []);
+  return written
+    .filter((full) => full.includes(".") && nodes.some(({ name, hostName }) => name === shortName(full) && !hostName))
+    .map(
+      (full) =>
+        `${shortName(full)} was deployed without a domain, and does not get the host name ${full}; ` +
+        "remove the domain, or remove the node, deploy the cluster, then add it again",
+    );
+}
