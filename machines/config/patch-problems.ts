@@ -7,15 +7,15 @@ import { machineKeysAt } from "./machine-keys.ts";
 import { fileProblems, manifestProblems } from "./patch-files.ts";
 import { patchPlaceholderProblems } from "./patch-placeholders.ts";
 import { documentKindProblems } from "./provider-documents.ts";
-import { reservedSettingProblems } from "./reserved-settings.ts";
+import { type Freedoms, reservedSettingProblems } from "./reserved-settings.ts";
 import { type PatchEntry, placedPatches } from "./stack-patches.ts";
 
 /** Top-level keys of the machine configuration that a patch can change. */
 const machineKeys = ["version", "debug", "persist", "machine", "cluster"];
 
-export function patchProblems(path: string, patches: readonly PatchEntry[] = []): Problem[] {
+export function patchProblems(path: string, patches: readonly PatchEntry[] = [], free: Freedoms = {}): Problem[] {
   return placedPatches(path, patches).flatMap(({ path: place, content: patch }) => {
-    const own = [...reservedSettingProblems(place, patch), ...patchPlaceholderProblems(place, patch)];
+    const own = [...reservedSettingProblems(place, patch, free), ...patchPlaceholderProblems(place, patch)];
     if (patch.kind === undefined && patch.apiVersion === undefined) {
       return [
         ...keyProblems(place, patch),

@@ -12,6 +12,7 @@ import { withFamilyMask } from "./node-masks.ts";
 import { hostnamePatch, interfacesPatch, resolverOf } from "./node-network.ts";
 import { removeDoubleDeletions } from "./patch-deletions.ts";
 import { exemptionLists, removeDoubleEntries, replaceDefaults } from "./patch-lists.ts";
+import { withoutRepeats } from "./repeated-settings.ts";
 import { isWritten, type PlacedPatch, type Plain, stackPatches, volumePath } from "./stack-patches.ts";
 import { featuresPatch, installPatch, selectedDiskPatch, sysctlsPatch, watchdogPatch } from "./system.ts";
 import type { Patch, PatchContext } from "./types.ts";
@@ -55,7 +56,9 @@ export function mergedPatches(
   role: NodePlan["role"],
 ): readonly PlacedPatch[] {
   if (!patches.some(isWritten)) return patches;
-  const merged = context.isFirstForm ? leastMerged(patches) : fullyMerged(patches, context);
+  const merged = context.isFirstForm
+    ? leastMerged(withoutRepeats(patches))
+    : fullyMerged(withoutRepeats(patches), context);
   return role === "worker" ? merged : withFamilyMask(merged, context.facts.addresses.podSubnets);
 }
 

@@ -1,4 +1,7 @@
-/** Settings of the machine configuration that patches must not change, because Orrery manages them. */
+/**
+ * Settings of the machine configuration that patches must not change, because Orrery manages them. The plan of a cluster
+ * drops the problems of those that only repeat its values: `repeated-settings.ts`.
+ */
 import { type Problem, pathOf, uniqueByPath } from "../../config/problems.ts";
 
 interface ReservedSetting {
@@ -11,6 +14,16 @@ interface ReservedSetting {
   /** True if `instead` is only a key of bare-metal machines. @default false */
   isOfMetal?: boolean;
   allowedValue?: unknown;
+  /** True if only Orrery's Cilium requires it. @default false */
+  isOfCilium?: boolean;
+}
+
+/** Facts about a cluster that release settings. */
+export interface Freedoms {
+  /** Whether the network plugin is not Orrery's Cilium. @default false */
+  hasOtherCni?: boolean;
+  /** Whether nodes, pods and services only have IPv4 addresses. @default false */
+  isIpv4Only?: boolean;
 }
 
 const secrets = "a secret of the cluster, which is created once and must never change";
@@ -44,7 +57,11 @@ const reservedSettings: ReservedSetting[] = [
     reason: "the name of the node",
     instead: "overrides.<node>.name or metal[].name",
   },
-  { path: "machine.features.kubePrism", reason: "the load balancer that Cilium reaches the API through" },
+  {
+    path: "machine.features.kubePrism",
+    reason: "the load balancer that Cilium reaches the API through",
+    isOfCilium: true,
+  },
   { path: "machine.kubelet.nodeIP", reason: "the range of the node's addresses", instead: "network" },
   { path: "machine.kubelet.image", reason: version, instead: "releases in orrery:shared" },
   { path: "cluster.etcd.advertisedSubnets", reason: "the range that etcd uses", instead: "network" },
@@ -60,8 +77,14 @@ const reservedSettings: ReservedSetting[] = [
     path: "cluster.network.cni",
     reason: "the network plugin, and Orrery installs Cilium",
     allowedValue: { name: "none" },
+    isOfCilium: true,
   },
-  { path: "cluster.proxy", reason: "kube-proxy, which Cilium replaces", allowedValue: { disabled: true } },
+  {
+    path: "cluster.proxy",
+    reason: "kube-proxy, which Cilium replaces",
+    allowedValue: { disabled: true },
+    isOfCilium: true,
+  },
   {
     path: "cluster.allowSchedulingOnControlPlanes",
     reason: "a setting that add-ons depend on",
@@ -90,7 +113,7 @@ const requiredSysctls: Record<string, string> = {
   "net.ipv6.conf.all.disable_ipv6": "0",
 };
 
-export function reservedSettingProblems(place: string, patch: Record<string, unknown>): Problem[] {
+export function reservedSettingProblems(place: string, patch: Record<string, unknown>, free: Freedoms = {}): Problem[] {
   const document = reservedDocuments.find(({ kind }) => kind === patch.kind);
   if (document) {
     const { kind, reason, instead } = document;
@@ -99,17 +122,25 @@ export function reservedSettingProblems(place: string, patch: Record<string, unk
   }
   if (patch.kind !== undefined) return [];
   const { machine } = patch as { machine?: { sysctls?: Record<string, unknown> } };
-  const problems = reservedSettings.flatMap((setting) => changed(place, patch, setting));
+  const problems = reservedSettings
+    .filter(({ isOfCilium }) => !(isOfCilium && free.hasOtherCni))
+    .flatMap((setting) => changed(place, patch, setting));
   return [
     // Removing an object removes several settings; only the first one is reported.
     ...uniqueByPath(problems),
-    ...sysctlProblems(`${place}.machine.sysctls`, machine?.sysctls),
+    ...sysctlProblems(`${place}.machine.sysctls`, machine?.sysctls, free),
   ];
 }
 
-export function sysctlProblems(place: string, sysctls: Record<string, unknown> | undefined): Problem[] {
+export function sysctlProblems(
+  place: string,
+  sysctls: Record<string, unknown> | undefined,
+  free: Freedoms = {},
+): Problem[] {
   return Object.entries(sysctls ?? {}).flatMap(([key, value]) => {
-    const needed = requiredSysctls[key.replaceAll("/", ".")];
+    const name = key.replaceAll("/", ".");
+    const isUnused = free.hasOtherCni && free.isIpv4Only && name.startsWith("net.ipv6.");
+    const needed = isUnused ? undefined : requiredSysctls[name];
     if (needed === undefined || String(value) === needed) return [];
     const path = `${place}${pathOf([key]).replace(/^(?!\[)/, ".")}`;
     return [{ path, value, message: "stops the network of the pods", allowed: needed }];

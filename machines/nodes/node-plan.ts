@@ -66,7 +66,7 @@ export function planNodes(
     ...poolHostProblems(config, shared.proxmox),
     ...sharedHostProblems(virtual, config, shared.proxmox),
     ...sharedDeviceProblems(virtual, config, shared.proxmox),
-    ...settingsProblems(config, shared, members),
+    ...settingsProblems(config, shared, members, addresses),
     ...uniqueByPath(nodes.flatMap((node) => smallSubnetProblems(config, node))),
     ...extensionProblems(config, shared.releases[config.release]),
     ...volumeSizeProblems(config, nodes),
@@ -137,7 +137,16 @@ function addressPath(member: Member): string {
 }
 
 /** Validates settings where the stack file contains them, so that a problem in common settings is reported once. */
-function settingsProblems(config: ClusterConfig, shared: SharedConfig, members: Member[]): Problem[] {
+function settingsProblems(
+  config: ClusterConfig,
+  shared: SharedConfig,
+  members: Member[],
+  plan: AddressPlan,
+): Problem[] {
+  const free = {
+    hasOtherCni: config.provided.includes("cni"),
+    isIpv4Only: plan.nodeSubnets.every(({ family }) => family === "ipv4"),
+  };
   const places = settingsPlaces(config, members);
   const patches = [
     ...places.map(({ path, settings }) => ({ path: `${path}.patches`, patches: settings.patches })),
@@ -156,14 +165,11 @@ function settingsProblems(config: ClusterConfig, shared: SharedConfig, members: 
           : storageProblem(`${path}.dataDisksGiB[${index}].storage`, disk.storage, "images", shared.proxmox),
       ),
     ),
-    ...places.flatMap(({ path, settings }) => sysctlProblems(`${path}.sysctls`, settings.sysctls)),
+    ...places.flatMap(({ path, settings }) => sysctlProblems(`${path}.sysctls`, settings.sysctls, free)),
     ...restrictedLabelProblems(config, members),
     ...uniqueByPath(members.filter(({ metal }) => !metal).flatMap((member) => sizeProblems(config, member))),
     ...uniqueByPath(taintProblems(config, members)),
-    ...patches
-      .flatMap(({ path, patches }) => patchProblems(path, patches))
-      // Only Cilium requires these settings.
-      .filter(({ path }) => !config.provided.includes("cni") || !/\.cluster\.(network\.cni|proxy)$/.test(path)),
+    ...patches.flatMap(({ path, patches }) => patchProblems(path, patches, free)),
   ];
 }
 

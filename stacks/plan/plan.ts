@@ -20,6 +20,7 @@ import type { ClusterFacts, Deployed, NodePlan, SharedFacts } from "../../facts/
 import { contains, parseRange } from "../../facts/ranges.ts";
 import { podsOnControlPlanes } from "../../facts/scheduling.ts";
 import { checkConfigurations } from "../../machines/config/checks/index.ts";
+import { repeatedSettings } from "../../machines/config/repeated-settings.ts";
 import { planNodes } from "../../machines/nodes/node-plan.ts";
 import { fixedDiskProblems, takenDiskProblems } from "../checks/fixed-disks.ts";
 import { fixedSettingProblems, removedClusterProblems } from "../checks/fixed-settings.ts";
@@ -204,7 +205,8 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
   // Add-ons can load the kernel modules that extensions need.
   const images = planNodeImages(context, deployed);
   facts.nodes = images.nodes;
-  problems = [...problems.filter(({ path }) => !images.repeatedInstallers.includes(path)), ...images.problems];
+  const repeated = new Set([...images.repeatedInstallers, ...repeatedSettings(context)]);
+  problems = [...problems.filter(({ path }) => !repeated.has(path)), ...images.problems];
   problems.push(...netbootProblems(stack, context, site.clusters));
   const planAlone = (other: string) =>
     checkCluster(other, { shared, clusters: { [other]: site.clusters[other] as ClusterConfig } }).plan;

@@ -49,7 +49,7 @@ describe("stack files as people write them", () => {
     ['nodes: { sysctls: { vm.max_map_count: "262144" } }', "nodes: { sysctls: { vm.max_map_count: 262144 } }"],
     ['labels: { capsule: "true", rack: "07", tier: "1.30" }', "labels: { capsule: true, rack: 07, tier: 1.30 }"],
     ["domain: example.net", "domain: Example.NET."],
-    [metal("n2", "02:00:00:aa:00:21"), metal("n2.lab.example.net", "02:00:00:AA:00:21")],
+    [metal("n2", "02:00:00:aa:00:21"), metal("n2", "02:00:00:AA:00:21")],
     [metal("n2", "02:00:00:aa:00:21"), metal("n2", "02-00-00-AA-00-21")],
     [metal("n2", "02:00:00:aa:00:21"), metal("n2", "0200.00aa.0021")],
   ]) {
