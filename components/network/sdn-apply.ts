@@ -1,23 +1,15 @@
 /**
- * Checks before and after the SDN is applied. An apply commits the pending changes of all users, and succeeds as soon
- * as it has started a reload on each host. A host that cannot configure a VNet skips it, and only logs the reason.
+ * Checks after the SDN is applied. An apply succeeds as soon as it has started a reload on each host. A host that cannot
+ * configure a VNet skips it, and only logs the reason.
  * Source: github.com/proxmox/pve-network, 1.3.0: src/PVE/API2/Network/SDN.pm (`reload`), src/PVE/Network/SDN/Zones.pm
  * (`generate_etc_network_config`, `status`).
  */
 import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { waitUntil } from "../../machines/wait.ts";
 import type { ChangePlan } from "./api-resources.ts";
+import { foreignChanges, onlineHosts } from "./sdn-pending.ts";
 
-type Api = Pick<ProxmoxApi, "call" | "run">;
-
-interface Pending {
-  state?: string;
-  zone?: string;
-  vnet?: string;
-  controller?: string;
-  subnet?: string;
-  pending?: { zone?: string };
-}
+type Api = Pick<ProxmoxApi, "call" | "reply" | "run">;
 
 export interface Bridge {
   zone: string;
@@ -27,27 +19,6 @@ export interface Bridge {
 }
 
 const reloadSeconds = 120;
-
-/**
- * Returns why the SDN must not be applied; undefined if it can.
- * @param own names of the program's zone and controller. All VNets in the zone count as its own
- */
-export async function foreignChanges(api: Api, own: readonly string[]): Promise<string | undefined> {
-  const list = (path: string) => api.call<Pending[]>("GET", `/cluster/sdn/${path}?pending=1`);
-  const [controllers, zones, all] = await Promise.all([list("controllers"), list("zones"), list("vnets")]);
-  const vnets = all.filter(({ zone, pending }) => !own.includes(zone ?? pending?.zone ?? ""));
-  const subnets = await Promise.all(vnets.flatMap(({ vnet, state }) => (state ? [] : list(`vnets/${vnet}/subnets`))));
-  const names = (objects: Pending[], kind: "controller" | "zone" | "vnet" | "subnet") =>
-    objects.filter((each) => each.state && !own.includes(each[kind] ?? "")).map((each) => `${kind} ${each[kind]}`);
-  const pending = [
-    ...names(controllers, "controller"),
-    ...names(zones, "zone"),
-    ...names(vnets, "vnet"),
-    ...names(subnets.flat(), "subnet"),
-  ];
-  if (pending.length === 0) return undefined;
-  return `applying the SDN would also apply pending changes that Orrery did not make (${pending.join(", ")}); apply or revert them in Datacenter > SDN, then run the command again`;
-}
 
 /** Plans the check that every host has the bridge of a VNet. The check applies the SDN again if one has not. */
 export async function planBridge(
@@ -116,11 +87,6 @@ async function hostsWithout(api: Api, { zone, vnet }: Bridge): Promise<string[]>
   return hosts
     .filter(({ found }) => !isApplied || found?.status === "pending" || /not generated/.test(found?.statusmsg ?? ""))
     .map(({ host }) => host);
-}
-
-async function onlineHosts(api: Api): Promise<string[]> {
-  const hosts = await api.call<{ node: string; status: string }[]>("GET", "/nodes");
-  return hosts.flatMap(({ node, status }) => (status === "offline" ? [] : node)).sort();
 }
 
 async function lastReload(api: Api, host: string) {

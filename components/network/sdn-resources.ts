@@ -4,8 +4,9 @@ import type * as pulumi from "@pulumi/pulumi";
 import { settingsIn } from "../../facts/api-settings.ts";
 import { refusalHook } from "../../operations/hooks/hooks.ts";
 import { type ApiContext, ApiResources, outputsOf } from "./api-resources.ts";
-import { type Bridge, foreignChanges, planBridge } from "./sdn-apply.ts";
+import { type Bridge, planBridge } from "./sdn-apply.ts";
 import { planSdnObject, type SdnObject } from "./sdn-objects.ts";
+import { foreignChanges } from "./sdn-pending.ts";
 
 type Options = pulumi.CustomResourceOptions;
 

@@ -35,6 +35,7 @@ export async function respondSdn(dataCenter: DataCenter, method: string, path: s
     await applySdn(dataCenter);
     return `UPID:${Object.keys(dataCenter.state.hosts)[0]}:00000001:00000001:00000001:reloadnetworkall::orrery@pve:`;
   }
+  if (path === "/fabrics/all") return pendingFabrics(dataCenter);
   const [, plural = "", id, subnets, subnet] = path.split("/");
   const kind = plural.slice(0, -1) as SdnObject["kind"];
   const isPending = parameters.pending === "1";
@@ -80,6 +81,17 @@ export function readReload(dataCenter: DataCenter, path: string, { typefilter }:
     .map(({ id: vnet }) =>
       hasBridge(dataCenter, host, vnet) ? { vnet, status: "available" } : { vnet, status: "error", statusmsg },
     );
+}
+
+/** Source: src/PVE/API2/Network/SDN/Fabrics.pm (`list_all`). A new object only has its ID in `pending`. */
+function pendingFabrics({ state }: DataCenter): Record<"fabrics" | "nodes", Properties[]> {
+  const ids = (state.sdn.pendingFabrics ?? []).map((each) => each.split("_"));
+  return {
+    fabrics: ids.flatMap(([id, host]) => (host ? [] : { state: "new", pending: { id } })),
+    nodes: ids.flatMap(([fabric_id, node_id]) =>
+      node_id ? { state: "changed", fabric_id, node_id, pending: {} } : [],
+    ),
+  };
 }
 
 function listed({ state }: DataCenter, kind: SdnObject["kind"], isPending: boolean): Properties[] {

@@ -11,6 +11,7 @@ import { respondHa } from "./ha.ts";
 import { inventory } from "./inventory.ts";
 import { respondNetwork } from "./rest-network.ts";
 import type { VmState } from "./state.ts";
+import { listFiles } from "./storage.ts";
 import type { VirtualMachines } from "./vm.ts";
 import { bridgeMtu } from "./vm-network.ts";
 import { optionsOf, respondVm, task } from "./vm-rest.ts";
@@ -31,7 +32,8 @@ export async function openRest(dataCenter: DataCenter, vms: VirtualMachines): Pr
       const data = exitstatus
         ? { status: "stopped", exitstatus }
         : await respond(dataCenter, vms, request).catch(asTask);
-      response.writeHead(200).end(JSON.stringify({ data }));
+      const [, host = ""] = /\/nodes\/([^/]+)\/network(\?|$)/.exec(request.url ?? "") ?? [];
+      response.writeHead(200).end(JSON.stringify({ data, changes: dataCenter.state.sdn.pendingInterfaces?.[host] }));
     } catch (error) {
       const { status, reason, errors } =
         error instanceof ProxmoxError ? error : new ProxmoxError(500, messageOf(error));
@@ -58,6 +60,8 @@ async function respond(dataCenter: DataCenter, vms: VirtualMachines, request: In
   if (/^\/api2\/json\/nodes\/[^/]+\/network$/.test(pathname)) {
     return dataCenter.state.bridges.map((iface) => ({ iface, type: "bridge", active: 1, mtu: bridgeMtu }));
   }
+  const [, reader, storage] = /^\/api2\/json\/nodes\/([^/]+)\/storage\/([^/]+)\/content$/.exec(pathname) ?? [];
+  if (method === "GET" && reader && storage) return listFiles(dataCenter, reader, storage);
   const [, host = "", id = "", rest = ""] = /^\/api2\/json\/nodes\/([^/]+)\/qemu\/(\d+)(.*)$/.exec(pathname) ?? [];
   if (/\/tasks\/[^/]+\/status$/.test(pathname)) return { status: "stopped", exitstatus: "OK" };
   const [, place] = /^\/api2\/json\/nodes\/([^/]+)\/qemu$/.exec(pathname) ?? [];

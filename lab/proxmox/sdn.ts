@@ -85,6 +85,8 @@ export async function applySdn(dataCenter: DataCenter): Promise<void> {
         bridgesOf(config).flatMap((bridge) => (hasBridge(dataCenter, host, bridge) ? { vmId, host, bridge } : [])),
       );
       sdn.applied = structuredClone(sdn.wanted);
+      delete sdn.pendingFabrics;
+      delete sdn.pendingInterfaces;
       sdn.skipped = Object.fromEntries(
         (sdn.withoutIpv6Route ?? []).map((host) => [host, needingIpv6Route(sdn.applied)]),
       );

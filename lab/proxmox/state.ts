@@ -90,6 +90,10 @@ export interface ProxmoxState {
     withoutIpv6Route?: string[];
     /** Log lines of the VNets that the last reload has skipped, by host and VNet. @default none */
     skipped?: Record<string, Record<string, string>>;
+    /** Fabrics (`<fabric>`) and their hosts (`<fabric>_<host>`) with changes that the next apply commits. @default none */
+    pendingFabrics?: string[];
+    /** Differences of `/etc/network/interfaces.new` by host, which the next apply activates too. @default none */
+    pendingInterfaces?: Record<string, string>;
   };
   /** By `cluster`, `vm/<id>`. */
   firewall: Record<string, FirewallScope>;

@@ -39,6 +39,14 @@ export function findFile(dataCenter: DataCenter, host: string, id: string): File
   return dataCenter.state.files[fileKey(dataCenter.state, host, id)];
 }
 
+/** Returns the files of a storage as the REST API lists them. */
+export function listFiles({ state }: DataCenter, host: string, storage: string): { volid: string; size: number }[] {
+  const prefix = fileKey(state, host, `${storage}:`);
+  return Object.entries(state.files)
+    .filter(([key]) => key.startsWith(prefix))
+    .map(([key, { sizeMiB }]) => ({ volid: `${storage}:${key.slice(prefix.length)}`, size: sizeMiB * 1024 ** 2 }));
+}
+
 /** Returns whether the image in a drive exists; true for a drive without an image. */
 export function hasImage(dataCenter: DataCenter, host: string, id: string): boolean {
   return ["", "none", "cdrom"].includes(id) || findFile(dataCenter, host, id) !== undefined;
@@ -49,13 +57,17 @@ interface Checksum {
   value: string;
 }
 
-/** Verifies a checksum. Source: github.com/proxmox/pve-common, src/PVE/Tools.pm, `download_file_from_url`. */
-function verify(url: string, { algorithm, value }: Checksum): void {
-  const got = createHash(algorithm).update(contentOf(url)).digest("hex");
-  if (got !== value.toLowerCase()) throw new Error(`checksum mismatch: got '${got}' != expect '${value}'`);
+function verify({ url }: FileState, { algorithm, value }: Checksum, suffix = ""): void {
+  const hash = createHash(algorithm);
+  const got = (url ? hash.update(contentOf(url)) : hash).digest("hex");
+  if (got !== value.toLowerCase()) throw new Error(`checksum mismatch: got '${got}' != expect '${value}'${suffix}`);
 }
 
-/** Downloads a file into a storage through a host, or uploads it from the client if it has no URL. */
+/**
+ * Downloads a file into a storage through a host, or uploads it from the client if it has no URL. A download never
+ * overwrites a file: with a checksum, it only verifies an existing one.
+ * Source: github.com/proxmox/pve-common, src/PVE/Tools.pm, `download_file_from_url`.
+ */
 export async function addFile(
   dataCenter: DataCenter,
   host: string,
@@ -66,7 +78,7 @@ export async function addFile(
   const { url, contentType, sizeMiB } = file;
   const id = volumeId(storage, contentType, name);
   const key = fileKey(state, host, id);
-  const isRefused = () => url !== undefined && state.files[key] !== undefined;
+  const isRefused = () => url !== undefined && !checksum && state.files[key] !== undefined;
   const problem = `refusing to override existing file '${name}'`;
   const route = `POST /nodes/{node}/storage/{storage}/${url ? "download-url" : "upload"}`;
   await dataCenter.call(route, `${host}/${id}`, async () => {
@@ -82,7 +94,9 @@ export async function addFile(
     const task = { host, type, subject: name, seconds: transferSeconds, locks: [`file/${key}`] };
     await dataCenter.runTask(task, () => {
       if (isRefused()) throw new Error(problem);
-      if (url && checksum) verify(url, checksum);
+      const existing = state.files[key];
+      if (checksum && existing) return verify(existing, checksum, ", aborting");
+      if (checksum) verify(file, checksum);
       state.files[key] = file;
       if (url) state.downloads[key] = (state.downloads[key] ?? 0) + 1;
       world.record(url ? "file.downloaded" : "file.uploaded", key);

@@ -11,6 +11,7 @@ interface ProxmoxServer {
 }
 
 type Headers = Record<string, string>;
+type Reply = Record<string, unknown>;
 type Method = "GET" | "POST" | "PUT" | "DELETE";
 
 const taskTimeoutSeconds = 120;
@@ -29,8 +30,13 @@ export class ProxmoxApi {
 
   /** @param path below `/api2/json` @throws Error with the status and the message of Proxmox VE, without credentials */
   async call<T>(method: Method, path: string, parameters?: Record<string, string>): Promise<T> {
+    return (await this.reply(method, path, parameters)).data as T;
+  }
+
+  /** Like {@link call}, but also returns the attributes next to `data`. */
+  async reply(method: Method, path: string, parameters?: Record<string, string>): Promise<Reply> {
     this.headers ??= this.authenticate();
-    return (await this.send(method, path, await this.headers, new URLSearchParams(parameters).toString())) as T;
+    return this.send(method, path, await this.headers, new URLSearchParams(parameters).toString());
   }
 
   /** Sends a request that starts a task, and waits until it has ended. */
@@ -54,11 +60,11 @@ export class ProxmoxApi {
     const login = { username: env.PROXMOX_VE_USERNAME ?? "", password: env.PROXMOX_VE_PASSWORD ?? "" };
     const { ticket = "", CSRFPreventionToken = "" } = given.ticket
       ? given
-      : ((await this.send("POST", "/access/ticket", {}, new URLSearchParams(login).toString())) as typeof given);
+      : ((await this.send("POST", "/access/ticket", {}, new URLSearchParams(login).toString())).data as typeof given);
     return { cookie: `PVEAuthCookie=${encodeURIComponent(ticket)}`, CSRFPreventionToken };
   }
 
-  private send(method: string, path: string, headers: Headers, body = ""): Promise<unknown> {
+  private send(method: string, path: string, headers: Headers, body = ""): Promise<Reply> {
     const { PROXMOX_VE_ENDPOINT, PROXMOX_VE_INSECURE, ORRERY_PROXMOX_MIRROR } = this.env;
     const endpoint = ORRERY_PROXMOX_MIRROR || PROXMOX_VE_ENDPOINT || this.server.endpoint || "";
     const url = new URL(`${endpoint.replace(/\/$/, "")}/api2/json${path}`);
@@ -83,7 +89,7 @@ export class ProxmoxApi {
           const { statusCode, statusMessage = "" } = response;
           if (statusCode !== 200) return fail(`${statusCode} ${reasonOf(statusMessage, text)}`);
           try {
-            return resolve(JSON.parse(text).data);
+            return resolve({ ...JSON.parse(text) });
           } catch {
             return fail("the response is not from the API of Proxmox VE");
           }

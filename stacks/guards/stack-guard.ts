@@ -23,6 +23,7 @@ import {
   refuseForeignVms,
   refuseLostResources,
 } from "../shared/dependent-clusters.ts";
+import { refuseForeignController } from "../shared/foreign-controller.ts";
 import { refusedReleases } from "../shared/refused-releases.ts";
 import { shared } from "../shared.ts";
 import { guardImport } from "./unfinished-import.ts";
@@ -62,6 +63,7 @@ export async function guardedStack(stack: string, files: StackFiles, options: Pr
     if (isEmpty(state)) await refuseForeignVms(files.clusters, providers.proxmoxve);
     if (!destroying) {
       await refuseLostResources(state, files, providers.proxmoxve);
+      if (!importing) await refuseForeignController(files.shared, apiContext);
       warnOfClusters(files);
       const refused = await refusedReleases(state, files);
       if (refused) pulumi.log.warn(refused);

@@ -149,6 +149,8 @@ describe("a killed first up in the lab, continued with the Pulumi CLI", () => {
   };
 
   it("creates the SDN zone and the network again that are not in the state", async () => {
+    await killedAt({ token: "sdn/controller" }, "shared");
+    assert.ok(site.world().parts.proxmox?.sdn.wanted["controller/evpnctl"]);
     await killedAt({ provider: "proxmox", operation: "POST /cluster/sdn/zones" }, "shared");
     assert.deepEqual(await withPulumi(site, "shared", (stack, options) => stack.up(options)), []);
     await killedAt({ provider: "proxmox", operation: "POST /cluster/sdn/vnets" });

@@ -24,11 +24,38 @@ describe("the SDN of a data center with a zone of its own in the lab", () => {
   });
   after(() => site.remove());
 
+  it("neither adopts nor deletes the controller of an administrator", async () => {
+    const config = { sdnControllerEvpnId: "evpnctl", asn: 4_200_001_000, peers: ["10.255.0.1"] };
+    const objects = { "controller/evpnctl": { kind: "controller", id: "evpnctl", config } satisfies SdnObject };
+    const refusal = /the SDN controller evpnctl already exists, and Orrery did not create it/;
+    for (const applied of [{}, objects]) {
+      change((sdn) => Object.assign(sdn, { wanted: objects, applied }));
+      await assert.rejects(site.succeed("up shared"), refusal);
+      assert.match(await up("shared"), refusal);
+      assert.deepEqual([sdn().wanted, sdn().applied], [objects, applied]);
+    }
+    change((sdn) => Object.assign(sdn, { wanted: {}, applied: {} }));
+  });
+
   it("does not apply the pending changes of an administrator", async () => {
     change(({ wanted }) => Object.assign(wanted, { "zone/office": zone }));
     assert.match(await up("shared"), /would also apply pending changes that Orrery did not make \(zone office\)/);
     assert.deepEqual(sdn().applied, {});
     change(({ applied }) => Object.assign(applied, { "zone/office": zone }));
+  });
+
+  it("does not apply pending changes of fabrics, or of the interfaces of a host", async () => {
+    const pending = {
+      pendingFabrics: ["core", "edge_pve01"],
+      pendingInterfaces: { pve02: "+iface vmbr7 inet manual" },
+    };
+    change((sdn) => Object.assign(sdn, pending));
+    assert.match(
+      await up("shared"),
+      /\(fabric core, fabric edge, interfaces of pve02\); apply or revert them in Datacenter > SDN and in pve02 > System > Network,/,
+    );
+    assert.deepEqual(sdn().pendingInterfaces, pending.pendingInterfaces);
+    change((sdn) => Object.assign(sdn, { pendingFabrics: [], pendingInterfaces: {} }));
     assert.equal(await up("shared"), "");
     assert.deepEqual(sdn().applied, sdn().wanted);
   });

@@ -13,13 +13,26 @@ describeWithAdmin("the SDN of the stack shared", () => {
   const bridges = () =>
     Promise.all(hosts.map(async (host) => (await api.get(`/nodes/${host}/sdn/zones/orrtest/content`))[0]?.status));
 
+  let addresses: string[];
+
   before(async () => {
     const members: Open[] = await admin.get("/cluster/status");
+    addresses = hosts.map((host) => members.find(({ name }) => name === host).ip);
     site.edit("shared", (config) => {
-      for (const host of hosts) config.proxmox.hosts[host].addresses = [members.find(({ name }) => name === host).ip];
+      for (const [index, host] of hosts.entries()) config.proxmox.hosts[host].addresses = [addresses[index]];
       const vnets = { orrnet: { vni: 200, subnets } };
       config.sdn = { zone: "orrtest", exitNodes: [hosts[0]], primaryExitNode: hosts[0], vnets };
     });
+  });
+
+  it("neither adopts nor deletes the controller of an administrator", async () => {
+    const controller = { controller: "evpnctl", type: "evpn", asn: 4_200_001_000, peers: addresses.join() };
+    await admin.change("POST", "/cluster/sdn/controllers", controller);
+    try {
+      assert.match(await site.fail("up shared"), /the SDN controller evpnctl already exists/);
+    } finally {
+      await admin.change("DELETE", "/cluster/sdn/controllers/evpnctl");
+    }
   });
 
   it("does not apply the pending changes of an administrator", async () => {
@@ -28,6 +41,18 @@ describeWithAdmin("the SDN of the stack shared", () => {
       assert.match(await site.fail("up shared"), /pending changes that Orrery did not make \(zone orradmin\)/);
     } finally {
       await admin.change("DELETE", "/cluster/sdn/zones/orradmin");
+    }
+  });
+
+  it("does not activate the pending interfaces of a host", async function () {
+    const path = `/nodes/${hosts.at(-1)}/network`;
+    // The end of the test would revert them too.
+    if (JSON.parse(String((await admin.send("GET", path)).body)).changes) this.skip();
+    await admin.change("POST", path, { iface: "vmbr250", type: "bridge" });
+    try {
+      assert.match(await site.fail("up shared"), new RegExp(`did not make \\(interfaces of ${hosts.at(-1)}\\)`));
+    } finally {
+      await admin.change("DELETE", path);
     }
   });
 

@@ -37,7 +37,9 @@ function downloadResource(dataCenter: DataCenter): [string, ResourceType] {
       const { nodeName: host, datastoreId, contentType, url, checksum, checksumAlgorithm: algorithm } = inputs;
       const id = volumeId(datastoreId, contentType, nameOf(inputs));
       await dataCenter.call("GET /nodes/{node}/query-url-metadata", url, () => dataCenter.host(host));
-      if (inputs.overwriteUnmanaged && findFile(dataCenter, host, id)) await deleteFile(dataCenter, host, id);
+      // The provider only deletes a file after Proxmox VE has refused to override it.
+      const isRefused = checksum === undefined && findFile(dataCenter, host, id);
+      if (inputs.overwriteUnmanaged && isRefused) await deleteFile(dataCenter, host, id);
       await addFile(dataCenter, host, datastoreId, {
         contentType,
         name: nameOf(inputs),

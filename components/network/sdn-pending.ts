@@ -1,0 +1,72 @@
+/**
+ * Finds the pending changes of other users, which an apply of the SDN commits too. Its reload also replaces
+ * `/etc/network/interfaces` of every host with the pending file.
+ * Sources: github.com/proxmox/pve-network, 1.3.0: src/PVE/Network/SDN.pm (`commit_config`, `pending_config`) and
+ * src/PVE/API2/Network/SDN/Fabrics.pm; pve-manager, 9.2.11: PVE/API2/Network.pm (`index`, `reload_network_config`).
+ */
+import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
+
+type Api = Pick<ProxmoxApi, "call" | "reply">;
+
+/** A new object only has its values in `pending`. */
+type Listed<Key extends string> = Partial<Record<Key | "state", string>> & { pending?: Partial<Record<Key, string>> };
+type Kind = "controller" | "zone" | "vnet" | "subnet";
+
+/**
+ * Returns why the SDN must not be applied; undefined if it can.
+ * @param own names of the program's zone and controller. All VNets in the zone count as its own
+ */
+export async function foreignChanges(api: Api, own: readonly string[]): Promise<string | undefined> {
+  const [objects, fabrics, hosts] = await Promise.all([
+    changedObjects(api, own),
+    changedFabrics(api),
+    changedHosts(api),
+  ]);
+  const pending = [...objects, ...fabrics, ...hosts.map((host) => `interfaces of ${host}`)];
+  if (pending.length === 0) return undefined;
+  const places = [
+    ...(pending.length > hosts.length ? ["Datacenter > SDN"] : []),
+    ...hosts.map((host) => `${host} > System > Network`),
+  ];
+  return `applying the SDN would also apply pending changes that Orrery did not make (${pending.join(", ")}); apply or revert them in ${places.join(" and in ")}, then run the command again`;
+}
+
+export async function onlineHosts(api: Pick<Api, "call">): Promise<string[]> {
+  const hosts = await api.call<{ node: string; status: string }[]>("GET", "/nodes");
+  return hosts.flatMap(({ node, status }) => (status === "offline" ? [] : node)).sort();
+}
+
+async function changedObjects(api: Api, own: readonly string[]): Promise<string[]> {
+  const list = (path: string) => api.call<Listed<Kind>[]>("GET", `/cluster/sdn/${path}?pending=1`);
+  const [controllers, zones, all] = await Promise.all([list("controllers"), list("zones"), list("vnets")]);
+  const vnets = all.filter(({ zone, pending }) => !own.includes(zone ?? pending?.zone ?? ""));
+  const subnets = await Promise.all(vnets.flatMap(({ vnet, state }) => (state ? [] : list(`vnets/${vnet}/subnets`))));
+  const names = (objects: Listed<Kind>[], kind: Kind) =>
+    objects.filter((each) => each.state && !own.includes(each[kind] ?? "")).map((each) => `${kind} ${each[kind]}`);
+  return [
+    ...names(controllers, "controller"),
+    ...names(zones, "zone"),
+    ...names(vnets, "vnet"),
+    ...names(subnets.flat(), "subnet"),
+  ];
+}
+
+async function changedFabrics(api: Api): Promise<string[]> {
+  type All = Partial<Record<"fabrics" | "nodes", Listed<"id" | "fabric_id">[]>>;
+  const { fabrics = [], nodes = [] } = await api
+    .call<All>("GET", "/cluster/sdn/fabrics/all?pending=1")
+    .catch((error: Error): All => {
+      // Proxmox VE 8 has no fabrics.
+      if (/: 501 /.test(error.message)) return {};
+      throw error;
+    });
+  const changed = [...fabrics, ...nodes].filter(({ state }) => state).map((each) => ({ ...each.pending, ...each }));
+  return [...new Set(changed.map(({ id, fabric_id }) => `fabric ${fabric_id ?? id}`))].sort();
+}
+
+/** Skips hosts that do not answer, because the reload does not reach them either. */
+async function changedHosts(api: Api): Promise<string[]> {
+  const hosts = await onlineHosts(api);
+  const replies = await Promise.allSettled(hosts.map((host) => api.reply("GET", `/nodes/${host}/network`)));
+  return hosts.filter((_, index) => replies[index]?.status === "fulfilled" && replies[index].value.changes);
+}
