@@ -41,6 +41,8 @@ export interface TalosImageArgs {
   published?: PublishedImage;
   /** Hashes of images. @default images are not verified */
   records?: ImageRecords;
+  /** Hooks that run before a built image is uploaded; only for `publish`. @default none */
+  beforeUpload?: pulumi.ResourceHook[];
   /** Bare-metal machines, which need their own installers; only for `use`. @default none */
   metal?: MetalMachine[];
   /** VMs, which get their own installers if their extensions differ from the release; only for `use`. @default none */
@@ -102,7 +104,7 @@ export class TalosImage extends pulumi.ComponentResource {
     }
     const { installer } = plan.published;
     const build = this.build(name, args, { ...plan, platform: args.release.platform, installer });
-    return [build.id, ...this.upload(name, `${source.folder}/${plan.fileName}`, plan, build)];
+    return [build.id, ...this.upload(name, `${source.folder}/${plan.fileName}`, plan, build, args)];
   }
 
   private publishInstallers(name: string, args: TalosImageArgs) {
@@ -164,8 +166,8 @@ export class TalosImage extends pulumi.ComponentResource {
         contentType: "iso",
         fileName: plan.fileName,
         url,
-        // The name identifies the content, so an existing file is always the correct one.
         overwrite: false,
+        // Only applies without a checksum. With one, Proxmox VE keeps an existing file, and fails if it differs.
         overwriteUnmanaged: true,
         ...(checksum && { checksum, checksumAlgorithm: checksum.apply((value) => value && "sha256") }),
       };
@@ -187,7 +189,13 @@ export class TalosImage extends pulumi.ComponentResource {
     return new Command(`${name}-build`, { create, addPreviousOutputInEnv: false }, { parent: this });
   }
 
-  private upload(name: string, path: string, plan: ImagePlan, dependsOn: pulumi.Resource) {
+  private upload(
+    name: string,
+    path: string,
+    plan: ImagePlan,
+    dependsOn: pulumi.Resource,
+    { beforeUpload }: TalosImageArgs,
+  ) {
     return plan.locations.map((location) => {
       const args = {
         nodeName: location.through,
@@ -197,8 +205,8 @@ export class TalosImage extends pulumi.ComponentResource {
       };
       // After a refresh on a machine without the built file, the provider would delete the uploaded one.
       const ignoreChanges = [...sameFile.ignoreChanges, "sourceFile.changed"];
-      return new FileLegacy(`${name}-${location.name}`, args, { ...sameFile, ignoreChanges, parent: this, dependsOn })
-        .id;
+      const opts = { ...sameFile, ignoreChanges, parent: this, dependsOn, hooks: { beforeCreate: beforeUpload } };
+      return new FileLegacy(`${name}-${location.name}`, args, opts).id;
     });
   }
 }

@@ -50,6 +50,10 @@ const remedies = [
     remedy: "set PULUMI_CONFIG_PASSPHRASE_FILE or PULUMI_CONFIG_PASSPHRASE to the passphrase of the stack's secrets",
   },
   {
+    pattern: /checksum mismatch: got .*, aborting/,
+    remedy: "rename or delete the file on the image storage that has the name of the boot image, but other content",
+  },
+  {
     pattern: /checksum mismatch: got/,
     remedy: "find out why the content of the boot image has changed (docs/troubleshooting.md#boot-image-refused)",
   },

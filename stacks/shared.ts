@@ -2,6 +2,7 @@ import { Pci } from "@muhlba91/pulumi-proxmoxve/hardware/mapping/pci.js";
 import { Usb } from "@muhlba91/pulumi-proxmoxve/hardware/mapping/usb.js";
 import * as pulumi from "@pulumi/pulumi";
 import type { ApiContext } from "../components/network/api-resources.ts";
+import { uploadGuard } from "../components/talos-image/existing-upload.ts";
 import { type DeployedImages, ImageRecords } from "../components/talos-image/image-checksums.ts";
 import { withoutDigest } from "../components/talos-image/image-names.ts";
 import { planImage } from "../components/talos-image/image-plan.ts";
@@ -34,9 +35,10 @@ export async function shared(
   const published = Object.values((previous.images ?? {}) as Record<string, PublishedImage>);
   const installers = published.map(({ installer }) => installer);
   const records = project && new ImageRecords(project.folder, { ...project, installers });
+  const beforeUpload = project && [uploadGuard(context.api, project.folder)];
   const ready: Record<string, pulumi.Output<PublishedImage>> = {};
   for (const [name, { releaseName, release }] of Object.entries({ ...current, ...retired })) {
-    const args = { releaseName, release, use: "publish", proxmox: config.proxmox, records } as const;
+    const args = { releaseName, release, use: "publish", proxmox: config.proxmox, records, beforeUpload } as const;
     ready[name] = new TalosImage(`talos-${name}`, args, { providers: proxmoxve ? [proxmoxve] : [] }).ready;
   }
   for (const [name, image] of Object.entries(otherFactories(config, current))) {

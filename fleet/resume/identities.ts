@@ -20,7 +20,7 @@ interface ObjectType {
   id: (inputs: Bag, resources: DeploymentResource[]) => string | undefined;
   /**
    * Inputs that show whether an object with the same ID belongs to this stack. VMs have the cluster in their tags and
-   * description; the names of files identify their content. @default unknown
+   * description. Files have none: only their next creation compares the content. @default unknown
    */
   marks?: string[];
 }
@@ -33,8 +33,8 @@ interface ObjectType {
  */
 const objectTypes: Record<string, ObjectType> = {
   "proxmoxve:index/vmLegacy:VmLegacy": { id: ({ vmId }) => text(vmId), marks: ["name", "description", "tags"] },
-  "proxmoxve:index/fileLegacy:FileLegacy": { id: uploadedFileId, marks: [] },
-  "proxmoxve:download/file:File": { id: (inputs) => volume(inputs, inputs.fileName), marks: [] },
+  "proxmoxve:index/fileLegacy:FileLegacy": { id: uploadedFileId },
+  "proxmoxve:download/file:File": { id: (inputs) => volume(inputs, inputs.fileName) },
   "proxmoxve:cluster/firewall/security/groupLegacy:GroupLegacy": { id: ({ name }) => text(name), marks: ["comment"] },
   "proxmoxve:firewall/ipsetLegacy:IpsetLegacy": { id: ({ name }) => text(name), marks: ["comment", "cidrs"] },
   "proxmoxve:firewall/rulesLegacy:RulesLegacy": { id: rulesId, marks: ["rules"] },
