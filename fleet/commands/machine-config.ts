@@ -1,15 +1,13 @@
 import { machineRequirements } from "../../catalogue/addon-plan.ts";
 import { installerOf } from "../../components/talos-image/image-plan.ts";
-import { checkStackFiles, stackFileName } from "../../config/load.ts";
-import { ConfigError } from "../../config/problems.ts";
 import { either } from "../../config/suggest.ts";
 import { shortName } from "../../facts/node-names.ts";
 import { printedConfiguration } from "../../machines/config/printed-configuration.ts";
 import { parseDocuments } from "../../operations/configuration/configuration-diff.ts";
-import { planCluster } from "../../stacks/plan/plan.ts";
 import { UsageError } from "../arguments.ts";
 import { commonOptions, defineCommand, exitCodes } from "../command.ts";
 import { projectFolder } from "../folders.ts";
+import { planFromFiles } from "../planned-cluster.ts";
 
 export default defineCommand({
   names: "<cluster> <node>",
@@ -19,14 +17,7 @@ The installer has no digest, and a cluster that was created with an earlier Talo
   needsLogin: false,
   options: commonOptions,
   async run({ names: [stack = "", name = ""], options }) {
-    const { shared, clusters, problems } = checkStackFiles(projectFolder(options));
-    if (!shared || problems.length > 0) throw new ConfigError(problems);
-    if (!(stack in clusters)) {
-      const available = Object.keys(clusters).join(", ");
-      const reason = stack === "shared" ? "it has no nodes" : `${stackFileName(stack)} does not exist`;
-      throw new UsageError(`unknown cluster "${stack}": ${reason}; available: ${available}`);
-    }
-    const plan = planCluster(stack, { shared, clusters });
+    const { plan } = planFromFiles(projectFolder(options), stack);
     const { nodes } = plan.facts;
     const node = nodes.find((each) => each.name === name) ?? nodes.find((each) => shortName(each.name) === name);
     if (!node) {

@@ -1,13 +1,11 @@
 import { routerConfiguration } from "../../components/network/router.ts";
 import { staticRoutes } from "../../components/network/routes.ts";
-import { checkStackFiles, stackFileName } from "../../config/load.ts";
-import { ConfigError } from "../../config/problems.ts";
 import { either } from "../../config/suggest.ts";
 import { routerOf } from "../../stacks/plan/network/router-access.ts";
-import { planCluster } from "../../stacks/plan/plan.ts";
 import { UsageError } from "../arguments.ts";
 import { commonOptions, defineCommand, exitCodes } from "../command.ts";
 import { projectFolder } from "../folders.ts";
+import { planFromFiles } from "../planned-cluster.ts";
 
 export default defineCommand({
   names: "<cluster> <part>",
@@ -18,14 +16,8 @@ export default defineCommand({
   frr     configuration for FRR`,
   options: commonOptions,
   async run({ names: [stack = "", part = ""], options }) {
-    const { shared, clusters, problems } = checkStackFiles(projectFolder(options));
-    if (!shared || problems.length > 0) throw new ConfigError(problems);
-    if (!(stack in clusters)) {
-      const available = Object.keys(clusters).join(", ");
-      const reason = stack === "shared" ? "it has no nodes" : `${stackFileName(stack)} does not exist`;
-      throw new UsageError(`unknown cluster "${stack}": ${reason}; available: ${available}`);
-    }
-    const { facts, config } = planCluster(stack, { shared, clusters });
+    const { plan, shared } = planFromFiles(projectFolder(options), stack);
+    const { facts, config } = plan;
     const { addresses, nodes } = facts;
     const hostAddresses = Object.values(shared.proxmox.hosts).flatMap((host) => host.addresses);
     const router = routerOf(config, shared);
