@@ -95,10 +95,10 @@ export async function resumeHost(
 
 function describePlan({ host, plan, others }: MaintainOutcome): string[] {
   const width = Math.max(0, ...plan.map(({ node }) => node.length));
-  const steps = plan.map(
-    ({ node, target, reason }) =>
-      `  ${node.padEnd(width)}  ${target ? `migrate to ${target}` : `drain and shut down: ${reason}`}`,
-  );
+  const steps = plan.flatMap(({ node, target, reason, budgets = [] }) => [
+    `  ${node.padEnd(width)}  ${target ? `migrate to ${target}` : `drain and shut down: ${reason}`}`,
+    ...budgets.map((name) => `  ${"".padEnd(width)}  the disruption budget ${name} allows no eviction now`),
+  ]);
   return [
     ...(plan.length > 0 ? [`plan for host ${host}:`, ...steps] : []),
     ...(others.length > 0 ? [`other guests keep running on ${host}: ${describeGuests(others)}`] : []),

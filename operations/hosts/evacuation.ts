@@ -4,11 +4,18 @@ import { messageOf } from "../../facts/message.ts";
 import type { Inventory } from "../../machines/proxmox/vm-inventory.ts";
 import { controlPlanesOf, readEtcdHealth, waitsForNetwork } from "../health/health.ts";
 import { WaveDrain } from "../nodes/wave-drain.ts";
+import { blockingBudgets } from "./blocking-budgets.ts";
 import { type HostedCluster, type HostedNode, HostOperation, nodesOf, placedNodes } from "./hosted-cluster.ts";
 import type { Destination, MigrationTargets } from "./migration-target.ts";
 
 /** Step for one node. Without a target, it is drained and shut down. */
-export type Step = Destination & { cluster: string; node: string; vmId: number };
+export type Step = Destination & {
+  cluster: string;
+  node: string;
+  vmId: number;
+  /** Disruption budgets that its drain would wait for. @default none */
+  budgets?: string[];
+};
 
 export interface Control {
   /** Stops before the next node. */
@@ -51,6 +58,7 @@ export class Evacuation extends HostOperation {
       } else this.off.push(node.name);
     }
     if (problems.length === 0 && this.steps.size > 0) problems.push(...(await this.objections()));
+    if (problems.length === 0) await this.addBudgets();
     return { steps: [...this.steps.values()], problems };
   }
 
@@ -74,6 +82,16 @@ export class Evacuation extends HostOperation {
 
   private get away(): string[] {
     return [...this.off, ...this.stopping.map(({ name }) => name)];
+  }
+
+  /** The budgets only inform the user, so a failed request does not stop the plan. */
+  private async addBudgets(): Promise<void> {
+    for (const [{ name }, step] of this.steps) {
+      if (step.target !== undefined) continue;
+      const found = this.tools.use(async ({ kubectl }) => blockingBudgets((await kubectl()).kubectl, name));
+      const budgets = await found.catch(() => []);
+      if (budgets.length > 0) step.budgets = budgets;
+    }
   }
 
   private async objections(): Promise<string[]> {

@@ -102,7 +102,7 @@ describe("the maintenance of a host", () => {
     assert.deepEqual([rig.events("vm.shutdown"), changedVms(), rig.cordoned()], [[], [], []]);
   });
 
-  it("keeps all nodes if a disruption budget blocks one", async () => {
+  it("shows exhausted disruption budgets, and keeps all nodes if a budget blocks one", async () => {
     const metadata = { name: "web", namespace: "default", labels: { app: "web" } };
     const ownerReferences = [{ apiVersion: "apps/v1", kind: "ReplicaSet", name: "web", uid: "1" }];
     const status = { phase: "Running", conditions: [{ type: "Ready", status: "True" }] };
@@ -112,6 +112,17 @@ describe("the maintenance of a host", () => {
       .create({ apiVersion: "v1", kind: "Pod", metadata: { ...metadata, ownerReferences }, spec, status });
     const budget = { minAvailable: 1, selector: { matchLabels: { app: "web" } } };
     rig.kubernetes().create({ apiVersion: "policy/v1", kind: "PodDisruptionBudget", metadata, spec: budget });
+    const budgets = [
+      { name: "closed", disruptionsAllowed: 0, selector: { matchExpressions: [{ key: "app", operator: "Exists" }] } },
+      { name: "open", disruptionsAllowed: 1, selector: budget.selector },
+      { name: "other", disruptionsAllowed: 0, selector: { matchLabels: { app: "db" } } },
+    ];
+    for (const { name, selector, ...status } of budgets) {
+      const object = { metadata: { name, namespace: "default" }, spec: { selector, minAvailable: 0 }, status };
+      rig.kubernetes().create({ apiVersion: "policy/v1", kind: "PodDisruptionBudget", ...object });
+    }
+    const shown = (await plan(false)).steps.map((step) => step.budgets);
+    assert.deepEqual(shown, [["default/closed"], undefined]);
     await assert.rejects(maintain(false), /evicting default\/web would violate a disruption budget/);
     assert.deepEqual([rig.events("vm.shutdown"), changedVms(), rig.cordoned()], [[], [], []]);
   });
