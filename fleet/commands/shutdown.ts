@@ -29,6 +29,13 @@ export default defineCommand({
       confirm: options.yes || options.lab ? undefined : ask,
     };
     const outcome = await shutDown(request, interruptible(openTerminal(options)));
-    return printResult(outcome, options.json, `off: ${outcome.done.join(", ") || "no cluster is deployed"}`);
+    const code = await printResult(
+      outcome,
+      options.json,
+      `off: ${outcome.done.join(", ") || "no cluster is deployed"}`,
+    );
+    // A request to a silent backend can still be open, and a UPS script must continue.
+    setTimeout(() => process.exit(code), 1000).unref();
+    return code;
   },
 });

@@ -10,6 +10,9 @@ import { isBadInput, type SessionRequest, type Surroundings, withClusters } from
 
 type PowerRequest = Pick<SessionRequest, "clusters" | "lab" | "folder">;
 
+/** Time that `shutdown` waits for the states. Without power, a backend or a node can stay silent for many minutes. */
+const backendSeconds = 30;
+
 export interface ShutdownRequest extends PowerRequest, Partial<ShutdownOptions> {
   /** @default the shutdown is accepted */
   confirm?: (clusters: string[]) => Promise<boolean>;
@@ -27,8 +30,9 @@ export interface PowerOutcome {
 export function shutDown(request: ShutdownRequest, surroundings: Surroundings): Promise<PowerOutcome> {
   const { timeoutSeconds = shutdownSeconds, force = false, confirm } = request;
   const { log } = surroundings;
+  const stateSeconds = Math.min(timeoutSeconds, backendSeconds);
   return outcomeOf(
-    withClusters({ ...request, withoutState: true }, surroundings, async ({ clusters, vms }) => {
+    withClusters({ ...request, withoutState: true, stateSeconds }, surroundings, async ({ clusters, vms }) => {
       const names = clusters.map(({ cluster }) => cluster.name);
       if (confirm && names.length > 0 && !(await confirm(names))) throw new Error("the shutdown was not confirmed");
       const read = hasVms(clusters) ? vms.inventory() : Promise.resolve(undefined);

@@ -1,5 +1,7 @@
 /** Access to deployed clusters and to Proxmox VE. The Pulumi program does not run, and no state changes. */
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
+import { setTimeout as sleep } from "node:timers/promises";
+import { orrery } from "../../config/command-name.ts";
 import { type ClusterConfig, ConfigError } from "../../config/index.ts";
 import { suggestion } from "../../config/suggest.ts";
 import { messageOf } from "../../facts/message.ts";
@@ -31,6 +33,8 @@ export interface SessionRequest extends Place {
   host?: string;
   /** Uses the stack file of a cluster whose state cannot be read, for example in a power failure. @default false */
   withoutState?: boolean;
+  /** Time for reading the states, in seconds. The reading is abandoned and can keep the process alive. @default unlimited */
+  stateSeconds?: number;
 }
 
 export interface Session {
@@ -53,7 +57,7 @@ export async function withClusters<T>(
   if (host !== undefined) requireKnown("host", host, Object.keys(files.shared.proxmox.hosts));
   for (const name of named) requireKnown("cluster", name, Object.keys(files.clusters));
   const stacks = named.length > 0 ? named : Object.keys(files.clusters);
-  const summaries = await readSummaries({ ...status, stacks }, options, request.withoutState ? log : undefined);
+  const summaries = await readSummaries({ ...status, stacks }, options, request, log);
   const missing = named.find((name) => !summaries.has(name));
   if (missing) throw new UsageError(`cluster "${missing}" is not deployed`);
 
@@ -65,7 +69,7 @@ export async function withClusters<T>(
       const config = files.clusters[name] as ClusterConfig;
       const nodes = nodesOf(name, selection, summary);
       const talos = summary?.release.talos ?? selection.plans[name]?.facts.release.talos ?? "";
-      const talosconfig = async () => readFileSync(clusterFiles(folders, name).talosconfig, "utf8");
+      const talosconfig = async () => readTalosconfig(clusterFiles(folders, name).talosconfig, name);
       return {
         ...{ ...config.rollout, summary, vms, log, progress: (message: string) => log(`  ${message}`) },
         cluster: { name, talos, nodes, talosconfig },
@@ -79,24 +83,44 @@ export async function withClusters<T>(
   }
 }
 
-/** @param warn reports a stack that cannot be read, which then has no summary. @default it is an error */
-async function readSummaries(status: FleetRequest, options: RunOptions, warn?: (line: string) => void) {
+/** With `withoutState`, a stack that cannot be read has no summary. */
+async function readSummaries(
+  status: FleetRequest,
+  options: RunOptions,
+  { withoutState, stateSeconds }: SessionRequest,
+  warn: Surroundings["log"],
+): Promise<Map<string, ClusterSummary | undefined>> {
   const summaries = new Map<string, ClusterSummary | undefined>();
   const unread = (stack: string, reason: unknown) => {
-    if (!warn) throw new Error(`cannot read stack ${stack}: ${reason}`);
+    if (!withoutState) throw new Error(`cannot read stack ${stack}: ${reason}`);
     warn(`using the stack file of ${stack}, because its state cannot be read: ${reason}`);
     summaries.set(stack, undefined);
   };
-  const outcome = await runFleet(status, options).catch((error: unknown) => {
-    if (!warn || isBadInput(error)) throw error;
-    for (const stack of status.stacks) unread(stack, messageOf(error));
-  });
+  // The lab can only be opened once at a time.
+  const outcome = await within(status.lab ? undefined : stateSeconds, runFleet(status, options)).catch(
+    (error: unknown) => {
+      if (!withoutState || isBadInput(error)) throw error;
+      for (const stack of status.stacks) unread(stack, messageOf(error));
+    },
+  );
   for (const { stack, result, failure, skipped, summary } of outcome?.stacks ?? []) {
     if (result === "failed" || result === "skipped") {
       unread(stack, failure?.causes.map(({ message }) => message).join("; ") ?? skipped);
     } else if (summary?.kind === "cluster") summaries.set(stack, summary);
   }
   return summaries;
+}
+
+function within<T>(seconds: number | undefined, work: Promise<T>): Promise<T> {
+  if (seconds === undefined) return work;
+  const limit = sleep(seconds * 1000, undefined, { ref: false });
+  return Promise.race([work, limit.then(() => Promise.reject(new Error(`no answer in ${seconds} seconds`)))]);
+}
+
+function readTalosconfig(file: string, stack: string): string {
+  if (existsSync(file)) return readFileSync(file, "utf8");
+  const command = orrery(`status ${stack}`);
+  throw new Error(`${file} does not exist; run \`${command}\` on this machine while the backend is available`);
 }
 
 function nodesOf(stack: string, { files, plans }: Selection, summary?: ClusterSummary): HostedNode[] {

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { changesOf } from "../lab/support/import.ts";
+import { silentBackend } from "../lab/support/silent-backend.ts";
 import { siteOfSuite, target } from "./support/suite.ts";
 
 const { hosts, api } = target;
@@ -18,6 +19,7 @@ const { hosts, api } = target;
     );
   }
   const usual = hosts.map((host) => `${host} running 1`);
+  const shutDown = hosts.map((host) => `${host} stopped 1 orrery-shutdown`);
 
   before(async () => {
     edit({ count: 3, ...options, startup: { order: 2, downSeconds: 90 } });
@@ -56,12 +58,18 @@ const { hosts, api } = target;
 
   it("stop and start the cluster", async () => {
     await site.succeed("shutdown --yes");
-    assert.deepEqual(
-      await states(),
-      hosts.map((host) => `${host} stopped 1 orrery-shutdown`),
-    );
+    assert.deepEqual(await states(), shutDown);
     await site.succeed("power-on");
     assert.deepEqual(await states(), usual);
+  });
+
+  it("stop the cluster while the backend does not answer", async () => {
+    const backend = await silentBackend();
+    const { code, stderr } = await site.run("shutdown --yes --force --timeout 20", backend.env).finally(backend.close);
+    assert.equal(code, 0, stderr);
+    assert.match(stderr, /using the stack file of luna, because its state cannot be read: no answer in 20 seconds/);
+    assert.deepEqual(await states(), shutDown);
+    await site.succeed("power-on luna");
   });
 
   it("apply a change that an interrupted `up` has left pending", async () => {

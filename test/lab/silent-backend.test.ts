@@ -1,0 +1,30 @@
+import assert from "node:assert/strict";
+import { shutDown } from "../../fleet/hosts/power.ts";
+import { serveHttp } from "../../lab/loopback.ts";
+import { silentBackend } from "./support/silent-backend.ts";
+import { neverStopped, silent, TestSite } from "./support/site.ts";
+
+describe("`shutdown` with a backend that does not answer", () => {
+  it("continues with the stack file, and names the credentials that it lacks", async () => {
+    const site = new TestSite();
+    const [backend, proxmox] = await Promise.all([
+      silentBackend(),
+      serveHttp(async (_, response) => void response.writeHead(503).end()),
+    ]);
+    const [variables, lines] = [process.env, [] as string[]];
+    process.env = { ...variables, ...backend.env, PROXMOX_VE_ENDPOINT: proxmox.url, PROXMOX_VE_API_TOKEN: "a@pve!b=c" };
+    try {
+      const { failed } = await shutDown(
+        { folder: site.folder, lab: false, timeoutSeconds: 1 },
+        { options: { display: () => silent, stop: neverStopped }, log: (line) => void lines.push(line) },
+      );
+      assert.equal(lines[0], "using the stack file of luna, because its state cannot be read: no answer in 1 seconds");
+      assert.equal(failed.length, 6);
+      assert.match(failed[0]?.error ?? "", /luna\/talosconfig does not exist; run `.* status luna` on this machine/);
+    } finally {
+      process.env = variables;
+      for (const server of [backend, proxmox]) server.close();
+      site.remove();
+    }
+  });
+});
