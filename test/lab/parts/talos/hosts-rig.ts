@@ -10,8 +10,21 @@ import { openRig } from "./operations-rig.ts";
 
 export type HostsRig = Awaited<ReturnType<typeof openHostsRig>>;
 
-/** A running cluster whose machines are VMs on a shared storage. @param places hosts by the suffixes of the nodes */
-export async function openHostsRig(places: Record<number, string>) {
+/** Hosts by the suffixes of the nodes. */
+const places = { 11: "pve01", 12: "pve02", 13: "pve03", 21: "pve01", 22: "pve02" };
+
+/** Opens a new rig before each test of the current suite, and closes it afterwards. */
+export function eachWithHostsRig(receive: (rig: HostsRig) => void): void {
+  let rig: HostsRig;
+  beforeEach(async () => {
+    rig = await openHostsRig();
+    receive(rig);
+  });
+  afterEach(() => rig.close());
+}
+
+/** A running cluster whose machines are VMs on a shared storage. */
+async function openHostsRig() {
   const rig = await openRig("v1.13.9", Object.keys(places).map(Number));
   const hosts = ["pve01", "pve02", "pve03"];
   const dataCenter = new DataCenter(rig.lab.world);
@@ -36,13 +49,13 @@ export async function openHostsRig(places: Record<number, string>) {
     cluster: { ...rig.options.cluster, nodes },
   };
   const vmOf = (node: string) => state.vms[idOf(node)] ?? assert.fail(node);
+  /** Returns the VMs as `<node> <host> <status> <tags>`, with a note if they do not start at boot. */
+  const vmStates = () =>
+    Object.values(state.vms).map(({ config, host, status }) =>
+      [config.name, host, status, ...config.tags, ...(config.onBoot ? [] : ["(no start at boot)"])].join(" "),
+    );
   return {
-    ...{ ...rig, state, vms, hosted, vmOf },
-    /** Returns the VMs as `<node> <host> <status> <tags>`, with a note if they do not start at boot. */
-    vmStates: () =>
-      Object.values(state.vms).map(({ config, host, status }) =>
-        [config.name, host, status, ...config.tags, ...(config.onBoot ? [] : ["(no start at boot)"])].join(" "),
-      ),
+    ...{ ...rig, state, vms, hosted, vmOf, vmStates, initial: vmStates() },
     cordoned: () => Object.values(rig.lab.world.state.parts.kubernetes?.clusters ?? {})[0]?.unschedulable ?? [],
     close(): void {
       rest.close();

@@ -3,16 +3,13 @@ import { ClusterLock } from "../../../../operations/guards/cluster-lock.ts";
 import type { Step } from "../../../../operations/hosts/evacuation.ts";
 import { planMaintenance } from "../../../../operations/hosts/maintenance.ts";
 import { Resumption } from "../../../../operations/hosts/resumption.ts";
-import { type HostsRig, openHostsRig } from "./hosts-rig.ts";
+import { eachWithHostsRig, type HostsRig } from "./hosts-rig.ts";
 
 describe("the maintenance of a host", () => {
   let rig: HostsRig;
-  let initial: string[];
-  beforeEach(async () => {
-    rig = await openHostsRig({ 11: "pve01", 12: "pve02", 13: "pve03", 21: "pve01", 22: "pve02" });
-    initial = rig.vmStates();
+  eachWithHostsRig((opened) => {
+    rig = opened;
   });
-  afterEach(() => rig.close());
 
   const { signal } = new AbortController();
   const text = ({ node, target, reason }: Step) => `${node}: ${target ?? reason}`;
@@ -23,7 +20,7 @@ describe("the maintenance of a host", () => {
     return done;
   }
   const resume = () => new Resumption(rig.hosted, "pve01").run(signal, () => {});
-  const changedVms = () => rig.vmStates().filter((line) => !initial.includes(line));
+  const changedVms = () => rig.vmStates().filter((line) => !rig.initial.includes(line));
   const actions = () => rig.events("node.drain", "vm.shutdown", "vm.migrate", "vm.start");
   const stopped = (node: string) =>
     `${node} pve01 stopped luna orrery-maintenance-pve01 orrery-start-at-boot (no start at boot)`;

@@ -6,16 +6,13 @@ import { Resumption } from "../../../../operations/hosts/resumption.ts";
 import { shutDownClusters } from "../../../../operations/hosts/shutdown.ts";
 import { describePending, findPendingVms } from "../../../../operations/nodes/pending-vms.ts";
 import { Reboot } from "../../../../operations/nodes/reboot.ts";
-import { type HostsRig, openHostsRig } from "./hosts-rig.ts";
+import { eachWithHostsRig, type HostsRig } from "./hosts-rig.ts";
 
 describe("the power of VMs", () => {
   let rig: HostsRig;
-  let initial: string[];
-  beforeEach(async () => {
-    rig = await openHostsRig({ 11: "pve01", 12: "pve02", 13: "pve03", 21: "pve01", 22: "pve02" });
-    initial = rig.vmStates();
+  eachWithHostsRig((opened) => {
+    rig = opened;
   });
-  afterEach(() => rig.close());
 
   const { signal } = new AbortController();
   const shutDown = async (force = false) =>
@@ -37,13 +34,13 @@ describe("the power of VMs", () => {
       order.slice(0, firstWorker).filter((event) => event.startsWith("node.running")).length >= 5 + 2,
       `${order}`,
     );
-    assert.deepEqual([rig.vmStates(), rig.events("node.cordon", "node.drain")], [initial, []]);
+    assert.deepEqual([rig.vmStates(), rig.events("node.cordon", "node.drain")], [rig.initial, []]);
   });
 
   it("waits for no other run only if it is forced", async () => {
     await new ClusterLock({ cluster: rig.hosted.cluster, command: "up" }).use(async () => {
       await assert.rejects(shutDown(), /another run is changing the nodes of cluster luna/);
-      assert.deepEqual(rig.vmStates(), initial);
+      assert.deepEqual(rig.vmStates(), rig.initial);
       assert.deepEqual([await shutDown(true), running()], [[], []]);
     });
   });
@@ -63,7 +60,7 @@ describe("the power of VMs", () => {
     const { failures } = await powerOn();
     assert.deepEqual([failures.map(({ node }) => node), running().length], [["node13"], 4]);
     rig.state.offlineHosts = [];
-    assert.deepEqual([(await powerOn()).failures, rig.vmStates()], [[], initial]);
+    assert.deepEqual([(await powerOn()).failures, rig.vmStates()], [[], rig.initial]);
   });
 
   it("keeps a maintenance and a shutdown apart", async () => {
@@ -74,7 +71,10 @@ describe("the power of VMs", () => {
     await shutDown();
     await new Resumption(rig.hosted, "pve01").run(signal, () => {});
     assert.deepEqual(running(), []);
-    assert.deepEqual([await powerOn(), rig.vmStates(), rig.cordoned()], [{ failures: [], skipped: [] }, initial, []]);
+    assert.deepEqual(
+      [await powerOn(), rig.vmStates(), rig.cordoned()],
+      [{ failures: [], skipped: [] }, rig.initial, []],
+    );
   });
 
   it("leaves pending changes of an administrator, or without a guest agent, to `reboot --power-cycle`", async () => {
