@@ -7,6 +7,7 @@ import { catalogue } from "./addons/index.ts";
 import { dependenciesOf } from "./capabilities.ts";
 import { selectorOf } from "./delivery/sveltos.ts";
 import { templateFacts } from "./delivery/sveltos-templates.ts";
+import { dnsDomainProblems, dnsDomainValues } from "./dns-domain.ts";
 import { allowDataLossProblems } from "./lost-volumes.ts";
 import { mergeValues, withoutUndefined } from "./merge.ts";
 import { inOrder, withoutTransitive } from "./order.ts";
@@ -42,7 +43,7 @@ export function planAddons(
     problems: unmet,
   } = dependenciesOf(selected, entries, facts, config.provided, invalid);
   if (target === "cluster") unmet.push(...missingEngines(selected, invalid, providers));
-  problems.push(...undeliverable(selected, facts));
+  problems.push(...undeliverable(selected, facts), ...dnsDomainProblems(facts, selected, known));
   unmet.push(...unavailableServices(selected, entries, config.provided, invalid));
   // An unknown name can be a typo of an add-on that provides the missing capabilities.
   if (!hasUnknown) problems.push(...unmet);
@@ -189,7 +190,11 @@ function contentFor(
   const withBackups = (objects: KubernetesObject[] = []) =>
     withoutUndefined(withDatabaseBackups(objects, facts, platform.settings));
   return ({ addon, settings, values }) => {
-    const own = [addon.values?.(facts, settings) ?? {}, ...(wanted.get(addon.name) ?? [])];
+    const own = [
+      addon.values?.(facts, settings) ?? {},
+      ...dnsDomainValues(facts, addon),
+      ...(wanted.get(addon.name) ?? []),
+    ];
     const catalogueValues = own.map(withoutUndefined).reduce(mergeValues);
     const content = {
       values: mergeValues(catalogueValues, values),

@@ -18,7 +18,7 @@ import {
   patch,
   registry,
   registryMirrors,
-  server,
+  timeServer,
 } from "./values.ts";
 import { snat } from "./vnets.ts";
 
@@ -181,8 +181,8 @@ export const clusterSchema = z.strictObject({
       dnsServers: z.array(nameServer).min(1).optional(),
       /** DNS search domains of the nodes. @default `dns.searchDomains` of `orrery:shared` */
       searchDomains: z.array(dnsName).optional(),
-      /** Time servers of the nodes. @default `ntpServers` of `orrery:shared` */
-      ntpServers: z.array(server).min(1).optional(),
+      /** Time servers of the nodes, or PTP devices such as `/dev/ptp0`. @default `ntpServers` of `orrery:shared` */
+      ntpServers: z.array(timeServer).min(1).optional(),
       /** Runs ordinary pods on control planes. @default false, or true without workers */
       scheduleOnControlPlanes: z.boolean().optional(),
       /** Exposes the metrics of the controller manager and the scheduler on all interfaces. @default false */

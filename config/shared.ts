@@ -14,6 +14,7 @@ import {
   registryMirrors,
   server,
   storageName,
+  timeServer,
   urlWithoutPath,
 } from "./values.ts";
 import { vnets } from "./vnets.ts";
@@ -292,7 +293,7 @@ export const sharedSchema = z.strictObject({
     })
     .default({ servers: ["2606:4700:4700::1111", "1.1.1.1"], searchDomains: [] }),
   /** Time servers of all nodes. @default time.cloudflare.com */
-  ntpServers: z.array(server).min(1).default(["time.cloudflare.com"]),
+  ntpServers: z.array(timeServer).min(1).default(["time.cloudflare.com"]),
   /** Global IPv6 prefixes for clusters that are reachable from outside. Cluster C gets the /64 number C of each. */
   ipv6GlobalPrefixes: z.array(globalCidr).default([]),
   /** The Proxmox firewall: [firewall.md](firewall.md). */

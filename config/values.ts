@@ -112,8 +112,15 @@ export const macAddress = z
 
 const serverForm = "a DNS name or an IP address, without scheme and port";
 
+const timeServerForm = `${serverForm}, or a PTP device such as "/dev/ptp0"`;
+
 export const server = z.union([dnsName, z.ipv4(), z.ipv6()], {
   error: serverForm,
+});
+
+/** An NTP server, or a PTP device. Source: `IsPTPDevice` in internal/pkg/ntp of Talos. */
+export const timeServer = z.union([server, z.string().regex(/^\/dev\/[\w./-]+$/, timeServerForm)], {
+  error: timeServerForm,
 });
 
 export function urlWithoutPath(example: string) {

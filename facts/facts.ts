@@ -151,10 +151,14 @@ export interface SharedFacts {
   sdn?: { zone: string; mtu: number };
 }
 
+export const defaultDnsDomain = "cluster.local";
+
 /** Facts about a cluster for its add-ons. */
 export interface ClusterFacts {
   name: string;
   domain?: string;
+  /** DNS domain of services and pods. @default cluster.local */
+  dnsDomain?: string;
   purpose: string;
   owner: string;
   contacts: string[];
@@ -226,6 +230,8 @@ export interface DeployedNode {
   netbootMac?: string;
   /** Host name with a domain, since the last `up` that has started. @default none */
   hostName?: string;
+  /** DNS domain of its cluster, since the last `up` that has started. @default cluster.local */
+  dnsDomain?: string;
   /** Image since the last `up` that has started. @default unknown */
   image?: NodeImage;
   /** Cluster ID and suffix since the last `up` that has started. @default those in the VM ID */

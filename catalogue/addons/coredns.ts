@@ -38,7 +38,7 @@ export default defineAddon({
   namespace: { name: "kube-system" },
   settings,
   // CoreDNS also runs on control planes.
-  values: ({ addresses: { dnsServiceAddresses }, nodes, clusterApi }, { replicas, cacheSeconds }) => ({
+  values: ({ addresses: { dnsServiceAddresses }, nodes, clusterApi, dnsDomain }, { replicas, cacheSeconds }) => ({
     replicaCount: replicasOf({ nodes }, replicas, nodes.length),
     priorityClassName: "system-cluster-critical",
     serviceAccount: { create: true },
@@ -62,7 +62,8 @@ export default defineAddon({
           { name: "ready" },
           {
             name: "kubernetes",
-            parameters: "cluster.local in-addr.arpa ip6.arpa",
+            // Many charts assume cluster.local. Reverse lookups return names in the first domain.
+            parameters: `${dnsDomain ? `${dnsDomain} ` : ""}cluster.local in-addr.arpa ip6.arpa`,
             configBlock: "pods insecure\nfallthrough in-addr.arpa ip6.arpa\nttl 30",
           },
           { name: "prometheus", parameters: ":9153" },

@@ -30,7 +30,7 @@ const variables: readonly [name: string, expression: string][] = [
   ],
 ];
 
-export function templateFacts(facts: ClusterFacts): ClusterFacts {
+export function templateFacts({ dnsDomain: _, ...facts }: ClusterFacts): ClusterFacts {
   const { addresses } = facts;
   const host = addresses.vip.includes(":") ? `[${placeholders.endpoint.ipv6}]` : placeholders.endpoint.ipv4;
   return {

@@ -1,15 +1,18 @@
 import type { ClusterFacts, Deployed, DeployedNode } from "../../facts/facts.ts";
 
-type NodeRecord = Pick<DeployedNode, "image" | "number" | "netbootMac" | "hostName">;
+type NodeRecord = Pick<DeployedNode, "image" | "number" | "netbootMac" | "hostName" | "dnsDomain">;
 
 /**
  * Returns facts about each node that no resource contains, for the outputs of the component. A node that was removed from
  * the stack file keeps its record until it has left the state.
  */
-export function nodeRecords({ nodes, addresses }: ClusterFacts, deployed?: Deployed): Record<string, NodeRecord> {
-  const before = [...(deployed?.nodes ?? [])].map(([name, { image, number, hostName }]) => [
+export function nodeRecords(
+  { nodes, addresses, dnsDomain }: ClusterFacts,
+  deployed?: Deployed,
+): Record<string, NodeRecord> {
+  const before = [...(deployed?.nodes ?? [])].map(([name, { image, number, hostName, dnsDomain }]) => [
     name,
-    { image, number, ...(hostName ? { hostName } : {}) },
+    { image, number, ...(hostName ? { hostName } : {}), ...(dnsDomain ? { dnsDomain } : {}) },
   ]);
   const { clusterId } = addresses;
   const planned = nodes.map(({ name, image, suffix, metal, macAddress, hostName }) => [
@@ -19,6 +22,7 @@ export function nodeRecords({ nodes, addresses }: ClusterFacts, deployed?: Deplo
       number: { clusterId, suffix },
       ...(metal?.netboot ? { netbootMac: macAddress } : {}),
       ...(hostName ? { hostName } : {}),
+      ...(dnsDomain ? { dnsDomain } : {}),
     },
   ]);
   return Object.fromEntries([...before, ...planned]);

@@ -16,6 +16,8 @@ interface ReservedSetting {
   allowedValue?: unknown;
   /** True if only Orrery's Cilium requires it. @default false */
   isOfCilium?: boolean;
+  /** True if it is only reserved in downstream clusters. @default false */
+  isOfDownstream?: boolean;
 }
 
 /** Facts about a cluster that release settings. */
@@ -72,7 +74,12 @@ const reservedSettings: ReservedSetting[] = [
   { path: "cluster.controlPlane", reason: "the address of the Kubernetes API", instead: "network" },
   { path: "cluster.network.podSubnets", reason: "the range of the pods", instead: "network" },
   { path: "cluster.network.serviceSubnets", reason: "the range of the services", instead: "network" },
-  { path: "cluster.network.dnsDomain", reason: "the DNS domain that add-ons use", allowedValue: "cluster.local" },
+  {
+    path: "cluster.network.dnsDomain",
+    reason: "the DNS domain that add-ons use",
+    allowedValue: "cluster.local",
+    isOfDownstream: true,
+  },
   {
     path: "cluster.network.cni",
     reason: "the network plugin, and Orrery installs Cilium",
@@ -124,6 +131,7 @@ export function reservedSettingProblems(place: string, patch: Record<string, unk
   const { machine } = patch as { machine?: { sysctls?: Record<string, unknown> } };
   const problems = reservedSettings
     .filter(({ isOfCilium }) => !(isOfCilium && free.hasOtherCni))
+    .filter(({ isOfDownstream }) => !isOfDownstream || place.startsWith("downstream"))
     .flatMap((setting) => changed(place, patch, setting));
   return [
     // Removing an object removes several settings; only the first one is reported.

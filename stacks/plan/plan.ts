@@ -31,6 +31,7 @@ import { type Guest, takenVmProblems } from "../checks/vm-id-conflicts.ts";
 import { addonStorageProblems } from "./addon-storages.ts";
 import { collisionProblems } from "./collisions.ts";
 import { credentialProblems } from "./credentials.ts";
+import { planDnsDomain } from "./dns-domain.ts";
 import { type Downstream, planDownstream } from "./downstream/downstream.ts";
 import { memoryProblems } from "./host-capacity.ts";
 import { planNodeImages } from "./images/node-images.ts";
@@ -189,9 +190,12 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
   }
   const firstTalos = deployed?.firstTalos ?? release.talos;
   const { domain, purpose, owner, contacts, labels, machine } = config;
+  const { dnsDomain, problems: domainProblems } = planDnsDomain(config, nodes, deployed);
+  problems.push(...domainProblems);
   const facts: ClusterFacts = {
     name: config.name ?? stack,
     ...(domain === undefined ? {} : { domain }),
+    ...(dnsDomain ? { dnsDomain } : {}),
     ...{ purpose, owner, contacts, labels, releaseName: config.release, release, addresses: addresses.plan, nodes },
     hosts: Object.keys(shared.proxmox.hosts),
     ...(podsOnControlPlanes(machine.scheduleOnControlPlanes, nodes) ? { podsOnControlPlanes: true as const } : {}),

@@ -76,7 +76,7 @@ const cluster: [value: Record<string, unknown>, says: string][] = [
   ],
   [
     { machine: { ntpServers: ["https://time.example.net"] } },
-    `machine.ntpServers[0]: is not valid (found "https://time.example.net", expected ${server})`,
+    `machine.ntpServers[0]: is not valid (found "https://time.example.net", expected ${server}, or a PTP device such as "/dev/ptp0")`,
   ],
   [
     { machine: { certificateNames: ["kube.example.net:6443"] } },

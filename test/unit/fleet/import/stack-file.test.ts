@@ -204,8 +204,8 @@ describe("the stack file of an import", function () {
     await refused([nodeOf(11, "controlplane", [], [port("br0", 2, { kind: "bridge" })])], /on the bridge br0/);
     await refused([first], /etcd on node-11 uses 10.0.0.1/, new Map([["node-11", "10.0.0.1"]]));
     const { error } = await stackFileOf([
-      nodeOf(11, "controlplane", [{ cluster: { network: { dnsDomain: "home.local" } } }]),
+      nodeOf(11, "controlplane", [{ cluster: { apiServer: { image: "example.net/kube-apiserver:v1.0.0" } } }]),
     ]);
-    assert.match(error?.message ?? "", /cluster\.network\.dnsDomain: is the DNS domain that add-ons use/);
+    assert.match(error?.message ?? "", /cluster\.apiServer\.image: is the Kubernetes version/);
   });
 });
