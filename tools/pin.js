@@ -2,16 +2,16 @@
 /**
  * `npm run pin -- talosctl v1.13.9`, `npm run pin -- pulumi 3.279.0`: creates a Go module in tools/pinned that pins a
  * tool with all its dependencies. Further arguments raise dependencies whose version the Go module proxy does not have:
- * `github.com/siderolabs/go-kubernetes@v0.2.39`.
+ * `github.com/siderolabs/go-kubernetes@v0.2.39`. `<module>=<module>@<version>` replaces one, also with an older version.
  */
 import { spawnSync } from "node:child_process";
 import { mkdirSync, rmSync } from "node:fs";
 import { toolModule } from "./setup/places.js";
 
-const [tool, version = "", ...raised] = process.argv.slice(2);
+const [tool, version = "", ...others] = process.argv.slice(2);
 const number = version.replace(/^v/, "");
 if ((tool !== "talosctl" && tool !== "pulumi") || !/^\d+\.\d+\.\d+(-[a-z]+\.\d+)?$/.test(number)) {
-  console.error("usage: npm run pin -- talosctl|pulumi <version> [<module>@<version> ...]");
+  console.error("usage: npm run pin -- talosctl|pulumi <version> [[<module>=]<module>@<version> ...]");
   process.exit(2);
 }
 
@@ -40,7 +40,7 @@ go("mod", "init", `orrery.invalid/tools/${name}`);
 // Without the patch number, any Go of this minor version can build the tool.
 go("mod", "edit", "-go=1.26");
 for (const replacement of replacements()) go("mod", "edit", `-replace=${replacement}`);
-for (const module of raised) go("mod", "edit", `-require=${module}`);
+for (const module of others) go("mod", "edit", `${module.includes("=") ? "-replace" : "-require"}=${module}`);
 go("get", "-tool", `${source}/${command}@v${number}`);
 
 /**
