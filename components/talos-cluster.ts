@@ -3,12 +3,10 @@ import * as pulumi from "@pulumi/pulumi";
 import { getConfigurationOutput as getClientConfiguration } from "@pulumiverse/talos/client/getConfiguration.js";
 import { Kubeconfig } from "@pulumiverse/talos/cluster/kubeconfig.js";
 import { ConfigurationApply } from "@pulumiverse/talos/machine/configurationApply.js";
-import { getConfigurationOutput as getMachineConfiguration } from "@pulumiverse/talos/machine/getConfiguration.js";
 import { Secrets } from "@pulumiverse/talos/machine/secrets.js";
-import type { Deployed, MachineRequirement, NodePlan, UpgradeTimes } from "../facts/facts.ts";
+import type { Deployed, NodePlan, UpgradeTimes } from "../facts/facts.ts";
 import { messageOf } from "../facts/message.ts";
-import { clusterPatches } from "../machines/config/patches.ts";
-import type { MachineContext } from "../machines/infrastructure.ts";
+import { formOfNew } from "../machines/config/forms/versions.ts";
 import { machinesOf } from "../machines/infrastructures.ts";
 import { protectVms } from "../machines/proxmox/proxmox.ts";
 import { type IdentitySecrets, passwordOf } from "../operations/backup/identity.ts";
@@ -27,25 +25,16 @@ import {
 import { NodeHooks } from "../operations/nodes/node-hooks.ts";
 import { NoUpdate } from "../operations/nodes/repairs.ts";
 import { controlPlanePredecessors, rolloutPredecessors, rolloutWaves } from "../operations/nodes/rollout.ts";
-import { resolveTexts, type SecretKeys } from "./secrets/secret-references.ts";
-import { appliedConfiguration } from "./talos-cluster/applied-configuration.ts";
+import { type ConfigurationArgs, renderConfigurations } from "./talos-cluster/configurations.ts";
 import { readDeployed } from "./talos-cluster/deployed-cluster.ts";
 import { nodeRecords } from "./talos-cluster/node-records.ts";
 import { type NodeSummary, summaryOf } from "./talos-cluster/node-summary.ts";
 
 export type { NodeSummary };
 
-export interface TalosClusterArgs extends MachineContext {
-  /** Installers of bare-metal machines by node name. @default that of the release */
-  metalInstallers?: Record<string, pulumi.Input<string>>;
-  /** Installers of VMs with their own extensions, by node name. @default that of the release */
-  vmInstallers?: Record<string, pulumi.Input<string>>;
+export interface TalosClusterArgs extends ConfigurationArgs {
   /** Resources that must exist before VMs are created and bare-metal machines are configured. */
   network: pulumi.Resource[];
-  /** Requirements of add-ons for the machines. @default none */
-  requirements?: readonly MachineRequirement[];
-  /** Secrets that patches refer to. @default none */
-  secretKeys?: SecretKeys;
   /** Folder for snapshots of etcd. @default `.orrery/snapshots` */
   snapshotFolder?: string;
   /** Bucket that also receives them. @default none */
@@ -100,7 +89,7 @@ export class TalosCluster extends pulumi.ComponentResource {
     this.state = readDeployed(name, args.facts, args.deployed);
     const secrets = this.createSecrets(args);
     this.talosconfig = this.renderTalosconfig(args, secrets);
-    const configurations = this.renderConfigurations(args, secrets);
+    const configurations = renderConfigurations(args, { secrets, state: this.state, parent: this });
     this.snapshotPassword = pulumi.secret(secrets.machineSecrets.apply(snapshotPassword));
     const guard = machineGuard(name, args.facts.nodes, args.config.protect, args.deployedStack);
     const hooks = new NodeHooks(this, name, {
@@ -163,12 +152,12 @@ export class TalosCluster extends pulumi.ComponentResource {
   private createSecrets({ facts, config }: TalosClusterArgs): Secrets {
     return new Secrets(
       `${this.name}-secrets`,
-      { talosVersion: facts.release.talos },
+      { talosVersion: formOfNew(facts.release.talos) },
       {
         parent: this,
         // The provider only marks individual properties as secret. Read as a whole, they would be plain text.
         additionalSecretOutputs: ["machineSecrets", "clientConfiguration"],
-        // The version only matters when the secrets are created: a lower one would replace them.
+        // The first version stays, as the form of the configurations. A lower one would replace the secrets.
         ignoreChanges: ["talosVersion"],
         hooks: { beforeCreate: [keepSecrets(this.name, this.state)] },
         // Without these secrets, the cluster is permanently inaccessible.
@@ -269,34 +258,6 @@ export class TalosCluster extends pulumi.ComponentResource {
       );
       configured.set(node.name, apply);
     }
-  }
-
-  private renderConfigurations(args: TalosClusterArgs, secrets: Secrets): Map<string, pulumi.Output<string>> {
-    const { image, metalInstallers, vmInstallers, requirements = [], secretKeys = {}, facts, deployed } = args;
-    const current = clusterPatches({ ...args, requirements });
-    const first = clusterPatches({ ...args, requirements, isFirstForm: true });
-    const generate = (node: NodePlan, isFirstForm: boolean) =>
-      getMachineConfiguration(
-        {
-          clusterName: facts.name,
-          clusterEndpoint: facts.addresses.endpoint,
-          machineType: node.role,
-          machineSecrets: pulumi.secret(secrets.machineSecrets),
-          talosVersion: facts.configurationVersion ?? facts.release.talos,
-          kubernetesVersion: facts.release.kubernetes,
-          configPatches: pulumi
-            .output(metalInstallers?.[node.name] ?? vmInstallers?.[node.name] ?? image.installer)
-            .apply((installer) => resolveTexts((isFirstForm ? first : current)(node, installer), secretKeys)),
-          docs: false,
-          examples: false,
-        },
-        { parent: this },
-      ).machineConfiguration;
-    const configurations = facts.nodes.map((node) => {
-      const text = appliedConfiguration(deployed?.nodes.get(node.name), (isFirstForm) => generate(node, isFirstForm));
-      return [node.name, pulumi.secret(text)] as const;
-    });
-    return new Map(configurations);
   }
 
   /** The provider's bootstrap cannot be repeated after an interruption, but this program can. */

@@ -2,7 +2,7 @@ import semver from "semver";
 
 /**
  * Kubernetes minor versions that each Talos minor version supports. Source: pkg/machinery/compatibility of
- * siderolabs/talos. This program refuses other Talos versions.
+ * siderolabs/talos.
  */
 const kubernetesByTalos: Record<string, { lowest: number; highest: number }> = {
   "1.11": { lowest: 29, highest: 34 },
@@ -63,10 +63,20 @@ export function compareVersions(a: string, b: string): number {
   return semver.compare(semver.coerce(a) ?? "0.0.0", semver.coerce(b) ?? "0.0.0");
 }
 
-/** Returns the Kubernetes versions that a Talos version supports; undefined for an unsupported Talos version. */
+/** Returns by how many minor versions a Talos version is newer than the last supported one. */
+export function minorsAhead(talos: string): number {
+  return Math.max(0, minorNumber(talos) - minorNumber(supportedTalos.at(-1) ?? ""));
+}
+
+/**
+ * Returns the Kubernetes versions that a Talos version supports; undefined for one that is too old. For a newer one than
+ * is known, the range moves by one version each, as it has so far.
+ */
 export function kubernetesRange(talos: string): { text: string; holds(kubernetes: string): boolean } | undefined {
-  const range = kubernetesByTalos[minorOf(talos)];
-  if (!range) return undefined;
+  const ahead = minorsAhead(talos);
+  const known = kubernetesByTalos[`1.${minorNumber(talos) - ahead}`];
+  if (!known) return undefined;
+  const range = { lowest: known.lowest + ahead, highest: known.highest + ahead };
   return {
     text: `Kubernetes 1.${range.lowest} to 1.${range.highest} on Talos ${minorOf(talos)}`,
     holds: (kubernetes) => isWithin(kubernetes, range),

@@ -1,5 +1,5 @@
 /** Rules between values of the shared configuration: names must exist, and versions must be compatible. */
-import { kubernetesRange, supportedTalos } from "./compatibility.ts";
+import { kubernetesRange, minorsAhead, supportedTalos } from "./compatibility.ts";
 import { type Problem, pathOf, problemIf } from "./problems.ts";
 import { type Release, type SharedConfig, usesProxmox } from "./shared.ts";
 import { either, suggestion } from "./suggest.ts";
@@ -126,9 +126,10 @@ type Path = (...keys: PropertyKey[]) => string;
 
 function versionProblems(release: Release, path: Path): Problem[] {
   const range = kubernetesRange(release.talos);
-  if (!range) {
-    const allowed = `Talos ${either(supportedTalos)}`;
-    return [{ path: path("talos"), value: release.talos, message: "is not a supported Talos version", allowed }];
+  if (!range || (minorsAhead(release.talos) > 0 && !release.allowNewerTalos)) {
+    const [message, allowed] = ["is not a supported Talos version", `Talos ${either(supportedTalos)}`];
+    const hint = "update Orrery, or set allowNewerTalos: true in the release to try it";
+    return [{ path: path("talos"), value: release.talos, message, allowed, ...(range ? { hint } : {}) }];
   }
   return problemIf(!range.holds(release.kubernetes), {
     path: path("kubernetes"),

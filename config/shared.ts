@@ -62,6 +62,8 @@ const imagerImage = z.strictObject({
 export const releaseSchema = z.strictObject({
   /** Talos version. */
   talos: z.string().regex(/^v1\.\d+\.\d+(-[a-z]+\.\d+)?$/, 'a Talos version such as "v1.11.5"'),
+  /** Accepts a minor version of Talos that is newer than this version of Orrery knows. */
+  allowNewerTalos: z.boolean().optional(),
   /** Kubernetes version. It must be in the range of the Talos version. */
   kubernetes: z.string().regex(/^\d+\.\d+\.\d+$/, 'a version such as "1.31.4"'),
   /** Cilium version. */

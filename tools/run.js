@@ -5,7 +5,7 @@
  */
 import { launch } from "./launch.js";
 import { inTests } from "./setup/in-tests.js";
-import { exampleFolder, frrFolder, projectFolder } from "./setup/places.js";
+import { exampleFolder, frrFolder, platformFolder, projectFolder } from "./setup/places.js";
 import { installTestTools, needsOf } from "./test-tools.js";
 
 const fleet = "fleet/main.ts";
@@ -28,6 +28,6 @@ if (entry === fleet) {
  * @param {string} [file] to run
  */
 function examplesOf(file = "") {
-  if (file.includes("mocha")) return [exampleFolder, frrFolder];
+  if (file.includes("mocha")) return [exampleFolder, frrFolder, platformFolder];
   return /^(tools\/bench|test)\//.test(file) ? [exampleFolder] : [];
 }

@@ -45,6 +45,7 @@ export async function readDeployed(name: string, facts: ClusterFacts, given: Dep
   for (const [node, details] of given?.nodes ?? []) nodes.set(node, { ...nodes.get(node), ...details });
   const isConfigured = [...nodes.values()].some(({ address }) => address !== undefined);
   const stored = withoutUndefined<Partial<Deployed>>({
+    firstTalos: own.find((each) => each.name === `${name}-secrets`)?.outputs.talosVersion as string | undefined,
     isBootstrapped: has("bootstrap") || undefined,
     release: isConfigured ? (release as Deployed["release"]) : undefined,
     talosconfig: typeof talosconfig === "string" ? () => talosconfig : undefined,

@@ -4,9 +4,10 @@ import { installerOf } from "../../components/talos-image/image-plan.ts";
 import { minorNumber, supportedTalos } from "../../config/compatibility.ts";
 import type { NodePlan } from "../../facts/facts.ts";
 import { generationOf } from "../../machines/config/checks/index.ts";
+import { documentForm, formOf } from "../../machines/config/forms/versions.ts";
 import { printedConfiguration } from "../../machines/config/printed-configuration.ts";
 import { generate } from "../../machines/config/talosctl-generate.ts";
-import { changedPathsOf } from "../../operations/configuration/configuration-diff.ts";
+import { changedPathsOf, documentsOf } from "../../operations/configuration/configuration-diff.ts";
 import type { RunningNode } from "../../operations/import/running-node.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 
@@ -26,8 +27,10 @@ export function plainConfiguration(plan: ClusterPlan, name: string): string {
  * created with, and only its state has recorded the version.
  */
 export function formatOf(plan: ClusterPlan, { name, talos, configuration }: RunningNode): string {
-  const older = supportedTalos.filter((minor) => minorNumber(minor) < minorNumber(talos));
-  const versions = [talos, ...older.toReversed().map((minor) => `v${minor}.0`)];
+  if (documentsOf(configuration).some(({ kind }) => kind === "KubeAPIServerCAConfig")) return documentForm;
+  const newest = formOf(talos, talos);
+  const older = supportedTalos.filter((minor) => minorNumber(minor) < minorNumber(newest));
+  const versions = [newest, ...older.toReversed().map((minor) => `v${minor}.0`)];
   const differences = versions.map((configurationVersion) => {
     try {
       const planned = plannedConfiguration({ ...plan, facts: { ...plan.facts, configurationVersion } }, name);
@@ -37,7 +40,7 @@ export function formatOf(plan: ClusterPlan, { name, talos, configuration }: Runn
       return Number.POSITIVE_INFINITY;
     }
   });
-  return versions[differences.indexOf(Math.min(...differences))] ?? talos;
+  return versions[differences.indexOf(Math.min(...differences))] ?? newest;
 }
 
 function nodeOf({ facts }: ClusterPlan, name: string): NodePlan {

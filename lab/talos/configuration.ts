@@ -1,6 +1,6 @@
 import { shortName } from "../../facts/node-names.ts";
 import { sha256 } from "../../io/checksums.ts";
-import { changedPaths, documentsOf } from "../../operations/configuration/configuration-diff.ts";
+import { changedPaths, documentsOf, foldedDocumentsOf } from "../../operations/configuration/configuration-diff.ts";
 import { filesError } from "./boot.ts";
 import type { Yaml } from "./interface.ts";
 import type { ConfigurationFacts } from "./state.ts";
@@ -11,7 +11,7 @@ import type { ConfigurationFacts } from "./state.ts";
  * @param keep stores a certificate and returns its key
  */
 export function factsOf(text: string, fallbackName: string, keep: (certificate: string) => string): ConfigurationFacts {
-  const documents = documentsOf(text) as Yaml[];
+  const documents = foldedDocumentsOf(text) as Yaml[];
   const main: Yaml = documents.find((document) => document.kind === undefined) ?? {};
   const machine: Yaml = main.machine ?? {};
   const cluster: Yaml = main.cluster ?? {};
@@ -48,10 +48,7 @@ export function factsOf(text: string, fallbackName: string, keep: (certificate: 
     extensionServices: documents
       .filter((document) => document.kind === "ExtensionServiceConfig")
       .map((document) => String(document.name)),
-    kernelModules: [
-      ...(machine.kernel?.modules ?? []),
-      ...documents.filter((document) => document.kind === "KernelModuleConfig"),
-    ].map(({ name }: Yaml) => String(name)),
+    kernelModules: (machine.kernel?.modules ?? []).map(({ name }: Yaml) => String(name)),
     encryptedVolumes: documents
       .filter((document) => document.kind === "VolumeConfig" && document.encryption !== undefined)
       .map((document) => String(document.name))

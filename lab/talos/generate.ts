@@ -1,6 +1,8 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse, stringify } from "yaml";
+import { hasDocuments } from "../../machines/config/forms/versions.ts";
+import { secretsBundle } from "../../machines/config/node-configuration.ts";
 import { isRecord } from "../protocol/properties.ts";
 import type { ClientCredentials } from "./client-credentials.ts";
 import { type Contents, writeSecret } from "./contents.ts";
@@ -59,11 +61,6 @@ export function readSecrets(file: string): MachineSecrets {
   );
 }
 
-/** Returns the bundle in the format of `talosctl gen config --with-secrets`. */
-function secretsBundle(secrets: MachineSecrets): string {
-  return stringify(renamed(secrets, (key) => (key === "cert" ? "crt" : key.toLowerCase())));
-}
-
 /** Issues an administrator's client certificate for the Talos API. */
 export async function generateCredentials(contents: Contents, secrets: MachineSecrets): Promise<ClientCredentials> {
   return contents.inScratch(async (folder) => {
@@ -90,6 +87,7 @@ export function generateConfiguration(contents: Contents, inputs: ConfigurationI
         writeSecret(folder, `patch-${index}.yaml`, patch);
         return [flag, `@patch-${index}.yaml`];
       });
+      const { talosVersion = machineryVersion } = inputs;
       const args = [
         ...["gen", "config", inputs.clusterName, inputs.clusterEndpoint, "--with-secrets", "secrets.yaml"],
         ...["--output-types", inputs.machineType, "-o", "-"],
@@ -97,7 +95,8 @@ export function generateConfiguration(contents: Contents, inputs: ConfigurationI
         `--with-examples=${inputs.examples ?? false}`,
         ...["--install-image", `ghcr.io/siderolabs/installer:${machineryVersion}`],
         ...["--kubernetes-version", (inputs.kubernetesVersion ?? machineryKubernetes).replace(/^v/, "")],
-        ...(inputs.talosVersion ? ["--talos-version", inputs.talosVersion] : []),
+        // A newer `talosctl` can stand in for the provider, which has no newer form.
+        ...["--talos-version", hasDocuments(talosVersion) ? machineryVersion : talosVersion],
         ...patches,
       ];
       return generate(args, folder);

@@ -1,12 +1,11 @@
-import { documentsOf } from "../../operations/configuration/configuration-diff.ts";
+import { documentsOf, mainDocumentOf } from "../../operations/configuration/configuration-diff.ts";
 import { issueAdminCertificate } from "./certificate.ts";
 import { type ClientCredentials, decode, encode } from "./client-credentials.ts";
 import type { Yaml } from "./interface.ts";
 
 /** Returns a kubeconfig for the administrator of a cluster, from a control plane's machine configuration. */
 export function kubeconfigOf(machineConfiguration: string): string {
-  const main = documentsOf(machineConfiguration).find((document) => document.kind === undefined) as Yaml;
-  const cluster = main.cluster;
+  const { cluster }: Yaml = mainDocumentOf(machineConfiguration);
   const user = issueAdminCertificate(decode(cluster.ca.key));
   const accepted: { crt: string }[] = [...(cluster.acceptedCAs ?? []), cluster.ca];
   const name: string = cluster.clusterName;

@@ -3,19 +3,32 @@
 import { joinPath, type Problem, pathOf } from "../../config/problems.ts";
 import { either, suggestion } from "../../config/suggest.ts";
 import { restrictedLabels } from "../nodes/node-labels.ts";
+import { documentKindProblems } from "./document-kinds.ts";
+import { foldedPatch, pathIn } from "./forms/fold.ts";
+import { kindOf } from "./forms/sections.ts";
 import { machineKeysAt } from "./machine-keys.ts";
 import { fileProblems, manifestProblems } from "./patch-files.ts";
 import { patchPlaceholderProblems } from "./patch-placeholders.ts";
-import { documentKindProblems } from "./provider-documents.ts";
 import { type Freedoms, reservedSettingProblems } from "./reserved-settings.ts";
-import { type PatchEntry, placedPatches } from "./stack-patches.ts";
+import { type PatchEntry, type Plain, placedPatches } from "./stack-patches.ts";
 
 /** Top-level keys of the machine configuration that a patch can change. */
 const machineKeys = ["version", "debug", "persist", "machine", "cluster"];
 
-export function patchProblems(path: string, patches: readonly PatchEntry[] = [], free: Freedoms = {}): Problem[] {
+/** The cluster that gets the patches. */
+export interface PatchedCluster extends Freedoms {
+  talos: string;
+}
+
+/** @param cluster undefined for a downstream cluster, whose patches Cluster API applies as they are written */
+export function patchProblems(path: string, patches: readonly PatchEntry[] = [], cluster?: PatchedCluster): Problem[] {
   return placedPatches(path, patches).flatMap(({ path: place, content: patch }) => {
-    const own = [...reservedSettingProblems(place, patch, free), ...patchPlaceholderProblems(place, patch)];
+    const unknown = /^v1$|\//.test(String(patch.apiVersion))
+      ? []
+      : documentKindProblems(place, patch.kind, cluster?.talos);
+    if (unknown.length > 0) return unknown;
+    const reserved = cluster ? reservedProblems(place, patch, cluster) : reservedSettingProblems(place, patch);
+    const own = [...reserved, ...patchPlaceholderProblems(place, patch)];
     if (patch.kind === undefined && patch.apiVersion === undefined) {
       return [
         ...keyProblems(place, patch),
@@ -25,10 +38,19 @@ export function patchProblems(path: string, patches: readonly PatchEntry[] = [],
         ...idleProblems(place, patch),
       ];
     }
-    if (!/^v1$|\//.test(String(patch.apiVersion))) return [...own, ...documentKindProblems(place, patch.kind)];
+    if (!/^v1$|\//.test(String(patch.apiVersion))) return own;
     const hint = "objects of Kubernetes belong in cluster.inlineManifests of machine.controlPlanePatches";
     return [{ path: `${place}.kind`, value: patch.kind, message: "is not a configuration document of Talos", hint }];
   });
+}
+
+/** Checks a document as the older keys with the same meaning. */
+function reservedProblems(place: string, patch: Plain, free: Freedoms): Problem[] {
+  if (!kindOf(patch.kind)) return reservedSettingProblems(place, patch, free);
+  return reservedSettingProblems(place, foldedPatch(patch).older, free).map((problem) => ({
+    ...problem,
+    path: joinPath(place, pathIn(patch, problem.path.slice(place.length + 1))),
+  }));
 }
 
 function keyProblems(path: string, patch: Record<string, unknown>): Problem[] {

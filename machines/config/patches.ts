@@ -7,6 +7,7 @@ import { commonPatches } from "./common.ts";
 import { containerdPatch, mergeContainerdFiles } from "./containerd.ts";
 import { apiServerPatch, certificatesPatch, etcdPatch, managersPatch, schedulingPatch } from "./control-plane.ts";
 import { encryptionPatches, userVolumePatches } from "./disk-volumes.ts";
+import { withOlderKeys } from "./forms/fold.ts";
 import { nodeObjectPatch } from "./kubelet.ts";
 import { withFamilyMask } from "./node-masks.ts";
 import { hostnamePatch, interfacesPatch, resolverOf } from "./node-network.ts";
@@ -56,9 +57,8 @@ export function mergedPatches(
   role: NodePlan["role"],
 ): readonly PlacedPatch[] {
   if (!patches.some(isWritten)) return patches;
-  const merged = context.isFirstForm
-    ? leastMerged(withoutRepeats(patches))
-    : fullyMerged(withoutRepeats(patches), context);
+  const older = withoutRepeats(withOlderKeys(patches));
+  const merged = context.isFirstForm ? leastMerged(older) : fullyMerged(older, context);
   return role === "worker" ? merged : withFamilyMask(merged, context.facts.addresses.podSubnets);
 }
 

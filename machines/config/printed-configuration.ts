@@ -5,6 +5,7 @@ import { referenceTo } from "../../config/secret-text.ts";
 import type { NodePlan } from "../../facts/facts.ts";
 import { reasonOf } from "../tools/run-tool.ts";
 import { generationOf } from "./checks/index.ts";
+import { kindOf } from "./forms/sections.ts";
 import { mergedPatches, placedClusterPatches } from "./patches.ts";
 import { clusterSecrets } from "./reserved-settings.ts";
 import { generate, standInFor } from "./talosctl-generate.ts";
@@ -25,7 +26,7 @@ export function printedConfiguration(context: PatchContext, node: NodePlan, inst
   const names = [...secretReferences(contents).keys()];
   const documents = parseAllDocuments(text) as Document.Parsed[];
   for (const document of documents) {
-    for (const path of clusterSecrets.map((setting) => setting.split("."))) {
+    for (const path of secretPathsIn(document)) {
       if (document.hasIn(path)) document.setIn(path, "[secret]");
     }
     visit(document, (_key, value) => {
@@ -34,4 +35,13 @@ export function printedConfiguration(context: PatchContext, node: NodePlan, inst
     });
   }
   return documents.map((document) => document.toString({ lineWidth: 0 })).join("");
+}
+
+function secretPathsIn(document: Document): (string | number)[][] {
+  const kind = document.get("kind");
+  if (kind === undefined) return clusterSecrets.map((setting) => setting.split("."));
+  const isSecret = (older: string) => clusterSecrets.some((secret) => `${older}.`.startsWith(`${secret}.`));
+  const paths = (kindOf(kind)?.fields ?? []).flatMap(([key, older]) => (isSecret(older) ? [key.split(".")] : []));
+  // A worker has the issuing authority in this list.
+  return kind === "KubeAPIServerCAConfig" && !document.has("issuingCA") ? [["acceptedCAs", 0]] : paths;
 }

@@ -1,9 +1,11 @@
 /** Finds reserved settings in patches that have the value that their nodes get anyway, as in files from other tools. */
 import { isDeepStrictEqual } from "node:util";
 import { isObject } from "../../config/is-object.ts";
+import { joinPath } from "../../config/problems.ts";
 import { otherSubnetsOf } from "../../facts/addressing.ts";
 import type { NodePlan } from "../../facts/facts.ts";
 import { podsOnControlPlanes } from "../../facts/scheduling.ts";
+import { foldedPatch, pathIn } from "./forms/fold.ts";
 import { isWritten, type PlacedPatch, type Plain, placedPatches, settingAt, stackPatches } from "./stack-patches.ts";
 import { featuresPatch } from "./system.ts";
 import type { PatchContext } from "./types.ts";
@@ -35,9 +37,10 @@ function compare(place: string, content: Plain, values: Plain): { path: string; 
     const own = { kind: content.kind, auto: "off", hostname: values["machine.network.hostname"] };
     return [{ path: `${place}.kind`, isSame: repeats(document, own, "") }];
   }
+  const { older } = foldedPatch(content);
   return Object.entries(values).flatMap(([key, own]) => {
-    const value = settingAt(content, key);
-    return value === undefined ? [] : { path: `${place}.${key}`, isSame: repeats(value, own, key) };
+    const value = settingAt(older, key);
+    return value === undefined ? [] : { path: joinPath(place, pathIn(content, key)), isSame: repeats(value, own, key) };
   });
 }
 

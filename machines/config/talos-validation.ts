@@ -1,8 +1,8 @@
 /** Generates a node's configuration, and finds the patch of the stack file for each error of Talos. */
 import { joinPath, type Problem } from "../../config/problems.ts";
-import type { PlacedPatch, Plain } from "./stack-patches.ts";
+import type { PlacedPatch } from "./stack-patches.ts";
 import { type Refusal, refusalsIn } from "./talosctl-errors.ts";
-import { type Generation, generate, patchText } from "./talosctl-generate.ts";
+import { type Generation, generate, generateAsWritten, patchText } from "./talosctl-generate.ts";
 
 export interface Validated {
   /** Configuration without the rejected patches; undefined without `talosctl`. */
@@ -14,7 +14,7 @@ export interface Validated {
 
 /**
  * Returns Talos' problems for the patches of a node. Valid patches are applied once; each error costs a binary search.
- * @param merge returns the patches that Talos gets for a list, in the same order
+ * @param merge returns the patches that Talos gets for a list
  */
 export function validate(
   generation: Generation,
@@ -28,8 +28,7 @@ export function validate(
     const chosen = suspects.slice(0, count);
     const list = patches.filter((patch) => patch.path === undefined || chosen.includes(patch));
     const contents = merge(list).map(({ content }) => content);
-    const last = contents[list.indexOf(chosen.at(-1) as PlacedPatch)] as Plain;
-    return { ...generate(generation, contents), last };
+    return generate(generation, contents);
   };
   for (;;) {
     const { text, error } = attempt(suspects.length);
@@ -45,8 +44,11 @@ export function validate(
     const culprit = suspects[high - 1];
     // Orrery's own patches are only invalid for settings whose problems the plan reports.
     if (!culprit) return { problems };
-    const { error: own = "", last } = attempt(high);
-    problems.push(...refusalsIn(own, patchText(last)).map((refusal) => problemOf(culprit, refusal, generation.role)));
+    // Errors of syntax name keys and lines, which must be those of the patch as it is written.
+    const { error: alone = "" } = generateAsWritten(generation, [culprit.content]);
+    const own = /error parsing config/.test(alone) ? alone : (attempt(high).error ?? "");
+    const refusals = refusalsIn(own, patchText(culprit.content));
+    problems.push(...refusals.map((refusal) => problemOf(culprit, refusal, generation.role)));
     suspects = suspects.filter((patch) => patch !== culprit);
   }
 }
@@ -71,6 +73,9 @@ function problemOf({ path = "", isDerived }: PlacedPatch, refusal: Refusal, role
   const ofEncryption = /key slot|encryption.* both/i.test(message)
     ? "set either machine.diskEncryption or a patch"
     : undefined;
-  const hint = isMisplaced ? "move it to machine.controlPlanePatches" : (refusal.hint ?? ofEncryption);
+  const ofForms = /v1alpha1 config|legacy kubelet/.test(message)
+    ? "one setting of this component only exists as an older key, and another only in a document; remove one of them"
+    : undefined;
+  const hint = isMisplaced ? "move it to machine.controlPlanePatches" : (refusal.hint ?? ofEncryption ?? ofForms);
   return { path: isDerived ? path : joinPath(path, refusal.path), message, hint };
 }

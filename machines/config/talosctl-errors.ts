@@ -35,7 +35,7 @@ export function refusalsIn(stderr: string, text: string): Refusal[] {
     const hint = "remove the deletion, or move it to the patches of the nodes that have the setting";
     return [{ path: "", message: `cannot delete ${what} is not in the configuration`, hint }];
   }
-  const places = [...stderr.matchAll(/^ {2}line (\d+): (.*)$/gm)];
+  const places = [...stderr.matchAll(/(?:^ {2}|construct errors: |; )line (\d+): (.*?)(?=; line \d+: |$)/gm)];
   if (places.length > 0) {
     return places.map(([, line, message = ""]) => ({
       path: pathAt(text, Number(line), message),
@@ -55,7 +55,7 @@ function unknownKeys(tree: unknown, path: string[]): Refusal[] {
   const keys = machineKeysAt(path.join("."));
   return Object.entries(tree).flatMap(([key, inner]) => {
     const below = [...path, key];
-    if (path.length === 0 || keys?.includes(key)) return unknownKeys(inner, below);
+    if ((path.length === 0 && !Array.isArray(inner)) || keys?.includes(key)) return unknownKeys(inner, below);
     const hint = suggestion(key, keys ?? []);
     return [{ path: pathOf(below), message: "unknown key", ...(hint ? { hint } : {}) }];
   });
@@ -75,7 +75,7 @@ function typeMessage(message: string): string {
   const [, type = ""] = message.match(/ into (\S+)$/) ?? [];
   if (/^\[\]|List$/.test(type)) return "must be a list";
   if (/^u?int\d*$/.test(type)) return "must be a whole number";
-  if (type.startsWith("map[") || /^\*?v1alpha1\./.test(type)) return "must be keys and values";
+  if (/^(map\[|\*?(v1alpha1|k8s)\.|meta\.(Args|Unstructured))/.test(type)) return "must be keys and values";
   return types[type] ? `must be ${types[type]}` : redacted(message.replace(/`[^`]*` /, ""));
 }
 

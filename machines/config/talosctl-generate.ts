@@ -1,15 +1,16 @@
-/** Generates and validates a machine configuration with `talosctl`, as the provider and the node will. */
+/** Generates and validates a machine configuration with `talosctl`, as the program and the node will. */
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { stringify } from "yaml";
-import { minorNumber, minorOf } from "../../config/compatibility.ts";
+import { parseAllDocuments, stringify } from "yaml";
+import { minorOf } from "../../config/compatibility.ts";
 import { secretReference } from "../../config/secret-text.ts";
 import { sha256 } from "../../io/checksums.ts";
 import { talosctlPath } from "../tools/required-tools.ts";
 import { toolEnvironment } from "../tools/run-tool.ts";
-import { providerTalos } from "./provider-documents.ts";
+import { translated } from "./forms/translate.ts";
+import { hasDocuments, olderForm } from "./forms/versions.ts";
 import type { Plain } from "./stack-patches.ts";
 
 /** Inputs of a configuration, except for secrets and patches. */
@@ -19,7 +20,7 @@ export interface Generation {
   role: "controlplane" | "worker";
   /** Version that the node runs. */
   talos: string;
-  /** Version whose format the configuration has. */
+  /** Version whose form the configuration has, see `formOf`. */
   format: string;
   kubernetes: string;
 }
@@ -37,6 +38,30 @@ const known = new Map<string, Generated>();
 let secrets: string | undefined;
 
 export function generate(generation: Generation, patches: readonly Plain[]): Generated {
+  return generateAsWritten(generation, inForm(generation, patches));
+}
+
+/** Returns patches in the form of the configuration. Up to Talos 1.13, there is only one. */
+export function inForm(generation: Generation, patches: readonly Plain[]): readonly Plain[] {
+  if (!hasDocuments(generation.talos) || patches.length === 0) return patches;
+  const plain = (format: string) =>
+    parseAllDocuments(generateAsWritten({ ...generation, format }, []).text ?? "").map((each) => each.toJS());
+  return translated(patches, { ...generation, plain });
+}
+
+/** Returns the arguments of `talosctl` that print a configuration. @param secrets and `patches` are paths of files */
+export function generationArguments(generation: Generation, secrets: string, patches: readonly string[]): string[] {
+  const { cluster, endpoint, role, format, kubernetes } = generation;
+  const flag = role === "worker" ? "--config-patch-worker" : "--config-patch-control-plane";
+  return [
+    ...["gen", "config", cluster, endpoint, "--with-secrets", secrets],
+    ...["--output-types", role, "--output", "-", "--with-docs=false", "--with-examples=false"],
+    ...["--talos-version", format, "--kubernetes-version", kubernetes.replace(/^v/, "")],
+    ...patches.flatMap((patch) => [flag, `@${patch}`]),
+  ];
+}
+
+export function generateAsWritten(generation: Generation, patches: readonly Plain[]): Generated {
   const texts = patches.map(patchText);
   const key = sha256(JSON.stringify([generation, texts]));
   const result = known.get(key) ?? inFolder((folder) => generateIn(folder, generation, texts));
@@ -56,9 +81,9 @@ export function standInFor(name: string): string {
 }
 
 function generateIn(folder: string, generation: Generation, patches: string[]): Generated {
-  const { cluster, endpoint, role, talos, format, kubernetes } = generation;
-  // Without its own version, a node's configuration is validated by the version that generates it, and vice versa.
-  const installed = [providerTalos, talos]
+  const { talos } = generation;
+  // Up to its own version, the provider generates. If one of the two versions is missing, the other one does both.
+  const installed = (hasDocuments(talos) ? [talos] : [olderForm, talos])
     .map((version) => talosctlPath(version))
     .filter((path) => path !== "talosctl");
   const [generator = "talosctl", validator = generator] = installed;
@@ -70,14 +95,8 @@ function generateIn(folder: string, generation: Generation, patches: string[]): 
   // Later versions have an RSA key for service accounts, which takes seconds to generate.
   if (!secrets && talosctl(generator, ["gen", "secrets", "--talos-version", "v1.6"], folder).status !== 0) return {};
   secrets ??= readFileSync(join(folder, "secrets.yaml"), "utf8");
-  const flag = role === "worker" ? "--config-patch-worker" : "--config-patch-control-plane";
-  const args = [
-    ...["gen", "config", cluster, endpoint, "--with-secrets", write("secrets.yaml", secrets)],
-    ...["--output-types", role, "--output", "-", "--with-docs=false", "--with-examples=false"],
-    ...["--talos-version", minorNumber(format) > minorNumber(providerTalos) ? providerTalos : format],
-    ...["--kubernetes-version", kubernetes.replace(/^v/, "")],
-    ...patches.flatMap((patch, index) => [flag, `@${write(`patch-${index}.yaml`, patch)}`]),
-  ];
+  const files = patches.map((patch, index) => write(`patch-${index}.yaml`, patch));
+  const args = generationArguments(generation, write("secrets.yaml", secrets), files);
   const generated = talosctl(generator, args, folder);
   if (generated.status !== 0) return !generated.error && isSuitable() ? { error: generated.stderr } : {};
   const text = generated.stdout;

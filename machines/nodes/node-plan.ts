@@ -169,7 +169,9 @@ function settingsProblems(
     ...restrictedLabelProblems(config, members),
     ...uniqueByPath(members.filter(({ metal }) => !metal).flatMap((member) => sizeProblems(config, member))),
     ...uniqueByPath(taintProblems(config, members)),
-    ...patches.flatMap(({ path, patches }) => patchProblems(path, patches, free)),
+    ...patches.flatMap(({ path, patches }) =>
+      patchProblems(path, patches, { ...free, talos: shared.releases[config.release]?.talos ?? "" }),
+    ),
   ];
 }
 

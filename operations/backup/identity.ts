@@ -1,6 +1,6 @@
 /** Values that relate a snapshot to its cluster. They stay the same when certificate authorities are rotated. */
 import { sha256 } from "../../io/checksums.ts";
-import { documentsOf, mainDocumentOf } from "../configuration/configuration-diff.ts";
+import { mainDocumentOf } from "../configuration/configuration-diff.ts";
 
 export interface ClusterIdentity {
   /** Key in etcd of the Secret with the cluster's bootstrap token, which Talos creates. */
@@ -31,13 +31,8 @@ export function identityIn(secrets: IdentitySecrets, source: string): ClusterIde
   return { tokenKey: `/registry/secrets/kube-system/bootstrap-token-${tokenId}`, password };
 }
 
-/**
- * Returns the identity in the configuration of a control plane.
- * Source: Talos 1.14 documentation, "DiscoveryIdentityConfig": this document replaces `cluster.secret`.
- */
+/** Returns the identity in the configuration of a control plane. */
 export function identityOf(machineConfiguration: string): ClusterIdentity {
   const { token, secret } = (mainDocumentOf(machineConfiguration).cluster ?? {}) as Record<string, string>;
-  const discovery = documentsOf(machineConfiguration).find(({ kind }) => kind === "DiscoveryIdentityConfig");
-  const cluster = { secret: secret ?? (discovery?.clusterSecret as string | undefined) };
-  return identityIn({ cluster, secrets: { bootstrapToken: token } }, "the machine configuration");
+  return identityIn({ cluster: { secret }, secrets: { bootstrapToken: token } }, "the machine configuration");
 }

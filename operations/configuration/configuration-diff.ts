@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 import { parseAllDocuments } from "yaml";
 import { isObject } from "../../config/is-object.ts";
 import { joinPath, pathOf } from "../../config/problems.ts";
+import { folded } from "../../machines/config/forms/fold.ts";
 
 type Documents = Record<string, unknown>[];
 
@@ -33,9 +34,19 @@ export function parseDocuments(text: string): Documents {
     .filter(isObject);
 }
 
-/** Returns the sections of the main document. */
+const withOlderKeys = new WeakMap<Documents, Documents>();
+
+/** Like {@link documentsOf}, with older keys in the main document for all settings that have one. */
+export function foldedDocumentsOf(text: string): Documents {
+  const documents = documentsOf(text);
+  const result = withOlderKeys.get(documents) ?? folded(documents);
+  withOlderKeys.set(documents, result);
+  return result;
+}
+
+/** Returns the sections of the main document, with the settings of the documents that replace its keys. */
 export function mainDocumentOf(text: string): { machine?: object; cluster?: object } {
-  return documentsOf(text).find(({ kind }) => kind === undefined) ?? {};
+  return foldedDocumentsOf(text).find(({ kind }) => kind === undefined) ?? {};
 }
 
 /**

@@ -6,6 +6,8 @@ import { isDeepStrictEqual } from "node:util";
 import { type Document, isMap, isScalar, isSeq, type ParsedNode, parseAllDocuments, stringify } from "yaml";
 import { isObject } from "../../config/is-object.ts";
 
+export type FindDocument = (kind: string) => Document | undefined;
+
 interface Splice {
   start: number;
   end: number;
@@ -13,23 +15,26 @@ interface Splice {
 }
 
 /**
- * Returns a configuration with an edited main document. Lines without a change keep their text, unless entries of a
+ * Returns a configuration with edited documents. Lines without a change keep their text, unless entries of a
  * collection in brackets are added or removed.
+ * @param edit gets the main document, and a function that finds another one by its kind
  * @throws Error if it has no main document
  */
-export function editedConfiguration(text: string, edit: (main: Document) => void): string {
+export function editedConfiguration(text: string, edit: (main: Document, find: FindDocument) => void): string {
   const documents = parse(text);
-  const index = documents.findIndex((document) => isMap(document.contents) && !document.has("kind"));
-  const [main, original] = [documents[index], parse(text)[index]];
-  if (!main || !original?.contents) throw new Error("the machine configuration has no v1alpha1 document");
-  edit(main);
-  const wanted = main.toJS();
-  const spliced = splicesOf(text, original.contents, original.toJS(), wanted).reduceRight(
-    (result, { start, end, text: inserted }) => result.slice(0, start) + inserted + result.slice(end),
-    text,
-  );
-  const result = parse(spliced)[index];
-  if (result?.errors.length === 0 && isDeepStrictEqual(result.toJS(), wanted)) return spliced;
+  const find = (kind?: string) => documents.find((each) => isMap(each.contents) && each.get("kind") === kind);
+  const main = find();
+  if (!main) throw new Error("the machine configuration has no v1alpha1 document");
+  edit(main, find);
+  const wanted = documents.map((document) => document.toJS());
+  const spliced = parse(text)
+    .flatMap((original, index) => splicesOf(text, original.contents, original.toJS(), wanted[index]))
+    .reduceRight(
+      (result, { start, end, text: inserted }) => result.slice(0, start) + inserted + result.slice(end),
+      text,
+    );
+  const result = parse(spliced).map((document) => (document.errors.length === 0 ? document.toJS() : undefined));
+  if (isDeepStrictEqual(result, wanted)) return spliced;
   return documents.map((document) => document.toString({ lineWidth: 0 })).join("");
 }
 
@@ -45,6 +50,10 @@ function splicesOf(text: string, node: ParsedNode | null, before: unknown, after
   const lineStart = (offset: number) => text.lastIndexOf("\n", offset - 1) + 1;
   const lineEnd = (offset: number) => text.indexOf("\n", offset - 1) + 1 || text.length;
   const lines = (value: unknown) => format(value).replace(/^(?=.)/gm, " ".repeat(start - lineStart(start)));
+  if (isScalar(node) && node.type === "BLOCK_LITERAL" && typeof after === "string") {
+    const [indent = ""] = text.slice(lineEnd(start + 1)).match(/^ */) ?? [];
+    return [{ start: lineEnd(start + 1), end, text: after.replace(/^(?=.)/gm, indent) }];
+  }
   if (isScalar(node) && typeof after === "string") {
     return [{ start, end, text: format(after, node.type).trimEnd() }];
   }

@@ -3,8 +3,9 @@
  * Source: github.com/siderolabs/talos, v1.13.9: pkg/rotate/pki.
  */
 import { type Document, isMap } from "yaml";
+import { settingAt } from "../../machines/config/stack-patches.ts";
 import { mainDocumentOf } from "../configuration/configuration-diff.ts";
-import { editedConfiguration } from "../configuration/edited-configuration.ts";
+import { editedConfiguration, type FindDocument } from "../configuration/edited-configuration.ts";
 import type { Api, Authority, Step } from "./record.ts";
 
 export interface Change {
@@ -39,42 +40,68 @@ export function issuerIn(configuration: string, api: Api): string | undefined {
 
 /**
  * Returns a configuration as it must be after a step. The result does not depend on the steps that it has been through.
- * Other accepted authorities stay. After the last step, the text is the one that the provider generates with the new
+ * Other accepted authorities stay. After the last step, the text is the one that Talos generates with the new
  * authority, which an import compares.
  */
 export function configurationAfter(step: Exclude<Step, "restart">, text: string, change: Change): string {
-  return editedConfiguration(text, (main) => editFor(step, main, text, change));
-}
-
-function editFor(step: Exclude<Step, "restart">, main: Document, text: string, { api, old, next }: Change): void {
-  const section = sections[api];
+  const { api, old, next } = change;
   const isControlPlane = roleIn(text) === "controlplane";
-  const [issuer, other] = step === "accept" ? [old, next] : [next, old];
-  main.setIn([section, "ca", "crt"], issuer.crt);
-  if (isControlPlane) main.setIn([section, "ca", "key"], issuer.key);
-
-  const { acceptedCAs } = mainDocumentOf(text)[section] as Section;
-  const own = (acceptedCAs ?? []).filter(({ crt }) => crt !== old.crt && crt !== next.crt);
-  const accepted = step === "drop" ? own : [...own, { crt: other.crt }];
-  if (accepted.length > 0) main.setIn([section, "acceptedCAs"], accepted);
-  else main.deleteIn([section, "acceptedCAs"]);
-
-  if (api === "kubernetes" && isControlPlane) setPublisher(main, step === "drop");
+  const [{ crt, key }, other] = step === "accept" ? [old, next] : [next, old];
+  const { acceptedCAs = [] } = mainDocumentOf(text)[sections[api]] as Section;
+  const own = acceptedCAs.map((each) => each.crt).filter((each) => each !== old.crt && each !== next.crt);
+  const trust = { crt, key: isControlPlane ? key : undefined, accepted: step === "drop" ? own : [...own, other.crt] };
+  return editedConfiguration(text, (main, find) => {
+    const document = api === "kubernetes" ? find("KubeAPIServerCAConfig") : undefined;
+    if (document) setInDocument(document, trust);
+    else setInMain(main, sections[api], trust);
+    if (api === "kubernetes" && isControlPlane) setPublisher(main, find, step === "drop");
+  });
 }
 
-function setPublisher(main: Document, isEnabled: boolean): void {
-  const flags = ["cluster", "controllerManager", "extraArgs"];
+/** Authorities of a node, in base64. */
+interface Trust {
+  crt: string;
+  /** Undefined for a worker. */
+  key?: string;
+  accepted: string[];
+}
+
+function setInMain(main: Document, section: string, { crt, key, accepted }: Trust): void {
+  main.setIn([section, "ca", "crt"], crt);
+  if (key !== undefined) main.setIn([section, "ca", "key"], key);
+  setList(
+    main,
+    [section, "acceptedCAs"],
+    accepted.map((each) => ({ crt: each })),
+  );
+}
+
+/** The document has PEM. A worker lists the issuing authority as the first accepted one. */
+function setInDocument(document: Document, { crt, key, accepted }: Trust): void {
+  const pem = (text: string) => Buffer.from(text, "base64").toString();
+  if (key !== undefined) document.set("issuingCA", { cert: pem(crt), key: pem(key) });
+  setList(document, ["acceptedCAs"], (key === undefined ? [crt, ...accepted] : accepted).map(pem));
+}
+
+function setList(document: Document, path: string[], entries: unknown[]): void {
+  if (entries.length > 0) document.setIn(path, entries);
+  else document.deleteIn(path);
+}
+
+function setPublisher(main: Document, find: FindDocument, isEnabled: boolean): void {
+  const document = find("KubeControllerManagerConfig") ?? main;
+  const flags = document === main ? ["cluster", "controllerManager", "extraArgs"] : ["extraArgs"];
   const path = [...flags, "controllers"];
   // Since Talos 1.13, a flag can have a list of values.
-  const before: string | string[] | undefined = main.toJS().cluster?.controllerManager?.extraArgs?.controllers;
+  const before = settingAt(document.toJS(), path) as string | string[] | undefined;
   const own = [before ?? []].flat().flatMap((value) => value.split(",").filter((name) => name !== noPublisher));
   // The first entry for a controller decides.
   const controllers = isEnabled ? own : [noPublisher, ...own];
   if (controllers.length > 0) {
-    main.setIn(path, Array.isArray(before) ? controllers : controllers.join(","));
+    document.setIn(path, Array.isArray(before) ? controllers : controllers.join(","));
   } else if (before !== undefined) {
-    main.deleteIn(path);
-    const others = main.getIn(flags);
-    if (isMap(others) && others.items.length === 0) main.deleteIn(flags);
+    document.deleteIn(path);
+    const others = document.getIn(flags);
+    if (isMap(others) && others.items.length === 0) document.deleteIn(flags);
   }
 }

@@ -1,6 +1,7 @@
 /** Keeps the network plugin of a running cluster. Pure functions. */
 import { type ClusterConfig, type Problem, problemIf } from "../../config/index.ts";
 import type { Deployed, NodePlan } from "../../facts/facts.ts";
+import { withOlderKeys } from "../../machines/config/forms/fold.ts";
 import { settingAt, stackPatches } from "../../machines/config/stack-patches.ts";
 
 const handOverPatch = "{ cluster: { network: { cni: { name: none } }, proxy: { disabled: true } } }";
@@ -43,7 +44,7 @@ function hasCilium({ chartOf }: Deployed): boolean {
 }
 
 function startsNoPlugin(config: ClusterConfig, node: NodePlan): boolean {
-  const patches = stackPatches(config, node);
+  const patches = withOlderKeys(stackPatches(config, node));
   const last = (path: string) =>
     patches.map(({ content }) => settingAt(content, path)).findLast((value) => value !== undefined);
   return last("cluster.network.cni.name") === "none" && last("cluster.proxy.disabled") === true;

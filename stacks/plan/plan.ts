@@ -2,7 +2,7 @@
 import { relative } from "node:path";
 import { type AddonPlan, machineRequirements, planAddons } from "../../catalogue/addon-plan.ts";
 import { dataProblems } from "../../catalogue/fixed-settings.ts";
-import { minorOf, supportedTalos } from "../../config/compatibility.ts";
+import { minorOf } from "../../config/compatibility.ts";
 import {
   type ClusterConfig,
   checkStackFiles,
@@ -20,6 +20,7 @@ import type { ClusterFacts, Deployed, NodePlan, SharedFacts } from "../../facts/
 import { contains, parseRange } from "../../facts/ranges.ts";
 import { podsOnControlPlanes } from "../../facts/scheduling.ts";
 import { checkConfigurations } from "../../machines/config/checks/index.ts";
+import { formOf } from "../../machines/config/forms/versions.ts";
 import { repeatedSettings } from "../../machines/config/repeated-settings.ts";
 import { planNodes } from "../../machines/nodes/node-plan.ts";
 import { fixedDiskProblems, takenDiskProblems } from "../checks/fixed-disks.ts";
@@ -188,7 +189,7 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
       ...interfaceProblems(deployed, config, release, nodes),
     );
   }
-  const firstTalos = deployed?.firstTalos ?? release.talos;
+  const form = formOf(release.talos, deployed?.firstTalos);
   const { domain, purpose, owner, contacts, labels, machine } = config;
   const { dnsDomain, problems: domainProblems } = planDnsDomain(config, nodes, deployed);
   problems.push(...domainProblems);
@@ -200,7 +201,7 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
     hosts: Object.keys(shared.proxmox.hosts),
     ...(podsOnControlPlanes(machine.scheduleOnControlPlanes, nodes) ? { podsOnControlPlanes: true as const } : {}),
     ...(machine.oidc ? { oidcIssuer: machine.oidc.issuerUrl } : {}),
-    ...(isOlderForm(firstTalos, release.talos) ? { configurationVersion: firstTalos } : {}),
+    ...(minorOf(form) === minorOf(formOf(release.talos)) ? {} : { configurationVersion: form }),
   };
   const { addons: planned, problems: addonProblems } = planAddons(config, facts, undefined, target);
   problems.push(...addonProblems, ...referenceProblems(config, planned));
@@ -250,15 +251,6 @@ function withPublished(shared: SharedConfig, { releases, sdn }: SharedFacts): Sh
 
 function hasMachineTemplates({ downstream }: ClusterConfig): boolean {
   return Object.values(downstream?.clusters ?? {}).some(({ infrastructure }) => infrastructure === "proxmox");
-}
-
-/**
- * Returns whether a Talos version has an older format of machine configurations. Imported secrets can name an
- * unsupported version.
- */
-function isOlderForm(first: string, talos: string): boolean {
-  const minors = [first, talos].map((version) => supportedTalos.indexOf(minorOf(version)));
-  return minors[0] !== -1 && (minors[0] as number) < (minors[1] as number);
 }
 
 function releaseProblems(config: ClusterConfig, shared: SharedConfig, published?: SharedFacts): Problem[] {

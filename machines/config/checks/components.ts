@@ -1,4 +1,5 @@
 /** Components that a patch keeps from starting, disables without a replacement, or makes depend on a missing add-on. */
+import { foldedPatch } from "../forms/fold.ts";
 import { legacyMaskFlag, managerFlags, maskFlagOf } from "../node-masks.ts";
 import { listAt, settingAt } from "../stack-patches.ts";
 import { type Check, entriesAt, type Finding, findingAt, isSetByOrrery, type Subject } from "./subject.ts";
@@ -160,7 +161,7 @@ export function missingModules(subject: Subject, extensions: readonly string[]):
     const hint = `add siderolabs/${extension}${name === "nvidia" ? "-lts" : ""} to the extensions`;
     const finding = { message: `loads ${name}, which is not part of Talos`, hint, isWarning: true } as const;
     const patches = subject.patches.filter(({ content }) =>
-      listAt(content, "machine.kernel.modules").some((module) => module.name === name),
+      listAt(foldedPatch(content).older, "machine.kernel.modules").some((module) => module.name === name),
     );
     return findingAt({ patches }, "machine.kernel.modules", finding);
   });

@@ -1,9 +1,10 @@
-/** Checks the machine configurations of a downstream cluster. Cluster API generates them with the same library. */
+/** Checks the machine configurations of a downstream cluster. Cluster API generates them in the older form. */
 import { parse } from "yaml";
 import { describe, pathOf } from "../../../config/problems.ts";
 import type { DownstreamCluster } from "../../../facts/downstream-cluster.ts";
 import { clusterApiMachines } from "../../infrastructures.ts";
 import { clusterApiPatches, mergedDownstreamPatches } from "../cluster-api-patches.ts";
+import { formOf } from "../forms/versions.ts";
 import { patchProblems } from "../patch-problems.ts";
 import { placedPatches } from "../stack-patches.ts";
 import { type CheckedConfigurations, checkCandidates } from "./index.ts";
@@ -20,13 +21,14 @@ export function checkDownstreamConfigurations(cluster: DownstreamCluster): Check
   const written = placedPatches(path, config.patches);
   const unpatched = { ...cluster, config: { ...config, patches: [] } };
   const { talos, kubernetes } = release;
+  const format = formOf(talos, talos);
   const roles = config.workers === 0 ? (["controlplane"] as const) : (["controlplane", "worker"] as const);
   const candidates = roles.map((role) => {
     const own = clusterApiPatches(unpatched, role, clusterApiMachines[config.infrastructure]);
     return {
       ...{ role, nodes: [], addresses, release },
       patches: [...own.map((text) => ({ content: parse(text) })), ...written],
-      generation: { cluster: name, endpoint: addresses.endpoint, role, talos, format: talos, kubernetes },
+      generation: { cluster: name, endpoint: addresses.endpoint, role, talos, format, kubernetes },
       extensions: [...release.extensions, ...release.customExtensions].map((extension) => extension.name),
     };
   });

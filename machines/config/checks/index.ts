@@ -3,6 +3,8 @@ import { parseAllDocuments } from "yaml";
 import { orrery } from "../../../config/command-name.ts";
 import { describe, type Problem } from "../../../config/problems.ts";
 import type { ClusterFacts, NodePlan } from "../../../facts/facts.ts";
+import { folded } from "../forms/fold.ts";
+import { formOf } from "../forms/versions.ts";
 import { patchWarnings } from "../patch-placeholders.ts";
 import { mergedPatches, placedClusterPatches } from "../patches.ts";
 import { isWritten, type PlacedPatch, type Plain } from "../stack-patches.ts";
@@ -66,11 +68,11 @@ export function checkConfigurations(context: PatchContext, reported: readonly Pr
 
 export function generationOf(facts: ClusterFacts, { role }: NodePlan): Generation {
   const { talos, kubernetes } = facts.release;
-  const format = facts.configurationVersion ?? talos;
+  const format = formOf(talos, facts.configurationVersion);
   return { cluster: facts.name, endpoint: facts.addresses.endpoint, role, talos, format, kubernetes };
 }
 
-/** @param merge returns the patches that Talos gets for a list, in the same order */
+/** @param merge returns the patches that Talos gets for a list */
 export function checkCandidates(
   candidates: readonly Candidate[],
   merge: (patches: readonly PlacedPatch[], role: Subject["role"]) => readonly PlacedPatch[],
@@ -86,7 +88,8 @@ export function checkCandidates(
       const message = `patches and volumes are not checked, because talosctl ${generation.talos} is not installed`;
       if (isSkipped) findings.push({ path: "", message, hint: `run \`${orrery("setup")}\``, isWarning: true });
       findings.push(...problems, ...patches.filter(isWritten).flatMap(patchWarnings));
-      generated.set(shape, text === undefined ? undefined : parseAllDocuments(text).map((each) => each.toJS()));
+      const documents = text === undefined ? undefined : parseAllDocuments(text).map((each) => each.toJS());
+      generated.set(shape, documents && folded(documents));
     }
     const documents = generated.get(shape);
     return documents ? [{ ...candidate, documents, main: documents.find(({ kind }) => !kind) ?? {} }] : [];

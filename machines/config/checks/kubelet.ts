@@ -5,7 +5,7 @@
  */
 import { minorNumber } from "../../../config/compatibility.ts";
 import { suggestion } from "../../../config/suggest.ts";
-import { providerTalos } from "../provider-documents.ts";
+import { olderForm } from "../forms/versions.ts";
 import { settingAt } from "../stack-patches.ts";
 import { kubeletFields, secondsOf } from "./kubelet-fields.ts";
 import { type Check, entriesAt, type Finding, findingAt, type Subject } from "./subject.ts";
@@ -22,7 +22,7 @@ export const kubeletKeys: Check = (subject) =>
     if (type) return findingAt(subject, keys, { value, message: `is not valid, ${fails}`, allowed: type.expected });
     const hint = suggestion(key, [...kubeletFields.keys()]);
     // A newer version of Talos can support more keys.
-    if (!hint && minorNumber(subject.release.talos) > minorNumber(providerTalos)) return [];
+    if (!hint && minorNumber(subject.release.talos) > minorNumber(olderForm)) return [];
     return findingAt(subject, keys, { message: `is not a setting of the kubelet, ${fails}`, hint });
   });
 

@@ -3,6 +3,7 @@
 import type { Release } from "../../../config/index.ts";
 import { joinPath, type Problem, pathOf } from "../../../config/problems.ts";
 import type { AddressPlan, NodePlan } from "../../../facts/facts.ts";
+import { foldedPatch, pathIn } from "../forms/fold.ts";
 import { documentId, isDeletion, type PlacedPatch, type Plain, settingAt } from "../stack-patches.ts";
 
 /** The configuration of a node, or of all nodes with one role in a downstream cluster. */
@@ -16,7 +17,7 @@ export interface Subject {
   release: Release;
   /** All patches in order, as they were written. */
   patches: readonly PlacedPatch[];
-  /** Documents of the generated configuration. */
+  /** Documents of the generated configuration, with older keys for all settings that have one. */
   documents: readonly Plain[];
   /** The document without a kind. */
   main: Plain;
@@ -41,11 +42,13 @@ export function findingAt(
 ): Finding[] {
   const keys = typeof key === "string" ? key.split(".") : key;
   const patch = patches.findLast(({ path, content }) => {
-    const value = settingAt(content, keys);
-    return path !== undefined && documentId(content) === document && value !== undefined && !isDeletion(value);
+    const read = document === "" ? foldedPatch(content).older : content;
+    const value = settingAt(read, keys);
+    return path !== undefined && documentId(read) === document && value !== undefined && !isDeletion(value);
   });
   if (patch?.path === undefined) return [];
-  return [{ path: patch.isDerived ? patch.path : joinPath(patch.path, pathOf(keys)), ...finding }];
+  const inner = document === "" ? pathIn(patch.content, pathOf(keys)) : pathOf(keys);
+  return [{ path: patch.isDerived ? patch.path : joinPath(patch.path, inner), ...finding }];
 }
 
 /** Returns whether Orrery or an add-on sets a key of the main document. */

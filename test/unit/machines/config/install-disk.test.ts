@@ -65,8 +65,8 @@ describe("the form of a configuration", () => {
   ];
   for (const [title, before, form] of cases) {
     it(`is the ${form} one for ${title}`, async () => {
-      const generate = (isFirstForm: boolean) => pulumi.output(isFirstForm ? "first" : "current");
-      assert.equal(await resolved(appliedConfiguration(before, generate)), form);
+      const earlier = ["second", "first"].map((text) => () => pulumi.output(text));
+      assert.equal(await resolved(appliedConfiguration(before, pulumi.output("current"), earlier)), form);
     });
   }
 });

@@ -213,12 +213,6 @@ describe("documents in patches", () => {
     );
   });
 
-  it("of Talos 1.14 are refused with the key to use", () => {
-    assert.deepEqual(findings([document("SysctlConfig", { params: { a: "1" } })], { release: "next" }), [
-      '[0].kind: is not supported: the Talos provider only reads documents of Talos 1.13 and earlier (found "SysctlConfig"; set machine.sysctls in a patch instead)',
-    ]);
-  });
-
   it("are checked for a release with Talos 1.14", () => {
     assert.deepEqual(findings([{ machine: { sysctl: {} } }], { release: "next" }), [
       '[0].machine.sysctl: Talos rejects it: unknown key (did you mean "sysctls"?)',

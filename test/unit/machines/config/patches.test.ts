@@ -177,10 +177,6 @@ describe("patches that override settings of the program", () => {
       document("HostnameConfig", { hostname: "a" }),
       '.kind: sets the name of the node, which Orrery sets itself (found "HostnameConfig"; remove the document and set overrides.<node>.name or metal[].name)',
     ],
-    [
-      document("ResolverConfig", { nameservers: [{ address: "1.1.1.1" }] }),
-      '.kind: sets the name servers, which Orrery sets itself (found "ResolverConfig"; remove the document and set machine.dnsServers and machine.searchDomains)',
-    ],
   ];
   for (const [patch, says] of cases) {
     it(says, () => assert.deepEqual(patched(patch, "patches"), [says]));

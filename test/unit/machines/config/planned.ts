@@ -4,6 +4,7 @@ import { parseAllDocuments } from "yaml";
 import { machineRequirements } from "../../../../catalogue/addon-plan.ts";
 import { describe } from "../../../../config/problems.ts";
 import { generationOf } from "../../../../machines/config/checks/index.ts";
+import { folded } from "../../../../machines/config/forms/fold.ts";
 import { clusterPatches } from "../../../../machines/config/patches.ts";
 import { generate } from "../../../../machines/config/talosctl-generate.ts";
 import { checkCluster } from "../../../../stacks/plan/plan.ts";
@@ -42,10 +43,16 @@ export function findings(patches: object[], value: Record<string, unknown> = {})
   );
 }
 
-/** Returns the main document of a node, by default the first one, from the texts that the provider gets. */
+/** Returns the main document of a node, by default the first one, with older keys for all settings. */
 // biome-ignore lint/suspicious/noExplicitAny: tests read any part of it
 export function generated(value: Record<string, unknown>, name?: string): any {
+  return folded(generatedDocuments(value, name))[0];
+}
+
+/** @param configurationVersion form of the cluster; by default that of a new one */
+export function generatedDocuments(value: Record<string, unknown>, name?: string, configurationVersion?: string) {
   const { plan, problems } = planned(value);
+  if (plan && configurationVersion) plan.facts.configurationVersion = configurationVersion;
   assert.deepEqual(problems, []);
   const node = plan?.facts.nodes.find((each) => each.name === (name ?? each.name));
   assert.ok(plan && node);
@@ -53,7 +60,7 @@ export function generated(value: Record<string, unknown>, name?: string): any {
   const patches = texts.map((text) => parseAllDocuments(text)[0]?.toJS());
   const { text = "", error } = generate(generationOf(plan.facts, node), patches);
   assert.equal(error, undefined);
-  return parseAllDocuments(text)[0]?.toJS();
+  return parseAllDocuments(text).map((each) => each.toJS());
 }
 
 export const document = (kind: string, rest: object) => ({ apiVersion: "v1alpha1", kind, ...rest });

@@ -94,4 +94,34 @@ describe("machine configurations in a rotation", () => {
       }
     }
   });
+
+  it("change the documents of Talos 1.14 in the same way, and end with the text that Talos generates", () => {
+    const { plan } = planned({ release: "next", workers: { wk: { count: 1 } } });
+    assert.ok(plan);
+    const pem = (name: string) => `-----BEGIN ${name}-----\nbmV3\n-----END ${name}-----\n`;
+    const [crt = "", key = ""] = ["CERTIFICATE", "EC PRIVATE KEY"].map((name) => btoa(pem(name)));
+    for (const node of plan.facts.nodes) {
+      const patches = clusterPatches({ ...plan, requirements: [] })(node, "installer:v1").map((patch) => parse(patch));
+      const { text: first = "" } = generate(generationOf(plan.facts, node), patches);
+      const { ca } = mainDocumentOf(first).cluster as { ca: Change["old"] };
+      const isWorker = node.role === "worker";
+      let text = first;
+      const trusted = steps.map((step) => {
+        text = configurationAfter(step, text, { api: "kubernetes", old: ca, next: { crt, key } });
+        assert.equal(text.includes("-root-ca-certificate-publisher-controller"), step !== "drop" && !isWorker);
+        assert.deepEqual(documentsOf(text)[0], documentsOf(first)[0], "the main document has no such keys");
+        const cluster = mainDocumentOf(text).cluster as Record<string, unknown>;
+        return [cluster.ca, cluster.acceptedCAs];
+      });
+      const issuer = { crt, key: isWorker ? "" : key };
+      assert.deepEqual(trusted, [
+        [ca, [{ crt }]],
+        [issuer, [{ crt: ca.crt }]],
+        [issuer, undefined],
+      ]);
+      const indented = (base64: string) => atob(base64).replace(/^(?=.)/gm, " ".repeat(isWorker ? 6 : 8));
+      const expected = first.replace(indented(ca.crt), indented(crt));
+      assert.ok(text === (isWorker ? expected : expected.replace(indented(ca.key), indented(key))), node.name);
+    }
+  });
 });

@@ -1,0 +1,102 @@
+/** The machine configurations of a cluster's nodes. */
+import * as pulumi from "@pulumi/pulumi";
+import {
+  type GetConfigurationArgs,
+  getConfiguration,
+  getConfigurationOutput,
+} from "@pulumiverse/talos/machine/getConfiguration.js";
+import type { Secrets } from "@pulumiverse/talos/machine/secrets.js";
+import type { ClusterFacts, Deployed, MachineRequirement, NodePlan } from "../../facts/facts.ts";
+import { generationOf } from "../../machines/config/checks/index.ts";
+import { documentForm, hasDocuments, olderForm } from "../../machines/config/forms/versions.ts";
+import { nodeConfiguration } from "../../machines/config/node-configuration.ts";
+import { clusterPatches } from "../../machines/config/patches.ts";
+import type { MachineContext } from "../../machines/infrastructure.ts";
+import { resolveTexts, type SecretKeys } from "../secrets/secret-references.ts";
+import { appliedConfiguration } from "./applied-configuration.ts";
+
+export interface ConfigurationArgs extends MachineContext {
+  /** Installers of bare-metal machines by node name. @default that of the release */
+  metalInstallers?: Record<string, pulumi.Input<string>>;
+  /** Installers of VMs with their own extensions, by node name. @default that of the release */
+  vmInstallers?: Record<string, pulumi.Input<string>>;
+  /** Requirements of add-ons for the machines. @default none */
+  requirements?: readonly MachineRequirement[];
+  /** Secrets that patches refer to. @default none */
+  secretKeys?: SecretKeys;
+}
+
+interface Cluster {
+  secrets: Secrets;
+  state: Promise<Deployed>;
+  parent: pulumi.Resource;
+}
+
+/** Texts of a node's patches. They can contain secrets. */
+type Patches = pulumi.Output<string[]>;
+
+/** Returns the secret configuration of each node, by name. */
+export function renderConfigurations(args: ConfigurationArgs, cluster: Cluster): Map<string, pulumi.Output<string>> {
+  const { image, metalInstallers, vmInstallers, requirements = [], secretKeys = {}, facts, deployed } = args;
+  const forms = [false, true].map((isFirstForm) => clusterPatches({ ...args, requirements, isFirstForm }));
+  const configurations = facts.nodes.map((node) => {
+    const installer = pulumi.output(metalInstallers?.[node.name] ?? vmInstallers?.[node.name] ?? image.installer);
+    const [current, first] = forms.map(
+      (patchesOf) => () => installer.apply((each) => pulumi.all(resolveTexts(patchesOf(node, each), secretKeys))),
+    ) as [() => Patches, () => Patches];
+    const before = deployed?.nodes.get(node.name);
+    // Up to its own version, the provider's library reads all documents, and its text is that of deployed nodes.
+    if (!hasDocuments(facts.release.talos)) {
+      const generate = (patches: Patches) => withProvider(facts, node, patches, cluster);
+      return [node.name, appliedConfiguration(before, generate(current()), [() => generate(first())])] as const;
+    }
+    const earlier = (facts.configurationVersion ? [current, first] : []).map(
+      (patches) => () => formerText(facts, node, patches(), cluster),
+    );
+    return [node.name, appliedConfiguration(before, withTalosctl(facts, node, current(), cluster), earlier)] as const;
+  });
+  return new Map(configurations.map(([name, text]) => [name, pulumi.secret(text)]));
+}
+
+function withTalosctl(facts: ClusterFacts, node: NodePlan, patches: Patches, cluster: Cluster) {
+  return pulumi.all([cluster.secrets.machineSecrets, patches]).apply(async ([secrets, texts]) => {
+    // A program can have planned the facts without the state.
+    const { firstTalos = documentForm } = await cluster.state;
+    const configurationVersion = facts.configurationVersion ?? (firstTalos === documentForm ? firstTalos : olderForm);
+    // The provider and `additionalSecretOutputs` both mark the value as secret, and the SDK only removes one mark.
+    const plain = pulumi.runtime.unwrapRpcSecret(secrets);
+    return nodeConfiguration(generationOf({ ...facts, configurationVersion }, node), plain, texts);
+  });
+}
+
+function withProvider(facts: ClusterFacts, node: NodePlan, patches: Patches, { secrets, parent }: Cluster) {
+  return getConfigurationOutput(requestFor(facts, node, patches, secrets), { parent }).machineConfiguration;
+}
+
+/**
+ * Returns the text that the provider has generated for Talos 1.14 in earlier versions of Orrery, with other quotes than
+ * `talosctl`. It is empty if the provider rejects a newer setting, which only the function without outputs can catch.
+ */
+function formerText(facts: ClusterFacts, node: NodePlan, patches: Patches, { secrets, parent }: Cluster) {
+  const request = requestFor(facts, node, patches, secrets) as unknown as GetConfigurationArgs;
+  return patches.apply(() =>
+    getConfiguration(request, { parent }).then(
+      ({ machineConfiguration }) => machineConfiguration,
+      () => "",
+    ),
+  );
+}
+
+function requestFor(facts: ClusterFacts, node: NodePlan, patches: Patches, secrets: Secrets) {
+  return {
+    clusterName: facts.name,
+    clusterEndpoint: facts.addresses.endpoint,
+    machineType: node.role,
+    machineSecrets: pulumi.secret(secrets.machineSecrets),
+    talosVersion: facts.configurationVersion ?? facts.release.talos,
+    kubernetesVersion: facts.release.kubernetes,
+    configPatches: patches,
+    docs: false,
+    examples: false,
+  };
+}

@@ -1,0 +1,69 @@
+import assert from "node:assert/strict";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import * as pulumi from "@pulumi/pulumi";
+import { TalosCluster } from "../../../components/talos-cluster.ts";
+import type { Deployed } from "../../../facts/facts.ts";
+import { sha256 } from "../../../io/checksums.ts";
+import { openContents } from "../../../lab/talos/contents.ts";
+import { generateSecrets, type MachineSecrets } from "../../../lab/talos/generate.ts";
+import { mainDocumentOf } from "../../../operations/configuration/configuration-diff.ts";
+import { runMocked } from "../../support/mocks.ts";
+import { planned } from "../machines/config/planned.ts";
+
+describe("the configurations of a TalosCluster with Talos 1.14", () => {
+  const folder = mkdtempSync(join(tmpdir(), "orrery-test-"));
+  const former = "text of the provider";
+  let machineSecrets: MachineSecrets;
+  before(async () => {
+    machineSecrets = await generateSecrets(openContents(folder));
+  });
+  after(() => rmSync(folder, { recursive: true }));
+
+  async function mocked(state?: { firstTalos: string; applied: string; form?: string }, provider = () => former) {
+    const { plan } = planned({ release: "next" });
+    assert.ok(plan);
+    const facts = { ...plan.facts, configurationVersion: state?.form };
+    const nodes = new Map([["solcp01", { vmId: 101011, configurationHash: sha256(state?.applied ?? "") }]]);
+    const deployed = state && ({ ...state, nodes, hasSecrets: true, clusterNames: [], urns: [] } as Deployed);
+    const image = { schematic: "abc", installer: "installer:v1.14.1", fileIds: { pve01: "files:iso/talos.iso" } };
+    const { resources } = await runMocked(
+      () => new TalosCluster("sol", { ...plan, facts, image, network: [], deployed } as never),
+      { "talos:machine/secrets:Secrets": () => ({ state: { machineSecrets, clientConfiguration: {} } }) },
+      "sol",
+      { "talos:machine/getConfiguration:getConfiguration": () => ({ machineConfiguration: provider() }) },
+      state !== undefined,
+    );
+    const inputs = (type: string) => resources.find((each) => each.type.endsWith(type))?.inputs ?? {};
+    const marked = inputs(":ConfigurationApply").machineConfigurationInputWo;
+    assert.ok(pulumi.runtime.isRpcSecret(marked));
+    return { text: String(pulumi.runtime.unwrapRpcSecret(marked)), stored: inputs(":Secrets").talosVersion };
+  }
+
+  it("have the documents of that version and the cluster's secrets, which store the form", async () => {
+    const { text, stored } = await mocked();
+    assert.match(text, /^kind: KubeletConfig$/m);
+    const { cert: crt, key } = machineSecrets.certs.k8s;
+    assert.deepEqual((mainDocumentOf(text).cluster as { ca: object }).ca, { crt, key });
+    assert.equal(stored, "v1.14");
+  });
+
+  it("keep the text that the provider has generated for an installed node", async () => {
+    const { text } = await mocked({ firstTalos: "v1.14.1", form: "v1.13", applied: former });
+    assert.equal(text, former);
+  });
+
+  it("come from talosctl in the older form after a change, even if the provider rejects it", async () => {
+    const rejects = () => assert.fail("unknown keys found during decoding");
+    for (const provider of [undefined, rejects]) {
+      const { text } = await mocked({ firstTalos: "v1.14.1", form: "v1.13", applied: "earlier text" }, provider);
+      assert.match(text, /^ {4}kubelet:$/m);
+    }
+  });
+
+  it("have the form of the state, even if the facts were planned without it", async () => {
+    const { text } = await mocked({ firstTalos: "v1.13.9", applied: "earlier text" });
+    assert.match(text, /^ {4}kubelet:$/m);
+  });
+});
