@@ -3,7 +3,7 @@ config:
   orrery:shared:
     releases:
       stable:
-        talos: v1.13.9
+        talos: v1.14.1
         kubernetes: 1.35.12
         cilium: 1.19.11
         image: { source: factory }

@@ -16,6 +16,7 @@ config:
 
     releases:
       stable:
+        # The Talos providers of Cluster API support Talos up to 1.13.
         talos: v1.13.9
         kubernetes: 1.35.12
         cilium: 1.20.5

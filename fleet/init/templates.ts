@@ -2,7 +2,7 @@ import { stringify } from "yaml";
 import { type Answers, listOf } from "./answers.ts";
 
 /** Versions of the release in a new site. They are those of the example in the repository. */
-export const firstRelease = { talos: "v1.13.9", kubernetes: "1.35.12", cilium: "1.20.5", gatewayApi: "1.6.1" };
+export const firstRelease = { talos: "v1.14.1", kubernetes: "1.35.12", cilium: "1.20.5", gatewayApi: "1.6.1" };
 
 /** Makes editors complete and check a stack file. */
 const schemaLine = "# yaml-language-server: $schema=node_modules/orrery/config/stack.schema.json";

@@ -10,6 +10,8 @@ describe("a failed function of a provider in the lab", () => {
     { provider: "talos", operation: "invoke", token, kind: "error", message: "lookup failed" },
   ];
   before(async () => {
+    // The last version whose configurations the provider generates.
+    site.edit("shared", ({ releases }) => Object.assign((releases as { stable: object }).stable, { talos: "v1.13.9" }));
     site.edit("luna", (config) => {
       Object.assign(config, { controlPlanes: { count: 1 }, workers: { wk: { count: 1 } }, addons: {} });
     });

@@ -146,7 +146,7 @@ describe("first up in the lab", () => {
         stack.up({ debug: true, onEvent, onOutput, onError: onOutput }),
       );
       assert.deepEqual(errors, []);
-      assert.match(log, /Invoke RPC finished: tok=talos:machine\/getConfiguration/);
+      assert.match(log, /Invoke RPC finished: tok=talos:client\/getConfiguration/);
       for (const canary of canaries) assert.ok(!holds(log, canary));
     });
 

@@ -88,7 +88,10 @@ describe("an upgrade of the example with its own FRR image in the lab", () => {
       site.upgrade("luna"),
       /the upgrade needs images for Talos v1\.12\.11; add a release with Talos 1\.12/,
     );
-    publish((stable) => ({ between: { ...stable, talos: "v1.12.11", kubernetes: "1.32.13" } }));
+    publish((stable) => ({
+      second: { ...stable, talos: "v1.12.11", kubernetes: "1.32.13" },
+      third: { ...stable, talos: "v1.13.9", kubernetes: "1.33.13" },
+    }));
     const mark = site.mark();
     for (const killed of [
       { operation: "upgrade", subject: "fd00:102::12" },
@@ -101,8 +104,8 @@ describe("an upgrade of the example with its own FRR image in the lab", () => {
     assert.deepEqual(steps, [
       "step 1 of 4: Talos v1.12.11, Kubernetes 1.32.13, Cilium 1.18.4",
       "step 2 of 4: Talos v1.13.9, Kubernetes 1.33.13, Cilium 1.18.4",
-      "step 3 of 4: Talos v1.13.9, Kubernetes 1.34.13, Cilium 1.19.11",
-      "step 4 of 4: Talos v1.13.9, Kubernetes 1.35.12, Cilium 1.20.5",
+      "step 3 of 4: Talos v1.14.1, Kubernetes 1.34.13, Cilium 1.19.11",
+      "step 4 of 4: Talos v1.14.1, Kubernetes 1.35.12, Cilium 1.20.5",
     ]);
 
     const world = site.world();
@@ -114,7 +117,7 @@ describe("an upgrade of the example with its own FRR image in the lab", () => {
     assert.deepEqual(kept(world), before);
     for (const { active, installed } of Object.values(world.parts.talos?.machines ?? {})) {
       assert.deepEqual([installed?.talosVersion, active?.kubeletVersion], [shipped.talos, `v${shipped.kubernetes}`]);
-      assert.match(installed?.image ?? "", /^registry\.example\.net\/talos\/installer:v1\.13\.9-/);
+      assert.match(installed?.image ?? "", /^registry\.example\.net\/talos\/installer:v1\.14\.1-/);
       assert.ok(active?.extensionServices.includes("frr"));
     }
     assert.equal((await site.succeed("up luna")).luna?.result, "unchanged");

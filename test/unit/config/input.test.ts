@@ -28,7 +28,7 @@ describe("stack files as people write them", () => {
   const refused = (text: string) => problemLines(() => read(text)).map((line) => line.replace("Pulumi.x.yaml: ", ""));
 
   for (const [clean, other] of [
-    ["talos: v1.13.9", "talos: 1.13.9"],
+    ["talos: v1.14.1", "talos: 1.14.1"],
     ["kubernetes: 1.35.12", "kubernetes: v1.35.12"],
     ["cilium: 1.20.5", "cilium: v1.20.5"],
     ["gatewayApi: 1.6.1", "gatewayApi: v1.6.1"],

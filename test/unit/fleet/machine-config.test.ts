@@ -15,7 +15,8 @@ describe("machine-config", function () {
   it("prints the documents of a node with its installer", () => {
     const { status, stdout, stderr } = machineConfig("luna", "lunawk01", "--json");
     assert.equal(status, 0, stderr);
-    const [{ machine }, { hostname }] = JSON.parse(stdout);
+    const [{ machine }, ...documents] = JSON.parse(stdout);
+    const { hostname } = documents.find(({ kind }: { kind: string }) => kind === "HostnameConfig");
     assert.deepEqual([machine.type, machine.token, hostname], ["worker", "[secret]", "lunawk01"]);
     assert.match(machine.install.image, /^factory\.talos\.dev\/nocloud-installer\/[0-9a-f]{64}:v1\./);
   });

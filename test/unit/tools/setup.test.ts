@@ -114,7 +114,7 @@ describe("set-up", () => {
     it("is required in the versions of all stack files that are used", () => {
       writeFileSync(path.join(folder, "Pulumi.shared.yaml"), "releases:\n  new:\n    talos: v1.13.9\n");
       assert.deepEqual(requiredVersions([folder]), ["v1.13.9"]);
-      assert.deepEqual(requiredVersions([exampleFolder]), ["v1.13.9"]);
+      assert.deepEqual(requiredVersions([exampleFolder]), ["v1.14.1"]);
       assert.deepEqual(requiredVersions([folder, frrFolder, folder]), ["v1.11.5", "v1.13.9"]);
       assert.deepEqual(requiredVersions([path.join(folder, "none")]), []);
       mkdirSync(path.join(folder, "unreadable", "Pulumi.shared.yaml"), { recursive: true });
@@ -142,14 +142,14 @@ describe("set-up", () => {
         echo "$3" >"$2"`,
       );
       await planTalosctl(env, [exampleFolder], true)[0]?.run(() => {}, never);
-      const built = path.join(folder, ".orrery/tools/talosctl/v1.13.9-lab/talosctl");
+      const built = path.join(folder, ".orrery/tools/talosctl/v1.14.1-lab/talosctl");
       assert.equal(readFileSync(built, "utf8"), `${toolModule("talosctl-lab.go")}\n`);
       assert.deepEqual(planTalosctl(env, [exampleFolder], true), []);
       assert.equal(planTalosctl(env, [exampleFolder]).length, 1);
 
       const tools = process.env.ORRERY_TOOLS;
       process.env.ORRERY_TOOLS = path.join(folder, ".orrery/tools");
-      assert.deepEqual([talosctlPath("v1.13.9"), talosctlPath("v1.13.9", true)], [built, "talosctl"]);
+      assert.deepEqual([talosctlPath("v1.14.1"), talosctlPath("v1.14.1", true)], [built, "talosctl"]);
       if (tools === undefined) delete process.env.ORRERY_TOOLS;
       else process.env.ORRERY_TOOLS = tools;
     });

@@ -100,6 +100,6 @@ describe("examples/home", () => {
       "siderolabs/mei",
     ]);
     assert.equal(installer?.machines.length, 8);
-    assert.match(installer?.reference ?? "", /^factory\.talos\.dev\/metal-installer\/[0-9a-f]{64}:v1\.13\.9$/);
+    assert.match(installer?.reference ?? "", /^factory\.talos\.dev\/metal-installer\/[0-9a-f]{64}:v1\.14\.1$/);
   });
 });
