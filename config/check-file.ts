@@ -61,7 +61,7 @@ function readText(path: string): { text?: string; problem?: string } {
   }
 }
 
-function readPatchFile(path: string): ReturnType<PatchReader> {
+export function readPatchFile(path: string): ReturnType<PatchReader> {
   if (!existsSync(path)) return { problem: "does not exist" };
   const found = statSync(path);
   if (!found.isFile()) return { problem: "is not a file" };

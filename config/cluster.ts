@@ -2,6 +2,7 @@ import { z } from "zod";
 import { clusterAddon, delivery, providedElsewhere } from "./addons.ts";
 import { downstreamSchema } from "./downstream.ts";
 import { healthCheck } from "./health-check.ts";
+import { keptSchema } from "./kept.ts";
 import { controlPlanes, metalNode, nodeOverride, nodeSettings, workerPool } from "./node.ts";
 import { referenceTo } from "./secret-text.ts";
 import {
@@ -248,6 +249,11 @@ export const clusterSchema = z.strictObject({
       workerPatches: z.array(patch).default([]),
     })
     .prefault({}),
+  /**
+   * Nodes that keep the configuration that they had when they were imported, without Orrery's settings for containerd, the
+   * kubelet, flags, labels and links: [import.md](import.md#kept-nodes). @default none
+   */
+  kept: keptSchema.optional(),
   /** Rollout of changes to running nodes. */
   rollout: z
     .strictObject({

@@ -146,6 +146,8 @@ const machineSettings = z.strictObject({
    * @default built from the release
    */
   installer: z.union([imageReference, versionedInstaller, z.literal(false)]).optional(),
+  /** Leaves the link with the node's addresses to your patches, including its routes, its MTU and the VIP. @default false */
+  ownLinks: z.boolean().optional(),
   /** Patches of the machine configuration and additional documents, applied last. */
   patches: z.array(patch).optional(),
 });

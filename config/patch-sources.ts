@@ -47,6 +47,7 @@ function patchLists(cluster: unknown): { parent: Plain; path: PropertyKey[] }[] 
   const parents: [unknown, PropertyKey[]][] = [
     ...["machine", "nodes", "controlPlanes"].map((key): [unknown, PropertyKey[]] => [cluster[key], [key]]),
     ...["workers", "overrides", "metal"].flatMap((key) => below(cluster[key], [key])),
+    ...below(isObject(cluster.kept) && cluster.kept.nodes, ["kept", "nodes"]),
     ...below(isObject(cluster.downstream) && cluster.downstream.clusters, ["downstream", "clusters"]),
   ];
   return parents.flatMap(([parent, path]) =>

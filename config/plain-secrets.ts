@@ -5,7 +5,7 @@ import { isPlainSecret, referenceTo, secretReference } from "./secret-text.ts";
 
 /** Paths that can contain references to secret keys: machine configurations and chart values. */
 const referencePaths =
-  /^(machine\.(\w*[pP]atches|registryCredentials)|(nodes|controlPlanes|workers\.[\w-]+|metal\[\d+\]|overrides\.[\w-]+)\.patches|addons(\.[\w-]+)\.values)\b/;
+  /^(machine\.(\w*[pP]atches|registryCredentials)|(nodes|controlPlanes|workers\.[\w-]+|metal\[\d+\]|overrides\.[\w-]+|kept\.nodes(\.[\w-]+|\["[\w.-]+"\]))\.patches|addons(\.[\w-]+)\.values)\b/;
 
 /** Returns the problems of all texts in a value. Messages do not contain the secret. */
 export function plainSecretProblems(value: unknown): Problem[] {

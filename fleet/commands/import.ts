@@ -29,7 +29,16 @@ export default defineCommand({
       type: "boolean",
       description: "describe all nodes as bare metal, so that Orrery does not manage their VMs",
     },
-    "dry-run": { type: "boolean", description: "print the new stack file, and write nothing" },
+    patch: {
+      type: "string",
+      value: "file",
+      multiple: true,
+      description: "a patch file in the project, to which a new stack file refers for the nodes that run it",
+    },
+    "dry-run": {
+      type: "boolean",
+      description: "print the stack file and what the first up changes, and write nothing",
+    },
     ...commonOptions,
   },
   async run({ names: [stack = ""], options }) {
@@ -38,18 +47,21 @@ export default defineCommand({
       import("../import/run-import.ts"),
       import("../backup/deployed-cluster.ts"),
     ]);
-    const { node: nodes, "dry-run": dryRun, json, lab } = options;
+    const { node: nodes, patch: patches, "dry-run": dryRun, json, lab } = options;
     const id = options.id === undefined ? undefined : Number(options.id);
     if (id !== undefined && !(Number.isInteger(id) && id >= 1 && id <= 254)) {
       throw new UsageError(`--id must be a number from 1 to 254, got "${options.id}"`);
     }
     // Standard output of a dry run is only the file.
     const { options: run, log } = openTerminal({ json: json || dryRun, lab });
-    const work = runImport({ ...options, stack, nodes, id, dryRun }, run, log);
-    return report(json, work, ({ stacks, file, text, problems }) => {
+    const work = runImport({ ...options, stack, nodes, patches, id, dryRun }, run, log);
+    return report(json, work, ({ stacks, file, patchFiles = [], text, problems }) => {
       for (const line of problems?.split("\n") ?? []) log(line);
       if (text !== undefined) return text.trimEnd();
-      const written = [...(file ? [file] : []), `the state of ${stacks.join(" and ")}`].join(" and ");
+      const written = [
+        ...(file ? [[file, ...patchFiles].join(", ")] : []),
+        `the state of ${stacks.join(" and ")}`,
+      ].join(" and ");
       const next = orrery(`preview ${stack}${lab ? " --lab" : ""}`);
       return `wrote ${written}; no node was changed\nto see what the first up changes, run ${next}`;
     });

@@ -27,8 +27,8 @@ import {
   withoutPodVolumes,
 } from "./existing-objects.ts";
 import type { ListedGuest } from "./existing-vms.ts";
+import { importedFormat } from "./first-changes.ts";
 import { markedStack, runningCluster } from "./first-state.ts";
-import { formatOf } from "./planned-configuration.ts";
 import { replaceSecrets, resourcesOf, withResources } from "./secrets-state.ts";
 
 export interface Import {
@@ -50,7 +50,7 @@ export async function buildState(run: Import): Promise<string[]> {
   const controlPlane = cluster?.survey.nodes.find(({ role }) => role === "controlplane");
   const running =
     cluster && controlPlane
-      ? runningCluster(name, cluster.plan, cluster.survey, formatOf(cluster.plan, controlPlane))
+      ? runningCluster(name, cluster.plan, cluster.survey, importedFormat(cluster.plan, controlPlane))
       : [];
   const { deployment, ...empty } = await stack.exportState();
   const { manifest, secrets_providers } = deployment ?? {};

@@ -1,9 +1,9 @@
 /** Derives `network` of a stack file from running nodes. Pure functions. */
-import { canonicalAddress, familyOf } from "../../facts/ranges.ts";
+import { canonicalAddress, familyOf, nthAddress, parseRange } from "../../facts/ranges.ts";
 import { listAt, type Plain, settingAt } from "../../machines/config/stack-patches.ts";
-import { vipOf } from "../../operations/import/link-settings.ts";
-import { type NodeLink, nodeLinkOf } from "../../operations/import/node-link.ts";
-import { writtenDocuments } from "../../operations/import/other-settings.ts";
+import { writtenDocuments } from "../../operations/import/differences.ts";
+import { hasOtherLinkSettings, vipOf } from "../../operations/import/link-settings.ts";
+import { hasSparePorts, type NodeLink, nodeLinkOf } from "../../operations/import/node-link.ts";
 import type { NodeDetails } from "../../operations/import/running-node.ts";
 import type { DiscoveredCluster } from "../../operations/import/survey.ts";
 import type { ExistingVm } from "./existing-vms.ts";
@@ -14,6 +14,16 @@ export interface FoundNode extends NodeDetails {
   link: NodeLink;
   /** Undefined for bare metal. */
   vm?: ExistingVm;
+}
+
+/** Value of `network`. */
+export interface Network extends Plain {
+  mtu?: number;
+  nodeSubnets: string[];
+  gateways: string[];
+  otherSubnets?: { cidr: string; gateway: string }[];
+  podSubnets: string[];
+  serviceSubnets: string[];
 }
 
 export const asMetal = "or add --metal, so that Orrery manages the nodes but not their VMs";
@@ -29,12 +39,7 @@ export function locateNodes({ nodes, peers }: DiscoveredCluster, vms: ExistingVm
     if (peer && canonicalAddress(peer) !== own) {
       throw new Error(`etcd on ${node.name} uses ${peer}, but Orrery runs etcd on the address of the node, ${own}`);
     }
-    const vm = vms.find(({ networks }) => Object.values(networks).some((each) => each.macAddress === link.macAddress));
-    if (vm && (vm.networks.net0?.macAddress !== link.macAddress || link.settings.bond || link.settings.vlanId)) {
-      throw new Error(
-        `${node.name} (VM ${vm.vmId}) does not have its address on net0 itself; move it there, ${asMetal}`,
-      );
-    }
+    const vm = vms.find((each) => deviceOf(each, link));
     const missing = Object.keys(vm?.networks ?? {}).findIndex((_, index) => !vm?.networks[`net${index}`]);
     if (missing >= 0) {
       throw new Error(
@@ -48,15 +53,18 @@ export function locateNodes({ nodes, peers }: DiscoveredCluster, vms: ExistingVm
           "import it as a VM: without --metal, and with a token that sees it on a host of Pulumi.shared.yaml",
       );
     }
-    return { ...node, documents, main, link, vm };
+    return { ...node, schematic: node.image.schematic, documents, main, link, vm };
   });
 }
 
 /** @param nodes with a control plane first @throws Error if they are not in one network */
-export function describeNetwork(nodes: [FoundNode, ...FoundNode[]]): Plain {
+export function describeNetwork(nodes: [FoundNode, ...FoundNode[]]): { network: Network; warnings: string[] } {
   const [first] = nodes;
   const { addresses, mtu } = first.link;
-  const attachment = ({ vm }: FoundNode) => ({ bridge: vm?.networks.net0?.bridge, vlanId: vm?.networks.net0?.vlanId });
+  const attachment = ({ vm, link }: FoundNode) => {
+    const { bridge, vlanId } = deviceOf(vm, link) ?? {};
+    return { bridge, vlanId };
+  };
   const vms = nodes.filter(({ vm }) => vm);
   requireSame(
     vms,
@@ -64,40 +72,55 @@ export function describeNetwork(nodes: [FoundNode, ...FoundNode[]]): Plain {
     (node) => Object.values(attachment(node)).filter(Boolean).join(" VLAN "),
     `, ${asMetal}`,
   );
-  requireSame(nodes, "MTU", ({ link }) => link.mtu);
-  const subnets = Map.groupBy(
-    nodes.flatMap((node) => node.link.addresses.map((address) => ({ ...address, node }))),
-    ({ subnet }) => subnet,
-  );
-  for (const [subnet, members] of subnets) {
-    const gatewayOf = ({ link }: FoundNode) => link.addresses.find((each) => each.subnet === subnet)?.gateway;
-    requireSame(
-      members.map(({ node }) => node),
-      "gateway",
-      gatewayOf,
+  const all = nodes.flatMap(({ link }) => link.addresses);
+  const warnings: string[] = [];
+  const subnets = [...Map.groupBy(all, ({ subnet }) => subnet)].map(([cidr, members]) => {
+    const known = members.find(({ gateway }) => gateway)?.gateway;
+    if (known) return { cidr, gateway: known };
+    const candidates = [0, ...members].map((_, index) => nthAddress(parseRange(cidr), index + 1));
+    const gateway = candidates.find((each) => !members.some(({ address }) => address === each)) ?? "";
+    warnings.push(
+      `no node has a gateway in ${cidr}, so the stack file names ${gateway}; correct it before you add a node without ownLinks`,
     );
-  }
-  const otherSubnets = [...subnets]
-    .filter(([cidr]) => !addresses.some(({ subnet }) => subnet === cidr))
-    .map(([cidr, [member]]) => ({ cidr, gateway: member?.gateway }));
+    return { cidr, gateway };
+  });
+  const otherSubnets = subnets.slice(addresses.length);
   const controlPlanes = nodes.filter(({ role }) => role === "controlplane");
   const [vip] = controlPlanes.flatMap(({ documents, link }) => vipOf(documents, link) ?? []);
   const endpoint = String(settingAt(first.main, "cluster.controlPlane.endpoint"));
   const host = vip ?? (controlPlanes.length === 1 ? addresses[0]?.address : undefined);
   const isDerived = endpoint === `https://${host?.includes(":") ? `[${host}]` : host}:6443`;
-  return {
+  const network = {
     mode: "external",
     ...(addresses.length > 1 ? { primaryFamily: familyOf(addresses[0]?.address ?? "") } : {}),
     ...(vms[0] ? attachment(vms[0]) : {}),
     ...(mtu === 1500 ? {} : { mtu }),
     nodeSubnets: addresses.map(({ subnet }) => subnet),
-    gateways: addresses.map(({ gateway }) => gateway),
+    gateways: subnets.slice(0, addresses.length).map(({ gateway }) => gateway),
     ...(otherSubnets.length > 0 ? { otherSubnets } : {}),
     vip,
     // The endpoint is also the issuer of the tokens of all service accounts.
     ...(isDerived ? {} : { endpoint }),
     ...rangesIn(first.main),
   };
+  return { network, warnings };
+}
+
+/** Returns whether the links of a node must stay in its patches, because Orrery would configure them differently. */
+export function needsOwnLinks({ documents, link, vm, network: status }: FoundNode, network: Network): boolean {
+  const gateways = [...network.gateways, ...(network.otherSubnets ?? []).map(({ gateway }) => gateway)];
+  const { bond, vlanId } = link.settings;
+  return (
+    !link.isSimple ||
+    link.mtu !== (network.mtu ?? 1500) ||
+    link.addresses.some(({ gateway = "" }) => !gateways.includes(gateway)) ||
+    (vm !== undefined && (deviceOf(vm, link) !== vm.networks.net0 || Boolean(bond ?? vlanId))) ||
+    hasOtherLinkSettings(documents, link, hasSparePorts(status, link))
+  );
+}
+
+function deviceOf(vm: ExistingVm | undefined, { macAddress, portAddress }: NodeLink) {
+  return Object.values(vm?.networks ?? {}).find((device) => [macAddress, portAddress].includes(device.macAddress));
 }
 
 /** @throws Error if two nodes have different values */

@@ -1,6 +1,7 @@
 /** Creates the stack file of a cluster that has none, together with its encrypted secrets. */
 import { existsSync, readFileSync, rmSync } from "node:fs";
-import { join } from "node:path";
+import { join, relative, resolve, sep } from "node:path";
+import { readPatchFile } from "../../config/check-file.ts";
 import { orrery } from "../../config/command-name.ts";
 import { ConfigError, type StackFiles, stackFileName, usesProxmox } from "../../config/index.ts";
 import { writeAtomically } from "../../io/write-atomically.ts";
@@ -15,6 +16,7 @@ import type { Engine } from "../engine.ts";
 import { copyStackFiles, mergeStackFile } from "../work-copy.ts";
 import { locateNodes } from "./describe-network.ts";
 import { listedGuests, runningVms } from "./existing-vms.ts";
+import { readGivenFile } from "./given-files.ts";
 import { describeCluster, type StackFile } from "./stack-file.ts";
 import { requireVmAccess } from "./vm-access.ts";
 
@@ -30,6 +32,8 @@ export interface ImportRequest {
   release?: string;
   /** Whether VMs become entries of `metal`. @default false */
   metal?: boolean;
+  /** Patch files that the stack file refers to, if nodes run them. @default none */
+  patches?: string[];
   /** Whether only the text of the stack file is returned. @default false */
   dryRun?: boolean;
 }
@@ -39,6 +43,7 @@ export async function describeNewStack(
   request: ImportRequest,
   files: StackFiles,
   cluster: DiscoveredCluster,
+  patchFiles: ReadonlyMap<string, string>,
 ): Promise<StackFile> {
   requireSecrets(cluster.nodes);
   const hasHosts = usesProxmox(files.shared);
@@ -57,7 +62,23 @@ export async function describeNewStack(
     request.id ??
     [...Array(254).keys()].map((index) => ((index + 100) % 254) + 1).find((each) => !taken.has(each)) ??
     1;
-  return describeCluster({ stack: request.stack, files, id, release: request.release }, nodes);
+  const { stack, release, dryRun } = request;
+  // The output of a dry run is complete without other files.
+  const patchFolder = dryRun ? undefined : `patches/${stack}`;
+  return describeCluster({ stack, files, id, release, patchFiles, patchFolder }, nodes);
+}
+
+/** Returns the texts of the user's files by their paths in the project. @throws UsageError if one is not a patch in it */
+export function readPatchFiles(paths: readonly string[], project: string): Map<string, string> {
+  const texts = new Map<string, string>();
+  for (const path of paths) {
+    readGivenFile(relative(project, resolve(path)).replaceAll(sep, "/"), (name) => {
+      const found = readPatchFile(join(project, name));
+      texts.set(name, found.text ?? "");
+      return found;
+    });
+  }
+  return texts;
 }
 
 /** @param hasShared whether the stack `shared` has a state @throws Error before anything is written */
@@ -84,8 +105,13 @@ export async function saveNewStack(
 }
 
 /** The project gets the file last, so that it is complete or missing after an interruption. */
-async function writeStackFile(engine: Engine, stack: string, { text, secrets }: StackFile, lab: boolean) {
+async function writeStackFile(engine: Engine, stack: string, { text, secrets, files }: StackFile, lab: boolean) {
   const { folders } = engine;
+  const patches = [...files].map(([name, content]) => ({ path: join(folders.project, name), content }));
+  // An interrupted run has written the same text.
+  const taken = patches.find(({ path, content }) => existsSync(path) && readPatchFile(path).text !== content);
+  if (taken)
+    throw new Error(`${taken.path} exists, and import never overwrites a file; move it, or name it with --patch`);
   const [copy = "", file = ""] = [folders.work, folders.project].map((folder) => join(folder, stackFileName(stack)));
   // An interrupted run has created the stack, and its copy has the key of the stack's secrets.
   const earlier = [copy, `${copy}.aside`].find(existsSync);
@@ -98,6 +124,7 @@ async function writeStackFile(engine: Engine, stack: string, { text, secrets }: 
     await runCli(["config", "set", "--secret", `orrery:${key}`, "--stack", stack], folders.work, env, `${value}\n`);
   }
   if (existsSync(file)) throw new Error(`${file} was created during the import, which never overwrites a stack file`);
+  for (const { path, content } of patches) writeAtomically(path, content);
   // The lab keeps its secrets in the copy.
   writeAtomically(file, lab ? text : readFileSync(copy, "utf8"));
   copyStackFiles(folders, lab);

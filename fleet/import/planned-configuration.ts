@@ -3,23 +3,16 @@ import { machineRequirements } from "../../catalogue/addon-plan.ts";
 import { installerOf } from "../../components/talos-image/image-plan.ts";
 import { minorNumber, supportedTalos } from "../../config/compatibility.ts";
 import type { NodePlan } from "../../facts/facts.ts";
-import { generationOf } from "../../machines/config/checks/index.ts";
 import { documentForm, formOf } from "../../machines/config/forms/versions.ts";
 import { printedConfiguration } from "../../machines/config/printed-configuration.ts";
-import { generate } from "../../machines/config/talosctl-generate.ts";
 import { changedPathsOf, documentsOf } from "../../operations/configuration/configuration-diff.ts";
 import type { RunningNode } from "../../operations/import/running-node.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 
-export function plannedConfiguration(plan: ClusterPlan, name: string): string {
+export function plannedConfiguration(plan: ClusterPlan, name: string, isFirstForm = false): string {
   const node = nodeOf(plan, name);
-  const context = { ...plan, requirements: machineRequirements(plan.addons) };
+  const context = { ...plan, isFirstForm, requirements: machineRequirements(plan.addons) };
   return printedConfiguration(context, node, installerOf(plan.facts.release, node));
-}
-
-/** Returns the configuration that Talos generates for a node's role without any patch. */
-export function plainConfiguration(plan: ClusterPlan, name: string): string {
-  return generate(generationOf(plan.facts, nodeOf(plan, name)), []).text ?? "";
 }
 
 /**
@@ -28,9 +21,7 @@ export function plainConfiguration(plan: ClusterPlan, name: string): string {
  */
 export function formatOf(plan: ClusterPlan, { name, talos, configuration }: RunningNode): string {
   if (documentsOf(configuration).some(({ kind }) => kind === "KubeAPIServerCAConfig")) return documentForm;
-  const newest = formOf(talos, talos);
-  const older = supportedTalos.filter((minor) => minorNumber(minor) < minorNumber(newest));
-  const versions = [newest, ...older.toReversed().map((minor) => `v${minor}.0`)];
+  const versions = olderFormats(talos);
   const differences = versions.map((configurationVersion) => {
     try {
       const planned = plannedConfiguration({ ...plan, facts: { ...plan.facts, configurationVersion } }, name);
@@ -40,7 +31,14 @@ export function formatOf(plan: ClusterPlan, { name, talos, configuration }: Runn
       return Number.POSITIVE_INFINITY;
     }
   });
-  return versions[differences.indexOf(Math.min(...differences))] ?? newest;
+  return versions[differences.indexOf(Math.min(...differences))] ?? talos;
+}
+
+/** Returns the formats with older keys that a Talos version reads, the newest first. */
+export function olderFormats(talos: string): string[] {
+  const newest = formOf(talos, talos);
+  const older = supportedTalos.filter((minor) => minorNumber(minor) < minorNumber(newest));
+  return [newest, ...older.toReversed().map((minor) => `v${minor}.0`)];
 }
 
 function nodeOf({ facts }: ClusterPlan, name: string): NodePlan {

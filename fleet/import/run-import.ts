@@ -1,5 +1,6 @@
 /** `orrery import`: checks everything that can be refused, then writes the stack file and the states. */
-import { resolve } from "node:path";
+import { readFileSync } from "node:fs";
+import { join, resolve } from "node:path";
 import { readStackFiles, type StackFiles, stackFileName } from "../../config/index.ts";
 import { messageOf } from "../../facts/message.ts";
 import { ProxmoxApi } from "../../machines/proxmox/api.ts";
@@ -25,7 +26,8 @@ import { clusterFiles, writeClusterFiles } from "../summary/cluster-files.ts";
 import { copyStackFiles } from "../work-copy.ts";
 import { buildState, type Import } from "./build-state.ts";
 import { listedGuests } from "./existing-vms.ts";
-import { describeNewStack, type ImportRequest, saveNewStack } from "./new-stack.ts";
+import { firstChanges } from "./first-changes.ts";
+import { describeNewStack, type ImportRequest, readPatchFiles, saveNewStack } from "./new-stack.ts";
 import { resourcesOf } from "./secrets-state.ts";
 import { readTalosconfig } from "./talos-access.ts";
 import { requireVmAccess } from "./vm-access.ts";
@@ -35,6 +37,8 @@ export interface ImportResult {
   stacks: string[];
   /** Name of the new stack file. */
   file?: string;
+  /** New files with its large patches. @default none */
+  patchFiles?: string[];
   /** Its text, in a dry run. */
   text?: string;
   /** Why Orrery cannot use that text. */
@@ -46,6 +50,7 @@ interface Session {
   request: ImportRequest;
   folders: Folders;
   files: StackFiles;
+  patchFiles: Map<string, string>;
   engine: Engine;
   options: Pick<RunOptions, "stop" | "faults" | "seed">;
   log: (line: string) => void;
@@ -56,12 +61,21 @@ export async function runImport(request: ImportRequest, options: Session["option
   const files = readStackFiles(folders.project);
   // The lab changes the working directory.
   const talosconfig = request.talosconfig && resolve(request.talosconfig);
+  const patchFiles = readPatchFiles(request.patches ?? [], folders.project);
   copyStackFiles(folders, request.lab);
   if (!request.lab) await resolveBackend(folders);
   const lab = request.lab ? await openLabSession(folders, files, options) : undefined;
   try {
     const engine = new Engine(folders, async () => lab ?? { env: {} }, { unprotected: request.lab });
-    return await importStacks({ request: { ...request, talosconfig }, folders, files, engine, options, log });
+    return await importStacks({
+      request: { ...request, talosconfig },
+      folders,
+      files,
+      patchFiles,
+      engine,
+      options,
+      log,
+    });
   } finally {
     await lab?.close();
   }
@@ -94,23 +108,26 @@ async function importStacks(session: Session): Promise<ImportResult> {
     const given = request.nodes?.length ? request.nodes : addresses;
     if (given.length === 0) throw new UsageError("the talosconfig has no endpoints; name a control plane with --node");
     log(`${name}: reading the cluster`);
-    const file = await describeNewStack(request, files, await discoverCluster(access, given));
+    const file = await describeNewStack(request, files, await discoverCluster(access, given), session.patchFiles);
     // A run that continues with the saved file cannot repeat these.
     warn(...file.warnings);
     if (request.dryRun) return { ...result, text: file.text, problems: file.error?.message };
     await saveNewStack(request, engine, file, isComplete(shared));
     result.file = stackFileName(name);
+    if (file.files.size > 0) result.patchFiles = [...file.files.keys()];
   }
 
   const up = { verb: "up", json: false, yes: false, parallel: 1, lab: request.lab } as const;
   const plan = select(folders.project, { ...up, stacks: [name] }).plans[name];
   if (!plan) throw new Error(`${stackFileName(name)} has no cluster`);
   const vmIds = plan.facts.nodes.flatMap(({ vm }) => vm?.vmId ?? []);
-  if (!isNew) await requireVmAccess(files.shared, vmIds);
+  if (!isNew && !request.dryRun) await requireVmAccess(files.shared, vmIds);
   log(`${name}: reading the nodes`);
   const planned = plan.facts.nodes.map(({ name, role, addresses: [address = ""] }) => ({ name, role, address }));
   const survey = await surveyCluster({ ...access, talos: plan.facts.release.talos }, planned, stackFileName(name));
   requireSecrets(survey.nodes);
+  if (!isNew) warn(...firstChanges(plan, survey.nodes));
+  if (request.dryRun) return { ...result, text: readFileSync(join(folders.project, stackFileName(name)), "utf8") };
   for (const each of isComplete(shared) ? [name] : [sharedStack, name]) {
     warn(...(await importStack(session, each, each === name ? { plan, survey } : undefined)));
     result.stacks.push(each);
@@ -153,7 +170,7 @@ function isComplete(state?: ExportedState): boolean {
 }
 
 function checkRequest({ stack, dryRun }: ImportRequest, isNew: boolean): void {
-  if (dryRun && !isNew) throw new UsageError(`--dry-run prints a new stack file, but ${stackFileName(stack)} exists`);
+  if (dryRun && stack === sharedStack) throw new UsageError("--dry-run prints the stack file of a cluster; name one");
   if (isNew && !/^[a-z][a-z0-9-]*$/.test(stack)) {
     throw new UsageError(`the name of a cluster must have lower-case letters, digits and dashes, got "${stack}"`);
   }

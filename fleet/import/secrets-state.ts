@@ -25,7 +25,7 @@ export async function replaceSecrets(stack: EngineStack, bundle: string, options
   const urn = `${current.urn.split("::").slice(0, 2).join("::")}::${secretsType}::imported-secrets`;
   const others = resourcesOf(before).filter((each) => each.urn !== urn);
   const { provider, inputs, additionalSecretOutputs } = current;
-  const read = await withSecretFile(bundle, async (id) => {
+  const refreshed = await withSecretFile(bundle, async (id) => {
     const temporary = { urn, type: secretsType, custom: true, id, provider, inputs, additionalSecretOutputs };
     await stack.importState(withResources(before, [...others, temporary]));
     try {
@@ -34,13 +34,15 @@ export async function replaceSecrets(stack: EngineStack, bundle: string, options
       await stack.importState(withResources(before, others));
       throw error;
     }
-    return resourcesOf(await stack.exportState()).find((each) => each.urn === urn);
+    return stack.exportState();
   });
+  const read = resourcesOf(refreshed).find((each) => each.urn === urn);
   if (!read?.outputs?.machineSecrets) throw new Error("the Talos provider has not read the secrets");
   // The provider reports v1.3 for all imported secrets, but the version determines the format of machine configurations.
   const outputs = { ...read.outputs, talosVersion: inputs?.talosVersion };
   const replaced = others.map((each) => (each === current ? { ...each, outputs } : each));
-  await stack.importState(withResources(before, replaced));
+  // In Pulumi Cloud, a new stack only gets its secrets provider with its first operation.
+  await stack.importState(withResources(refreshed, replaced));
 }
 
 export function resourcesOf({ deployment }: ExportedState): DeploymentResource[] {

@@ -22,7 +22,16 @@ export function nodeObjectPatch(facts: ClusterFacts, node: NodePlan, machine: Ma
     ...(facts.contacts.length > 0 ? { "orrery/contacts": facts.contacts.join(", ") } : {}),
     ...settings.annotations,
   };
-  const taints = settings.taints ?? [];
+  return nodeMetadataPatch(node, labels, annotations);
+}
+
+/** Sets the given labels and annotations, and the taints of the node's settings. */
+export function nodeMetadataPatch(
+  node: NodePlan,
+  labels: Record<string, string>,
+  annotations: Record<string, string>,
+): MachinePatch {
+  const taints = node.settings.taints ?? [];
   return {
     machine: {
       nodeLabels: sorted(labels),

@@ -37,7 +37,8 @@ export function interfacesPatch({ addresses }: ClusterFacts, node: NodePlan, bef
   const hasVip = !addresses.hasNoVip && !node.addresses.includes(addresses.vip);
   if (node.role === "controlplane" && hasVip) link.vip = { ip: addresses.vip };
   const tagged = vlanId === undefined ? link : { mtu: addresses.mtu, dhcp: false, vlans: [{ vlanId, ...link }] };
-  const interfaces = [{ ...linkOf(node), ...tagged }, ...additionalLinks(addresses.clusterId, node)];
+  const own = node.settings.ownLinks ? [] : [{ ...linkOf(node), ...tagged }];
+  const interfaces: NetworkInterface[] = [...own, ...additionalLinks(addresses.clusterId, node)];
   if (node.loopbacks.length > 0) {
     interfaces.push({
       interface: "lo",

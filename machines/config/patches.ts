@@ -8,13 +8,14 @@ import { containerdPatch, mergeContainerdFiles } from "./containerd.ts";
 import { apiServerPatch, certificatesPatch, etcdPatch, managersPatch, schedulingPatch } from "./control-plane.ts";
 import { encryptionPatches, userVolumePatches } from "./disk-volumes.ts";
 import { withOlderKeys } from "./forms/fold.ts";
+import { keptNodePatches } from "./kept-nodes.ts";
 import { nodeObjectPatch } from "./kubelet.ts";
 import { withFamilyMask } from "./node-masks.ts";
 import { hostnamePatch, interfacesPatch, resolverOf } from "./node-network.ts";
 import { removeDoubleDeletions } from "./patch-deletions.ts";
 import { exemptionLists, removeDoubleEntries, replaceDefaults } from "./patch-lists.ts";
 import { withoutRepeats } from "./repeated-settings.ts";
-import { isWritten, type PlacedPatch, type Plain, stackPatches, volumePath } from "./stack-patches.ts";
+import { isWritten, keptEntryOf, type PlacedPatch, type Plain, stackPatches, volumePath } from "./stack-patches.ts";
 import { featuresPatch, installPatch, selectedDiskPatch, sysctlsPatch, watchdogPatch } from "./system.ts";
 import type { Patch, PatchContext } from "./types.ts";
 
@@ -35,14 +36,16 @@ export function placedClusterPatches(context: PatchContext): (node: NodePlan, in
   const { config, requirements } = context;
   const worker = clusterWidePatches(context);
   const common = { worker, controlplane: [...worker, ...controlPlanePatches(context)] };
+  const ownPatches = (node: NodePlan, installer: string): Patch[] =>
+    keptEntryOf(config, node.name)
+      ? keptNodePatches(context, node, installer)
+      : [...common[node.role], ...nodePatches(context, node, installer)];
   return (node, installer) => [
-    ...[...common[node.role], ...nodePatches(context, node, installer), ...requiredPatches(requirements, node)].map(
-      (patch): PlacedPatch => {
-        const content = patch as Plain;
-        if (content.kind !== "UserVolumeConfig") return { content };
-        return { content, path: volumePath(config, node, String(content.name)), isDerived: true };
-      },
-    ),
+    ...[...ownPatches(node, installer), ...requiredPatches(requirements, node)].map((patch): PlacedPatch => {
+      const content = patch as Plain;
+      if (content.kind !== "UserVolumeConfig") return { content };
+      return { content, path: volumePath(config, node, String(content.name)), isDerived: true };
+    }),
     ...stackPatches(config, node),
   ];
 }
@@ -56,7 +59,7 @@ export function mergedPatches(
   context: PatchContext,
   role: NodePlan["role"],
 ): readonly PlacedPatch[] {
-  if (!patches.some(isWritten)) return patches;
+  if (!context.config.kept && !patches.some(isWritten)) return patches;
   const older = withoutRepeats(withOlderKeys(patches));
   const merged = context.isFirstForm ? leastMerged(older) : fullyMerged(older, context);
   return role === "worker" ? merged : withFamilyMask(merged, context.facts.addresses.podSubnets);

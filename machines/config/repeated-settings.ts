@@ -88,6 +88,8 @@ function nodeValues({ facts: { addresses } }: PatchContext, node: NodePlan): Pla
  */
 export function withoutRepeats(patches: readonly PlacedPatch[]): readonly PlacedPatch[] {
   const keys = ["machine.kubelet.nodeIP", "cluster.etcd.advertisedSubnets", "machine.network.hostname"];
+  // Orrery sets none of them on a node in `kept`.
+  if (!patches.some(({ path, content }) => !path && settingAt(content, "machine.kubelet.nodeIP"))) return patches;
   return patches.map((patch) => {
     const found = isWritten(patch) ? keys.filter((key) => settingAt(patch.content, key) !== undefined) : [];
     if (found.length === 0) return patch;

@@ -1,5 +1,7 @@
 /** Patches with their places in the stack file. */
 import type { ClusterConfig } from "../../config/index.ts";
+import type { KeptNode } from "../../config/kept.ts";
+import { joinPath, pathOf } from "../../config/problems.ts";
 import type { NodePlan } from "../../facts/facts.ts";
 import { type NodeIdentity, settingsLayers } from "../nodes/node-settings.ts";
 
@@ -36,10 +38,22 @@ export function placedPatches(path: string, entries: readonly PatchEntry[] = [])
 export function stackPatches(config: ClusterConfig, node: NodeIdentity): PlacedPatch[] {
   const ofRole = node.role === "controlplane" ? "controlPlanePatches" : "workerPatches";
   return [
+    ...keptPatches(config, node.name),
     ...placedPatches("machine.patches", config.machine.patches),
     ...placedPatches(`machine.${ofRole}`, config.machine[ofRole]),
     ...settingsLayers(config, node).flatMap(({ path, settings }) => placedPatches(`${path}.patches`, settings.patches)),
   ];
+}
+
+/** Returns the entry of a node in `kept`; undefined if it gets Orrery's own settings. */
+export function keptEntryOf({ kept }: ClusterConfig, node: string): KeptNode | undefined {
+  return kept && Object.hasOwn(kept.nodes, node) ? kept.nodes[node] : undefined;
+}
+
+/** Returns the patches of a node in `kept`. They take the place of Orrery's own, so they count as derived. */
+export function keptPatches(config: ClusterConfig, node: string): (PlacedPatch & { path: string })[] {
+  const path = joinPath("kept.nodes", pathOf([node, "patches"]));
+  return placedPatches(path, keptEntryOf(config, node)?.patches).map((patch) => ({ ...patch, isDerived: true }));
 }
 
 /** Returns the path of the most specific definition of a user volume. */

@@ -4,6 +4,7 @@ import { storageProblem } from "../../config/shared-rules.ts";
 import { either, suggestion } from "../../config/suggest.ts";
 import { loopbacks, nodeAsn, withPrefixLength } from "../../facts/addressing.ts";
 import type { AddressPlan, Deployed, NodePlan } from "../../facts/facts.ts";
+import { keptProblems } from "../config/kept-problems.ts";
 import { patchProblems } from "../config/patch-problems.ts";
 import { sysctlProblems } from "../config/reserved-settings.ts";
 import { importedVmProblems } from "../proxmox/imported-vm.ts";
@@ -72,6 +73,10 @@ export function planNodes(
     ...volumeSizeProblems(config, nodes),
     ...overrideProblems(config, members),
     ...importedVmProblems(config.overrides),
+    ...keptProblems(
+      config,
+      members.map(({ name }) => name),
+    ),
     ...vmOptionProblems(config, shared, nodes),
     ...identifierProblems(config, members.filter(inRange)),
     ...capacityProblems(nodes, addresses),

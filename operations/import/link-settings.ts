@@ -1,12 +1,20 @@
-/** Removes what the keys of a stack file set for a node's link from its configuration. The rest becomes a patch. */
+/** Compares the links in a node's configuration with what the keys of a stack file can set. Pure functions. */
 import { isIP } from "node:net";
 import { canonicalAddress } from "../../facts/ranges.ts";
 import { listAt, type Plain, settingAt } from "../../machines/config/stack-patches.ts";
 import type { NodeLink } from "./node-link.ts";
 
-/** Options that a `BondConfig` and the bond of an interface call the same. */
-const bondOptions =
-  "xmitHashPolicy lacpRate miimon updelay downdelay minLinks adSelect failOverMac primaryReselect".split(" ");
+const linkKinds = /^(Link|LinkAlias|DummyLink|Bond|Bridge|VLAN|VRF|Wireguard|DHCPv[46]|Layer2VIP|HCloudVIP)Config$/;
+
+/** Keys that Orrery sets itself, in an entry of `machine.network.interfaces` or in a document. */
+const knownKeys =
+  `interface deviceSelector dhcp vip mtu vlanId bond vlans addresses routes mode interfaces deviceSelectors
+  apiVersion kind name up links bondMode parent vlanID`.split(/\s+/);
+
+/** @param name path of a setting, or the kind of a document */
+export function isLinkSetting(name: string): boolean {
+  return name === "machine.network.interfaces" || linkKinds.test(name);
+}
 
 /** Returns the virtual address of the control planes on the node's link. */
 export function vipOf(documents: Plain[], link: NodeLink): string | undefined {
@@ -17,18 +25,33 @@ export function vipOf(documents: Plain[], link: NodeLink): string | undefined {
   return vip === undefined ? undefined : canonicalAddress(String(vip));
 }
 
-/** Returns the entries of `machine.network.interfaces` and the documents that the node keeps as patches. */
-export function otherLinkSettings(documents: Plain[], link: NodeLink): { interfaces: Plain[]; documents: Plain[] } {
+/**
+ * Returns whether a configuration has more than Orrery would write for the node's link: another link, address, route or option.
+ * @param hasSparePorts whether the node has unused ports. Talos starts DHCP on them unless a document configures a link
+ */
+export function hasOtherLinkSettings(documents: Plain[], link: NodeLink, hasSparePorts: boolean): boolean {
+  const ofLinks = documents.filter(({ kind }) => linkKinds.test(String(kind)) && kind !== "LinkAliasConfig");
+  const others = ofLinks.filter((document) => !isOwnVip(document, link));
   const isOfLink = ({ kind, name }: Plain) =>
     /^(Link|Bond|VLAN|DHCPv4)Config$/.test(String(kind)) && link.names.includes(String(name));
-  const entries = interfacesIn(documents).map((entry) => (isOwn(entry, link) ? restOfEntry(entry, link) : entry));
-  const converted = documents.filter(isOfLink).map((document) => restOfDocument(document, link));
-  const hasSettings = (entry: Plain) =>
-    Object.keys(entry).some((key) => !["interface", "deviceSelector"].includes(key));
-  return {
-    interfaces: [...entries, ...converted].filter(hasSettings),
-    documents: documents.filter((each) => each.kind !== undefined && !isOfLink(each) && !isOwnVip(each, link)),
-  };
+  return (
+    (others.length > 0 && hasSparePorts) ||
+    ofLinks.length - others.length > 1 ||
+    others.some((document) => !isOfLink(document) || hasOptions(document, link)) ||
+    interfacesIn(documents).some((entry) => !isOwn(entry, link) || hasOptions(entry, link))
+  );
+}
+
+function hasOptions(part: Plain, link: NodeLink): boolean {
+  const isDefault = ({ network, destination, gateway, ...options }: Plain) =>
+    /^$|\/0$/.test(String(network ?? destination ?? "")) && isNodeGateway(gateway, link) && !hasOptions(options, link);
+  return (
+    Object.entries(part).some(([key, value]) => !knownKeys.includes(key) && !(key === "miimon" && value === 100)) ||
+    listAt<unknown>(part, "addresses").some((each) => !isNodeAddress(settingAt(each, "address") ?? each, link)) ||
+    !listAt(part, "routes").every(isDefault) ||
+    (part.bond !== undefined && hasOptions((part.bond ?? {}) as Plain, link)) ||
+    listAt(part, "vlans").some((vlan) => vlan.vlanId !== link.settings.vlanId || hasOptions(vlan, link))
+  );
 }
 
 function interfacesIn(documents: Plain[]): Plain[] {
@@ -64,50 +87,10 @@ function isNodeAddress(cidr: unknown, { addresses }: NodeLink): boolean {
   return isIP(given) !== 0 && addresses.some(({ address }) => address === canonicalAddress(given));
 }
 
-function restOfEntry(entry: Plain, link: NodeLink): Plain {
-  const rest = structuredClone(entry);
-  for (const part of withAddresses(rest, link)) {
-    const isDefault = ({ network, gateway }: Plain) =>
-      /^$|\/0$/.test(String(network ?? "")) && isNodeGateway(gateway, link);
-    part.addresses = listAt(part, "addresses").filter((each) => !isNodeAddress(each, link));
-    part.routes = listAt(part, "routes").filter((route) => !isDefault(route));
-    for (const key of ["dhcp", "vip", "mtu", "cidr"]) delete part[key];
-    removeEmpty(part);
-  }
-  rest.vlans = listAt(rest, "vlans").filter(
-    (vlan) => Object.keys(vlan).length > 1 || vlan.vlanId !== link.settings.vlanId,
-  );
-  if (rest.dhcp === false) delete rest.dhcp;
-  if (rest.mtu === link.mtu) delete rest.mtu;
-  const { mode: _mode, interfaces: _ports, deviceSelectors: _selectors, ...options } = (rest.bond ?? {}) as Plain;
-  rest.bond = options;
-  removeEmpty(rest);
-  if (rest.interface === undefined || link.settings.bond || (rest.interface === link.name && link.settings.vlanId))
-    return rest;
-  // Orrery selects the port by its MAC address, because its name can change with the image.
-  const { interface: _name, ...settings } = rest;
-  return { deviceSelector: { hardwareAddr: link.macAddress }, ...settings };
-}
-
 function isNodeGateway(gateway: unknown, { addresses }: NodeLink): boolean {
   const text = String(gateway);
-  return isIP(text) !== 0 && addresses.some((each) => canonicalAddress(each.gateway) === canonicalAddress(text));
-}
-
-/** Talos refuses a link that is both an interface and a document, so the rest of a document becomes an interface. */
-function restOfDocument(document: Plain, link: NodeLink): Plain {
-  const routes = listAt(document, "routes").map(({ destination, ...route }) => ({
-    ...(destination ? { network: destination } : {}),
-    ...route,
-  }));
-  const bond = Object.fromEntries(Object.entries(document).filter(([key]) => bondOptions.includes(key)));
-  const addresses = listAt(document, "addresses").map(({ address }) => address);
-  const isTagged = document.kind === "VLANConfig";
-  return restOfEntry({ interface: isTagged ? link.name : document.name, addresses, routes, bond }, link);
-}
-
-function removeEmpty(entry: Plain): void {
-  for (const [key, value] of Object.entries(entry)) {
-    if (typeof value === "object" && Object.keys(value ?? {}).length === 0) delete entry[key];
-  }
+  return (
+    isIP(text) !== 0 &&
+    addresses.some((each) => each.gateway && canonicalAddress(each.gateway) === canonicalAddress(text))
+  );
 }

@@ -10,6 +10,8 @@ interface Link {
   linkIndex?: number;
   /** Bond of a port. */
   masterIndex?: number;
+  /** `ether`, `loopback`, ... */
+  type?: string;
   kind: string;
   alias?: string;
   altNames?: string[];
@@ -29,8 +31,8 @@ export interface NetworkStatus {
 }
 
 export interface NodeLink {
-  /** One for each family, in the order of the cluster's families. */
-  addresses: { address: string; subnet: string; gateway: string }[];
+  /** One for each family, in the order of the cluster's families. A private link has no gateway. */
+  addresses: { address: string; subnet: string; gateway?: string }[];
   mtu: number;
   /** Names of the link, and of the port or bond of a VLAN. */
   names: string[];
@@ -38,6 +40,10 @@ export interface NodeLink {
   name: string;
   /** Of the port or the bond. */
   macAddress: string;
+  /** MAC address of its first port. */
+  portAddress: string;
+  /** Whether it is a port, a bond, or a VLAN on either, which the keys of a stack file can describe. */
+  isSimple: boolean;
   /** Settings for an entry of `metal`. */
   settings: Pick<MetalNode, "macAddress" | "interface" | "bond" | "vlanId" | "dhcp">;
 }
@@ -47,7 +53,7 @@ const portKinds = ["", "veth"];
 
 /**
  * @param internal addresses of the node in Kubernetes
- * @throws Error if a stack file cannot describe the link
+ * @throws Error if the link lacks an address of the node
  */
 export function nodeLinkOf(node: string, status: NetworkStatus, internal: string[], families: Family[]): NodeLink {
   const ip = (cidr: string) => canonicalAddress(cidr.replace(/\/\d+$/, ""));
@@ -62,15 +68,9 @@ export function nodeLinkOf(node: string, status: NetworkStatus, internal: string
       .filter(({ dst, table, outLinkName }) => dst === "" && table === "main" && outLinkName === name)
       .filter(({ gateway }) => gateway !== "" && familyOf(gateway) === family)
       .toSorted((a, b) => a.priority - b.priority);
-    if (!route) throw new Error(`${node} has no ${family} default route on ${name}, the link with its address`);
-    return { address: ip(found.address), subnet: parseRange(found.address).cidr, gateway: route.gateway };
+    return { address: ip(found.address), subnet: parseRange(found.address).cidr, gateway: route?.gateway };
   });
   const base = (link.kind === "vlan" && status.links.find(({ index }) => index === link.linkIndex)) || link;
-  if (![...portKinds, "bond"].includes(base.kind)) {
-    throw new Error(
-      `${node} has its address on the ${base.kind} ${base.id}; supported are a port, a bond, and a VLAN on either`,
-    );
-  }
   const ports = status.links.filter(({ masterIndex }) => masterIndex !== undefined && masterIndex === base.index);
   // Names of ports can change with the image.
   const links = ports.every((port) => port.permanentAddr)
@@ -83,6 +83,8 @@ export function nodeLinkOf(node: string, status: NetworkStatus, internal: string
     name: link.id,
     names: [link, base].flatMap(({ id, alias = [], altNames = [] }) => [id, alias, altNames].flat()),
     macAddress: base.hardwareAddr,
+    portAddress: ports[0]?.permanentAddr || base.hardwareAddr,
+    isSimple: [...portKinds, "bond"].includes(base.kind),
     settings: {
       ...(base.kind === "bond"
         ? { interface: base.id, bond: { links, mode: base.bondMaster?.mode ?? "active-backup" } }
@@ -91,4 +93,12 @@ export function nodeLinkOf(node: string, status: NetworkStatus, internal: string
       ...(isLeased && families.includes("ipv4") ? { dhcp: true } : {}),
     },
   };
+}
+
+/** Returns whether a node has a port that is neither its link nor a part of it. */
+export function hasSparePorts({ links }: NetworkStatus, { names }: NodeLink): boolean {
+  return links.some(
+    ({ id, type = "ether", kind, masterIndex }) =>
+      type === "ether" && kind === "" && !masterIndex && !names.includes(id),
+  );
 }

@@ -1,129 +1,89 @@
-/** Finds the settings of a running node that no key of the stack file sets, and writes them as patches. Pure functions. */
+/** Turns the differences between a running node and a generated configuration into patches. Pure functions. */
 import { isDeepStrictEqual } from "node:util";
-import { isScalar, parseAllDocuments, visit } from "yaml";
 import { isObject } from "../../config/is-object.ts";
-import { clusterSecrets } from "../../machines/config/reserved-settings.ts";
+import { kubernetesImages } from "../../machines/config/kept-problems.ts";
 import { type Plain, settingAt } from "../../machines/config/stack-patches.ts";
-import { otherLinkSettings } from "./link-settings.ts";
-import type { NodeLink } from "./node-link.ts";
+import { type Difference, differencesBelow, isSame } from "./differences.ts";
 
 /** A value of the main document, or with an empty path another document. */
 export interface Setting {
   path: string[];
   value: unknown;
+  /** Whether the generated value is deleted first, because Talos would merge both. @default false */
+  isReplacement?: true;
 }
 
-/** Settings that keys of the stack file or Orrery itself set, and deprecated ones that are now the only behavior. */
-const covered = [
-  ...clusterSecrets,
-  ..."version persist machine.type machine.kubelet.nodeIP machine.time.servers".split(" "),
-  ..."image disk diskSelector extraKernelArgs".split(" ").map((key) => `machine.install.${key}`),
-  ..."hostname interfaces nameservers searchDomains disableSearchDomain"
-    .split(" ")
-    .map((key) => `machine.network.${key}`),
-  ..."rbac stableHostname apidCheckExtKeyUsage".split(" ").map((key) => `machine.features.${key}`),
-  ..."clusterName controlPlane.endpoint network.podSubnets network.serviceSubnets etcd.advertisedSubnets etcd.subnet"
-    .split(" ")
-    .map((key) => `cluster.${key}`),
-  ..."allowSchedulingOnControlPlanes allowSchedulingOnMasters apiServer.disablePodSecurityPolicy"
-    .split(" ")
-    .map((key) => `cluster.${key}`),
-];
+const deletion = { $patch: "delete" };
 
-/** Many tools give workers the patches of control planes. */
-const ofControlPlanes =
-  "apiServer controllerManager scheduler proxy etcd extraManifests extraManifestHeaders inlineManifests"
-    .split(" ")
-    .map((key) => `cluster.${key}`);
-
-const coveredDocuments = ["HostnameConfig", "ResolverConfig", "TimeSyncConfig"];
-
-/** Orrery enables these in every cluster. */
-const features = ["machine.features.kubePrism", "machine.features.hostDNS"];
-
-/** Returns the documents of a configuration, which can be written by hand: for Talos, `0644` is an octal number. */
-export function writtenDocuments(text: string): Plain[] {
-  return parseAllDocuments(text, { merge: true, prettyErrors: false }).flatMap((document) => {
-    visit(document, (_key, node) => {
-      if (isScalar(node) && typeof node.value === "number" && /^0[0-7]+$/.test(node.source ?? "")) {
-        node.value = Number.parseInt(node.source ?? "", 8);
-      }
-    });
-    const content = document.toJS();
-    return isObject(content) ? [content] : [];
+/** Returns the settings with which a node keeps its values. Those that follow the release are left out. */
+export function settingsFor(differences: readonly Difference[]): Setting[] {
+  return differences.flatMap(({ path, running, planned }): Setting | [] => {
+    if (followsRelease(path.join("."), running, planned)) return [];
+    if (running === undefined) return { path, value: path.length > 0 ? deletion : deletionOf(planned as Plain) };
+    if (path.length === 0) return { path, value: running, ...(mergesInto(running, planned) ? {} : replacement) };
+    if (!Array.isArray(running) || !Array.isArray(planned)) return { path, value: running };
+    const value = added(running, planned, path.join("."));
+    if (value) return { path, value };
+    return running.length > 0 ? { path, value: running, ...replacement } : { path, value: deletion };
   });
+}
+
+const replacement = { isReplacement: true } as const;
+
+function followsRelease(name: string, running: unknown, planned: unknown): boolean {
+  if (name === "machine.install.image") return true;
+  if (![...kubernetesImages, "cluster.proxy.image"].includes(name)) return false;
+  const repository = (image: unknown) => String(image).replace(/(:[\w.+-]+)?(@sha256:\w+)?$/, "");
+  return running === undefined || repository(running) === repository(planned);
+}
+
+/** Returns whether a document that is merged into the generated one leaves nothing of that. */
+function mergesInto(running: unknown, planned: unknown): boolean {
+  if (!isObject(planned)) return planned === undefined || (!Array.isArray(planned) && Boolean(running));
+  return Object.entries(planned).every(([key, value]) => mergesInto(settingAt(running, [key]), value));
+}
+
+function deletionOf({ apiVersion, kind, name }: Plain): Plain {
+  return { apiVersion, kind, ...(name === undefined ? {} : { name }), ...deletion };
 }
 
 /**
- * @param planned configuration from the stack file without patches
- * @param plain configuration that Talos generates without any patch
+ * Returns the entries of a patch that extends a list; undefined if there is none. Talos appends entries, but merges admission
+ * plug-ins by their names.
  */
-export function otherSettings(running: Plain[], planned: Plain[], plain: Plain[], link: NodeLink): Setting[] {
-  const [own, next, generated] = [running, planned, plain].map((all) => all.find(({ kind }) => kind === undefined));
-  const skipped = settingAt(own, "machine.type") === "worker" ? [...covered, ...ofControlPlanes] : covered;
-  const { interfaces, documents } = otherLinkSettings(running, link);
-  return [
-    ...differences({ own, next, generated }, [], skipped),
-    ...(interfaces.length > 0 ? [{ path: ["machine", "network", "interfaces"], value: interfaces }] : []),
-    ...documents.filter(({ kind }) => !coveredDocuments.includes(String(kind))).map((value) => ({ path: [], value })),
-  ];
+function added(running: unknown[], planned: unknown[], name: string): unknown[] | undefined {
+  const rest = running.slice(planned.length);
+  if (planned.every((entry, index) => isSame(running[index], entry))) return rest;
+  if (name !== "cluster.apiServer.admissionControl") return undefined;
+  const plugins = planned.map((entry, index) => ({
+    name: settingAt(entry, "name"),
+    settings: settingsFor(differencesBelow({ path: [], running: running[index] ?? {}, planned: entry })),
+  }));
+  // Talos deletes nothing inside an entry of a list.
+  const isMerged = ({ path, value, isReplacement }: Setting) =>
+    path[0] !== "name" && value !== deletion && !isReplacement;
+  if (!plugins.every(({ settings }) => settings.every(isMerged))) return undefined;
+  return [...plugins.map(({ name, settings }) => ({ name, ...patchesOf(settings)[0] })), ...rest];
 }
 
-type Values = Record<"own" | "next" | "generated", unknown>;
-
-function differences({ own, next, generated }: Values, path: string[], skipped: string[]): Setting[] {
-  const name = path.join(".");
-  if (skipped.includes(name) || isDeepStrictEqual(own, next)) return [];
-  if (name === "machine.features.kubePrism" && settingAt(own, "enabled") !== true) return [];
-  if (own === undefined || own === null) {
-    // The user has removed one of Talos' defaults, such as the admission control.
-    if (isUnset(generated) || next === undefined || features.includes(name)) return [];
-    if (!isObject(generated) || (path.length > 2 && isDeepStrictEqual(generated, next) && !generated.image)) {
-      return path.at(-1) === "image" ? [] : [{ path, value: { $patch: "delete" } }];
-    }
-  } else if (Array.isArray(own)) {
-    const value = added(own, Array.isArray(next) ? next : [], name);
-    return value.length > 0 ? [{ path, value }] : [];
-  } else if (!isObject(own) || name === "cluster.apiServer.auditPolicy") {
-    const repository = (image: unknown) => String(image).replace(/(:[\w.+-]+)?(@sha256:\w+)?$/, "");
-    return path.at(-1) === "image" && repository(own) === repository(next) ? [] : [{ path, value: own }];
-  }
-  const keys = new Set([own, generated].flatMap((value) => (isObject(value) ? Object.keys(value) : [])));
-  return [...keys].flatMap((key) => {
-    const at = (value: unknown) => settingAt(value, [key]);
-    return differences({ own: at(own), next: at(next), generated: at(generated) }, [...path, key], skipped);
-  });
-}
-
-function isUnset(value: unknown): boolean {
-  return value === undefined || value === false || (typeof value === "object" && Object.keys(value ?? {}).length === 0);
-}
-
-/** Talos appends the entries of a patch to a list, but merges admission plug-ins by their names. */
-function added(own: unknown[], next: unknown[], name: string): unknown[] {
-  const entries = own.filter((entry) => !next.some((each) => isDeepStrictEqual(each, entry)));
-  if (name !== "cluster.apiServer.admissionControl") return entries;
-  return entries.map((entry) => {
-    const plugin = settingAt(entry, "name");
-    const before = next.find((each) => settingAt(each, "name") === plugin);
-    const [patch] = patchesOf(differences({ own: entry, next: before, generated: undefined }, [], []));
-    return { name: plugin, ...patch };
-  });
-}
-
-/** Returns one patch for the main document, followed by the other documents. */
+/** Returns the deletions that replacements need, one patch for the main document, and the other documents. */
 export function patchesOf(settings: readonly Setting[]): Plain[] {
-  const main: Plain = {};
-  for (const { path, value } of settings.filter((setting) => setting.path.length > 0)) {
-    let parent = main;
-    for (const key of path.slice(0, -1)) {
-      parent[key] ??= {};
-      parent = parent[key] as Plain;
+  const deletions = settings
+    .filter(({ isReplacement }) => isReplacement)
+    .map(({ path, value }) => ({ path, value: path.length > 0 ? deletion : deletionOf(value as Plain) }));
+  return [deletions, settings].flatMap((list) => {
+    const main: Plain = {};
+    for (const { path, value } of list.filter((setting) => setting.path.length > 0)) {
+      let parent = main;
+      for (const key of path.slice(0, -1)) {
+        parent[key] ??= {};
+        parent = parent[key] as Plain;
+      }
+      parent[path.at(-1) ?? ""] = value;
     }
-    parent[path.at(-1) ?? ""] = value;
-  }
-  const documents = settings.flatMap(({ path, value }) => (path.length === 0 ? [value as Plain] : []));
-  return [...(Object.keys(main).length > 0 ? [main] : []), ...documents];
+    const documents = list.flatMap(({ path, value }) => (path.length === 0 ? [value as Plain] : []));
+    return [...(Object.keys(main).length > 0 ? [main] : []), ...documents];
+  });
 }
 
 /** Removes the settings that all lists contain from them, and returns these. */
@@ -134,10 +94,14 @@ export function takeCommon(lists: Setting[][], isWanted = (_setting: Setting) =>
   return common;
 }
 
+/** Returns the path of a setting, or the kind of its document. */
+export function nameOf({ path, value }: Pick<Setting, "path" | "value">): string {
+  return path.length > 0 ? path.join(".") : String(settingAt(value, "kind"));
+}
+
 /** Returns whether a worker needs a setting to pull its images and to find its cluster. */
-export function isForEveryNode({ path, value }: Setting): boolean {
-  const name = path.length > 0 ? path.join(".") : String(settingAt(value, "kind"));
+export function isForEveryNode(setting: Setting): boolean {
   return /^(machine\.(registries|env|time|features\.hostDNS)|cluster\.(discovery|network))\b|^(Registry|TrustedRoots)/.test(
-    name,
+    nameOf(setting),
   );
 }

@@ -12,6 +12,8 @@ export interface RunningNode extends NodeAddress {
   /** Contains secrets. */
   configuration: string;
   talos: string;
+  /** Of the installed system. @default none: no Image Factory has built it */
+  schematic?: string;
   kubernetes: string;
 }
 
@@ -23,6 +25,8 @@ export interface InstalledImage {
   /** Undefined if the image does not contain its schematic. */
   kernelArguments?: string[];
   overlay?: Overlay;
+  /** Keys of its schematic that a stack file does not have, such as `meta`. @default none */
+  otherParts?: string[];
   secureBoot: boolean;
   /** `metal`, `nocloud`, `container`, ... */
   platform: string;
@@ -33,9 +37,6 @@ export interface NodeDetails extends RunningNode {
   internalAddresses: string[];
   network: NetworkStatus;
   image: InstalledImage;
-  dnsServers: string[];
-  searchDomains: string[];
-  ntpServers: string[];
   /** Undefined in a container. */
   systemDisk?: string;
 }
@@ -45,13 +46,18 @@ const quick = { timeoutSeconds: 20 };
 /** @throws ToolError if the node does not answer, or does not accept the credentials */
 export async function readNode(talosctl: Talosctl, at: NodeAddress): Promise<RunningNode> {
   const configuration = await talosctl.machineConfiguration(at, quick);
-  const [talos, [name]] = await Promise.all([talosctl.version(at), specsOf(talosctl, at, "nodename")]);
+  const [talos, schematic, [name]] = await Promise.all([
+    talosctl.version(at),
+    talosctl.schematic(at),
+    specsOf(talosctl, at, "nodename"),
+  ]);
   return {
     name: name?.nodename ?? at.name,
     address: at.address,
     role: settingAt(mainDocumentOf(configuration), "machine.type") === "worker" ? "worker" : "controlplane",
     configuration,
     talos,
+    schematic,
     kubernetes: versionsIn(configuration).kubernetes,
   };
 }
@@ -65,9 +71,7 @@ export async function readDetails(talosctl: Talosctl, node: RunningNode, interna
     read("routes"),
     read("operatorspecs"),
   ]);
-  const [[resolver], [time], [disk], [security], [{ platform = "metal" } = {}], extensions] = await Promise.all([
-    read("resolvers"),
-    read("timeservers"),
+  const [[disk], [security], [{ platform = "metal" } = {}], extensions] = await Promise.all([
     read("systemdisk"),
     read("securitystate"),
     read("platformmetadata"),
@@ -82,9 +86,6 @@ export async function readDetails(talosctl: Talosctl, node: RunningNode, interna
       secureBoot: security?.secureBoot === true,
       platform,
     },
-    dnsServers: resolver?.dnsServers ?? [],
-    searchDomains: resolver?.searchDomains ?? [],
-    ntpServers: time?.timeServers ?? [],
     systemDisk: disk?.devPath,
   } satisfies NodeDetails;
 }
@@ -102,8 +103,12 @@ export function imageOf(
     return { schematic, extensions: names.map((name) => `siderolabs/${name}`).sort() };
   }
   const { customization, overlay } = parse(extraInfo) ?? {};
+  const otherParts = Object.keys(customization ?? {}).filter(
+    (key) => !/^(systemExtensions|extraKernelArgs)$/.test(key),
+  );
   return {
     schematic,
+    ...(otherParts.length > 0 ? { otherParts } : {}),
     extensions: (customization?.systemExtensions?.officialExtensions ?? []).toSorted(),
     kernelArguments: customization?.extraKernelArgs ?? [],
     ...(overlay?.name ? { overlay } : {}),

@@ -8,8 +8,14 @@ const secretPlaces =
   /\.(auth|clientIdentity\.key|extraManifestHeaders\..*)$|^ExtensionServiceConfig\.(environment|configFiles\.content)$|^SideroLinkConfig\.apiUrl$/;
 
 /** Settings with free text, in which a secret can have any form. */
-const freeText = /(^|\.)(contents?|value|args|command|environment|extraArgs\..*|env\..*|variables\..*)$/;
+const freeText =
+  /(^|\.)(contents?|value|args|extraKernelArgs|command|environment|extraArgs\..*|env\..*|variables\..*)$/;
 const suspicious = /passw|passphrase|secret|token|credential|private|(api|auth|access|license)[-_]?key/i;
+
+/** Size from which only the objects with secrets leave a manifest, in characters. */
+const largestSecret = 4096;
+
+const secretVariable = new RegExp(`name: *\\S*(${suspicious.source})\\S*\\s+value: `, "i");
 
 /**
  * Returns the settings with references instead of secrets.
@@ -35,15 +41,29 @@ export function withoutSecrets(settings: readonly Setting[], secrets: Map<string
     const key = path.at(-1) ?? "";
     // Talos accepts a password of digits without quotes.
     const text = typeof value === "number" && /passw|passphrase/i.test(key) ? String(value) : value;
-    return typeof text === "string" && isSecret(path, text, sibling) ? reference(key, text) : value;
+    if (typeof text !== "string" || !isSecret(path, text, sibling)) return value;
+    const isLargeManifest = path.join(".") === "cluster.inlineManifests.contents" && text.length > largestSecret;
+    return (isLargeManifest && withoutSecretObjects(text, (part) => reference(key, part))) || reference(key, text);
   };
-  return settings.map(({ path, value }) => ({
+  return settings.map(({ path, value, ...rest }) => ({
+    ...rest,
     path,
     value: replace(value, path.length > 0 ? path : [String((value as { kind?: string }).kind)]),
   }));
 }
 
-function isSecret(path: string[], text: string, sibling: string): boolean {
+/** Returns a manifest with a reference for each object that has a secret; undefined if no other object remains. */
+function withoutSecretObjects(manifest: string, reference: (text: string) => string): string | undefined {
+  const parts = manifest.split(/(\n---[ \t]*\n)/);
+  const hasSecret = (part: string) =>
+    isPlainSecret("", part) || /["']?kind["']?: *["']?Secret\b(?![\w-])/.test(part) || secretVariable.test(part);
+  const others = parts.filter((part) => !hasSecret(part)).join("");
+  if (!/\bkind\b/.test(others) || isPlainSecret("", others)) return undefined;
+  return parts.map((part) => (hasSecret(part) ? reference(part) : part)).join("");
+}
+
+/** @param sibling name of the entry that has the text */
+export function isSecret(path: string[], text: string, sibling = ""): boolean {
   const [key = "", place] = [path.at(-1), path.join(".")];
   if (text === "" || key === "$patch") return false;
   if (secretPlaces.test(place) || isPlainSecret(key, text)) return true;

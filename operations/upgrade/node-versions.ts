@@ -22,6 +22,9 @@ interface MainDocument {
   cluster?: { apiServer?: { image?: string } };
 }
 
+/** ID of the schematic without any customization. */
+export const emptySchematic = "376567988ad370138ad8b2698212367b8edcb69b5fd68c80be1f2ec7d603b4ba";
+
 export function versionsIn(configuration: string): ConfiguredVersions {
   const { machine, cluster }: MainDocument = mainDocumentOf(configuration);
   const installer = machine?.install?.image ?? "";
@@ -57,7 +60,9 @@ export function sameVersions(a: ConfiguredVersions, b: ConfiguredVersions): bool
  */
 export function runsSystem(running: RunningVersions, talos: string, wanted: ConfiguredVersions): boolean {
   if (running.talos !== talos) return false;
-  if (wanted.schematic) return running.schematic === wanted.schematic;
+  // Talos' own images have no schematic, but `talosctl gen config` names the factory's installer with the same content.
+  const isPlain = !running.schematic && wanted.schematic === emptySchematic && running.installer === wanted.installer;
+  if (wanted.schematic) return running.schematic === wanted.schematic || isPlain;
   const [, named] = /:v?(1\.\d+\.\d+(?:-(?:alpha|beta|rc)\.\d+)?)[^:/]*$/.exec(tagOf(running.installer)) ?? [];
   const isOutdated = named !== undefined && `v${named}` !== talos && wanted.installer.includes(talos.slice(1));
   return isOutdated || isSameInstaller(running.installer, wanted.installer);

@@ -189,7 +189,7 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
       ...interfaceProblems(deployed, config, release, nodes),
     );
   }
-  const form = formOf(release.talos, deployed?.firstTalos);
+  const form = formOf(release.talos, deployed?.firstTalos ?? config.kept?.format);
   const { domain, purpose, owner, contacts, labels, machine } = config;
   const { dnsDomain, problems: domainProblems } = planDnsDomain(config, nodes, deployed);
   problems.push(...domainProblems);

@@ -50,7 +50,7 @@ describe("import of a cluster from plain talosctl", () => {
       "update ConfigurationApply nuc",
       "update VmLegacy ctrl-00",
     ]);
-    assert.match(home?.upgrade ?? "", /reboot/);
+    assert.doesNotMatch(home?.upgrade ?? "", /reboot/);
     const { home: deployed } = await site.succeed("up home --only");
     assert.ok(deployed?.summary?.kind === "cluster");
     assert.deepEqual(
@@ -59,7 +59,7 @@ describe("import of a cluster from plain talosctl", () => {
     );
     assert.doesNotMatch(
       events(site, mark).join("\n"),
-      /etcd\.bootstrap|node\.(install|reset)|vm\.(create|delete|stop|shutdown)/,
+      /etcd\.bootstrap|node\.(install|reset|reboot|upgrade)|vm\.(create|delete|stop|shutdown)/,
     );
     assert.deepEqual(hardware(), { ...before, name: "ctrl-00" });
     const { hash = "" } = site.world().parts.talos?.machines[`vm/${foreign.vmId}`]?.active ?? {};

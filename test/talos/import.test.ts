@@ -81,7 +81,7 @@ describe("a cluster from plain talosctl on real Talos", () => {
     const { changes, upgrade } = await cluster.succeed("preview luna --only");
     const planned = changes.map(({ operation, urn }) => `${operation} ${urn.split(":").at(-1)}`);
     assert.deepEqual(planned, [`update ${node}`]);
-    assert.match(upgrade ?? "", /reboot/);
+    assert.doesNotMatch(upgrade ?? "", /reboot/);
     assert.deepEqual([await configuration(), await bootId()], [running, boot]);
   });
 
@@ -89,7 +89,7 @@ describe("a cluster from plain talosctl on real Talos", () => {
     await cluster.succeed("up luna --only");
     assert.deepEqual(await identity(), before);
     const running = await configuration();
-    for (const text of [password, "tcp_keepalive_time", "orrery/pool"]) assert.ok(running.includes(text), text);
+    for (const text of [password, "tcp_keepalive_time"]) assert.ok(running.includes(text), text);
     await cluster.kubectl("get", "daemonset", "-n", "kube-system", "kube-flannel", "kube-proxy");
     assert.deepEqual((await cluster.succeed("preview luna --only --refresh")).changes, []);
   });

@@ -15,7 +15,7 @@ const configured = "the link that Orrery already configures";
 
 export const nodeLink: Check = (subject) => {
   const { node } = subject;
-  if (!node) return [];
+  if (!node || node.settings.ownLinks) return [];
   const isOwn = (link: Plain) => isLinkOf(node, subject, link);
   return subject.patches.filter(isWritten).flatMap(({ path, content }) => {
     if (content.kind !== undefined) return documentFindings(path, content, isOwn, subject);

@@ -41,12 +41,7 @@ function nodeOf(
     ...{ name: `node-${number}`, address, role, configuration: text, talos, kubernetes, internalAddresses: [address] },
     network: { links, addresses: [{ address: `${address}/24`, linkName }], routes, operators: [] },
     image: { extensions: [], secureBoot: false, platform: "metal" },
-    ...{
-      dnsServers: ["192.168.1.1"],
-      searchDomains: [],
-      ntpServers: ["time.cloudflare.com"],
-      systemDisk: "/dev/nvme0n1",
-    },
+    systemDisk: "/dev/nvme0n1",
   };
 }
 
@@ -63,7 +58,7 @@ describe("the stack file of an import", function () {
   const document = (kind: string, name: string, rest: object) => ({ apiVersion: "v1alpha1", kind, name, ...rest });
   const route = { network: "10.9.0.0/16", gateway: "192.168.1.2" };
 
-  it("has keys for bonds, VLANs and the VIP in both of Talos' forms, and patches for the rest", async () => {
+  it("has keys for bonds, VLANs and the VIP in both of Talos' forms, and leaves links with more to patches", async () => {
     const links = [
       port("eno1", 2, { masterIndex: 4 }),
       port("eno2", 3, { masterIndex: 4 }),
@@ -71,34 +66,39 @@ describe("the stack file of an import", function () {
       port("bond0.30", 5, { kind: "vlan", linkIndex: 4, vlan: { vlanID: 30 } }),
     ];
     const vlan = { vlanId: 30, addresses: ["192.168.1.11/24"], vip: { ip: "192.168.1.10" } };
-    const routes = [{ network: "0.0.0.0/0", gateway: "192.168.1.1" }, route];
-    const bond = { mode: "802.3ad", lacpRate: "fast", interfaces: ["eno1", "eno2"] };
-    const older = [
-      { machine: { network: { interfaces: [{ interface: "bond0", bond, vlans: [{ ...vlan, routes }] }] } } },
-    ];
-    const newer = [
-      document("BondConfig", "bond0", { links: ["eno1", "eno2"], bondMode: "802.3ad", lacpRate: "fast" }),
-      document("VLANConfig", "bond0.30", {
-        ...{ parent: "bond0", vlanID: 30, addresses: [{ address: "192.168.1.11/24" }] },
-        routes: [{ gateway: "192.168.1.1" }, { destination: route.network, gateway: route.gateway }],
-      }),
-      document("Layer2VIPConfig", "192.168.1.10", { link: "bond0.30" }),
-    ];
-    const rest = [
-      [{ interface: "bond0", bond: { lacpRate: "fast" }, vlans: [{ vlanId: 30, routes: [route] }] }],
-      [
-        { interface: "bond0", bond: { lacpRate: "fast" } },
-        { interface: "bond0.30", routes: [route] },
-      ],
-    ];
-    for (const [index, patches] of [older, newer].entries()) {
+    const forms = (more: (typeof route)[]) => {
+      const routes = [{ network: "0.0.0.0/0", gateway: "192.168.1.1" }, ...more];
+      const bond = { mode: "802.3ad", interfaces: ["eno1", "eno2"] };
+      const older = {
+        machine: { network: { interfaces: [{ interface: "bond0", bond, vlans: [{ ...vlan, routes }] }] } },
+      };
+      const newer = [
+        document("BondConfig", "bond0", { links: ["eno1", "eno2"], bondMode: "802.3ad" }),
+        document("VLANConfig", "bond0.30", {
+          ...{ parent: "bond0", vlanID: 30, addresses: [{ address: "192.168.1.11/24" }] },
+          routes: [
+            { gateway: "192.168.1.1" },
+            ...more.map(({ network, gateway }) => ({ destination: network, gateway })),
+          ],
+        }),
+        document("Layer2VIPConfig", "192.168.1.10", { link: "bond0.30" }),
+      ];
+      return [[older], newer];
+    };
+    for (const patches of forms([])) {
       const { config, error } = await stackFileOf([nodeOf(11, "controlplane", patches, links)]);
       assert.equal(error?.message, undefined);
       assert.deepEqual([config.network.vip, config.network.endpoint], ["192.168.1.10", "https://k8s.example.net:6443"]);
-      const [{ bond, vlanId, addresses }] = config.metal;
+      const [{ bond, vlanId, addresses, ownLinks }] = config.metal;
       assert.deepEqual(bond, { mode: "802.3ad", links: ["02:00:00:00:00:02", "02:00:00:00:00:03"] });
-      assert.deepEqual([vlanId, addresses], [30, ["192.168.1.11"]]);
-      assert.deepEqual(config.machine.controlPlanePatches[0].machine.network.interfaces, rest[index]);
+      assert.deepEqual([vlanId, addresses, ownLinks], [30, ["192.168.1.11"], undefined]);
+      assert.deepEqual(config.kept.nodes["node-11"].patches, patches);
+    }
+    for (const patches of forms([route])) {
+      const { config, error } = await stackFileOf([nodeOf(11, "controlplane", patches, links)]);
+      assert.equal(error?.message, undefined);
+      const [{ bond, ownLinks, patches: own }] = config.metal;
+      assert.deepEqual([bond, ownLinks, own], [undefined, true, patches]);
     }
   });
 
@@ -197,15 +197,13 @@ describe("the stack file of an import", function () {
       /Talos version of node-21 \(v1.12.0\) differs from that of node-11/,
     );
     await refused([{ ...first, kubernetes: "1.31.1" }], /has no release with the versions .* `kubernetes: 1.31.1`/);
-    await refused(
-      [{ ...first, image: { ...first.image, kernelArguments: ["iommu=pt"] } }],
-      /kernelArguments: iommu=pt$/,
-    );
-    await refused([nodeOf(11, "controlplane", [], [port("br0", 2, { kind: "bridge" })])], /on the bridge br0/);
     await refused([first], /etcd on node-11 uses 10.0.0.1/, new Map([["node-11", "10.0.0.1"]]));
-    const { error } = await stackFileOf([
-      nodeOf(11, "controlplane", [{ cluster: { apiServer: { image: "example.net/kube-apiserver:v1.0.0" } } }]),
-    ]);
-    assert.match(error?.message ?? "", /cluster\.apiServer\.image: is the Kubernetes version/);
+    const errorOf = async (node: NodeDetails) => (await stackFileOf([node])).error?.message ?? "";
+    const mirrored = { machine: { kubelet: { image: `mirror.example.net/kubelet:v${kubernetes}` } } };
+    assert.match(await errorOf(nodeOf(11, "controlplane", [mirrored])), /kubelet\.image: is the Kubernetes version/);
+    const kernelArguments = ["siderolink.api=https://omni.example.net?jointoken=abc-1"];
+    const withToken = await stackFileOf([{ ...first, image: { ...first.image, kernelArguments } }]);
+    assert.match(withToken.error?.message ?? "", /kernelArguments: cannot contain the secret in siderolink\.api,/);
+    assert.doesNotMatch(`${withToken.text} ${withToken.error?.message}`, /abc-1/);
   });
 });

@@ -1,0 +1,29 @@
+/** Finds out which installer has written the system of a node. Pure functions. */
+import { emptySchematic, versionsIn } from "../upgrade/node-versions.ts";
+import type { NodeDetails } from "./running-node.ts";
+
+const ofTalos = /^ghcr\.io\/(siderolabs|talos-systems)\/installer[:@]/;
+const ofFactory = /[/-]installer(-secureboot)?\/([0-9a-f]{64})[:@]/;
+
+/** Returns the installer in a node's configuration if it is neither Talos' own nor that of an Image Factory. */
+export function ownInstallerOf({ configuration }: NodeDetails): string | undefined {
+  const { installer } = versionsIn(configuration);
+  return installer === "" || ofTalos.test(installer) || ofFactory.test(installer) ? undefined : installer;
+}
+
+/**
+ * Returns an installer for the system that a node runs. That of its configuration can be outdated, because `talosctl upgrade`
+ * does not change it.
+ * @param planned Orrery's installer for the node
+ */
+export function installerFor(node: NodeDetails, planned: string): string {
+  const { talos, configuration, image } = node;
+  const { installer } = versionsIn(configuration);
+  const isCurrent = installer.replace(/@sha256:\w+$/, "").endsWith(`:${talos}`);
+  const named = ofFactory.exec(installer)?.[2];
+  if (ownInstallerOf(node)) return isCurrent ? installer : planned;
+  if (isCurrent && (named ?? emptySchematic) === (image.schematic ?? emptySchematic)) return installer;
+  if (!image.schematic) return `ghcr.io/siderolabs/installer:${talos}`;
+  if (ofFactory.test(planned)) return planned.replace(/[0-9a-f]{64}(?=:)/, image.schematic);
+  return `factory.talos.dev/${image.platform}-installer${image.secureBoot ? "-secureboot" : ""}/${image.schematic}:${talos}`;
+}

@@ -1,0 +1,51 @@
+/** Describes differences for people, with both values but without secrets. Pure functions. */
+import { minorNumber } from "../../config/compatibility.ts";
+import { isObject } from "../../config/is-object.ts";
+import { joinPath, pathOf } from "../../config/problems.ts";
+import { secretReference } from "../../config/secret-text.ts";
+import { documentId, type Plain } from "../../machines/config/stack-patches.ts";
+import { type Difference, differencesBelow, isReadAtBoot } from "./differences.ts";
+import { isSecret } from "./setting-secrets.ts";
+
+const longestValue = 300;
+
+/**
+ * Returns texts such as `machine.sysctls["vm.nr_hugepages"] from "1024" to nothing`.
+ * @param talos version that the node runs
+ */
+export function listedChanges(differences: readonly Difference[], talos: string): string[] {
+  return differences.flatMap((difference) => {
+    const { path, running, planned } = difference;
+    if (path.length > 0) {
+      const isAtBoot = minorNumber(talos) < 14 ? isReadAtBoot(path) : /^machine\.(files|env)\b/.test(path.join("."));
+      return `${pathOf(path)} ${values(difference, path)}${isAtBoot ? ", with a reboot" : ""}`;
+    }
+    const document = (running ?? planned) as Plain;
+    return (running && planned ? differencesBelow(difference) : [difference]).map(
+      (each) =>
+        `${joinPath(documentId(document), pathOf(each.path))} ${values(each, [String(document.kind), ...each.path])}`,
+    );
+  });
+}
+
+function values({ running, planned }: Difference, path: string[]): string {
+  const [before, after] = [running, planned].map((value) => {
+    const text = value === undefined ? "nothing" : JSON.stringify(masked(value, path));
+    return text.length > longestValue ? `${text.slice(0, longestValue)}...` : text;
+  });
+  return `from ${before} to ${after}`;
+}
+
+/** A secret can have any form in free text, so only the size of such text is shown. */
+function masked(value: unknown, path: string[], sibling = ""): unknown {
+  if (Array.isArray(value)) return value.map((entry) => masked(entry, path));
+  if (isObject(value)) {
+    const entries = Object.entries(value).filter(([key]) => path.length > 1 || !["apiVersion", "kind"].includes(key));
+    return Object.fromEntries(entries.map(([key, inner]) => [key, masked(inner, [...path, key], String(value.name))]));
+  }
+  if (typeof value !== "string" && typeof value !== "number") return value;
+  const text = String(value);
+  if (isSecret(path, text, sibling) || /(^|\.)(key|secret)$/.test(path.join("."))) return "[secret]";
+  if (text.includes("\n") || /^contents?$/.test(path.at(-1) ?? "")) return `[${Buffer.byteLength(text)} bytes]`;
+  return typeof value === "string" ? text.replace(secretReference, "[secret]") : value;
+}
