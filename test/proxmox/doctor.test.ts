@@ -19,7 +19,7 @@ describe("doctor", () => {
   /** Creates a stopped VM with the ID of the control plane, and waits until its host has reported its name. */
   async function createVm(client: typeof api, values: Record<string, string>): Promise<void> {
     await client.change("POST", `/nodes/${hosts[0]}/qemu`, { vmid: vmId, ...values });
-    await site.untilListed(vmId, "stopped");
+    await site.untilListed(vmId, "stopped", values.name);
   }
 
   it("finds nothing with the token of the manual, and only reads", async () => {

@@ -58,10 +58,14 @@ export class RealSite {
     return guestsOf(this.target);
   }
 
-  /** Waits until the cluster's list shows a guest with a status, which takes up to ten seconds. */
-  untilListed(vmId: number, status: string): Promise<void> {
+  /**
+   * Waits until the cluster's list shows a guest with a status, which takes up to ten seconds.
+   * @param name to wait for too. A new VM can be listed without its name, or with that of a deleted one. @default any
+   */
+  untilListed(vmId: number, status: string, name?: string): Promise<void> {
     return requireWithin(120, async () => {
-      assert.equal((await this.guests()).find(({ vmid }) => vmid === vmId)?.status, status);
+      const guest = (await this.guests()).find(({ vmid }) => vmid === vmId);
+      assert.deepEqual([guest?.status, guest?.name], [status, name ?? guest?.name]);
     });
   }
 
