@@ -1,7 +1,10 @@
+import { setTimeout as sleep } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
 
 /** Resources in the state of a stack, by URN. Outputs can contain secrets. */
 export type State = Record<string, { type: string; outputs: Record<string, unknown> }>;
+
+const readAttempts = 5;
 
 const ownStates = new WeakMap<object, Promise<State>>();
 
@@ -12,8 +15,16 @@ const ownStates = new WeakMap<object, Promise<State>>();
  */
 export async function readState(stack: string): Promise<State> {
   const stackName = `${pulumi.getOrganization()}/${pulumi.getProject()}/${stack}`;
-  const { outputs } = await pulumi.runtime.invoke("pulumi:pulumi:readStackResourceOutputs", { stackName });
-  return outputs ?? {};
+  for (let attempt = 1; ; attempt += 1) {
+    try {
+      const { outputs } = await pulumi.runtime.invoke("pulumi:pulumi:readStackResourceOutputs", { stackName });
+      return outputs ?? {};
+    } catch (error) {
+      // The metadata of a state in a file backend is empty for a moment whenever the engine writes a checkpoint.
+      if (attempt === readAttempts || !String(error).includes("failed to load checkpoint: EOF")) throw error;
+      await sleep(attempt * 100);
+    }
+  }
 }
 
 /** Returns the state of the current stack. It is read once in a run, so that it does not contain the run's changes. */

@@ -1,0 +1,30 @@
+import assert from "node:assert/strict";
+import { describe, it } from "mocha";
+import { readState, type State } from "../../../../operations/hooks/read-state.ts";
+import { runMocked } from "../../../support/mocks.ts";
+
+const outputs: State = { "urn:pulumi:x": { type: "talos:machine/secrets:Secrets", outputs: {} } };
+const torn = "failed to load checkpoint: EOF";
+
+/** Returns the state or the error, after the engine has answered with the given errors. */
+async function readAfter(errors: string[]): Promise<State | string> {
+  const { result } = await runMocked(() => readState("luna").catch(String), {}, "luna", {
+    "pulumi:pulumi:readStackResourceOutputs": () => {
+      const details = errors.shift();
+      if (details) throw Object.assign(new Error(), { details });
+      return { outputs };
+    },
+  });
+  return result;
+}
+
+describe("readState", () => {
+  it("reads again while the engine writes the checkpoint", async () => {
+    assert.deepEqual(await readAfter([torn, torn]), outputs);
+  });
+
+  it("reports a checkpoint that stays unreadable, and other errors immediately", async () => {
+    assert.match(String(await readAfter(Array(5).fill(torn))), /failed to load checkpoint: EOF/);
+    assert.match(String(await readAfter(["access denied"])), /access denied/);
+  });
+});
