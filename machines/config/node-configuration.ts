@@ -6,7 +6,6 @@ import { withPrivateFolder } from "../tools/private-folder.ts";
 import { talosctlPath } from "../tools/required-tools.ts";
 import { run, ToolError } from "../tools/run-tool.ts";
 import { patchTexts } from "./patches.ts";
-import { refusalsIn } from "./talosctl-errors.ts";
 import { type Generation, generationArguments, inForm } from "./talosctl-generate.ts";
 
 /**
@@ -31,12 +30,12 @@ export function nodeConfiguration(
       throw error;
     });
     if (result?.code === 0) return result.stdout;
+    const fail = (reason: string) =>
+      new ToolError(`cannot generate the machine configurations of ${generation.cluster}: ${reason}`);
     // One on the PATH can have any version.
-    const reason =
-      result && program !== "talosctl"
-        ? refusalsIn(result.stderr, "")[0]?.message
-        : `talosctl ${talos} is not installed; run \`${orrery("setup")}\``;
-    throw new ToolError(`cannot generate the machine configurations of ${generation.cluster}: ${reason}`);
+    if (!result || program === "talosctl") throw fail(`talosctl ${talos} is not installed; run \`${orrery("setup")}\``);
+    // Its messages quote values. The plan has validated the same patches with stand-ins for the secrets.
+    throw fail("talosctl rejects them; check the values of the secret keys that the patches refer to");
   });
 }
 
