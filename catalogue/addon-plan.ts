@@ -32,16 +32,17 @@ export function planAddons(
   target: "cluster" | "repository" = "cluster",
 ): { addons: AddonPlan[]; problems: Problem[] } {
   const placed = withNamespaces(config, known, Boolean(facts.clusterApi));
-  const { entries, problems: ofOwn } = withOwnAddons(config.addons, placed.entries);
+  const { entries, problems: ofOwn } = withOwnAddons(config, placed.entries);
   const { selected, invalid, hasUnknown, problems } = selectAddons(config, entries);
   problems.push(...placed.problems, ...ofOwn);
   const chosen = [...selected.map(({ addon }) => addon), ...invalid];
   problems.push(...allowDataLossProblems(config, chosen, entries));
-  const {
-    dependencies,
-    providers,
-    problems: unmet,
-  } = dependenciesOf(selected, entries, facts, config.provided, invalid);
+  // An own add-on can install the network plugin that `provided` names.
+  const hasOwnPlugin = selected.some(
+    ({ addon }) => !known.some(({ name }) => name === addon.name) && addon.provides?.(facts, {}).includes("cni"),
+  );
+  const external = config.provided.filter((capability) => capability !== "cni" || !hasOwnPlugin);
+  const { dependencies, providers, problems: unmet } = dependenciesOf(selected, entries, facts, external, invalid);
   if (target === "cluster") unmet.push(...missingEngines(selected, invalid, providers));
   problems.push(...undeliverable(selected, facts), ...dnsDomainProblems(facts, selected, known));
   unmet.push(...unavailableServices(selected, entries, config.provided, invalid));

@@ -183,7 +183,7 @@ function conflictingProviders(providers: ReadonlyMap<string, string[]>): Problem
       hint:
         capability === "default-storage-class"
           ? "in the settings of one of them, make its classes non-default"
-          : `disable one of them: addons.${names.at(-1)}: false`,
+          : `disable one of them: addons.${names.includes("cilium") && capability === "cni" ? "cilium" : names.at(-1)}: false`,
     }));
 }
 

@@ -1,10 +1,9 @@
 /** Add-ons that a stack file defines with a chart or manifests. */
 import type { ClusterAddon } from "../config/addons.ts";
-import { type ClusterConfig, type Problem, pathOf, problemIf, unknownName } from "../config/index.ts";
+import { type Problem, pathOf, problemIf, unknownName } from "../config/index.ts";
 import { groupOf } from "../facts/facts.ts";
 import { type Addon, type KubernetesObject, noSettings } from "./addon.ts";
-
-type Configured = ClusterConfig["addons"];
+import { beforeNetwork, earlyAddon, networkAddonOf, type OwnConfig, withoutFlannel } from "./own-network.ts";
 
 /** Namespaces that Kubernetes creates. */
 export const builtInNamespaces: readonly string[] = ["default", "kube-node-lease", "kube-public", "kube-system"];
@@ -22,8 +21,9 @@ const clusterWideKinds =
   /^(APIService|CSIDriver|CustomResourceDefinition|FlowSchema|(Device|Ingress|Priority|Runtime|Storage|VolumeAttributes)Class|(Mutating|Validating)(AdmissionPolicy(Binding)?|WebhookConfiguration)|Namespace|PersistentVolume|PriorityLevelConfiguration|Cluster[A-Z]\w*)$/;
 
 /** Returns the catalogue with the own add-ons of a cluster, and their problems with paths below `orrery:cluster`. */
-export function withOwnAddons(configured: Configured, catalogue: readonly Addon[]) {
-  const own = ownAddons(configured, catalogue);
+export function withOwnAddons(config: OwnConfig, catalogue: readonly Addon[]) {
+  const configured = config.addons;
+  const own = ownAddons(config, catalogue);
   const awaited = own.flatMap(({ name }) => dependenciesOf(configured[name] as ClusterAddon, catalogue));
   const entries = [...catalogue, ...own].map((addon): Addon => {
     if (!awaited.includes(addon.name)) return addon;
@@ -42,16 +42,18 @@ export function withOwnAddons(configured: Configured, catalogue: readonly Addon[
 }
 
 /** Returns the entries for the add-ons that a stack file defines. */
-export function ownAddons(configured: Configured, catalogue: readonly Addon[]): Addon[] {
-  const definitions = Object.entries(configured).filter(
+export function ownAddons(config: OwnConfig, catalogue: readonly Addon[]): Addon[] {
+  const definitions = Object.entries(config.addons).filter(
     (entry): entry is [string, ClusterAddon] =>
       typeof entry[1] === "object" &&
       (entry[1].chart ?? entry[1].manifests) !== undefined &&
       !catalogue.some(({ name }) => name === entry[0]),
   );
   const names = [...catalogue.map(({ name }) => name), ...definitions.map(([name]) => name)];
+  const plugin = networkAddonOf(config, new Map(definitions));
+  const early = beforeNetwork(plugin, new Map(definitions));
   return definitions.map(([name, definition]): Addon => {
-    const { chart, manifests = [], namespace = name } = definition;
+    const { chart, manifests = [], namespace = name, provides = [] } = definition;
     const users = definitions.filter(([other, { after = [] }]) => other === name || after.includes(name));
     const needs = dependenciesOf(definition, catalogue).filter((other) => names.includes(other));
     return {
@@ -62,8 +64,14 @@ export function ownAddons(configured: Configured, catalogue: readonly Addon[]): 
       namespace: namespaceOf(namespace, definition, catalogue),
       settings: noSettings,
       objects: () => manifests.map((object) => inNamespace(object, namespace, catalogue)),
-      needs: () => ["cni", ...needs.map((other) => `add-on ${other}`)].map((capability) => ({ capability })),
+      needs: () =>
+        [...(early.has(name) ? [] : ["cni"]), ...needs.map((other) => `add-on ${other}`)].map((capability) => ({
+          capability,
+        })),
+      provides: () => [...new Set([...provides, ...(name === plugin ? ["cni"] : [])])],
       after: ["dns", "storage-class"],
+      ...(early.has(name) ? earlyAddon : {}),
+      ...(provides.includes("cni") ? { machine: withoutFlannel } : {}),
       // The content of the chart is unknown, so it is taken to define the kinds that the catalogue does not.
       definitions: definitionsOf(
         users.flatMap(([, user]) => user.manifests ?? []),
@@ -96,7 +104,8 @@ function inNamespace(object: KubernetesObject, namespace: string, catalogue: rea
 }
 
 /** A namespace of Kubernetes or of the catalogue keeps its level. */
-function namespaceOf(name: string, { podSecurity = "baseline" }: ClusterAddon, catalogue: readonly Addon[]) {
+function namespaceOf(name: string, definition: ClusterAddon, catalogue: readonly Addon[]) {
+  const { podSecurity = definition.provides?.includes("cni") ? "privileged" : "baseline" } = definition;
   return fixedNamespace(name, catalogue) ?? { name, podSecurity };
 }
 
@@ -117,7 +126,7 @@ function definitionsOf(objects: KubernetesObject[], catalogue: readonly Addon[])
 
 function unusedKeys(name: string, settings: ClusterAddon, catalogue: readonly Addon[]): Problem[] {
   if (!catalogue.some((addon) => addon.name === name)) return [];
-  const keys = ["chart", "manifests", "podSecurity", "after"] as const;
+  const keys = ["chart", "manifests", "podSecurity", "after", "provides"] as const;
   const message = `is only for your own add-ons, and ${name} is in the catalogue`;
   const hint = `remove it, or move it to an add-on with another name, such as my-${name}`;
   return keys.filter((key) => settings[key] !== undefined).map((path) => ({ path, message, hint }));

@@ -66,6 +66,11 @@ export const clusterAddon = addonSettings.extend({
   podSecurity: z.enum(["privileged", "baseline", "restricted"]).optional(),
   /** Add-ons that must be ready before your own is applied. */
   after: z.array(z.string()).optional(),
+  /**
+   * Objects that your own add-on installs, with the names of `provided`. Add-ons that need them wait for it. With `cni`, it is
+   * the network plugin, and is installed first. @default none
+   */
+  provides: providedElsewhere.optional(),
 });
 
 export type ClusterAddon = z.output<typeof clusterAddon>;

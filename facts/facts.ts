@@ -323,6 +323,8 @@ export interface Deployed {
   hasPublicSnapshots?: true;
   /** Whether the last successful `up` had no Cilium. @default false */
   hasOtherCni?: true;
+  /** Own add-on that was the network plugin at the last successful `up`. @default none */
+  cniAddon?: string;
   /** Objects that Orrery has created for its Cilium, without their content. @default none, also without its Helm release */
   ciliumObjects?: KubernetesObject[];
   /** Number of interrupted upgrades that the user has reverted. @default 0 */

@@ -64,7 +64,7 @@ export function siteOf(files: { shared: SharedConfig; clusters: Record<string, C
     ...(clonePools.includes(false) ? { clonesAnywhere: true } : {}),
     repositories: [...new Set(clusters.flatMap(repositoriesOf))].sort(),
     releases: Object.values(files.shared.releases),
-    ownAddons: clusters.flatMap(({ addons }) => ownAddons(addons, catalogue())),
+    ownAddons: clusters.flatMap((config) => ownAddons(config, catalogue())),
     routers: Object.fromEntries(
       Object.values(files.shared.routers).map(({ host, port, user, hostKey, version, asn }) => [
         host,

@@ -9,7 +9,10 @@ import { suggestion } from "../../config/suggest.ts";
 import { isRecord } from "../protocol/properties.ts";
 
 /** Data that the lab's Helm needs of a chart. */
-type ChartSource = Pick<Addon, "chart" | "namespace" | "workloads" | "definitions" | "definitionsFrom" | "valueKeys">;
+type ChartSource = Pick<
+  Addon,
+  "chart" | "namespace" | "workloads" | "definitions" | "definitionsFrom" | "valueKeys" | "beforeNetwork"
+>;
 
 /** A chart of the lab's Helm, derived from the catalogue. */
 export interface LabChart {
@@ -31,11 +34,14 @@ const autoscaler: ChartSource = {
   workloads: ({ fullnameOverride }) => [{ kind: "Deployment", name: String(fullnameOverride) }],
 };
 
+export const ownNetworkWorkload = "network-plugin";
+
 let ownCharts: readonly ChartSource[] = [];
 
-/** Publishes the charts that stack files name. The lab cannot know their content, so they have no workloads. */
+/** Publishes the charts that stack files name. The lab cannot know their content, so only network plugins have a workload. */
 export function publishOwnCharts(charts: readonly ChartSource[]): void {
-  ownCharts = charts;
+  const workloads = (): Workload[] => [{ kind: "DaemonSet", name: ownNetworkWorkload, hostNetwork: true }];
+  ownCharts = charts.map((source) => (source.beforeNetwork ? { ...source, workloads } : source));
 }
 
 /** All charts of the lab: the catalogue's, the autoscaler of downstream clusters, and those of the stack files. */

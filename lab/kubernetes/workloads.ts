@@ -1,5 +1,6 @@
 import type { RunningNode } from "../talos/interface.ts";
 import type { ClusterApi } from "./api.ts";
+import { ownNetworkWorkload } from "./charts.ts";
 import { dnsBlockerOf } from "./cluster-dns.ts";
 import type { ClusterState, WorkloadState } from "./state.ts";
 
@@ -44,7 +45,17 @@ export function networkRuns(api: ClusterApi): boolean {
       ({ active }) =>
         active?.role === "controlplane" && !active.externalCni && kubernetes?.clusters[active.clusterId] === api.state,
     );
-  return api.runs("DaemonSet.apps/kube-system/cilium") || hasFlannel();
+  return api.runs("DaemonSet.apps/kube-system/cilium") || hasFlannel() || runsOwnPlugin(api);
+}
+
+/** An own add-on has a chart with one workload, or manifests with a DaemonSet that writes the configuration of a CNI. */
+function runsOwnPlugin(api: ClusterApi): boolean {
+  return (
+    Object.keys(api.state.workloads).some((key) => key.endsWith(`/${ownNetworkWorkload}`) && api.runs(key)) ||
+    api
+      .all("daemonsets.apps")
+      .some(({ spec }) => JSON.stringify(spec?.template?.spec?.volumes ?? []).includes("/etc/cni"))
+  );
 }
 
 /** Returns why the pods of a workload cannot start, with Kubernetes' message; undefined if they can. */

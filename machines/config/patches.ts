@@ -1,5 +1,6 @@
 /** All patches of a node in order: for all nodes, for the role, for the node, for add-ons, and from the stack file. */
 import { stringify } from "yaml";
+import { hasOtherCni } from "../../config/network-plugin.ts";
 import type { MachineRequirement, NodePlan } from "../../facts/facts.ts";
 import { machinesOf } from "../infrastructures.ts";
 import { bgpDocument } from "./bgp.ts";
@@ -91,7 +92,7 @@ function clusterWidePatches(context: PatchContext): Patch[] {
   const { base, optional } = commonPatches({
     addresses: facts.addresses,
     ranges: { podSubnets, serviceSubnets },
-    hasOtherCni: config.provided.includes("cni"),
+    hasOtherCni: hasOtherCni(config),
     resolver: resolverOf(context),
     ntpServers: machine.ntpServers ?? shared.ntpServers,
     kubelet: { extraConfig: { maxParallelImagePulls: 5, serializeImagePulls: false } },

@@ -1,4 +1,5 @@
 import type { ClusterConfig, NodeOverride, SharedConfig } from "../../config/index.ts";
+import { hasOtherCni } from "../../config/network-plugin.ts";
 import { type Problem, problemIf, uniqueByPath } from "../../config/problems.ts";
 import { storageProblem } from "../../config/shared-rules.ts";
 import { either, suggestion } from "../../config/suggest.ts";
@@ -149,7 +150,7 @@ function settingsProblems(
   plan: AddressPlan,
 ): Problem[] {
   const free = {
-    hasOtherCni: config.provided.includes("cni"),
+    hasOtherCni: hasOtherCni(config),
     isIpv4Only: plan.nodeSubnets.every(({ family }) => family === "ipv4"),
   };
   const places = settingsPlaces(config, members);

@@ -1,9 +1,11 @@
 /** Keeps the network plugin of a running cluster. Pure functions. */
 import { type ClusterConfig, type Problem, problemIf } from "../../config/index.ts";
+import { hasOtherCni, ownNetworkPlugin } from "../../config/network-plugin.ts";
 import type { Deployed, NodePlan } from "../../facts/facts.ts";
 import { withOlderKeys } from "../../machines/config/forms/fold.ts";
 import { settingAt, stackPatches } from "../../machines/config/stack-patches.ts";
 
+const changeHint = "to change the plugin, set allowNetworkPluginChange: true";
 const handOverPatch = "{ cluster: { network: { cni: { name: none } }, proxy: { disabled: true } } }";
 
 /**
@@ -12,11 +14,24 @@ const handOverPatch = "{ cluster: { network: { cni: { name: none } }, proxy: { d
  */
 export function networkPluginProblems(deployed: Deployed, config: ClusterConfig, nodes: NodePlan[]): Problem[] {
   if (config.allowNetworkPluginChange || !deployed.isBootstrapped) return [];
+  const own = ownNetworkPlugin(config);
+  if (deployed.cniAddon !== undefined && deployed.cniAddon !== own) {
+    const message = "is the network plugin of the running cluster, whose pods would lose their network without it";
+    return [{ path: `addons.${deployed.cniAddon}`, message, hint: `restore it with provides: [cni]; ${changeHint}` }];
+  }
+  if (own !== undefined) {
+    return problemIf(hasCilium(deployed), {
+      path: `addons.${own}.provides`,
+      value: "cni",
+      message: "would install a second network plugin, because the cluster runs Cilium",
+      hint: changeHint,
+    });
+  }
   if (!config.provided.includes("cni")) {
     return problemIf(deployed.hasOtherCni && !hasCilium(deployed), {
       path: "provided",
       message: "no longer contains cni, so Cilium would be installed over the network plugin of the running cluster",
-      hint: "add cni again and set addons.cilium to false; to change the plugin, set allowNetworkPluginChange: true",
+      hint: `add cni again and set addons.cilium to false; ${changeHint}`,
     });
   }
   const controlPlanes = nodes.filter(({ role }) => role === "controlplane");
@@ -24,7 +39,7 @@ export function networkPluginProblems(deployed: Deployed, config: ClusterConfig,
     path: "provided",
     value: "cni",
     message: "would make Talos start its own network plugin or kube-proxy, although the cluster runs Cilium",
-    hint: `to hand Cilium over to another tool, add ${handOverPatch} to machine.patches; to change the plugin, set allowNetworkPluginChange: true`,
+    hint: `to hand Cilium over to another tool, add ${handOverPatch} to machine.patches; ${changeHint}`,
   });
 }
 
@@ -34,7 +49,7 @@ export function networkPluginWarnings(deployed: Deployed, config: ClusterConfig)
   const allowed =
     "allowNetworkPluginChange is set, so `up` can change the network plugin under running pods; remove it after the change";
   return [
-    ...(config.provided.includes("cni") && hasCilium(deployed) ? [handedOver] : []),
+    ...(hasOtherCni(config) && hasCilium(deployed) ? [handedOver] : []),
     ...(config.allowNetworkPluginChange ? [allowed] : []),
   ];
 }

@@ -2,6 +2,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { manifestText } from "../../catalogue/delivery/manifests.ts";
 import type { PlatformAddons } from "../../components/platform-addons.ts";
 import type { TalosCluster } from "../../components/talos-cluster.ts";
+import { ownNetworkPlugin } from "../../config/network-plugin.ts";
 import type { Release } from "../../config/shared.ts";
 import type { Deployed } from "../../facts/facts.ts";
 import { isSameRelease } from "../checks/staging.ts";
@@ -14,6 +15,7 @@ import type { Components } from "./component-args.ts";
 export function clusterOutputs(plan: CheckedPlan, { image, network, talos, platform }: Components): Outputs {
   const { facts, addons, downstream, published, deployed, destroying, emptiedNode } = plan;
   const keepsNodes = destroying || emptiedNode !== undefined || plan.importing !== undefined;
+  const plugin = ownNetworkPlugin(plan.config);
   const backupStore = backupStoreOf(plan);
   const requests = (downstream?.clusters ?? []).flatMap(({ name, isByTenant, tenant }) =>
     isByTenant && tenant ? [[name, manifestText([tenant])]] : [],
@@ -43,7 +45,12 @@ export function clusterOutputs(plan: CheckedPlan, { image, network, talos, platf
       },
       since: (isSameRelease(deployed.release, facts.release) && deployed.release?.since) || new Date().toISOString(),
     },
-    addons: addons.map(({ name, version, delivery }) => ({ name, version, delivery })),
+    addons: addons.map(({ name, version, delivery }) => ({
+      name,
+      version,
+      delivery,
+      ...(name === plugin ? { isCni: true } : {}),
+    })),
     routerConfiguration: network.routerConfiguration,
     nodeChanges: changeNodes(talos, platform, facts.release, deployed, keepsNodes),
     ...(requests.length > 0 ? { tenantClusters: Object.fromEntries(requests) } : {}),

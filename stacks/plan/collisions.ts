@@ -9,6 +9,7 @@ import {
   stackFileName,
   uniqueByPath,
 } from "../../config/index.ts";
+import { hasOtherCni } from "../../config/network-plugin.ts";
 import type { AddressPlan } from "../../facts/facts.ts";
 import { contains, overlap, parseRange } from "../../facts/ranges.ts";
 import { nodesWithVms } from "../checks/vm-id-conflicts.ts";
@@ -145,7 +146,7 @@ function rangeProblems(own: Side, other: Side, shared: SharedConfig): Problem[] 
   const rangesIn = sharesSubnet(own.plan, other.plan) ? (side: Side) => addressesIn(side, shared) : rangesOf;
   // Orrery only routes the addresses of pods and services with Cilium. Most other clusters have Talos' default ranges.
   const routedIn = (side: Side) =>
-    rangesIn(side).filter(({ what }) => !side.config.provided.includes("cni") || !["pods", "services"].includes(what));
+    rangesIn(side).filter(({ what }) => !hasOtherCni(side.config) || !["pods", "services"].includes(what));
   const theirs = routedIn(other);
   const problems = routedIn(own).flatMap(({ path, what, range }) =>
     theirs

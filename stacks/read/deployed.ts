@@ -73,6 +73,7 @@ export function deployedIn(state: State): Deployed {
     isCiliumFirst: cluster?.isCiliumFirst as true | undefined,
     hasPublicSnapshots: stack.snapshotPassword === publicPassword || undefined,
     hasOtherCni: (Array.isArray(stack.addons) && !stack.addons.some(({ name }) => name === "cilium")) || undefined,
+    cniAddon: Array.isArray(stack.addons) ? stack.addons.find(({ isCni }) => isCni)?.name : undefined,
     ciliumObjects: ciliumObjectsIn(state),
     reverts: reverts || undefined,
     lastRepair: variable(repairedKey),
