@@ -4,6 +4,7 @@ import { type Problem, pathOf, problemIf, unknownName } from "../config/index.ts
 import { groupOf } from "../facts/facts.ts";
 import { type Addon, type KubernetesObject, noSettings } from "./addon.ts";
 import { beforeNetwork, earlyAddon, networkAddonOf, type OwnConfig, withoutFlannel } from "./own-network.ts";
+import { chartOf, chartProblems, placedObjects, podSecurityInFiles } from "./own-sources.ts";
 
 /** Namespaces that Kubernetes creates. */
 export const builtInNamespaces: readonly string[] = ["default", "kube-node-lease", "kube-public", "kube-system"];
@@ -24,7 +25,7 @@ const clusterWideKinds =
 export function withOwnAddons(config: OwnConfig, catalogue: readonly Addon[]) {
   const configured = config.addons;
   const own = ownAddons(config, catalogue);
-  const awaited = own.flatMap(({ name }) => dependenciesOf(configured[name] as ClusterAddon, catalogue));
+  const awaited = own.flatMap(({ name }) => dependenciesOf(name, configured[name] as ClusterAddon, catalogue));
   const entries = [...catalogue, ...own].map((addon): Addon => {
     if (!awaited.includes(addon.name)) return addon;
     return { ...addon, provides: (...args) => [...(addon.provides?.(...args) ?? []), `add-on ${addon.name}`] };
@@ -53,17 +54,19 @@ export function ownAddons(config: OwnConfig, catalogue: readonly Addon[]): Addon
   const plugin = networkAddonOf(config, new Map(definitions));
   const early = beforeNetwork(plugin, new Map(definitions));
   return definitions.map(([name, definition]): Addon => {
-    const { chart, manifests = [], namespace = name, provides = [] } = definition;
+    const { namespace = name, provides = [] } = definition;
+    const chart = chartOf(name, definition);
     const users = definitions.filter(([other, { after = [] }]) => other === name || after.includes(name));
-    const needs = dependenciesOf(definition, catalogue).filter((other) => names.includes(other));
+    const needs = dependenciesOf(name, definition, catalogue).filter((other) => names.includes(other));
     return {
       name,
       description: "is defined in the stack file",
       sources: [],
-      ...(chart ? { chart: { name, ...chart, repository: chart.repository.replace(/\/+$/, "") } } : {}),
+      ...(chart ? { chart } : {}),
+      ...(chart?.local ? { directOnly: "delivery engines cannot read a chart from the site's folder" } : {}),
       namespace: namespaceOf(namespace, definition, catalogue),
       settings: noSettings,
-      objects: () => manifests.map((object) => inNamespace(object, namespace, catalogue)),
+      objects: () => objectsOf(name, definition).map((object) => inNamespace(object, namespace, catalogue)),
       needs: () =>
         [...(early.has(name) ? [] : ["cni"]), ...needs.map((other) => `add-on ${other}`)].map((capability) => ({
           capability,
@@ -74,7 +77,7 @@ export function ownAddons(config: OwnConfig, catalogue: readonly Addon[]): Addon
       ...(provides.includes("cni") ? { machine: withoutFlannel } : {}),
       // The content of the chart is unknown, so it is taken to define the kinds that the catalogue does not.
       definitions: definitionsOf(
-        users.flatMap(([, user]) => user.manifests ?? []),
+        users.flatMap((user) => objectsOf(...user)),
         catalogue,
       ),
     };
@@ -82,8 +85,13 @@ export function ownAddons(config: OwnConfig, catalogue: readonly Addon[]): Addon
 }
 
 /** Returns the names of the add-ons in `after`, and of those that define the kinds of the manifests. */
-function dependenciesOf({ after = [], manifests = [] }: ClusterAddon, catalogue: readonly Addon[]): string[] {
-  return [...new Set([...after, ...manifests.flatMap((object) => definerOf(object, catalogue)?.name ?? [])])];
+function dependenciesOf(name: string, definition: ClusterAddon, catalogue: readonly Addon[]): string[] {
+  const definers = objectsOf(name, definition).flatMap((object) => definerOf(object, catalogue)?.name ?? []);
+  return [...new Set([...(definition.after ?? []), ...definers])];
+}
+
+function objectsOf(name: string, definition: ClusterAddon): KubernetesObject[] {
+  return placedObjects(name, definition).map(({ object }) => object);
 }
 
 function definerOf({ apiVersion, kind }: KubernetesObject, catalogue: readonly Addon[]): Addon | undefined {
@@ -105,7 +113,8 @@ function inNamespace(object: KubernetesObject, namespace: string, catalogue: rea
 
 /** A namespace of Kubernetes or of the catalogue keeps its level. */
 function namespaceOf(name: string, definition: ClusterAddon, catalogue: readonly Addon[]) {
-  const { podSecurity = definition.provides?.includes("cni") ? "privileged" : "baseline" } = definition;
+  const usual = definition.provides?.includes("cni") ? "privileged" : "baseline";
+  const podSecurity = definition.podSecurity ?? podSecurityInFiles(name, definition) ?? usual;
   return fixedNamespace(name, catalogue) ?? { name, podSecurity };
 }
 
@@ -138,10 +147,13 @@ function definitionProblems(
   catalogue: readonly Addon[],
   names: string[],
 ): Problem[] {
-  const { chart, values, manifests = [], after = [], namespace = name, podSecurity } = definition;
+  const { chart, values, after = [], namespace = name, podSecurity } = definition;
+  const objects = placedObjects(name, definition);
   // Guards find the add-on of a resource by the beginning of its name.
   const prefix = catalogue.find((addon) => name.startsWith(`${addon.name}-`));
-  const places = manifests.map(({ kind, metadata }) => `${kind} ${metadata.namespace ?? namespace}/${metadata.name}`);
+  const places = objects.map(
+    ({ object: { kind, metadata } }) => `${kind} ${metadata.namespace ?? namespace}/${metadata.name}`,
+  );
   return [
     ...problemIf(!/^[a-z]([a-z0-9-]{0,51}[a-z0-9])?$/.test(name), {
       path: "",
@@ -153,16 +165,19 @@ function definitionProblems(
       message: `begins with the name of the add-on ${prefix?.name}`,
       hint: `use another name, such as my-${name}`,
     }),
+    ...chartProblems(definition),
     ...problemIf(values && !chart, { path: "values", message: "has no effect without chart" }),
     ...problemIf(podSecurity && fixedNamespace(namespace, catalogue), {
       path: "podSecurity",
       message: `has no effect, because Orrery or Kubernetes manages the namespace ${namespace}`,
     }),
     ...after.flatMap((other, index) => unknownName(`after[${index}]`, other, "add-on", names)),
-    ...manifests.flatMap(({ kind, metadata, data, stringData }, index) => {
-      const path = `manifests[${index}]`;
+    ...objects.flatMap(({ path, subject, object: { kind, metadata, data, stringData } }, index) => {
       return [
-        ...problemIf(places.indexOf(places[index] ?? "") < index, { path, message: `repeats ${places[index]}` }),
+        ...problemIf(places.indexOf(places[index] ?? "") < index, {
+          path,
+          message: `${subject}repeats ${places[index]}`,
+        }),
         ...problemIf(kind === "Namespace" && metadata.name === namespace, {
           path,
           message: "is the add-on's namespace, which Orrery creates",
@@ -170,7 +185,7 @@ function definitionProblems(
         }),
         ...problemIf(kind === "Secret" && (data ?? stringData), {
           path,
-          message: "is a Secret in plain text",
+          message: `${subject}is a Secret in plain text`,
           hint: "use an ExternalSecret, or a chart value that refers to a secret key of the stack",
         }),
       ];

@@ -16,8 +16,8 @@ const knownCharts = ["antrea", "cilium", "flannel", "kube-ovn", "tigera-operator
 export function networkAddonOf(config: OwnConfig, own: ReadonlyMap<string, ClusterAddon>): string | undefined {
   const marked = ownNetworkPlugin(config);
   if (marked !== undefined || !config.provided.includes("cni")) return marked;
-  return [...own].find(([name, { chart, after, manifests, delivery = config.delivery }]) => {
-    const isKnown = chart !== undefined && knownCharts.includes(("name" in chart && chart.name) || name);
+  return [...own].find(([name, { chart, localChart, after, manifests, delivery = config.delivery }]) => {
+    const isKnown = chart !== undefined && knownCharts.includes(localChart?.name ?? chart.name ?? name);
     return isKnown && delivery === "direct" && !after && !manifests;
   })?.[0];
 }

@@ -8,7 +8,9 @@ import { archivePath } from "../catalogue/charts/archive.ts";
 import { type DeliveryHooks, type DeliveryHooksArgs, deliveryHooks } from "../catalogue/delivery/delivery-hooks.ts";
 import { type EngineObjects, engineObjectsOf } from "../catalogue/delivery/engine-objects.ts";
 import { namespacesOf } from "../catalogue/namespaces.ts";
+import { valueAt } from "../config/schema-tree.ts";
 import { annotated } from "../facts/annotated.ts";
+import { groupOf } from "../facts/facts.ts";
 import { DeployedStack } from "../operations/guards/deployed-stack.ts";
 import { whenKnown } from "../operations/hooks/hooks.ts";
 import { KubernetesResource } from "./downstream-clusters/kubernetes-object.ts";
@@ -118,7 +120,7 @@ export class PlatformAddons extends pulumi.ComponentResource {
     const early = addon.objectsBefore.map((object) => this.createObject(addon, object, ready));
     const chart = this.createChart(addon, [...ready, ...early]);
     const dependsOn = chart.length > 0 ? chart : [...ready, ...early];
-    const objects = addon.objects.map((object) => this.createObject(addon, object, dependsOn));
+    const objects = this.createObjects(addon, dependsOn);
     const made = [...early, ...chart, ...objects];
     // An add-on without resources passes its dependencies on.
     this.applied.set(addon.name, made.length > 0 ? made : before);
@@ -208,6 +210,23 @@ export class PlatformAddons extends pulumi.ComponentResource {
     return made;
   }
 
+  /** Custom resources wait for the definitions among the same objects. */
+  private createObjects(addon: AddonPlan, dependsOn: pulumi.Resource[]): pulumi.Resource[] {
+    const definitions = addon.objects
+      .filter(isDefinition)
+      .map((object) => ({
+        group: valueAt(object, ["spec", "group"]),
+        made: this.createObject(addon, object, dependsOn),
+      }));
+    const others = addon.objects
+      .filter((object) => !isDefinition(object))
+      .map((object) => {
+        const own = definitions.filter(({ group }) => group === groupOf(object.apiVersion));
+        return this.createObject(addon, object, [...dependsOn, ...own.map(({ made }) => made)]);
+      });
+    return [...definitions.map(({ made }) => made), ...others];
+  }
+
   private createObject(addon: AddonPlan, object: KubernetesObject, dependsOn: pulumi.Resource[]): KubernetesResource {
     const { kind, metadata } = object;
     const { name, namespace = addon.namespace.name } = metadata;
@@ -226,4 +245,8 @@ export class PlatformAddons extends pulumi.ComponentResource {
     const namespace = this.namespaces.get(name);
     return namespace ? [namespace] : [];
   }
+}
+
+function isDefinition({ kind }: KubernetesObject): boolean {
+  return kind === "CustomResourceDefinition";
 }

@@ -26,7 +26,11 @@ export const providedElsewhere = z.array(
 
 export const delivery = z.enum(["direct", "argocd", "flux", "sveltos"]);
 
-const manifest = z.looseObject({
+export const chartName = z.string().regex(/^[A-Za-z0-9][\w.-]*$/, "letters, digits, dots and dashes");
+
+export const chartVersion = z.string().regex(/^v?\d+\.\d+\.\d+([-+][\w.+-]+)?$/, 'an exact version such as "1.2.3"');
+
+export const manifest = z.looseObject({
   /** API group and version, such as `apps/v1`. */
   apiVersion: z.string().regex(/^([a-z0-9.-]+\/)?v\d\w*$/, 'an API version such as "apps/v1"'),
   /** Kind of the object. */
@@ -47,19 +51,21 @@ export const clusterAddon = addonSettings.extend({
   /** Helm chart of your own add-on. */
   chart: z
     .strictObject({
-      /** Chart repository, or folder in a registry. It must be readable without a login. */
-      repository: z.string().regex(/^(https|oci):\/\/[^\s@?#]+$/, "a URL with https:// or oci://, without credentials"),
-      /** Name of the chart. @default the add-on's */
-      name: z
+      /** Chart repository, or folder in a registry. It must be readable without a login. @default none: `path` is set */
+      repository: z
         .string()
-        .regex(/^[A-Za-z0-9][\w.-]*$/, "letters, digits, dots and dashes")
+        .regex(/^(https?|oci):\/\/[^\s@?#]+$/, "a URL with https://, http:// or oci://, without credentials")
         .optional(),
-      /** Exact version of the chart. */
-      version: z.string().regex(/^v?\d+\.\d+\.\d+([-+][\w.+-]+)?$/, 'an exact version such as "1.2.3"'),
+      /** Name of the chart in the repository. @default the add-on's */
+      name: chartName.optional(),
+      /** Exact version of the chart. `repository` requires it. */
+      version: chartVersion.optional(),
+      /** Folder with the chart, relative to the stack file, such as `charts/shop`. Pulumi installs it, whatever the cluster's `delivery` is. */
+      path: z.string().optional(),
     })
     .optional(),
-  /** Kubernetes objects of your own add-on, with all their fields. They are applied after its chart. */
-  manifests: z.array(manifest).optional(),
+  /** Kubernetes objects of your own add-on, with all their fields, or files with objects, such as `"@manifests/app.yaml"`. They are applied after its chart. */
+  manifests: z.array(z.union([manifest, z.string()])).optional(),
   /** Namespace of the add-on, which is created if necessary. [add-ons.md](add-ons.md) says which of the catalogue accept one. @default that of the catalogue, or the name of your own add-on */
   namespace: dnsLabel.optional(),
   /** Pod Security Standard of the namespace of your own add-on. @default baseline */
@@ -73,4 +79,21 @@ export const clusterAddon = addonSettings.extend({
   provides: providedElsewhere.optional(),
 });
 
-export type ClusterAddon = z.output<typeof clusterAddon>;
+export type Manifest = z.output<typeof manifest>;
+
+/** A chart from a folder of the site. */
+export interface LocalChart {
+  path: string;
+  name: string;
+  version: string;
+  /** Contents in base64, by their paths in the folder. */
+  files: Record<string, string>;
+}
+
+/** An add-on with the content of the files that it names. */
+export type ClusterAddon = z.output<typeof clusterAddon> & {
+  /** Objects by their entries in `manifests`. */
+  manifestFiles?: Record<string, Manifest[]>;
+  /** Undefined without `chart.path`, or if its folder cannot be read. */
+  localChart?: LocalChart;
+};

@@ -1,5 +1,7 @@
 import { existsSync, readFileSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { isDeepStrictEqual } from "node:util";
+import type { ChartReader } from "./addon-sources.ts";
 import { checkCluster, checkShared, clusterKey, namespace, sharedKey } from "./check-value.ts";
 import { type ClusterConfig, clusterSchema } from "./cluster.ts";
 import { isObject } from "./is-object.ts";
@@ -8,6 +10,7 @@ import { largestPatch, type PatchReader, tooLarge } from "./patch-sources.ts";
 import type { Problem } from "./problems.ts";
 import { isPlainSecret } from "./secret-text.ts";
 import { type SharedConfig, sharedSchema } from "./shared.ts";
+import { type ChartFolder, readChartFolder } from "./site-files.ts";
 import { suggestion } from "./suggest.ts";
 import { readYaml } from "./yaml-text.ts";
 
@@ -15,7 +18,9 @@ interface CheckedFile {
   shared?: SharedConfig;
   cluster?: ClusterConfig;
   problems: Problem[];
-  /** Files with patches that it names, by their paths in its folder. @default none */
+  /** Folders with charts that it names, by their paths in its folder. @default none */
+  chartFolders?: Map<string, ChartFolder>;
+  /** Files with patches or manifests that it names, by their paths in its folder. @default none */
   patchFiles?: Map<string, ReturnType<PatchReader>>;
 }
 
@@ -30,10 +35,20 @@ export function checkFile(path: string, file: string): CheckedFile {
   if (text === undefined) return { problems: [{ file, path: "", message: problem ?? "cannot be read" }] };
   const known = parsed.get(path);
   const read = (name: string) => readPatchFile(join(dirname(path), name));
-  const isCurrent = [...(known?.result.patchFiles ?? [])].every(([name, old]) => read(name).text === old.text);
+  const readChart = (name: string) => readChartFolder(join(dirname(path), name));
+  const isCurrent =
+    [...(known?.result.patchFiles ?? [])].every(([name, old]) => read(name).text === old.text) &&
+    [...(known?.result.chartFolders ?? [])].every(([name, old]) => isDeepStrictEqual(readChart(name), old));
   if (known?.text === text && isCurrent) return known.result;
   const patchFiles: CheckedFile["patchFiles"] = new Map();
-  const result = { ...checkText(text, file, (name) => patchFiles.set(name, read(name)).get(name) ?? {}), patchFiles };
+  const chartFolders: CheckedFile["chartFolders"] = new Map();
+  const checked = checkText(
+    text,
+    file,
+    (name) => patchFiles.set(name, read(name)).get(name) ?? {},
+    (name) => chartFolders.set(name, readChart(name)).get(name) ?? {},
+  );
+  const result = { ...checked, patchFiles, chartFolders };
   parsed.set(path, { text, result });
   return result;
 }
@@ -68,7 +83,7 @@ export function readPatchFile(path: string): ReturnType<PatchReader> {
   return found.size > largestPatch ? { problem: tooLarge } : readText(path);
 }
 
-function checkText(text: string, file: string, readPatch: PatchReader): CheckedFile {
+function checkText(text: string, file: string, readPatch: PatchReader, readChart: ChartReader): CheckedFile {
   const { content, problems: unread, written } = readYaml(text);
   if (unread.length > 0) return { problems: unread.map((problem) => ({ file, ...problem })) };
   const config = isObject(content) && isObject(content.config) ? content.config : {};
@@ -100,6 +115,7 @@ function checkText(text: string, file: string, readPatch: PatchReader): CheckedF
       stack,
       writtenIn(clusterKey),
       readPatch,
+      readChart,
     );
     return { cluster, problems: [...problems, ...own] };
   } else if (problems.length === 0) {

@@ -1,5 +1,6 @@
 /** Checks the values of `orrery:shared` and `orrery:cluster`. */
 import type { z } from "zod";
+import { type ChartReader, readAddonFiles, respellFiles } from "./addon-sources.ts";
 import { withoutOddCharacters } from "./characters.ts";
 import { type ClusterConfig, clusterSchema } from "./cluster.ts";
 import { isObject } from "./is-object.ts";
@@ -48,10 +49,13 @@ export function checkCluster(
   stack: string,
   written = asParsed,
   readPatch = noFiles,
+  readChart: ChartReader = noFiles,
 ): Checked<ClusterConfig> {
   const read = withPatchesRead(value, readPatch);
+  respellFiles(read.value);
   const { config, problems } = check(clusterSchema, read.value, written, { key: sharedKey, shape: sharedSchema.shape });
   problems.push(...read.problems);
+  if (config) problems.push(...withWrittenIndexes(readAddonFiles(config.addons, readPatch, readChart), config));
   const name = config?.name ?? stack;
   const { error } = clusterName.safeParse(name);
   const wrongName = problemIf(config && error, {

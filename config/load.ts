@@ -113,10 +113,16 @@ export function stackFilesIn(folder: string): string[] {
     .sort();
 }
 
-/** Returns the files with patches that the stack files of a folder name: their texts by path in the folder. */
+/** Returns the files with patches or manifests that the stack files of a folder name: their texts by path in the folder. */
 export function patchFilesIn(folder: string): Map<string, string> {
   const files = stackFilesIn(folder).flatMap((file) => [...(checkFile(join(folder, file), file).patchFiles ?? [])]);
   return new Map(files.flatMap(([name, { text }]) => (text === undefined ? [] : [[name, text] as const])));
+}
+
+/** Returns the folders with charts that the stack files of a folder name: their files by path in the folder. */
+export function chartFoldersIn(folder: string): Map<string, Map<string, Buffer>> {
+  const charts = stackFilesIn(folder).flatMap((file) => [...(checkFile(join(folder, file), file).chartFolders ?? [])]);
+  return new Map(charts.flatMap(([name, { files }]) => (files ? [[name, files] as const] : [])));
 }
 
 function stackOf(file: string): string {

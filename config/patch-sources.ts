@@ -1,8 +1,8 @@
 /** Reads patches that a stack file names as files or contains as text, so that all later checks see their documents. */
-import { isAbsolute, posix } from "node:path";
 import { type Document, isPair, isScalar, parseAllDocuments, visit } from "yaml";
 import { isObject } from "./is-object.ts";
 import { type Problem, pathOf } from "./problems.ts";
+import { sitePath } from "./site-files.ts";
 import { documentProblems } from "./yaml-text.ts";
 
 /** Largest patch in bytes. A manifest with all of Argo CD has about 1.5 MiB. */
@@ -71,12 +71,8 @@ function readEntry(entry: unknown, read: PatchReader): Read {
 }
 
 function readFile(name: unknown, read: PatchReader): Read {
-  const path = typeof name === "string" ? posix.normalize(name.replaceAll("\\", "/")) : "";
-  // The fleet program copies the files next to its own links to these folders.
-  if (/^(\.?$|(\.\.|\.orrery|components|vendor)(\/|$))/.test(path) || isAbsolute(path)) {
-    const allowed = "a relative path in the folder of the stack file, outside of components and vendor";
-    return { problem: { value: name, message: "is not a valid file name", allowed } };
-  }
+  const { path, problem: refused } = sitePath(name);
+  if (refused) return { problem: refused };
   const { text, problem } = read(path);
   return text === undefined ? { problem: { message: `${path} ${problem}` } } : readText(text, `${path} `);
 }

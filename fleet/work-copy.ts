@@ -3,6 +3,7 @@ import {
   existsSync,
   lstatSync,
   mkdirSync,
+  readdirSync,
   readFileSync,
   readlinkSync,
   renameSync,
@@ -14,7 +15,7 @@ import {
 import { dirname, join } from "node:path";
 import { parse, stringify } from "yaml";
 import { chartsFolder } from "../catalogue/charts/archive.ts";
-import { patchFilesIn, stackFileName, stackFilesIn } from "../config/load.ts";
+import { chartFoldersIn, patchFilesIn, stackFileName, stackFilesIn } from "../config/load.ts";
 import { imagesFolder } from "../io/checksums.ts";
 import { writeAtomically } from "../io/write-atomically.ts";
 import { isCompiled } from "../tools/setup/places.js";
@@ -33,7 +34,7 @@ const engineKeys = ["encryptionsalt", "secretsprovider", "encryptedkey"];
 export function copyStackFiles(folders: Folders, lab: boolean, source = folders.project, skipped: string[] = []): void {
   mkdirSync(folders.work, { recursive: true, mode: 0o700 });
   const sources = stackFilesIn(source);
-  copyPatchFiles(source, folders.work);
+  copyNamedFiles(source, folders.work);
   for (const name of stackFilesIn(folders.work)) {
     // Renames the copy instead of deleting it: if the stack file is restored, its stack still needs the engine's
     // changes.
@@ -69,7 +70,18 @@ export function copyStackFiles(folders: Folders, lab: boolean, source = folders.
   }
 }
 
-function copyPatchFiles(source: string, target: string): void {
+/** Copies the patches, manifests and charts that the stack files name. */
+function copyNamedFiles(source: string, target: string): void {
+  for (const [name, files] of chartFoldersIn(source)) {
+    const folder = join(target, name);
+    // A template that was deleted must not stay in the copy.
+    const earlier = existsSync(folder) ? readdirSync(folder, { recursive: true, withFileTypes: true }) : [];
+    const wanted = new Set([...files.keys()].map((file) => join(folder, file)));
+    for (const path of earlier.filter((each) => each.isFile()).map((each) => join(each.parentPath, each.name))) {
+      if (!wanted.has(path)) rmSync(path, { force: true });
+    }
+    for (const [file, content] of files) writeAtomically(join(folder, file), content, 0o600);
+  }
   for (const [name, text] of patchFilesIn(source)) writeAtomically(join(target, name), text, 0o600);
 }
 
@@ -119,7 +131,7 @@ export async function withChangedStackFiles<T>(
   rmSync(folder, { recursive: true, force: true });
   mkdirSync(folder, { recursive: true, mode: 0o700 });
   for (const file of stackFilesIn(project)) copyFileSync(join(project, file), join(folder, file));
-  copyPatchFiles(project, folder);
+  copyNamedFiles(project, folder);
   for (const [stack, change] of Object.entries(changes)) {
     const file = join(folder, stackFileName(stack));
     const content = parse(readFileSync(file, "utf8"), { merge: true }) as { config: Record<string, unknown> };

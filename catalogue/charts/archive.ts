@@ -1,6 +1,7 @@
 import { gzipSync } from "node:zlib";
 import { entriesSync } from "tar";
 import { parse } from "yaml";
+import { Unavailable } from "../../io/download.ts";
 
 export interface Chart {
   /** `https://charts.example.net`, `oci://registry.example.net/charts` for a registry, or the project of `manifests`. */
@@ -12,6 +13,8 @@ export interface Chart {
    * same objects in its Git repository. @default none: the repository has the chart
    */
   manifests?: { file: string; folder: string };
+  /** Files of a chart from the site's folder, in base64, and their SHA-256. @default none: the chart is downloaded */
+  local?: { files: Readonly<Record<string, string>>; hash: string };
 }
 
 /** Project folder for charts. Releases store this path in their state. */
@@ -29,6 +32,8 @@ export function archiveFile({ name, version }: Chart): string {
  * provider/pkg/provider/helm_release.go.
  */
 export function archivePath(chart: Chart): string {
+  // The hash makes Pulumi upgrade the release whenever a file changes.
+  if (chart.local) return `.orrery/own-charts/${chart.local.hash.slice(0, 16)}/${archiveFile(chart)}`;
   return `${chartsFolder}/${archiveFile(chart)}`;
 }
 
@@ -40,7 +45,11 @@ export function manifestsUrl({ repository, version, manifests }: Chart): string 
  * Packs a chart with these files. The bytes must never change, because `vendor/charts/SHA256SUMS` has their hash; the
  * package `tar` writes other headers. Source: POSIX.1-2017, pax, "ustar Interchange Format".
  */
-export function packChart(name: string, version: string, files: Readonly<Record<string, string>> = {}): Buffer {
+export function packChart(
+  name: string,
+  version: string,
+  files: Readonly<Record<string, string | Buffer>> = {},
+): Buffer {
   const about = `apiVersion: v2\nname: ${name}\nversion: ${version}\n`;
   const blocks = Object.entries({ "Chart.yaml": about, ...files }).flatMap(([path, text]) => {
     const content = Buffer.from(text);
@@ -53,7 +62,14 @@ export function packChart(name: string, version: string, files: Readonly<Record<
 function headerOf(path: string, size: number): Buffer {
   const header = Buffer.alloc(512);
   const write = (at: number, text: string) => header.write(text, at);
-  write(0, path);
+  // A longer path is split at a slash.
+  const split = Buffer.byteLength(path) > 100 ? path.slice(0, 156).lastIndexOf("/") : -1;
+  const [prefix, name] = [path.slice(0, Math.max(split, 0)), path.slice(split + 1)];
+  if (Buffer.byteLength(name) > 100 || Buffer.byteLength(prefix) > 155) {
+    throw new Unavailable(`cannot pack ${path}: its name is too long`);
+  }
+  write(0, name);
+  write(345, prefix);
   write(100, "0000644\0");
   write(124, `${size.toString(8).padStart(11, "0")}\0`);
   write(136, "00000000000\0");

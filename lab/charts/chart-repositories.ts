@@ -64,7 +64,9 @@ function publishedCharts(releases: readonly Release[]): PublishedChart[] {
     const { repository, name, version } = chart;
     const versions =
       typeof version === "string" ? [version] : releases.map((release) => version({ release } as ClusterFacts));
-    return [...new Set(versions)].map((each) => ({ repository: repository.replace(/\/$/, ""), name, version: each }));
+    // A request to the mirror does not contain the scheme.
+    const url = repository.replace(/^http:/, "https:").replace(/\/$/, "");
+    return [...new Set(versions)].map((each) => ({ repository: url, name, version: each }));
   });
 }
 

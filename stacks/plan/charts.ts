@@ -1,12 +1,14 @@
+import { join } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
-import { type Chart, chartsFolder } from "../../catalogue/charts/archive.ts";
+import { archivePath, type Chart, chartsFolder, packChart } from "../../catalogue/charts/archive.ts";
 import { ChartStore } from "../../catalogue/charts/chart-store.ts";
 import { autoscalerChart } from "../../components/downstream-clusters/autoscaler.ts";
 import { Unavailable } from "../../io/download.ts";
+import { writeAtomically } from "../../io/write-atomically.ts";
 import type { ClusterPlan } from "./plan.ts";
 
 /**
- * Downloads the missing charts of a cluster's releases into the project.
+ * Downloads the missing charts of a cluster's releases into the project, and packs those from its folders.
  * @throws pulumi.RunError that lists all charts that are not available
  */
 export async function provideCharts(plan: ClusterPlan, folder: string): Promise<void> {
@@ -14,7 +16,8 @@ export async function provideCharts(plan: ClusterPlan, folder: string): Promise<
   const problems = await Promise.all(
     releasedCharts(plan).map(async ({ usedBy, chart }) => {
       try {
-        await store.provide(chart);
+        if (chart.local) packLocalChart(chart, folder);
+        else await store.provide(chart);
         return [];
       } catch (error) {
         if (!(error instanceof Unavailable)) throw error;
@@ -23,6 +26,14 @@ export async function provideCharts(plan: ClusterPlan, folder: string): Promise<
     }),
   );
   if (problems.flat().length > 0) throw new pulumi.RunError(problems.flat().join("\n"));
+}
+
+function packLocalChart(chart: Chart, project: string): void {
+  const files = Object.entries(chart.local?.files ?? {}).map(([path, content]) => [
+    path,
+    Buffer.from(content, "base64"),
+  ]);
+  writeAtomically(join(project, archivePath(chart)), packChart(chart.name, chart.version, Object.fromEntries(files)));
 }
 
 /** Returns the charts that Pulumi installs itself. Argo CD, Flux and Sveltos download theirs in the cluster. */

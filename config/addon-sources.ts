@@ -1,0 +1,89 @@
+/** Reads the charts and manifests that own add-ons name as folders and files, so that the plan contains them. */
+import { parseDocument } from "yaml";
+import { type ClusterAddon, chartName, chartVersion, type LocalChart } from "./addons.ts";
+import { isObject } from "./is-object.ts";
+import { type ParsedManifests, parseManifests } from "./manifest-files.ts";
+import type { PatchReader } from "./patch-sources.ts";
+import { type Problem, pathOf } from "./problems.ts";
+import { type ChartFolder, sitePath } from "./site-files.ts";
+
+/** Reads the folder of a chart by its path relative to the stack file. */
+export type ChartReader = (name: string) => ChartFolder;
+
+/** Writes `{ file: name }` in the manifests of a cluster as `@name`, in place. Patches have both forms. */
+export function respellFiles(cluster: unknown): void {
+  const addons = isObject(cluster) && isObject(cluster.addons) ? Object.values(cluster.addons) : [];
+  const isFile = (entry: unknown): entry is { file: string } =>
+    isObject(entry) && Object.keys(entry).join() === "file" && typeof entry.file === "string";
+  for (const addon of addons.filter(isObject)) {
+    if (!Array.isArray(addon.manifests)) continue;
+    addon.manifests = addon.manifests.map((entry) => (isFile(entry) ? `@${entry.file}` : entry));
+  }
+}
+
+/** Adds the content of their files to the add-ons, in place. */
+export function readAddonFiles(
+  addons: Record<string, boolean | ClusterAddon>,
+  readFile: PatchReader,
+  readChart: ChartReader,
+): Problem[] {
+  const problems: Problem[] = [];
+  for (const [name, addon] of Object.entries(addons)) {
+    if (typeof addon !== "object") continue;
+    const report = (problem: Omit<Problem, "path"> | undefined, ...keys: PropertyKey[]) => {
+      if (problem) problems.push({ path: pathOf(["addons", name, ...keys]), ...problem });
+    };
+    for (const [index, entry] of (addon.manifests ?? []).entries()) {
+      if (typeof entry !== "string") continue;
+      const { objects = [], problem } = manifestsIn(entry, readFile);
+      addon.manifestFiles = { ...addon.manifestFiles, [entry]: objects };
+      report(problem, "manifests", index);
+    }
+    if (addon.chart?.path === undefined) continue;
+    const { chart, problem } = chartIn(addon.chart.path, readChart);
+    if (chart) addon.localChart = chart;
+    report(problem, "chart", "path");
+  }
+  return problems;
+}
+
+function manifestsIn(entry: string, read: PatchReader): ParsedManifests {
+  if (/^@?[a-z]+:\/\//.test(entry)) {
+    const message = "is a URL, whose content could change between a preview and `up`";
+    return { problem: { value: entry, message, hint: 'download it, and name the file: "@manifests/<name>.yaml"' } };
+  }
+  if (entry.includes("\n")) {
+    return { problem: { message: "is text", allowed: 'keys and values, or a file such as "@manifests/app.yaml"' } };
+  }
+  const { path, problem: refused } = sitePath(entry.replace(/^@/, "").trim());
+  if (refused) return { problem: refused };
+  const { text, problem } = read(path);
+  return text === undefined ? { problem: { message: `${path} ${problem}` } } : parseManifests(text, path);
+}
+
+function chartIn(written: string, read: ChartReader): { chart?: LocalChart; problem?: Omit<Problem, "path"> } {
+  const { path, problem: refused } = sitePath(written.replace(/(?<=.)[/\\]+$/, ""));
+  if (refused) return { problem: refused };
+  const { files, problem } = read(path);
+  if (!files) return { problem: { message: `${path} ${problem}` } };
+  const about = parseDocument(files.get("Chart.yaml")?.toString() ?? "", { schema: "failsafe" });
+  if (about.errors.length > 0) return { problem: { message: `${path}/Chart.yaml is not valid YAML` } };
+  const { name, version, dependencies } = (about.toJS() ?? {}) as Record<string, unknown>;
+  for (const [key, value, schema] of [
+    ["name", name, chartName],
+    ["version", version, chartVersion],
+  ] as const) {
+    const allowed = schema.safeParse(value ?? "").error?.issues[0]?.message;
+    if (allowed) return { problem: { value, message: `${path}/Chart.yaml has no valid ${key}`, allowed } };
+  }
+  const isPresent = (dependency: string) => [...files.keys()].some((file) => file.startsWith(`charts/${dependency}`));
+  const needed = (Array.isArray(dependencies) ? dependencies : []).map((dependency) => String(dependency?.name));
+  const missing = needed.find((dependency) => !isPresent(dependency));
+  if (missing) {
+    return {
+      problem: { message: `${path} lacks its dependency ${missing}`, hint: `run helm dependency build ${path}` },
+    };
+  }
+  const encoded = Object.fromEntries([...files].map(([file, content]) => [file, content.toString("base64")]));
+  return { chart: { path, name: String(name), version: String(version), files: encoded } };
+}
