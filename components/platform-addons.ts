@@ -212,12 +212,10 @@ export class PlatformAddons extends pulumi.ComponentResource {
 
   /** Custom resources wait for the definitions among the same objects. */
   private createObjects(addon: AddonPlan, dependsOn: pulumi.Resource[]): pulumi.Resource[] {
-    const definitions = addon.objects
-      .filter(isDefinition)
-      .map((object) => ({
-        group: valueAt(object, ["spec", "group"]),
-        made: this.createObject(addon, object, dependsOn),
-      }));
+    const definitions = addon.objects.filter(isDefinition).map((object) => ({
+      group: valueAt(object, ["spec", "group"]),
+      made: this.createObject(addon, object, dependsOn),
+    }));
     const others = addon.objects
       .filter((object) => !isDefinition(object))
       .map((object) => {

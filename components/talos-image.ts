@@ -5,6 +5,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { Schematic as SchematicResource } from "@pulumiverse/talos/imagefactory/schematic.js";
 import { Provider } from "@pulumiverse/talos/provider.js";
 import type { Release, SharedConfig } from "../config/index.ts";
+import { httpFactoryOf } from "../facts/factory-mirror.ts";
 import type { PublishedImage } from "../facts/facts.ts";
 import type { ImageRecords } from "./talos-image/image-checksums.ts";
 import { imagerImage, isoUrl } from "./talos-image/image-names.ts";
@@ -119,7 +120,7 @@ export class TalosImage extends pulumi.ComponentResource {
           ? this.register(child, schematic, id).made
           : this.build(child, args, { schematic, platform, installer: reference }).id;
       made.push(exists);
-      const pin = async () => records?.pin(reference, source) ?? reference;
+      const pin = async () => records?.pin(reference, source, httpFactoryOf(release) !== undefined) ?? reference;
       // The digest is known once the installer exists. A preview requests none.
       const pinned = !records || records.isOffline() ? pin() : exists.apply(pin);
       for (const machine of machines) references[machine] = pinned;

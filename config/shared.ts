@@ -15,7 +15,6 @@ import {
   server,
   storageName,
   timeServer,
-  urlWithoutPath,
 } from "./values.ts";
 import { vnets } from "./vnets.ts";
 
@@ -39,7 +38,13 @@ const factoryImage = z.strictObject({
   /** Images of an Image Factory. */
   source: z.literal("factory"),
   /** Image Factory that registers the schematic. @default https://factory.talos.dev */
-  url: urlWithoutPath("https://factory.talos.dev").default("https://factory.talos.dev"),
+  url: z
+    .string()
+    .refine(
+      (url) => /^https?:\/\/[^/?#\s]+\/?$/.test(url) && URL.canParse(url),
+      'a URL with https:// or http:// and without path such as "https://factory.talos.dev"',
+    )
+    .default("https://factory.talos.dev"),
   /**
    * Uses the images that are signed for Secure Boot: `image: { source: factory, secureBoot: true }`. Choose it before a
    * cluster is deployed. @default false

@@ -16,8 +16,8 @@ const imageTypes = [
  * @param reference with host and tag, such as `registry.example.net/talos/installer:v1.12.0`
  * @throws Unavailable with the URL and the reason
  */
-export async function digestOf(reference: string, route: Route): Promise<string> {
-  const url = reference.replace(/^([^/]+)\/(.+):([^:/]+)$/, "https://$1/v2/$2/manifests/$3");
+export async function digestOf(reference: string, route: Route, scheme = "https"): Promise<string> {
+  const url = reference.replace(/^([^/]+)\/(.+):([^:/]+)$/, `${scheme}://$1/v2/$2/manifests/$3`);
   const manifest = await getFromRegistry(url, { accept: imageTypes.join(", ") }, route);
   return sha256(manifest);
 }

@@ -8,6 +8,7 @@ import { withoutDigest } from "../components/talos-image/image-names.ts";
 import { planImage } from "../components/talos-image/image-plan.ts";
 import { TalosImage } from "../components/talos-image.ts";
 import type { SharedConfig } from "../config/index.ts";
+import { httpFactoryOf } from "../facts/factory-mirror.ts";
 import type { PublishedImage } from "../facts/facts.ts";
 import { ProxmoxApi } from "../machines/proxmox/api.ts";
 import { DeployedStack } from "../operations/guards/deployed-stack.ts";
@@ -84,7 +85,7 @@ async function pinnedImages(
   const pinned = Object.entries(images).map(async ([name, image]) => {
     const source = config.releases[name]?.image.source;
     if (!records || !source) return [name, image] as const;
-    const installer = await records.pin(image.installer, source);
+    const installer = await records.pin(image.installer, source, httpFactoryOf(config.releases[name]) !== undefined);
     const before = installersOf(image.installer, published);
     return [name, { ...image, downstreamInstaller: installer, ...before, installer }] as const;
   });

@@ -50,12 +50,14 @@ export class ImageRecords {
   /**
    * Returns the reference of an installer with its digest. An installer that is in use without digest keeps its
    * reference, because a new one would change the configuration of all nodes.
+   * @param isHttp whether the Image Factory has no TLS
    * @throws pulumi.RunError if the installer is not available
    */
-  async pin(installer: string, source: Release["image"]["source"]): Promise<string> {
+  async pin(installer: string, source: Release["image"]["source"], isHttp = false): Promise<string> {
     const published = publishedInstaller(installer, this.deployed.installers);
     if (published === installer) return installer;
-    return this.withDigest(installer, published, source === "imager" ? pushedDigest : publicDigest);
+    const ofFactory = (image: string) => digestOf(image, factory, isHttp ? "http" : "https");
+    return this.withDigest(installer, published, source === "imager" ? pushedDigest : ofFactory);
   }
 
   /**

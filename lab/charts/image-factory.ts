@@ -1,7 +1,7 @@
 /** Simulated Image Factory. Images have a few bytes of content. */
 import type { World } from "../world/world.ts";
 
-const iso = /^https:\/\/[^/]+\/image\/([0-9a-f]{64})\/v[^/]+\/[^/]+\.iso$/;
+const iso = /^https?:\/\/[^/]+\/image\/([0-9a-f]{64})\/v[^/]+\/[^/]+\.iso$/;
 const installer = /^https:\/\/[^/]+\/v2\/[a-z]+-installer(?:-secureboot)?\/([0-9a-f]{64})\/manifests\/v[^/]+$/;
 
 /** Returns the schematic of a boot image or of an installer's manifest; undefined for other URLs. */
@@ -25,7 +25,7 @@ export function isRegistered(world: World, schematic: string): boolean {
   return content !== undefined && !content.includes("- siderolabs/sbc-");
 }
 
-/** Returns the content of a URL, which is always the same. */
+/** Returns the content of a URL, which is always the same, with or without TLS. */
 export function contentOf(url: string): string {
-  return `content of ${url}\n`;
+  return `content of ${url.replace(/^http:/, "https:")}\n`;
 }

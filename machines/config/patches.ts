@@ -1,6 +1,8 @@
 /** All patches of a node in order: for all nodes, for the role, for the node, for add-ons, and from the stack file. */
+
 import { stringify } from "yaml";
 import { hasOtherCni } from "../../config/network-plugin.ts";
+import { factoryMirror } from "../../facts/factory-mirror.ts";
 import type { MachineRequirement, NodePlan } from "../../facts/facts.ts";
 import { machinesOf } from "../infrastructures.ts";
 import { bgpDocument } from "./bgp.ts";
@@ -96,7 +98,7 @@ function clusterWidePatches(context: PatchContext): Patch[] {
     resolver: resolverOf(context),
     ntpServers: machine.ntpServers ?? shared.ntpServers,
     kubelet: { extraConfig: { maxParallelImagePulls: 5, serializeImagePulls: false } },
-    registryMirrors: { ...shared.registryMirrors, ...machine.registryMirrors },
+    registryMirrors: { ...factoryMirror(facts.release), ...shared.registryMirrors, ...machine.registryMirrors },
     registryCredentials: machine.registryCredentials,
   });
   return [sysctlsPatch(facts), featuresPatch(), containerdPatch(), ...base, ...optional, ...encryptionPatches(context)];

@@ -1,5 +1,7 @@
 /** Changes of its image that an installed node cannot make, or not in one step. Pure functions. */
+
 import { type Problem, problemIf, sharedKey, stackFileName } from "../../config/index.ts";
+import { httpFactoryOf } from "../../facts/factory-mirror.ts";
 import type { Deployed, DeployedNode, NodePlan } from "../../facts/facts.ts";
 import { guestAgent, needsOf } from "../../machines/nodes/extension-services.ts";
 import { hasKernelLinkNames } from "../../machines/nodes/link-names.ts";
@@ -28,6 +30,7 @@ export function fixedImageProblems(deployed: Deployed, context: ImageContext, no
       agentProblems,
       gpuProblems,
       linkNameProblems,
+      factoryProblems,
     ];
     return checks.flatMap((check) => check(change));
   });
@@ -76,6 +79,18 @@ function overlayProblems({ node, before, config }: Change): Problem[] {
     path: `${machineOf(config, node)?.path}.overlay`,
     message: `${node.name} was installed with an overlay of ${was}, and would not boot without it`,
     hint: "restore it; for another board, remove the machine, deploy the cluster, then add the new one",
+  });
+}
+
+/** A node pulls the installer of an upgrade before it gets its new configuration, which has the mirror for HTTP. */
+function factoryProblems(change: Change): Problem[] {
+  const { before, release, facts, config, shared } = change;
+  const url = httpFactoryOf(facts.release);
+  if (!url || !release?.image || before.address === undefined || httpFactoryOf(release)?.host === url.host) return [];
+  return problemIf(!(url.host in shared.registryMirrors || url.host in config.machine.registryMirrors), {
+    ...inRelease(change, "image.url"),
+    message: `running nodes would use HTTPS to pull their installers from ${url.host}`,
+    hint: `with the previous Image Factory, add "${url.host}": ["${url.origin}"] to registryMirrors and deploy the cluster first`,
   });
 }
 

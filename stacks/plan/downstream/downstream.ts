@@ -36,6 +36,7 @@ import {
 import { type Problem, problemIf } from "../../../config/problems.ts";
 import type { DownstreamAddresses, DownstreamCluster } from "../../../facts/downstream-cluster.ts";
 import { clusterLabel, sorted } from "../../../facts/downstream-names.ts";
+import { factoryMirror } from "../../../facts/factory-mirror.ts";
 import type { DeployedDownstream } from "../../../facts/facts.ts";
 import { checkDownstreamConfigurations } from "../../../machines/config/checks/downstream.ts";
 import { clusterApiMachines } from "../../../machines/infrastructures.ts";
@@ -270,7 +271,7 @@ function argsOf(
     ...placeOf(downstream, shared),
     dnsServers: downstream.network.dnsServers ?? shared.dns.servers.filter((address) => !address.includes(":")),
     ntpServers: shared.ntpServers,
-    registryMirrors: shared.registryMirrors,
+    registryMirrors: { ...factoryMirror(target.release), ...shared.registryMirrors },
     downstream,
   };
 }

@@ -421,9 +421,9 @@ describe("parseShared", () => {
       ],
     },
     {
-      value: release({ image: { source: "factory", url: "http://factory.example.net" } }),
+      value: release({ image: { source: "factory", url: "ftp://factory.example.net" } }),
       says: [
-        'releases.stable.image.url: is not valid (found "http://factory.example.net", expected a URL with https:// and without path such as "https://factory.talos.dev")',
+        'releases.stable.image.url: is not valid (found "ftp://factory.example.net", expected a URL with https:// or http:// and without path such as "https://factory.talos.dev")',
       ],
     },
     {

@@ -53,6 +53,11 @@ describe("ImageRecords", () => {
     assert.deepEqual(requested, []);
   });
 
+  it("reads the digest of an installer without TLS if the Image Factory has none", async () => {
+    replyTo({ [manifest.replace("https:", "http:")]: file("{}") });
+    assert.equal(await records().pin(installer, "factory", true), `${installer}@sha256:${hash("{}")}`);
+  });
+
   it("reports an unavailable image", async () => {
     replyTo({});
     await assert.rejects(records().checksumOf(iso, url, files), {
