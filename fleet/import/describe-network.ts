@@ -34,7 +34,8 @@ export function locateNodes({ nodes, peers }: DiscoveredCluster, vms: ExistingVm
     const documents = writtenDocuments(node.configuration);
     const main = documents.find(({ kind }) => kind === undefined) ?? {};
     const families = rangesIn(main).serviceSubnets.map(familyOf);
-    const link = nodeLinkOf(node.name, node.network, node.internalAddresses, families);
+    const ranges = listAt<string>(main, "machine.kubelet.nodeIP.validSubnets");
+    const link = nodeLinkOf(node.name, node.network, node.internalAddresses, families, ranges);
     const [own, peer] = [link.addresses[0]?.address, peers.get(node.name)];
     if (peer && canonicalAddress(peer) !== own) {
       throw new Error(`etcd on ${node.name} uses ${peer}, but Orrery runs etcd on the address of the node, ${own}`);

@@ -14,7 +14,7 @@ export function describeNode(node: FoundNode, hasOwnLinks: boolean): Plain {
     const disks = { diskGiB, ...(dataDisksGiB.length > 0 ? { dataDisksGiB } : {}) };
     return { name, imported: true, vmId, macAddress: networks.net0?.macAddress, host, ...sizes, ...disks, ...common };
   }
-  const port = hasOwnLinks ? { macAddress: link.portAddress, dhcp: link.settings.dhcp } : link.settings;
+  const port = hasOwnLinks ? { macAddress: link.portAddress || undefined, dhcp: link.settings.dhcp } : link.settings;
   return { name, role, ...port, ...common, installDisk: installDiskOf(node) };
 }
 

@@ -1,7 +1,7 @@
 /** Finds the link with a node's addresses in the status of its network. Pure functions. */
 import type { MetalNode } from "../../config/index.ts";
 import type { Family } from "../../facts/facts.ts";
-import { canonicalAddress, familyOf, parseRange } from "../../facts/ranges.ts";
+import { canonicalAddress, contains, familyOf, parseRange } from "../../facts/ranges.ts";
 
 interface Link {
   id: string;
@@ -40,7 +40,7 @@ export interface NodeLink {
   name: string;
   /** Of the port or the bond. */
   macAddress: string;
-  /** MAC address of its first port. */
+  /** MAC address of its first port. For a tunnel, that of the port with the default route; empty if there is none. */
   portAddress: string;
   /** Whether it is a port, a bond, or a VLAN on either, which the keys of a stack file can describe. */
   isSimple: boolean;
@@ -53,9 +53,16 @@ const portKinds = ["", "veth"];
 
 /**
  * @param internal addresses of the node in Kubernetes
+ * @param ranges from which the kubelet chooses them
  * @throws Error if the link lacks an address of the node
  */
-export function nodeLinkOf(node: string, status: NetworkStatus, internal: string[], families: Family[]): NodeLink {
+export function nodeLinkOf(
+  node: string,
+  status: NetworkStatus,
+  internal: string[],
+  families: Family[],
+  ranges: string[] = [],
+): NodeLink {
   const ip = (cidr: string) => canonicalAddress(cidr.replace(/\/\d+$/, ""));
   const own = status.addresses.filter(({ address }) => internal.includes(ip(address)));
   const { linkName: name } = own.find(({ address }) => familyOf(address) === families[0]) ?? {};
@@ -68,7 +75,7 @@ export function nodeLinkOf(node: string, status: NetworkStatus, internal: string
       .filter(({ dst, table, outLinkName }) => dst === "" && table === "main" && outLinkName === name)
       .filter(({ gateway }) => gateway !== "" && familyOf(gateway) === family)
       .toSorted((a, b) => a.priority - b.priority);
-    return { address: ip(found.address), subnet: parseRange(found.address).cidr, gateway: route?.gateway };
+    return { address: ip(found.address), subnet: subnetOf(found.address, ranges), gateway: route?.gateway };
   });
   const base = (link.kind === "vlan" && status.links.find(({ index }) => index === link.linkIndex)) || link;
   const ports = status.links.filter(({ masterIndex }) => masterIndex !== undefined && masterIndex === base.index);
@@ -83,7 +90,7 @@ export function nodeLinkOf(node: string, status: NetworkStatus, internal: string
     name: link.id,
     names: [link, base].flatMap(({ id, alias = [], altNames = [] }) => [id, alias, altNames].flat()),
     macAddress: base.hardwareAddr,
-    portAddress: ports[0]?.permanentAddr || base.hardwareAddr,
+    portAddress: ports[0]?.permanentAddr || base.hardwareAddr || uplinkAddress(status),
     isSimple: [...portKinds, "bond"].includes(base.kind),
     settings: {
       ...(base.kind === "bond"
@@ -93,6 +100,22 @@ export function nodeLinkOf(node: string, status: NetworkStatus, internal: string
       ...(isLeased && families.includes("ipv4") ? { dhcp: true } : {}),
     },
   };
+}
+
+/** A mesh VPN gives each node a single address. Its network is then the kubelet's range, or else the /24 or /64 around it. */
+function subnetOf(cidr: string, ranges: string[]): string {
+  const own = parseRange(cidr);
+  if (own.first !== own.last) return own.cidr;
+  const wider = ranges
+    .filter((range) => /^[\da-f.:]+\/[1-9]\d*$/i.test(range))
+    .map(parseRange)
+    .find((range) => range.first !== range.last && contains(range, own));
+  return (wider ?? parseRange(cidr.replace(/\d+$/, own.family === "ipv4" ? "24" : "64"))).cidr;
+}
+
+function uplinkAddress({ links, routes }: NetworkStatus): string {
+  const isUplink = ({ id }: Link) => routes.some(({ dst, outLinkName }) => dst === "" && outLinkName === id);
+  return links.find((link) => link.hardwareAddr && isUplink(link))?.hardwareAddr ?? "";
 }
 
 /** Returns whether a node has a port that is neither its link nor a part of it. */

@@ -67,7 +67,7 @@ export function isSecret(path: string[], text: string, sibling = ""): boolean {
   const [key = "", place] = [path.at(-1), path.join(".")];
   if (text === "" || key === "$patch") return false;
   if (secretPlaces.test(place) || isPlainSecret(key, text)) return true;
-  if (place.startsWith("machine.node")) return false;
+  if (place.startsWith("machine.node") || /^DHCPv[46]Config\./.test(place)) return false;
   if (/^(password|passphrase|privateKey|presharedKey)$/.test(key)) return true;
   if (canContainSecret(key) && !key.endsWith("client-id") && !/^(\/|true$|false$)/.test(text)) return true;
   return (
