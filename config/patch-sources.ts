@@ -88,7 +88,7 @@ function readText(text: string, source: string): Read {
     };
   }
   try {
-    const contents = parsed.map((document) => withNumbersOfTalos(document).toJS());
+    const contents = parsed.map((document) => withNumbersOfTalos(withPlainDirectives(document)).toJS());
     return documentsIn(
       contents.filter((content) => content !== null),
       source,
@@ -104,6 +104,16 @@ function documentsIn(contents: unknown[], source: string): Read {
   const documents = contents.flat();
   if (documents.every(isObject)) return { documents };
   return { problem: { message: `${source}is not a patch`, allowed: source ? "keys and values" : forms } };
+}
+
+/** Reads the key `$$patch` as `$patch`. Files for talhelper double the sign, because it replaces variables first. */
+function withPlainDirectives(document: Document.Parsed): Document.Parsed {
+  visit(document, {
+    Pair(_index, { key }) {
+      if (isScalar(key) && key.value === "$$patch") key.value = "$patch";
+    },
+  });
+  return document;
 }
 
 const textMaps = /^(sysctls|sysfs|env|variables|extraArgs|nodeLabels|nodeAnnotations|nodeTaints)$/;

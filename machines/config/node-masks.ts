@@ -4,7 +4,10 @@
  * Source: github.com/siderolabs/talos, v1.14.0-rc.1: internal/app/machined/pkg/controllers/k8s/control_plane_final.go;
  * github.com/kubernetes/kubernetes: `setNodeCIDRMaskSizes` in cmd/kube-controller-manager/app/core.go.
  */
+import type { ClusterConfig } from "../../config/index.ts";
+import type { Family } from "../../facts/facts.ts";
 import { familyOf } from "../../facts/ranges.ts";
+import { foldedPatch } from "./forms/fold.ts";
 import { isDeletion, isWritten, type PlacedPatch, type Plain, settingAt } from "./stack-patches.ts";
 
 export const managerFlags = ["cluster", "controllerManager", "extraArgs"];
@@ -18,9 +21,26 @@ export function maskFlagOf(podSubnet: string): string {
   return `${legacyMaskFlag}-${familyOf(podSubnet)}`;
 }
 
+/** Prefix lengths of the pod ranges of one node. */
+export type NodeShares = Record<Family, number>;
+
+export const defaultShares: NodeShares = { ipv4: 24, ipv6: 64 };
+
+/** Returns the prefix lengths that the patches for all control planes set, or else the defaults. */
+export function nodeShares({ machine }: ClusterConfig, podSubnets: readonly string[]): NodeShares {
+  const patches = [...(machine.patches ?? []), ...(machine.controlPlanePatches ?? [])].flat();
+  const lengthIn = (flag: string) =>
+    patches.map((patch) => Number(flagsIn(foldedPatch(patch).older)?.[flag])).findLast(Number.isInteger);
+  const own = podSubnets.flatMap((cidr) => {
+    const length = lengthIn(maskFlagOf(cidr)) ?? (podSubnets.length === 1 ? lengthIn(legacyMaskFlag) : undefined);
+    return length ? [[familyOf(cidr), length]] : [];
+  });
+  return { ...defaultShares, ...Object.fromEntries(own) };
+}
+
 /** Returns flags for a /24 and a /64 per node. */
 export function nodeMasks(podSubnets: readonly string[]): Record<string, string> {
-  const masks = podSubnets.map((cidr) => [maskFlagOf(cidr), familyOf(cidr) === "ipv6" ? "64" : "24"]);
+  const masks = podSubnets.map((cidr) => [maskFlagOf(cidr), String(defaultShares[familyOf(cidr)])]);
   return Object.fromEntries(masks.sort());
 }
 

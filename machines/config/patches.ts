@@ -17,7 +17,7 @@ import { withFamilyMask } from "./node-masks.ts";
 import { hostnamePatch, interfacesPatch, resolverOf } from "./node-network.ts";
 import { removeDoubleDeletions } from "./patch-deletions.ts";
 import { exemptionLists, removeDoubleEntries, replaceDefaults } from "./patch-lists.ts";
-import { withoutRepeats } from "./repeated-settings.ts";
+import { withoutIdleDeletions, withoutRepeats } from "./repeated-settings.ts";
 import { isWritten, keptEntryOf, type PlacedPatch, type Plain, stackPatches, volumePath } from "./stack-patches.ts";
 import { featuresPatch, installPatch, selectedDiskPatch, sysctlsPatch, watchdogPatch } from "./system.ts";
 import type { Patch, PatchContext } from "./types.ts";
@@ -63,7 +63,7 @@ export function mergedPatches(
   role: NodePlan["role"],
 ): readonly PlacedPatch[] {
   if (!context.config.kept && !patches.some(isWritten)) return patches;
-  const older = withoutRepeats(withOlderKeys(patches));
+  const older = withoutRepeats(withOlderKeys(withoutIdleDeletions(patches)));
   const merged = context.isFirstForm ? leastMerged(older) : fullyMerged(older, context);
   return role === "worker" ? merged : withFamilyMask(merged, context.facts.addresses.podSubnets);
 }

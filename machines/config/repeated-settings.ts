@@ -2,16 +2,31 @@
 import { isDeepStrictEqual } from "node:util";
 import { isObject } from "../../config/is-object.ts";
 import { joinPath } from "../../config/problems.ts";
+import { clusterName } from "../../config/values.ts";
 import { otherSubnetsOf } from "../../facts/addressing.ts";
 import type { NodePlan } from "../../facts/facts.ts";
 import { podsOnControlPlanes } from "../../facts/scheduling.ts";
-import { foldedPatch, pathIn } from "./forms/fold.ts";
-import { isWritten, type PlacedPatch, type Plain, placedPatches, settingAt, stackPatches } from "./stack-patches.ts";
+import { etcdFilter, keepsAddresses, kubeletFilter, withNarrowerFilters } from "./address-filters.ts";
+import { foldedPatch, pathIn, withOlderKeys } from "./forms/fold.ts";
+import { sectionOf } from "./forms/sections.ts";
+import {
+  isDeletion,
+  isWritten,
+  keptEntryOf,
+  type PlacedPatch,
+  type Plain,
+  placedPatches,
+  settingAt,
+  stackPatches,
+} from "./stack-patches.ts";
 import { featuresPatch } from "./system.ts";
 import type { PatchContext } from "./types.ts";
 
 /** Lists whose entries a patch can repeat in any order, or in part. Talos would append them. */
 const sets = /(validSubnets|advertisedSubnets)$/;
+
+/** Documents that no node can do without. */
+const replacedKinds = /^(Kubelet|Kube(Node|APIServer|ControllerManager|Scheduler|Network)|Resolver)Config$/;
 
 /** Returns the paths of such settings, as the problems of `reserved-settings.ts` have them. */
 export function repeatedSettings(context: PatchContext): Set<string> {
@@ -23,8 +38,14 @@ export function repeatedSettings(context: PatchContext): Set<string> {
       compare(path, content, common),
     ),
     ...facts.nodes.flatMap((node) => {
-      const values = { ...common, ...nodeValues(context, node) };
-      return stackPatches(config, node).flatMap(({ path = "", content }) => compare(path, content, values));
+      const patches = stackPatches(config, node);
+      const values = { ...common, ...nodeValues(context, node, withOlderKeys(patches)) };
+      return patches.flatMap((patch) => {
+        const { path = "", content } = patch;
+        const found = compare(path, content, values);
+        if (keptEntryOf(config, node.name) || !isIdleDeletion(patch, patches)) return found;
+        return [{ path }, ...found].map((use) => ({ path: use.path, isSame: true }));
+      });
     }),
   ];
   const different = new Set(uses.filter(({ isSame }) => !isSame).map(({ path }) => path));
@@ -44,7 +65,9 @@ function compare(place: string, content: Plain, values: Plain): { path: string; 
   });
 }
 
+/** @param own Orrery's value, or a function that accepts several */
 function repeats(value: unknown, own: unknown, path: string): boolean {
+  if (typeof own === "function") return own(value);
   if (isObject(value) && isObject(own))
     return Object.entries(value).every(([key, each]) => repeats(each, own[key], key));
   if (sets.test(path) && Array.isArray(value) && Array.isArray(own)) return value.every((each) => own.includes(each));
@@ -62,7 +85,9 @@ function clusterValues({ config, facts: { name, nodes, addresses, release } }: P
     "cluster.apiServer.image": image("apiserver"),
     "cluster.controllerManager.image": image("controller-manager"),
     "cluster.scheduler.image": image("scheduler"),
-    "cluster.clusterName": name,
+    // `name` also starts the names of nodes, so it cannot have every value.
+    "cluster.clusterName": (value: unknown) =>
+      value === name || (typeof value === "string" && !clusterName.safeParse(value).success),
     "cluster.controlPlane": { endpoint: addresses.endpoint, localAPIServerPort: 6443 },
     "cluster.network.podSubnets": addresses.podSubnets,
     "cluster.network.serviceSubnets": addresses.serviceSubnets,
@@ -70,27 +95,38 @@ function clusterValues({ config, facts: { name, nodes, addresses, release } }: P
   };
 }
 
-function nodeValues({ facts: { addresses } }: PatchContext, node: NodePlan): Plain {
+/** @param patches of the stack file for the node, with older keys */
+function nodeValues({ facts: { addresses, nodes } }: PatchContext, node: NodePlan, patches: PlacedPatch[]): Plain {
   const subnets = [...addresses.nodeSubnets, ...otherSubnetsOf(addresses, node)].map(({ cidr }) => cidr);
-  const { installDisk } = node.metal ?? {};
+  // The first disk of a VM is its system disk.
+  const { installDisk = "/dev/sda" } = node.metal ?? {};
+  const fits = (filter: string) => (keepsAddresses(patches, filter, subnets, node) ? Array.isArray : undefined);
+  // The certificate of the API has the addresses of all control planes.
+  const endpoints = nodes
+    .flatMap((each) => (each.role === "controlplane" ? each.addresses : []))
+    .map((address) => `https://${address.includes(":") ? `[${address}]` : address}:6443`);
+  const endpoint = (value: unknown) => [addresses.endpoint, ...endpoints].includes(String(value));
   return {
     "machine.type": node.role,
     "machine.network.hostname": node.hostName ?? node.name,
-    "machine.kubelet.nodeIP": { validSubnets: subnets },
+    "machine.kubelet.nodeIP": { validSubnets: fits(kubeletFilter) ?? subnets },
+    [etcdFilter]: fits(etcdFilter) ?? subnets.slice(0, 1),
+    ...(node.role === "worker" ? { "cluster.controlPlane": { endpoint, localAPIServerPort: 6443 } } : {}),
     "machine.install.disk": typeof installDisk === "string" ? installDisk : undefined,
     "machine.install.diskSelector": typeof installDisk === "string" ? undefined : installDisk,
   };
 }
 
 /**
- * Removes repeated settings from the patches of the stack file where Talos would double a list, or find the host name in two
- * documents. The plan has refused all other values.
+ * Removes repeated settings from the patches of the stack file where Talos would double a list, find the host name in two
+ * documents, or get a disk beside Orrery's selector. The plan has refused all other values.
  */
 export function withoutRepeats(patches: readonly PlacedPatch[]): readonly PlacedPatch[] {
-  const keys = ["machine.kubelet.nodeIP", "cluster.etcd.advertisedSubnets", "machine.network.hostname"];
-  // Orrery sets none of them on a node in `kept`.
-  if (!patches.some(({ path, content }) => !path && settingAt(content, "machine.kubelet.nodeIP"))) return patches;
-  return patches.map((patch) => {
+  if (!hasOwnSettings(patches)) return patches;
+  const hasSelector = patches.some(({ path, content }) => !path && settingAt(content, "machine.install.diskSelector"));
+  const keys = ["machine.kubelet.nodeIP", etcdFilter, "machine.network.hostname"];
+  if (hasSelector) keys.push("machine.install.disk");
+  return withNarrowerFilters(patches).map((patch) => {
     const found = isWritten(patch) ? keys.filter((key) => settingAt(patch.content, key) !== undefined) : [];
     if (found.length === 0) return patch;
     const content = structuredClone(patch.content);
@@ -99,4 +135,30 @@ export function withoutRepeats(patches: readonly PlacedPatch[]): readonly Placed
     }
     return { ...patch, content };
   });
+}
+
+/** Removes the deletions that only make room for another form of a document. */
+export function withoutIdleDeletions(patches: readonly PlacedPatch[]): readonly PlacedPatch[] {
+  return hasOwnSettings(patches) ? patches.filter((patch) => !isIdleDeletion(patch, patches)) : patches;
+}
+
+/** Returns false for the patches of a node in `kept`. */
+function hasOwnSettings(patches: readonly PlacedPatch[]): boolean {
+  return patches.some(({ path, content }) => !path && settingAt(content, "machine.kubelet.nodeIP"));
+}
+
+/**
+ * Returns whether a patch deletes a generated document, which `talosctl` requires before it accepts a host name or the older
+ * keys. Orrery chooses the form itself, and the deletion would remove its own settings.
+ */
+function isIdleDeletion(patch: PlacedPatch, patches: readonly PlacedPatch[]): boolean {
+  const { kind } = patch.content;
+  if (!isWritten(patch) || !isDeletion(patch.content)) return false;
+  const written = patches.filter(isWritten);
+  if (written.slice(0, written.indexOf(patch)).some(({ content }) => content.kind === kind && !isDeletion(content))) {
+    return false;
+  }
+  if (kind === "HostnameConfig" || kind === "UnattendedInstallConfig") return true;
+  const olderKeys = replacedKinds.test(String(kind)) ? (sectionOf(kind)?.olderKeys ?? []) : [];
+  return written.some(({ content }) => olderKeys.some((key) => settingAt(content, key) !== undefined));
 }

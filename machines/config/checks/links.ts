@@ -51,7 +51,7 @@ function linkFindings(place: string, link: Plain, node: NodePlan, subject: Subje
   });
   return [
     ...(link.ignore === true ? [cutOff(`${place}.ignore`)] : []),
-    ...(link.dhcp === true ? [dhcp(`${place}.dhcp`, node)] : []),
+    ...(link.dhcp === true ? dhcp(`${place}.dhcp`, node) : []),
     ...vipFindings(`${place}.vip`, settingAt(link, "vip.ip"), subject),
     ...addresses,
     ...routes,
@@ -62,7 +62,7 @@ function documentFindings(path: string, document: Plain, isOwn: (link: Plain) =>
   const { kind, name, link } = document;
   const node = subject.node as NodePlan;
   if (isDeletion(document)) return [];
-  if (kind === "DHCPv4Config" && isOwn({ interface: name })) return [dhcp(path, node)];
+  if (kind === "DHCPv4Config" && isOwn({ interface: name })) return dhcp(path, node);
   if (kind === "Layer2VIPConfig" && isOwn({ interface: link })) return vipFindings(`${path}.name`, name, subject);
   if (kind === "LinkConfig" && isOwn({ interface: name })) {
     const addresses = listAt(document, "addresses").map(({ address }) => address);
@@ -127,8 +127,9 @@ function enslaved(path: string, { metal }: NodePlan): Finding {
   return { path, message: "contains the link with the node's addresses, so that it could not be reached", hint };
 }
 
-function dhcp(path: string, node: NodePlan): Finding {
-  return { ...secondAddress(path, node), message: `enables DHCP on ${configured} with static addresses` };
+function dhcp(path: string, node: NodePlan): Finding[] {
+  if (node.metal?.dhcp) return [];
+  return [{ ...secondAddress(path, node), message: `enables DHCP on ${configured} with static addresses` }];
 }
 
 function secondAddress(path: string, { metal }: NodePlan): Finding {

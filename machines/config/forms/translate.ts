@@ -17,9 +17,10 @@ export interface Target {
   plain: (format: string) => Plain[];
 }
 
-/** @param patches with older keys wherever they have one, see `withOlderKeys` */
-export function translated(patches: readonly Plain[], target: Target): Plain[] {
+/** @param given with older keys wherever they have one, see `withOlderKeys` */
+export function translated(given: readonly Plain[], target: Target): Plain[] {
   const { role, format } = target;
+  const patches = hasDocuments(format) ? withDiscoveryDocument(given) : given;
   const generated = hasDocuments(format) ? defaultSections : [];
   const leftOver = patches.flatMap((patch) => unfolded(patch).filter(({ kind }) => kind === undefined));
   const wanted = sections.filter((section) => {
@@ -50,6 +51,26 @@ export function translated(patches: readonly Plain[], target: Target): Plain[] {
     ...written,
     ...last,
   ];
+}
+
+/**
+ * With the older keys, the discovery service needs `cluster.id`, which the newer form has in a document. Patches that only use
+ * the service therefore get its document.
+ */
+function withDiscoveryDocument(patches: readonly Plain[]): readonly Plain[] {
+  const last = (key: string) => patches.flatMap((patch) => settingAt(patch, `cluster.discovery${key}`) ?? []).at(-1);
+  const hasOnlyService =
+    last(".enabled") !== false &&
+    last(".registries.service.disabled") !== true &&
+    last(".registries.kubernetes.disabled") !== false;
+  const hasDeletion = patches.some((patch) =>
+    JSON.stringify(settingAt(patch, "cluster.discovery"))?.includes("$patch"),
+  );
+  if (last("") === undefined || !hasOnlyService || hasDeletion) return patches;
+  const endpoint = last(".registries.service.endpoint");
+  const others = patches.map((patch) => structuredClone(patch));
+  for (const patch of others) take(patch, "cluster.discovery");
+  return [...others, ...(endpoint ? [{ ...documentOf("DiscoveryServiceConfig", "default"), endpoint }] : [])];
 }
 
 function needsDocuments(patch: Plain, section: Section): boolean {

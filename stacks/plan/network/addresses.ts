@@ -4,15 +4,13 @@ import { type Problem, problemIf } from "../../../config/problems.ts";
 import { addressInRange } from "../../../facts/addressing.ts";
 import type { AddressPlan, Family, Subnet } from "../../../facts/facts.ts";
 import { canonicalAddress, contains, nthAddress, nthSubnet, parseRange, primaryFirst } from "../../../facts/ranges.ts";
+import { defaultShares, type NodeShares, nodeShares } from "../../../machines/config/node-masks.ts";
 import { planNodeAddresses } from "../../../machines/nodes/node-addresses.ts";
 import { overrideOf } from "../../../machines/nodes/node-identities.ts";
 import { type Member, planMembers } from "../../../machines/nodes/node-members.ts";
 import { planBgp } from "./bgp.ts";
 import { externalProblems } from "./external.ts";
 import { otherSubnetProblems } from "./other-subnets.ts";
-
-/** Prefix lengths of each node's pod ranges, which are the defaults of the controller manager. */
-const podPrefixLength = { ipv6: 64, ipv4: 24 } as const;
 
 /** Host number of the Kubernetes API's virtual IP in the node subnets. */
 const vipNumber = 10;
@@ -29,6 +27,7 @@ export function planAddresses(
   const bgp = planBgp(config, shared.releases[config.release]?.bgpSpeaker);
   const globals = globalSubnets(id, shared);
   const { vip, endpoint } = network.mode === "external" ? network : {};
+  const shares = nodeShares(config, ranges.podSubnets);
   const plan: AddressPlan = {
     clusterId: id,
     clusterName: config.name ?? stack,
@@ -39,11 +38,11 @@ export function planAddresses(
     dnsServiceAddresses: ranges.serviceSubnets.map((cidr) => nthAddress(parseRange(cidr), 10)),
     ...attachment(id, network, shared),
     ...(bgp.parameters ? { bgp: bgp.parameters } : {}),
-    maxNodes: nodesThatFit(ranges.podSubnets),
+    maxNodes: nodesThatFit(ranges.podSubnets, shares),
     globalSubnets: globals.subnets,
   };
   const problems = [
-    ...(network.mode === "external" ? externalProblems(network) : []),
+    ...(network.mode === "external" ? externalProblems(network, shares) : []),
     ...otherSubnetProblems(config, plan),
     ...problemIf(network.mode === "external" && !vip && !endpoint && controlPlanesOf(config, stack).length > 1, {
       path: "network.vip",
@@ -135,12 +134,13 @@ function attachment(
   return { bridge: network.bridge, mtu: network.mtu, ...(vlanId === undefined ? {} : { vlanId }) };
 }
 
-function nodesThatFit(podSubnets: string[]): number {
-  const shares = podSubnets.map((cidr) => {
+/** Larger shares are not counted, because another network plugin can assign its own ranges. */
+function nodesThatFit(podSubnets: string[], shares: NodeShares): number {
+  const counts = podSubnets.map((cidr) => {
     const { family, prefixLength } = parseRange(cidr);
-    return 2 ** Math.max(0, podPrefixLength[family] - prefixLength);
+    return 2 ** Math.max(0, shares[family] - prefixLength, defaultShares[family] - prefixLength);
   });
-  return Math.min(...shares);
+  return Math.min(...counts);
 }
 
 function globalSubnets(id: number, shared: SharedConfig): { subnets: string[]; problems: Problem[] } {

@@ -2,6 +2,7 @@ import type { NetworkConfig } from "../../../config/index.ts";
 import { type Problem, pathOf } from "../../../config/problems.ts";
 import type { Family } from "../../../facts/facts.ts";
 import { contains, familyOf, overlap, parseRange, type Range } from "../../../facts/ranges.ts";
+import type { NodeShares } from "../../../machines/config/node-masks.ts";
 
 type ExternalNetwork = Extract<NetworkConfig, { mode: "external" }>;
 
@@ -13,7 +14,7 @@ interface Named {
 const familyNames: Record<Family, string> = { ipv6: "IPv6", ipv4: "IPv4" };
 
 /** Paths of problems are relative to `orrery:cluster`. */
-export function externalProblems(network: ExternalNetwork): Problem[] {
+export function externalProblems(network: ExternalNetwork, shares: NodeShares): Problem[] {
   return [
     ...familyProblems(network),
     ...specialProblems(network),
@@ -21,7 +22,7 @@ export function externalProblems(network: ExternalNetwork): Problem[] {
     ...balancerProblems(network),
     ...(network.vip ? vipProblems({ ...network, vip: network.vip }) : []),
     ...primaryProblems(network),
-    ...named(network, "podSubnets").flatMap(podProblems),
+    ...named(network, "podSubnets").flatMap((pods) => podProblems(pods, shares[pods.range.family])),
     ...named(network, "serviceSubnets").flatMap(serviceProblems),
     ...overlapProblems(network),
   ];
@@ -157,9 +158,8 @@ function subnetFor(network: ExternalNetwork, address: string): Range | undefined
   return network.nodeSubnets.map(parseRange).find(({ family }) => family === familyOf(address));
 }
 
-/** Each node gets a /64 or a /24, and the controller manager can count up to 16 bits of them. */
-function podProblems({ path, range }: Named): Problem[] {
-  const share = range.family === "ipv6" ? 64 : 24;
+/** @param share prefix length of each node's range. The controller manager can count up to 16 bits of them */
+function podProblems({ path, range }: Named, share: number): Problem[] {
   if (range.prefixLength <= share && range.prefixLength >= share - 16) return [];
   const allowed = `/${share - 16} to /${share}, because each node gets a /${share}`;
   return [{ path, value: range.cidr, message: "has a prefix length that is invalid for pods", allowed }];
