@@ -61,7 +61,8 @@ export function sameVersions(a: ConfiguredVersions, b: ConfiguredVersions): bool
 export function runsSystem(running: RunningVersions, talos: string, wanted: ConfiguredVersions): boolean {
   if (running.talos !== talos) return false;
   // Talos' own images have no schematic, but `talosctl gen config` names the factory's installer with the same content.
-  const isPlain = !running.schematic && wanted.schematic === emptySchematic && running.installer === wanted.installer;
+  const isPlain =
+    !running.schematic && wanted.schematic === emptySchematic && tagOf(running.installer) === tagOf(wanted.installer);
   if (wanted.schematic) return running.schematic === wanted.schematic || isPlain;
   const [, named] = /:v?(1\.\d+\.\d+(?:-(?:alpha|beta|rc)\.\d+)?)[^:/]*$/.exec(tagOf(running.installer)) ?? [];
   const isOutdated = named !== undefined && `v${named}` !== talos && wanted.installer.includes(talos.slice(1));

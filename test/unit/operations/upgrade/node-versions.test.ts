@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
-import { runsSystem, versionsIn } from "../../../../operations/upgrade/node-versions.ts";
+import { emptySchematic, runsSystem, versionsIn } from "../../../../operations/upgrade/node-versions.ts";
 
 describe("versions of a node", () => {
   const schematic = "a".repeat(64);
   const digest = `@sha256:${"b".repeat(64)}`;
   const factory = (talos: string, id = schematic) => `factory.talos.dev/nocloud-installer/${id}:${talos}`;
+  const plain = factory("v1.12.0", emptySchematic);
   const own = (talos: string, id = "a1b2c3d4e5f6") => `registry.example.net/talos/installer:${talos}-${id}`;
   const configuration = (installer: string) => `machine:
   install: {image: "${installer}"}
@@ -36,6 +37,7 @@ kind: HostnameConfig
     ["the same image with a digest", factory("v1.12.0"), "v1.12.0", schematic, factory("v1.12.0") + digest, true],
     ["an older version", factory("v1.12.0"), "v1.11.5", schematic, factory("v1.12.0"), false],
     ["another schematic", factory("v1.12.0"), "v1.12.0", "c".repeat(64), factory("v1.12.0"), false],
+    ["Talos' own image, and the factory's plain one with a digest", plain, "v1.12.0", undefined, plain + digest, true],
     ["an own image", own("v1.12.0"), "v1.12.0", undefined, own("v1.12.0"), true],
     ["an own image with other extensions", own("v1.12.0", "0"), "v1.12.0", undefined, own("v1.12.0"), false],
     ["an own image that an interrupted upgrade installed", own("v1.11.5"), "v1.12.0", undefined, own("v1.12.0"), true],
