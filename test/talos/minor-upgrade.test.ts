@@ -56,4 +56,17 @@ async function setLegacyFlag(name: string): Promise<void> {
   it("then has no changes", async () => {
     assert.deepEqual((await cluster.succeed("preview luna --refresh")).changes, []);
   });
+
+  it("then accepts a document of Talos 1.14 next to its older keys", async () => {
+    const file = {
+      apiVersion: "v1alpha1",
+      kind: "EtcFileConfig",
+      name: "multipath.conf",
+      mode: 0o644,
+      contents: "# a",
+    };
+    cluster.edit((config) => Object.assign(config.workers.wk, { patches: [file] }));
+    await cluster.succeed("up luna --only");
+    assert.equal(await cluster.talosctl("lunawk01", "read", "/etc/multipath.conf"), "# a");
+  });
 });

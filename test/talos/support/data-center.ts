@@ -15,6 +15,7 @@ import { nodeFlags } from "../../../tools/node-flags.js";
 import { installedPlugin, linkPlugin, wrapTalosPlugin } from "./plugins.ts";
 import { Power } from "./power.ts";
 import { talosForRealNodes, withoutAddons } from "./providers.ts";
+import { linkTools } from "./tools.ts";
 
 const fleet = join(import.meta.dirname, "../../../fleet/main.ts");
 
@@ -34,6 +35,7 @@ export async function openDataCenter(folder: string, talos: string, canUpgrade: 
     ...services,
     PULUMI_BACKEND_URL: pathToFileURL(state).href,
     PULUMI_CONFIG_PASSPHRASE: "test",
+    ORRERY_TOOLS: linkTools(join(folder, "wrapped-tools"), canUpgrade),
   };
   const command = openCommand(lab.world, { ...process.env, ...env });
   const providers = lab.providers.map((provider) => {

@@ -32,6 +32,9 @@ export function linkPlugin(home: string, plugin: Plugin, program: string): void 
 export function wrapTalosPlugin(home: string, plugin: Plugin, program: string, labPort: string, canUpgrade: boolean) {
   const wrapper = join(import.meta.dirname, "talos-plugin.ts");
   const words = [process.execPath, ...nodeFlags, wrapper, program, labPort, String(canUpgrade)];
-  const quoted = words.map((word) => `'${word.replaceAll("'", "'\\''")}'`);
-  writeFileSync(emptyPlace(home, plugin), `#!/bin/sh\nexec ${quoted.join(" ")} "$@"\n`, { mode: 0o755 });
+  writeFileSync(emptyPlace(home, plugin), `#!/bin/sh\nexec ${shellWords(words)} "$@"\n`, { mode: 0o755 });
+}
+
+export function shellWords(words: string[]): string {
+  return words.map((word) => `'${word.replaceAll("'", "'\\''")}'`).join(" ");
 }

@@ -1,0 +1,43 @@
+/** From Talos 1.14 on, `talosctl` generates the machine configurations instead of the provider. */
+import { cpSync, existsSync, mkdirSync, readdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { minorNumber } from "../../../config/compatibility.ts";
+import { nodeFlags } from "../../../tools/node-flags.js";
+import { toolsFolder } from "../../../tools/setup/places.js";
+import { shellWords } from "./plugins.ts";
+
+/** Fills a folder with links to the user's tools, in which `talosctl` adapts configurations to containers. */
+export function linkTools(folder: string, canUpgrade: boolean): string {
+  const source = toolsFolder(process.env);
+  rmSync(folder, { recursive: true, force: true });
+  mkdirSync(join(folder, "talosctl"), { recursive: true });
+  for (const name of readdirSync(source)) if (name !== "talosctl") symlinkSync(join(source, name), join(folder, name));
+  for (const version of readdirSync(join(source, "talosctl"))) {
+    const [from, to] = [join(source, "talosctl", version), join(folder, "talosctl", version)];
+    const isWrapped = minorNumber(version) >= 14 && existsSync(join(from, "talosctl"));
+    if (!isWrapped) symlinkSync(from, to);
+    else {
+      cpSync(from, to, { recursive: true, filter: (path) => path !== join(from, "talosctl") });
+      writeFileSync(join(to, "talosctl"), wrapper(join(from, "talosctl"), canUpgrade), { mode: 0o755 });
+    }
+  }
+  return folder;
+}
+
+/** Only a configuration for a node has an installer with a digest. Those that the plan checks stay as they are. */
+function wrapper(program: string, canUpgrade: boolean): string {
+  const adapter = [
+    process.execPath,
+    ...nodeFlags,
+    join(import.meta.dirname, "adapt-configuration.ts"),
+    `${canUpgrade}`,
+  ];
+  return `#!/bin/sh
+[ "$1 $2" = "gen config" ] || exec ${shellWords([program])} "$@"
+text=$(${shellWords([program])} "$@") || exit
+case $text in
+  *installer*@sha256:*) printf '%s\\n' "$text" | ${shellWords(adapter)} ;;
+  *) printf '%s\\n' "$text" ;;
+esac
+`;
+}
