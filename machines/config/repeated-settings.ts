@@ -7,7 +7,7 @@ import { otherSubnetsOf } from "../../facts/addressing.ts";
 import type { NodePlan } from "../../facts/facts.ts";
 import { podsOnControlPlanes } from "../../facts/scheduling.ts";
 import { etcdFilter, keepsAddresses, kubeletFilter, withNarrowerFilters } from "./address-filters.ts";
-import { foldedPatch, pathIn, withOlderKeys } from "./forms/fold.ts";
+import { diskIn, foldedPatch, pathIn, withOlderKeys } from "./forms/fold.ts";
 import { sectionOf } from "./forms/sections.ts";
 import {
   isDeletion,
@@ -35,7 +35,7 @@ export function repeatedSettings(context: PatchContext): Set<string> {
   const uses = [
     // These also count without workers.
     ...placedPatches("machine.workerPatches", config.machine.workerPatches).flatMap(({ path, content }) =>
-      compare(path, content, common),
+      compare(path, content, { ...common, "machine.type": "worker" }),
     ),
     ...facts.nodes.flatMap((node) => {
       const patches = stackPatches(config, node);
@@ -113,7 +113,10 @@ function nodeValues({ facts: { addresses, nodes } }: PatchContext, node: NodePla
     [etcdFilter]: fits(etcdFilter) ?? subnets.slice(0, 1),
     ...(node.role === "worker" ? { "cluster.controlPlane": { endpoint, localAPIServerPort: 6443 } } : {}),
     "machine.install.disk": typeof installDisk === "string" ? installDisk : undefined,
-    "machine.install.diskSelector": typeof installDisk === "string" ? undefined : installDisk,
+    "machine.install.diskSelector": (value: unknown) =>
+      settingAt(value, "match") === undefined
+        ? typeof installDisk !== "string" && repeats(value, installDisk, "")
+        : isDeepStrictEqual(diskIn(String(settingAt(value, "match"))), installDisk),
   };
 }
 
@@ -124,13 +127,15 @@ function nodeValues({ facts: { addresses, nodes } }: PatchContext, node: NodePla
 export function withoutRepeats(patches: readonly PlacedPatch[]): readonly PlacedPatch[] {
   if (!hasOwnSettings(patches)) return patches;
   const hasSelector = patches.some(({ path, content }) => !path && settingAt(content, "machine.install.diskSelector"));
-  const keys = ["machine.kubelet.nodeIP", etcdFilter, "machine.network.hostname"];
+  const keys = ["machine.kubelet.nodeIP", etcdFilter, "machine.network.hostname", "machine.install.diskSelector.match"];
   if (hasSelector) keys.push("machine.install.disk");
   return withNarrowerFilters(patches).map((patch) => {
     const found = isWritten(patch) ? keys.filter((key) => settingAt(patch.content, key) !== undefined) : [];
     if (found.length === 0) return patch;
     const content = structuredClone(patch.content);
     for (const path of found.map((key) => key.split("."))) {
+      // An empty selector would match every disk.
+      if (path.at(-1) === "match") path.pop();
       delete (settingAt(content, path.slice(0, -1)) as Plain)[path.at(-1) ?? ""];
     }
     return { ...patch, content };

@@ -2,6 +2,7 @@
 import { stringify } from "yaml";
 import { settingAt } from "../../machines/config/stack-patches.ts";
 import { mainDocumentOf } from "../configuration/configuration-diff.ts";
+import { writtenDocuments } from "./differences.ts";
 import type { RunningNode } from "./running-node.ts";
 
 /**
@@ -21,6 +22,12 @@ export function secretsBundleOf(configuration: string, node: string): string {
     throw new Error(
       `cannot use the secrets of ${node}: it has cluster.aescbcEncryptionSecret of Talos 1.2 or earlier; ` +
         "add cluster.secretboxEncryptionSecret, write all Kubernetes Secrets again, then remove the old key",
+    );
+  }
+  if (writtenDocuments(configuration).some(({ kind }) => kind === "KubeEtcdEncryptionConfig")) {
+    throw new Error(
+      `cannot use the secrets of ${node}: its KubeEtcdEncryptionConfig differs from the one that Talos generates; ` +
+        "make secretbox with the key `key2` the first provider for `secrets`, write all encrypted objects again, then remove the other providers, keys and resources",
     );
   }
   const at = (path: string) => {

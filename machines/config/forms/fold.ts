@@ -30,7 +30,7 @@ export function folded(documents: readonly Plain[]): Plain[] {
     const kind = kindOf(document.kind);
     for (const [key, value] of Object.entries(older)) put(main, [key], value);
     for (const [path, value] of Object.entries(kind?.implies ?? {})) put(main, path, value);
-    if (document.kind === "KubeEtcdEncryptionConfig" && !isDefaultEncryption(document)) return [document];
+    if (document.kind === "KubeEtcdEncryptionConfig" && !isDefaultEncryption(document, documents)) return [document];
     return rest ? [rest] : [];
   });
   addImplied(main, (kind) => documents.find((document) => document.kind === kind));
@@ -111,8 +111,16 @@ function addImplied(main: Plain, find: (kind: string) => Plain | undefined): voi
     put(main, "cluster", { ca: { ...issuer, key: "" }, ...(others.length > 0 ? { acceptedCAs: others } : {}) });
   }
   const match = settingAt(main, "machine.install.diskSelector.match");
-  const [, disk] = String(match).match(/^disk\.dev_path == "([^"]+)"$/) ?? [];
-  if (disk !== undefined && take(main, "machine.install.diskSelector")) put(main, "machine.install.disk", disk);
+  const disk = diskIn(String(match));
+  if (disk !== undefined && take(main, "machine.install.diskSelector")) {
+    put(main, `machine.install.${typeof disk === "string" ? "disk" : "diskSelector"}`, disk);
+  }
+}
+
+/** Returns the path or the older selector for an expression that compares one property of a disk, such as `disk.serial == "S1"`. */
+export function diskIn(expression: string): string | Plain | undefined {
+  const [, key, , value] = expression.trim().match(/^disk\.(dev_path|model|serial|wwid) *== *(["'])([^"'*]+)\2$/) ?? [];
+  return key === undefined || key === "dev_path" ? value : { [key]: value };
 }
 
 /** The older form has the endpoint as the issuer of tokens. */
@@ -121,10 +129,18 @@ function withoutDefaults(document: Plain, main: Plain): Plain[] {
   return isDeepStrictEqual(document, { ...documentOf("KubeServiceAccountConfig"), issuer }) ? [] : [document];
 }
 
-/** Returns whether etcd is encrypted as the older key does it. The name of the key is stored with each Secret. */
-function isDefaultEncryption(document: Plain): boolean {
+/**
+ * Returns whether etcd is encrypted as the form of the cluster does it. The name of the key is stored with each Secret. The older
+ * form also reads Secrets that are not encrypted.
+ */
+function isDefaultEncryption(document: Plain, all: readonly Plain[]): boolean {
   const secret = settingAt(foldedPatch(document).older, "cluster.secretboxEncryptionSecret");
-  const providers = [{ secretbox: { keys: [{ name: "key2", secret }] } }];
+  const own = [{ secretbox: { keys: [{ name: "key2", secret }] } }];
+  const isOlder = !all.some(({ kind }) => kind === "KubeAPIServerCAConfig");
+  const lists = isOlder ? [own, [...own, { identity: {} }]] : [own];
   const { config } = document;
-  return !isObject(config) || isDeepStrictEqual(config, { resources: [{ providers, resources: ["secrets"] }] });
+  return (
+    !isObject(config) ||
+    lists.some((providers) => isDeepStrictEqual(config, { resources: [{ providers, resources: ["secrets"] }] }))
+  );
 }

@@ -6,6 +6,7 @@ import { schematicId, schematicOf } from "../../../components/talos-image/schema
 import { type Problem, type Release, uniqueByPath } from "../../../config/index.ts";
 import { valueAt } from "../../../config/schema-tree.ts";
 import type { Deployed, NodePlan } from "../../../facts/facts.ts";
+import { foldedPatch, pathIn } from "../../../machines/config/forms/fold.ts";
 import { stackPatches } from "../../../machines/config/stack-patches.ts";
 import { needsOf, speakerService } from "../../../machines/nodes/extension-services.ts";
 import { releaseExtensions, requestedExtensions } from "../../../machines/nodes/node-extensions.ts";
@@ -75,8 +76,13 @@ export function planNodeImages(context: ImageContext, deployed?: Deployed): Node
 function repeatedInstallers({ config, facts }: ImageContext, nodes: readonly NodePlan[]): string[] {
   const uses = nodes.flatMap((node) =>
     stackPatches(config, node).flatMap(({ path, content }) => {
-      const image = valueAt(content, ["machine", "install", "image"]);
-      return image ? { path: `${path}.machine.install.image`, isSame: image === installerOf(facts.release, node) } : [];
+      const image = valueAt(foldedPatch(content).older, ["machine", "install", "image"]);
+      return image
+        ? {
+            path: `${path}.${pathIn(content, "machine.install.image")}`,
+            isSame: image === installerOf(facts.release, node),
+          }
+        : [];
     }),
   );
   return [...Map.groupBy(uses, ({ path }) => path)].flatMap(([path, all]) =>

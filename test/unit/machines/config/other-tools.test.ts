@@ -1,6 +1,9 @@
 import assert from "node:assert/strict";
 import { describe, it } from "mocha";
+import { installerOf } from "../../../../components/talos-image/image-plan.ts";
 import { withPatchesRead } from "../../../../config/patch-sources.ts";
+import type { NodePlan } from "../../../../facts/facts.ts";
+import type { ClusterPlan } from "../../../../stacks/plan/plan.ts";
 import { externalNetwork } from "../../../support/site.ts";
 import { document, findings, generated, generatedDocuments, planned } from "./planned.ts";
 
@@ -30,6 +33,25 @@ describe("patches that were written for other tools", () => {
       generated({ release: "next", machine: { patches: list } }),
     );
     assert.deepEqual(withAll, withOwn);
+  });
+
+  it("can repeat the install disk as an expression, and the installer in its document", () => {
+    const cluster = (installDisk: unknown, match?: string, installer = {}) => {
+      const patches = [document("UnattendedInstallConfig", { installer, provisioning: { diskSelector: { match } } })];
+      const metal = [{ name: "m", role: "worker", suffix: 21, installDisk, patches: match ? patches : [] }];
+      return { release: "next", metal };
+    };
+    for (const [disk, match] of [
+      ["/dev/nvme0n1", 'disk.dev_path == "/dev/nvme0n1"'],
+      [{ serial: "S1" }, "disk.serial == 'S1'"],
+    ] as const) {
+      assert.deepEqual(generated(cluster(disk, match), "m"), generated(cluster(disk), "m"));
+    }
+    const { facts } = planned(cluster("/dev/sda")).plan as ClusterPlan;
+    const image = installerOf(facts.release, facts.nodes.find(({ name }) => name === "m") as NodePlan);
+    assert.deepEqual(pathsOf(planned(cluster({ serial: "S1" }, 'disk.serial == "S2"', { image })).problems), [
+      "metal[0].patches[0].provisioning.diskSelector",
+    ]);
   });
 
   it("cannot delete a document without a replacement, or one that an earlier patch has changed", () => {
