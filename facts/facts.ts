@@ -71,6 +71,8 @@ export interface NodePlan {
   suffix: number;
   /** Key of a VM in `overrides`, if the VM has its own name. @default its name */
   derivedName?: string;
+  /** True if it is in `kept`, and so has none of Orrery's own settings. @default false */
+  isKept?: true;
   /** Addresses without prefix length, primary family first. */
   addresses: string[];
   /** The same with prefix length: `fd00:101::11/64`. */

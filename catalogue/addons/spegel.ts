@@ -37,10 +37,12 @@ export default defineAddon({
     // The chart limits memory to 128 MiB. CPU has no limit, so that layers are transferred at full speed.
     resources: { requests: { cpu: "20m" } },
   }),
-  // Nodes of own clusters always keep packed layers.
-  machine: ({ clusterApi }) =>
-    clusterApi
-      ? [{ nodes: "all", patch: { ...containerdPatch() }, reason: "containerd keeps layers for other nodes" }]
-      : [],
+  // Other nodes of own clusters always keep packed layers.
+  machine: ({ clusterApi, nodes }) =>
+    (clusterApi ? ["all" as const] : nodes.flatMap(({ name, isKept }) => (isKept ? { name } : []))).map((target) => ({
+      nodes: target,
+      patch: { ...containerdPatch() },
+      reason: "containerd keeps layers for other nodes",
+    })),
   workloads: () => [{ kind: "DaemonSet", name: "spegel" }],
 });

@@ -18,7 +18,7 @@ import { hostnamePatch, interfacesPatch, resolverOf } from "./node-network.ts";
 import { removeDoubleDeletions } from "./patch-deletions.ts";
 import { exemptionLists, removeDoubleEntries, replaceDefaults } from "./patch-lists.ts";
 import { withoutIdleDeletions, withoutRepeats } from "./repeated-settings.ts";
-import { isWritten, keptEntryOf, type PlacedPatch, type Plain, stackPatches, volumePath } from "./stack-patches.ts";
+import { isWritten, type PlacedPatch, type Plain, stackPatches, volumePath } from "./stack-patches.ts";
 import { featuresPatch, installPatch, selectedDiskPatch, sysctlsPatch, watchdogPatch } from "./system.ts";
 import type { Patch, PatchContext } from "./types.ts";
 
@@ -40,7 +40,7 @@ export function placedClusterPatches(context: PatchContext): (node: NodePlan, in
   const worker = clusterWidePatches(context);
   const common = { worker, controlplane: [...worker, ...controlPlanePatches(context)] };
   const ownPatches = (node: NodePlan, installer: string): Patch[] =>
-    keptEntryOf(config, node.name)
+    node.isKept
       ? keptNodePatches(context, node, installer)
       : [...common[node.role], ...nodePatches(context, node, installer)];
   return (node, installer) => [

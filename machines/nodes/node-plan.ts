@@ -8,6 +8,7 @@ import type { AddressPlan, Deployed, NodePlan } from "../../facts/facts.ts";
 import { keptProblems } from "../config/kept-problems.ts";
 import { patchProblems } from "../config/patch-problems.ts";
 import { sysctlProblems } from "../config/reserved-settings.ts";
+import { keptEntryOf } from "../config/stack-patches.ts";
 import { importedVmProblems } from "../proxmox/imported-vm.ts";
 import { homeOf } from "../proxmox/vm-holds.ts";
 import { vmOptionProblems } from "../proxmox/vm-options.ts";
@@ -110,6 +111,7 @@ function planNode(member: Member, config: ClusterConfig, shared: SharedConfig, p
   };
   if (member.derivedName) node.derivedName = member.derivedName;
   if (member.hostName) node.hostName = member.hostName;
+  if (keptEntryOf(config, name)) node.isKept = true;
   if (plan.bgp) node.asn = nodeAsn(plan.clusterId, suffix);
   if (metal) {
     if (metal.macAddress) node.macAddress = metal.macAddress;

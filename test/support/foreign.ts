@@ -53,7 +53,10 @@ export function foreignNodes(spec: Open, shared: SharedConfig): (NodeDetails & {
       const node = { role: "controlplane", ...spec.defaults, ...own };
       const patches = [spec.patches, spec[`${node.role}Patches`], own.patches].flatMap((list) => list ?? []);
       const flags = patches.flatMap((patch, at) => {
-        writeFileSync(join(cwd, `${at}.yaml`), typeof patch === "string" ? patch : stringify(patch));
+        writeFileSync(
+          join(cwd, `${at}.yaml`),
+          typeof patch === "string" ? patch : stringify(patch, { aliasDuplicateObjects: false }),
+        );
         return [`--config-patch-${node.role === "worker" ? "worker" : "control-plane"}`, `@${at}.yaml`];
       });
       const configuration = talosctl(

@@ -59,7 +59,8 @@ export function blockedExtensions(context: ImageContext, node: NodePlan): Blocke
   // The stack file does not describe the hardware of bare-metal machines, which can be VMs of another hypervisor.
   const has = (hardware: string, extension: string) => {
     if (hardware !== nvidiaGpu) return node.metal ? isOwn(extension) : hardware === qemuGuest;
-    if (node.metal) return isOwn(extension) || modules.includes("nvidia");
+    // Nor does it describe the devices of an imported VM.
+    if (node.metal || node.vm?.isImported) return isOwn(extension) || modules.includes("nvidia");
     return hasNvidiaDevice(pciMappingsOf(node), shared.proxmox);
   };
   return wanted.flatMap(({ extension, hardware, module, configuration, file }): Blocked | [] => {

@@ -55,7 +55,7 @@ function tpmProblems({ facts, config }: ImageContext, node: NodePlan): Problem[]
     ? "machine.diskEncryption"
     : stackPatches(config, node).find(({ content }) => usesTpm(content))?.path;
   if (path === undefined) return [];
-  if (!isSet && node.vm) {
+  if (!isSet && node.vm && !node.vm.isImported) {
     const message = `encrypts a volume with a TPM, which ${node.name} does not have`;
     return [{ path, message, hint: "set machine.diskEncryption: tpm, which adds one to each VM" }];
   }
