@@ -1,35 +1,50 @@
 /**
- * Status of a machine's network. The lab has one link for each machine, whatever bond or VLAN its configuration defines.
+ * Status of a machine's network. An IPv4 address that neither its configuration nor cloud-init sets is a lease in a /24, whose
+ * first address is the gateway.
  * Source: github.com/siderolabs/talos, v1.13.9: pkg/machinery/resources/network.
  */
-import { mainDocumentOf } from "../../../operations/configuration/configuration-diff.ts";
+import { foldedDocumentsOf } from "../../../operations/configuration/configuration-diff.ts";
 import type { TalosApi } from "../../talos/api.ts";
 import type { Yaml } from "../../talos/interface.ts";
+import { addressesOf } from "../../talos/machines.ts";
 import type { Machine } from "../../talos/state.ts";
+import { configuredLinks, linkStatuses } from "./links.ts";
 
 export function networkOf(api: TalosApi, machine: Machine) {
-  const { key, macAddress, networkInterface: name = "eth0" } = machine.hardware;
+  const { key, macAddress, networkInterface = "eth0" } = machine.hardware;
   const [kind, id = ""] = key.split("/");
   const vm = kind === "vm" ? api.world.state.parts.proxmox?.vms[Number(id)]?.config : undefined;
-  const settings: Yaml = mainDocumentOf(api.activeConfiguration(machine) ?? "").machine ?? {};
-  const links: Yaml[] = (settings.network?.interfaces ?? []).flatMap((link: Yaml) => [link, ...(link.vlans ?? [])]);
+  const port = {
+    name: networkInterface,
+    macAddress: kind === "vm" ? String(macAddress ?? vm?.networkDevices?.[0]?.macAddress ?? "").toLowerCase() : id,
+  };
+  const documents = foldedDocumentsOf(api.activeConfiguration(machine) ?? "") as Yaml[];
+  const configured = configuredLinks(documents, port);
+  const links = linkStatuses(configured, port);
   const cloudInit = Object.values<Yaml>(vm?.initialization?.ipConfigs?.[0] ?? {}).filter((each) => each.address);
-  const routes: Yaml[] = links.flatMap((link) => link.routes ?? []);
-  const gateways = [...routes.filter(({ network = "/0" }) => network.endsWith("/0")), ...cloudInit];
-  const prefixes: string[] = [
-    ...links.flatMap((link) => link.addresses ?? []),
-    ...cloudInit.map((each) => each.address),
+  const prefixes = [...configured.flatMap(({ addresses }) => addresses), ...cloudInit.map((each) => each.address)];
+  const staticOf = (address: string): string | undefined => prefixes.find((each) => each.startsWith(`${address}/`));
+  const addresses = addressesOf(machine);
+  const lease = addresses.find((address) => !address.includes(":") && !staticOf(address));
+  const known = configured.filter((link) => link.name in links);
+  const linkOf = (address = "") => known.find((link) => link.addresses.includes(staticOf(address) ?? ""))?.name;
+  const leased = known.find(({ dhcp }) => dhcp)?.name ?? port.name;
+  const name = lease ? leased : (linkOf(addresses[0]) ?? port.name);
+  const gateways = [
+    ...configured.flatMap((link) => link.gateways.map((gateway) => [gateway, link.name in links ? link.name : name])),
+    ...cloudInit.flatMap(({ gateway }) => (gateway ? [[gateway, name]] : [])),
+    ...(lease ? [[lease.replace(/\d+$/, "1"), name]] : []),
   ];
   return {
-    name,
-    hardwareAddr: kind === "vm" ? String(macAddress ?? vm?.networkDevices?.[0]?.macAddress ?? "").toLowerCase() : id,
-    mtu: links.find((link) => link.mtu)?.mtu ?? 1500,
-    /** Returns an address with its prefix length. */
-    prefixOf: (address: string) =>
-      prefixes.find((each) => each.startsWith(`${address}/`)) ?? `${address}/${address.includes(":") ? 128 : 32}`,
-    gateways: [...new Set<string>(gateways.flatMap(({ gateway }) => gateway ?? []))],
-    dnsServers: settings.network?.nameservers ?? ["1.1.1.1", "8.8.8.8"],
-    searchDomains: settings.network?.searchDomains ?? [],
-    timeServers: settings.time?.servers ?? ["time.cloudflare.com"],
+    links,
+    /** Link with a lease; undefined without one. */
+    leasedLink: lease && name,
+    /** Returns an address with its prefix length and its link. */
+    statusOf: (address: string) => {
+      const length = address === lease ? 24 : address.includes(":") ? 128 : 32;
+      return { address: staticOf(address) ?? `${address}/${length}`, linkName: linkOf(address) ?? name };
+    },
+    /** Links by the gateways of their default routes. */
+    gateways: new Map(gateways as [string, string][]),
   };
 }

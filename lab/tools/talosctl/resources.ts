@@ -1,3 +1,4 @@
+import { parse } from "yaml";
 import type { TalosApi } from "../../talos/api.ts";
 import { staticPods } from "../../talos/components.ts";
 import { configVersion } from "../../talos/configuration.ts";
@@ -35,39 +36,27 @@ const kinds: Record<string, Kind> = {
   links: {
     type: "LinkStatuses.net.talos.dev",
     namespace: "network",
-    items: (api, machine) => {
-      const { name, hardwareAddr, mtu } = networkOf(api, machine);
-      return { [name]: { index: 2, type: "ether", kind: "", hardwareAddr, mtu } };
-    },
+    items: (api, machine) => networkOf(api, machine).links,
   },
   routes: {
     type: "RouteStatuses.net.talos.dev",
     namespace: "network",
     // The lab only lists default routes.
     items: (api, machine) => {
-      const { name: outLinkName, gateways } = networkOf(api, machine);
-      const route = { dst: "", table: "main", priority: 1024, outLinkName };
-      return Object.fromEntries(gateways.map((gateway) => [`${gateway}//1024`, { ...route, gateway }]));
+      const route = { dst: "", table: "main", priority: 1024 };
+      const gateways = [...networkOf(api, machine).gateways];
+      return Object.fromEntries(
+        gateways.map(([gateway, outLinkName]) => [`${gateway}//1024`, { ...route, gateway, outLinkName }]),
+      );
     },
   },
   operatorspecs: {
     type: "OperatorSpecs.net.talos.dev",
     namespace: "network",
-    items: (_api, { active, hardware: { networkInterface: linkName = "eth0" } }) =>
-      active?.usesDhcp ? { [`dhcp4/${linkName}`]: { operator: "dhcp4", linkName } } : {},
-  },
-  resolvers: {
-    type: "ResolverStatuses.net.talos.dev",
-    namespace: "network",
     items: (api, machine) => {
-      const { dnsServers, searchDomains } = networkOf(api, machine);
-      return { resolvers: { dnsServers, searchDomains } };
+      const { leasedLink: linkName } = networkOf(api, machine);
+      return linkName ? { [`dhcp4/${linkName}`]: { operator: "dhcp4", linkName } } : {};
     },
-  },
-  timeservers: {
-    type: "TimeServerStatuses.net.talos.dev",
-    namespace: "network",
-    items: (api, machine) => ({ timeservers: { timeServers: networkOf(api, machine).timeServers } }),
   },
   nodename: {
     type: "Nodenames.kubernetes.talos.dev",
@@ -107,18 +96,22 @@ const kinds: Record<string, Kind> = {
     type: "AddressStatuses.net.talos.dev",
     namespace: "network",
     items: (api, machine) => {
-      const { name: linkName, prefixOf } = networkOf(api, machine);
-      const prefixes = [...addressesOf(machine), heldVip(api, machine) ?? []].flat().map(prefixOf);
-      return Object.fromEntries(prefixes.map((address) => [`${linkName}/${address}`, { address, linkName }]));
+      const all = [...addressesOf(machine), heldVip(api, machine) ?? []].flat().map(networkOf(api, machine).statusOf);
+      return Object.fromEntries(all.map((status) => [`${status.linkName}/${status.address}`, status]));
     },
   },
   extensions: {
     type: "ExtensionStatuses.runtime.talos.dev",
     namespace: "runtime",
-    // The Image Factory adds an extension with the schematic's ID. The lab does not list other extensions.
-    items: (_api, machine) => {
+    // The Image Factory adds an extension with the schematic and its ID. The lab only knows the content of a factory's images.
+    items: (api, machine) => {
       const version = schematicOfInstaller(machine.installed?.image ?? "");
-      return version === undefined ? {} : { 0: { image: "", metadata: { name: "schematic", version } } };
+      if (version === undefined) return {};
+      const extraInfo = api.world.state.parts.talos?.schematics[version];
+      const names: string[] = parse(extraInfo ?? "")?.customization?.systemExtensions?.officialExtensions ?? [];
+      const official = names.map((name) => ({ name: name.replace("siderolabs/", ""), version: "1.0.0" }));
+      const all = [...official, { name: "schematic", version, extraInfo }];
+      return Object.fromEntries(all.map((metadata, index) => [index, { image: "", metadata }]));
     },
   },
 };

@@ -53,7 +53,8 @@ const patches = {
 };
 
 /**
- * Starts the VM `ctrl-00` and the bare-metal worker `nuc`. The stack `shared` must be deployed, for its boot image.
+ * Starts the VM `ctrl-00` and the bare-metal worker `nuc`, with configurations in the form of Talos 1.13.
+ * The stack `shared` must be deployed, for its boot image.
  * @returns path of the talosconfig
  */
 export async function startForeignCluster(site: TestSite): Promise<string> {
@@ -71,7 +72,7 @@ export async function startForeignCluster(site: TestSite): Promise<string> {
   await run(talosctlPath(talos), "gen secrets --talos-version v1.6");
   await run(
     talosctlPath(talos),
-    `gen config home https://192.168.1.49:6443 --with-secrets secrets.yaml --kubernetes-version ${kubernetes} --install-image ghcr.io/siderolabs/installer:${talos} ${flags.join(" ")}`,
+    `gen config home https://192.168.1.49:6443 --with-secrets secrets.yaml --talos-version v1.13 --kubernetes-version ${kubernetes} --install-image ghcr.io/siderolabs/installer:${talos} ${flags.join(" ")}`,
   );
 
   const bootImage = { talosVersion: talos, schematic: "0", platform: "metal" } as const;

@@ -1,0 +1,66 @@
+/** A cluster of bare-metal machines in the lab that was built with plain `talosctl`. */
+import { execFile } from "node:child_process";
+import { mkdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { promisify } from "node:util";
+import { stringify } from "yaml";
+import { readStackFiles } from "../../../config/load.ts";
+import { sha256 } from "../../../io/checksums.ts";
+import { openLab, siteOf } from "../../../lab/lab.ts";
+import { talosctlPath } from "../../../machines/tools/required-tools.ts";
+import { emptySchematic } from "../../../operations/upgrade/node-versions.ts";
+import type { TestSite } from "./site.ts";
+
+export interface ForeignMachine {
+  role: "controlplane" | "worker";
+  address: string;
+  /** Of its installer. @default Talos' default installer */
+  schematic?: object;
+  patches: object[];
+}
+
+/** @param machines of which the first is the control plane @returns path of the talosconfig */
+export async function startForeignMetal(site: TestSite, machines: ForeignMachine[]): Promise<string> {
+  const files = readStackFiles(site.folder);
+  const { talos = "", kubernetes = "" } = files.shared.releases.stable ?? {};
+  const cwd = join(site.folder, "talos");
+  mkdirSync(cwd, { recursive: true });
+  const run = (program: string, line: string, env = {}) =>
+    promisify(execFile)(program, line.split(" "), { cwd, env: { ...process.env, ...env } });
+  const first = machines[0]?.address;
+  const generate = `gen config home https://${first}:6443 --with-secrets secrets.yaml --kubernetes-version ${kubernetes}`;
+  // Later versions have an RSA key, which takes seconds.
+  await run(talosctlPath(talos), "gen secrets --talos-version v1.6");
+  await run(talosctlPath(talos), `${generate} -t talosconfig -o talosconfig`);
+  const schematics: Record<string, string> = { [emptySchematic]: "customization: {}\n" };
+  for (const { role, address, schematic, patches } of machines) {
+    const flags = patches.map((patch, index) => {
+      writeFileSync(join(cwd, `${address}-${index}.yaml`), stringify(patch));
+      return `--config-patch @${address}-${index}.yaml`;
+    });
+    if (schematic) {
+      schematics[sha256(stringify(schematic))] = stringify(schematic);
+      flags.push(`--install-image factory.talos.dev/metal-installer/${sha256(stringify(schematic))}:${talos}`);
+    }
+    await run(talosctlPath(talos), [generate, `-t ${role} -o ${address}.yaml`, ...flags].join(" "));
+  }
+  site.changeWorld(({ parts }) => Object.assign(parts.talos?.schematics ?? {}, schematics));
+
+  const metal = machines.map(({ address }, index) => ({
+    ...{ key: `metal/1c:69:7a:00:00:0${index + 1}`, cores: 4, memoryMiB: 16_384, addresses: [address] },
+    disks: [{ name: "sda", sizeGiB: 500 }],
+    bootImage: { talosVersion: talos, schematic: "0", platform: "metal" } as const,
+  }));
+  const lab = await openLab({ folder: join(site.folder, ".orrery/lab"), site: { ...siteOf(files), metal } });
+  try {
+    const talosctl = (line: string) => run("talosctl", `--talosconfig talosconfig ${line}`, lab.env);
+    await lab.world.clock.sleep(60_000);
+    for (const { address } of machines) await talosctl(`apply-config --insecure -n ${address} --file ${address}.yaml`);
+    await lab.world.clock.sleep(180_000);
+    await talosctl(`bootstrap -n ${first} -e ${first}`);
+    await lab.world.clock.sleep(180_000);
+  } finally {
+    await lab.close();
+  }
+  return join(cwd, "talosconfig");
+}
