@@ -1,12 +1,13 @@
 import assert from "node:assert/strict";
-import { parseAllDocuments } from "yaml";
 import { clusterSchema } from "../../../../config/cluster.ts";
 import { readStackFiles } from "../../../../config/load.ts";
 import type { Deployed } from "../../../../facts/facts.ts";
 import { formatOf, plannedConfiguration } from "../../../../fleet/import/planned-configuration.ts";
+import { writtenDocuments } from "../../../../operations/import/differences.ts";
 import { type ClusterPlan, checkCluster } from "../../../../stacks/plan/plan.ts";
 import { deployedIn } from "../../../../stacks/read/deployed.ts";
 import { projectFolder } from "../../../../tools/setup/places.js";
+import type { Open } from "../../../support/foreign.ts";
 
 const { shared } = readStackFiles(projectFolder);
 const endpoint = "https://k8s.example.net:6443";
@@ -36,8 +37,7 @@ describe("the plan of an imported cluster", function () {
 
   it("keeps Flannel and kube-proxy, has no VIP behind a load balancer, and can share Talos' default ranges", () => {
     assert.deepEqual(problems, []);
-    const { machine, cluster } =
-      parseAllDocuments(plannedConfiguration(plan as ClusterPlan, "homecp02"))[0]?.toJS() ?? {};
+    const { machine, cluster } = writtenDocuments(plannedConfiguration(plan as ClusterPlan, "homecp02"))[0] as Open;
     assert.deepEqual(
       [cluster.controlPlane.endpoint, cluster.network.cni, cluster.proxy.disabled],
       [endpoint, undefined, undefined],
@@ -47,7 +47,7 @@ describe("the plan of an imported cluster", function () {
 
   it("finds the format that a cluster was created with", () => {
     const { facts } = plan as ClusterPlan;
-    for (const configurationVersion of ["v1.11.0", facts.release.talos]) {
+    for (const configurationVersion of ["v1.11.0", "v1.13", "v1.14"]) {
       const configuration = plannedConfiguration(
         { ...(plan as ClusterPlan), facts: { ...facts, configurationVersion } },
         "homecp01",

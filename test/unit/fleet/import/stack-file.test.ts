@@ -11,7 +11,9 @@ import { projectFolder } from "../../../../tools/setup/places.js";
 // biome-ignore lint/suspicious/noExplicitAny: patches and resources of Talos
 type Open = any;
 
-const { shared } = readStackFiles(projectFolder);
+const shared = structuredClone(readStackFiles(projectFolder).shared);
+// These nodes have the older keys.
+Object.assign(shared.releases.stable ?? {}, { talos: "v1.13.9" });
 const { talos = "", kubernetes = "" } = shared.releases.stable ?? {};
 const port = (id: string, index: number, more = {}) => {
   const hardwareAddr = `02:00:00:00:00:${String(index).padStart(2, "0")}`;
