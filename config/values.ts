@@ -40,7 +40,10 @@ export const extensionName = z
 export const kernelArgument = z
   .string()
   .regex(/^\S+$/, "one argument without spaces")
-  .refine((argument) => !argument.startsWith("talos.platform="), "an argument that the key platform does not set");
+  .refine(
+    (argument) => !argument.startsWith("talos.platform="),
+    "no talos.platform: bare metal always has metal, and VMs have the platform of their release",
+  );
 
 /** A container image with its registry. Tag and digest are optional. */
 export const imageReference = z
