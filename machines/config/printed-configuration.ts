@@ -1,5 +1,5 @@
 /** The machine configuration of a node, for people to read. */
-import { type Document, isScalar, parseAllDocuments, visit } from "yaml";
+import { type Document, isScalar, visit } from "yaml";
 import { secretReferences } from "../../config/plain-secrets.ts";
 import { referenceTo } from "../../config/secret-text.ts";
 import type { NodePlan } from "../../facts/facts.ts";
@@ -8,6 +8,7 @@ import { generationOf } from "./checks/index.ts";
 import { kindOf } from "./forms/sections.ts";
 import { mergedPatches, placedClusterPatches } from "./patches.ts";
 import { clusterSecrets } from "./reserved-settings.ts";
+import { parseConfiguration } from "./talos-yaml.ts";
 import { generate, standInFor } from "./talosctl-generate.ts";
 import type { PatchContext } from "./types.ts";
 
@@ -24,7 +25,7 @@ export function printedConfiguration(context: PatchContext, node: NodePlan, inst
     throw new Error(`cannot generate the configuration of ${node.name}: ${reason}`);
   }
   const names = [...secretReferences(contents).keys()];
-  const documents = parseAllDocuments(text) as Document.Parsed[];
+  const documents = parseConfiguration(text);
   for (const document of documents) {
     for (const path of secretPathsIn(document)) {
       if (document.hasIn(path)) document.setIn(path, "[secret]");

@@ -1,8 +1,8 @@
 import { isDeepStrictEqual } from "node:util";
-import { parseAllDocuments } from "yaml";
 import { isObject } from "../../config/is-object.ts";
 import { joinPath, pathOf } from "../../config/problems.ts";
 import { folded } from "../../machines/config/forms/fold.ts";
+import { parseConfiguration } from "../../machines/config/talos-yaml.ts";
 
 type Documents = Record<string, unknown>[];
 
@@ -24,8 +24,7 @@ export function documentsOf(text: string): Documents {
 
 /** @throws Error without the text, which can contain secrets */
 export function parseDocuments(text: string): Documents {
-  // Pretty errors would contain the invalid line, which can contain a secret.
-  return parseAllDocuments(text, { prettyErrors: false })
+  return parseConfiguration(text)
     .map((document) => {
       const [error] = "errors" in document ? document.errors : [];
       if (error) throw new Error(error.message);

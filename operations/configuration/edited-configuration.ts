@@ -3,8 +3,9 @@
  * YAML library of JavaScript indents like that of Talos.
  */
 import { isDeepStrictEqual } from "node:util";
-import { type Document, isMap, isScalar, isSeq, type ParsedNode, parseAllDocuments, stringify } from "yaml";
+import { type Document, isMap, isScalar, isSeq, type ParsedNode, stringify } from "yaml";
 import { isObject } from "../../config/is-object.ts";
+import { parseConfiguration } from "../../machines/config/talos-yaml.ts";
 
 export type FindDocument = (kind: string) => Document | undefined;
 
@@ -21,26 +22,23 @@ interface Splice {
  * @throws Error if it has no main document
  */
 export function editedConfiguration(text: string, edit: (main: Document, find: FindDocument) => void): string {
-  const documents = parse(text);
+  const documents = parseConfiguration(text);
   const find = (kind?: string) => documents.find((each) => isMap(each.contents) && each.get("kind") === kind);
   const main = find();
   if (!main) throw new Error("the machine configuration has no v1alpha1 document");
   edit(main, find);
   const wanted = documents.map((document) => document.toJS());
-  const spliced = parse(text)
+  const spliced = parseConfiguration(text)
     .flatMap((original, index) => splicesOf(text, original.contents, original.toJS(), wanted[index]))
     .reduceRight(
       (result, { start, end, text: inserted }) => result.slice(0, start) + inserted + result.slice(end),
       text,
     );
-  const result = parse(spliced).map((document) => (document.errors.length === 0 ? document.toJS() : undefined));
+  const result = parseConfiguration(spliced).map((document) =>
+    document.errors.length === 0 ? document.toJS() : undefined,
+  );
   if (isDeepStrictEqual(result, wanted)) return spliced;
   return documents.map((document) => document.toString({ lineWidth: 0 })).join("");
-}
-
-function parse(text: string): Document.Parsed[] {
-  // Pretty errors would contain the invalid line, which can contain a secret.
-  return parseAllDocuments(text, { prettyErrors: false });
 }
 
 /** Returns the changes of the text in their order. Those that it cannot express are missing. */

@@ -1,10 +1,11 @@
 /** Compares the configuration of a running node with a planned one, by meaning. Pure functions. */
-import { isScalar, parseAllDocuments, visit } from "yaml";
+import { isScalar, visit } from "yaml";
 import { isObject } from "../../config/is-object.ts";
 import { secretReference } from "../../config/secret-text.ts";
 import { folded } from "../../machines/config/forms/fold.ts";
 import { clusterSecrets } from "../../machines/config/reserved-settings.ts";
 import { documentId, type Plain, settingAt } from "../../machines/config/stack-patches.ts";
+import { parseConfiguration } from "../../machines/config/talos-yaml.ts";
 
 /** A value of the main document, or with an empty path another document as a whole. Undefined means that it is not set. */
 export interface Difference {
@@ -39,7 +40,7 @@ export function isReadAtBoot(path: readonly string[]): boolean {
  * `0644` is an octal number.
  */
 export function writtenDocuments(text: string): Plain[] {
-  const documents = parseAllDocuments(text, { merge: true, prettyErrors: false }).flatMap((document) => {
+  const documents = parseConfiguration(text, { merge: true }).flatMap((document) => {
     visit(document, (_key, node) => {
       if (isScalar(node) && typeof node.value === "number" && /^0[0-7]+$/.test(node.source ?? "")) {
         node.value = Number.parseInt(node.source ?? "", 8);

@@ -3,7 +3,16 @@ import { importForeign } from "../../../support/foreign.ts";
 
 const endpoint = "https://api.example.net:6443";
 
-describe("the import of a node's link", () => {
+describe("the import of a node's link and disk", () => {
+  it("keeps a serial number that looks like a number with an exponent", async () => {
+    const patches = [{ machine: { install: { diskSelector: { serial: "12E3456" } } } }];
+    const { config, error, changes } = await importForeign({
+      endpoint,
+      nodes: [{ name: "one", address: "192.168.7.11/24", patches }],
+    });
+    assert.deepEqual([error?.message, changes, config.metal[0].installDisk], [undefined, [], { serial: "12E3456" }]);
+  });
+
   it("describes nodes on a mesh VPN by their ports and the range of the kubelet", async () => {
     const tunnel = { id: "mesh0", index: 7, kind: "tun", type: "nohdr", hardwareAddr: "", permanentAddr: "" };
     const { config, error, changes } = await importForeign({
