@@ -11,7 +11,7 @@ import {
   pemOf,
   withCredentials,
 } from "../../operations/rotation/certificates.ts";
-import type { Change } from "../../operations/rotation/configuration.ts";
+import { type Change, configurationAfter } from "../../operations/rotation/configuration.ts";
 import { type Api, type Authority, type RotationRecord, recordType } from "../../operations/rotation/record.ts";
 import { secretsType } from "../import/secrets-state.ts";
 import type { Bag, DeploymentResource } from "../resume/identities.ts";
@@ -77,14 +77,20 @@ export function withClient(resource: DeploymentResource, ca: string, credentials
  * Returns a resource as if it had been created with the new authority.
  * @param leftOut nodes that still have the old one
  */
-export function withAuthority(resource: DeploymentResource, { old, next }: Change, leftOut: string[]) {
+export function withAuthority(resource: DeploymentResource, change: Change, leftOut: string[]) {
   const { type, urn } = resource;
+  const { api, old, next } = change;
   if (!type.startsWith("talos:machine/") || leftOut.some((node) => urn.endsWith(`Apply::${node}`))) return resource;
   const replace = (text: string) => text.replaceAll(old.crt, next.crt).replaceAll(old.key, next.key);
   const applied = revealed<Bag>(resource.inputs ?? {}).machineConfigurationInputWo;
-  const hash = typeof applied === "string" ? { old: sha256(applied), next: sha256(replace(applied)) } : undefined;
-  return edited(resource, (value) => {
-    if (typeof value !== "string") return value;
-    return value === hash?.old ? hash.next : replace(value);
-  }) as DeploymentResource;
+  const replaced = new Map<string, string>();
+  if (typeof applied === "string") {
+    // This document of Talos 1.14 has the authority as indented PEM instead of base64.
+    const hasPem = api === "kubernetes" && /^kind: KubeAPIServerCAConfig$/m.test(applied);
+    const rotated = replace(hasPem ? configurationAfter("drop", applied, change) : applied);
+    replaced.set(applied, rotated).set(sha256(applied), sha256(rotated));
+  }
+  return edited(resource, (value) =>
+    typeof value === "string" ? (replaced.get(value) ?? replace(value)) : value,
+  ) as DeploymentResource;
 }
