@@ -33,7 +33,7 @@ describe("runs beside `up` in the lab", () => {
   };
 
   it("refuses a reboot during each drain of an `up`, and releases the lock afterwards", async () => {
-    const patches = [{ machine: { udev: { rules: ['SUBSYSTEM=="drm", MODE="0660"'] } } }];
+    const patches = [{ machine: { env: { GRPC_GO_LOG_SEVERITY_LEVEL: "info" } } }];
     site.edit("luna", (config) => Object.assign(config, { machine: { patches } }));
     const results: string[] = [];
     const happens = async () => results.push(await rebootMeanwhile(site, "lunacp03"));

@@ -163,7 +163,7 @@ describe("changes to a running cluster in the lab", () => {
   it("uncordons a node that could not be configured", async () => {
     const mark = site.mark();
     site.edit("luna", (config) => {
-      config.machine = { patches: [{ machine: { udev: { rules: ['SUBSYSTEM=="drm", MODE="0660"'] } } }] };
+      config.machine = { patches: [{ machine: { env: { GRPC_GO_LOG_SEVERITY_LEVEL: "info" } } }] };
     });
     const fault = { provider: "talos", operation: "update", kind: "error" } as const;
     assert.equal((await site.run("up luna --only", undefined, { faults: [fault] })).ok, false);
@@ -174,13 +174,13 @@ describe("changes to a running cluster in the lab", () => {
   it("reboots one node at a time if necessary, after draining it, and always with a quorum", async () => {
     const mark = site.mark();
     site.edit("luna", (config) => {
-      config.machine = { patches: [{ machine: { udev: { rules: ['SUBSYSTEM=="drm", MODE="0660"'] } } }] };
+      config.machine = { patches: [{ machine: { env: { GRPC_GO_LOG_SEVERITY_LEVEL: "info" } } }] };
     });
     const drains = site.world().counters["kubectl.drain"] ?? 0;
     const planned = (await site.succeed("preview luna --only")).luna;
     assert.deepEqual(
       planned?.changes.map(({ urn, effect }) => [urn.split("::").at(-1), effect]).sort(),
-      nodeNames.map((name) => [name, "machine.udev, with a reboot"]),
+      nodeNames.map((name) => [name, "machine.env, with a reboot"]),
     );
     const { luna } = await site.succeed("up luna --only");
     const records = site.recordsSince(mark);

@@ -37,12 +37,15 @@ export function secretsOf(machineConfiguration: string): string[] {
       for (const [name, item] of Object.entries(value)) visit(item, name);
     else if (
       typeof value === "string" &&
-      /^(key|token|secret|password|secretboxEncryptionSecret|aescbcEncryptionSecret)$/.test(key)
+      /^(key|privateKey|token|secret|clusterSecret|password|secretboxEncryptionSecret|aescbcEncryptionSecret)$/.test(
+        key,
+      )
     )
       if (value.length > 15) found.add(value);
   };
   for (const document of parseAllDocuments(machineConfiguration)) visit(document.toJS(), "");
-  return [...found];
+  // A leaked PEM block can be indented or escaped, which leaves its lines as they are.
+  return [...found].flatMap((secret) => [secret, ...(secret.match(/(?<=-----\n).+/) ?? [])]);
 }
 
 /** Returns whether a text contains a value, in plain text or in base64. */
