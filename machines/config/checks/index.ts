@@ -26,11 +26,11 @@ import { nodeLink } from "./links.ts";
 import { otherDns, overridingFlags, taintsOfWorkers, unreachableEtcd, unusedServices } from "./overrides.ts";
 import { proxiedCluster } from "./proxy.ts";
 import type { Check, Finding, Subject } from "./subject.ts";
-import { partitionedDisks, systemDiskVolumes } from "./volumes.ts";
+import { partitionedDisks, systemDiskVolumes, unencryptedPartitions } from "./volumes.ts";
 
 const checks: Check[] = [
   ...[missingFiles, unwritableMounts, kubeletKeys, evictionThresholds, kubeletConflicts, componentFlags],
-  ...[unregisteredNodes, closedPorts, systemDiskVolumes, partitionedDisks, nodeLink],
+  ...[unregisteredNodes, closedPorts, systemDiskVolumes, partitionedDisks, unencryptedPartitions, nodeLink],
   ...[overridingFlags, otherDns, taintsOfWorkers, unreachableEtcd, proxiedCluster, maskFlags],
 ];
 

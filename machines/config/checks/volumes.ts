@@ -3,6 +3,7 @@
  * Source: github.com/siderolabs/talos, v1.13.9: internal/app/machined/pkg/controllers/block/internal/volumes.
  */
 import type { NodePlan } from "../../../facts/facts.ts";
+import { ownPartitions } from "../../nodes/system-partitions.ts";
 import { documentId, listAt, type Plain, settingAt } from "../stack-patches.ts";
 import { entryPath } from "./files.ts";
 import { type Check, findingAt } from "./subject.ts";
@@ -31,6 +32,18 @@ export const systemDiskVolumes: Check = (subject) => {
   if (neededGiB < diskGiB) return [];
   const message = `does not fit on the system disk of ${diskGiB} GiB: EPHEMERAL and the volumes need ${Math.round(neededGiB)} GiB`;
   return findingAt(subject, selector, { message, hint: "raise diskGiB, or lower the sizes" }, documentId(last));
+};
+
+/** Warns about partitions that take data out of an encrypted EPHEMERAL, such as that of etcd. */
+export const unencryptedPartitions: Check = (subject) => {
+  const isEncrypted = (label: string) =>
+    subject.documents.some((each) => documentId(each) === `VolumeConfig/${label}` && each.encryption !== undefined);
+  if (!isEncrypted("EPHEMERAL") && !settingAt(subject.main, "machine.systemDiskEncryption.ephemeral")) return [];
+  const message = "moves data out of the encrypted EPHEMERAL to a partition without encryption";
+  const finding = { message, hint: "set encryption in this document too", isWarning: true } as const;
+  return ownPartitions(subject.documents)
+    .filter((label) => !isEncrypted(label))
+    .flatMap((label) => findingAt(subject, "provisioning", finding, `VolumeConfig/${label}`));
 };
 
 /** Returns the volumes that can only be partitions of the system disk. @param node @default its disks are unknown */

@@ -415,3 +415,20 @@ describe("variables in patches", () => {
     ],
   ]);
 });
+
+describe("a partition for etcd beside an encrypted EPHEMERAL", () => {
+  const etcd = document("VolumeConfig", { name: "ETCD", provisioning: { minSize: "2GiB", maxSize: "2GiB" } });
+  const encryption = { provider: "luks2", keys: [{ slot: 0, nodeID: {} }] };
+  const encrypted = { release: "next", machine: { diskEncryption: "nodeID" } };
+  check([
+    [
+      etcd,
+      [
+        "warning: [0].provisioning: moves data out of the encrypted EPHEMERAL to a partition without encryption (set encryption in this document too)",
+      ],
+      encrypted,
+    ],
+    [{ ...etcd, encryption }, [], encrypted],
+    [etcd, [], { release: "next" }],
+  ]);
+});
