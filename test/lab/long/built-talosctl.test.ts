@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import path from "node:path";
-import { type handleServerStreamingCall, Server, ServerCredentials } from "@grpc/grpc-js";
+import { type handleServerStreamingCall, type handleUnaryCall, Server, ServerCredentials } from "@grpc/grpc-js";
 import { after, before, describe, it } from "mocha";
 import { privateKeyOf } from "../../../lab/talos/client-credentials.ts";
 import { talosconfigOf } from "../../../lab/talos/generate.ts";
@@ -125,6 +125,13 @@ function startApi(resources: Resource[]): Server {
   server.addService(
     { list: { path: "/cosi.resource.State/List", requestStream: false, responseStream: true, ...codec } },
     { list },
+  );
+  // From 1.14 on, `talosctl get` asks for the version first.
+  const version: handleUnaryCall<Buffer, Buffer> = (_call, reply) =>
+    reply(null, message({ 1: message({ 2: message({ 1: "v1.14.1" }) }) }));
+  server.addService(
+    { version: { path: "/machine.MachineService/Version", requestStream: false, responseStream: false, ...codec } },
+    { version },
   );
   return server;
 }

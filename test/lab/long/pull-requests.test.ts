@@ -30,8 +30,8 @@ describe("the comment on a pull request", () => {
   }
 
   before(async () => {
-    site.edit("shared", (config) => Object.assign(config.releases.stable, { talos: "v1.13.9" }));
     site = new TestSite();
+    site.edit("shared", (config) => Object.assign(config.releases.stable, { talos: "v1.13.9" }));
     site.edit("luna", (config) => {
       const addons = {
         "kubelet-csr-approver": true,

@@ -80,7 +80,7 @@ describe("files with a snapshot of etcd", () => {
     const main = "cluster:\n  token: abcdef.0123\n";
     assert.throws(() => identityOf(main), { message: "the machine configuration has no cluster secret" });
     assert.throws(() => identityOf("cluster:\n  secret: a\n"), /has no bootstrap token$/);
-    const since114 = `${main}---\nkind: DiscoveryIdentityConfig\nclusterSecret: a\n`;
+    const since114 = `${main}---\napiVersion: v1alpha1\nkind: DiscoveryIdentityConfig\nclusterSecret: a\n`;
     assert.equal(identityOf(since114).password, sha256("snapshot a"));
 
     writeFileSync(join(folder, "plain"), snapshot);
