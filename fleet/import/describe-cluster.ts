@@ -35,7 +35,7 @@ export interface Description {
   /** Entries of `overrides` and `metal` in `settings`, in the order of the nodes. */
   entries: Plain[];
   warnings: string[];
-  /** What the user must confirm by saving the file. Paths are relative to `orrery:cluster`. */
+  /** Settings that the user must confirm by saving the file. Paths are relative to `orrery:cluster`. */
   problems: Problem[];
 }
 

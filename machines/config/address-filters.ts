@@ -56,7 +56,7 @@ function entriesOf(patches: readonly PlacedPatch[], filter: string): string[] {
 
 /**
  * Replaces each wider range with the subnets in it, because it could also match a loopback or another link.
- * Returns undefined if an entry is no range, or adds addresses of another network.
+ * Returns undefined if an entry is not a range, or adds addresses of another network.
  */
 function withinSubnets(entries: readonly string[], subnets: readonly string[]): string[] | undefined {
   const lists = entries.map((entry) => {

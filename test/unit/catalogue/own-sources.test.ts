@@ -85,7 +85,7 @@ describe("charts and manifests in the site's folder", () => {
     );
   });
 
-  it("report what is wrong with a chart", () => {
+  it("report the problems of a chart", () => {
     assert.deepEqual(problems({ chart: { path: "charts/none" } }), ["chart.path: charts/none does not exist"]);
     assert.deepEqual(problems({ chart: { path: "manifests" } }), ["chart.path: manifests has no Chart.yaml"]);
     assert.match(problems({ chart: { path: "../local" } }).join(), /^chart\.path: is not a valid file name/);
@@ -105,7 +105,7 @@ describe("charts and manifests in the site's folder", () => {
     ]);
   });
 
-  it("report what is wrong with manifests", () => {
+  it("report the problems of manifests", () => {
     const problemsIn = (text: string) => {
       write("a.yaml", text);
       return problems({ manifests: [{ file: "a.yaml" }] }).join("\n");

@@ -64,7 +64,7 @@ describe("a node name", () => {
     assert.deepEqual([rule.test("cp1.example.net"), rule.test("cp1-example.net")], [true, false]);
   });
 
-  it("can start with a digit on bare metal, but is no number or address", () => {
+  it("can start with a digit on bare metal, but is not a number or an address", () => {
     assert.deepEqual(namesIn(check({ metal: [{ ...machine, name: "01-node" }] }).plan)[1], ["01-node", "01-node"]);
     for (const name of ["01", "10.0.0.1", "a..b", "Node"]) {
       assert.match(problemLines(() => clusterWith({ metal: [{ ...machine, name }] })).join(), /metal\[0\]\.name/);
