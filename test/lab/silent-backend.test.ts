@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { delimiter, join } from "node:path";
 import { shutDown } from "../../fleet/hosts/power.ts";
 import { serveHttp } from "../../lab/loopback.ts";
 import { silentBackend } from "./support/silent-backend.ts";
@@ -12,7 +13,10 @@ describe("`shutdown` with a backend that does not answer", () => {
       serveHttp(async (_, response) => void response.writeHead(503).end()),
     ]);
     const [variables, lines] = [process.env, [] as string[]];
-    process.env = { ...variables, ...backend.env, PROXMOX_VE_ENDPOINT: proxmox.url, PROXMOX_VE_API_TOKEN: "a@pve!b=c" };
+    // The command checks that the tools for nodes exist, which set-up does not install for these tests.
+    const PATH = [variables.PATH, join(import.meta.dirname, "../../lab/bin")].join(delimiter);
+    const credentials = { PROXMOX_VE_ENDPOINT: proxmox.url, PROXMOX_VE_API_TOKEN: "a@pve!b=c" };
+    process.env = { ...variables, ...backend.env, ...credentials, PATH };
     try {
       const { failed } = await shutDown(
         { folder: site.folder, lab: false, timeoutSeconds: 1 },
