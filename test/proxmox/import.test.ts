@@ -40,10 +40,10 @@ describe("import of a VM that was created by hand", () => {
       routes: [{ network: "0.0.0.0/0", gateway }],
     };
     const patches = [
-      { machine: { network: { interfaces: [link] }, install: { disk: "/dev/vda" } } },
+      { machine: { network: { interfaces: [link] } } },
       { apiVersion: "v1alpha1", kind: "HostnameConfig", auto: "off", hostname: "ctrl" },
     ].map((patch) => `--config-patch ${JSON.stringify(patch)}`);
-    const versions = `--kubernetes-version ${kubernetes} --install-image ${installer}`;
+    const versions = `--kubernetes-version ${kubernetes} --install-image ${installer} --install-disk /dev/vda`;
     await run(talosctlPath(talos), `gen config home https://${address}:6443 ${versions} ${patches.join(" ")}`);
     const { nodes, world } = site.environment;
     await nodes.follow();
@@ -61,7 +61,7 @@ describe("import of a VM that was created by hand", () => {
 
   before(async () => {
     mkdirSync(cwd);
-    // The lab's nodes report no extensions.
+    // The VM has no port for the guest agent.
     site.edit("shared", ({ releases }) => Object.assign(releases.stable, { extensions: [] }));
     await site.succeed("up shared");
     const { images } = JSON.parse(await run("pulumi", "stack output --json --stack shared", "../.orrery/work"));
