@@ -34,7 +34,7 @@ export const systemDiskVolumes: Check = (subject) => {
   return findingAt(subject, selector, { message, hint: "raise diskGiB, or lower the sizes" }, documentId(last));
 };
 
-/** Warns about partitions that take data out of an encrypted EPHEMERAL, such as that of etcd. */
+/** Warns about a partition without encryption, such as that of etcd, if EPHEMERAL is encrypted. */
 export const unencryptedPartitions: Check = (subject) => {
   const isEncrypted = (label: string) =>
     subject.documents.some((each) => documentId(each) === `VolumeConfig/${label}` && each.encryption !== undefined);
