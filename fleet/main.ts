@@ -9,14 +9,14 @@ import {
   parseArguments,
   type RenderRequest,
   UsageError,
-} from "./arguments.ts";
-import { commandHelp, exitCodes, parseCall } from "./command.ts";
-import { commandTable } from "./command-table.ts";
+} from "./command-line/arguments.ts";
+import { commandHelp, exitCodes, parseCall } from "./command-line/command.ts";
+import { commandTable } from "./command-line/command-table.ts";
+import { installTools } from "./command-line/install-tools.ts";
 import type { RunOptions } from "./commands/context.ts";
-import { remedyFor } from "./failure.ts";
-import { projectFolder } from "./folders.ts";
-import { installTools } from "./install-tools.ts";
-import type { FleetOutcome } from "./outcome.ts";
+import { projectFolder } from "./project/folders.ts";
+import { remedyFor } from "./run/failure.ts";
+import type { FleetOutcome } from "./run/outcome.ts";
 
 // Caches compiled code between runs. Only affects modules that are loaded later, which is most of the program.
 enableCompileCache();
@@ -52,7 +52,7 @@ function help(text: string): number {
 
 async function perform(request: Exclude<CommandRequest, RenderRequest>): Promise<number> {
   // Imported on demand, so that help and errors are shown immediately.
-  const { openTerminal, printOutcome } = await import("./terminal.ts");
+  const { openTerminal, printOutcome } = await import("./command-line/terminal.ts");
   const { options, log } = openTerminal(request);
   const outcome = await run(request, options, log);
   if (outcome) return printOutcome(outcome, request.json);
@@ -73,7 +73,7 @@ async function run(
     case "images":
       return (await import("./commands/images.ts")).runImages(request, options);
     default:
-      return (await import("./run.ts")).runFleet(request, options);
+      return (await import("./run/run.ts")).runFleet(request, options);
   }
 }
 

@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readFileSync, realpathSync, rmSync, writeFileSyn
 import { dirname } from "node:path";
 import { type Document, isMap, parseDocument } from "yaml";
 import { writeAtomically } from "../../io/write-atomically.ts";
-import { UsageError } from "../arguments.ts";
+import { UsageError } from "../command-line/arguments.ts";
 
 export interface Merged {
   context: string;

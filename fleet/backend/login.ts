@@ -5,7 +5,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
-import { projectSettings } from "../project-settings.ts";
+import { projectSettings } from "../project/project-settings.ts";
 
 /**
  * Returns the URL of the backend from the environment, the project file or the last `pulumi login`, in this order. It is

@@ -6,8 +6,8 @@
 import { existsSync, globSync, readFileSync, realpathSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
-import { type FileBackend, fileBackend, reportedUrl } from "../cli.ts";
-import type { Folders } from "../folders.ts";
+import { type FileBackend, fileBackend, reportedUrl } from "../engine/cli.ts";
+import type { Folders } from "../project/folders.ts";
 import { backendUrl, credentialsFile } from "./login.ts";
 
 const manual = "docs/fleet.md#a-state-in-a-relative-folder";

@@ -3,7 +3,7 @@ import { dirname, join } from "node:path";
 import { messageOf } from "../../facts/message.ts";
 import { writeAtomically } from "../../io/write-atomically.ts";
 import { isScheduled, openStore, type Store } from "../../operations/backup/store.ts";
-import type { Folders } from "../folders.ts";
+import type { Folders } from "../project/folders.ts";
 
 export interface BackupStatus {
   /** `s3://backups/etcd/luna/` */

@@ -14,20 +14,20 @@ import { messageOf } from "../../facts/message.ts";
 import type { BackupOptions } from "../../operations/backup/backup.ts";
 import { type ClusterIdentity, identityIn } from "../../operations/backup/identity.ts";
 import { sharedStack } from "../../stacks/names.ts";
-import { UsageError } from "../arguments.ts";
 import { resolveBackend } from "../backend/relative-paths.ts";
-import { exitCodes } from "../command.ts";
+import { UsageError } from "../command-line/arguments.ts";
+import { exitCodes } from "../command-line/command.ts";
+import { print, type Terminal } from "../command-line/terminal.ts";
 import type { RunOptions } from "../commands/context.ts";
-import { Engine, type EngineStack } from "../engine.ts";
-import { foldersOf, projectFolder } from "../folders.ts";
+import { Engine, type EngineStack } from "../engine/engine.ts";
+import { copyStackFiles } from "../engine/work-copy.ts";
 import { openLabSession } from "../lab/session.ts";
+import { foldersOf, projectFolder } from "../project/folders.ts";
 import { withValidCredentials } from "../rotation/expired.ts";
 import { machineSecretsIn } from "../rotation/state-edits.ts";
-import { select } from "../stack-selection.ts";
+import { select } from "../run/stack-selection.ts";
 import { clusterFiles, writeClusterFiles } from "../summary/cluster-files.ts";
 import { clusterSummary } from "../summary/stack-summary.ts";
-import { print, type Terminal } from "../terminal.ts";
-import { copyStackFiles } from "../work-copy.ts";
 import { storeOf } from "./backup-status.ts";
 
 export interface Place {

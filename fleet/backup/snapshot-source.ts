@@ -5,7 +5,7 @@ import type { PrivateFolder } from "../../machines/tools/private-folder.ts";
 import type { BackupOptions } from "../../operations/backup/backup.ts";
 import { exposedWarning } from "../../operations/backup/exposed-snapshots.ts";
 import { hasPublicPassword } from "../../operations/backup/snapshot-file.ts";
-import { UsageError } from "../arguments.ts";
+import { UsageError } from "../command-line/arguments.ts";
 
 export interface FoundSnapshot {
   name: string;

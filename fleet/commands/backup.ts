@@ -1,4 +1,4 @@
-import { commonOptions, defineCommand } from "../command.ts";
+import { commonOptions, defineCommand } from "../command-line/command.ts";
 
 export default defineCommand({
   names: "<cluster>",
@@ -9,7 +9,7 @@ export default defineCommand({
   options: commonOptions,
   async run({ names: [cluster = ""], options }) {
     const [{ openTerminal }, { backUp }, { interruptible, report }] = await Promise.all([
-      import("../terminal.ts"),
+      import("../command-line/terminal.ts"),
       import("../backup/commands.ts"),
       import("../backup/deployed-cluster.ts"),
     ]);

@@ -1,14 +1,14 @@
 import type { FaultRule } from "../../lab/world/faults.ts";
-import type { FleetRequest } from "../arguments.ts";
-import type { Engine, OperationOptions } from "../engine.ts";
-import type { Folders } from "../folders.ts";
-import { emptyOutcome, type StackOutcome } from "../outcome.ts";
+import type { FleetRequest } from "../command-line/arguments.ts";
+import type { Engine, OperationOptions } from "../engine/engine.ts";
 import type { Display } from "../progress/display.ts";
 import { type Change, Tracker } from "../progress/tracker.ts";
 import { resourceOf } from "../progress/urn.ts";
+import type { Folders } from "../project/folders.ts";
 import type { Settled } from "../resume/settle.ts";
-import type { Selection } from "../stack-selection.ts";
-import type { Stop } from "../stop.ts";
+import { emptyOutcome, type StackOutcome } from "../run/outcome.ts";
+import type { Selection } from "../run/stack-selection.ts";
+import type { Stop } from "../run/stop.ts";
 
 export interface RunOptions {
   display: (stacks: string[]) => Display;

@@ -1,5 +1,5 @@
 import { setLabSecrets } from "../lab/random-secrets.ts";
-import { projectSettings } from "../project-settings.ts";
+import { projectSettings } from "../project/project-settings.ts";
 import { settle } from "../resume/settle.ts";
 import { removeTornSidecars } from "../resume/sidecars.ts";
 import { removeClusterFiles } from "../summary/cluster-files.ts";

@@ -1,4 +1,4 @@
-import { commonOptions, defineCommand, exitCodes } from "../command.ts";
+import { commonOptions, defineCommand, exitCodes } from "../command-line/command.ts";
 
 export default defineCommand({
   names: "[stacks...]",
@@ -13,7 +13,7 @@ export default defineCommand({
     const [{ examine }, { renderResults }, { print }] = await Promise.all([
       import("../doctor/examine.ts"),
       import("../doctor/findings.ts"),
-      import("../terminal.ts"),
+      import("../command-line/terminal.ts"),
     ]);
     const checks = await examine({ stacks: names, lab, folder });
     const ok = checks.every(({ result }) => result !== "failed");

@@ -1,5 +1,5 @@
 import { printable } from "../../config/printable.ts";
-import { commonOptions, defineCommand, exitCodes } from "../command.ts";
+import { commonOptions, defineCommand, exitCodes } from "../command-line/command.ts";
 import type { Drift } from "../drift/find-drift.ts";
 import { item } from "../review/markdown-text.ts";
 
@@ -38,7 +38,7 @@ Exit codes
   },
   async run({ names, options: { lab, json, folder, format } }) {
     const { findDrift } = await import("../drift/find-drift.ts");
-    const { openTerminal, print } = await import("../terminal.ts");
+    const { openTerminal, print } = await import("../command-line/terminal.ts");
     const { options } = openTerminal({ lab, json: json || format === "markdown" });
     const found = await findDrift({ stacks: names, lab, json, folder, parallel: 2 }, options);
     await print(json ? `${JSON.stringify(found, undefined, 2)}\n` : driftText(found, format === "markdown"));

@@ -1,9 +1,9 @@
 import { ConfigError } from "../../config/problems.ts";
 import { messageOf } from "../../facts/message.ts";
-import { UsageError } from "../arguments.ts";
 import type { Drilled } from "../backup/commands.ts";
-import { commonOptions, defineCommand, exitCodes } from "../command.ts";
-import { projectFolder } from "../folders.ts";
+import { UsageError } from "../command-line/arguments.ts";
+import { commonOptions, defineCommand, exitCodes } from "../command-line/command.ts";
+import { projectFolder } from "../project/folders.ts";
 
 type Result = { cluster: string } & (Drilled | { error: string });
 
@@ -21,7 +21,7 @@ export default defineCommand({
   async run({ names, options }) {
     if (options.from !== undefined && names.length !== 1) throw new UsageError("--from requires exactly one cluster");
     const [{ openTerminal, print }, { drill }, deployed] = await Promise.all([
-      import("../terminal.ts"),
+      import("../command-line/terminal.ts"),
       import("../backup/commands.ts"),
       import("../backup/deployed-cluster.ts"),
     ]);

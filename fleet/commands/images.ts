@@ -1,10 +1,10 @@
 import { sharedKey } from "../../config/load.ts";
 import { sharedStack } from "../../stacks/names.ts";
-import { type FleetRequest, fleetCommand, type ImagesRequest, UsageError } from "../arguments.ts";
-import { foldersOf, projectFolder } from "../folders.ts";
-import type { FleetOutcome } from "../outcome.ts";
-import { runFleet } from "../run.ts";
-import { withChangedStackFiles } from "../work-copy.ts";
+import { type FleetRequest, fleetCommand, type ImagesRequest, UsageError } from "../command-line/arguments.ts";
+import { withChangedStackFiles } from "../engine/work-copy.ts";
+import { foldersOf, projectFolder } from "../project/folders.ts";
+import type { FleetOutcome } from "../run/outcome.ts";
+import { runFleet } from "../run/run.ts";
 import type { RunOptions } from "./context.ts";
 
 /**

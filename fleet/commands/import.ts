@@ -1,6 +1,6 @@
 import { orrery } from "../../config/command-name.ts";
-import { UsageError } from "../arguments.ts";
-import { commonOptions, defineCommand } from "../command.ts";
+import { UsageError } from "../command-line/arguments.ts";
+import { commonOptions, defineCommand } from "../command-line/command.ts";
 
 export default defineCommand({
   names: "<cluster>",
@@ -43,7 +43,7 @@ export default defineCommand({
   },
   async run({ names: [stack = ""], options }) {
     const [{ openTerminal }, { runImport }, { report }] = await Promise.all([
-      import("../terminal.ts"),
+      import("../command-line/terminal.ts"),
       import("../import/run-import.ts"),
       import("../backup/deployed-cluster.ts"),
     ]);

@@ -5,9 +5,9 @@ import { orrery } from "../../config/command-name.ts";
 import { collectAccess } from "../access/collect.ts";
 import { editConfig, readConfig } from "../access/config-file.ts";
 import { mergeKubeconfig, mergeTalosconfig } from "../access/merge.ts";
-import { commonOptions, defineCommand, exitCodes } from "../command.ts";
-import { foldersOf, projectFolder } from "../folders.ts";
-import { openTerminal, print } from "../terminal.ts";
+import { commonOptions, defineCommand, exitCodes } from "../command-line/command.ts";
+import { openTerminal, print } from "../command-line/terminal.ts";
+import { foldersOf, projectFolder } from "../project/folders.ts";
 
 export default defineCommand({
   names: "[clusters...]",

@@ -4,10 +4,10 @@ import { either } from "../../config/suggest.ts";
 import { shortName } from "../../facts/node-names.ts";
 import { printedConfiguration } from "../../machines/config/printed-configuration.ts";
 import { parseDocuments } from "../../operations/configuration/configuration-diff.ts";
-import { UsageError } from "../arguments.ts";
-import { commonOptions, defineCommand, exitCodes } from "../command.ts";
-import { projectFolder } from "../folders.ts";
-import { planFromFiles } from "../planned-cluster.ts";
+import { UsageError } from "../command-line/arguments.ts";
+import { commonOptions, defineCommand, exitCodes } from "../command-line/command.ts";
+import { projectFolder } from "../project/folders.ts";
+import { planFromFiles } from "../project/planned-cluster.ts";
 
 export default defineCommand({
   names: "<cluster> <node>",

@@ -1,5 +1,5 @@
 import { orrery } from "../../config/command-name.ts";
-import { commonOptions, defineCommand } from "../command.ts";
+import { commonOptions, defineCommand } from "../command-line/command.ts";
 
 export default defineCommand({
   names: "<host>",
@@ -15,7 +15,7 @@ export default defineCommand({
   },
   async run({ names: [host = ""], options }) {
     const [{ confirm }, { openStoppable, printResult }, { maintainHost }] = await Promise.all([
-      import("../terminal.ts"),
+      import("../command-line/terminal.ts"),
       import("../hosts/result.ts"),
       import("../hosts/maintenance.ts"),
     ]);

@@ -2,10 +2,10 @@ import { routerConfiguration } from "../../components/network/router.ts";
 import { staticRoutes } from "../../components/network/routes.ts";
 import { either } from "../../config/suggest.ts";
 import { routerOf } from "../../stacks/plan/network/router-access.ts";
-import { UsageError } from "../arguments.ts";
-import { commonOptions, defineCommand, exitCodes } from "../command.ts";
-import { projectFolder } from "../folders.ts";
-import { planFromFiles } from "../planned-cluster.ts";
+import { UsageError } from "../command-line/arguments.ts";
+import { commonOptions, defineCommand, exitCodes } from "../command-line/command.ts";
+import { projectFolder } from "../project/folders.ts";
+import { planFromFiles } from "../project/planned-cluster.ts";
 
 export default defineCommand({
   names: "<cluster> <part>",

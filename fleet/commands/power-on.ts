@@ -1,4 +1,4 @@
-import { commonOptions, defineCommand } from "../command.ts";
+import { commonOptions, defineCommand } from "../command-line/command.ts";
 
 export default defineCommand({
   names: "[clusters...]",
@@ -11,7 +11,7 @@ export default defineCommand({
   },
   async run({ names: clusters, options }) {
     const [{ openTerminal }, { interruptible }, { printResult }, { powerOn }] = await Promise.all([
-      import("../terminal.ts"),
+      import("../command-line/terminal.ts"),
       import("../backup/deployed-cluster.ts"),
       import("../hosts/result.ts"),
       import("../hosts/power.ts"),

@@ -1,8 +1,8 @@
 import { lostEngine, sharedStack } from "../../stacks/names.ts";
-import { fleetCommand } from "../arguments.ts";
-import type { EngineStack } from "../engine.ts";
+import { fleetCommand } from "../command-line/arguments.ts";
+import type { EngineStack } from "../engine/engine.ts";
+import { isUpToDate } from "../engine/last-up.ts";
 import { setLabSecrets } from "../lab/random-secrets.ts";
-import { isUpToDate } from "../last-up.ts";
 import { managedByGitIn } from "../resume/git-managed.ts";
 import { plainOutputs } from "../resume/repair.ts";
 import { viewOf } from "../review/comparison.ts";

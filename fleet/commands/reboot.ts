@@ -1,5 +1,5 @@
-import { UsageError } from "../arguments.ts";
-import { commonOptions, defineCommand, exitCodes } from "../command.ts";
+import { UsageError } from "../command-line/arguments.ts";
+import { commonOptions, defineCommand, exitCodes } from "../command-line/command.ts";
 
 export default defineCommand({
   names: "[cluster] [nodes...]",
@@ -16,8 +16,8 @@ export default defineCommand({
       throw new UsageError("reboot expects either a cluster and its nodes, or --host");
     }
     const [{ openTerminal, print }, { rebootNodes }] = await Promise.all([
-      import("../terminal.ts"),
-      import("../reboot.ts"),
+      import("../command-line/terminal.ts"),
+      import("../hosts/reboot.ts"),
     ]);
     const terminal = openTerminal(options);
     // The first interrupt finishes the current node.

@@ -6,7 +6,7 @@ import { ConfigError } from "../../config/problems.ts";
 import { imagesFolder, pinnedImages } from "../../io/checksums.ts";
 import { renderedAccess } from "../../machines/proxmox/cluster-api-access.ts";
 import { planCluster } from "../../stacks/plan/plan.ts";
-import type { RenderRequest } from "../arguments.ts";
+import type { RenderRequest } from "../command-line/arguments.ts";
 import { repositoryPart } from "../render/git-repository.ts";
 import {
   filesToKeep,

@@ -3,8 +3,8 @@ import { join, resolve } from "node:path";
 import { orrery } from "../../config/command-name.ts";
 import { messageOf } from "../../facts/message.ts";
 import { writeAtomically } from "../../io/write-atomically.ts";
-import { UsageError } from "../arguments.ts";
-import { commonOptions, defineCommand, exitCodes } from "../command.ts";
+import { UsageError } from "../command-line/arguments.ts";
+import { commonOptions, defineCommand, exitCodes } from "../command-line/command.ts";
 import { generator, renderPage } from "../report/page.ts";
 
 export default defineCommand({
@@ -18,7 +18,10 @@ The exit code is 1 if a stack cannot be read; the page then shows the reason.`,
   },
   async run({ options: { to, lab, folder } }) {
     const file = pageFile(to);
-    const [{ runFleet }, { openTerminal, print }] = await Promise.all([import("../run.ts"), import("../terminal.ts")]);
+    const [{ runFleet }, { openTerminal, print }] = await Promise.all([
+      import("../run/run.ts"),
+      import("../command-line/terminal.ts"),
+    ]);
     const { options, log } = openTerminal({ lab, json: false });
     const outcome = await runFleet({ verb: "status", stacks: [], lab, folder, json: true, parallel: 4 }, options);
     if (!outcome || options.stop.run.aborted) return exitCodes.failed;

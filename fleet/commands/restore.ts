@@ -1,5 +1,5 @@
 import { orrery } from "../../config/command-name.ts";
-import { commonOptions, defineCommand } from "../command.ts";
+import { commonOptions, defineCommand } from "../command-line/command.ts";
 
 export default defineCommand({
   names: "<cluster>",
@@ -25,7 +25,7 @@ export default defineCommand({
   },
   async run({ names: [cluster = ""], options }) {
     const [{ openTerminal }, { noSnapshot, restore }, { interruptible, report }] = await Promise.all([
-      import("../terminal.ts"),
+      import("../command-line/terminal.ts"),
       import("../backup/commands.ts"),
       import("../backup/deployed-cluster.ts"),
     ]);

@@ -1,4 +1,4 @@
-import { commonOptions, defineCommand } from "../command.ts";
+import { commonOptions, defineCommand } from "../command-line/command.ts";
 
 export default defineCommand({
   names: "<host>",

@@ -1,5 +1,5 @@
-import { fleetCommand, UsageError } from "../arguments.ts";
-import { commonOptions, defineCommand } from "../command.ts";
+import { fleetCommand, UsageError } from "../command-line/arguments.ts";
+import { commonOptions, defineCommand } from "../command-line/command.ts";
 
 export default defineCommand({
   names: "<cluster>",
@@ -23,7 +23,7 @@ export default defineCommand({
     const apis = (["talos", "kubernetes"] as const).filter((api) => options[api]);
     if (apis.length === 0) throw new UsageError("rotate requires --talos, --kubernetes or both");
     const [{ openTerminal }, { rotate }, { interruptible, report }, { apiNames }] = await Promise.all([
-      import("../terminal.ts"),
+      import("../command-line/terminal.ts"),
       import("../rotation/rotate.ts"),
       import("../backup/deployed-cluster.ts"),
       import("../../operations/rotation/record.ts"),

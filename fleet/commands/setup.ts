@@ -1,4 +1,4 @@
-import { commonOptions, defineCommand, exitCodes } from "../command.ts";
+import { commonOptions, defineCommand, exitCodes } from "../command-line/command.ts";
 
 const { lab, folder } = commonOptions;
 

@@ -1,5 +1,5 @@
-import { UsageError } from "../arguments.ts";
-import { commonOptions, defineCommand } from "../command.ts";
+import { UsageError } from "../command-line/arguments.ts";
+import { commonOptions, defineCommand } from "../command-line/command.ts";
 
 export default defineCommand({
   names: "[clusters...]",
@@ -18,7 +18,7 @@ export default defineCommand({
       throw new UsageError(`--timeout must be a number of seconds from 1 to 99999, got "${timeout}"`);
     }
     const [{ confirm, openTerminal }, { interruptible }, { printResult }, { shutDown }] = await Promise.all([
-      import("../terminal.ts"),
+      import("../command-line/terminal.ts"),
       import("../backup/deployed-cluster.ts"),
       import("../hosts/result.ts"),
       import("../hosts/power.ts"),

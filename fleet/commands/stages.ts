@@ -1,7 +1,7 @@
 import type { ClusterConfig } from "../../config/cluster.ts";
 import { readStackFiles } from "../../config/load.ts";
-import { commonOptions, defineCommand, exitCodes } from "../command.ts";
-import { projectFolder } from "../folders.ts";
+import { commonOptions, defineCommand, exitCodes } from "../command-line/command.ts";
+import { projectFolder } from "../project/folders.ts";
 
 const { json, folder } = commonOptions;
 

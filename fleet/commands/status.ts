@@ -1,7 +1,7 @@
 import { unfinishedRotation } from "../../operations/rotation/record.ts";
 import { sharedStack } from "../../stacks/names.ts";
-import { fleetCommand } from "../arguments.ts";
 import { backupStatus, storeOf } from "../backup/backup-status.ts";
+import { fleetCommand } from "../command-line/arguments.ts";
 import { expiryProblem, withValidCredentials } from "../rotation/expired.ts";
 import { clusterFiles, writeClusterFiles } from "../summary/cluster-files.ts";
 import { readDifferences } from "../summary/differences.ts";

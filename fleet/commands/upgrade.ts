@@ -3,13 +3,13 @@ import { clusterKey, sharedKey, stackFileName } from "../../config/load.ts";
 import type { Release } from "../../config/shared.ts";
 import { waitingFor } from "../../stacks/checks/staging.ts";
 import { sharedStack } from "../../stacks/names.ts";
-import { type FleetRequest, fleetCommand, type UpgradeRequest, UsageError } from "../arguments.ts";
-import { foldersOf, projectFolder } from "../folders.ts";
-import type { FleetOutcome, StackOutcome } from "../outcome.ts";
-import { runFleet } from "../run.ts";
-import { select } from "../stack-selection.ts";
-import { type ReleaseVersions, upgradePath } from "../upgrade-path.ts";
-import { withChangedStackFiles } from "../work-copy.ts";
+import { type FleetRequest, fleetCommand, type UpgradeRequest, UsageError } from "../command-line/arguments.ts";
+import { withChangedStackFiles } from "../engine/work-copy.ts";
+import { foldersOf, projectFolder } from "../project/folders.ts";
+import type { FleetOutcome, StackOutcome } from "../run/outcome.ts";
+import { runFleet } from "../run/run.ts";
+import { select } from "../run/stack-selection.ts";
+import { type ReleaseVersions, upgradePath } from "../run/upgrade-path.ts";
 import type { RunOptions } from "./context.ts";
 
 /**

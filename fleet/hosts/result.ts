@@ -1,6 +1,6 @@
 import { printable } from "../../config/printable.ts";
-import { exitCodes } from "../command.ts";
-import { openTerminal, print, type Terminal } from "../terminal.ts";
+import { exitCodes } from "../command-line/command.ts";
+import { openTerminal, print, type Terminal } from "../command-line/terminal.ts";
 
 /** Opens the terminal. The first interrupt finishes the current node, and the second one ends the process. */
 export function openStoppable(options: { json: boolean; lab: boolean }): Terminal {

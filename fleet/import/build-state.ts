@@ -10,7 +10,7 @@ import type { Survey } from "../../operations/import/survey.ts";
 import { bootstrapProgram } from "../../operations/nodes/bootstrap-request.ts";
 import { unfinishedImportType } from "../../stacks/guards/unfinished-import.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
-import type { EngineStack, OperationOptions } from "../engine.ts";
+import type { EngineStack, OperationOptions } from "../engine/engine.ts";
 import { nameOf } from "../progress/urn.ts";
 import { without } from "../resume/git-managed.ts";
 import type { Bag, DeploymentResource } from "../resume/identities.ts";

@@ -8,7 +8,7 @@ import { documentId, listAt, type Plain, settingAt } from "../../machines/config
 import { differencesOf, isSame } from "../../operations/import/differences.ts";
 import { isLinkSetting } from "../../operations/import/link-settings.ts";
 import { nameOf, type Setting, settingsFor } from "../../operations/import/other-settings.ts";
-import { UsageError } from "../arguments.ts";
+import { UsageError } from "../command-line/arguments.ts";
 import { baseline } from "./baseline.ts";
 import type { Description } from "./describe-cluster.ts";
 import type { FoundNode } from "./describe-network.ts";

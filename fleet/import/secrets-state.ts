@@ -6,7 +6,7 @@
  */
 import { closeSync, existsSync, openSync, rmSync } from "node:fs";
 import { withPrivateFolder } from "../../machines/tools/private-folder.ts";
-import type { EngineStack, OperationOptions } from "../engine.ts";
+import type { EngineStack, OperationOptions } from "../engine/engine.ts";
 import type { DeploymentResource } from "../resume/identities.ts";
 import type { ExportedState } from "../resume/repair.ts";
 

@@ -1,6 +1,6 @@
 import { createInterface } from "node:readline/promises";
 import { Address4 } from "ip-address";
-import { UsageError } from "../arguments.ts";
+import { UsageError } from "../command-line/arguments.ts";
 
 interface Question {
   /** Text at the terminal and in the help. */

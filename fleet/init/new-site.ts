@@ -5,7 +5,7 @@ import { readStackFiles, stackFileName } from "../../config/load.ts";
 import { messageOf } from "../../facts/message.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { planCluster } from "../../stacks/plan/plan.ts";
-import { UsageError } from "../arguments.ts";
+import { UsageError } from "../command-line/arguments.ts";
 import type { Answers } from "./answers.ts";
 import { clusterText, entryText, ignoredFiles, projectText, sharedText } from "./templates.ts";
 

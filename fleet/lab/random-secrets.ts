@@ -6,7 +6,7 @@ import { stackFileName } from "../../config/load.ts";
 import { writeAtomically } from "../../io/write-atomically.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import { expectedSecrets } from "../../stacks/plan/secrets.ts";
-import type { Folders } from "../folders.ts";
+import type { Folders } from "../project/folders.ts";
 
 /**
  * Sets the expected secrets of a stack in the lab. They are generated once and stored in the copy of the stack file.

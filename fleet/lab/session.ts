@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { StackFiles } from "../../config/load.ts";
 import type { FaultRule } from "../../lab/world/faults.ts";
-import type { Folders } from "../folders.ts";
+import type { Folders } from "../project/folders.ts";
 
 /**
  * Opens the lab. Also sets its environment variables and working directory in this process until it is closed, because

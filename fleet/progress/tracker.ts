@@ -1,5 +1,5 @@
 import { effectPrefix, refusalPrefix, uncheckedNodes, upgradePrefix } from "../../facts/message.ts";
-import type { EngineEvent } from "../engine.ts";
+import type { EngineEvent } from "../engine/engine.ts";
 import type { DeploymentResource } from "../resume/identities.ts";
 import { nameOf, typeOf } from "./urn.ts";
 

@@ -1,6 +1,6 @@
 /** Combines the stacks of `status --json` to clusters and hosts. Pure functions. */
 import { sharedStack } from "../../stacks/names.ts";
-import type { FleetOutcome, StackOutcome } from "../outcome.ts";
+import type { FleetOutcome, StackOutcome } from "../run/outcome.ts";
 import type { ClusterDetails } from "../summary/cluster-details.ts";
 import type { GuestStatus, HostStatus } from "../summary/data-center.ts";
 import type { ClusterSummary } from "../summary/stack-summary.ts";

@@ -7,7 +7,7 @@ import type { KubernetesObject } from "../../catalogue/addon.ts";
 import { objectId, ownedByGit } from "../../catalogue/delivery/from-git.ts";
 import { repositoryObjects } from "../../components/downstream-clusters/cluster-plan.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
-import type { EngineStack } from "../engine.ts";
+import type { EngineStack } from "../engine/engine.ts";
 import type { DeploymentResource } from "./identities.ts";
 import type { ExportedState } from "./repair.ts";
 

@@ -1,6 +1,6 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { hostname } from "node:os";
-import type { EngineStack } from "../engine.ts";
+import type { EngineStack } from "../engine/engine.ts";
 import { updateInProgress } from "./cloud-locks.ts";
 
 /** A lock of a self-managed backend, such as files or S3. */

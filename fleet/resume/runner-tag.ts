@@ -3,7 +3,7 @@
  * the CI system guarantees that the earlier job has ended. Locks of all other machines are respected.
  */
 import { hostname } from "node:os";
-import type { EngineStack } from "../engine.ts";
+import type { EngineStack } from "../engine/engine.ts";
 import { breakStaleLocks } from "./locks.ts";
 
 const tag = "orrery:runner";

@@ -1,5 +1,5 @@
 import { rmSync } from "node:fs";
-import type { EngineStack, OperationOptions } from "../engine.ts";
+import type { EngineStack, OperationOptions } from "../engine/engine.ts";
 import { type DeploymentResource, marksOf } from "./identities.ts";
 import { breakStaleLocks } from "./locks.ts";
 import { readNotes, withNotes, writeNotes } from "./pending-creations.ts";

@@ -1,4 +1,4 @@
-import type { StackOutcome } from "../outcome.ts";
+import type { StackOutcome } from "../run/outcome.ts";
 import type { StackReview } from "./stack-review.ts";
 
 /** Assumed minutes for each kind of work. Nodes are created at the same time, and change one at a time. */

@@ -1,7 +1,7 @@
 /** Formats a preview for a pull request. The text has no times, paths or values, so the same plan gives the same text. */
 import { ConfigError, describe } from "../../config/problems.ts";
 import { messageOf } from "../../facts/message.ts";
-import { describeChanges, type FleetOutcome, type StackOutcome } from "../outcome.ts";
+import { describeChanges, type FleetOutcome, type StackOutcome } from "../run/outcome.ts";
 import { changeLines } from "../summary/outcome-text.ts";
 import { durationOf } from "./duration.ts";
 import { codeBlock, item, sentence, table } from "./markdown-text.ts";

@@ -1,8 +1,8 @@
-import type { FleetRequest } from "../arguments.ts";
-import { exitCodes } from "../command.ts";
-import { installTools } from "../install-tools.ts";
-import { runFleet } from "../run.ts";
-import { openTerminal, print } from "../terminal.ts";
+import type { FleetRequest } from "../command-line/arguments.ts";
+import { exitCodes } from "../command-line/command.ts";
+import { installTools } from "../command-line/install-tools.ts";
+import { openTerminal, print } from "../command-line/terminal.ts";
+import { runFleet } from "../run/run.ts";
 import { previewMarkdown, problemMarkdown } from "./markdown.ts";
 
 /** Previews stacks. Standard output gets only Markdown, also after an error, so that a pull request always has a comment. */

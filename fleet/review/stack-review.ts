@@ -1,6 +1,7 @@
 /** Selects from the preview of a stack what a reviewer must know. */
-import type { StackOutcome } from "../outcome.ts";
+
 import { nameOf, resourceOf, typeOf } from "../progress/urn.ts";
+import type { StackOutcome } from "../run/outcome.ts";
 import { type Comparison, type StackView, type Versions, viewOf } from "./comparison.ts";
 
 export interface StackReview {

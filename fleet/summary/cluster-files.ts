@@ -2,8 +2,8 @@ import { mkdirSync, rmSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { writeAtomically } from "../../io/write-atomically.ts";
 import { writeStoreFile } from "../backup/backup-status.ts";
-import type { StackOutputs } from "../engine.ts";
-import type { Folders } from "../folders.ts";
+import type { StackOutputs } from "../engine/engine.ts";
+import type { Folders } from "../project/folders.ts";
 import type { ExportedState } from "../resume/repair.ts";
 
 export function clusterFiles(folders: Folders, stack: string): { kubeconfig: string; talosconfig: string } {

@@ -1,7 +1,7 @@
 import { isAbsolute, relative } from "node:path";
 import { fileURLToPath } from "node:url";
-import { fleetCommand } from "../arguments.ts";
-import type { FleetOutcome } from "../outcome.ts";
+import { fleetCommand } from "../command-line/arguments.ts";
+import type { FleetOutcome } from "../run/outcome.ts";
 
 const kubectl = fileURLToPath(new URL("../../lab/bin/kubectl", import.meta.url));
 

@@ -1,10 +1,10 @@
 import Table from "cli-table3";
 import { printable } from "../../config/printable.ts";
 import { backupText } from "../backup/backup-status.ts";
-import { renderFailure } from "../failure.ts";
-import { countChanges, describeChanges, type FleetOutcome, type StackOutcome } from "../outcome.ts";
 import { duration } from "../progress/format.ts";
 import { nameOf, resourceOf, typeOf } from "../progress/urn.ts";
+import { renderFailure } from "../run/failure.ts";
+import { countChanges, describeChanges, type FleetOutcome, type StackOutcome } from "../run/outcome.ts";
 import { renderMoves } from "./moves.ts";
 import { nextSteps, shortPath } from "./next-steps.ts";
 import type { ClusterSummary, SharedSummary } from "./stack-summary.ts";

@@ -3,8 +3,8 @@ import { hasCredentials, stackVariables, type Variables } from "../../machines/p
 import { sharedStack } from "../../stacks/names.ts";
 import type { Work } from "../commands/context.ts";
 import type { Get } from "../doctor/findings.ts";
-import type { EngineStack, StackOutputs } from "../engine.ts";
-import { hasProxmoxKeys } from "../stack-secrets.ts";
+import type { EngineStack, StackOutputs } from "../engine/engine.ts";
+import { hasProxmoxKeys } from "../project/stack-secrets.ts";
 import { clusterDetails } from "./cluster-details.ts";
 import { readDataCenter } from "./data-center.ts";
 

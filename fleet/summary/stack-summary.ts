@@ -4,8 +4,8 @@ import type { Versions } from "../../facts/facts.ts";
 import { readNodeStates } from "../../operations/health/node-states.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import type { BackupStatus } from "../backup/backup-status.ts";
-import type { StackOutputs } from "../engine.ts";
-import type { Folders } from "../folders.ts";
+import type { StackOutputs } from "../engine/engine.ts";
+import type { Folders } from "../project/folders.ts";
 import { clusterFiles } from "./cluster-files.ts";
 import { readDownstreamStates } from "./downstream-states.ts";
 

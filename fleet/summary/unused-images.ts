@@ -1,4 +1,4 @@
-import type { Engine } from "../engine.ts";
+import type { Engine } from "../engine/engine.ts";
 
 /** Reports boot images of former releases that no VM has in its drive. */
 export async function unusedImageNotices(

@@ -3,7 +3,7 @@ import { cpSync, existsSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { readStackFiles } from "../../config/load.ts";
 import { ConfigError } from "../../config/problems.ts";
-import { rebootNodes } from "../../fleet/reboot.ts";
+import { rebootNodes } from "../../fleet/hosts/reboot.ts";
 import type { WorldState } from "../../lab/world/state.ts";
 import { planCluster } from "../../stacks/plan/plan.ts";
 import { withPulumi } from "../lab/support/automation.ts";

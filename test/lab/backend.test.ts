@@ -3,7 +3,7 @@ import { spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { hostname, tmpdir } from "node:os";
 import { join } from "node:path";
-import { backendFolder } from "../../fleet/cli.ts";
+import { backendFolder } from "../../fleet/engine/cli.ts";
 import { isStale } from "../../fleet/resume/locks.ts";
 import { silent, TestSite } from "./support/site.ts";
 

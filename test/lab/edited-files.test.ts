@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { appendFileSync } from "node:fs";
 import { join } from "node:path";
-import { foldersOf } from "../../fleet/folders.ts";
+import { copyStackFiles } from "../../fleet/engine/work-copy.ts";
 import type { Display } from "../../fleet/progress/display.ts";
-import { copyStackFiles } from "../../fleet/work-copy.ts";
+import { foldersOf } from "../../fleet/project/folders.ts";
 import { silent, TestSite } from "./support/site.ts";
 
 describe("stack files that are edited during a run in the lab", () => {

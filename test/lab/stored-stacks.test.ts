@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { extractSync } from "tar";
-import type { StackOutcome } from "../../fleet/outcome.ts";
+import type { StackOutcome } from "../../fleet/run/outcome.ts";
 import { TestSite } from "./support/site.ts";
 
 /** Events that interrupt a node or a downstream machine. */

@@ -1,6 +1,6 @@
 /** Documents of `status --json`, created from plans without an engine. */
 import { readStackFiles, type StackFiles } from "../../config/load.ts";
-import { emptyOutcome, type StackOutcome } from "../../fleet/outcome.ts";
+import { emptyOutcome, type StackOutcome } from "../../fleet/run/outcome.ts";
 import { clusterDetails } from "../../fleet/summary/cluster-details.ts";
 import type { DataCenter } from "../../fleet/summary/data-center.ts";
 import { type ClusterSummary, clusterSummary } from "../../fleet/summary/stack-summary.ts";

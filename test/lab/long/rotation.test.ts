@@ -3,7 +3,7 @@ import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { hostname } from "node:os";
 import { join } from "node:path";
 import talosBackup from "../../../catalogue/addons/talos-backup.ts";
-import { runCli } from "../../../fleet/cli.ts";
+import { runCli } from "../../../fleet/engine/cli.ts";
 import type { FaultRule } from "../../../lab/world/faults.ts";
 import { credentialsIn } from "../../../operations/rotation/certificates.ts";
 import { runCommand } from "../support/certificates.ts";

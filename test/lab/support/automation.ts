@@ -1,9 +1,9 @@
 import type { automation } from "@pulumi/pulumi";
 import { readStackFiles } from "../../../config/load.ts";
-import { Engine } from "../../../fleet/engine.ts";
-import { foldersOf } from "../../../fleet/folders.ts";
+import { Engine } from "../../../fleet/engine/engine.ts";
+import { copyStackFiles } from "../../../fleet/engine/work-copy.ts";
 import { openLabSession } from "../../../fleet/lab/session.ts";
-import { copyStackFiles } from "../../../fleet/work-copy.ts";
+import { foldersOf } from "../../../fleet/project/folders.ts";
 import type { FaultRule } from "../../../lab/world/faults.ts";
 import type { TestSite } from "./site.ts";
 

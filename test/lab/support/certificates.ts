@@ -1,6 +1,6 @@
 import { execFile } from "node:child_process";
 import { resolve } from "node:path";
-import { runCli } from "../../../fleet/cli.ts";
+import { runCli } from "../../../fleet/engine/cli.ts";
 import type { DeploymentResource } from "../../../fleet/resume/identities.ts";
 import { authorityIn, withClient } from "../../../fleet/rotation/state-edits.ts";
 import { issueAdminCertificate } from "../../../lab/talos/certificate.ts";

@@ -1,11 +1,11 @@
 import { readStackFiles } from "../../../config/load.ts";
-import { Engine, type EngineStack, type OperationOptions } from "../../../fleet/engine.ts";
-import { failureOf } from "../../../fleet/failure.ts";
-import { foldersOf } from "../../../fleet/folders.ts";
+import { Engine, type EngineStack, type OperationOptions } from "../../../fleet/engine/engine.ts";
+import { copyStackFiles } from "../../../fleet/engine/work-copy.ts";
 import { openLabSession } from "../../../fleet/lab/session.ts";
 import { type Change, Tracker } from "../../../fleet/progress/tracker.ts";
+import { foldersOf } from "../../../fleet/project/folders.ts";
 import { locksIn } from "../../../fleet/resume/locks.ts";
-import { copyStackFiles } from "../../../fleet/work-copy.ts";
+import { failureOf } from "../../../fleet/run/failure.ts";
 import type { Mishaps } from "./site.ts";
 
 /** Commands of the Pulumi CLI. */

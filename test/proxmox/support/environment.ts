@@ -3,7 +3,7 @@ import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { readStackFiles } from "../../../config/load.ts";
-import { foldersOf } from "../../../fleet/folders.ts";
+import { foldersOf } from "../../../fleet/project/folders.ts";
 import { openCommand } from "../../../lab/command/index.ts";
 import { openLab, siteOf } from "../../../lab/lab.ts";
 import type { LabProvider } from "../../../lab/protocol/provider.ts";

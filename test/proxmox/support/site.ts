@@ -3,7 +3,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
-import type { FleetOutcome, StackOutcome } from "../../../fleet/outcome.ts";
+import type { FleetOutcome, StackOutcome } from "../../../fleet/run/outcome.ts";
 import { requireWithin } from "../../../machines/wait.ts";
 import { nodeFlags } from "../../../tools/node-flags.js";
 import { TestSite } from "../../lab/support/site.ts";

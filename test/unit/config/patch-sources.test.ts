@@ -5,9 +5,9 @@ import { dirname, join } from "node:path";
 import { stringify } from "yaml";
 import { readStackFiles } from "../../../config/load.ts";
 import { ConfigError, describe as text } from "../../../config/problems.ts";
-import { foldersOf } from "../../../fleet/folders.ts";
-import { select } from "../../../fleet/stack-selection.ts";
-import { copyStackFiles, withChangedStackFiles } from "../../../fleet/work-copy.ts";
+import { copyStackFiles, withChangedStackFiles } from "../../../fleet/engine/work-copy.ts";
+import { foldersOf } from "../../../fleet/project/folders.ts";
+import { select } from "../../../fleet/run/stack-selection.ts";
 import { sharedValue } from "../../support/site.ts";
 
 describe("patches in files and as text", () => {

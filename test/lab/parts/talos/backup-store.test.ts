@@ -9,7 +9,7 @@ import { generateX25519Identity, identityToRecipient } from "age-encryption";
 import { backupStatus, backupText, storeOf, writeStoreFile } from "../../../../fleet/backup/backup-status.ts";
 import { drill } from "../../../../fleet/backup/commands.ts";
 import { findSnapshot, readIdentities } from "../../../../fleet/backup/snapshot-source.ts";
-import { foldersOf } from "../../../../fleet/folders.ts";
+import { foldersOf } from "../../../../fleet/project/folders.ts";
 import { withPrivateFolder } from "../../../../machines/tools/private-folder.ts";
 import { requireWithin } from "../../../../machines/wait.ts";
 import { Backup } from "../../../../operations/backup/backup.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { emptyOutcome, type FleetOutcome, type StackOutcome } from "../../../../fleet/outcome.ts";
+import { emptyOutcome, type FleetOutcome, type StackOutcome } from "../../../../fleet/run/outcome.ts";
 import { stateOf } from "../../../../fleet/summary/downstream-states.ts";
 import { downstreamMovesOf, movesOf } from "../../../../fleet/summary/moves.ts";
 import { renderOutcome } from "../../../../fleet/summary/outcome-text.ts";

@@ -1,0 +1,67 @@
+import { createInterface } from "node:readline/promises";
+import { printable } from "../../config/printable.ts";
+import type { RunOptions } from "../commands/context.ts";
+import { plainDisplay, terminalDisplay } from "../progress/display.ts";
+import type { FleetOutcome } from "../run/outcome.ts";
+import { stopOn } from "../run/stop.ts";
+import { renderOutcome } from "../summary/outcome-text.ts";
+import { UsageError } from "./arguments.ts";
+import { exitCodes } from "./command.ts";
+
+export interface Terminal {
+  /** Options for `runFleet`: progress display, handling of Ctrl-C, and confirmation. */
+  options: RunOptions;
+  /** Prints a line of progress. With `json`, it goes to standard error. */
+  log: (line: string) => void;
+}
+
+/** Connects a run to the terminal, or to the pipes, of this process. */
+export function openTerminal({ json, lab }: { json: boolean; lab: boolean }): Terminal {
+  const isTerminal = process.stdout.isTTY && process.stdout.columns > 0 && !json;
+  const log = (line: string) => void (json ? process.stderr : process.stdout).write(`${printable(line)}\n`);
+  const screen = { notice: "", columns: () => process.stdout.columns };
+  const notify = (text: string) => {
+    if (isTerminal) screen.notice = text;
+    else process.stderr.write(`\n${text}\n`);
+  };
+  const options: RunOptions = {
+    display: (stacks) => (isTerminal ? terminalDisplay(stacks, screen) : plainDisplay(log)),
+    stop: stopOn(process, process.stdin.isTTY || process.stderr.isTTY, notify),
+    confirm: lab ? undefined : confirmDestroy,
+    // Scripts have never needed --yes for a replacement.
+    confirmReplace: process.stdin.isTTY && process.stderr.isTTY ? confirmReplace : undefined,
+  };
+  return { options, log };
+}
+
+/** Writes to standard output, and waits until a pipe has accepted all of the text. */
+export function print(text: string): Promise<void> {
+  return new Promise((written) => process.stdout.write(text, () => written()));
+}
+
+/** Prints the result of a run and returns its exit code. */
+export async function printOutcome(outcome: FleetOutcome, json: boolean): Promise<number> {
+  await print(json ? `${JSON.stringify(outcome, undefined, 2)}\n` : `\n${renderOutcome(outcome, process.cwd())}`);
+  return outcome.ok ? exitCodes.ok : exitCodes.failed;
+}
+
+/**
+ * Asks the user to type a word.
+ * @throws UsageError if there is no terminal
+ */
+export async function confirm(consequence: string, word: string): Promise<boolean> {
+  if (!process.stdin.isTTY) throw new UsageError("cannot ask for confirmation without a terminal; add --yes");
+  const prompt = createInterface({ input: process.stdin, output: process.stderr });
+  // Ctrl-C and Ctrl-D reject the question.
+  const answer = await prompt.question(`${consequence} Type "${word}" to continue: `).catch(() => "");
+  prompt.close();
+  return answer.trim() === word;
+}
+
+function confirmDestroy(stacks: string[]): Promise<boolean> {
+  return confirm(`This permanently destroys ${stacks.join(", ")}.`, "destroy");
+}
+
+function confirmReplace(node: string): Promise<boolean> {
+  return confirm(`This permanently deletes everything on the system disk of ${node}.`, node);
+}

@@ -1,0 +1,35 @@
+import { existsSync, realpathSync, statSync } from "node:fs";
+import { join } from "node:path";
+import { pathToFileURL } from "node:url";
+import { fleetRun } from "../../stacks/fleet-run.ts";
+import type { Outputs, ProgramOptions } from "../../stacks/options.ts";
+import { projectFolder as ownFolder } from "../../tools/setup/places.js";
+import { projectSettings } from "../project/project-settings.ts";
+
+/** Returns the file that the Pulumi CLI runs in a project; undefined if the folder only has stack files. */
+export function entryOf(project: string): string | undefined {
+  // Another copy of Orrery's repository would run its own code, not this version.
+  if (existsSync(join(project, "stacks", "cluster.ts")) && realpathSync(project) !== ownFolder) return undefined;
+  const main = join(project, String(projectSettings(project).main ?? "."));
+  const files = [main, join(main, "index.ts"), join(main, "index.js")];
+  return files.find((file) => existsSync(file) && statSync(file).isFile());
+}
+
+/**
+ * Runs a project's program in this process, so that its transforms and its own resources apply as with the Pulumi CLI.
+ * @throws Error if the entry point does not run Orrery's program, because the engine would delete all resources
+ */
+export async function runEntry(project: string, options: ProgramOptions): Promise<Outputs> {
+  const file = entryOf(project);
+  const main = file
+    ? (await import(pathToFileURL(file).href)).default
+    : (await import("../../stacks/site-program.ts")).program;
+  const run = { options, isStarted: false };
+  const outputs = typeof main === "function" ? await fleetRun.run(run, main) : undefined;
+  if (!run.isStarted || !outputs) {
+    throw new Error(
+      `${file} must export a function that returns program() of this installation of Orrery; see docs/site.md`,
+    );
+  }
+  return outputs as Outputs;
+}

@@ -1,0 +1,132 @@
+/**
+ * Detects stacks that can be skipped, because nothing that affects their plan has changed since their last successful
+ * `up`. The fingerprint is stored as a tag of the stack, so it is available on every machine.
+ */
+
+import { existsSync, globSync, readFileSync } from "node:fs";
+import { join, relative } from "node:path";
+import { chartsFolder } from "../../catalogue/charts/archive.ts";
+import { imagesFolder, sha256 } from "../../io/checksums.ts";
+import { sharedStack } from "../../stacks/names.ts";
+import type { Work } from "../commands/context.ts";
+import { usesEsc } from "../project/stack-secrets.ts";
+import type { ExportedState } from "../resume/repair.ts";
+import type { EngineStack } from "./engine.ts";
+
+const tag = "orrery:last-up";
+
+/** Days after which the engine runs again: client certificates expire, and the providers renew them during an `up`. */
+const validDays = 7;
+
+const root = join(import.meta.dirname, "../..");
+
+/** Project files that affect the resources of a stack. */
+const programFiles = [
+  "index.ts",
+  "package{,-lock}.json",
+  "{config,stacks,components,catalogue,machines,operations,facts,io,sdks}/**/*.{ts,js,json}",
+];
+
+/** Computed at the start, because the files can change while the loaded program runs. */
+const programHash = hashOf(root, programFiles);
+
+/** Hashes of the code in projects, by folder. Node.js loads that code once, too. */
+const siteHashes = new Map<string, string>();
+
+/** Returns the hash of a project's own code: its entry point, its add-ons, and the files that they can import. */
+function siteHash(project: string): string {
+  const code = "{ts,mts,cts,js,mjs,cjs,json}";
+  const patterns = project === root ? [`addons/**/*.${code}`] : [`**/*.${code}`, "{pnpm-lock.yaml,yarn.lock}"];
+  if (!siteHashes.has(project)) siteHashes.set(project, hashOf(project, patterns));
+  return siteHashes.get(project) ?? "";
+}
+
+function hashOf(cwd: string, patterns: string[]): string {
+  const found = globSync(patterns, { cwd, withFileTypes: true, exclude: ({ name }) => name === "node_modules" });
+  const files = found
+    .filter((each) => !each.isDirectory())
+    .map((each) => relative(cwd, join(each.parentPath, each.name)));
+  // The files for stored commands name the folder of the package, which differs between machines.
+  const own = files.filter((file) => cwd === root || !/^components.[^/\\]+.lifecycle./.test(file));
+  return sha256(
+    own
+      .sort()
+      .map((file) => `${file}\n${textOf(join(cwd, file))}`)
+      .join("\n"),
+  );
+}
+
+/** Returns whether a plan of the stack would show no changes; false if that is uncertain. */
+export async function isUpToDate(work: Work, stack: EngineStack): Promise<boolean> {
+  const { folders, request, skipUpToDate } = work.context;
+  siteHash(folders.project);
+  if (!skipUpToDate || request.refresh || hasOtherInputs(work, stack)) return false;
+  const [day, fingerprint] = (await stack.tag(tag))?.split(" ") ?? [];
+  const age = today() - Number(day);
+  return age >= 0 && age < validDays && fingerprint === (await fingerprintOf(work, stack.opened));
+}
+
+/** Returns whether the plan depends on more than the fingerprint. */
+function hasOtherInputs({ context, stack: name }: Work, stack: EngineStack): boolean {
+  const { shared, clusters } = context.selection.files;
+  // Environments of Pulumi ESC change without any change of the files.
+  if (usesEsc(context.selection.texts[name] ?? "")) return true;
+  // Former images are deleted as soon as no VM of any cluster uses them.
+  if (name === sharedStack) return shared.retiredImages === "remove";
+  // A delayed release becomes due without any change of the files.
+  const isDelayed = clusters[name]?.after !== undefined;
+  // An `up` can succeed and leave an upgrade unfinished, if a node does not answer.
+  return isDelayed || stack.deployed.upgradingTo !== undefined || context.hasSharedChanges === true;
+}
+
+export async function recordUp(work: Work, stack: EngineStack): Promise<void> {
+  if (!work.context.skipUpToDate) return;
+  await stack.setTag(tag, `${today()} ${await fingerprintOf(work, await stack.exportState())}`);
+}
+
+/** Removes the record before an `up` with changes, because it can be interrupted. */
+export async function clearLastUp(work: Work, stack: EngineStack): Promise<void> {
+  if (work.context.skipUpToDate && (await stack.tag(tag)) !== undefined) await stack.setTag(tag, undefined);
+}
+
+function today(): number {
+  return Math.floor(Date.now() / 86_400_000);
+}
+
+async function fingerprintOf({ context, stack: name }: Work, state: ExportedState): Promise<string> {
+  const { engine, folders, request, selection } = context;
+  const parts = [
+    programHash,
+    siteHash(folders.project),
+    // The project file can set the configuration of all stacks.
+    textOf(join(folders.work, "Pulumi.yaml")),
+    // Secrets are only in the file.
+    selection.texts[name],
+    selection.plans[name] ?? selection.files.shared,
+    [chartsFolder, imagesFolder].map((folder) => textOf(join(folders.project, folder, "SHA256SUMS"))),
+    name !== sharedStack && (await engine.sharedOutputs()),
+    request.lab ? [] : credentialScope(),
+    providerVariables(),
+    state.deployment,
+  ];
+  return sha256(JSON.stringify(parts));
+}
+
+/**
+ * Returns the host and the user of the credentials. A new password or token of the same user does not affect the plan.
+ */
+function credentialScope(): string[] {
+  const { PROXMOX_VE_ENDPOINT = "", PROXMOX_VE_USERNAME = "", PROXMOX_VE_API_TOKEN = "" } = process.env;
+  return [PROXMOX_VE_ENDPOINT, PROXMOX_VE_USERNAME, PROXMOX_VE_API_TOKEN.split("=")[0] ?? ""];
+}
+
+/** Returns the variables that the SDK of the Kubernetes provider adds to its inputs. */
+function providerVariables(): [string, string | undefined][] {
+  return Object.entries(process.env)
+    .filter(([name]) => name.startsWith("PULUMI_K8S_"))
+    .sort();
+}
+
+function textOf(file: string): string {
+  return existsSync(file) ? readFileSync(file, "utf8") : "";
+}

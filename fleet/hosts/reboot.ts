@@ -1,0 +1,85 @@
+/** Reboots nodes of deployed clusters through the gate. The Pulumi program does not run, and no state changes. */
+import { messageOf } from "../../facts/message.ts";
+import { type Inventory, vmOfNode } from "../../machines/proxmox/vm-inventory.ts";
+import { nodesOf } from "../../operations/hosts/hosted-cluster.ts";
+import { Reboot } from "../../operations/nodes/reboot.ts";
+import { UsageError } from "../command-line/arguments.ts";
+import type { RunOptions } from "../commands/context.ts";
+import { isBadInput, requireKnown, type Session, withClusters } from "./session.ts";
+
+export interface RebootRequest {
+  /** @default all clusters */
+  cluster?: string;
+  nodes: string[];
+  /** Selects the nodes instead of their names. @default none */
+  host?: string;
+  /** Restarts the VMs, which applies their pending changes. @default false */
+  powerCycle?: boolean;
+  lab: boolean;
+  folder?: string;
+}
+
+export interface RebootOutcome {
+  ok: boolean;
+  rebooted: string[];
+  /** Nodes that were not rebooted, or are not healthy again. */
+  remaining: string[];
+  error?: string;
+}
+
+/** @throws UsageError or ConfigError before anything is started */
+export async function rebootNodes(
+  request: RebootRequest,
+  options: RunOptions,
+  log: (line: string) => void,
+): Promise<RebootOutcome> {
+  const { cluster, host, powerCycle } = request;
+  const rebooted: string[] = [];
+  let chosen = request.nodes;
+  try {
+    await withClusters({ ...request, clusters: cluster ? [cluster] : [] }, { options, log }, async (session) => {
+      const inventory = host === undefined && !powerCycle ? undefined : await locateVms(session, request, log);
+      const targets = session.clusters.map((each) => ({ each, names: namesIn(each, request, inventory) }));
+      chosen = targets.flatMap(({ names }) => names);
+      if (chosen.length === 0) throw new UsageError(`host ${host} has no node of ${cluster ?? "a deployed cluster"}`);
+      for (const { each, names } of targets.filter((target) => target.names.length > 0)) {
+        const vmOf = (name: string) => {
+          const node = nodesOf(each).find((candidate) => candidate.name === name);
+          return node && inventory && vmOfNode(inventory, each.tag, node);
+        };
+        const restarts = powerCycle ? { vms: session.vms, vmOf } : undefined;
+        await Reboot.onRequest({ ...each, endpoint: each.summary?.endpoint ?? "", restarts }, names, {
+          before(node) {
+            options.stop.run.throwIfAborted();
+            log(`rebooting ${node} of cluster ${each.cluster.name}`);
+          },
+          after: (node) => void rebooted.push(node),
+        });
+      }
+    });
+    return { ok: true, rebooted, remaining: [] };
+  } catch (error) {
+    if (isBadInput(error)) throw error;
+    const remaining = chosen.filter((name) => !rebooted.includes(name));
+    return { ok: false, rebooted, remaining, error: messageOf(error) };
+  }
+}
+
+/** Returns undefined if Proxmox VE does not answer, and the reboots do not need it. */
+function locateVms({ vms }: Session, { powerCycle }: RebootRequest, log: (line: string) => void) {
+  return vms.inventory().catch((error: unknown) => {
+    if (powerCycle) throw error;
+    log(`warning: using the hosts of the last \`up\`, which misses VMs that have moved: ${messageOf(error)}`);
+    return undefined;
+  });
+}
+
+function namesIn(hosted: Session["clusters"][number], { host, nodes }: RebootRequest, inventory?: Inventory): string[] {
+  const deployed = hosted.summary?.nodes ?? [];
+  const known = deployed.map(({ name }) => name);
+  for (const node of nodes) requireKnown(`node of cluster ${hosted.cluster.name}`, node, known);
+  if (host === undefined) return known.filter((name) => nodes.includes(name));
+  const hostOf = (node: (typeof deployed)[number]) =>
+    ((inventory && vmOfNode(inventory, hosted.tag, node)) ?? node).host;
+  return deployed.filter((node) => hostOf(node) === host).map(({ name }) => name);
+}

@@ -1,0 +1,42 @@
+import { existsSync, statSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { useAddonsOf } from "../../catalogue/addon-folder.ts";
+import { orrery } from "../../config/command-name.ts";
+import { siteFolder } from "../../tools/setup/places.js";
+import { UsageError } from "../command-line/arguments.ts";
+
+/** Folders of the fleet program. Git ignores them. */
+export interface Folders {
+  /** Folder with the stack files, and perhaps its own `Pulumi.yaml`. */
+  project: string;
+  /** `.orrery` or, in the lab, `.orrery/lab`. */
+  root: string;
+  /** Copies of the stack files, which the engine can change. */
+  work: string;
+  /** State of the lab's stacks. The state of a real fleet is in the user's Pulumi backend. */
+  state: string;
+}
+
+/**
+ * Returns the folder with the user's stack files, and adds its own add-ons to the catalogue.
+ * @throws UsageError if the folder does not exist
+ */
+export function projectFolder({ folder = siteFolder() }: { folder?: string }): string {
+  if (folder === undefined) {
+    throw new UsageError(`no Pulumi.yaml in this folder or above it; create a project with ${orrery("init")}`);
+  }
+  if (!existsSync(folder)) throw new UsageError(`--folder ${folder} does not exist`);
+  if (!statSync(folder).isDirectory()) throw new UsageError(`--folder ${folder} is not a folder`);
+  useAddonsOf(resolve(folder));
+  return resolve(folder);
+}
+
+export function foldersOf(project: string, lab: boolean): Folders {
+  const root = lab ? join(project, ".orrery", "lab") : join(project, ".orrery");
+  return {
+    project,
+    root,
+    work: join(root, "work"),
+    state: join(root, "state"),
+  };
+}

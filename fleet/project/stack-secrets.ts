@@ -1,0 +1,30 @@
+/** Finds missing secrets and credentials before an engine starts. Only the engine can decrypt them or open Pulumi ESC. */
+import { parse } from "yaml";
+import type { Problem, SharedConfig } from "../../config/index.ts";
+import { credentialKeys, endpointKey, type Variables } from "../../machines/proxmox/credentials.ts";
+import { credentialProblems } from "../../stacks/plan/credentials.ts";
+import type { ClusterPlan } from "../../stacks/plan/plan.ts";
+import { expectedSecrets, missingSecrets } from "../../stacks/plan/secrets.ts";
+import { configKeys } from "../engine/work-copy.ts";
+
+/** Returns whether a stack file imports environments of Pulumi ESC, which can provide any key. */
+export function usesEsc(text: string): boolean {
+  return Boolean(parse(text, { merge: true })?.environment);
+}
+
+/** Returns whether the configuration of a stack can have settings for the connection to Proxmox VE. */
+export function hasProxmoxKeys(text: string): boolean {
+  const keys: string[] = [...Object.values(credentialKeys), endpointKey];
+  return usesEsc(text) || configKeys(text).some((key) => keys.includes(key));
+}
+
+export function secretProblems(stack: string, text: string, plan: ClusterPlan): Problem[] {
+  if (usesEsc(text)) return [];
+  const keys = configKeys(text).map((key) => key.replace(/^orrery:/, ""));
+  return missingSecrets(expectedSecrets(plan), stack, keys);
+}
+
+/** @param texts of the stack files of a run. The program checks the credentials of stacks that have their own */
+export function environmentProblems(env: Variables, shared: SharedConfig, texts: readonly string[]): Problem[] {
+  return texts.every(hasProxmoxKeys) ? [] : credentialProblems(env, shared);
+}

@@ -1,0 +1,162 @@
+import { lostEngine } from "../../stacks/names.ts";
+import type { Tracker } from "../progress/tracker.ts";
+import { nameOf, resourceOf } from "../progress/urn.ts";
+
+export interface Failure {
+  /** Phase in which the operation failed: `deploying`. */
+  during: string;
+  /** Whether the run was stopped by a user. */
+  interrupted: boolean;
+  /** One entry for every resource that failed, or one without resource. */
+  causes: { resource?: string; message: string }[];
+  state: string;
+  next: string;
+}
+
+/** Generic messages of the engine, which are omitted if there are specific ones. */
+const generic = [
+  /^(update|preview|destroy|resource .*) failed$/,
+  /^one or more errors occurred/,
+  new RegExp(lostEngine),
+  // After a failure, the engine closes its providers while the program can still call their functions.
+  /grpc: the client connection is closing/,
+  // A program that has failed no longer answers the hooks that were still running.
+  /^(before|after) hook "[^"]+" failed: rpc error: code = (Canceled|Unavailable)/,
+];
+
+/** Messages of a stopped run that contain no further information. */
+const stopped = [
+  ...generic,
+  /^(update|preview|destroy|refresh) cancell?ed$/,
+  /^the engine exited unexpectedly/,
+  /^(interrupted|stop requested)$/,
+  // Calls between the engine, its providers and the program that were cut off.
+  /rpc error: code = Canceled|context canceled|code = Unavailable desc = error reading from server|Resource monitor is terminating/,
+  /\b(1 CANCELLED|14 UNAVAILABLE): /,
+];
+
+/** Suggestions for errors without a useful suggestion from the engine. */
+const remedies = [
+  {
+    pattern: /PULUMI_ACCESS_TOKEN must be set|not logged in to a backend/,
+    remedy: "log in to a backend (pulumi login, pulumi login file://<folder>, or set PULUMI_BACKEND_URL)",
+  },
+  {
+    pattern: /A region must be set when sending requests to S3/,
+    remedy: "add the region to the URL of the backend (s3://<bucket>?region=<region>)",
+  },
+  {
+    pattern: /passphrase must be set|incorrect passphrase/,
+    remedy: "set PULUMI_CONFIG_PASSPHRASE_FILE or PULUMI_CONFIG_PASSPHRASE to the passphrase of the stack's secrets",
+  },
+  {
+    pattern: /checksum mismatch: got .*, aborting/,
+    remedy: "rename or delete the file on the image storage that has the name of the boot image, but other content",
+  },
+  {
+    pattern: /checksum mismatch: got/,
+    remedy: "find out why the content of the boot image has changed (docs/troubleshooting.md#boot-image-refused)",
+  },
+  {
+    pattern: /'nodes\/[^/]+\/qemu-server\/\d+\.conf' does not exist/,
+    remedy: "refresh the state (pulumi refresh), because the VM was moved to another host or deleted",
+  },
+  {
+    pattern: /hostname lookup '[^']+' failed/,
+    remedy: "if the host no longer exists, remove its files from the state (pulumi state delete <URN>)",
+  },
+  {
+    pattern: /^Command \S+-router: [\s\S]*dial tcp/,
+    remedy: "if the router no longer exists, remove it from the state (docs/router.md#a-router-that-no-longer-exists)",
+  },
+];
+
+export function remedyFor(messages: string[]): string | undefined {
+  return remedies.find(({ pattern }) => messages.some((message) => pattern.test(message)))?.remedy;
+}
+
+const untouched = "nothing was changed";
+
+export interface FailureContext extends Pick<Failure, "during" | "interrupted"> {
+  tracker: Tracker;
+  /** True if the operation may have changed something. */
+  touched: boolean;
+  command: string;
+  /** Command that restores the stack's cluster. @default none */
+  restore?: string;
+}
+
+export function failureOf(error: unknown, context: FailureContext): Failure {
+  const { during, tracker, touched, command, restore, interrupted } = context;
+  const ignored = interrupted ? stopped : generic;
+  const causes = tracker.errors
+    .filter(({ text }) => !ignored.some((pattern) => pattern.test(text)))
+    .map(({ urn, text }) => ({
+      resource: urn && !urn.includes("::pulumi:pulumi:Stack::") ? resourceOf(urn) : undefined,
+      message: withoutOrigin(text),
+    }));
+  const reported = [...new Map(causes.map((cause) => [`${cause.resource}/${cause.message}`, cause])).values()];
+  const last = { message: errorLines(error) };
+  const unique: Failure["causes"] =
+    reported.length > 0 || (interrupted && stopped.some((pattern) => pattern.test(last.message))) ? reported : [last];
+  const remedy = remedyFor(unique.map(({ resource, message }) => `${resource}: ${message}`)) ?? "fix the cause";
+  const retry = `${interrupted ? "" : `${remedy}, then: `}${command}${touched ? " (continues from here)" : ""}`;
+  const isLost = unique.some(({ message }) => /cluster \S+ has lost its data/.test(message));
+  return {
+    during,
+    interrupted,
+    causes: unique,
+    state: touched ? stateOf(tracker, during) : untouched,
+    next: isLost && restore ? restore : retry,
+  };
+}
+
+/**
+ * Removes the origin of an error. The engine names the hook that has refused an operation. Bridged providers such as
+ * `proxmoxve` report each error twice: in their log with file and version, and as the only item of a list.
+ * The SDK keeps adding the properties that a rejected output reaches to an error that it has already reported.
+ */
+function withoutOrigin(message: string): string {
+  return message
+    .trim()
+    .replace(/^(error serializing property "[^"]*": )+/, "")
+    .replace(/^1 error occurred:\s*\* /, "")
+    .replace(/^(?:before|after) hook "[^"]+" failed: /, "")
+    .replace(/^\S+\.go:\d+: (?:sdk\.\w+: )?([\s\S]*): provider=[\w-]+@[\w.+-]+$/, "$1");
+}
+
+export function renderFailure({ causes, state, next }: Failure): string {
+  const errors = causes.map(({ resource, message }) =>
+    `  error: ${resource ? `${resource}: ` : ""}${readable(message)}`.replaceAll("\n", "\n    "),
+  );
+  return [...errors, `  state: ${state}`, `  next:  ${next}`].join("\n");
+}
+
+/** Shortens quoted commands to a part of a line, and omits their progress. */
+function readable(message: string): string {
+  return message
+    .replace(/\nwaiting for .*/g, "")
+    .replace(/running "((?:[^"\\]|\\.)*)"/, (quote, command: string) =>
+      command.length > 100 ? `running "${command.slice(0, 97)}..."` : quote,
+    );
+}
+
+function stateOf(tracker: Tracker, during: string): string {
+  const failed = [...tracker.failed].map(nameOf);
+  // The program can refuse to destroy a stack.
+  if (during === "destroying" && failed.length === 0 && tracker.changes.length === 0) return untouched;
+  const but = failed.length > 0 ? `; failed: ${failed.join(", ")}` : "";
+  const done =
+    during === "destroying"
+      ? `deleted resources: ${tracker.changes.filter(({ operation }) => operation === "delete").length}`
+      : `up-to-date resources: ${tracker.view.done}`;
+  return `${done}${but}; the state is saved`;
+}
+
+function errorLines(error: unknown): string {
+  const text = error instanceof Error ? error.message : String(error);
+  if (!(error instanceof Error) || !("commandResult" in error)) return text;
+  const lines = text.split("\n").map((line) => line.trim().replace(/^(stderr|err\?): /, ""));
+  const errors = [...new Set(lines.filter((line) => line.startsWith("error: ")))];
+  return errors.join("\n").replaceAll(/^error: /gm, "") || "the engine exited unexpectedly; it may have been killed";
+}

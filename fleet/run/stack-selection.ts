@@ -1,0 +1,76 @@
+import { existsSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { checkStackFiles, type StackFiles, stackFileName } from "../../config/load.ts";
+import { ConfigError, type Problem } from "../../config/problems.ts";
+import { suggestion } from "../../config/suggest.ts";
+import { sharedStack } from "../../stacks/names.ts";
+import { type ClusterPlan, checkCluster, problemsOfOthers } from "../../stacks/plan/plan.ts";
+import { type FleetRequest, UsageError } from "../command-line/arguments.ts";
+import { foldersOf } from "../project/folders.ts";
+import { environmentProblems, secretProblems } from "../project/stack-secrets.ts";
+import { clusterFiles } from "../summary/cluster-files.ts";
+
+export interface Selection {
+  files: StackFiles;
+  /** Stacks to process, including `shared` if the command needs it. */
+  stacks: string[];
+  plans: Record<string, ClusterPlan>;
+  /** Text of the stack files, which can change during a run. */
+  texts: Record<string, string>;
+}
+
+/**
+ * Finds the stacks of a request and validates all stack files before anything is started.
+ * @throws UsageError if a stack has no file
+ * @throws ConfigError with all problems of all files
+ */
+export function select(project: string, request: FleetRequest): Selection {
+  const checked = checkStackFiles(project);
+  const clusters = Object.keys(checked.clusters);
+  const stacks = stacksOf(request, clusters, checked.problems);
+  const problems = [...checked.problems];
+  const plans: Record<string, ClusterPlan> = {};
+  // The lab has its own secrets, and `status` does not run the program.
+  const needsSecrets = !request.lab && request.verb !== "status";
+  if (checked.shared) {
+    const files = { shared: checked.shared, clusters: checked.clusters, created: checked.created };
+    const folders = foldersOf(project, request.lab);
+    const deployedStacks = clusters.filter((name) => existsSync(clusterFiles(folders, name).kubeconfig));
+    for (const stack of stacks.filter((name) => name in checked.clusters)) {
+      const { plan, problems: own } = checkCluster(stack, { ...files, deployedStacks });
+      problems.push(...own);
+      if (!plan) continue;
+      plans[stack] = plan;
+      if (needsSecrets) problems.push(...secretProblems(stack, textOf(project, stack), plan));
+    }
+    const readable = stacks.filter((name) => name === sharedStack || name in checked.clusters);
+    const texts = Object.fromEntries(readable.map((stack) => [stack, textOf(project, stack)]));
+    if (needsSecrets) problems.push(...environmentProblems(process.env, checked.shared, Object.values(texts)));
+    if (problems.length === 0) return { files, stacks, plans, texts };
+    problems.push(...problemsOfOthers(stacks, files));
+  }
+  throw new ConfigError(problems);
+}
+
+function stacksOf(request: FleetRequest, clusters: string[], problems: Problem[]): string[] {
+  const known = [sharedStack, ...clusters];
+  // The stack may exist if a file cannot be read; the file's problems are reported instead.
+  const invalidFiles = problems.map(({ file }) => file);
+  for (const stack of request.stacks) {
+    if (known.includes(stack) || invalidFiles.includes(stackFileName(stack))) continue;
+    const file = stackFileName(stack);
+    const way =
+      request.verb === "destroy" ? `destroying a cluster requires its stack file; restore ${file}` : undefined;
+    const hint = suggestion(stack, known) ?? way;
+    throw new UsageError(
+      `unknown stack "${stack}": ${file} does not exist; available: ${known.join(", ")}${hint ? `; ${hint}` : ""}`,
+    );
+  }
+  if (request.stacks.length === 0) return known;
+  const withShared = (request.verb === "up" || request.verb === "preview") && !request.only;
+  return [...new Set(withShared ? [sharedStack, ...request.stacks] : request.stacks)];
+}
+
+function textOf(project: string, stack: string): string {
+  return readFileSync(join(project, stackFileName(stack)), "utf8");
+}

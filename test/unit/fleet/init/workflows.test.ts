@@ -1,0 +1,48 @@
+import assert from "node:assert/strict";
+import { runInNewContext } from "node:vm";
+import { parse } from "yaml";
+import { githubWorkflows } from "../../../../fleet/init/workflows.ts";
+
+const [deploy, nightly, review] = ["deploy", "nightly", "review"].map((name) =>
+  parse(githubWorkflows()[`.github/workflows/orrery-${name}.yml`]),
+);
+
+describe("the settings of the workflows", () => {
+  /** The condition only uses operators that JavaScript has too. */
+  function deploysProduction(event: string, vars = {}, staging = "success"): boolean {
+    const shared = { result: "success", outputs: { stages: '{"production":["sol"]}' } };
+    const context = { github: { event_name: event }, vars, needs: { shared, staging: { result: staging } } };
+    return runInNewContext(deploy.jobs.production.if, { ...context, cancelled: () => false, fromJSON: JSON.parse });
+  }
+
+  it("deploy production after a manual start, and after a push only on request", () => {
+    assert.equal(deploysProduction("push"), false);
+    assert.equal(deploysProduction("push", { ORRERY_PRODUCTION: "false" }), false);
+    assert.equal(deploysProduction("push", { ORRERY_PRODUCTION: "push" }), true);
+    assert.equal(deploysProduction("workflow_dispatch"), true);
+    assert.equal(deploysProduction("workflow_dispatch", {}, "failure"), false);
+  });
+
+  it("let only jobs of the same stack wait for each other, and give them more than six hours", () => {
+    assert.equal(deploy.concurrency, undefined);
+    for (const job of Object.values(deploy.jobs)) {
+      assert.equal(job.concurrency, `orrery-stack-${job.env.STACK}`);
+      assert.ok(job["timeout-minutes"] > 360);
+    }
+  });
+
+  it("give the nightly jobs an environment that no job with reviewers has", () => {
+    const environmentsOf = ({ jobs }) => Object.values(jobs).map(({ environment }) => environment);
+    const others = [deploy, review].flatMap(environmentsOf);
+    for (const name of environmentsOf(nightly)) assert.ok(name && !others.includes(name), name);
+  });
+
+  it("end each job that has credentials with their removal", () => {
+    const jobs = [deploy, nightly, review].flatMap(({ jobs }) => Object.values(jobs)).filter(({ env }) => env);
+    assert.equal(jobs.length, 6);
+    for (const { steps, env } of jobs) {
+      assert.deepEqual([steps.at(-1).name, steps.at(-1).if], ["Delete the credentials from the runner", "always()"]);
+      assert.match(env.PULUMI_CREDENTIALS_PATH, /^\.orrery\//);
+    }
+  });
+});
