@@ -61,6 +61,8 @@ config:
     # docs/downstream-clusters.md and docs/downstream-services.md.
     downstream:
       domain: example.net
+      # The router also peers with the Proxmox hosts, so its ASN must differ from theirs.
+      network: { routerAsn: 65000 }
       proxmox: { url: "https://pve01.example.net:8006" }
       vault: true
       apps: push

@@ -39,6 +39,7 @@ import { planNodeImages } from "./images/node-images.ts";
 import { netbootProblems, withNetbootMachines } from "./netboot.ts";
 import { planAddresses } from "./network/addresses.ts";
 import { routerProblems } from "./network/router-access.ts";
+import { routerAsnProblems } from "./network/router-asn.ts";
 import type { Site } from "./site.ts";
 
 export interface ClusterPlan {
@@ -164,6 +165,7 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
       : []),
     ...addresses.problems,
     ...routerProblems(config, site.shared, addresses.plan),
+    ...routerAsnProblems(stack, site),
     ...collisionProblems(stack, { ...site, guests, ...(keepsItsId ? { deployedStacks: [stack] } : {}) }),
     ...addonStorageProblems(config, site.shared, deployed),
     ...nodeProblems,

@@ -2,9 +2,12 @@
 import type { ClusterConfig } from "../../../config/index.ts";
 import type { NodePlan } from "../../../facts/facts.ts";
 import { familyOf } from "../../../facts/ranges.ts";
+import { routerAsnWarnings } from "./router-asn.ts";
 
-export function networkWarnings({ network }: ClusterConfig, nodes: readonly NodePlan[]): string[] {
-  const warnings: string[] = [];
+export function networkWarnings(config: ClusterConfig, nodes: readonly NodePlan[]): string[] {
+  const { network } = config;
+  const hasSpeaker = nodes.some(({ asn }) => asn !== undefined);
+  const warnings = routerAsnWarnings(config, hasSpeaker);
   if (network.mode === "external" && network.primaryFamily === undefined) {
     const [first, second] = network.nodeSubnets.map(familyOf);
     if (first === "ipv4" && second === "ipv6") {
