@@ -13,10 +13,10 @@ import {
 import { commandHelp, exitCodes, parseCall } from "./command-line/command.ts";
 import { commandTable } from "./command-line/command-table.ts";
 import { installTools } from "./command-line/install-tools.ts";
-import type { RunOptions } from "./commands/context.ts";
 import { projectFolder } from "./project/folders.ts";
 import { remedyFor } from "./run/failure.ts";
 import type { FleetOutcome } from "./run/outcome.ts";
+import type { RunOptions } from "./run/work.ts";
 
 // Caches compiled code between runs. Only affects modules that are loaded later, which is most of the program.
 enableCompileCache();
@@ -67,18 +67,18 @@ async function run(
 ): Promise<FleetOutcome | undefined> {
   switch (request.verb) {
     case "upgrade":
-      return (await import("./commands/upgrade.ts")).runUpgrade(request, options, report);
+      return (await import("./run/upgrade.ts")).runUpgrade(request, options, report);
     case "replace":
-      return (await import("./commands/replace.ts")).runReplace(request, options);
+      return (await import("./run/replace.ts")).runReplace(request, options);
     case "images":
-      return (await import("./commands/images.ts")).runImages(request, options);
+      return (await import("./run/images.ts")).runImages(request, options);
     default:
       return (await import("./run/run.ts")).runFleet(request, options);
   }
 }
 
 async function performRender(request: RenderRequest): Promise<number> {
-  const { renderedText, renderStack } = await import("./commands/render.ts");
+  const { renderedText, renderStack } = await import("./render/render-stack.ts");
   const rendered = renderStack(request, projectFolder(request));
   process.stdout.write(`${request.json ? JSON.stringify(rendered, undefined, 2) : renderedText(rendered)}\n`);
   return exitCodes.ok;

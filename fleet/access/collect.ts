@@ -2,11 +2,11 @@ import { readFileSync } from "node:fs";
 import { messageOf } from "../../facts/message.ts";
 import { readChildren } from "../../operations/downstream/credentials.ts";
 import { type FleetRequest, UsageError } from "../command-line/arguments.ts";
-import type { RunOptions } from "../commands/context.ts";
 import { openLabSession } from "../lab/session.ts";
 import type { Folders } from "../project/folders.ts";
 import { runFleet } from "../run/run.ts";
 import { select } from "../run/stack-selection.ts";
+import type { RunOptions } from "../run/work.ts";
 import { clusterFiles } from "../summary/cluster-files.ts";
 import type { Access } from "./merge.ts";
 

@@ -1,9 +1,9 @@
 import { createInterface } from "node:readline/promises";
 import { printable } from "../../config/printable.ts";
-import type { RunOptions } from "../commands/context.ts";
 import { plainDisplay, terminalDisplay } from "../progress/display.ts";
 import type { FleetOutcome } from "../run/outcome.ts";
 import { stopOn } from "../run/stop.ts";
+import type { RunOptions } from "../run/work.ts";
 import { renderOutcome } from "../summary/outcome-text.ts";
 import { UsageError } from "./arguments.ts";
 import { exitCodes } from "./command.ts";

@@ -1,10 +1,10 @@
 import { sharedStack } from "../../stacks/names.ts";
 import type { FleetRequest } from "../command-line/arguments.ts";
-import type { RunOptions, Work } from "../commands/context.ts";
 import { resourceOf } from "../progress/urn.ts";
 import { sorted } from "../review/stack-review.ts";
 import type { StackOutcome } from "../run/outcome.ts";
 import { runFleet } from "../run/run.ts";
+import type { RunOptions, Work } from "../run/work.ts";
 import { clusterFiles, writeClusterFiles } from "../summary/cluster-files.ts";
 import { expiryNotice } from "../summary/differences.ts";
 import { machineDrift } from "./machine-drift.ts";

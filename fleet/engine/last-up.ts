@@ -8,9 +8,9 @@ import { join, relative } from "node:path";
 import { chartsFolder } from "../../catalogue/charts/archive.ts";
 import { imagesFolder, sha256 } from "../../io/checksums.ts";
 import { sharedStack } from "../../stacks/names.ts";
-import type { Work } from "../commands/context.ts";
 import { usesEsc } from "../project/stack-secrets.ts";
 import type { ExportedState } from "../resume/repair.ts";
+import type { Work } from "../run/work.ts";
 import type { EngineStack } from "./engine.ts";
 
 const tag = "orrery:last-up";

@@ -3,7 +3,7 @@
  * it, and its guards would refuse to create a lost object again.
  */
 import { orrery } from "../../config/command-name.ts";
-import type { Work } from "../commands/context.ts";
+import type { Work } from "../run/work.ts";
 import type { EngineStack } from "./engine.ts";
 
 /** Source: github.com/pulumi/pulumi-kubernetes, v4.34.2: provider/pkg/provider/provider.go (`Read`). */

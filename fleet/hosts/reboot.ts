@@ -4,7 +4,7 @@ import { type Inventory, vmOfNode } from "../../machines/proxmox/vm-inventory.ts
 import { nodesOf } from "../../operations/hosts/hosted-cluster.ts";
 import { Reboot } from "../../operations/nodes/reboot.ts";
 import { UsageError } from "../command-line/arguments.ts";
-import type { RunOptions } from "../commands/context.ts";
+import type { RunOptions } from "../run/work.ts";
 import { isBadInput, requireKnown, type Session, withClusters } from "./session.ts";
 
 export interface RebootRequest {

@@ -12,12 +12,12 @@ import { VmControl } from "../../machines/proxmox/vm-control.ts";
 import type { HostedCluster, HostedNode } from "../../operations/hosts/hosted-cluster.ts";
 import type { Place } from "../backup/deployed-cluster.ts";
 import { type FleetRequest, UsageError } from "../command-line/arguments.ts";
-import type { RunOptions } from "../commands/context.ts";
 import { stackConfig } from "../doctor/examine.ts";
 import { openLabSession } from "../lab/session.ts";
 import { foldersOf, projectFolder } from "../project/folders.ts";
 import { runFleet } from "../run/run.ts";
 import { type Selection, select } from "../run/stack-selection.ts";
+import type { RunOptions } from "../run/work.ts";
 import { clusterFiles } from "../summary/cluster-files.ts";
 import type { ClusterSummary } from "../summary/stack-summary.ts";
 

@@ -3,8 +3,8 @@ import { X509Certificate } from "node:crypto";
 import { credentialsIn, issueTalosClient, pemOf, withCredentials } from "../../operations/rotation/certificates.ts";
 import { fetchKubeconfig } from "../../operations/rotation/fetch-kubeconfig.ts";
 import { fleetCommand } from "../command-line/arguments.ts";
-import type { Work } from "../commands/context.ts";
 import type { EngineStack, StackOutputs } from "../engine/engine.ts";
+import type { Work } from "../run/work.ts";
 import { authorityIn } from "./state-edits.ts";
 
 /** Time for the control planes to issue a kubeconfig. */

@@ -3,11 +3,6 @@ import { netbootServers } from "../../config/netboot.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { resolveBackend } from "../backend/relative-paths.ts";
 import { type FleetRequest, fleetCommand, type Verb } from "../command-line/arguments.ts";
-import { type Context, type RunOptions, Work } from "../commands/context.ts";
-import { destroy } from "../commands/destroy.ts";
-import { preview } from "../commands/preview.ts";
-import { status } from "../commands/status.ts";
-import { up } from "../commands/up.ts";
 import { backendFolder } from "../engine/cli.ts";
 import { Engine, type EngineEnvironment } from "../engine/engine.ts";
 import { copyStackFiles } from "../engine/work-copy.ts";
@@ -15,11 +10,16 @@ import { openLabSession } from "../lab/session.ts";
 import type { LineResult } from "../progress/display.ts";
 import { type Folders, foldersOf, projectFolder } from "../project/folders.ts";
 import { downstreamMovesOf, movesOf } from "../summary/moves.ts";
+import { destroy } from "./destroy.ts";
 import { failureOf } from "./failure.ts";
 import { countChanges, describeChanges, type FleetOutcome, type StackOutcome } from "./outcome.ts";
+import { preview } from "./preview.ts";
 import { orderOf, runSteps, type Steps } from "./schedule.ts";
 import { select } from "./stack-selection.ts";
+import { status } from "./status.ts";
 import type { Stop } from "./stop.ts";
+import { up } from "./up.ts";
+import { type Context, type RunOptions, Work } from "./work.ts";
 
 const verbs: Record<Verb, (work: Work) => Promise<void>> = { up, preview, destroy, status };
 

@@ -1,10 +1,10 @@
 import { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { hasCredentials, stackVariables, type Variables } from "../../machines/proxmox/credentials.ts";
 import { sharedStack } from "../../stacks/names.ts";
-import type { Work } from "../commands/context.ts";
 import type { Get } from "../doctor/findings.ts";
 import type { EngineStack, StackOutputs } from "../engine/engine.ts";
 import { hasProxmoxKeys } from "../project/stack-secrets.ts";
+import type { Work } from "../run/work.ts";
 import { clusterDetails } from "./cluster-details.ts";
 import { readDataCenter } from "./data-center.ts";
 

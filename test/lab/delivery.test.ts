@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { renderStack } from "../../fleet/commands/render.ts";
+import { renderStack } from "../../fleet/render/render-stack.ts";
 import type { FleetOutcome, StackOutcome } from "../../fleet/run/outcome.ts";
 import type { KubernetesObject } from "../../lab/talos/interface.ts";
 import { changed } from "./support/judge.ts";

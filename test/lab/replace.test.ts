@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { runReplace } from "../../fleet/commands/replace.ts";
+import { runReplace } from "../../fleet/run/replace.ts";
 import { silent, TestSite } from "./support/site.ts";
 
 describe("the replacement of a node in the lab", () => {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { cpSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
-import { renderStack } from "../../../fleet/commands/render.ts";
+import { renderStack } from "../../../fleet/render/render-stack.ts";
 import { TestRepository } from "../support/repository.ts";
 import { TestSite } from "../support/site.ts";
 

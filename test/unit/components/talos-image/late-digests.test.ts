@@ -6,7 +6,7 @@ import { parse, stringify } from "yaml";
 import { planImage } from "../../../../components/talos-image/image-plan.ts";
 import { recordLateDigests, withExistingImages } from "../../../../components/talos-image/late-digests.ts";
 import { type Release, type SharedConfig, sharedSchema } from "../../../../config/index.ts";
-import { renderStack } from "../../../../fleet/commands/render.ts";
+import { renderStack } from "../../../../fleet/render/render-stack.ts";
 import { exampleFolder } from "../../../../tools/setup/places.js";
 
 const digest = (letter: string) => `@sha256:${letter.repeat(64)}`;

@@ -3,9 +3,9 @@ import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } fr
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { mock } from "node:test";
-import type { Work } from "../../../../fleet/commands/context.ts";
 import type { EngineStack } from "../../../../fleet/engine/engine.ts";
 import { clearLastUp, isUpToDate, recordUp } from "../../../../fleet/engine/last-up.ts";
+import type { Work } from "../../../../fleet/run/work.ts";
 
 const project = join(import.meta.dirname, "../../../..");
 

@@ -3,7 +3,7 @@ import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, 
 import { tmpdir } from "node:os";
 import { dirname, join, relative } from "node:path";
 import { parse, parseAllDocuments, stringify } from "yaml";
-import { renderedText, renderStack } from "../../../../fleet/commands/render.ts";
+import { renderedText, renderStack } from "../../../../fleet/render/render-stack.ts";
 import { fleet } from "../../../support/fleet.ts";
 
 describe("fleet render", () => {

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { EventEmitter, once } from "node:events";
 import { join } from "node:path";
-import { type Context, Work } from "../../../../fleet/commands/context.ts";
 import { type Stop, stopOn } from "../../../../fleet/run/stop.ts";
+import { type Context, Work } from "../../../../fleet/run/work.ts";
 import { nodeFlags } from "../../../../tools/node-flags.js";
 import { projectFolder } from "../../../../tools/setup/places.js";
 

@@ -1,9 +1,9 @@
 import { type FleetRequest, fleetCommand, type ReplaceRequest } from "../command-line/arguments.ts";
 import { projectFolder } from "../project/folders.ts";
-import type { FleetOutcome } from "../run/outcome.ts";
-import { runFleet } from "../run/run.ts";
-import { select } from "../run/stack-selection.ts";
-import type { RunOptions } from "./context.ts";
+import type { FleetOutcome } from "./outcome.ts";
+import { runFleet } from "./run.ts";
+import { select } from "./stack-selection.ts";
+import type { RunOptions } from "./work.ts";
 
 /**
  * Creates a broken node again, with the same name, addresses and data disks. The node leaves its cluster first. After

@@ -7,7 +7,7 @@ import { imagesFolder, pinnedImages } from "../../io/checksums.ts";
 import { renderedAccess } from "../../machines/proxmox/cluster-api-access.ts";
 import { planCluster } from "../../stacks/plan/plan.ts";
 import type { RenderRequest } from "../command-line/arguments.ts";
-import { repositoryPart } from "../render/git-repository.ts";
+import { repositoryPart } from "./git-repository.ts";
 import {
   filesToKeep,
   rejectLosses,
@@ -17,8 +17,8 @@ import {
   rejectRemovedClusters,
   rejectRemovedData,
   rejectVersions,
-} from "../render/removed-files.ts";
-import { manifestsOf, noLongerRendered, renderedAgain, type Written, writePart } from "../render/write.ts";
+} from "./removed-files.ts";
+import { manifestsOf, noLongerRendered, renderedAgain, type Written, writePart } from "./write.ts";
 
 export interface Rendered extends Written {
   stack: string;

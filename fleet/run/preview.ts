@@ -7,7 +7,7 @@ import { managedByGitIn } from "../resume/git-managed.ts";
 import { plainOutputs } from "../resume/repair.ts";
 import { viewOf } from "../review/comparison.ts";
 import { expiryProblem } from "../rotation/expired.ts";
-import type { Work } from "./context.ts";
+import type { Work } from "./work.ts";
 
 /** Shows the changes that `up` would make. Creates an empty stack to plan in if there is none. */
 export async function preview(work: Work): Promise<void> {

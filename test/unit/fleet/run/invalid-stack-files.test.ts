@@ -4,9 +4,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { stringify } from "yaml";
 import { ConfigError } from "../../../../config/problems.ts";
-import type { RunOptions } from "../../../../fleet/commands/context.ts";
-import { runImages } from "../../../../fleet/commands/images.ts";
-import { runUpgrade } from "../../../../fleet/commands/upgrade.ts";
+import { runImages } from "../../../../fleet/run/images.ts";
+import { runUpgrade } from "../../../../fleet/run/upgrade.ts";
+import type { RunOptions } from "../../../../fleet/run/work.ts";
 import { sharedValue } from "../../../support/site.ts";
 
 describe("commands that change copies of the stack files", () => {

@@ -6,11 +6,11 @@ import { sharedStack } from "../../stacks/names.ts";
 import { type FleetRequest, fleetCommand, type UpgradeRequest, UsageError } from "../command-line/arguments.ts";
 import { withChangedStackFiles } from "../engine/work-copy.ts";
 import { foldersOf, projectFolder } from "../project/folders.ts";
-import type { FleetOutcome, StackOutcome } from "../run/outcome.ts";
-import { runFleet } from "../run/run.ts";
-import { select } from "../run/stack-selection.ts";
-import { type ReleaseVersions, upgradePath } from "../run/upgrade-path.ts";
-import type { RunOptions } from "./context.ts";
+import type { FleetOutcome, StackOutcome } from "./outcome.ts";
+import { runFleet } from "./run.ts";
+import { select } from "./stack-selection.ts";
+import { type ReleaseVersions, upgradePath } from "./upgrade-path.ts";
+import type { RunOptions } from "./work.ts";
 
 /**
  * Upgrades a cluster to the release in its stack file, through all minor versions in between. Each step is an `up`

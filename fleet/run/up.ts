@@ -21,8 +21,8 @@ import { removeTornSidecars } from "../resume/sidecars.ts";
 import { clusterFiles, hasClusterFiles, writeClusterFiles } from "../summary/cluster-files.ts";
 import { machineWarnings, readFolderWarnings } from "../summary/downstream-warnings.ts";
 import { summaryOf } from "../summary/stack-summary.ts";
-import type { Work } from "./context.ts";
 import { previewStack } from "./preview.ts";
+import type { Work } from "./work.ts";
 
 export async function up(work: Work): Promise<void> {
   const { engine, folders, request, selection, stateFolder } = work.context;

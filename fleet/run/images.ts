@@ -3,9 +3,9 @@ import { sharedStack } from "../../stacks/names.ts";
 import { type FleetRequest, fleetCommand, type ImagesRequest, UsageError } from "../command-line/arguments.ts";
 import { withChangedStackFiles } from "../engine/work-copy.ts";
 import { foldersOf, projectFolder } from "../project/folders.ts";
-import type { FleetOutcome } from "../run/outcome.ts";
-import { runFleet } from "../run/run.ts";
-import type { RunOptions } from "./context.ts";
+import type { FleetOutcome } from "./outcome.ts";
+import { runFleet } from "./run.ts";
+import type { RunOptions } from "./work.ts";
 
 /**
  * Shows the boot images, or deletes those that neither a release nor a VM uses.

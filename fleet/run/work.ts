@@ -6,9 +6,9 @@ import { type Change, Tracker } from "../progress/tracker.ts";
 import { resourceOf } from "../progress/urn.ts";
 import type { Folders } from "../project/folders.ts";
 import type { Settled } from "../resume/settle.ts";
-import { emptyOutcome, type StackOutcome } from "../run/outcome.ts";
-import type { Selection } from "../run/stack-selection.ts";
-import type { Stop } from "../run/stop.ts";
+import { emptyOutcome, type StackOutcome } from "./outcome.ts";
+import type { Selection } from "./stack-selection.ts";
+import type { Stop } from "./stop.ts";
 
 export interface RunOptions {
   display: (stacks: string[]) => Display;

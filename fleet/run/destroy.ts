@@ -3,7 +3,7 @@ import { projectSettings } from "../project/project-settings.ts";
 import { settle } from "../resume/settle.ts";
 import { removeTornSidecars } from "../resume/sidecars.ts";
 import { removeClusterFiles } from "../summary/cluster-files.ts";
-import type { Work } from "./context.ts";
+import type { Work } from "./work.ts";
 
 export async function destroy(work: Work): Promise<void> {
   const { engine, folders, request, selection, stateFolder } = work.context;

@@ -7,7 +7,7 @@ import { clusterFiles, writeClusterFiles } from "../summary/cluster-files.ts";
 import { readDifferences } from "../summary/differences.ts";
 import { summaryOf } from "../summary/stack-summary.ts";
 import { unusedImageNotices } from "../summary/unused-images.ts";
-import type { Work } from "./context.ts";
+import type { Work } from "./work.ts";
 
 /** Shows the deployed stack and its differences from the stack file, without running the program. */
 export async function status(work: Work): Promise<void> {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { releaseSchema } from "../../../../config/index.ts";
-import { predecessorProblem } from "../../../../fleet/commands/upgrade.ts";
+import { predecessorProblem } from "../../../../fleet/run/upgrade.ts";
 import { clusterSummary } from "../../../../fleet/summary/stack-summary.ts";
 
 describe("the cluster that gets a release first", () => {
