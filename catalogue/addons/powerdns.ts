@@ -1,5 +1,7 @@
 import { z } from "zod";
+import { type Problem, problemIf } from "../../config/problems.ts";
 import type { ClusterFacts } from "../../facts/facts.ts";
+import { parseRange } from "../../facts/ranges.ts";
 import { defineAddon, type ExpectedSecret, type KubernetesObject, secretPlaceholder } from "../addon.ts";
 import { addressNeed, storageNeed } from "../common-needs.ts";
 import { disruptionBudgetOf, replicaSettings, replicasOf, serviceFamilies } from "../placement.ts";
@@ -17,6 +19,11 @@ const settings = replicaSettings.extend({
   nameserver: domainName.optional(),
   /** Exposes the server outside the cluster with a load-balancer address. @default true */
   loadBalancer: z.boolean().default(true),
+  /**
+   * Fixed load-balancer address, to which your name server forwards the zones. `orrery network <cluster> vyos` prints the
+   * commands. @default any free address
+   */
+  address: z.ipv4().optional(),
   /** Replicas of the database. @default 3, or the number of nodes that accept pods if there are fewer */
   databaseInstances: z.number().int().min(1).optional(),
   /** Volume of each replica in GiB. @default 5 */
@@ -37,6 +44,7 @@ export default defineAddon({
   movable: true,
   settings,
   example: { zones: ["example.net"] },
+  check: addressProblems,
   objectsBefore: (facts, { databaseInstances, storageGiB, storageClass }) => [
     postgresCluster(facts, {
       name: database,
@@ -76,6 +84,27 @@ const apiKey: ExpectedSecret = {
   keys: { key: secretPlaceholder },
 };
 
+function addressProblems({ addresses }: ClusterFacts, { address, loadBalancer }: z.output<typeof settings>): Problem[] {
+  if (address === undefined) return [];
+  const at = { path: "address", value: address };
+  if (!loadBalancer) return [{ ...at, message: "needs a load balancer", hint: "remove it, or remove loadBalancer" }];
+  const ranges = addresses.loadBalancerRanges.filter((range) => !range.includes(":"));
+  const { first: number } = parseRange(address);
+  const isAssigned = ranges.some((range) => {
+    const { first, last } = parseRange(range);
+    // Cilium does not assign the first and the last address of a network with more than two.
+    const reserved = range.includes("/") && last - first > 1n ? 1n : 0n;
+    return first + reserved <= number && number <= last - reserved;
+  });
+  return problemIf(!isAssigned, {
+    ...at,
+    message: "is not a load-balancer address of the cluster",
+    ...(ranges.length > 0
+      ? { allowed: `a host address in ${ranges.join(" or ")}` }
+      : { hint: "add an IPv4 range to network.loadBalancerRanges" }),
+  });
+}
+
 /** The database password and the API key are environment variables. */
 function configuration({ addresses }: ClusterFacts): KubernetesObject {
   const families = addresses.podSubnets.map((cidr) => (cidr.includes(":") ? "::" : "0.0.0.0"));
@@ -88,6 +117,9 @@ function configuration({ addresses }: ClusterFacts): KubernetesObject {
     `local-address=${families.join(", ")}`,
     `local-port=${dnsPort}`,
     "default-soa-edit=INCEPTION-INCREMENT",
+    // The last number is the time in seconds for which resolvers remember that a name does not exist. Clients ask for
+    // names before external-dns has created them, and the default is one hour.
+    "default-soa-content=ns1.@ hostmaster.@ 0 10800 3600 604800 10",
     "include-dir=/etc/powerdns/pdns.d",
   ];
   return {
@@ -103,7 +135,7 @@ function configuration({ addresses }: ClusterFacts): KubernetesObject {
 }
 
 function services({ addresses }: ClusterFacts, chosen: z.output<typeof settings>): KubernetesObject[] {
-  const { loadBalancer, zones } = chosen;
+  const { loadBalancer, zones, address } = chosen;
   // Pulumi already waits for the Deployment; it would also wait for services without endpoints.
   const annotations = { "pulumi.com/skipAwait": "true" };
   const metadata = { namespace: name, labels: podLabels, annotations };
@@ -111,11 +143,12 @@ function services({ addresses }: ClusterFacts, chosen: z.output<typeof settings>
   // external-dns creates their address records.
   const named: Record<string, string> =
     loadBalancer && nameservers ? { "external-dns.alpha.kubernetes.io/hostname": nameservers } : {};
+  const fixed: Record<string, string> = address ? { "lbipam.cilium.io/ips": address } : {};
   return [
     {
       apiVersion: "v1",
       kind: "Service",
-      metadata: { ...metadata, name, annotations: { ...annotations, ...named } },
+      metadata: { ...metadata, name, annotations: { ...annotations, ...named, ...fixed } },
       spec: {
         type: loadBalancer ? "LoadBalancer" : "ClusterIP",
         ...serviceFamilies(addresses.serviceSubnets),

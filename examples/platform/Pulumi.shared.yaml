@@ -14,6 +14,9 @@ config:
       diskStorage: rbd-vm
       pool: orrery
 
+    # The router. Public name servers do not know the zone of PowerDNS.
+    dns: { servers: [10.255.0.254] }
+
     releases:
       stable:
         # The Talos providers of Cluster API support Talos up to 1.13.

@@ -3,16 +3,17 @@ config:
     id: 101
     release: stable
     purpose: production
-    domain: sol.example.net
-    network: { mode: sdn }
+    domain: sol.k8s.example.net
+    # The hosts have only IPv4.
+    network: { mode: sdn, primaryFamily: ipv4, snat: ipv4 }
 
     controlPlanes: { count: 3 }
     workers:
       wk: { count: 3 }
 
-    # Login with Zitadel. It assigns the three client IDs in this file after the first `up`: docs/shared-services.md.
+    # Login with Zitadel. It assigns the three client IDs in this file after the first `up`.
     machine:
-      oidc: { issuerUrl: "https://auth.sol.example.net", clientId: "300000000000000001", groupsPrefix: "oidc:" }
+      oidc: { issuerUrl: "https://auth.sol.k8s.example.net", clientId: pending-kubectl, groupsPrefix: "oidc:" }
 
     addons:
       metrics-server: true
@@ -30,10 +31,10 @@ config:
           storageClasses: [{ name: proxmox, storage: rbd-vm, default: true }]
       envoy-gateway:
         settings:
-          gateway: { issuer: acme, passthrough: ["*.example.net"] }
+          gateway: { issuer: acme, passthrough: ["*.k8s.example.net"] }
 
       # Services for all clusters: docs/shared-services.md.
-      openbao: { settings: { host: bao.example.net, selfSetUp: {} } }
+      openbao: { settings: { host: bao.k8s.example.net, selfSetUp: {} } }
       zitadel:
         settings:
           gateway: &gateway { name: public, namespace: envoy-gateway-system }
@@ -43,11 +44,12 @@ config:
       kube-prometheus-stack:
         settings:
           receive: { gateway: *gateway }
-          login: { clientId: "300000000000000002" }
+          login: { clientId: pending-grafana }
       seaweedfs: { settings: { gateway: *gateway } }
-      powerdns: { settings: { zones: [example.net] } }
+      # The router forwards this zone to the address. Names that PowerDNS itself needs, such as pve01, are outside of it.
+      powerdns: { settings: { zones: [k8s.example.net], address: 10.101.27.53 } }
       external-dns-powerdns:
-        settings: { url: "http://powerdns-api.powerdns.svc:8081", domains: [example.net] }
+        settings: { url: "http://powerdns-api.powerdns.svc:8081", domains: [k8s.example.net] }
 
       cluster-api-operator: true
       sveltos: true
@@ -56,14 +58,14 @@ config:
       argocd:
         settings:
           repository: { url: "https://git.example.net/platform/clusters.git" }
-          login: { clientId: "300000000000000003" }
+          login: { clientId: pending-argocd }
 
     # docs/downstream-clusters.md and docs/downstream-services.md.
     downstream:
-      domain: example.net
+      domain: k8s.example.net
       # The router also peers with the Proxmox hosts, so its ASN must differ from theirs.
       network: { routerAsn: 65000 }
-      proxmox: { url: "https://pve01.example.net:8006" }
+      proxmox: { url: "https://pve01.example.net:8006", pool: downstream }
       vault: true
       apps: push
       dns: true

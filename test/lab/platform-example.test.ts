@@ -21,7 +21,7 @@ describe("examples/platform in the lab", () => {
     const claim = plex("PersistentVolumeClaim.");
     assert.deepEqual([claim?.status?.phase, claim?.spec.storageClassName], ["Bound", "proxmox"]);
     assert.equal(plex("Certificate.cert-manager.io")?.status?.conditions[0].status, "True");
-    assert.deepEqual(dns?.media, { "plex.media.example.net": "10.10.50.17" });
+    assert.deepEqual(dns?.media, { "plex.media.k8s.example.net": "10.10.50.17" });
     assert.deepEqual(Object.keys(vault ?? {}).sort(), ["downstream-dev", "downstream-media"]);
   });
 
@@ -62,7 +62,7 @@ describe("examples/platform in the lab", () => {
     assert.equal(find("ClusterRoleBinding", "login-cluster-admin").length, 3);
     assert.deepEqual(find("TLSRoute", "kube-dev")[0]?.spec, {
       parentRefs: [{ name: "public", namespace: "envoy-gateway-system" }],
-      hostnames: ["kube.dev.example.net"],
+      hostnames: ["kube.dev.k8s.example.net"],
       rules: [{ backendRefs: [{ name: "kube-dev", port: 443 }] }],
     });
   });

@@ -111,24 +111,29 @@ describe("DNS records, with external-dns and PowerDNS", () => {
     const argocd = readFileSync(join(folder, "repository/clusters/sol/apps/argocd.yaml"), "utf8");
     const gateway = objectOf(named(sol.addons, "envoy-gateway").objects, "Gateway", "public");
     publish(home, [gateway, ...objectsIn(argocd), ...objectsIn(filled)], "192.0.2.1");
-    for (const name of ["argocd.sol.example.net", "kube.dev.example.net"]) await expect(name, ["192.0.2.1"]);
+    for (const name of ["argocd.sol.k8s.example.net", "kube.dev.k8s.example.net"]) await expect(name, ["192.0.2.1"]);
   });
 
   it("publishes the names of media below its domain, and no others", async () => {
     const plex = objectsIn(readFileSync(join(folder, "repository/clusters/media/apps/plex.yaml"), "utf8"));
-    const others = { taken: "argocd.sol.example.net", foreign: "shop.example.net", all: "*.apps.media.example.net" };
+    const others = {
+      taken: "argocd.sol.k8s.example.net",
+      foreign: "shop.k8s.example.net",
+      all: "*.apps.media.k8s.example.net",
+    };
     const routes = Object.entries(others).map(([name, host]) => route(name, host));
     publish(media, [...plex.filter(({ kind }) => kind !== "Certificate"), ...routes], "192.0.2.17");
-    for (const name of ["plex.media.example.net", "a.apps.media.example.net"]) await expect(name, ["192.0.2.17"]);
-    await expect("argocd.sol.example.net", ["192.0.2.1"]);
-    await expect("shop.example.net", []);
+    for (const name of ["plex.media.k8s.example.net", "a.apps.media.k8s.example.net"])
+      await expect(name, ["192.0.2.17"]);
+    await expect("argocd.sol.k8s.example.net", ["192.0.2.1"]);
+    await expect("shop.k8s.example.net", []);
   });
 
   it("deletes the records of deleted routes, and keeps those of the other cluster", async () => {
     home.kubectl("delete httproute argocd -n argocd");
     media.kubectl("delete httproute all -n plex");
-    for (const name of ["argocd.sol.example.net", "a.apps.media.example.net"]) await expect(name, []);
-    await expect("plex.media.example.net", ["192.0.2.17"]);
-    await expect("kube.dev.example.net", ["192.0.2.1"]);
+    for (const name of ["argocd.sol.k8s.example.net", "a.apps.media.k8s.example.net"]) await expect(name, []);
+    await expect("plex.media.k8s.example.net", ["192.0.2.17"]);
+    await expect("kube.dev.k8s.example.net", ["192.0.2.1"]);
   });
 });

@@ -26,7 +26,7 @@ describe("login with the roles of Zitadel, on a real Kubernetes API", () => {
   /** Returns an ID token after the action in the docs has run. */
   function token(roles: string[], changes: object = {}): string {
     const granted = Object.fromEntries(
-      roles.map((role) => [role, { "300000000000000010": "sol.auth.sol.example.net" }]),
+      roles.map((role) => [role, { "300000000000000010": "sol.auth.sol.k8s.example.net" }]),
     );
     const now = Math.floor(Date.now() / 1000);
     const claims: Record<string, unknown> = {

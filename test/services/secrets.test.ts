@@ -139,7 +139,7 @@ describe("secrets of downstream clusters, with OpenBAO and external-secrets", ()
       TOKEN_FILE: home.file("token", home.kubectl("create token register-downstream -n downstream-services")),
     });
     const { objects } = named(downstream.addons.media, "external-secrets");
-    media.apply(...replaced(objects, { "https://bao.example.net:8200": address }));
+    media.apply(...replaced(objects, { "https://bao.k8s.example.net:8200": address }));
     for (const cluster of ["media", "dev"]) {
       bao(`kv put secret/${cluster}/plex claim=of-${cluster}`);
       const spec = {

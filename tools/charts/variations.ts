@@ -144,6 +144,7 @@ export const variations: Readonly<Record<string, readonly Record<string, unknown
   ],
   openebs: [{ path: "/var/mnt/local", storageClass: "local", defaultClass: true, reclaimPolicy: "Retain" }],
   powerdns: [
+    { address: "10.101.27.53" },
     {
       zones: ["example.net"],
       nameserver: "ns.example.net",

@@ -89,6 +89,20 @@ describe("catalogue: network-policies", () => {
 describe("catalogue: powerdns", () => {
   const others = { ...storage, "cloudnative-pg": true };
 
+  it("requests a fixed address, which must be one that Cilium assigns", () => {
+    const fixed = (address: string, more = {}) => ({ settings: { address, ...more } });
+    const [, service] = planned("sol", "powerdns", fixed("10.101.27.53"), others).objects;
+    assert.equal(service?.metadata.annotations?.["lbipam.cilium.io/ips"], "10.101.27.53");
+    for (const address of ["10.101.28.53", "10.101.27.0", "10.101.27.255"]) {
+      assert.match(
+        refused("sol", { ...others, powerdns: fixed(address) }).join(),
+        /^addons\.powerdns\.settings\.address: .*not a load-balancer address.*a host address in 10\.101\.27\.0\/24/,
+      );
+    }
+    const internal = fixed("10.101.27.53", { loadBalancer: false });
+    assert.match(refused("sol", { ...others, powerdns: internal }).join(), /needs a load balancer/);
+  });
+
   it("creates its database and configuration before the server", () => {
     const { objectsBefore, objects, chart } = planned("sol", "powerdns", true, others);
     assert.equal(chart, undefined);

@@ -44,6 +44,7 @@ sol:
           local-address=::, 0.0.0.0
           local-port=5300
           default-soa-edit=INCEPTION-INCREMENT
+          default-soa-content=ns1.@ hostmaster.@ 0 10800 3600 604800 10
           include-dir=/etc/powerdns/pdns.d
         webserver-address: "::"
   objects:
@@ -353,6 +354,7 @@ home:
     local-address=0.0.0.0
     local-port=5300
     default-soa-edit=INCEPTION-INCREMENT
+    default-soa-content=ns1.@ hostmaster.@ 0 10800 3600 604800 10
     include-dir=/etc/powerdns/pdns.d
   objectsBefore/1/data/webserver-address: 0.0.0.0
   objects/1/spec/ipFamilyPolicy: SingleStack

@@ -39,7 +39,7 @@ kind: Certificate
 metadata: { name: plex, namespace: plex }
 spec:
   secretName: plex-tls
-  dnsNames: [plex.media.example.net]
+  dnsNames: [plex.media.k8s.example.net]
   issuerRef: { kind: ClusterIssuer, name: vault }
 ---
 apiVersion: gateway.networking.k8s.io/v1
@@ -56,5 +56,5 @@ kind: HTTPRoute
 metadata: { name: plex, namespace: plex }
 spec:
   parentRefs: [{ name: plex }]
-  hostnames: [plex.media.example.net]
+  hostnames: [plex.media.k8s.example.net]
   rules: [{ backendRefs: [{ name: plex, port: 32400 }] }]

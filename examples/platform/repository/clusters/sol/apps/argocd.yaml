@@ -3,7 +3,7 @@ kind: HTTPRoute
 metadata: { name: argocd, namespace: argocd }
 spec:
   parentRefs: [{ name: public, namespace: envoy-gateway-system, sectionName: https }]
-  hostnames: [argocd.sol.example.net]
+  hostnames: [argocd.sol.k8s.example.net]
   rules:
     - backendRefs: [{ name: argocd-server, port: 80 }]
       timeouts: { request: 0s }
