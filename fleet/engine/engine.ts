@@ -13,8 +13,10 @@ import type { Folders } from "../project/folders.ts";
 import { userAgent } from "../resume/cloud-locks.ts";
 import type { Bag } from "../resume/identities.ts";
 import { type ExportedState, plainOutputs } from "../resume/repair.ts";
-import { noUpdateCheck, runCli } from "./cli.ts";
+import { StateFolder } from "../state/state-folder.ts";
+import { runCli } from "./cli.ts";
 import { runEntry } from "./entry.ts";
+import { openWorkspace, readOutputs } from "./workspace.ts";
 
 export type EngineEvent = automation.EngineEvent;
 
@@ -56,7 +58,7 @@ export class Engine {
   /** Prepares the environment before the first use. */
   readonly environment: () => Promise<EngineEnvironment>;
   private shared?: Promise<Bag | undefined>;
-  private command?: Promise<automation.PulumiCommand>;
+  private folder?: StateFolder;
 
   constructor(folders: Folders, environment: () => Promise<EngineEnvironment>, settings: EngineSettings = {}) {
     this.folders = folders;
@@ -75,9 +77,16 @@ export class Engine {
     return stack;
   }
 
+  /** Returns undefined if only the CLI can read the backend. */
+  async stateFolder(): Promise<StateFolder | undefined> {
+    const { env } = await this.environment();
+    this.folder ??= StateFolder.find(this.folders.work, { ...process.env, ...env });
+    return this.folder;
+  }
+
   async readState(stack: string): Promise<ExportedState | undefined> {
     try {
-      return JSON.parse(await this.run(stack, ["stack", "export"]));
+      return (await this.stateFolder())?.state(stack) ?? JSON.parse(await this.run(stack, ["stack", "export"]));
     } catch (error) {
       if (error instanceof Error && /no stack named .* found/.test(error.message)) return undefined;
       throw error;
@@ -99,14 +108,9 @@ export class Engine {
   }
 
   /** @param purpose is read each time the program runs */
-  async workspace(purpose: Purpose): Promise<automation.LocalWorkspace> {
-    // Imported on demand, because many commands start no engine.
-    const { automation } = await import("@pulumi/pulumi");
-    (await import("../../stacks/sdk-patches/inline-programs.ts")).guardInlinePrograms();
+  async workspace(purpose: Purpose): Promise<automation.Workspace> {
     const { env, secretsProvider } = await this.environment();
-    this.command ??= automation.PulumiCommand.get();
-    const pulumiCommand = await this.command;
-    return automation.LocalWorkspace.create({
+    return openWorkspace({
       program: () =>
         runEntry(this.folders.project, {
           folder: this.folders.work,
@@ -115,9 +119,8 @@ export class Engine {
           ...purpose,
         }),
       workDir: this.folders.work,
-      envVars: { ...noUpdateCheck, ...env },
+      envVars: env,
       secretsProvider,
-      pulumiCommand,
     });
   }
 }
@@ -214,6 +217,7 @@ export class EngineStack {
     const { type, state } = (this.opened.deployment?.secrets_providers ?? {}) as SecretsProvider;
     // Only Pulumi Cloud has this provider.
     if (!this.opened.deployment || type === "service") return "";
+    if ((await this.engine.stateFolder())?.isLocked(this.name) === false) return "";
     const provider = state?.url ?? type ?? (await this.engine.environment()).secretsProvider ?? "default";
     return this.run(["stack", "init", "--no-select", "--secrets-provider", provider]).catch(messageOf);
   }
@@ -224,7 +228,7 @@ export class EngineStack {
   }
 
   async outputs(): Promise<StackOutputs> {
-    return JSON.parse((await this.run(["stack", "output", "--json", "--show-secrets"])) || "{}");
+    return readOutputs(this.name, this.engine.folders.work, (await this.engine.environment()).env);
   }
 
   /** Returns the stack's state, with encrypted secrets. */
@@ -246,6 +250,7 @@ export class EngineStack {
 
   /** Reads the tags once. */
   async tag(name: string): Promise<string | undefined> {
+    this.tags ??= (await this.engine.stateFolder())?.tags(this.name);
     this.tags ??= JSON.parse(await this.run(["stack", "tag", "ls", "--json"])) ?? {};
     return this.tags?.[name];
   }

@@ -1,0 +1,46 @@
+/** The workspace of the Automation API. It starts the CLI less often than the SDK's own. */
+import type { automation } from "@pulumi/pulumi";
+import { noUpdateCheck, runCli } from "./cli.ts";
+
+type Options = Required<Pick<automation.LocalWorkspaceOptions, "program" | "workDir" | "envVars">> &
+  Pick<automation.LocalWorkspaceOptions, "secretsProvider">;
+
+/** The CLI, by the value of `PATH`. The SDK starts it once to check its version. */
+const commands = new Map<string | undefined, Promise<automation.PulumiCommand>>();
+
+export async function openWorkspace(options: Options): Promise<automation.Workspace> {
+  // Imported on demand, because many commands start no engine.
+  const { automation } = await import("@pulumi/pulumi");
+  (await import("../../stacks/sdk-patches/inline-programs.ts")).guardInlinePrograms();
+  const { PATH } = process.env;
+  const command = commands.get(PATH) ?? automation.PulumiCommand.get();
+  commands.set(PATH, command);
+  const pulumiCommand = await command.catch((error: unknown) => {
+    commands.delete(PATH);
+    throw error;
+  });
+  const { workDir } = options;
+  const envVars = { ...noUpdateCheck, ...options.envVars };
+  const local = await automation.LocalWorkspace.create({ ...options, envVars, pulumiCommand });
+  const own: Pick<automation.Workspace, "selectStack" | "stackOutputs"> = {
+    // The stack was opened before, and every command names it.
+    async selectStack() {},
+    // The SDK reads the outputs twice to find out which are secret. Here, all of them count as secret.
+    async stackOutputs(stack) {
+      const outputs = Object.entries(await readOutputs(stack, workDir, envVars));
+      return Object.fromEntries(outputs.map(([name, value]) => [name, { value, secret: true }]));
+    },
+  };
+  return Object.assign(Object.create(local), own);
+}
+
+/** Returns the outputs of a stack, with secrets in plain text. */
+export async function readOutputs(
+  stack: string,
+  folder: string,
+  env: Record<string, string>,
+): Promise<Record<string, unknown>> {
+  return JSON.parse(
+    (await runCli(["stack", "output", "--json", "--show-secrets", "--stack", stack], folder, env)) || "{}",
+  );
+}
