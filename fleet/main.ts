@@ -1,22 +1,16 @@
+import { readFileSync } from "node:fs";
 import { enableCompileCache } from "node:module";
+import { join } from "node:path";
 import { orrery } from "../config/command-name.ts";
 import { ConfigError } from "../config/problems.ts";
+import { projectFolder } from "../tools/setup/places.js";
 import { SetupError } from "../tools/setup/run-quietly.js";
-import {
-  type CommandRequest,
-  commandIn,
-  helpText,
-  parseArguments,
-  type RenderRequest,
-  UsageError,
-} from "./command-line/arguments.ts";
-import { commandHelp, exitCodes, parseCall } from "./command-line/command.ts";
+import { UsageError } from "./command-line/arguments.ts";
+import { exitCodes } from "./command-line/command.ts";
 import { commandTable } from "./command-line/command-table.ts";
 import { installTools } from "./command-line/install-tools.ts";
-import { projectFolder } from "./project/folders.ts";
+import { commandHelp, generalHelp, parseCall, splitCommand, unknownCommand } from "./command-line/parser.ts";
 import { remedyFor } from "./run/failure.ts";
-import type { FleetOutcome } from "./run/outcome.ts";
-import type { RunOptions } from "./run/work.ts";
 
 // Caches compiled code between runs. Only affects modules that are loaded later, which is most of the program.
 enableCompileCache();
@@ -25,63 +19,32 @@ enableCompileCache();
 for (const output of [process.stdout, process.stderr]) output.on("error", () => {});
 
 async function main(argv: string[]): Promise<number> {
-  const [name, entry] = Object.entries(commandTable).find(([each]) => each === commandIn(argv)) ?? [];
+  const { name = "", rest } = splitCommand(argv);
+  if (name === "help") return main([...rest, "--help"]);
+  const entry = commandTable.get(name);
   try {
-    if (name && entry) {
-      const command = (await entry.load()).default;
-      const call = parseCall(name, command, argv);
-      if (!call) return help(commandHelp(name, entry.summary, command));
-      const { lab, folder } = call.options as { lab?: boolean; folder?: string };
-      if (command.needsTools !== false) await installTools({ lab, folder, needsLogin: command.needsLogin });
-      return await command.run(call);
+    if (!entry) {
+      if (rest.includes("--help") || rest.includes("-h")) return show(generalHelp());
+      if (name === "" && rest.includes("--version")) return show(`${version()}\n`);
+      throw unknownCommand(name);
     }
-    const request = parseArguments(argv, commandTable);
-    if (!request) return help(helpText(commandTable));
-    if ("markdown" in request) return await (await import("./review/print.ts")).printReview(request);
-    await installTools({ folder: request.folder, lab: request.verb === "render" || request.lab });
-    return request.verb === "render" ? await performRender(request) : await perform(request);
+    const command = await entry.load();
+    const call = parseCall(name, command, rest);
+    if (!call) return show(commandHelp(name, entry.summary, command));
+    await installTools(call.options as { lab?: boolean; folder?: string }, command.tools);
+    return await command.run(call);
   } catch (error) {
-    return report(error, name);
+    return report(error, entry && name);
   }
 }
 
-function help(text: string): number {
-  process.stdout.write(`${text}\n`);
+function show(text: string): number {
+  process.stdout.write(text);
   return exitCodes.ok;
 }
 
-async function perform(request: Exclude<CommandRequest, RenderRequest>): Promise<number> {
-  // Imported on demand, so that help and errors are shown immediately.
-  const { openTerminal, printOutcome } = await import("./command-line/terminal.ts");
-  const { options, log } = openTerminal(request);
-  const outcome = await run(request, options, log);
-  if (outcome) return printOutcome(outcome, request.json);
-  process.stderr.write(`nothing was ${request.verb === "replace" ? "replaced" : "destroyed"}\n`);
-  return exitCodes.failed;
-}
-
-async function run(
-  request: Exclude<CommandRequest, RenderRequest>,
-  options: RunOptions,
-  report: (step: string) => void,
-): Promise<FleetOutcome | undefined> {
-  switch (request.verb) {
-    case "upgrade":
-      return (await import("./run/upgrade.ts")).runUpgrade(request, options, report);
-    case "replace":
-      return (await import("./run/replace.ts")).runReplace(request, options);
-    case "images":
-      return (await import("./run/images.ts")).runImages(request, options);
-    default:
-      return (await import("./run/run.ts")).runFleet(request, options);
-  }
-}
-
-async function performRender(request: RenderRequest): Promise<number> {
-  const { renderedText, renderStack } = await import("./render/render-stack.ts");
-  const rendered = renderStack(request, projectFolder(request));
-  process.stdout.write(`${request.json ? JSON.stringify(rendered, undefined, 2) : renderedText(rendered)}\n`);
-  return exitCodes.ok;
+function version(): string {
+  return JSON.parse(readFileSync(join(projectFolder, "package.json"), "utf8")).version;
 }
 
 function report(error: unknown, command?: string): number {

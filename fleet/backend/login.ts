@@ -1,7 +1,8 @@
 /**
- * Reads the login of Pulumi without its CLI, which may not be installed yet.
+ * Reads the login of Pulumi, mostly without its CLI, which may not be installed yet.
  * Source: github.com/pulumi/pulumi, v3.279.0: pkg/workspace (`GetCurrentCloudURL`), sdk/go/common/workspace/creds.go.
  */
+import { execFile } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
@@ -25,6 +26,17 @@ export function canBeCloud(url: string | undefined): boolean {
 export function hasLogin(project: string, env: NodeJS.ProcessEnv = process.env): boolean {
   if (!canBeCloud(backendUrl(project, env))) return true;
   return Boolean(env.PULUMI_ACCESS_TOKEN || env.PULUMI_CREDENTIAL_HELPER) || existsSync(credentialsFile(env));
+}
+
+/**
+ * Returns whether the CLI can use the backend.
+ * @param seconds time for its answer. @default unlimited
+ */
+export function isLoginAccepted(project: string, signal: AbortSignal, seconds = 0): Promise<boolean> {
+  const options = { cwd: project, signal, timeout: seconds * 1000, killSignal: "SIGKILL" } as const;
+  return new Promise((resolve) => {
+    execFile("pulumi", ["whoami", "--non-interactive"], options, (error) => resolve(error === null)).stdin?.end();
+  });
 }
 
 export function credentialsFile(env: NodeJS.ProcessEnv = process.env): string {

@@ -1,61 +1,74 @@
 import type { Command } from "./command.ts";
+import type { Described } from "./completion.ts";
 
-interface Entry {
+export interface Entry {
+  /** Heading in the help text. */
+  group: string;
   /** Line in the help text. */
   summary: string;
   /** Imports the file on demand, so that a command does not wait for the code of the others. */
-  load: () => Promise<{ default: Command }>;
+  load: () => Promise<Command>;
 }
 
-/** Commands with their own options. The commands that deploy stacks share theirs, and are in `arguments.ts`. */
-export const commandTable: Record<string, Entry> = {
-  init: { summary: "create a project with stack files", load: () => import("../commands/init.ts") },
-  import: {
-    summary: "give a running Talos cluster a state and a stack file",
-    load: () => import("../commands/import.ts"),
+type Line = [summary: string, load: () => Promise<{ default: Command }>];
+
+const groups: Record<string, Record<string, Line>> = {
+  "Get started": {
+    init: ["create a project with stack files", () => import("../commands/init.ts")],
+    start: ["try a cluster in the lab, a simulated data center", () => import("../commands/start.ts")],
+    doctor: ["check tools, privileges, hosts and addresses", () => import("../commands/doctor.ts")],
+    import: ["give a running Talos cluster a state and a stack file", () => import("../commands/import.ts")],
+    setup: ["install the tools that the stack files need", () => import("../commands/setup.ts")],
+    completion: [
+      "print the completion script for a shell",
+      async () => ({ default: (await import("../commands/completion.ts")).completion(loadCommands) }),
+    ],
   },
-  kubeconfig: {
-    summary: "merge all clusters into your kubeconfig and talosconfig",
-    load: () => import("../commands/kubeconfig.ts"),
+  Deploy: {
+    preview: ["show the changes that up would make", () => import("../commands/preview.ts")],
+    up: ["deploy the stacks", () => import("../commands/up.ts")],
+    upgrade: ["upgrade a cluster through several minor versions", () => import("../commands/upgrade.ts")],
+    destroy: ["delete clusters", () => import("../commands/destroy.ts")],
   },
-  reboot: { summary: "drain, reboot and uncordon nodes, one at a time", load: () => import("../commands/reboot.ts") },
-  maintain: {
-    summary: "take the nodes of all clusters off a host",
-    load: () => import("../commands/maintain.ts"),
+  "Inspect and connect": {
+    status: ["show the deployed stacks", () => import("../commands/status.ts")],
+    kubeconfig: ["merge all clusters into your kubeconfig and talosconfig", () => import("../commands/kubeconfig.ts")],
+    report: ["write a page with the clusters, hosts and addresses", () => import("../commands/report.ts")],
+    "machine-config": ["print the machine configuration of a node", () => import("../commands/machine-config.ts")],
+    network: ["print routes, a host script or a router configuration", () => import("../commands/network.ts")],
   },
-  resume: { summary: "return the nodes to a host after `maintain`", load: () => import("../commands/resume.ts") },
-  shutdown: { summary: "stop clusters in order", load: () => import("../commands/shutdown.ts") },
-  "power-on": { summary: "start clusters in order", load: () => import("../commands/power-on.ts") },
-  backup: { summary: "save an encrypted snapshot of etcd", load: () => import("../commands/backup.ts") },
-  restore: { summary: "restore etcd from a snapshot", load: () => import("../commands/restore.ts") },
-  drill: { summary: "test the newest backup in a temporary etcd", load: () => import("../commands/drill.ts") },
-  rotate: {
-    summary: "replace the certificate authority of the Talos or Kubernetes API",
-    load: () => import("../commands/rotate.ts"),
+  "Maintain nodes and hosts": {
+    reboot: ["drain, reboot and uncordon nodes, one at a time", () => import("../commands/reboot.ts")],
+    maintain: ["take the nodes of all clusters off a host", () => import("../commands/maintain.ts")],
+    resume: ["return the nodes to a host after maintain", () => import("../commands/resume.ts")],
+    shutdown: ["stop clusters in order", () => import("../commands/shutdown.ts")],
+    "power-on": ["start clusters in order", () => import("../commands/power-on.ts")],
+    images: ["show the boot images, or delete unused ones", () => import("../commands/images.ts")],
   },
-  drift: {
-    summary: "compare the stack files with what runs, and list newer versions",
-    load: () => import("../commands/drift.ts"),
+  "Back up and recover": {
+    backup: ["save an encrypted snapshot of etcd", () => import("../commands/backup.ts")],
+    drill: ["test the newest backup in a temporary etcd", () => import("../commands/drill.ts")],
+    restore: ["restore etcd from a snapshot", () => import("../commands/restore.ts")],
+    replace: ["recreate a broken node", () => import("../commands/replace.ts")],
+    rotate: ["replace the certificate authority of Talos or Kubernetes", () => import("../commands/rotate.ts")],
   },
-  report: {
-    summary: "write a page with the clusters, hosts and addresses",
-    load: () => import("../commands/report.ts"),
-  },
-  stages: {
-    summary: "list the clusters that CI deploys before and after an approval",
-    load: () => import("../commands/stages.ts"),
-  },
-  setup: { summary: "install the tools that the stack files need", load: () => import("../commands/setup.ts") },
-  doctor: {
-    summary: "check tools, privileges, hosts and addresses before the first up",
-    load: () => import("../commands/doctor.ts"),
-  },
-  "machine-config": {
-    summary: "print the machine configuration of a node, without secrets",
-    load: () => import("../commands/machine-config.ts"),
-  },
-  network: {
-    summary: "print the routes, host script or router configuration of a cluster",
-    load: () => import("../commands/network.ts"),
+  "Automate with Git and CI": {
+    render: ["write the add-ons of a cluster to a Git repository", () => import("../commands/render.ts")],
+    drift: ["find differences between stack files and what runs", () => import("../commands/drift.ts")],
+    stages: ["list the clusters that CI deploys before and after approval", () => import("../commands/stages.ts")],
   },
 };
+
+/** All commands by name, in the order of the help text. */
+export const commandTable: ReadonlyMap<string, Entry> = new Map(
+  Object.entries(groups).flatMap(([group, lines]) =>
+    Object.entries(lines).map(([name, [summary, load]]): [string, Entry] => [
+      name,
+      { group, summary, load: async () => (await load()).default },
+    ]),
+  ),
+);
+
+export function loadCommands(): Promise<Described[]> {
+  return Promise.all([...commandTable].map(async ([name, { load }]) => ({ name, command: await load() })));
+}

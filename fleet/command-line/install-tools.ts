@@ -1,25 +1,25 @@
 import { existsSync } from "node:fs";
 import { environmentWithTools, isMissingTools, setUpTools } from "../../tools/setup/index.js";
 import { SetupError } from "../../tools/setup/run-quietly.js";
-import { backendUrl, hasLogin } from "../backend/login.ts";
-import { fileBackend, runCli } from "../engine/cli.ts";
+import { backendUrl, hasLogin, isLoginAccepted } from "../backend/login.ts";
+import { fileBackend } from "../engine/cli.ts";
 import { foldersOf, projectFolder } from "../project/folders.ts";
+import type { Place } from "./arguments.ts";
+import type { Command } from "./command.ts";
 
-interface Needs {
-  folder?: string;
-  lab?: boolean;
-  /** Whether the command reads a state. @default true, except in the lab */
-  needsLogin?: boolean;
-}
+/** Time for the check of the login before optional tools. In a power failure, a backend can stay silent for many minutes. */
+const loginSeconds = 10;
 
 /**
  * Installs the missing tools for a project, and puts them on the PATH of this process. Installs nothing for a command
  * that is not logged in: the command checks its input as usual, and then reports the login.
  * @throws SetupError if a tool is not available, or the user has interrupted the set-up
  */
-export async function installTools({ folder, lab = false, needsLogin = !lab }: Needs): Promise<void> {
+export async function installTools({ folder, lab }: Partial<Place>, tools?: Command["tools"]): Promise<void> {
+  if (tools === "none") return;
+  const needsLogin = !lab && tools !== "lab" && tools !== "all";
   const project = projectFolder({ folder });
-  const forLab = lab || "ORRERY_LAB" in process.env;
+  const forLab = lab || tools === "lab" || "ORRERY_LAB" in process.env;
   const stopped = new AbortController();
   const stop = () => stopped.abort();
   const install = async (folders: string[]) =>
@@ -29,11 +29,9 @@ export async function installTools({ folder, lab = false, needsLogin = !lab }: N
     if (!hasLogin(project) && (await isMissingTools(process.env, []))) return false;
     // Only the CLI can check a token or a bucket, so it is installed first.
     await install([]);
-    return runCli(["whoami"], project).then(
-      () => true,
-      // A state of an earlier version can be in a folder that only the engine's working directory has.
-      () => existsSync(fileBackend(backendUrl(project), foldersOf(project, false).work)?.folder ?? ""),
-    );
+    if (await isLoginAccepted(project, stopped.signal, tools === "optional" ? loginSeconds : undefined)) return true;
+    // A state of an earlier version can be in a folder that only the engine's working directory has.
+    return existsSync(fileBackend(backendUrl(project), foldersOf(project, false).work)?.folder ?? "");
   }
 
   process.on("SIGINT", stop).on("SIGTERM", stop);
@@ -42,7 +40,11 @@ export async function installTools({ folder, lab = false, needsLogin = !lab }: N
     if (!mustCheck || (await isLoggedIn())) await install([project]);
     else Object.assign(process.env, await environmentWithTools(process.env));
   } catch (error) {
-    if (!stopped.signal.aborted) throw error;
+    if (!stopped.signal.aborted) {
+      if (tools !== "optional" || !(error instanceof SetupError)) throw error;
+      process.stderr.write(`warning: continuing without a tool: ${error.message}\n`);
+      Object.assign(process.env, await environmentWithTools(process.env));
+    }
   } finally {
     process.off("SIGINT", stop).off("SIGTERM", stop);
   }

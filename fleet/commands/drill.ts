@@ -18,8 +18,10 @@ export default defineCommand({
     key: { type: "string", value: "file", description: "private key of age (default: variable ORRERY_BACKUP_KEY)" },
     ...commonOptions,
   },
-  async run({ names, options }) {
+  check({ names, options }) {
     if (options.from !== undefined && names.length !== 1) throw new UsageError("--from requires exactly one cluster");
+  },
+  async run({ names, options }) {
     const [{ openTerminal, print }, { drill }, deployed] = await Promise.all([
       import("../command-line/terminal.ts"),
       import("../backup/commands.ts"),

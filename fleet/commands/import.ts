@@ -41,6 +41,11 @@ export default defineCommand({
     },
     ...commonOptions,
   },
+  check({ options: { id } }) {
+    if (id !== undefined && !(Number.isInteger(Number(id)) && Number(id) >= 1 && Number(id) <= 254)) {
+      throw new UsageError(`--id must be a number from 1 to 254, got "${id}"`);
+    }
+  },
   async run({ names: [stack = ""], options }) {
     const [{ openTerminal }, { runImport }, { report }] = await Promise.all([
       import("../command-line/terminal.ts"),
@@ -49,9 +54,6 @@ export default defineCommand({
     ]);
     const { node: nodes, patch: patches, "dry-run": dryRun, json, lab } = options;
     const id = options.id === undefined ? undefined : Number(options.id);
-    if (id !== undefined && !(Number.isInteger(id) && id >= 1 && id <= 254)) {
-      throw new UsageError(`--id must be a number from 1 to 254, got "${options.id}"`);
-    }
     // Standard output of a dry run is only the file.
     const { options: run, log } = openTerminal({ json: json || dryRun, lab });
     const work = runImport({ ...options, stack, nodes, patches, id, dryRun }, run, log);

@@ -21,7 +21,7 @@ const answerOptions = Object.fromEntries(
 export default defineCommand({
   details:
     "At a terminal, it asks for the values that you do not give as options. It never overwrites a file: in a folder with\nstack files, it only adds what is missing.",
-  needsTools: false,
+  tools: "none",
   options: {
     name: { type: "string", value: "name", description: "name of the Pulumi project (default: that of the folder)" },
     ...answerOptions,

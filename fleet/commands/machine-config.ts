@@ -14,7 +14,7 @@ export default defineCommand({
   details: `Generates the configuration from the stack files, with all patches, and does not connect to the cluster.
 The keys of the cluster are replaced by "[secret]", and references to secret keys stay as they are.
 The installer has no digest, and a cluster that was created with an earlier Talos keeps the format of that version.`,
-  needsLogin: false,
+  tools: "lab",
   options: commonOptions,
   async run({ names: [stack = "", name = ""], options }) {
     const { plan } = planFromFiles(projectFolder(options), stack);

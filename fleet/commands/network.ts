@@ -14,6 +14,8 @@ export default defineCommand({
   hosts   script for every Proxmox host, in mode sdn with BGP on the nodes
   vyos    commands for a VyOS router
   frr     configuration for FRR`,
+  words: ["routes", "hosts", "vyos", "frr"],
+  tools: "lab",
   options: commonOptions,
   async run({ names: [stack = "", part = ""], options }) {
     const { plan, shared } = planFromFiles(projectFolder(options), stack);

@@ -11,10 +11,12 @@ export default defineCommand({
     "power-cycle": { type: "boolean", description: "restart the VMs, which applies their pending changes" },
     ...commonOptions,
   },
-  async run({ names: [cluster, ...nodes], options }) {
+  check({ names: [, ...nodes], options }) {
     if ((options.host === undefined) === (nodes.length === 0)) {
       throw new UsageError("reboot expects either a cluster and its nodes, or --host");
     }
+  },
+  async run({ names: [cluster, ...nodes], options }) {
     const [{ openTerminal, print }, { rebootNodes }] = await Promise.all([
       import("../command-line/terminal.ts"),
       import("../hosts/reboot.ts"),

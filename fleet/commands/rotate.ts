@@ -19,9 +19,11 @@ export default defineCommand({
     },
     ...commonOptions,
   },
+  check({ options: { talos, kubernetes } }) {
+    if (!talos && !kubernetes) throw new UsageError("rotate requires --talos, --kubernetes or both");
+  },
   async run({ names: [cluster = ""], options }) {
     const apis = (["talos", "kubernetes"] as const).filter((api) => options[api]);
-    if (apis.length === 0) throw new UsageError("rotate requires --talos, --kubernetes or both");
     const [{ openTerminal }, { rotate }, { interruptible, report }, { apiNames }] = await Promise.all([
       import("../command-line/terminal.ts"),
       import("../rotation/rotate.ts"),

@@ -12,11 +12,14 @@ export default defineCommand({
     timeout: { type: "string", value: "seconds", description: "time before a VM loses its power (default: 180)" },
     ...commonOptions,
   },
-  async run({ names: clusters, options }) {
-    const { timeout } = options;
+  tools: "optional",
+  check({ options: { timeout } }) {
     if (timeout !== undefined && !/^[1-9]\d{0,4}$/.test(timeout)) {
       throw new UsageError(`--timeout must be a number of seconds from 1 to 99999, got "${timeout}"`);
     }
+  },
+  async run({ names: clusters, options }) {
+    const { timeout } = options;
     const [{ confirm, openTerminal }, { interruptible }, { printResult }, { shutDown }] = await Promise.all([
       import("../command-line/terminal.ts"),
       import("../backup/deployed-cluster.ts"),

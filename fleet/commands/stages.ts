@@ -20,7 +20,7 @@ export function stagesOf(clusters: Record<string, ClusterConfig>): Record<"stagi
 export default defineCommand({
   details: `A cluster is in the stage staging if its purpose is staging, development, dev, test or testing, and it does not wait
 for a production cluster with "after". All others are in the stage production.`,
-  needsTools: false,
+  tools: "none",
   options: { json, folder },
   async run({ options }) {
     const stages = stagesOf(readStackFiles(projectFolder(options)).clusters);

@@ -54,7 +54,7 @@ describe("the installed package", function () {
       run(folder, "npm ls --all");
       const tools = join(root, "tools");
       const help = run(folder, ["env", `ORRERY_TOOLS=${tools}`, "npx", "--no-install", "orrery", "up", "--help"]);
-      assert.match(help, /^ {2}npx orrery <command>/m);
+      assert.match(help, /^Usage: npx orrery up /m);
       assert.equal(existsSync(tools), false);
     });
 

@@ -3,7 +3,6 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse, stringify } from "yaml";
 import { readStackFiles } from "../../../config/load.ts";
-import { type FleetRequest, parseArguments } from "../../../fleet/command-line/arguments.ts";
 import { Engine, type EngineStack, type OperationOptions } from "../../../fleet/engine/engine.ts";
 import { copyStackFiles } from "../../../fleet/engine/work-copy.ts";
 import { openLabSession } from "../../../fleet/lab/session.ts";
@@ -17,6 +16,7 @@ import { runUpgrade } from "../../../fleet/run/upgrade.ts";
 import type { RunOptions } from "../../../fleet/run/work.ts";
 import { openLab, siteOf } from "../../../lab/lab.ts";
 import type { WorldRecord, WorldState } from "../../../lab/world/state.ts";
+import { requestOf } from "../../support/fleet-request.ts";
 
 /** Faults during a run. */
 export type Mishaps = Pick<
@@ -56,7 +56,7 @@ export class TestSite {
 
   /** Runs the fleet program in the lab: `up luna`. */
   async run(line: string, display: Display = silent, mishaps: Mishaps = {}): Promise<FleetOutcome> {
-    const request = parseArguments([...line.split(" "), "--lab", "--folder", this.folder]) as FleetRequest;
+    const request = requestOf([...line.split(" "), "--lab", "--folder", this.folder]);
     const outcome = await runFleet(request, {
       display: () => display,
       stop: neverStopped,

@@ -4,13 +4,14 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { stringify } from "yaml";
 import { referenceTo } from "../../../../config/secret-text.ts";
-import { type FleetRequest, parseArguments, UsageError } from "../../../../fleet/command-line/arguments.ts";
+import { UsageError } from "../../../../fleet/command-line/arguments.ts";
 import { select } from "../../../../fleet/run/stack-selection.ts";
 import { fleet } from "../../../support/fleet.ts";
+import { requestOf } from "../../../support/fleet-request.ts";
 import { problemLines } from "../../../support/problem-lines.ts";
 import { sharedValue } from "../../../support/site.ts";
 
-const stacksOf = (line: string) => select(fleet, parseArguments(`${line} --lab`.split(" ")) as FleetRequest).stacks;
+const stacksOf = (line: string) => select(fleet, requestOf(`${line} --lab`.split(" "))).stacks;
 
 describe("fleet/selection", () => {
   const cases: [string, string[]][] = [
@@ -41,7 +42,7 @@ describe("fleet/selection", () => {
       writeFileSync(join(folder, "Pulumi.luna.yaml"), object("cluster", luna));
       writeFileSync(join(folder, "Pulumi.sol.yaml"), object("cluster", { id: 101, release: "stabel" }));
       for (const name of ["ENDPOINT", "API_TOKEN", "USERNAME"]) delete process.env[`PROXMOX_VE_${name}`];
-      const found = problemLines(() => select(folder, parseArguments(["preview", "luna"]) as FleetRequest));
+      const found = problemLines(() => select(folder, requestOf(["preview", "luna"])));
       assert.deepEqual(
         found.map((line) => line.replace(/ \(.*/, "")),
         [
@@ -54,7 +55,7 @@ describe("fleet/selection", () => {
       );
       writeFileSync(join(folder, "Pulumi.luna.yaml"), object("cluster", { ...luna, release: "stable" }));
       writeFileSync(join(folder, "Pulumi.sol.yaml"), object("cluster", { id: 101, release: "stable" }));
-      const status = select(folder, parseArguments(["status", "luna"]) as FleetRequest);
+      const status = select(folder, requestOf(["status", "luna"]));
       assert.deepEqual(status.stacks, ["luna"], "status needs no secrets");
     } finally {
       const before = { PROXMOX_VE_ENDPOINT, PROXMOX_VE_API_TOKEN, PROXMOX_VE_USERNAME };

@@ -1,0 +1,16 @@
+import { defineCommand } from "../command-line/command.ts";
+import { checkEngineOptions, engineOptions, engineRequest, perform } from "../command-line/stack-options.ts";
+
+export default defineCommand({
+  details: "With --prune, it refuses if the stack shared has other changes, because they would be deployed too.",
+  options: {
+    prune: { type: "boolean", description: "delete the images that neither a release nor a VM uses" },
+    ...engineOptions,
+  },
+  check: checkEngineOptions,
+  async run({ options }) {
+    const { runImages } = await import("../run/images.ts");
+    const request = { ...engineRequest(options), verb: "images", prune: options.prune } as const;
+    return perform(request, (terminal) => runImages(request, terminal.options));
+  },
+});

@@ -1,0 +1,33 @@
+import { UsageError } from "../command-line/arguments.ts";
+import { defineCommand } from "../command-line/command.ts";
+import { installTools } from "../command-line/install-tools.ts";
+import {
+  checkEngineOptions,
+  engineOptions,
+  fleetRequest,
+  performOnStacks,
+  planOptions,
+} from "../command-line/stack-options.ts";
+
+export default defineCommand({
+  names: "[stacks...]",
+  details: `Plans the named stacks with shared, or all stacks, and changes nothing. With --format markdown, it prints a comment
+for a pull request, and the exit code is 1 if up would refuse a change.`,
+  options: {
+    ...planOptions,
+    format: { type: "string", choices: ["text", "markdown"], description: "format of the result (default: text)" },
+    ...engineOptions,
+  },
+  // The comment for a pull request also reports a failed set-up.
+  tools: "none",
+  check(call) {
+    if (call.options.format && call.options.json) throw new UsageError("--format cannot be used with --json");
+    checkEngineOptions(call);
+  },
+  async run(call) {
+    const request = fleetRequest("preview", call);
+    if (call.options.format === "markdown") return (await import("../review/print.ts")).printReview(request);
+    await installTools(request);
+    return performOnStacks(request);
+  },
+});

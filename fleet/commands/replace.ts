@@ -1,0 +1,15 @@
+import { defineCommand } from "../command-line/command.ts";
+import { checkEngineOptions, engineOptions, engineRequest, perform } from "../command-line/stack-options.ts";
+
+export default defineCommand({
+  names: "<cluster> <node>",
+  details: `Removes a node from its cluster, and creates it again with the same name, addresses and data disks. Everything on its
+system disk is deleted.`,
+  options: { yes: { type: "boolean", short: "y", description: "do not ask for confirmation" }, ...engineOptions },
+  check: checkEngineOptions,
+  async run({ names: [stack = "", node = ""], options }) {
+    const { runReplace } = await import("../run/replace.ts");
+    const request = { ...engineRequest(options), verb: "replace", stack, node, yes: options.yes } as const;
+    return perform(request, (terminal) => runReplace(request, terminal.options), "nothing was replaced");
+  },
+});

@@ -1,0 +1,28 @@
+import { readdirSync, statSync } from "node:fs";
+import { siteFolder } from "../../tools/setup/places.js";
+import { defineCommand } from "../command-line/command.ts";
+import {
+  checkEngineOptions,
+  engineOptions,
+  fleetRequest,
+  performOnStacks,
+  planOptions,
+} from "../command-line/stack-options.ts";
+
+export default defineCommand({
+  names: "[stacks...]",
+  details: "It is the same as up --lab. Without names, it deploys luna, or else the first cluster.",
+  options: { ...planOptions, ...engineOptions, lab: { ...engineOptions.lab, hidden: true } },
+  tools: "lab",
+  check: checkEngineOptions,
+  run({ names, options }) {
+    const stacks = names.length > 0 ? names : [firstCluster(options.folder)];
+    return performOnStacks(fleetRequest("up", { names: stacks, options: { ...options, lab: true } }));
+  },
+});
+
+export function firstCluster(folder = siteFolder()): string {
+  const files = folder && statSync(folder, { throwIfNoEntry: false })?.isDirectory() ? readdirSync(folder).sort() : [];
+  const stacks = files.flatMap((file) => /^Pulumi\.([^.].*)\.yaml$/.exec(file)?.[1] ?? []);
+  return stacks.includes("luna") ? "luna" : (stacks.find((stack) => stack !== "shared") ?? "luna");
+}

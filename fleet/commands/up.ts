@@ -1,0 +1,21 @@
+import { defineCommand } from "../command-line/command.ts";
+import {
+  checkEngineOptions,
+  engineOptions,
+  fleetRequest,
+  performOnStacks,
+  planOptions,
+} from "../command-line/stack-options.ts";
+
+export default defineCommand({
+  names: "[stacks...]",
+  details: `Deploys shared first, and then the clusters in parallel. A stack has the name of its file, Pulumi.<name>.yaml, and the
+default is all stacks. After an interruption, run the same command again.`,
+  options: {
+    ...planOptions,
+    exclusive: { type: "boolean", description: "for CI jobs that never overlap: remove the lock of a cancelled job" },
+    ...engineOptions,
+  },
+  check: checkEngineOptions,
+  run: (call) => performOnStacks(fleetRequest("up", call)),
+});
