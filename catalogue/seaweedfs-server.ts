@@ -1,5 +1,6 @@
 /** Kubernetes objects of a SeaweedFS server: master, volume server, filer and S3 API in one process. */
 import { type KubernetesObject, keptAnnotations } from "./addon.ts";
+import { shellScript } from "./shell-script.ts";
 
 export const seaweedImage = "docker.io/chrislusf/seaweedfs:4.18";
 export const s3Port = 8333;
@@ -38,18 +39,8 @@ export function serverCommand({ storageGiB }: Pick<Store, "storageGiB">): string
   ];
 }
 
-/** Creates the buckets in its arguments. An existing one is skipped, because creating it again would reset its settings. */
-export const bucketScript = `ask() { echo "$1" | weed shell -master="$BUCKETS_MASTER"; }
-for bucket in "$@"; do
-  while :; do
-    if all=$(ask s3.bucket.list 2>&1) && ! echo "$all" | grep -q 'error:'; then
-      echo "$all" | tr -d '>' | awk '{ print $1 }' | grep -qxF -e "$bucket" && break
-      ask "s3.bucket.create -name $bucket"
-    fi
-    sleep 1
-  done
-done
-`;
+/** Script that creates the buckets in its arguments. */
+export const bucketScript = shellScript(new URL("seaweedfs-buckets.sh", import.meta.url));
 
 export function serverObjects(store: Store): KubernetesObject[] {
   const { storageGiB, storageClass } = store;

@@ -1,3 +1,4 @@
+# shellcheck shell=bash disable=SC2154
 # Client for the lab's command-line tools, sourced by the scripts in `bin`, which set `self` to their own path. Sends
 # the command to the running lab, which reads the files on this machine. Written in bash, because starting Node.js for
 # each command would take too long.

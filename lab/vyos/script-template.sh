@@ -1,3 +1,4 @@
+# shellcheck shell=bash
 # Functions of VyOS' script-template. As on a real router, `commit` always returns 0, `exit` only leaves configuration
 # mode, and `run` executes operational commands. Paths are validated during the commit.
 

@@ -1,3 +1,4 @@
+# shellcheck shell=bash source=/dev/null
 # Sourced at the start of every script on a simulated router.
 source() {
   case "$1" in

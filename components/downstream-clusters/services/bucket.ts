@@ -4,16 +4,14 @@
  * Source: github.com/seaweedfs/seaweedfs, 4.18: `weed shell`, and a running server.
  */
 import { bucketScript, internalHost, seaweedImage } from "../../../catalogue/seaweedfs-server.ts";
+import { shellScript } from "../../../catalogue/shell-script.ts";
 import { type KubernetesObject, secretPlaceholder } from "../../../facts/facts.ts";
 import { cronJob, environment, podSpec } from "./objects.ts";
 import { pushedLocally } from "./secrets.ts";
 
 const namespace = "seaweedfs";
 
-/** The command prints the keys of users, so its output stays out of the log. */
-const userScript = `user="-user=$1 -access_key=$1 -secret_key=$SECRET_KEY"
-ask "s3.configure $user -buckets=$1 -actions=Read,Write,List,Tagging -apply" >/dev/null
-`;
+const userScript = shellScript(new URL("bucket-user.sh", import.meta.url));
 
 /** Name of a cluster's bucket, and of its user. */
 function bucketOf(cluster: string): string {

@@ -7,43 +7,12 @@
  * github.com/ionos-cloud/cluster-api-provider-proxmox, v0.9.0: api/v1alpha2/proxmoxmachine_types.go (`proxmoxNode`);
  * github.com/sergelogvinov/proxmox-csi-plugin, v0.19.1: pkg/csi/node.go (refuses nodes without region and zone).
  */
+import { shellScript } from "../../../catalogue/shell-script.ts";
 import type { KubernetesObject } from "../../../facts/facts.ts";
 import { deployment, environment, grant, podSpec, serviceAccount } from "./objects.ts";
 
 const image = "docker.io/alpine/kubectl:1.35.4";
-
-/** Calls the function `reconcile` for each machine that is not being deleted. */
-const loop = `
-child() { kubectl --kubeconfig "$CLUSTER_KUBECONFIG" --request-timeout=20s "$@"; }
-fields='{.metadata.deletionTimestamp},{.metadata.name},{.metadata.uid},{.spec.infrastructureRef.name},{.spec.bootstrap.dataSecretName},{.status.nodeRef.name}'
-trap exit TERM
-while true; do
-  kubectl get machines.cluster.x-k8s.io --output "jsonpath={range .items[*]}$fields{'\\n'}{end}" |
-    while IFS=, read -r deleted machine uid vm secret node; do
-      [ -n "$deleted" ] || reconcile || echo "machine $machine: failed, retrying"
-    done
-  sleep 20 &
-  wait
-done
-`;
-
-const configure = `reconcile() {
-  [ -z "$node" ] && [ -n "$secret" ] || return 0
-  found=$(kubectl get harvestermachines "$vm" --output 'jsonpath={.status.allocatedIPAddress},{.spec.providerID}') || return
-  address=\${found%%,*} id=\${found#*,}
-  case "$address" in '' | *[!0-9.]*) return 0 ;; esac
-  if [ -n "$id" ] && child get node "$machine" >/dev/null 2>&1; then
-    child patch node "$machine" --type merge --patch "{\\"spec\\":{\\"providerID\\":\\"$id\\"}}"
-  elif ! kubectl get job "configure-$uid" >/dev/null 2>&1; then
-    printf %s "$JOB" | sed "s/@uid@/$uid/g; s/@machine@/$machine/g; s/@secret@/$secret/g; s/@address@/$address/g" | kubectl create --filename -
-  fi
-}`;
-
-const label = `reconcile() {
-  [ -n "$node" ] || return 0
-  host=$(kubectl get proxmoxmachines "$vm" --output 'jsonpath={.status.proxmoxNode}') || return
-  [ -z "$host" ] || child label node "$node" --overwrite "topology.kubernetes.io/region=$REGION" "topology.kubernetes.io/zone=$host" >/dev/null
-}`;
+const script = shellScript(new URL("machines.sh", import.meta.url));
 
 /** Applies the configuration to each machine on Harvester, and gives its node the provider ID. */
 export function machineConfigurator(cluster: string, talos: string): KubernetesObject[] {
@@ -64,24 +33,30 @@ export function machineConfigurator(cluster: string, talos: string): KubernetesO
     spec: { backoffLimit: 4, ttlSecondsAfterFinished: 60, template: { spec } },
   };
   const jobs = { apiGroups: ["batch"], resources: ["jobs"], verbs: ["get", "create"] };
-  return machineLoop(cluster, configure, { JOB: JSON.stringify(job) }, [canRead("harvestermachines"), jobs]);
+  return machineLoop(cluster, "configure", { JOB: JSON.stringify(job) }, [canRead("harvestermachines"), jobs]);
 }
 
 /** Labels each node with its host on Proxmox VE. */
 export function machineLabeler(cluster: string, region: string): KubernetesObject[] {
-  return machineLoop(cluster, label, { REGION: region }, [canRead("proxmoxmachines")]);
+  return machineLoop(cluster, "label", { REGION: region }, [canRead("proxmoxmachines")]);
 }
 
 function canRead(resource: string): object {
   return { apiGroups: ["infrastructure.cluster.x-k8s.io"], resources: [resource], verbs: ["get"] };
 }
 
-function machineLoop(namespace: string, reconcile: string, variables: Record<string, string>, rules: object[]) {
+/** @param task function of the script */
+function machineLoop(
+  namespace: string,
+  task: "configure" | "label",
+  variables: Record<string, string>,
+  rules: object[],
+): KubernetesObject[] {
   const name = `${namespace}-machines`;
   const container = {
     name: "machines",
     image,
-    command: ["sh", "-uc", `${reconcile}${loop}`],
+    command: ["sh", "-c", script, "machines", task],
     env: environment({ HOME: "/tmp", CLUSTER_KUBECONFIG: "/cluster/value", ...variables }),
     volumeMounts: [{ name: "cluster", mountPath: "/cluster", readOnly: true }],
   };

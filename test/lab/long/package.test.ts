@@ -1,6 +1,16 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import {
+  cpSync,
+  existsSync,
+  globSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -56,6 +66,11 @@ describe("the installed package", function () {
       const help = run(folder, ["env", `ORRERY_TOOLS=${tools}`, "npx", "--no-install", "orrery", "up", "--help"]);
       assert.match(help, /^Usage: npx orrery up /m);
       assert.equal(existsSync(tools), false);
+    });
+
+    it("contains the scripts for pods", () => {
+      const scripts = (cwd: string) => globSync("{catalogue,components}/**/*.sh", { cwd }).sort();
+      assert.deepEqual(scripts(join(folder, "node_modules/orrery/dist")), scripts(projectFolder));
     });
 
     it("deploys a cluster with own add-ons and a transform", () => {
