@@ -68,6 +68,11 @@ const downstreamProxmox = z.strictObject({
       error: poolValues,
     })
     .optional(),
+  /**
+   * Whether control planes have the name of their VM, which etcd requires, or of their Machine. A change replaces them.
+   * @default vm; machine if the clusters were created with it
+   */
+  controlPlaneNames: z.enum(["vm", "machine"]).optional(),
   /** CA certificate of the API in PEM: `/etc/pve/pve-root-ca.pem` of any host. @default a public authority */
   authority: pemCertificate.optional(),
   /** Skips verification of the API's certificate. @default false with `authority`, otherwise the shared `insecure` */

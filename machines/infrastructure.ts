@@ -42,6 +42,8 @@ export interface ClusterApiMachines {
    * Talos' cloud controller manager sets the provider IDs with which Cluster API finds a machine's node.
    */
   selfManaged: boolean;
+  /** Returns the object whose name a control plane has. @default MachineName */
+  controlPlaneHostname?: (cluster: DownstreamCluster) => "MachineName" | "InfrastructureName";
   requiredSettings: string;
   objects: (cluster: DownstreamCluster) => ClusterApiObjects;
   /** Returns the Secret with which the provider creates the machines of a cluster. */

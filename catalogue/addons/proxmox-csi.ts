@@ -132,7 +132,7 @@ export default defineAddon({
         // JSON is valid YAML and needs no special quoting.
         "config.yaml": JSON.stringify({
           clusters: [{ url, insecure, token_id: tokenId, token_secret: secretPlaceholder, region }],
-          // Finds VMs by their UUID: those of control planes do not have the name of their node.
+          // Finds VMs by their UUID: not all control planes have the name of their VM.
           ...(clusterApi ? { features: { provider: "capmox" } } : {}),
         }),
       },

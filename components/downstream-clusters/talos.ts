@@ -40,11 +40,13 @@ export function workerConfig(args: DownstreamCluster): KubernetesObject {
 }
 
 function generated(cluster: DownstreamCluster, role: NodePlan["role"]) {
+  const machines = clusterApiMachines[cluster.config.infrastructure];
+  const source = role === "controlplane" ? machines.controlPlaneHostname?.(cluster) : undefined;
   return {
     generateType: role,
     // The patch version does not affect the generated configuration.
     talosVersion: cluster.release.talos.split(".").slice(0, 2).join("."),
-    hostname: { source: "MachineName" },
-    strategicPatches: clusterApiPatches(cluster, role, clusterApiMachines[cluster.config.infrastructure]),
+    hostname: { source: source ?? "MachineName" },
+    strategicPatches: clusterApiPatches(cluster, role, machines),
   };
 }

@@ -80,6 +80,8 @@ export interface MachineState {
   /** VM on the hypervisor; absent until it is created. */
   vm?: { hypervisor: string; id: string; sinceMs: number; isUnconfigured?: boolean };
   problem?: string;
+  /** Set for a control plane whose host name differs from the one that its infrastructure reports. */
+  member?: "misnamed" | "removed";
   /** Time since when the node has not been ready. */
   unreadySinceMs?: number;
   deletingSinceMs?: number;

@@ -1,6 +1,6 @@
 /**
- * The resource pool of Cluster API's machines, and the verification of the API's certificate. Clusters of earlier
- * releases have neither, and get them only from the stack file: a pool changes the machine templates, which replaces all
+ * The resource pool of Cluster API's machines, the names of control planes, and the verification of the API's
+ * certificate. Clusters of earlier releases get these defaults only from the stack file: a pool and other names replace
  * machines, and a certificate that cannot be verified stops the provider.
  * Source: github.com/ionos-cloud/cluster-api-provider-proxmox, v0.9.0: internal/service/vmservice/vm.go (a clone names a
  * pool only with `spec.pool`), pkg/scope/cluster.go (no verification without the key `insecure`; `root_ca`).
@@ -15,26 +15,28 @@ type Settings = NonNullable<DownstreamConfig["proxmox"]>;
 export interface DeployedAccess {
   withoutPool?: boolean;
   unverified?: boolean;
+  hasMachineNames?: boolean;
 }
 
 /** Labels of the credentials, which Pulumi's state contains with every delivery. */
-const labels = { pool: "orrery/in-pool", verified: "orrery/verifies-certificate" };
+const labels = { pool: "orrery/in-pool", verified: "orrery/verifies-certificate", names: "orrery/vm-names" };
 
 /** Returns the settings with the defaults that apply. */
 export function withAccess(
   downstream: DownstreamConfig,
   { proxmox: site }: SharedConfig,
-  { withoutPool, unverified }: DeployedAccess = {},
+  { withoutPool, unverified, hasMachineNames }: DeployedAccess = {},
 ): DownstreamConfig {
   const { proxmox } = downstream;
   if (!proxmox) return downstream;
   const pool = proxmox.pool ?? (withoutPool ? undefined : site.pool);
   const usual = proxmox.authority ? false : unverified ? undefined : site.insecure;
-  return { ...downstream, proxmox: { ...proxmox, pool, insecure: proxmox.insecure ?? usual } };
+  const controlPlaneNames = proxmox.controlPlaneNames ?? (hasMachineNames ? "machine" : "vm");
+  return { ...downstream, proxmox: { ...proxmox, pool, controlPlaneNames, insecure: proxmox.insecure ?? usual } };
 }
 
 /** Returns the keys and labels that the settings add to the credentials. */
-export function accessFields({ pool, insecure, authority }: Partial<Settings>) {
+export function accessFields({ pool, insecure, authority, controlPlaneNames }: Partial<Settings>) {
   return {
     keys: {
       ...(insecure === undefined ? {} : { insecure: String(insecure) }),
@@ -42,6 +44,7 @@ export function accessFields({ pool, insecure, authority }: Partial<Settings>) {
     },
     labels: {
       ...(pool ? { [labels.pool]: "true" } : {}),
+      ...(controlPlaneNames === "vm" ? { [labels.names]: "true" } : {}),
       ...(insecure === undefined ? {} : { [labels.verified]: String(!insecure) }),
     },
   };
@@ -55,13 +58,16 @@ export function deployedAccess(objects: readonly Partial<KubernetesObject>[]): D
   });
   if (found.length === 0) return undefined;
   const lacks = (label: string) => found.every((own) => !(label in own));
-  return { withoutPool: lacks(labels.pool), unverified: lacks(labels.verified) };
+  return { withoutPool: lacks(labels.pool), unverified: lacks(labels.verified), hasMachineNames: lacks(labels.names) };
 }
 
 /** Reads the files that `render` has written earlier: machine templates, or the composition that contains them. */
 export function renderedAccess(texts: readonly string[]): DeployedAccess {
   const templates = texts.filter((text) => text.includes("templateSelector:"));
-  return { withoutPool: templates.length > 0 && !templates.some((text) => /^\s+pool: /m.test(text)) };
+  return {
+    withoutPool: templates.length > 0 && !templates.some((text) => /^\s+pool: /m.test(text)),
+    hasMachineNames: templates.length > 0 && !texts.some((text) => text.includes("source: InfrastructureName")),
+  };
 }
 
 /** @param downstream result of {@link withAccess} */
@@ -70,7 +76,10 @@ export function accessWarnings({ proxmox }: DownstreamConfig, { proxmox: site }:
   const outside = `the machines of downstream clusters are created outside the pool ${site.pool}, which a token with privileges on the pool cannot do; set downstream.proxmox.pool to ${site.pool}, which replaces all machines, or to false`;
   const unverified =
     "Cluster API sends its token to Proxmox VE without verifying the certificate; set downstream.proxmox.authority to the content of /etc/pve/pve-root-ca.pem, or set downstream.proxmox.insecure";
+  const misnamed =
+    'Cluster API removes control planes of downstream clusters from etcd as soon as a cluster has two, also during an upgrade, because they do not have the names of their VMs; before you change these clusters, follow "Rename control planes" in docs/downstream-clusters.md';
   return [
+    ...(proxmox.controlPlaneNames === "machine" ? [misnamed] : []),
     ...(proxmox.pool === undefined && site.pool !== undefined ? [outside] : []),
     ...(proxmox.insecure === undefined ? [unverified] : []),
   ];

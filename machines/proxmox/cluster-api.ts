@@ -71,6 +71,16 @@ function machineSpec(args: DownstreamCluster, role: string) {
   };
 }
 
+/**
+ * The provider reports the name of the ProxmoxMachine as the host name. Talos' provider removes all members with other
+ * names from etcd. Only workers have the same name as their ProxmoxMachine.
+ * Source: internal/service/vmservice/vm.go (`getClusterAPIMachineAddresses`);
+ * github.com/siderolabs/cluster-api-control-plane-provider-talos, v0.5.13: controllers/etcd.go (`auditEtcd`).
+ */
+export function controlPlaneHostname({ downstream }: DownstreamCluster): "MachineName" | "InfrastructureName" {
+  return downstream.proxmox?.controlPlaneNames === "machine" ? "MachineName" : "InfrastructureName";
+}
+
 export function proxmoxCredentials(name: string, downstream: DownstreamCluster["downstream"]): ExpectedSecret {
   const { url = "", tokenId = "" } = downstream.proxmox ?? {};
   const access = accessFields(downstream.proxmox ?? {});

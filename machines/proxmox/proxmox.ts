@@ -2,7 +2,7 @@
 import { createRequire } from "node:module";
 import type { ClusterApiMachines, OwnMachines } from "../infrastructure.ts";
 import { hasKernelLinkNames } from "../nodes/link-names.ts";
-import { proxmoxCredentials, proxmoxObjects, proxmoxProblems } from "./cluster-api.ts";
+import { controlPlaneHostname, proxmoxCredentials, proxmoxObjects, proxmoxProblems } from "./cluster-api.ts";
 
 const require = createRequire(import.meta.url);
 
@@ -30,6 +30,7 @@ export const proxmox: { own: OwnMachines; clusterApi: ClusterApiMachines } = {
   clusterApi: {
     installDisk,
     selfManaged: true,
+    controlPlaneHostname,
     requiredSettings: "url and tokenId",
     objects: proxmoxObjects,
     credentials: proxmoxCredentials,

@@ -7,6 +7,7 @@ import { isInitialized } from "../cluster-dns.ts";
 import { hasMachineLoop } from "../downstream/services.ts";
 import type { ClusterApiState, MachineState } from "../state.ts";
 import { networkRuns } from "../workloads.ts";
+import { auditEtcd, misnamesMembers } from "./etcd.ts";
 import type { Hypervisor } from "./hypervisor.ts";
 
 const durationMs = { clone: 40_000, start: 90_000, remove: 20_000 };
@@ -49,6 +50,7 @@ export function machinesOf({ state }: Context, owner: string): [string, MachineS
 export function scale(context: Context, group: MachineGroup, canCreate: boolean): void {
   const { replicas, revision } = group;
   const machines = machinesOf(context, group.owner);
+  if (machines.every(([, machine]) => phaseOf(context, machine) === "Running")) auditEtcd(context.world, machines);
   const present = machines.filter(([, { deletingSinceMs }]) => deletingSinceMs === undefined);
   const current = present.filter(([, machine]) => machine.revision === revision);
   const old = present.filter(([, machine]) => machine.revision !== revision);
@@ -60,7 +62,7 @@ export function scale(context: Context, group: MachineGroup, canCreate: boolean)
   if (present.length <= replicas) return;
   // Deletes machines of an old revision first, and only when the new ones can replace them.
   const mustRun = isControlPlane(group) ? machines : old.length > 0 ? current : [];
-  if (!mustRun.every(([, machine]) => isNode(context, machine))) return;
+  if (!mustRun.every(([, machine]) => isHealthy(context, machine))) return;
   const toDelete = old[0] ?? current.at(-1);
   if (toDelete) remove(context, toDelete[0]);
 }
@@ -75,6 +77,7 @@ function create({ world, state }: Context, { object, owner, cluster, revision }:
   const suffix = sha256(`${owner}${state.made}`).slice(0, 5);
   const name = `${object.metadata.name}-${suffix}`;
   state.machines[name] = { owner, cluster, revision, createdMs: world.clock.nowMs };
+  if (misnamesMembers(object)) state.machines[name].member = "misnamed";
   world.record("machine.create", name, { cluster, revision });
 }
 
@@ -120,6 +123,11 @@ export function phaseOf({ world }: Context, { vm, deletingSinceMs }: MachineStat
 /** Returns whether a machine is a ready node: its VM must run, and the cluster must have a network. */
 export function isNode(context: Context, machine: MachineState): boolean {
   return phaseOf(context, machine) === "Running" && isReady(context, machine);
+}
+
+/** Returns whether a machine is a ready node, and a control plane is also a member of etcd. */
+export function isHealthy(context: Context, machine: MachineState): boolean {
+  return isNode(context, machine) && machine.member !== "removed";
 }
 
 function isReady(context: Context, machine: MachineState): boolean {

@@ -6,6 +6,7 @@ import {
   type Context,
   inNamespace,
   isControlPlane,
+  isHealthy,
   isNode,
   type MachineGroup,
   machinesOf,
@@ -55,7 +56,7 @@ export function showGroup(context: Context, group: MachineGroup): void {
   const settled = machines.length === replicas && staying.length === machines.length && !outdated;
   const observedGeneration = object.metadata.generation;
   if (isControlPlane(group)) {
-    const unhealthy = machines.find(([, machine]) => !isNode(context, machine))?.[0];
+    const unhealthy = machines.find(([, machine]) => !isHealthy(context, machine))?.[0];
     const message = unhealthy && {
       message: `error checking etcd health on machine "${unhealthy}": etcd does not answer`,
     };

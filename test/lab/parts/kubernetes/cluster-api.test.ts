@@ -152,6 +152,21 @@ describe("Cluster API in the lab", () => {
       assert.deepEqual(done(), [true, true]);
     });
 
+    for (const [controlPlaneNames, removed, left] of [
+      ["vm", 0, 1],
+      ["machine", 1, 2],
+    ] as const) {
+      it(`${removed ? "removes a member from etcd and stops" : "keeps etcd"} if control planes have the name of their ${controlPlaneNames}`, async () => {
+        for (const renewal of [1, 2]) {
+          const cluster = exampleCluster("media", { renewal });
+          Object.assign(cluster.downstream.proxmox ?? {}, { controlPlaneNames });
+          rig.write(cluster);
+          await rig.pass(1200);
+        }
+        assert.deepEqual([rig.history("machine.remove-member").length, planes().length], [removed, left]);
+      });
+    }
+
     it("waits until all control planes are healthy", async () => {
       rig.write(exampleCluster("media", { controlPlanes: 3 }));
       await rig.pass(900);

@@ -194,7 +194,7 @@ spec:
     controlplane:
       generateType: controlplane
       hostname:
-        source: MachineName
+        source: InfrastructureName
       strategicPatches:
         - |
           machine:

@@ -33,6 +33,15 @@ const stateOf = (outputs: object) => ({
   deployed: deployedIn({ secret: { type: "kubernetes:core/v1:Secret", outputs: { ...outputs } } }),
 });
 
+const misnamed =
+  'Cluster API removes control planes of downstream clusters from etcd as soon as a cluster has two, also during an upgrade, because they do not have the names of their VMs; before you change these clusters, follow "Rename control planes" in docs/downstream-clusters.md';
+
+/** Returns the sources of host names in the objects of a kind. */
+function hostnames({ objects }: ReturnType<typeof planned>, kind: string): string[] {
+  const text = stringify(objects.filter((object) => object.kind === kind));
+  return [...new Set(text.match(/(Machine|Infrastructure)Name\b/g))].sort();
+}
+
 describe("access of Cluster API to Proxmox VE", () => {
   it("clones into the pool and verifies the certificate in a new stack, and in its later runs", () => {
     const first = planned();
@@ -48,9 +57,10 @@ describe("access of Cluster API to Proxmox VE", () => {
 
   it("changes no object of clusters from an earlier release, and warns", () => {
     const kept = planned({}, stateOf(secret));
-    assert.deepEqual(kept.objects, planned({}, {}, {}).objects);
+    assert.deepEqual(kept.objects, planned({ controlPlaneNames: "machine" }, {}, {}).objects);
     assert.deepEqual([kept.stored, Object.keys(kept.keys)], [secret, ["url", "token", "secret"]]);
     assert.deepEqual(kept.warnings, [
+      misnamed,
       "the machines of downstream clusters are created outside the pool orrery, which a token with privileges on the pool cannot do; set downstream.proxmox.pool to orrery, which replaces all machines, or to false",
       "Cluster API sends its token to Proxmox VE without verifying the certificate; set downstream.proxmox.authority to the content of /etc/pve/pve-root-ca.pem, or set downstream.proxmox.insecure",
     ]);
@@ -60,19 +70,39 @@ describe("access of Cluster API to Proxmox VE", () => {
     const verified = planned({ authority, pool: false }, stateOf(secret));
     assert.deepEqual(
       [verified.pools, verified.keys.insecure, verified.warnings],
-      [[undefined, undefined], "false", []],
+      [[undefined, undefined], "false", [misnamed]],
     );
-    assert.deepEqual(deployedAccess([verified.stored]), { withoutPool: true, unverified: false });
+    assert.deepEqual(deployedAccess([verified.stored]), {
+      withoutPool: true,
+      unverified: false,
+      hasMachineNames: true,
+    });
     assert.deepEqual(planned({ pool: "orrery" }, stateOf(secret)).pools, ["orrery", "orrery"]);
   });
 
-  it("is read from rendered files", () => {
-    const textOf = ({ objects }: ReturnType<typeof planned>, kind: string) =>
-      objects.filter((object) => object.kind === kind).map((object) => stringify(object, { lineWidth: 0 }));
-    for (const kind of ["ProxmoxMachineTemplate", "Composition"]) {
-      assert.deepEqual(renderedAccess(textOf(planned(), kind)), { withoutPool: false });
-      assert.deepEqual(renderedAccess(textOf(planned({ pool: false }), kind)), { withoutPool: true });
+  it("names control planes after their VMs, and those of an earlier release only on request", () => {
+    const renamed = planned({ controlPlaneNames: "vm" }, stateOf(secret));
+    for (const plan of [planned(), renamed, planned({}, stateOf(renamed.stored))]) {
+      assert.deepEqual(hostnames(plan, "TalosControlPlane"), ["InfrastructureName"]);
+      assert.deepEqual(hostnames(plan, "TalosConfigTemplate"), ["MachineName"]);
+      assert.deepEqual(hostnames(plan, "Composition"), ["InfrastructureName", "MachineName"]);
+      assert.ok(!plan.warnings.includes(misnamed));
     }
-    assert.deepEqual(renderedAccess([]), { withoutPool: false });
+    for (const kind of ["TalosControlPlane", "Composition"]) {
+      assert.deepEqual(hostnames(planned({}, stateOf(secret)), kind), ["MachineName"]);
+    }
+  });
+
+  it("is read from rendered files", () => {
+    const textOf = ({ objects }: ReturnType<typeof planned>, kinds: string[]) =>
+      objects.filter(({ kind }) => kinds.includes(kind)).map((object) => stringify(object, { lineWidth: 0 }));
+    const current = { withoutPool: false, hasMachineNames: false };
+    for (const kinds of [["ProxmoxMachineTemplate", "TalosControlPlane"], ["Composition"]]) {
+      const read = (settings: object) => renderedAccess(textOf(planned(settings), kinds));
+      assert.deepEqual(read({}), current);
+      assert.deepEqual(read({ pool: false }), { ...current, withoutPool: true });
+      assert.deepEqual(read({ controlPlaneNames: "machine" }), { ...current, hasMachineNames: true });
+    }
+    assert.deepEqual(renderedAccess([]), current);
   });
 });
