@@ -19,6 +19,8 @@ export const documentedRoles: Record<string, string[]> = {
   OrreryFirewall: ["Sys.Audit", "Sys.Modify"],
   OrreryHA: ["Sys.Audit", "Sys.Console"],
   OrreryMappings: ["Mapping.Audit", "Mapping.Modify", "Mapping.Use"],
+  OrreryMachines: vmPrivileges.filter((privilege) => !/Cloudinit|HWType/.test(privilege)),
+  OrreryScheduler: ["Sys.Audit"],
 };
 
 /** An entry of `/access/roles`, which every user can read. */
