@@ -10,11 +10,12 @@ import { planFromFiles } from "../project/planned-cluster.ts";
 export default defineCommand({
   names: "<cluster> <part>",
   details: `Reads only the stack files, so it works before the first up. The parts:
-  routes  static routes to a cluster in mode sdn, for your machine or your router
-  hosts   script for every Proxmox host, in mode sdn with BGP on the nodes
-  vyos    commands for a VyOS router
-  frr     configuration for FRR`,
-  words: ["routes", "hosts", "vyos", "frr"],
+  routes      static routes to a cluster in mode sdn, for your machine or your router
+  hosts       script for every Proxmox host, in mode sdn with BGP on the nodes
+  vyos        commands for a VyOS router
+  frr         configuration for FRR
+  downstream  commands for a VyOS router that is the gateway of the downstream clusters`,
+  words: ["routes", "hosts", "vyos", "frr", "downstream"],
   tools: "lab",
   options: commonOptions,
   async run({ names: [stack = "", part = ""], options }) {
@@ -27,6 +28,7 @@ export default defineCommand({
       routes: staticRoutes(addresses, shared),
       hosts: `# cluster ${addresses.clusterName} needs no script on the hosts\n`,
       ...routerConfiguration({ addresses, nodes, zone: shared.sdn?.zone, hostAddresses, router }),
+      downstream: plan.downstream?.router ?? `# cluster ${addresses.clusterName} has no downstream clusters\n`,
     };
     const text = new Map(Object.entries(parts)).get(part);
     if (text === undefined) throw new UsageError(`unknown part "${part}"; use ${either(Object.keys(parts))}`);

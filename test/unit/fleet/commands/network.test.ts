@@ -7,8 +7,8 @@ import { testCluster, testShared } from "../../../support/site.ts";
 
 const root = join(import.meta.dirname, "../../../..");
 
-function network(...args: string[]) {
-  const command = ["fleet/main.ts", "network", ...args, "--lab", "--folder", "examples/frr"];
+function network(example: string, ...args: string[]) {
+  const command = ["fleet/main.ts", "network", "--lab", "--folder", `examples/${example}`, ...args];
   return spawnSync(process.execPath, command, { cwd: root, encoding: "utf8" });
 }
 
@@ -16,7 +16,7 @@ describe("network", function () {
   this.timeout(60_000);
 
   it("prints the script for the hosts of a cluster that is not deployed", () => {
-    const { status, stdout, stderr } = network("luna", "hosts");
+    const { status, stdout, stderr } = network("frr", "luna", "hosts");
     assert.equal(status, 0, stderr);
     assert.match(
       stdout,
@@ -24,10 +24,16 @@ describe("network", function () {
     );
   });
 
+  it("prints the commands for the gateway of downstream clusters, which the first `up` needs", () => {
+    const { status, stdout, stderr } = network("platform", "sol", "downstream");
+    assert.equal(status, 0, stderr);
+    assert.match(stdout, /^set protocols bgp system-as '65000'$.* vif 40 address '10.10.40.1\/24'$/ms);
+  });
+
   it("lists the parts after an unknown one", () => {
-    const { status, stderr } = network("luna", "constructor");
+    const { status, stderr } = network("frr", "luna", "constructor");
     assert.equal(status, 2);
-    assert.match(stderr, /^error: unknown part "constructor"; use routes, hosts, vyos or frr/);
+    assert.match(stderr, /^error: unknown part "constructor"; use routes, hosts, vyos, frr or downstream/);
   });
 
   it("routes each family through the primary exit node, or says which address it lacks", () => {
