@@ -12,6 +12,9 @@ const istioVersion = "1.29.6";
  */
 export const istioValidation = { base: { validationFailurePolicy: "Fail" } } as const;
 
+/** Registry of the images. Some releases of the charts default to one that the project has retired. */
+export const istioImages = { hub: "docker.io/istio" } as const;
+
 /** @param chart name of the chart, and its folder in Istio's repository */
 export function istioEntry({ name, folder }: { name: string; folder: string }, ...sources: string[]) {
   return {
@@ -19,9 +22,10 @@ export function istioEntry({ name, folder }: { name: string; folder: string }, .
       `https://github.com/istio/istio, ${istioVersion}: manifests/charts/${folder}: values.yaml, templates/, files/profile-ambient.yaml`,
       "https://istio.io/v1.29/news/releases/1.29.x/announcing-1.29/: supports Kubernetes 1.31 to 1.35",
       "https://istio.io/latest/docs/ambient/install/helm/: order of the charts",
+      "https://github.com/istio/istio/issues/61467: where charts and images are published",
       ...sources,
     ],
-    chart: { repository: "https://istio-release.storage.googleapis.com/charts", name, version: istioVersion },
+    chart: { repository: "https://blob.istio.io/istio-release/charts", name, version: istioVersion },
     // The CNI plugin and ztunnel enter the network namespaces of pods, which requires a privileged namespace.
     namespace: { name: "istio-system", podSecurity: "privileged" },
     after: [],

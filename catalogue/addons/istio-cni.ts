@@ -1,5 +1,5 @@
 import { defineAddon, noSettings } from "../addon.ts";
-import { istioEntry } from "../istio.ts";
+import { istioEntry, istioImages } from "../istio.ts";
 
 export default defineAddon({
   ...istioEntry(
@@ -14,6 +14,7 @@ export default defineAddon({
   // for all nodes.
   values: ({ addresses }) => ({
     profile: "ambient",
+    global: { ...istioImages },
     ambient: { ipv6: addresses.podSubnets.some((cidr) => cidr.includes(":")) },
     resources: { requests: { cpu: "50m", memory: "100Mi" } },
   }),

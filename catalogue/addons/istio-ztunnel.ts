@@ -1,5 +1,5 @@
 import { defineAddon, noSettings } from "../addon.ts";
-import { istioEntry } from "../istio.ts";
+import { istioEntry, istioImages } from "../istio.ts";
 
 export default defineAddon({
   ...istioEntry({ name: "ztunnel", folder: "ztunnel" }),
@@ -8,6 +8,7 @@ export default defineAddon({
   // Pods join the mesh with the label `istio.io/dataplane-mode: ambient` on the pod or its namespace.
   values: ({ name }) => ({
     profile: "ambient",
+    global: { ...istioImages },
     multiCluster: { clusterName: name },
     // A restart breaks connections of pods in the mesh, so the old proxy gets time to finish them.
     terminationGracePeriodSeconds: 60,

@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { defineAddon } from "../addon.ts";
-import { istioEntry, istioValidation } from "../istio.ts";
+import { istioEntry, istioImages, istioValidation } from "../istio.ts";
 import { canMoveReplicas, replicaSettings, replicasOf, serviceFamilies, spreadOverNodes } from "../placement.ts";
 
 const settings = replicaSettings.extend({
@@ -35,6 +35,7 @@ export default defineAddon({
         ...(dualStack ? { defaultConfig: { proxyMetadata: { ISTIO_DUAL_STACK: "true" } } } : {}),
       },
       global: {
+        ...istioImages,
         priorityClassName: "system-cluster-critical",
         defaultPodDisruptionBudget: { enabled: canMoveReplicas(facts, replicas) },
         // ztunnel must use the same cluster name, so that identities and metrics of several clusters can be

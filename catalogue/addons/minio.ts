@@ -47,8 +47,9 @@ export default defineAddon({
   sources: [
     "https://github.com/minio/minio, RELEASE.2025-10-15T17-29-55Z: helm/minio: Chart.yaml (5.4.0), values.yaml, templates/",
     "https://github.com/minio/minio, README.md, February 2026: no longer maintained, images are published no longer",
+    "https://github.com/pgsty/silo: the fork that publishes the images pgsty/minio and pgsty/mc",
   ],
-  // The newest chart. Images with later fixes must be built from source and set in `values.image`.
+  // The last chart.
   chart: { repository: "https://charts.min.io", name: "minio", version: "5.4.0" },
   // The jobs that create buckets do not restrict their own privileges.
   namespace: { name, podSecurity: "baseline" },
@@ -111,6 +112,9 @@ function values(
   const hostname = host ?? `s3.${facts.domain}`;
   const small = { requests: { cpu: "10m", memory: "64Mi" }, limits: { memory: "256Mi" } };
   return {
+    // The chart's own images are no longer public. These are builds of a community fork.
+    image: { repository: "docker.io/pgsty/minio", tag: "RELEASE.2026-08-04T00-00-00Z" },
+    mcImage: { repository: "docker.io/pgsty/mc", tag: "RELEASE.2026-09-16T00-00-00Z" },
     mode: servers === 1 ? "standalone" : "distributed",
     // Only one pod at a time can use the volume. By default, the next one starts first and waits for it.
     ...(servers === 1 ? { deploymentUpdate: { type: "Recreate" } } : {}),

@@ -1,6 +1,6 @@
 sol:
   chart:
-    repository: https://istio-release.storage.googleapis.com/charts
+    repository: https://blob.istio.io/istio-release/charts
     name: base
     version: 1.29.6
   namespace:

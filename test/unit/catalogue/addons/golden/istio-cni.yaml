@@ -1,6 +1,6 @@
 sol:
   chart:
-    repository: https://istio-release.storage.googleapis.com/charts
+    repository: https://blob.istio.io/istio-release/charts
     name: cni
     version: 1.29.6
   namespace:
@@ -8,6 +8,8 @@ sol:
     podSecurity: privileged
   values:
     profile: ambient
+    global:
+      hub: docker.io/istio
     ambient:
       ipv6: true
     resources:

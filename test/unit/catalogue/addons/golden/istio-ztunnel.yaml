@@ -1,6 +1,6 @@
 sol:
   chart:
-    repository: https://istio-release.storage.googleapis.com/charts
+    repository: https://blob.istio.io/istio-release/charts
     name: ztunnel
     version: 1.29.6
   namespace:
@@ -8,6 +8,8 @@ sol:
     podSecurity: privileged
   values:
     profile: ambient
+    global:
+      hub: docker.io/istio
     multiCluster:
       clusterName: sol
     terminationGracePeriodSeconds: 60

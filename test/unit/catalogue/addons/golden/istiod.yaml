@@ -1,6 +1,6 @@
 sol:
   chart:
-    repository: https://istio-release.storage.googleapis.com/charts
+    repository: https://blob.istio.io/istio-release/charts
     name: istiod
     version: 1.29.6
   namespace:
@@ -34,6 +34,7 @@ sol:
         proxyMetadata:
           ISTIO_DUAL_STACK: "true"
     global:
+      hub: docker.io/istio
       priorityClassName: system-cluster-critical
       defaultPodDisruptionBudget:
         enabled: true

@@ -7,6 +7,12 @@ sol:
     name: minio
     podSecurity: baseline
   values:
+    image:
+      repository: docker.io/pgsty/minio
+      tag: RELEASE.2026-08-04T00-00-00Z
+    mcImage:
+      repository: docker.io/pgsty/mc
+      tag: RELEASE.2026-09-16T00-00-00Z
     mode: distributed
     replicas: 4
     drivesPerNode: 1
