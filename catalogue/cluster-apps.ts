@@ -5,6 +5,7 @@
  * parameters of the first; keys cannot be nested, so the set does not use Go templates), git.go (`path`, `path[n]`).
  */
 import type { KubernetesObject } from "./addon.ts";
+import { serverSideDiff } from "./delivery/argocd.ts";
 
 /** @param isLocal whether Argo CD runs in the cluster itself; otherwise the clusters are registered by name */
 export function clusterApps(
@@ -27,7 +28,7 @@ export function clusterApps(
       // Deleting the folder by mistake deletes nothing, and Argo CD cannot clean up a cluster that is being deleted.
       syncPolicy: { preserveResourcesOnDeletion: true },
       template: {
-        metadata: { name: `${cluster}-apps` },
+        metadata: { name: `${cluster}-apps`, annotations: { ...serverSideDiff } },
         spec: {
           project: "default",
           source: { repoURL, targetRevision: revision, path: "{{path}}" },

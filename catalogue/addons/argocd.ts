@@ -12,6 +12,7 @@ import {
   type Values,
 } from "../addon.ts";
 import { clusterApps } from "../cluster-apps.ts";
+import { serverSideDiff } from "../delivery/argocd.ts";
 import { sshProblems } from "../git-access.ts";
 import { issuerName, issuerOf, issuerProblems, loginSettings } from "../login.ts";
 import { budgetValues, replicasOf } from "../placement.ts";
@@ -286,7 +287,7 @@ function appOfFolders(facts: ClusterFacts, chosen: Settings): KubernetesObject {
       // Deleting a folder by mistake does not delete its resources from the cluster.
       syncPolicy: { preserveResourcesOnDeletion: true },
       template: {
-        metadata: { name: "{{ .path.basenameNormalized }}" },
+        metadata: { name: "{{ .path.basenameNormalized }}", annotations: { ...serverSideDiff } },
         spec: {
           project: "default",
           source: { repoURL: url, targetRevision: revision, path: "{{ .path.path }}" },

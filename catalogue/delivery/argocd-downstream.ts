@@ -8,7 +8,7 @@
  */
 import type { AddonPlan, ClusterFacts, KubernetesObject } from "../addon.ts";
 import { namespacesOf } from "../namespaces.ts";
-import { inWave } from "./argocd.ts";
+import { inWave, serverSideDiff } from "./argocd.ts";
 import { isOci, partOf } from "./delivered.ts";
 import { yamlText } from "./manifests.ts";
 import { factAnnotations } from "./sveltos-cluster.ts";
@@ -102,7 +102,7 @@ function applicationSet(name: string, { addon, application, selector, namespace,
       // A cluster that loses a label keeps its add-ons, and Argo CD cannot clean up a cluster that is being deleted.
       syncPolicy: { preserveResourcesOnDeletion: true },
       template: {
-        metadata: { name: `{{ .name }}-${application}` },
+        metadata: { name: `{{ .name }}-${application}`, annotations: { ...serverSideDiff } },
         spec: {
           project: "default",
           source,

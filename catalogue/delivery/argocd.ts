@@ -1,4 +1,3 @@
-import { annotated } from "../../facts/annotated.ts";
 /**
  * Delivery `argocd`: an `Application` per add-on.
  *
@@ -7,6 +6,7 @@ import { annotated } from "../../facts/annotated.ts";
  * `SkipDryRunOnMissingResource`), docs/user-guide/sync-waves.md, docs/operator-manual/health.md. The same fields are in
  * 3.2, which the catalogue pins.
  */
+import { annotated } from "../../facts/annotated.ts";
 import type { KubernetesObject } from "../addon.ts";
 import { type DeliveredAddon, type DeliveredChart, isOci, partOf } from "./delivered.ts";
 
@@ -21,6 +21,14 @@ const prune = ({ fromGit }: DeliveredAddon) => `Prune=${fromGit}`;
 
 /** Finalizer that deletes an Application's resources with the Application. */
 export const cascade = "resources-finalizer.argocd.argoproj.io";
+
+/**
+ * Annotation that every Application with `ServerSideApply=true` needs. Without it, Argo CD predicts the result of an
+ * apply without the defaults of custom resources, and an HTTPRoute is never in sync. Unlike the controller's global
+ * setting, it also works in an Argo CD that Orrery has not installed, and does not affect other Applications.
+ * Source: github.com/argoproj/argo-cd, v3.4.4: docs/user-guide/diff-strategies.md; issue 22151.
+ */
+export const serverSideDiff = { "argocd.argoproj.io/compare-options": "ServerSideDiff=true" } as const;
 
 /**
  * The `Application` of an add-on. While Pulumi also applies it, it has no finalizer: a deleted Application leaves its
@@ -38,6 +46,7 @@ export function argoApplication(addon: DeliveredChart): KubernetesObject {
       labels: { ...partOf },
       ...(fromGit ? { finalizers: [cascade] } : {}),
       annotations: {
+        ...serverSideDiff,
         "argocd.argoproj.io/sync-options": prune(addon),
         "argocd.argoproj.io/sync-wave": String(waveOf(addon)),
       },

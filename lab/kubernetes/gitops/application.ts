@@ -8,7 +8,7 @@ import { groupOf } from "../../../facts/facts.ts";
 import { kustomized } from "../../git/kustomize.ts";
 import { manifestsIn } from "../../git/manifests.ts";
 import type { Repositories } from "../../git/repositories.ts";
-import type { KubernetesObject } from "../../talos/interface.ts";
+import type { KubernetesObject, Yaml } from "../../talos/interface.ts";
 import type { ClusterApi } from "../api.ts";
 import { instantiate } from "../engines/template.ts";
 import { annotationOf, inNamespace } from "./tree.ts";
@@ -92,4 +92,26 @@ export function wavesOf(objects: readonly KubernetesObject[]): KubernetesObject[
 
 export function hasOption(object: KubernetesObject | undefined, option: string): boolean {
   return (annotationOf(object, "argocd.argoproj.io/sync-options") ?? "").split(",").includes(option);
+}
+
+/** Returns whether a route leaves a field of one of its lists to the defaults of the Gateway API. */
+function omitsDefaults({ apiVersion, kind, spec }: KubernetesObject): boolean {
+  if (groupOf(apiVersion) !== "gateway.networking.k8s.io" || !kind.endsWith("Route")) return false;
+  const lacks = (references: Yaml[] = [], ...fields: string[]) =>
+    references.some((reference) => fields.some((field) => reference[field] === undefined));
+  return (
+    lacks(spec.parentRefs, "group", "kind") ||
+    (kind === "HTTPRoute" && lacks(spec.rules, "matches")) ||
+    (spec.rules ?? []).some(({ backendRefs }: Yaml) => lacks(backendRefs, "group", "kind", "weight"))
+  );
+}
+
+/**
+ * Returns whether an object stays out of sync after it was applied. With server-side apply, but without server-side
+ * diff, Argo CD replaces atomic lists with the desired ones, which lack the defaults. The lab only knows those of routes.
+ */
+export function neverMatches(application: KubernetesObject, object: KubernetesObject): boolean {
+  const options = annotationOf(application, "argocd.argoproj.io/compare-options") ?? "";
+  const isServerSide = application.spec.syncPolicy?.syncOptions?.includes("ServerSideApply=true");
+  return isServerSide && !options.split(",").includes("ServerSideDiff=true") && omitsDefaults(object);
 }

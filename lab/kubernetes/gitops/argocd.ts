@@ -18,6 +18,7 @@ import {
   hasOption,
   isFromFolder,
   namespaceOf,
+  neverMatches,
   onDeleteOf,
   trackingId,
   treeOf,
@@ -99,7 +100,7 @@ function reconcile(home: ClusterApi, object: KubernetesObject, repositories: Rep
   const differing = () => desired.filter((each) => changedBy(api, each, before.get(pathOf(each))));
   if (canSync(desired, differing())) sync(desired, before, differing());
   state.seen = api.state.revision;
-  showSync(desired, differing());
+  showSync(desired, [...differing(), ...desired.filter((each) => neverMatches(object, each))]);
   world.touch();
 
   /** Polls the repository. A running operation keeps its commit; a retry can use a new one. */

@@ -168,6 +168,21 @@ describe("engines of the lab that read Git", () => {
       }
     });
 
+    it("never shows a route as synced with server-side apply, unless it also uses server-side diff", async () => {
+      const apiVersion = "gateway.networking.k8s.io/v1";
+      rig.api.define({ [`${apiVersion}/HTTPRoute`]: true });
+      const route = { apiVersion, kind: "HTTPRoute", metadata: { name: "web" }, spec: { parentRefs: [{ name: "a" }] } };
+      repository.push({ "apps/route.yaml": JSON.stringify(route) });
+      const apps = application("apps", "apps", { syncOptions: ["ServerSideApply=true"] });
+      rig.apply(apps);
+      await rig.pass(10);
+      assert.equal(status().sync.status, "OutOfSync");
+      const annotations = { "argocd.argoproj.io/compare-options": "ServerSideDiff=true" };
+      rig.apply({ ...apps, metadata: { ...apps.metadata, annotations } });
+      await rig.pass(10);
+      assert.equal(status().sync.status, "Synced");
+    });
+
     it("creates an application for each folder with an ApplicationSet", async () => {
       repository.push({
         "clusters/sol/apps/one/a.yaml": configMap("a", "one").replace("  namespace: default\n", ""),

@@ -4,6 +4,7 @@ metadata:
   name: portal
   namespace: argocd
   annotations:
+    argocd.argoproj.io/compare-options: ServerSideDiff=true
     argocd.argoproj.io/sync-options: Prune=false
     argocd.argoproj.io/sync-wave: "2"
   labels:

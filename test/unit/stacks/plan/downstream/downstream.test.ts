@@ -783,6 +783,12 @@ describe("downstream clusters of a stack", () => {
       assert.doesNotMatch(JSON.stringify(platform), /990415|4199904150|240\.77|stand-in/);
     });
 
+    it("are compared on the server, because they are applied there", () => {
+      const sets = planned().platform.filter(({ kind }) => kind === "ApplicationSet");
+      assert.ok(sets.length > 0);
+      for (const set of sets) assert.match(JSON.stringify(set), /compare-options":"ServerSideDiff=true"/);
+    });
+
     it("have separate sets for a different configuration", () => {
       const files = filesOf(
         { ...configured, clusters: { media: { id: 1 }, "my-dev": { id: 3, release: "next" } } },
