@@ -2,33 +2,67 @@
 import type { Addon, ClusterFacts, Values } from "../../../catalogue/addon.ts";
 import { manifestsUrl } from "../../../catalogue/charts/archive.ts";
 import { templateFacts } from "../../../catalogue/delivery/sveltos-templates.ts";
+import { adaptations } from "./adapted-applications.ts";
 
 export interface Application {
   chart: { repository: string; name: string; version: string };
   namespace: string;
   values: Values;
+  /** An operator that is installed under its name, and kept when the service is deleted. @default none */
+  operator?: Application & { name: string };
 }
 
-/** Returns the add-ons that consist of one chart, which works in any cluster with its default settings. */
-export function applicationsOf(entries: readonly Addon[], facts: ClusterFacts): Record<string, Application> {
-  const other = templateFacts(facts);
-  return Object.fromEntries(
-    entries.flatMap((addon): [string, Application][] => {
-      const { name, chart, namespace } = addon;
-      const { success, data: settings } = addon.settings.safeParse({});
-      if (!success || !chart || typeof chart.version !== "string") return [];
-      if (addon.byDefault || addon.directOnly || addon.retired || addon.valuesOfOthers) return [];
-      const { repository, version } = chart;
-      // Helm creates the namespace without labels, so Talos enforces the level baseline.
-      if (manifestsUrl({ ...chart, version }) || namespace.podSecurity === "privileged") return [];
-      const parts = [addon.objectsBefore, addon.objects, addon.secrets, addon.machine];
-      const needs = (addon.needs?.(facts, settings) ?? []).filter(({ capability }) => capability !== "cni");
-      if (needs.length > 0 || parts.some((part) => part?.(facts, settings).length)) return [];
-      const text = JSON.stringify(addon.values?.(facts, settings) ?? {});
-      // Sveltos would read braces as its own template.
-      if (text.includes("{{") || text !== JSON.stringify(addon.values?.(other, settings) ?? {})) return [];
-      const application = { chart: { repository, name: chart.name, version }, namespace: namespace.name };
-      return [[name, { ...application, values: JSON.parse(text) }]];
-    }),
-  );
+/** Placeholder for the name of the tenant's cluster in values. */
+export const tenantName = "stand-in-tenant";
+
+/**
+ * Returns the add-ons that consist of one chart, which works in any cluster with its default settings, and those that
+ * are adapted for tenants.
+ * @param facts of the management cluster
+ * @param zone domain below which downstream clusters have theirs
+ */
+export function applicationsOf(
+  entries: readonly Addon[],
+  facts: ClusterFacts,
+  zone: string | undefined,
+): Record<string, Application> {
+  const { domain: _, ...common } = facts;
+  const tenant = { ...common, name: tenantName, ...(zone ? { domain: `${tenantName}.${zone}` } : {}) };
+  return Object.fromEntries(entries.flatMap((addon) => adapted(addon, entries, tenant) ?? unchanged(addon, facts)));
+}
+
+function unchanged(addon: Addon, facts: ClusterFacts): [string, Application][] {
+  const { name, chart, namespace } = addon;
+  const { success, data: settings } = addon.settings.safeParse({});
+  if (!success || !chart || typeof chart.version !== "string") return [];
+  if (addon.byDefault || addon.directOnly || addon.retired || addon.valuesOfOthers) return [];
+  // Helm creates the namespace without labels, so Talos enforces the level baseline.
+  if (manifestsUrl({ ...chart, version: chart.version }) || namespace.podSecurity === "privileged") return [];
+  const parts = [addon.objectsBefore, addon.objects, addon.secrets, addon.machine];
+  const needs = (addon.needs?.(facts, settings) ?? []).filter(({ capability }) => capability !== "cni");
+  if (needs.length > 0 || parts.some((part) => part?.(facts, settings).length)) return [];
+  const values = addon.values?.(facts, settings) ?? {};
+  const text = JSON.stringify(values);
+  // Sveltos would read braces as its own template.
+  if (text.includes("{{") || text !== JSON.stringify(addon.values?.(templateFacts(facts), settings) ?? {})) return [];
+  return [[name, applicationOf(addon, facts, values)]];
+}
+
+/** Returns undefined for an add-on without an adaptation. */
+function adapted(addon: Addon, entries: readonly Addon[], facts: ClusterFacts): [string, Application][] | undefined {
+  const adaptation = adaptations[addon.name];
+  if (!adaptation) return undefined;
+  const application = applicationOf(addon, facts, adaptation.values(addon, facts));
+  const needed = entries.find(({ name }) => name === adaptation.needs);
+  if (needed) {
+    const values = needed.values?.(facts, needed.settings.parse({ replicas: 1 })) ?? {};
+    application.operator = { name: needed.name, ...applicationOf(needed, facts, values) };
+  }
+  return adaptation.names.map((name) => [name, application]);
+}
+
+function applicationOf({ name, chart, namespace }: Addon, facts: ClusterFacts, values: Values): Application {
+  if (!chart) throw new Error(`the add-on ${name} has no chart`);
+  const version = typeof chart.version === "string" ? chart.version : chart.version(facts);
+  return { chart: { repository: chart.repository, name: chart.name, version }, namespace: namespace.name, values };
 }

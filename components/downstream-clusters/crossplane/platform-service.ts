@@ -7,7 +7,8 @@
 
 import { clusterLabel } from "../../../facts/downstream-names.ts";
 import type { KubernetesObject } from "../../../facts/facts.ts";
-import type { Application } from "./applications.ts";
+import { helmBraces } from "./adapted-applications.ts";
+import { type Application, tenantName } from "./applications.ts";
 import { rawJson } from "./composition.ts";
 import { composition, definition } from "./definition.ts";
 
@@ -41,33 +42,45 @@ export function platformServiceDefinition(applications: Applications = {}): Kube
   });
 }
 
-const template = `{{- $xr := .observed.composite.resource -}}
-{{- $spec := $xr.spec -}}
-{{- if hasKey $spec "application" -}}
-{{- $spec = mergeOverwrite (index $applications $spec.application) $spec -}}
-{{- end -}}
+/** Braces for Helm become escapes in the JSON text of the values, which Sveltos parses after its own templates. */
+const template = `{{- define "profile" -}}
+{{- $cluster := .xr.metadata.namespace -}}
 ---
 apiVersion: config.projectsveltos.io/v1beta1
 kind: Profile
 metadata:
-  name: {{ $xr.metadata.name }}
-  namespace: {{ $xr.metadata.namespace }}
+  name: {{ .name }}
+  namespace: {{ $cluster }}
   annotations:
-    gotemplating.fn.crossplane.io/composition-resource-name: profile
+    gotemplating.fn.crossplane.io/composition-resource-name: {{ .key }}
     gotemplating.fn.crossplane.io/ready: "True"
 spec:
   clusterSelector:
-    matchLabels: {{ default (dict "${clusterLabel}" $xr.metadata.namespace) $spec.clusters | toRawJson }}
+    matchLabels: {{ default (dict "${clusterLabel}" $cluster) .xr.spec.clusters | toRawJson }}
   syncMode: Continuous
+{{- if eq .key "operator" }}
+  stopMatchingBehavior: LeavePolicies
+{{- end }}
   helmCharts:
-    - repositoryName: {{ $xr.metadata.name }}
-      repositoryURL: {{ $spec.chart.repository | quote }}
-      chartName: {{ printf "%s/%s" $xr.metadata.name $spec.chart.name }}
-      chartVersion: {{ $spec.chart.version | quote }}
-      releaseName: {{ $xr.metadata.name }}
-      releaseNamespace: {{ $spec.namespace | quote }}
+    - repositoryName: {{ .release }}
+      repositoryURL: {{ .of.chart.repository | quote }}
+      chartName: {{ printf "%s/%s" .release .of.chart.name }}
+      chartVersion: {{ .of.chart.version | quote }}
+      releaseName: {{ .release }}
+      releaseNamespace: {{ .of.namespace | quote }}
       helmChartAction: Install
-      values: {{ $spec.values | toRawJson | quote }}
+      values: {{ .of.values | toRawJson | replace "${tenantName}" $cluster | replace "${helmBraces}" "\\\\u007b\\\\u007b" | quote }}
+{{ end -}}
+{{- $xr := .observed.composite.resource -}}
+{{- $name := $xr.metadata.name -}}
+{{- $spec := $xr.spec -}}
+{{- if hasKey $spec "application" -}}
+{{- $spec = mergeOverwrite (index $applications $spec.application) $spec -}}
+{{- end -}}
+{{- include "profile" (dict "xr" $xr "key" "profile" "name" $name "release" $name "of" $spec) -}}
+{{- with get $spec "operator" -}}
+{{- include "profile" (dict "xr" $xr "key" "operator" "name" (printf "%s-%s" $name .name) "release" .name "of" .) -}}
+{{- end -}}
 `;
 
 export function platformServiceComposition(applications: Applications = {}): KubernetesObject {

@@ -336,7 +336,7 @@ function tenantInterfaces(base: DownstreamCluster, management: Management, downs
   );
   const own = shared.releases[config.release];
   const usual = own && waitingExtensions(own).length > 0 ? base.releaseName : config.release;
-  const applications = applicationsOf(catalogue(), facts);
+  const applications = applicationsOf(catalogue(), facts, downstream.domain ?? facts.domain);
   return [
     ...crossplaneAccess(),
     tenantClusterDefinition(Object.keys(releases), usual),

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { parse } from "yaml";
+import { parse, parseAllDocuments } from "yaml";
 import type { KubernetesObject } from "../../../../../facts/facts.ts";
 import { canRunFunctions, execute } from "../../../../../lab/kubernetes/crossplane/functions.ts";
 import { planCluster } from "../../../../../stacks/plan/plan.ts";
@@ -72,6 +72,49 @@ describe("tenants", () => {
     assert.deepEqual([chart.chartName, chart.releaseNamespace], ["one/reloader", "reloader"]);
     const { enableHA, reloadStrategy } = parse(chart.values).reloader;
     assert.deepEqual([enableHA, reloadStrategy], [false, "annotations"]);
+  });
+
+  /** Returns the specifications of the profiles for a service in the cluster `lab`. */
+  function profilesFor(application: string) {
+    const { interfaces } = plan({ domain: "example.net" });
+    assert.match(JSON.stringify(specOf(interfaces, "platformservices.platform.orrery")), RegExp(`"${application}"`));
+    const [step] = specOf(interfaces, "platformservices").pipeline as { input: { inline: { template: string } } }[];
+    const spec = { application, clusters: {}, values: {} };
+    const observed = { composite: { resource: { metadata: { name: "one", namespace: "lab" }, spec } } };
+    const text = execute(step?.input.inline.template ?? "", ["missingkey=error"], { observed });
+    // Sveltos would evaluate braces.
+    assert.doesNotMatch(text, /stand-in|\{\{/);
+    return parseAllDocuments(text).map((document) => document.toJS().spec);
+  }
+
+  it("name Prometheus, which needs no Secret, volume or privileged pod", function () {
+    this.timeout(120_000);
+    if (!canRunFunctions()) this.skip();
+    const [{ helmCharts }, ...others] = profilesFor("prometheus");
+    assert.deepEqual([helmCharts[0].chartName, others], ["one/kube-prometheus-stack", []]);
+    const { grafana, nodeExporter, prometheus } = parse(helmCharts[0].values);
+    const { externalLabels, storageSpec } = prometheus.prometheusSpec;
+    assert.deepEqual(
+      [grafana.admin.existingSecret, nodeExporter, externalLabels, storageSpec],
+      ["", { enabled: false }, { cluster: "lab" }, undefined],
+    );
+  });
+
+  it("name Zitadel, which gets its Secrets, its database and an operator that stays", function () {
+    this.timeout(120_000);
+    if (!canRunFunctions()) this.skip();
+    const [service, operator] = profilesFor("zitadel");
+    const { zitadel, extraManifests } = parse(service.helmCharts[0].values);
+    assert.equal(zitadel.configmapConfig.ExternalDomain, "auth.lab.example.net");
+    assert.deepEqual(
+      extraManifests.map(({ kind, metadata }: KubernetesObject) => `${kind} ${metadata.name}`),
+      [`Secret ${zitadel.masterkeySecretName}`, "Secret zitadel-admin", "Cluster zitadel-database"],
+    );
+    assert.deepEqual(extraManifests[0].stringData, { masterkey: "{{ randAlphaNum 28 }}-aA1" });
+    assert.deepEqual(
+      [operator.helmCharts[0].releaseName, operator.stopMatchingBehavior, service.stopMatchingBehavior],
+      ["cloudnative-pg", "LeavePolicies", undefined],
+    );
   });
 });
 

@@ -1,0 +1,69 @@
+/**
+ * Prometheus and Zitadel for a `PlatformService`. As add-ons they get Secrets and machine settings from the stack file,
+ * which a tenant does not have, so these versions work without them.
+ * Source: github.com/prometheus-community/helm-charts, kube-prometheus-stack: UPGRADE.md (from 79 on, Grafana's password
+ * is random); github.com/zitadel/zitadel-charts, zitadel-9.34.0: templates/extra_manifests.yaml (each is a template).
+ */
+import type { Addon, ClusterFacts, ExpectedSecret, KubernetesObject, Values } from "../../../catalogue/addon.ts";
+import { secretPlaceholder } from "../../../catalogue/addon.ts";
+import { mergeValues } from "../../../catalogue/merge.ts";
+
+/** Replaces `{{` in templates that are meant for Helm, because Sveltos would evaluate them first. */
+export const helmBraces = "stand-in-braces";
+
+export interface Adaptation {
+  /** Names for `application`. */
+  names: readonly string[];
+  /** Add-on whose chart is also installed. @default none */
+  needs?: string;
+  values: (addon: Addon, facts: ClusterFacts) => Values;
+}
+
+const disabled = { enabled: false };
+
+/** By the name of the add-on. */
+export const adaptations: Readonly<Record<string, Adaptation>> = {
+  "kube-prometheus-stack": {
+    names: ["prometheus", "kube-prometheus-stack"],
+    values: (addon, facts) =>
+      // A tenant's cluster can be without a storage class.
+      mergeValues(addon.values?.(facts, addon.settings.parse({ storageGiB: 0 })) ?? {}, {
+        grafana: { admin: { existingSecret: "" } },
+        // It needs a privileged namespace.
+        nodeExporter: disabled,
+        // On Talos, they only listen on loopback.
+        ...{ kubeEtcd: disabled, kubeControllerManager: disabled, kubeScheduler: disabled },
+      }),
+  },
+  zitadel: {
+    names: ["zitadel"],
+    needs: "cloudnative-pg",
+    values(addon, facts) {
+      // A tenant's cluster can have a single node.
+      const settings = addon.settings.parse({ replicas: 1, database: { instances: 1 } });
+      const secrets = (addon.secrets?.(facts, settings) ?? []).map(randomSecret);
+      const objects = [...secrets, ...(addon.objectsBefore?.(facts, settings) ?? [])];
+      return { ...addon.values?.(facts, settings), extraManifests: objects.map(createdOnce) };
+    },
+  },
+};
+
+/** The value suits both Secrets of Zitadel: its key has 32 characters, and a password needs all four kinds of them. */
+function randomSecret({ name, keys }: ExpectedSecret): KubernetesObject {
+  const random = `${helmBraces} randAlphaNum 28 }}-aA1`;
+  const entries = Object.entries(keys).map(([key, value]) => [key, value === secretPlaceholder ? random : value]);
+  return { apiVersion: "v1", kind: "Secret", metadata: { name }, stringData: Object.fromEntries(entries) };
+}
+
+/**
+ * Returns an object that Helm creates before the chart's jobs if it is missing, and never changes or deletes. Helm keeps
+ * hooks when it uninstalls a release, and skips those of an unknown type.
+ */
+function createdOnce({ metadata: { name }, ...object }: KubernetesObject): KubernetesObject {
+  const exists = `lookup "${object.apiVersion}" "${object.kind}" .Release.Namespace "${name}"`;
+  const annotations = {
+    "helm.sh/hook": `${helmBraces} empty (${exists}) | ternary "pre-install,pre-upgrade" "none" }}`,
+    "helm.sh/hook-weight": "-1",
+  };
+  return { ...object, metadata: { name, annotations } } as KubernetesObject;
+}
