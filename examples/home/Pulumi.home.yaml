@@ -36,7 +36,8 @@ config:
       - { name: k8s-9, role: worker, suffix: 29, installDisk: /dev/nvme0n1, releaseExtensions: false, extensions: *intel }
 
     machine:
-      dnsServers: [1.1.1.1, 1.0.0.1]
+      # The Pi-hole, which runs outside the cluster. Only it resolves the names below home.example.net.
+      dnsServers: [10.0.60.2]
       searchDomains: []
       scheduleOnControlPlanes: true
       # The controller manager and the scheduler listen on all interfaces, so that Prometheus can collect their metrics.
@@ -61,7 +62,7 @@ config:
       reloader: { namespace: kube-system }
       spegel: { namespace: kube-system }
 
-      # Storage: Ceph on disks without Talos, local folders for replicated data, and backups with Kopia.
+      # Storage: Ceph on disks without Talos, local folders for replicated data, and backups with Restic.
       snapshot-controller: true
       rook-ceph: true
       rook-ceph-cluster:
@@ -81,9 +82,7 @@ config:
       seaweedfs:
         settings:
           buckets: [{ name: photos }]
-      volsync-kopia:
-        settings:
-          maintenance: [{ repository: kopia-repository }]
+      volsync: true
 
       # Certificates and secrets.
       cert-manager:
@@ -127,7 +126,7 @@ config:
           annotationPrefix: external-dns.public/
       external-dns-pihole:
         namespace: network
-        settings: { url: "http://pihole.home.example.net" }
+        settings: { url: "http://10.0.60.2" }
 
       # Argo CD deploys applications from Git: everything in clusters/home/apps.
       argocd:

@@ -5,5 +5,6 @@ config:
       stable:
         talos: v1.14.1
         kubernetes: 1.35.12
-        cilium: 1.19.11
+        cilium: 1.20.5
+        gatewayApi: 1.6.1
         image: { source: factory }

@@ -1,9 +1,10 @@
 /**
- * VolSync with Kopia, and the files on volumes. Neither the files nor the backups are in etcd.
+ * VolSync with Restic or Kopia, and the files on volumes. Neither the files nor the backups are in etcd.
  * Source: github.com/perfectra1n/volsync, 6966ac30: internal/controller/statemachine/machine.go (a new object syncs
  * immediately, whatever its trigger), internal/controller/mover/kopia/builder.go (name and namespace identify the
  * backups), mover-kopia/entry.sh (an empty volume is not backed up; without a backup, a restore succeeds with no data),
- * docs/usage/volume-populator.
+ * docs/usage/volume-populator; github.com/backube/volsync, v0.16.0: mover-restic/entry.sh (the same, but a repository
+ * holds one volume).
  */
 import type { KubernetesObject } from "../talos/interface.ts";
 import { timestamp } from "../world/clock.ts";
@@ -64,9 +65,12 @@ function isDue({ world }: ClusterApi, { spec: { trigger = {} }, status }: Kubern
 
 /** Returns undefined while the Secret of the repository is missing. */
 function backupKey(api: ClusterApi, { metadata: { name, namespace }, spec }: KubernetesObject): string | undefined {
-  const data = api.get("v1", "Secret", spec.kopia?.repository ?? "", namespace)?.data;
-  const { KOPIA_REPOSITORY: location, KOPIA_PASSWORD: password } = (data ?? {}) as Record<string, string>;
-  return location && password ? `${location} ${password} ${name}@${namespace}` : undefined;
+  const secret = api.get("v1", "Secret", (spec.restic ?? spec.kopia)?.repository ?? "", namespace);
+  const data = (secret?.data ?? {}) as Record<string, string>;
+  const parts = spec.restic
+    ? [data.RESTIC_REPOSITORY, data.RESTIC_PASSWORD]
+    : [data.KOPIA_REPOSITORY, data.KOPIA_PASSWORD, `${name}@${namespace}`];
+  return parts.every(Boolean) ? parts.join(" ") : undefined;
 }
 
 function backUp(api: ClusterApi, { metadata, spec }: KubernetesObject, backups: Record<string, Files>, key: string) {
@@ -78,8 +82,9 @@ function backUp(api: ClusterApi, { metadata, spec }: KubernetesObject, backups: 
 }
 
 /** The lab only restores into a snapshot. */
-function restore({ world }: ClusterApi, { metadata, spec: { kopia } }: KubernetesObject, backup: Files = {}) {
-  if (kopia.copyMethod !== "Snapshot" || !kopia.capacity || !kopia.accessModes) return undefined;
+function restore({ world }: ClusterApi, { metadata, spec }: KubernetesObject, backup: Files = {}) {
+  const { copyMethod, capacity, accessModes } = spec.restic ?? spec.kopia;
+  if (copyMethod !== "Snapshot" || !capacity || !accessModes) return undefined;
   const name = `volsync-${metadata.name}-dest-${world.clock.nowMs}`;
   volumeFiles(world)[name] = { ...backup };
   return { latestImage: { apiGroup: "snapshot.storage.k8s.io", kind: "VolumeSnapshot", name } };

@@ -5,7 +5,7 @@ import { TestSite } from "./support/site.ts";
 
 const addons = `argocd cert-manager cilium cloudflared coredns envoy-gateway external-dns-cloudflare external-dns-pihole
   external-secrets gateway-api kubelet-csr-approver metrics-server openebs reloader rook-ceph rook-ceph-cluster
-  seaweedfs snapshot-controller spegel volsync-kopia`.split(/\s+/);
+  seaweedfs snapshot-controller spegel volsync`.split(/\s+/);
 
 describe("examples/home in the lab", () => {
   const site = new TestSite(["shared", "home"], "home");
@@ -28,10 +28,7 @@ describe("examples/home in the lab", () => {
       ],
     );
     assert.deepEqual(home.summary.addons.map(({ name }) => name).sort(), addons);
-    assert.deepEqual(home.warnings.map((text) => text.split(":")[0]).sort(), [
-      "add-on envoy-gateway",
-      "add-on volsync-kopia",
-    ]);
+    assert.deepEqual(home.warnings, []);
     assert.equal(
       home.changes.some(({ urn }) => /VmLegacy/.test(urn)),
       false,

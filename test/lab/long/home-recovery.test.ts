@@ -8,7 +8,7 @@ import { runCommand } from "../support/command-line.ts";
 import { withLab } from "../support/outside-pulumi.ts";
 import { TestSite } from "../support/site.ts";
 
-const keys = ["REPOSITORY", "PASSWORD", "S3_ENDPOINT", "ACCESS_KEY_ID", "SECRET_ACCESS_KEY"];
+const keys = ["REPOSITORY", "PASSWORD", "ACCESS_KEY_ID", "SECRET_ACCESS_KEY"];
 
 describe("examples/home after the loss of all its machines", () => {
   const site = new TestSite(["shared", "home"], "home");
@@ -24,7 +24,7 @@ describe("examples/home after the loss of all its machines", () => {
   const volume = async (): Promise<string> => (await get("persistentvolumeclaims photos -n photos")).spec.volumeName;
   const files = () => volume().then((name) => site.world().parts.volumeFiles?.[name]);
   const secrets = async () => [
-    (await get("secrets kopia-repository -n photos")).data,
+    (await get("secrets photos-backup -n photos")).data,
     (await get("secrets infisical -n external-secrets")).data,
   ];
 
@@ -77,7 +77,9 @@ describe("examples/home after the loss of all its machines", () => {
     cpSync(example, join(site.folder, "repository/clusters/home/apps"), { recursive: true });
     await site.succeed("up home");
     site.changeWorld(({ parts }) => {
-      parts.infisical = Object.fromEntries(keys.map((key) => [`home-ops-iu-g0/prod/KOPIA_${key}`, `value of ${key}`]));
+      parts.infisical = Object.fromEntries(
+        keys.map((key) => [`home-ops-iu-g0/prod/PHOTOS_BACKUP_${key}`, `value of ${key}`]),
+      );
     });
     await pass(120, 4);
     secretsBefore = await secrets();

@@ -4,14 +4,14 @@ kind: Namespace
 metadata: { name: photos }
 ---
 # Location and password of the backups. They come from Infisical, so they survive the cluster.
+# Each volume needs its own repository, such as s3:https://s3.example.net/backups/photos.
 apiVersion: external-secrets.io/v1
 kind: ExternalSecret
-metadata: { name: kopia-repository, namespace: photos }
+metadata: { name: photos-backup, namespace: photos }
 spec:
   secretStoreRef: { kind: ClusterSecretStore, name: infisical }
   data:
-    - { secretKey: KOPIA_REPOSITORY, remoteRef: { key: KOPIA_REPOSITORY } }
-    - { secretKey: KOPIA_PASSWORD, remoteRef: { key: KOPIA_PASSWORD } }
-    - { secretKey: AWS_S3_ENDPOINT, remoteRef: { key: KOPIA_S3_ENDPOINT } }
-    - { secretKey: AWS_ACCESS_KEY_ID, remoteRef: { key: KOPIA_ACCESS_KEY_ID } }
-    - { secretKey: AWS_SECRET_ACCESS_KEY, remoteRef: { key: KOPIA_SECRET_ACCESS_KEY } }
+    - { secretKey: RESTIC_REPOSITORY, remoteRef: { key: PHOTOS_BACKUP_REPOSITORY } }
+    - { secretKey: RESTIC_PASSWORD, remoteRef: { key: PHOTOS_BACKUP_PASSWORD } }
+    - { secretKey: AWS_ACCESS_KEY_ID, remoteRef: { key: PHOTOS_BACKUP_ACCESS_KEY_ID } }
+    - { secretKey: AWS_SECRET_ACCESS_KEY, remoteRef: { key: PHOTOS_BACKUP_SECRET_ACCESS_KEY } }

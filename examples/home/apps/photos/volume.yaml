@@ -14,10 +14,11 @@ metadata: { name: photos, namespace: photos }
 spec:
   sourcePVC: photos
   trigger: { schedule: "17 3 * * *" }
-  kopia:
-    repository: kopia-repository
+  restic:
+    repository: photos-backup
     copyMethod: Snapshot
     volumeSnapshotClassName: ceph-block
+    pruneIntervalDays: 7
     retain: { daily: 7, weekly: 4, monthly: 6 }
     moverSecurityContext: { runAsUser: 1000, runAsGroup: 1000, fsGroup: 1000 }
 ---
@@ -26,12 +27,13 @@ kind: ReplicationDestination
 metadata: { name: photos, namespace: photos }
 spec:
   trigger: { manual: once }
-  kopia:
-    repository: kopia-repository
+  restic:
+    repository: photos-backup
     copyMethod: Snapshot
     volumeSnapshotClassName: ceph-block
     storageClassName: ceph-block
     accessModes: [ReadWriteOnce]
     capacity: 100Gi
     cleanupTempPVC: true
+    cleanupCachePVC: true
     moverSecurityContext: { runAsUser: 1000, runAsGroup: 1000, fsGroup: 1000 }

@@ -59,6 +59,19 @@ describe("examples/home", () => {
     );
   });
 
+  it("uses only maintained add-ons", () => {
+    assert.deepEqual(
+      addons.flatMap(({ warnings = [] }) => warnings),
+      [],
+    );
+  });
+
+  it("reaches the Pi-hole by its address, and uses it as the name server of its nodes", () => {
+    const { extraArgs } = addons.find(({ name }) => name === "external-dns-pihole")?.values ?? {};
+    const { hostname } = new URL((extraArgs as { "pihole-server": string })["pihole-server"]);
+    assert.deepEqual(config.machine.dnsServers, [hostname]);
+  });
+
   it("has its own namespaces for add-ons", () => {
     const namesIn = (wanted: string) =>
       addons.flatMap(({ name, namespace }) => (namespace.name === wanted ? name : []));

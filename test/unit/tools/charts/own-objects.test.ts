@@ -59,8 +59,7 @@ describe("the scope of the check", () => {
     assert.deepEqual(
       charts.map(({ entry, uses }) => [entry, uses.flatMap(({ clusters }) => clusters).sort()]),
       [
-        ["gateway-api", ["luna", "sol", "terra"]],
-        ["gateway-api", ["home"]],
+        ["gateway-api", ["home", "luna", "sol", "terra"]],
         ["gateway-api", ["frr"]],
         ["longhorn", ["frr", "frr with other settings", "home", "luna", "luna with other settings", "sol", "terra"]],
       ],

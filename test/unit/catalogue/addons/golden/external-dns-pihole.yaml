@@ -47,5 +47,5 @@ terra: {}
 home:
   namespace/name: network
   values/domainFilters/0: home.example.net
-  values/extraArgs/pihole-server: http://pihole.home.example.net
+  values/extraArgs/pihole-server: http://10.0.60.2
   secrets/0/namespace: network

@@ -17,21 +17,4 @@ sol:
         memory: 1Gi
 luna: {}
 terra: {}
-home:
-  objects:
-    - apiVersion: volsync.backube/v1alpha1
-      kind: KopiaMaintenance
-      metadata:
-        name: kopia-repository
-        namespace: volsync-system
-      spec:
-        repository:
-          repository: kopia-repository
-        trigger:
-          schedule: 0 2 * * *
-        podSecurityContext:
-          runAsNonRoot: true
-          runAsUser: 1000
-          fsGroup: 1000
-          seccompProfile:
-            type: RuntimeDefault
+home: {}

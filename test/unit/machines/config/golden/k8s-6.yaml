@@ -25,8 +25,7 @@ machine:
 machine:
   network:
     nameservers:
-      - 1.1.1.1
-      - 1.0.0.1
+      - 10.0.60.2
     disableSearchDomain: true
   time:
     servers:
