@@ -18,8 +18,12 @@ const imageTypes = [
  */
 export async function digestOf(reference: string, route: Route, scheme = "https"): Promise<string> {
   const url = reference.replace(/^([^/]+)\/(.+):([^:/]+)$/, `${scheme}://$1/v2/$2/manifests/$3`);
-  const manifest = await getFromRegistry(url, { accept: imageTypes.join(", ") }, route);
-  return sha256(manifest);
+  return sha256(await getManifest(url, route));
+}
+
+/** Returns the manifest or the index of an image. */
+export function getManifest(url: string, route?: Route): Promise<Buffer> {
+  return getFromRegistry(url, { accept: imageTypes.join(", ") }, route);
 }
 
 /** Most registries require a token even for public content, and name the server that issues it. */

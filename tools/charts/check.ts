@@ -79,7 +79,8 @@ function listedKeys(chart: ChartFiles, planned: PlannedChart): string[] {
   return [`the list of its values is outdated: ${changed.join(", ")}; run \`npm run charts -- ${entry} --write\``];
 }
 
-function render(
+/** @param missing subcharts that the chart lists and does not contain */
+export function render(
   planned: PlannedChart,
   chart: ChartFiles,
   helm: string,

@@ -13,8 +13,16 @@ import type { Bag, ChartFiles } from "./chart-files.ts";
 import { checkChart, topLevelKeys } from "./check.ts";
 import { downstreamObjects, entryObjects } from "./own-objects.ts";
 import { casesOf, entriesOf, type PlannedChart, plannedCharts } from "./planned.ts";
+import { checkPublished, type ImageUser } from "./published.ts";
 import { type Counts, chartText, objectsText, unavailableText } from "./report.ts";
-import { named, otherClusters, plannedClusters, variedDownstream } from "./sample-clusters.ts";
+import {
+  named,
+  olderReleases,
+  otherClusters,
+  plannedClusters,
+  platformExample,
+  variedDownstream,
+} from "./sample-clusters.ts";
 import { ChartFolder, fetchChart } from "./sources.ts";
 
 const help = `Checks the values of the catalogue against the charts, and all objects against the Kubernetes API.
@@ -29,6 +37,7 @@ API would reject, including unknown fields.
 Options
   --write           update the lists of the charts' top-level values in catalogue/charts/value-keys.json
   --from <folder>   use charts and API descriptions in a folder instead of downloading them
+  --published       only check that every chart, and every image in it or in other objects, can be downloaded
   --help            show this text
 
 Exit code: 0 if all checks passed, 1 if a check failed, 2 if a download failed`;
@@ -41,12 +50,20 @@ const valueKeysFile = join(root, "catalogue/charts/value-keys.json");
 
 async function main(): Promise<number> {
   const { values, positionals } = parseArgs({
-    options: { from: { type: "string" }, write: { type: "boolean" }, help: { type: "boolean" } },
+    options: {
+      from: { type: "string" },
+      write: { type: "boolean" },
+      published: { type: "boolean" },
+      help: { type: "boolean" },
+    },
     allowPositionals: true,
   });
   if (values.help) {
     console.log(help);
     return 0;
+  }
+  if (values.published && (values.write || values.from !== undefined)) {
+    throw new Error("--published cannot be combined with --from or --write");
   }
   const known = catalogue().map(({ name }) => name);
   const unknownAddon = positionals.find((name) => !known.includes(name));
@@ -55,6 +72,10 @@ async function main(): Promise<number> {
   if (folder !== undefined && !existsSync(folder)) throw new Error(`folder ${folder} does not exist`);
   const plans = plannedClusters(root);
   const cases = casesOf(plans, entriesOf(positionals), otherClusters(root));
+  if (values.published) {
+    const versioned = entriesOf(positionals).filter(({ chart }) => typeof chart?.version === "function");
+    cases.push(...casesOf([], versioned, olderReleases()));
+  }
   const whole = positionals.length === 0;
   const makers = whole ? [...named(plans), ...variedDownstream(root)] : [];
   const charts = plannedCharts(cases, makers);
@@ -65,9 +86,14 @@ async function main(): Promise<number> {
     await writeValueKeys(charts, read);
     return 0;
   }
-  const rendered = await checkCharts(charts, read, counts);
   const own = [...entryObjects(cases), ...downstreamObjects(makers)];
-  await checkAll([...rendered, ...own], charts, folder, counts);
+  if (values.published) {
+    // Only this example has the jobs that provide services to downstream clusters.
+    const services = whole ? [{ entry: "downstream", objects: platformExample().downstream }] : [];
+    await printPublished(charts, [...own, ...services], counts);
+  } else {
+    await checkAll([...(await checkCharts(charts, read, counts)), ...own], charts, folder, counts);
+  }
   console.log(`\n${counts.passed} passed, ${counts.failed} failed, ${counts.unavailable} unavailable`);
   return counts.failed > 0 ? 1 : counts.unavailable > 0 ? 2 : 0;
 }
@@ -84,6 +110,12 @@ async function writeValueKeys(charts: PlannedChart[], read: ReadChart): Promise<
   }
   const sorted = Object.entries(lists).sort(([one], [other]) => (one < other ? -1 : 1));
   writeFileSync(valueKeysFile, `${JSON.stringify(Object.fromEntries(sorted), undefined, 2)}\n`);
+}
+
+async function printPublished(charts: PlannedChart[], own: ImageUser[], counts: Counts): Promise<void> {
+  const helm = onPath("helm");
+  if (!helm) throw new Error("--published needs helm on the PATH to find the images of charts");
+  for await (const text of checkPublished(charts, own, helm, counts)) console.log(text);
 }
 
 async function checkCharts(charts: PlannedChart[], read: ReadChart, counts: Counts): Promise<ObjectSet[]> {

@@ -38,7 +38,7 @@ export function objectsText(checked: CheckedObjects, versions: readonly string[]
   return lines.join("\n");
 }
 
-function verdict(title: string, problems: readonly string[], counts: Counts): string {
+export function verdict(title: string, problems: readonly string[], counts: Counts): string {
   counts[problems.length > 0 ? "failed" : "passed"] += 1;
   return [`${problems.length > 0 ? "failed" : "passed"}  ${title}`, ...problems.map(indented)].join("\n");
 }

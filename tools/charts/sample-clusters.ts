@@ -32,6 +32,22 @@ function exampleClusters(): Record<string, ClusterPlan> {
   return { home: planCluster("home", readStackFiles(join(examples, "home"))), frr: frrCluster() };
 }
 
+/** Returns a cluster with older releases, for which some add-ons pin other chart versions. */
+export function olderReleases(): NamedCluster[] {
+  const home = planCluster("home", readStackFiles(join(examples, "home")));
+  const { gatewayApi: _, ...release } = home.facts.release;
+  return [{ kubernetes: "1.32.0", cilium: "1.19.11" }, { kubernetes: "1.33.0" }, { kubernetes: "1.34.0" }].map(
+    (older) => ({
+      cluster: { ...home, facts: { ...home.facts, release: { ...release, ...older } } },
+      title: `home with Kubernetes ${older.kubernetes}`,
+    }),
+  );
+}
+
+export function platformExample(): ClusterPlan {
+  return planCluster("sol", readStackFiles(join(examples, "platform")));
+}
+
 /** The cluster of `examples/frr` by the name of the folder, because the project's own have its name. */
 function frrCluster(): ClusterPlan {
   const { shared, clusters } = readStackFiles(join(examples, "frr"));
