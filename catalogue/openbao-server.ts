@@ -1,8 +1,7 @@
 /**
  * Values of the OpenBAO chart for the servers, and their configuration.
  * Source: github.com/openbao/openbao-helm, openbao-0.29.2: templates/_helpers.tpl (arguments pass through a shell,
- * configuration
- * can be JSON); github.com/openbao/openbao, v2.6.2: website/content/docs/configuration/, command/server.go.
+ * configuration can be JSON); github.com/openbao/openbao, v2.6.2: website/content/docs/configuration/, command/server.go.
  */
 import type { Values } from "./addon.ts";
 
@@ -78,10 +77,11 @@ export function openbaoServer({ replicas, storageGiB, storageClass, setsItselfUp
 }
 
 /**
- * Only the first server configures itself, and only while none is active: several would each create a separate cluster.
+ * Only the first server configures itself, because several would each create a separate cluster. If it has lost its
+ * volume, it must join the others instead. It asks any of them, because none is active during an election.
  * The shell of the container's command line evaluates this.
  */
-const setUpArgument = `$(test "$HOSTNAME" = ${name}-0 && ! bao status -tls-skip-verify -address=https://${name}-active:8200 >/dev/null 2>&1 && echo -config=/openbao/userconfig/${setUpMap}/set-up.json)`;
+const setUpArgument = `$(test "$HOSTNAME" = ${name}-0 && ! bao operator init -status -tls-skip-verify -address=https://${name}-internal:8200 >/dev/null 2>&1 && echo -config=/openbao/userconfig/${setUpMap}/set-up.json)`;
 
 function configuration(replicas: number, setsItselfUp: boolean): Record<string, unknown> {
   const peers = Array.from({ length: replicas }, (_, index) => ({

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
 import { planAddons } from "../../../../catalogue/addon-plan.ts";
 import type { ClusterFacts } from "../../../../facts/facts.ts";
 import { configOf, factsOf } from "../facts.ts";
@@ -287,7 +288,7 @@ describe("catalogue: openbao", () => {
   });
 
   it("creates a role for each cluster, with the ID that other add-ons use by default", () => {
-    const { objectsBefore, values } = planned("sol", "openbao", { settings: { selfSetUp } }, others);
+    const { objectsBefore } = planned("sol", "openbao", { settings: { selfSetUp } }, others);
     const map = objectsBefore.find(({ kind }) => kind === "ConfigMap");
     const { initialize } = JSON.parse(String(at(map, "data", "set-up.json")));
     type Requests = Record<string, { path: string; data: object }>;
@@ -301,8 +302,6 @@ describe("catalogue: openbao", () => {
     // Certificates of gateways have no common name.
     const role = requests.find(({ path }) => path === "pki/roles/cluster-luna");
     assert.equal(at(role, "data", "require_cn"), false);
-    // Only the first server configures itself; otherwise each would create a separate cluster.
-    assert.match(String(at(values, "server", "extraArgs")), /"\$HOSTNAME" = openbao-0 && ! bao status/);
     const url = "https://openbao-active.openbao.svc:8200";
     const inside = { ...others, openbao: { settings: { selfSetUp } } };
     const issuer = planned("luna", "cert-manager", { settings: { vault: { url } } }, inside).objects.at(-1);
@@ -312,6 +311,18 @@ describe("catalogue: openbao", () => {
       secretRef: { name: "vault-app-role", key: "secret-id" },
     });
     assert.equal(at(issuer, "spec", "vault", "path"), "pki/sign/cluster-luna");
+  });
+
+  it("only configures the first server, and not while another one has data but is not active", () => {
+    const { values } = planned("sol", "openbao", { settings: { selfSetUp } }, others);
+    const argumentsOf = (HOSTNAME: string, answering: string) => {
+      const bao = 'bao() { case "$*" in *"//$ANSWERING:8200") ;; *) return 1 ;; esac; }';
+      const env = { PATH: process.env.PATH, HOSTNAME, ANSWERING: answering };
+      return execFileSync("sh", ["-ec", `${bao}; echo ${at(values, "server", "extraArgs")}`], { env, encoding: "utf8" });
+    };
+    assert.match(argumentsOf("openbao-0", "none"), /^-config=.*set-up.json\n$/);
+    assert.equal(argumentsOf("openbao-1", "none"), "\n");
+    assert.equal(argumentsOf("openbao-0", "openbao-internal"), "\n");
   });
 
   it("has an external address if a host name is set", () => {

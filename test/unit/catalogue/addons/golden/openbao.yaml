@@ -76,7 +76,7 @@ sol:
         - envName: BAO_ADMIN_PASSWORD
           secretName: openbao-admin
           secretKey: password
-      extraArgs: $(test "$HOSTNAME" = openbao-0 && ! bao status -tls-skip-verify -address=https://openbao-active:8200 >/dev/null 2>&1 && echo -config=/openbao/userconfig/openbao-set-up/set-up.json)
+      extraArgs: $(test "$HOSTNAME" = openbao-0 && ! bao operator init -status -tls-skip-verify -address=https://openbao-internal:8200 >/dev/null 2>&1 && echo -config=/openbao/userconfig/openbao-set-up/set-up.json)
       ha:
         enabled: true
         replicas: 3
