@@ -24,7 +24,7 @@ const root = join(import.meta.dirname, "../..");
 const programFiles = [
   "index.ts",
   "package{,-lock}.json",
-  "{config,stacks,components,catalogue,machines,operations,facts,io,sdks}/**/*.{ts,js,json}",
+  "{config,stacks,components,catalogue,machines,operations,facts,io,sdks}/**/*.{ts,js,json,sh}",
 ];
 
 /** Computed at the start, because the files can change while the loaded program runs. */
