@@ -318,7 +318,10 @@ describe("catalogue: openbao", () => {
     const argumentsOf = (HOSTNAME: string, answering: string) => {
       const bao = 'bao() { case "$*" in *"//$ANSWERING:8200") ;; *) return 1 ;; esac; }';
       const env = { PATH: process.env.PATH, HOSTNAME, ANSWERING: answering };
-      return execFileSync("sh", ["-ec", `${bao}; echo ${at(values, "server", "extraArgs")}`], { env, encoding: "utf8" });
+      return execFileSync("sh", ["-ec", `${bao}; echo ${at(values, "server", "extraArgs")}`], {
+        env,
+        encoding: "utf8",
+      });
     };
     assert.match(argumentsOf("openbao-0", "none"), /^-config=.*set-up.json\n$/);
     assert.equal(argumentsOf("openbao-1", "none"), "\n");
