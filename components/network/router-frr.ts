@@ -6,6 +6,7 @@ export function frrText(router: Router): string {
   const lines = [
     ...router.notes.map((note) => `! ${note}`),
     ...prefixListLines(router),
+    ...nextHopMaps(router).flatMap(({ lines }) => lines),
     "!",
     `router bgp ${asn}${link?.vrf ? ` vrf ${link.vrf}` : ""}`,
     ...groupLines(router),
@@ -59,6 +60,18 @@ function prefixListLines(router: Router): string[] {
   ]);
 }
 
+/**
+ * Returns a route map for each node that sets its global address as the next hop. FRR 10.3 treats the link-local next hop
+ * as inaccessible and installs no route, and BIRD sends no other one.
+ */
+function nextHopMaps({ group, neighbors }: Router): { neighbor: string; map: string; lines: string[] }[] {
+  return neighbors.flatMap(({ name, address, nextHop }) => {
+    const map = `${group}-${name}`;
+    const changes = [` set ipv6 next-hop global ${nextHop}`, " set ipv6 next-hop prefer-global"];
+    return nextHop ? { neighbor: address, map, lines: [`route-map ${map} permit 10`, ...changes, "exit"] } : [];
+  });
+}
+
 function groupLines({ group, addresses: { bgp }, link }: Router): string[] {
   return [
     " no bgp default ipv4-unicast",
@@ -90,6 +103,7 @@ function familyLines(router: Router): string[] {
     `  neighbor ${router.group} default-originate`,
     `  neighbor ${router.group} prefix-list ${list} in`,
     `  neighbor ${router.group} prefix-list ${list}-OUT out`,
+    ...nextHopMaps(router).map(({ neighbor, map }) => `  neighbor ${neighbor} route-map ${map} in`),
     `  maximum-paths ${maximumPaths}`,
     " exit-address-family",
   ]);

@@ -25,7 +25,8 @@ export interface Router {
   firstRule: number;
   /** The router's own ASN; undefined if only the user knows it. */
   asn?: number;
-  neighbors: { name: string; address: string; asn: number }[];
+  /** `nextHop` is the global IPv6 address of a neighbor whose `address` is link-local. */
+  neighbors: { name: string; address: string; asn: number; nextHop?: string | undefined }[];
   /**
    * Interface on which nodes are neighbors, by link-local addresses. Undefined if the neighbors are hosts, which all
    * clusters share, together with the group and its lists.

@@ -79,9 +79,10 @@ function frrRouter(facts: RouterFacts, link: NonNullable<Router["link"]>, peer: 
 
 function linkRouter({ addresses, nodes }: RouterFacts, link: NonNullable<Router["link"]>): Router {
   const { clusterId, clusterName, bgp } = addresses;
-  const neighbors = nodes.flatMap(({ name, asn, macAddress }) => {
+  const neighbors = nodes.flatMap(({ name, asn, macAddress, addresses: own }) => {
     const address = linkLocalAddress({ macAddress });
-    return address && asn !== undefined ? [{ name, address, asn }] : [];
+    const nextHop = own.find((candidate) => candidate.includes(":"));
+    return address && asn !== undefined ? [{ name, address, asn, nextHop }] : [];
   });
   const unknown = bgp ? nodes.filter(({ name }) => !neighbors.some((neighbor) => neighbor.name === name)) : [];
   return {

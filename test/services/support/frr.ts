@@ -4,12 +4,12 @@ import type { VyosPlan } from "../../../components/network/router-vyos.ts";
 import { eventually } from "../servers.ts";
 import type { Machine } from "./machine.ts";
 
-/** Starts FRR from the folder of its packages, and loads a configuration. Fails if FRR rejects a line. */
+/** Starts FRR 10 or newer, and loads a configuration. Fails if FRR rejects a line. */
 export async function startFrr(machine: Machine, configuration: string, profile = "datacenter"): Promise<void> {
   machine.run(["install", "-d", "-o", "frr", "/run/frr", "/var/lib/frr"]);
-  for (const daemon of ["zebra", "bgpd"]) {
-    const options = ["--vty_port", "0", "--config_file", "/dev/null", "--profile", profile, "--log", "stdout"];
-    machine.start(daemon, [`/usr/lib/frr/${daemon}`, ...options]);
+  for (const daemon of ["mgmtd", "zebra", "bgpd"]) {
+    const options = ["--vty_port", "0", "--profile", profile, "--log", "stdout"];
+    machine.start(daemon, [daemon, ...options]);
     await eventually(() => machine.run(["vtysh", "--daemon", daemon, "-c", "show version"]));
   }
   configure(machine, configuration);

@@ -175,6 +175,10 @@ ip prefix-list CLUSTER-103-V4 seq 20 permit 10.103.128.0/17 le 24
 ip prefix-list CLUSTER-103-V4 seq 30 permit 10.103.27.0/24 le 32
 ip prefix-list CLUSTER-103-V4 seq 40 permit 10.103.0.0/24
 ip prefix-list CLUSTER-103-V4-OUT seq 10 permit 0.0.0.0/0
+route-map CLUSTER-103-terracp01 permit 10
+ set ipv6 next-hop global fd00:103::11
+ set ipv6 next-hop prefer-global
+exit
 !
 router bgp 4200001000 vrf vrf_evpnz1
  no bgp default ipv4-unicast
@@ -193,6 +197,7 @@ router bgp 4200001000 vrf vrf_evpnz1
   neighbor CLUSTER-103 default-originate
   neighbor CLUSTER-103 prefix-list CLUSTER-103-V6 in
   neighbor CLUSTER-103 prefix-list CLUSTER-103-V6-OUT out
+  neighbor fe80::be24:11ff:fe10:3011 route-map CLUSTER-103-terracp01 in
   maximum-paths 16
  exit-address-family
  address-family ipv4 unicast
@@ -201,6 +206,7 @@ router bgp 4200001000 vrf vrf_evpnz1
   neighbor CLUSTER-103 default-originate
   neighbor CLUSTER-103 prefix-list CLUSTER-103-V4 in
   neighbor CLUSTER-103 prefix-list CLUSTER-103-V4-OUT out
+  neighbor fe80::be24:11ff:fe10:3011 route-map CLUSTER-103-terracp01 in
   maximum-paths 16
  exit-address-family
  address-family l2vpn evpn
