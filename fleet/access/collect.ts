@@ -2,13 +2,13 @@ import { readFileSync } from "node:fs";
 import { messageOf } from "../../facts/message.ts";
 import { readChildren } from "../../operations/downstream/credentials.ts";
 import { type FleetRequest, UsageError } from "../command-line/arguments.ts";
-import { openLabSession } from "../lab/session.ts";
+import { withEngine } from "../engine/with-engine.ts";
 import type { Folders } from "../project/folders.ts";
-import { runFleet } from "../run/run.ts";
 import { select } from "../run/stack-selection.ts";
 import type { RunOptions } from "../run/work.ts";
 import { clusterFiles } from "../summary/cluster-files.ts";
 import type { Access } from "./merge.ts";
+import { readClusters } from "./read-cluster.ts";
 
 /** Reads the credentials of deployed clusters and of their downstream clusters. One that fails does not stop the others. */
 export async function collectAccess(
@@ -16,21 +16,17 @@ export async function collectAccess(
   request: Pick<FleetRequest, "stacks" | "lab" | "folder">,
   options: RunOptions,
 ): Promise<{ found: Access[]; problems: string[] }> {
-  const status: FleetRequest = { ...request, verb: "status", json: false, yes: false, parallel: 2 };
-  const { files } = select(folders.project, status);
+  const { files } = select(folders.project, { ...request, verb: "status", json: false, parallel: 1 });
   if (request.stacks.includes("shared")) throw new UsageError("shared is not a cluster");
-  const names = request.stacks.length > 0 ? request.stacks : Object.keys(files.clusters);
-  const { stacks = [] } = (await runFleet({ ...status, stacks: names }, options)) ?? {};
+  const names = request.stacks.length > 0 ? [...new Set(request.stacks)] : Object.keys(files.clusters);
   const found: Access[] = [];
   const problems: string[] = [];
-  const session = request.lab ? await openLabSession(folders, files, options) : undefined;
-  try {
-    for (const { stack, summary, failure, result } of stacks) {
+  await withEngine(request, { ...options, files }, async (engine) => {
+    for (const [stack, { summary, error }] of await readClusters(engine, names)) {
       const config = files.clusters[stack];
-      if (failure)
-        problems.push(`cannot read stack ${stack}: ${failure.causes.map(({ message }) => message).join("; ")}`);
-      if (result === "absent" && request.stacks.includes(stack)) problems.push(`cluster ${stack} is not deployed`);
-      if (!config || summary?.kind !== "cluster") continue;
+      if (error) problems.push(`cannot read stack ${stack}: ${messageOf(error)}`);
+      else if (!summary && request.stacks.includes(stack)) problems.push(`cluster ${stack} is not deployed`);
+      if (!config || !summary) continue;
       const paths = clusterFiles(folders, stack);
       const [kubeconfig, talosconfig] = [
         readFileSync(paths.kubeconfig, "utf8"),
@@ -51,8 +47,6 @@ export async function collectAccess(
         else found.push({ ...child, oidc: config.downstream.login ? oidc : undefined });
       }
     }
-  } finally {
-    await session?.close();
-  }
+  });
   return { found, problems };
 }

@@ -7,11 +7,11 @@ import { Restore } from "../../operations/backup/restore.ts";
 import { restoreRecordIn } from "../../operations/backup/restore-record.ts";
 import { decrypt, requireFrom, requireIntact } from "../../operations/backup/snapshot-file.ts";
 import { controlPlanesOf } from "../../operations/health/health.ts";
-import { UsageError } from "../command-line/arguments.ts";
+import { type Place, UsageError } from "../command-line/arguments.ts";
 import type { Terminal } from "../command-line/terminal.ts";
 import { projectFolder } from "../project/folders.ts";
 import { backupStatus } from "./backup-status.ts";
-import { notDeployed, type Place, type StoredCluster, withCluster, withStoredCluster } from "./deployed-cluster.ts";
+import { notDeployed, type StoredCluster, withCluster, withStoredCluster } from "./deployed-cluster.ts";
 import { findSnapshot, keyFileWarnings, readIdentities } from "./snapshot-source.ts";
 
 /** Value of `--from` for a cluster that starts empty. */

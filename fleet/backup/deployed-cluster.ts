@@ -14,33 +14,22 @@ import { messageOf } from "../../facts/message.ts";
 import type { BackupOptions } from "../../operations/backup/backup.ts";
 import { type ClusterIdentity, identityIn } from "../../operations/backup/identity.ts";
 import { sharedStack } from "../../stacks/names.ts";
-import { resolveBackend } from "../backend/relative-paths.ts";
-import { UsageError } from "../command-line/arguments.ts";
-import { exitCodes } from "../command-line/command.ts";
-import { print, type Terminal } from "../command-line/terminal.ts";
-import { Engine, type EngineStack } from "../engine/engine.ts";
-import { copyStackFiles } from "../engine/work-copy.ts";
-import { openLabSession } from "../lab/session.ts";
+import { readCluster } from "../access/read-cluster.ts";
+import { type Place, UsageError } from "../command-line/arguments.ts";
+import type { Terminal } from "../command-line/terminal.ts";
+import type { EngineStack } from "../engine/engine.ts";
+import { withEngine } from "../engine/with-engine.ts";
 import { foldersOf, projectFolder } from "../project/folders.ts";
-import { withValidCredentials } from "../rotation/expired.ts";
 import { machineSecretsIn } from "../rotation/state-edits.ts";
 import { select } from "../run/stack-selection.ts";
-import type { RunOptions } from "../run/work.ts";
-import { clusterFiles, writeClusterFiles } from "../summary/cluster-files.ts";
-import { clusterSummary } from "../summary/stack-summary.ts";
 import { storeOf } from "./backup-status.ts";
-
-export interface Place {
-  lab: boolean;
-  folder?: string;
-}
 
 /** A cluster as its state describes it. */
 export interface StoredCluster extends BackupOptions {
   /** Folder with the cluster's credentials. */
   files: string;
-  /** Folder with the snapshots from before upgrades, which is another one in the lab. @default `folder` */
-  upgradeFolder?: string;
+  /** Folder in which earlier versions saved the snapshots of the lab. @default `folder` */
+  earlierFolder?: string;
   /** Reads it from the state, so it needs no node. */
   identity: () => Promise<ClusterIdentity>;
 }
@@ -49,13 +38,8 @@ export interface DeployedCluster extends StoredCluster {
   config: ClusterConfig;
 }
 
-interface Output {
-  options: RunOptions;
-  log: (line: string) => void;
-}
-
 /** Returns the clusters whose stack file enables scheduled snapshots. If the files have errors, their states decide. */
-export async function clustersWithStore(place: Place, { options }: Output): Promise<string[]> {
+export async function clustersWithStore(place: Place, { options }: Terminal): Promise<string[]> {
   const project = projectFolder(place);
   try {
     const { plans } = select(project, { ...place, verb: "status", stacks: [], json: false, yes: false, parallel: 1 });
@@ -79,14 +63,14 @@ export async function clustersWithStore(place: Place, { options }: Output): Prom
 export async function withCluster<T>(
   name: string,
   place: Place,
-  output: Output,
+  terminal: Terminal,
   work: (cluster: DeployedCluster) => Promise<T>,
 ): Promise<T | undefined> {
   const project = projectFolder(place);
   requireCluster(project, name);
   const { cluster: config, problems } = checkFile(join(project, stackFileName(name)), stackFileName(name));
   if (!config || problems.length > 0) throw new ConfigError(problems);
-  return withStoredCluster(name, place, output, (found) => work({ ...found, config }));
+  return withStoredCluster(name, place, terminal, (found) => work({ ...found, config }));
 }
 
 /**
@@ -96,7 +80,7 @@ export async function withCluster<T>(
 export async function withStoredCluster<T>(
   name: string,
   place: Place,
-  { options, log }: Output,
+  { options, log }: Terminal,
   work: (cluster: StoredCluster) => Promise<T>,
 ): Promise<T | undefined> {
   const project = projectFolder(place);
@@ -107,39 +91,30 @@ export async function withStoredCluster<T>(
   if (place.lab && !shared) throw new ConfigError(problems);
   const invalid = [...new Set(problems.flatMap(({ file }) => file ?? []))];
   if (invalid.length > 0) log(`warning: ignoring errors in ${invalid.join(", ")}; a preview lists them`);
-  copyStackFiles(folders, place.lab, project, invalid);
-  if (!place.lab) await resolveBackend(folders);
-  const session = place.lab && shared ? await openLabSession(folders, { shared, clusters }, options) : undefined;
-  try {
-    const engine = new Engine(folders, async () => session ?? { env: {} });
-    const unreadable = (error: unknown): never => {
+  const files = shared && { shared, clusters };
+  return withEngine(place, { ...options, files, skipped: invalid }, async (engine) => {
+    const found = await readCluster(engine, name).catch((error: unknown) => {
       throw new Error(`cannot read stack ${name}: ${messageOf(error)}`);
-    };
-    const stack = await engine.open(name).catch(unreadable);
-    const outputs = (await stack?.outputs().catch(unreadable)) ?? {};
-    const summary = clusterSummary(outputs, undefined, clusterFiles(folders, name));
-    if (!stack || !summary) return undefined;
-    // Another machine can have deployed the cluster.
-    writeClusterFiles(folders, name, await withValidCredentials(stack, outputs));
+    });
+    if (!found) return undefined;
+    const { stack, summary } = found;
     const nodes = summary.nodes.map(({ name, role, addresses: [address = ""] }) => ({
       name,
       role: role === "worker" ? ("worker" as const) : ("controlplane" as const),
       address,
     }));
     const talosconfig = async () => readFileSync(summary.talosconfig, "utf8");
-    return await work({
+    return work({
       cluster: { name, talos: summary.release.talos, nodes, talosconfig },
       files: join(folders.root, name),
-      folder: join(project, ".orrery", "snapshots"),
-      upgradeFolder: join(folders.root, "snapshots"),
+      folder: join(folders.root, "snapshots"),
+      earlierFolder: join(project, ".orrery", "snapshots"),
       store: storeOf(folders, name),
       hasJob: summary.addons.some((addon) => addon.name === backupAddon),
       identity: () => identityOf(stack),
       log,
     });
-  } finally {
-    await session?.close();
-  }
+  });
 }
 
 async function identityOf(stack: EngineStack): Promise<ClusterIdentity> {
@@ -166,23 +141,4 @@ export function requireCluster(project: string, name: string): void {
 
 export function notDeployed(cluster: string): never {
   throw new UsageError(`cluster "${cluster}" is not deployed`);
-}
-
-/** Prints the result of a command, and returns its exit code. With `json`, a failure is also a document. */
-export async function report<T extends object>(json: boolean, work: Promise<T>, text: (result: T) => string) {
-  try {
-    const result = await work;
-    await print(`${json ? JSON.stringify({ ok: true, ...result }, undefined, 2) : text(result)}\n`);
-    return exitCodes.ok;
-  } catch (error) {
-    if (!json || error instanceof UsageError || error instanceof ConfigError) throw error;
-    await print(`${JSON.stringify({ ok: false, error: messageOf(error) }, undefined, 2)}\n`);
-    return exitCodes.failed;
-  }
-}
-
-/** Ends the process at the first interrupt. These commands can stop at any point. */
-export function interruptible(terminal: Terminal): Terminal {
-  terminal.options.stop.run.addEventListener("abort", () => process.exit(130));
-  return terminal;
 }

@@ -21,11 +21,11 @@ export interface FoundSnapshot {
 export async function findSnapshot(
   from: string,
   cwd: string,
-  { cluster, folder, store, log, upgradeFolder = folder }: BackupOptions & { upgradeFolder?: string },
+  { cluster, folder, store, log, earlierFolder = folder }: BackupOptions & { earlierFolder?: string },
   { write }: PrivateFolder,
 ): Promise<FoundSnapshot> {
   const isFile = (path: string) => existsSync(path) && statSync(path).isFile();
-  const paths = [resolve(cwd, from), join(folder, from), join(upgradeFolder, from)];
+  const paths = [resolve(cwd, from), join(folder, from), join(earlierFolder, from)];
   const local = from === "latest" ? undefined : paths.find(isFile);
   if (local) {
     if (await hasPublicPassword(local)) log(`warning: ${exposedWarning(cluster.name, from)}`);

@@ -1,5 +1,6 @@
 /** What a command line requests, and how messages refer to one. */
 import { orrery } from "../../config/command-name.ts";
+import { ConfigError } from "../../config/problems.ts";
 
 /** Selects the project and the data center of a command. */
 export interface Place {
@@ -42,6 +43,11 @@ export type ReplaceRequest = EngineRequest & { verb: "replace"; stack: string; n
 export type Verb = "up" | "preview" | "destroy" | "status";
 
 export class UsageError extends Error {}
+
+/** Returns whether an error ends a command with exit code 2, and without an outcome. */
+export function isBadInput(error: unknown): boolean {
+  return error instanceof UsageError || error instanceof ConfigError;
+}
 
 /** Returns the command that the user can run next. */
 export function fleetCommand(

@@ -8,6 +8,7 @@ import { renderOutcome } from "../summary/outcome-text.ts";
 import { UsageError } from "./arguments.ts";
 import { exitCodes } from "./command.ts";
 
+/** Connects a command to its user. Tests and benchmarks create their own. */
 export interface Terminal {
   /** Options for `runFleet`: progress display, handling of Ctrl-C, and confirmation. */
   options: RunOptions;

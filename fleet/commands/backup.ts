@@ -11,7 +11,7 @@ export default defineCommand({
     const [{ openTerminal }, { backUp }, { interruptible, report }] = await Promise.all([
       import("../command-line/terminal.ts"),
       import("../backup/commands.ts"),
-      import("../backup/deployed-cluster.ts"),
+      import("../command-line/result.ts"),
     ]);
     const work = backUp(cluster, options, interruptible(openTerminal(options)));
     return report(options.json, work, ({ snapshot }) => `saved a snapshot of etcd as ${snapshot}`);

@@ -22,12 +22,13 @@ export default defineCommand({
     if (options.from !== undefined && names.length !== 1) throw new UsageError("--from requires exactly one cluster");
   },
   async run({ names, options }) {
-    const [{ openTerminal, print }, { drill }, deployed] = await Promise.all([
+    const [{ openTerminal, print }, { interruptible }, { drill }, deployed] = await Promise.all([
       import("../command-line/terminal.ts"),
+      import("../command-line/result.ts"),
       import("../backup/commands.ts"),
       import("../backup/deployed-cluster.ts"),
     ]);
-    const terminal = deployed.interruptible(openTerminal({ ...options, json: true }));
+    const terminal = interruptible(openTerminal({ ...options, json: true }));
     const cwd = process.cwd();
     for (const name of names) deployed.requireCluster(projectFolder(options), name);
     const clusters: Result[] = [];

@@ -50,7 +50,7 @@ export default defineCommand({
     const [{ openTerminal }, { runImport }, { report }] = await Promise.all([
       import("../command-line/terminal.ts"),
       import("../import/run-import.ts"),
-      import("../backup/deployed-cluster.ts"),
+      import("../command-line/result.ts"),
     ]);
     const { node: nodes, patch: patches, "dry-run": dryRun, json, lab } = options;
     const id = options.id === undefined ? undefined : Number(options.id);

@@ -6,6 +6,7 @@ import { collectAccess } from "../access/collect.ts";
 import { editConfig, readConfig } from "../access/config-file.ts";
 import { mergeKubeconfig, mergeTalosconfig } from "../access/merge.ts";
 import { commonOptions, defineCommand, exitCodes } from "../command-line/command.ts";
+import { interruptible } from "../command-line/result.ts";
 import { openTerminal, print } from "../command-line/terminal.ts";
 import { foldersOf, projectFolder } from "../project/folders.ts";
 
@@ -41,7 +42,7 @@ export default defineCommand({
     const { found, problems } = await collectAccess(
       folders,
       { stacks: names, lab, folder },
-      openTerminal(options).options,
+      interruptible(openTerminal(options)).options,
     );
     if (found.length === 0 && problems.length === 0) problems.push(`no cluster is deployed; run ${orrery("up")} first`);
     const clusters = found.map((access) => ({ ...access, name: prefix + access.name }));

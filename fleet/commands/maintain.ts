@@ -16,7 +16,7 @@ export default defineCommand({
   async run({ names: [host = ""], options }) {
     const [{ confirm }, { openStoppable, printResult }, { maintainHost }] = await Promise.all([
       import("../command-line/terminal.ts"),
-      import("../hosts/result.ts"),
+      import("../command-line/result.ts"),
       import("../hosts/maintenance.ts"),
     ]);
     const { "dry-run": dryRun, "no-migration": noMigration } = options;

@@ -10,10 +10,9 @@ export default defineCommand({
     ...commonOptions,
   },
   async run({ names: clusters, options }) {
-    const [{ openTerminal }, { interruptible }, { printResult }, { powerOn }] = await Promise.all([
+    const [{ openTerminal }, { interruptible, printResult }, { powerOn }] = await Promise.all([
       import("../command-line/terminal.ts"),
-      import("../backup/deployed-cluster.ts"),
-      import("../hosts/result.ts"),
+      import("../command-line/result.ts"),
       import("../hosts/power.ts"),
     ]);
     const outcome = await powerOn({ ...options, clusters }, interruptible(openTerminal(options)));

@@ -17,13 +17,12 @@ export default defineCommand({
     }
   },
   async run({ names: [cluster, ...nodes], options }) {
-    const [{ openTerminal, print }, { rebootNodes }] = await Promise.all([
+    const [{ print }, { openStoppable }, { rebootNodes }] = await Promise.all([
       import("../command-line/terminal.ts"),
+      import("../command-line/result.ts"),
       import("../hosts/reboot.ts"),
     ]);
-    const terminal = openTerminal(options);
-    // The first interrupt finishes the current node.
-    terminal.options.stop.run.addEventListener("abort", () => process.once("SIGINT", () => process.exit(130)));
+    const terminal = openStoppable(options);
     const request = { ...options, cluster, nodes, powerCycle: options["power-cycle"] };
     const outcome = await rebootNodes(request, terminal.options, terminal.log);
     if (options.json) await print(`${JSON.stringify(outcome, undefined, 2)}\n`);

@@ -27,7 +27,7 @@ export default defineCommand({
     const [{ openTerminal }, { noSnapshot, restore }, { interruptible, report }] = await Promise.all([
       import("../command-line/terminal.ts"),
       import("../backup/commands.ts"),
-      import("../backup/deployed-cluster.ts"),
+      import("../command-line/result.ts"),
     ]);
     const work = restore(cluster, options, interruptible(openTerminal(options)));
     const next = orrery(`up ${cluster} --refresh${options.lab ? " --lab" : ""}`);

@@ -8,7 +8,7 @@ export default defineCommand({
   options: commonOptions,
   async run({ names: [host = ""], options }) {
     const [{ openStoppable, printResult }, { resumeHost }] = await Promise.all([
-      import("../hosts/result.ts"),
+      import("../command-line/result.ts"),
       import("../hosts/maintenance.ts"),
     ]);
     const outcome = await resumeHost({ ...options, host }, openStoppable(options));

@@ -27,7 +27,7 @@ export default defineCommand({
     const [{ openTerminal }, { rotate }, { interruptible, report }, { apiNames }] = await Promise.all([
       import("../command-line/terminal.ts"),
       import("../rotation/rotate.ts"),
-      import("../backup/deployed-cluster.ts"),
+      import("../command-line/result.ts"),
       import("../../operations/rotation/record.ts"),
     ]);
     const request = { ...options, apis, reboot: !options["no-reboot"] };

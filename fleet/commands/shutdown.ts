@@ -20,10 +20,9 @@ export default defineCommand({
   },
   async run({ names: clusters, options }) {
     const { timeout } = options;
-    const [{ confirm, openTerminal }, { interruptible }, { printResult }, { shutDown }] = await Promise.all([
+    const [{ confirm, openTerminal }, { interruptible, printResult }, { shutDown }] = await Promise.all([
       import("../command-line/terminal.ts"),
-      import("../backup/deployed-cluster.ts"),
-      import("../hosts/result.ts"),
+      import("../command-line/result.ts"),
       import("../hosts/power.ts"),
     ]);
     const ask = (names: string[]) => confirm(`This stops all nodes of ${names.join(", ")}.`, "shutdown");

@@ -4,8 +4,9 @@ import { messageOf } from "../../facts/message.ts";
 import type { Step } from "../../operations/hosts/evacuation.ts";
 import { type OtherGuest, planMaintenance, requireOnline } from "../../operations/hosts/maintenance.ts";
 import { Resumption } from "../../operations/hosts/resumption.ts";
-import type { Place } from "../backup/deployed-cluster.ts";
-import { isBadInput, type Surroundings, withClusters } from "./session.ts";
+import { isBadInput, type Place } from "../command-line/arguments.ts";
+import type { Terminal } from "../command-line/terminal.ts";
+import { withClusters } from "./hosted-clusters.ts";
 
 export interface MaintainRequest extends Place {
   host: string;
@@ -37,20 +38,20 @@ export interface ResumeOutcome {
 }
 
 /** @throws UsageError or ConfigError before anything is changed */
-export async function maintainHost(request: MaintainRequest, surroundings: Surroundings): Promise<MaintainOutcome> {
+export async function maintainHost(request: MaintainRequest, terminal: Terminal): Promise<MaintainOutcome> {
   const { host, dryRun, noMigration, confirm } = request;
   const outcome: MaintainOutcome = { ok: false, host, plan: [], done: [], others: [] };
   let hasStarted = false;
   try {
-    await withClusters(request, surroundings, async ({ clusters, vms }) => {
+    await withClusters(request, terminal, async (clusters, vms) => {
       const { steps, others, problems, run } = await planMaintenance(host, clusters, vms, !noMigration);
       Object.assign(outcome, { plan: steps, others });
-      for (const line of describePlan(outcome)) surroundings.log(line);
+      for (const line of describePlan(outcome)) terminal.log(line);
       if (problems.length > 0) throw new Error(problems.join("\n"));
       if (dryRun || steps.length === 0) return;
       if (confirm && !(await confirm())) throw new Error("the plan was not confirmed");
       hasStarted = true;
-      await run({ signal: surroundings.options.stop.run, done: (step) => void outcome.done.push(step) });
+      await run({ signal: terminal.options.stop.run, done: (step) => void outcome.done.push(step) });
     });
     return { ...outcome, ok: true };
   } catch (error) {
@@ -61,22 +62,19 @@ export async function maintainHost(request: MaintainRequest, surroundings: Surro
 }
 
 /** @throws UsageError or ConfigError before anything is changed */
-export async function resumeHost(
-  request: Place & { host: string },
-  surroundings: Surroundings,
-): Promise<ResumeOutcome> {
+export async function resumeHost(request: Place & { host: string }, terminal: Terminal): Promise<ResumeOutcome> {
   const { host } = request;
   const returned: string[] = [];
   const errors: string[] = [];
   let marked: string[] = [];
-  await withClusters({ ...request, withoutState: true }, surroundings, async ({ clusters, vms }) => {
+  await withClusters({ ...request, withoutState: true }, terminal, async (clusters, vms) => {
     const inventory = await vms.inventory();
     const all = clusters.map((cluster) => new Resumption(cluster, host));
     marked = all.flatMap((each) => each.marked(inventory).map(({ node }) => node.name));
     requireOnline(host, inventory);
     // A cluster that does not recover must not keep the nodes of the others off.
     for (const each of all) {
-      const running = each.run(surroundings.options.stop.run, (node) => void returned.push(node));
+      const running = each.run(terminal.options.stop.run, (node) => void returned.push(node));
       await running.catch((error: unknown) => errors.push(messageOf(error)));
     }
   }).catch((error: unknown) => {

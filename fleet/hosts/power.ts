@@ -5,10 +5,12 @@ import { type HostedCluster, nodesOf } from "../../operations/hosts/hosted-clust
 import { otherGuests } from "../../operations/hosts/maintenance.ts";
 import { PowerOn } from "../../operations/hosts/power-on.ts";
 import { type NodeFailure, type ShutdownOptions, shutDownClusters } from "../../operations/hosts/shutdown.ts";
+import { isBadInput } from "../command-line/arguments.ts";
+import type { Terminal } from "../command-line/terminal.ts";
+import { type ClustersRequest, withClusters } from "./hosted-clusters.ts";
 import { describeGuests } from "./maintenance.ts";
-import { isBadInput, type SessionRequest, type Surroundings, withClusters } from "./session.ts";
 
-type PowerRequest = Pick<SessionRequest, "clusters" | "lab" | "folder">;
+type PowerRequest = Pick<ClustersRequest, "clusters" | "lab" | "folder">;
 
 /** Time that `shutdown` waits for the states. Without power, a backend or a node can stay silent for many minutes. */
 const backendSeconds = 30;
@@ -27,12 +29,12 @@ export interface PowerOutcome {
 }
 
 /** @throws UsageError or ConfigError before anything is changed */
-export function shutDown(request: ShutdownRequest, surroundings: Surroundings): Promise<PowerOutcome> {
+export function shutDown(request: ShutdownRequest, terminal: Terminal): Promise<PowerOutcome> {
   const { timeoutSeconds = shutdownSeconds, force = false, confirm } = request;
-  const { log } = surroundings;
+  const { log } = terminal;
   const stateSeconds = Math.min(timeoutSeconds, backendSeconds);
   return outcomeOf(
-    withClusters({ ...request, withoutState: true, stateSeconds }, surroundings, async ({ clusters, vms }) => {
+    withClusters({ ...request, withoutState: true, stateSeconds }, terminal, async (clusters, vms) => {
       const names = clusters.map(({ cluster }) => cluster.name);
       if (confirm && names.length > 0 && !(await confirm(names))) throw new Error("the shutdown was not confirmed");
       const read = hasVms(clusters) ? vms.inventory() : Promise.resolve(undefined);
@@ -46,9 +48,9 @@ export function shutDown(request: ShutdownRequest, surroundings: Surroundings): 
 }
 
 /** @throws UsageError or ConfigError before anything is changed */
-export function powerOn(request: PowerRequest, surroundings: Surroundings): Promise<PowerOutcome> {
+export function powerOn(request: PowerRequest, terminal: Terminal): Promise<PowerOutcome> {
   return outcomeOf(
-    withClusters({ ...request, withoutState: true }, surroundings, async ({ clusters, vms }) => {
+    withClusters({ ...request, withoutState: true }, terminal, async (clusters, vms) => {
       // Hosts that still boot get time, but not wrong credentials.
       const problem = hasVms(clusters) ? await vms.inventory().then(() => "", messageOf) : "";
       if (/is not set|: 40[13] /.test(problem)) throw new Error(problem);

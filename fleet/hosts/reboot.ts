@@ -1,13 +1,14 @@
 /** Reboots nodes of deployed clusters through the gate. The Pulumi program does not run, and no state changes. */
 import { messageOf } from "../../facts/message.ts";
+import type { VmControl } from "../../machines/proxmox/vm-control.ts";
 import { type Inventory, vmOfNode } from "../../machines/proxmox/vm-inventory.ts";
 import { nodesOf } from "../../operations/hosts/hosted-cluster.ts";
 import { Reboot } from "../../operations/nodes/reboot.ts";
-import { UsageError } from "../command-line/arguments.ts";
+import { isBadInput, type Place, UsageError } from "../command-line/arguments.ts";
 import type { RunOptions } from "../run/work.ts";
-import { isBadInput, requireKnown, type Session, withClusters } from "./session.ts";
+import { type FoundCluster, requireKnown, withClusters } from "./hosted-clusters.ts";
 
-export interface RebootRequest {
+export interface RebootRequest extends Place {
   /** @default all clusters */
   cluster?: string;
   nodes: string[];
@@ -15,8 +16,6 @@ export interface RebootRequest {
   host?: string;
   /** Restarts the VMs, which applies their pending changes. @default false */
   powerCycle?: boolean;
-  lab: boolean;
-  folder?: string;
 }
 
 export interface RebootOutcome {
@@ -37,9 +36,9 @@ export async function rebootNodes(
   const rebooted: string[] = [];
   let chosen = request.nodes;
   try {
-    await withClusters({ ...request, clusters: cluster ? [cluster] : [] }, { options, log }, async (session) => {
-      const inventory = host === undefined && !powerCycle ? undefined : await locateVms(session, request, log);
-      const targets = session.clusters.map((each) => ({ each, names: namesIn(each, request, inventory) }));
+    await withClusters({ ...request, clusters: cluster ? [cluster] : [] }, { options, log }, async (clusters, vms) => {
+      const inventory = host === undefined && !powerCycle ? undefined : await locateVms(vms, request, log);
+      const targets = clusters.map((each) => ({ each, names: namesIn(each, request, inventory) }));
       chosen = targets.flatMap(({ names }) => names);
       if (chosen.length === 0) throw new UsageError(`host ${host} has no node of ${cluster ?? "a deployed cluster"}`);
       for (const { each, names } of targets.filter((target) => target.names.length > 0)) {
@@ -47,7 +46,7 @@ export async function rebootNodes(
           const node = nodesOf(each).find((candidate) => candidate.name === name);
           return node && inventory && vmOfNode(inventory, each.tag, node);
         };
-        const restarts = powerCycle ? { vms: session.vms, vmOf } : undefined;
+        const restarts = powerCycle ? { vms, vmOf } : undefined;
         await Reboot.onRequest({ ...each, endpoint: each.summary?.endpoint ?? "", restarts }, names, {
           before(node) {
             options.stop.run.throwIfAborted();
@@ -66,7 +65,7 @@ export async function rebootNodes(
 }
 
 /** Returns undefined if Proxmox VE does not answer, and the reboots do not need it. */
-function locateVms({ vms }: Session, { powerCycle }: RebootRequest, log: (line: string) => void) {
+function locateVms(vms: VmControl, { powerCycle }: RebootRequest, log: (line: string) => void) {
   return vms.inventory().catch((error: unknown) => {
     if (powerCycle) throw error;
     log(`warning: using the hosts of the last \`up\`, which misses VMs that have moved: ${messageOf(error)}`);
@@ -74,7 +73,7 @@ function locateVms({ vms }: Session, { powerCycle }: RebootRequest, log: (line: 
   });
 }
 
-function namesIn(hosted: Session["clusters"][number], { host, nodes }: RebootRequest, inventory?: Inventory): string[] {
+function namesIn(hosted: FoundCluster, { host, nodes }: RebootRequest, inventory?: Inventory): string[] {
   const deployed = hosted.summary?.nodes ?? [];
   const known = deployed.map(({ name }) => name);
   for (const node of nodes) requireKnown(`node of cluster ${hosted.cluster.name}`, node, known);

@@ -8,8 +8,8 @@ import { readNodes, requireLost, requireStartable } from "../../operations/rotat
 import { type Api, apiNames, flagsOf, type RotationRecord, type Step } from "../../operations/rotation/record.ts";
 import type { StepOptions } from "../../operations/rotation/steps.ts";
 import { TalosSteps } from "../../operations/rotation/talos-steps.ts";
-import { type DeployedCluster, notDeployed, type Place, withCluster } from "../backup/deployed-cluster.ts";
-import { fleetCommand, UsageError } from "../command-line/arguments.ts";
+import { type DeployedCluster, notDeployed, withCluster } from "../backup/deployed-cluster.ts";
+import { fleetCommand, type Place, UsageError } from "../command-line/arguments.ts";
 import type { Terminal } from "../command-line/terminal.ts";
 import { foldersOf, projectFolder } from "../project/folders.ts";
 import { StoredRotation } from "./stored-rotation.ts";

@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { orrery } from "../../config/command-name.ts";
-import { type ClusterConfig, ConfigError } from "../../config/index.ts";
+import type { ClusterConfig } from "../../config/index.ts";
 import { suggestion } from "../../config/suggest.ts";
 import { messageOf } from "../../facts/message.ts";
 import { podsOnControlPlanes } from "../../facts/scheduling.ts";
@@ -10,23 +10,18 @@ import { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { hasCredentials, stackVariables } from "../../machines/proxmox/credentials.ts";
 import { VmControl } from "../../machines/proxmox/vm-control.ts";
 import type { HostedCluster, HostedNode } from "../../operations/hosts/hosted-cluster.ts";
-import type { Place } from "../backup/deployed-cluster.ts";
-import { type FleetRequest, UsageError } from "../command-line/arguments.ts";
+import { readClusters } from "../access/read-cluster.ts";
+import { isBadInput, type Place, UsageError } from "../command-line/arguments.ts";
+import type { Terminal } from "../command-line/terminal.ts";
 import { stackConfig } from "../doctor/examine.ts";
-import { openLabSession } from "../lab/session.ts";
-import { foldersOf, projectFolder } from "../project/folders.ts";
-import { runFleet } from "../run/run.ts";
+import type { Engine } from "../engine/engine.ts";
+import { withEngine } from "../engine/with-engine.ts";
+import { projectFolder } from "../project/folders.ts";
 import { type Selection, select } from "../run/stack-selection.ts";
-import type { RunOptions } from "../run/work.ts";
 import { clusterFiles } from "../summary/cluster-files.ts";
 import type { ClusterSummary } from "../summary/stack-summary.ts";
 
-export interface Surroundings {
-  options: RunOptions;
-  log: (line: string) => void;
-}
-
-export interface SessionRequest extends Place {
+export interface ClustersRequest extends Place {
   /** @default all */
   clusters?: string[];
   /** Host that the command names. @default none */
@@ -37,39 +32,32 @@ export interface SessionRequest extends Place {
   stateSeconds?: number;
 }
 
-export interface Session {
-  /** Those that are deployed, with their outputs if these were read. */
-  clusters: (HostedCluster & { summary?: ClusterSummary })[];
-  vms: VmControl;
-}
+/** A deployed cluster. It has no summary if its state was not read. */
+export type FoundCluster = HostedCluster & { summary?: ClusterSummary };
 
 /** @throws UsageError or ConfigError before `work` starts; Error if a stack cannot be read */
 export async function withClusters<T>(
-  request: SessionRequest,
-  { options, log }: Surroundings,
-  work: (session: Session) => Promise<T>,
+  request: ClustersRequest,
+  { options, log }: Terminal,
+  work: (clusters: FoundCluster[], vms: VmControl) => Promise<T>,
 ): Promise<T> {
   const { lab, folder, host, clusters: named = [] } = request;
   const project = projectFolder(request);
-  const status: FleetRequest = { verb: "status", stacks: named, lab, folder, json: false, yes: false, parallel: 4 };
-  const selection = select(project, status);
+  const selection = select(project, { verb: "status", stacks: named, lab, folder, json: false, parallel: 1 });
   const { files } = selection;
   if (host !== undefined) requireKnown("host", host, Object.keys(files.shared.proxmox.hosts));
   for (const name of named) requireKnown("cluster", name, Object.keys(files.clusters));
-  const stacks = named.length > 0 ? named : Object.keys(files.clusters);
-  const summaries = await readSummaries({ ...status, stacks }, options, request, log);
-  const missing = named.find((name) => !summaries.has(name));
-  if (missing) throw new UsageError(`cluster "${missing}" is not deployed`);
 
-  const folders = foldersOf(project, lab);
-  const session = lab ? await openLabSession(folders, files, options) : undefined;
-  try {
+  return withEngine(request, { ...options, files }, async (engine) => {
+    const summaries = await readSummaries(engine, named.length > 0 ? named : Object.keys(files.clusters), request, log);
+    const missing = named.find((name) => !summaries.has(name));
+    if (missing) throw new UsageError(`cluster "${missing}" is not deployed`);
     const vms = new VmControl(connect(selection, project));
     const clusters = [...summaries].map(([name, summary]) => {
       const config = files.clusters[name] as ClusterConfig;
       const nodes = nodesOf(name, selection, summary);
       const talos = summary?.release.talos ?? selection.plans[name]?.facts.release.talos ?? "";
-      const talosconfig = async () => readTalosconfig(clusterFiles(folders, name).talosconfig, name);
+      const talosconfig = async () => readTalosconfig(clusterFiles(engine.folders, name).talosconfig, name);
       return {
         ...{ ...config.rollout, summary, vms, log, progress: (message: string) => log(`  ${message}`) },
         cluster: { name, talos, nodes, talosconfig },
@@ -77,44 +65,32 @@ export async function withClusters<T>(
         podsOnControlPlanes: podsOnControlPlanes(config.machine.scheduleOnControlPlanes, nodes),
       };
     });
-    return await work({ clusters, vms });
-  } finally {
-    await session?.close();
-  }
+    return work(clusters, vms);
+  });
 }
 
 /** With `withoutState`, a stack that cannot be read has no summary. */
 async function readSummaries(
-  status: FleetRequest,
-  options: RunOptions,
-  { withoutState, stateSeconds }: SessionRequest,
-  warn: Surroundings["log"],
+  engine: Engine,
+  stacks: string[],
+  { lab, withoutState, stateSeconds }: ClustersRequest,
+  warn: Terminal["log"],
 ): Promise<Map<string, ClusterSummary | undefined>> {
+  // The lab must not be closed while a state is read.
+  const limit = lab || stateSeconds === undefined ? undefined : timeLimit(stateSeconds);
   const summaries = new Map<string, ClusterSummary | undefined>();
-  const unread = (stack: string, reason: unknown) => {
-    if (!withoutState) throw new Error(`cannot read stack ${stack}: ${reason}`);
-    warn(`using the stack file of ${stack}, because its state cannot be read: ${reason}`);
-    summaries.set(stack, undefined);
-  };
-  // The lab can only be opened once at a time.
-  const outcome = await within(status.lab ? undefined : stateSeconds, runFleet(status, options)).catch(
-    (error: unknown) => {
-      if (!withoutState || isBadInput(error)) throw error;
-      for (const stack of status.stacks) unread(stack, messageOf(error));
-    },
-  );
-  for (const { stack, result, failure, skipped, summary } of outcome?.stacks ?? []) {
-    if (result === "failed" || result === "skipped") {
-      unread(stack, failure?.causes.map(({ message }) => message).join("; ") ?? skipped);
-    } else if (summary?.kind === "cluster") summaries.set(stack, summary);
+  for (const [stack, { summary, error }] of await readClusters(engine, [...new Set(stacks)], limit)) {
+    if (isBadInput(error)) throw error;
+    if (error && !withoutState) throw new Error(`cannot read stack ${stack}: ${messageOf(error)}`);
+    if (error) warn(`using the stack file of ${stack}, because its state cannot be read: ${messageOf(error)}`);
+    if (summary || error) summaries.set(stack, summary);
   }
   return summaries;
 }
 
-function within<T>(seconds: number | undefined, work: Promise<T>): Promise<T> {
-  if (seconds === undefined) return work;
-  const limit = sleep(seconds * 1000, undefined, { ref: false });
-  return Promise.race([work, limit.then(() => Promise.reject(new Error(`no answer in ${seconds} seconds`)))]);
+async function timeLimit(seconds: number): Promise<never> {
+  await sleep(seconds * 1000, undefined, { ref: false });
+  throw new Error(`no answer in ${seconds} seconds`);
 }
 
 function readTalosconfig(file: string, stack: string): string {
@@ -152,11 +128,6 @@ function connect(selection: Selection, project: string): Pick<ProxmoxApi, "call"
     call: async (...args) => (await open()).call(...args),
     run: async (...args) => (await open()).run(...args),
   };
-}
-
-/** Returns whether an error ends a command with exit code 2, and without an outcome. */
-export function isBadInput(error: unknown): boolean {
-  return error instanceof UsageError || error instanceof ConfigError;
 }
 
 export function requireKnown(what: string, name: string, known: string[]): void {
