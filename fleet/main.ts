@@ -1,11 +1,11 @@
 import { readFileSync } from "node:fs";
 import { enableCompileCache } from "node:module";
 import { join } from "node:path";
-import { orrery } from "../config/command-name.ts";
+import { keepLabInHints, orrery } from "../config/command-name.ts";
 import { ConfigError } from "../config/problems.ts";
 import { projectFolder } from "../tools/setup/places.js";
 import { SetupError } from "../tools/setup/run-quietly.js";
-import { UsageError } from "./command-line/arguments.ts";
+import { type Place, UsageError } from "./command-line/arguments.ts";
 import { exitCodes } from "./command-line/command.ts";
 import { commandTable } from "./command-line/command-table.ts";
 import { installTools } from "./command-line/install-tools.ts";
@@ -31,7 +31,9 @@ async function main(argv: string[]): Promise<number> {
     const command = await entry.load();
     const call = parseCall(name, command, rest);
     if (!call) return show(commandHelp(name, entry.summary, command));
-    await installTools(call.options as { lab?: boolean; folder?: string }, command.tools);
+    const place = call.options as Partial<Place>;
+    if (place.lab) keepLabInHints();
+    await installTools(place, command.tools);
     return await command.run(call);
   } catch (error) {
     return report(error, entry && name);

@@ -84,3 +84,28 @@ jobs:
           cache: npm
       # Without the cache of tools, so that set-up downloads the official release, which has the language host.
       - run: npm run test:pulumi
+
+  # Uses the package as a new user does. Node.js 20 makes the set-up install its own Node.js.
+  macos:
+    runs-on: macos-15
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 20
+          cache: npm
+      - run: npm ci --ignore-scripts --no-audit --no-fund
+      - run: npm pack --pack-destination "$RUNNER_TEMP"
+      - name: Create a site, and run a cluster in the lab
+        working-directory: ${{ runner.temp }}
+        run: |
+          mkdir site && cd site
+          echo '{}' >package.json
+          npm install --no-audit --no-fund ../orrery-*.tgz
+          npx --no-install orrery init --yes
+          npx --no-install orrery start
+          npx --no-install orrery kubeconfig --lab
+          npx --no-install orrery backup luna --lab
+          npx --no-install orrery preview --lab --refresh
+          npx --no-install orrery destroy --lab

@@ -1,5 +1,5 @@
 /** Edits the user's kubeconfig or talosconfig, and keeps its comments and all other entries. */
-import { existsSync, mkdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, lstatSync, mkdirSync, readFileSync, realpathSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { type Document, isMap, parseDocument } from "yaml";
 import { writeAtomically } from "../../io/write-atomically.ts";
@@ -11,8 +11,19 @@ export interface Merged {
   result: "added" | "updated" | "unchanged" | "replaced" | "conflict";
 }
 
+/** Returns whether a path is a regular file, a link to one, or free. Writing would replace `/dev/null` or a pipe. */
+export function canBeConfig(path: string): boolean {
+  return existsSync(path) ? statSync(path).isFile() : !lstatSync(path, { throwIfNoEntry: false });
+}
+
+function requireRegular(path: string): void {
+  if (canBeConfig(path)) return;
+  throw new UsageError(`cannot write ${path}: it is not a regular file; name one in KUBECONFIG or TALOSCONFIG`);
+}
+
 /** @throws UsageError if the file is not a YAML mapping. The message contains no part of the file, which has keys. */
 export function readConfig(path: string): Document {
+  requireRegular(path);
   const document = parseDocument(existsSync(path) ? readFileSync(path, "utf8") : "");
   const [error] = document.errors;
   if (!error && (document.toJS() === null || isMap(document.contents))) return document;
@@ -22,6 +33,7 @@ export function readConfig(path: string): Document {
 
 /** Applies `merge` to a file, which only its owner can read afterwards. A file that loses an entry is copied first. */
 export function editConfig(path: string, merge: (document: Document) => Merged[]) {
+  requireRegular(path);
   mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
   // kubectl uses the same lock.
   const lock = `${path}.lock`;

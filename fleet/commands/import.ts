@@ -1,5 +1,4 @@
-import { orrery } from "../../config/command-name.ts";
-import { UsageError } from "../command-line/arguments.ts";
+import { fleetCommand, UsageError } from "../command-line/arguments.ts";
 import { commonOptions, defineCommand } from "../command-line/command.ts";
 
 export default defineCommand({
@@ -64,7 +63,7 @@ export default defineCommand({
         ...(file ? [[file, ...patchFiles].join(", ")] : []),
         `the state of ${stacks.join(" and ")}`,
       ].join(" and ");
-      const next = orrery(`preview ${stack}${lab ? " --lab" : ""}`);
+      const next = fleetCommand("preview", [stack], options);
       return `wrote ${written}; no node was changed\nto see what the first up changes, run ${next}`;
     });
   },

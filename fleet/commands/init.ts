@@ -1,4 +1,4 @@
-import { existsSync, readFileSync, statSync } from "node:fs";
+import { existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { orrery } from "../../config/command-name.ts";
 import { stackFilesIn } from "../../config/load.ts";
@@ -6,6 +6,8 @@ import { writeAtomically } from "../../io/write-atomically.ts";
 import { UsageError } from "../command-line/arguments.ts";
 import { defineCommand, exitCodes, type Option } from "../command-line/command.ts";
 import { type Answers, askAtTerminal, completeAnswers, questions } from "../init/answers.ts";
+import { missingIgnores, moduleManifest, requireNodeProject } from "../init/existing-project.ts";
+import { renovateFiles } from "../init/renovate.ts";
 import { githubWorkflows } from "../init/workflows.ts";
 
 const answerOptions = Object.fromEntries(
@@ -30,10 +32,11 @@ export default defineCommand({
     folder: { type: "string", value: "path", description: "folder of the project (default: the current one)" },
   },
   async run({ options: { name, ci, yes, folder: place, ...given } }) {
-    const { amendedFiles, projectFiles, stackFilesFor } = await import("../init/new-site.ts");
+    const { projectFiles, stackFilesFor } = await import("../init/new-site.ts");
     const folder = resolve(place ?? ".");
     if (existsSync(folder) && !statSync(folder).isDirectory())
       throw new UsageError(`--folder ${place} is not a folder`);
+    requireNodeProject(folder);
     const [existing] = existsSync(folder) ? stackFilesIn(folder) : [];
     const [unused] = Object.entries(given).find(([, value]) => value !== undefined) ?? [];
     if (existing && unused)
@@ -41,18 +44,21 @@ export default defineCommand({
     if (name !== undefined && existsSync(join(folder, "Pulumi.yaml")))
       throw new UsageError("--name has no effect, because Pulumi.yaml exists");
     const files = projectFiles(folder, name, existing !== undefined);
-    const amended = amendedFiles(folder);
+    const manifest = moduleManifest(folder);
     const asks = process.stdin.isTTY && !yes;
     const answers = existing ? undefined : await (asks ? askAtTerminal(given) : completeAnswers(given));
     const workflows = ci ? githubWorkflows() : {};
-    Object.assign(files, answers && stackFilesFor(answers), workflows);
+    Object.assign(files, answers && stackFilesFor(answers), renovateFiles(folder), workflows);
 
-    const lines = Object.entries({ ...files, ...amended }).map(([file, text]) => {
-      const exists = existsSync(join(folder, file));
-      if (exists && !(file in amended)) return `kept     ${file}`;
+    const lines = Object.entries(files).map(([file, text]) => {
+      if (existsSync(join(folder, file))) return `kept     ${file}`;
       writeAtomically(join(folder, file), text);
-      return `${exists ? "changed" : "created"}  ${file}`;
+      return `created  ${file}`;
     });
+    lines.push(
+      ...amend(folder, ".gitignore", missingIgnores(folder), "a"),
+      ...amend(folder, "package.json", manifest, "w"),
+    );
     if (answers) lines.push(...nextSteps(answers));
     if (ci) lines.push("", "The workflows need a runner, secrets and environments: node_modules/orrery/docs/ci.md");
     if (Object.entries(workflows).some(([file, text]) => readFileSync(join(folder, file), "utf8") !== text)) {
@@ -65,6 +71,14 @@ export default defineCommand({
   },
 });
 
+/** Writes into a file instead of replacing it, so that it keeps its mode and its links. Returns a line if it has. */
+function amend(folder: string, file: string, text: string | undefined, flag: "a" | "w"): string[] {
+  if (!text) return [];
+  const verb = existsSync(join(folder, file)) ? "changed" : "created";
+  writeFileSync(join(folder, file), text, { flag });
+  return [`${verb}  ${file}`];
+}
+
 function nextSteps({ cluster }: Answers): string[] {
   return [
     "",
@@ -75,7 +89,8 @@ function nextSteps({ cluster }: Answers): string[] {
     "  export PROXMOX_VE_ENDPOINT=https://<host>:8006 PROXMOX_VE_API_TOKEN='<user>!<token>=<secret>'",
     `  ${orrery("setup")}`,
     "  pulumi login",
-    "  pulumi stack init shared && pulumi up -s shared",
-    `  pulumi stack init ${cluster} && pulumi up -s ${cluster}`,
+    `  pulumi stack init shared && pulumi stack init ${cluster}`,
+    `  ${orrery("doctor")}`,
+    `  ${orrery(`up ${cluster}`)}`,
   ];
 }

@@ -3,7 +3,7 @@ import { homedir } from "node:os";
 import { delimiter, join, resolve, sep } from "node:path";
 import { orrery } from "../../config/command-name.ts";
 import { collectAccess } from "../access/collect.ts";
-import { editConfig, readConfig } from "../access/config-file.ts";
+import { canBeConfig, editConfig, readConfig } from "../access/config-file.ts";
 import { mergeKubeconfig, mergeTalosconfig } from "../access/merge.ts";
 import { commonOptions, defineCommand, exitCodes } from "../command-line/command.ts";
 import { interruptible } from "../command-line/result.ts";
@@ -33,8 +33,9 @@ export default defineCommand({
       const own = named.filter((path) => !path.startsWith(folders.root + sep));
       return own.length > 0 ? own : [join(homedir(), usual, "config")];
     };
-    const [kubeconfigs, [talosconfig = ""]] = [filesOf("KUBECONFIG", ".kube"), filesOf("TALOSCONFIG", ".talos")];
-    const kubeconfig = kubeconfigs.find((path) => existsSync(path)) ?? kubeconfigs[0] ?? "";
+    const [named, [talosconfig = ""]] = [filesOf("KUBECONFIG", ".kube"), filesOf("TALOSCONFIG", ".talos")];
+    const kubeconfigs = named.filter(canBeConfig);
+    const kubeconfig = kubeconfigs.find((path) => existsSync(path)) ?? kubeconfigs[0] ?? named[0] ?? "";
     const others = kubeconfigs.filter((path) => path !== kubeconfig).map(readConfig);
     // A broken file is reported before the other one changes.
     for (const path of [kubeconfig, talosconfig]) readConfig(path);

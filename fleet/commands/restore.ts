@@ -30,7 +30,7 @@ export default defineCommand({
       import("../command-line/result.ts"),
     ]);
     const work = restore(cluster, options, interruptible(openTerminal(options)));
-    const next = orrery(`up ${cluster} --refresh${options.lab ? " --lab" : ""}`);
+    const next = orrery(`up ${cluster} --refresh`);
     return report(options.json, work, ({ snapshot, continued }) => {
       if (continued) {
         return (

@@ -1,4 +1,5 @@
 import { readdirSync, statSync } from "node:fs";
+import { keepLabInHints } from "../../config/command-name.ts";
 import { siteFolder } from "../../tools/setup/places.js";
 import { defineCommand } from "../command-line/command.ts";
 import {
@@ -16,6 +17,7 @@ export default defineCommand({
   tools: "lab",
   check: checkEngineOptions,
   run({ names, options }) {
+    keepLabInHints();
     const stacks = names.length > 0 ? names : [firstCluster(options.folder)];
     return performOnStacks(fleetRequest("up", { names: stacks, options: { ...options, lab: true } }));
   },

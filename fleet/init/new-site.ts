@@ -1,13 +1,12 @@
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { readStackFiles, stackFileName } from "../../config/load.ts";
-import { messageOf } from "../../facts/message.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { planCluster } from "../../stacks/plan/plan.ts";
 import { UsageError } from "../command-line/arguments.ts";
 import type { Answers } from "./answers.ts";
-import { clusterText, entryText, ignoredFiles, projectText, sharedText } from "./templates.ts";
+import { clusterText, entryText, projectText, sharedText } from "./templates.ts";
 
 /** Texts by path, relative to the project. */
 export type Files = Record<string, string>;
@@ -42,35 +41,4 @@ export function projectFiles(folder: string, name: string | undefined, hasStacks
     .slice(0, 100);
   const fallback = hasStacks || !/\w/.test(ofFolder) ? "orrery" : ofFolder;
   return { "Pulumi.yaml": projectText(name ?? fallback), "index.ts": entryText };
-}
-
-/** Returns the new text of files that other tools create, if a site needs more in them. */
-export function amendedFiles(folder: string): Files {
-  const read = (name: string) => (existsSync(join(folder, name)) ? readFileSync(join(folder, name), "utf8") : "");
-  const files: Files = {};
-  const ignored = read(".gitignore");
-  const missing = ignoredFiles.filter((line) => !ignored.split(/\r?\n/).includes(line));
-  if (missing.length > 0)
-    files[".gitignore"] = `${ignored}${/[^\n]$/.test(ignored) ? "\n" : ""}${missing.join("\n")}\n`;
-
-  const manifest = manifestIn(read("package.json"));
-  if (manifest.type === "module") return files;
-  const script = existsSync(folder) ? readdirSync(folder).find((name) => /\.[jt]s$/.test(name)) : undefined;
-  if (script) {
-    throw new UsageError(
-      `Orrery needs "type": "module" in package.json, which can break ${script}; set it, or use an empty folder`,
-    );
-  }
-  return {
-    ...files,
-    "package.json": `${JSON.stringify({ private: true, ...manifest, type: "module" }, undefined, 2)}\n`,
-  };
-}
-
-function manifestIn(text: string): { type?: string } {
-  try {
-    return JSON.parse(text.trim() || "{}");
-  } catch (error) {
-    throw new UsageError(`package.json cannot be read: ${messageOf(error)}`);
-  }
 }

@@ -27,7 +27,8 @@ printf '%s\0' $(($# + 7)) "$key" "$tool" "$PWD" "${HOME-}" "${KUBECONFIG-}" "${T
 
 IFS=' ' read -r code errors output program <&3 || no_answer "the connection ended"
 [[ $code != exec ]] || exec "$program" "$@" 3>&-
-((errors == 0)) || head -c "$errors" <&3 >&2
+# The head of macOS reads more than it prints, which would lose the output.
+((errors == 0)) || dd bs=1 count="$errors" <&3 >&2 2>/dev/null
 # Without a further process if possible: tests run thousands of commands.
 ((output == 0 || code != 0)) || exec head -c "$output" <&3
 ((output == 0)) || head -c "$output" <&3

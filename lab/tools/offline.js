@@ -2,6 +2,7 @@
 import { existsSync, readdirSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
+import { isCompiled } from "../../tools/setup/places.js";
 
 const offlineVerbs = new Set(["gen", "validate", "machineconfig", "mc", "config", "completion", "help", "cluster"]);
 
@@ -41,7 +42,8 @@ export function realTalosctl(env) {
   const root = join(env.ORRERY_TOOLS ?? join(homedir(), ".orrery", "tools"), "talosctl");
   const versions = existsSync(root) ? readdirSync(root).filter((name) => existsSync(join(root, name, "talosctl"))) : [];
   const version = chooseVersion(env.ORRERY_TALOS_VERSION, versions);
-  if (!version) return { problem: `talosctl: not found in ${root}; run npm run setup\n` };
+  if (!version)
+    return { problem: `talosctl: not found in ${root}; run ${isCompiled ? "npx orrery setup" : "npm run setup"}\n` };
   return { file: join(root, version, "talosctl") };
 }
 

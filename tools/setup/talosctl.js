@@ -3,7 +3,7 @@ import { copyFileSync, existsSync, mkdirSync, readFileSync, renameSync, rmSync, 
 import path from "node:path";
 import { buildFromModule } from "./go.js";
 import { inTests, refuseInTests } from "./in-tests.js";
-import { executable, talosctlBinary, toolModule, toolsFolder } from "./places.js";
+import { executable, isCompiled, talosctlBinary, toolModule, toolsFolder } from "./places.js";
 import { findOnPath, isRunnable, versionOf } from "./programs.js";
 import { downloadAsset } from "./release.js";
 import { SetupError } from "./run-quietly.js";
@@ -58,7 +58,8 @@ export function planTalosctl(env, folders, forLab = false) {
  * @throws {SetupError} if no other version is installed
  */
 function replacementFor(version, env) {
-  const remedy = `put it on the PATH, or run "npm run pin -- talosctl ${version}" to build it`;
+  // A site has no scripts of Orrery.
+  const remedy = `put it on the PATH${isCompiled ? "" : `, or run "npm run pin -- talosctl ${version}" to build it`}`;
   const others = path.join(toolsFolder(env), "talosctl");
   if (!existsSync(others)) throw new SetupError(`cannot download talosctl ${version}: ${remedy}`);
   return `is not available, so another version is used; to install it, ${remedy}`;

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
-import { lstatSync, mkdtempSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from "node:fs";
+import { execFileSync } from "node:child_process";
+import { lstatSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { parse, parseDocument, stringify } from "yaml";
 import { editConfig } from "../../../../fleet/access/config-file.ts";
 import { type Access, mergeKubeconfig, mergeTalosconfig } from "../../../../fleet/access/merge.ts";
@@ -88,6 +89,17 @@ describe("kubeconfig", () => {
     assert.equal(results(access("work")), "conflict");
     const hidden = mergeKubeconfig(parseDocument("{}"), [access("work")], true, [parseDocument(work)]);
     assert.deepEqual(hidden, [{ context: "work", result: "conflict" }]);
+  });
+
+  it("only writes regular files", () => {
+    const makers = [() => execFileSync("mkfifo", [file]), () => mkdirSync(file), () => symlinkSync("missing", file)];
+    for (const make of makers) {
+      rmSync(file, { recursive: true, force: true });
+      mkdirSync(dirname(file), { recursive: true });
+      make();
+      assert.throws(() => merge(access("luna")), /config: it is not a regular file; name one in KUBECONFIG/);
+      assert.equal(lstatSync(file).isFile(), false);
+    }
   });
 
   it("refuses a broken or locked file", () => {

@@ -1,12 +1,23 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { parse } from "yaml";
 import { readStackFiles } from "../../../../config/load.ts";
 import { completeAnswers } from "../../../../fleet/init/answers.ts";
-import { amendedFiles, projectFiles, stackFilesFor } from "../../../../fleet/init/new-site.ts";
+import { missingIgnores, moduleManifest, requireNodeProject } from "../../../../fleet/init/existing-project.ts";
+import { projectFiles, stackFilesFor } from "../../../../fleet/init/new-site.ts";
+import { renovateFiles, renovateRules } from "../../../../fleet/init/renovate.ts";
 import { firstRelease } from "../../../../fleet/init/templates.ts";
 import { exampleFolder, projectFolder } from "../../../../tools/setup/places.js";
 
@@ -76,21 +87,59 @@ describe("fleet/init", function () {
     assert.equal(parse(projectFiles("/home/My Clusters", undefined, true)["Pulumi.yaml"]).name, "orrery");
   });
 
-  it("adds to package.json and .gitignore, but does not change the module type of existing code", () => {
-    writeFileSync(join(folder, "package.json"), '{"type":"commonjs","dependencies":{"orrery":"1"}}');
-    writeFileSync(join(folder, ".gitignore"), "node_modules/\r\nnotes");
-    const files = amendedFiles(folder);
-    assert.deepEqual(JSON.parse(files["package.json"]), {
+  function write(file: string, text = ""): void {
+    mkdirSync(dirname(join(folder, file)), { recursive: true });
+    writeFileSync(join(folder, file), text);
+  }
+
+  it("sets the module type, unless that would affect existing code", () => {
+    write("package.json", '{"type":"commonjs","dependencies":{"orrery":"1"}}');
+    for (const file of ["node_modules/a/a.js", "addons/a.ts", "app/package.json", "app/a.js", "a.cjs"]) write(file);
+    assert.deepEqual(JSON.parse(moduleManifest(folder)), {
       private: true,
       type: "module",
       dependencies: { orrery: "1" },
     });
-    assert.equal(
-      files[".gitignore"],
-      "node_modules/\r\nnotes\n.orrery/\n*.kubeconfig\n*.talosconfig\nbackup-key.txt\n",
+    for (const file of ["server.js", "src/deep/index.ts"]) {
+      write(file);
+      assert.throws(() => moduleManifest(folder), new RegExp(`can break ${file}; set it`));
+      rmSync(join(folder, file));
+    }
+    write("package.json", "null");
+    assert.throws(() => moduleManifest(folder), { message: "package.json cannot be read: expected an object" });
+  });
+
+  it("refuses a Pulumi project in another language", () => {
+    for (const runtime of ["python", "{ name: python }"]) {
+      write("Pulumi.yaml", `runtime: ${runtime}`);
+      assert.throws(() => requireNodeProject(folder), {
+        message: 'Pulumi.yaml has the runtime "python", but Orrery needs nodejs; use an empty folder',
+      });
+    }
+  });
+
+  it("appends to .gitignore, even if that is a link or has another encoding", () => {
+    const before = Buffer.from("node_modules/\r\ncaf\xe9", "latin1");
+    writeFileSync(join(folder, "ignored"), before);
+    symlinkSync("ignored", join(folder, ".gitignore"));
+    spawnSync(process.execPath, [join(projectFolder, "fleet/main.ts"), "init", "--folder", folder]);
+    const added = "\n.orrery/\n*.kubeconfig\n*.talosconfig\nbackup-key.txt\n";
+    assert.deepEqual(readFileSync(join(folder, "ignored")), Buffer.concat([before, Buffer.from(added)]));
+    assert.equal(missingIgnores(folder), "");
+  });
+
+  it("writes rules for Renovate that find the versions, unless they would hide other rules", async () => {
+    const tarball = "https://github.com/example/orrery/releases/download/v1.0.0/orrery.tgz";
+    const files = { ...(await filesFor({})), "package.json": JSON.stringify({ dependencies: { orrery: tarball } }) };
+    const found = renovateRules.customManagers.flatMap(({ managerFilePatterns: [pattern], matchStrings: [match] }) =>
+      Object.entries(files)
+        .filter(([name]) => new RegExp(pattern.slice(1, -1)).test(name))
+        .flatMap(([, text]) => [...text.matchAll(new RegExp(match, "g"))].map(({ groups }) => groups.currentValue)),
     );
-    writeFileSync(join(folder, "server.js"), "");
-    assert.throws(() => amendedFiles(folder), /can break server\.js/);
+    assert.deepEqual(found, [firstRelease.talos, firstRelease.kubernetes, "v1.0.0"]);
+    assert.deepEqual(Object.keys(renovateFiles(folder)), ["renovate.json"]);
+    write(".github/renovate.json5");
+    assert.deepEqual(renovateFiles(folder), {});
   });
 
   it("installs no tools for init, help and wrong arguments, and overwrites nothing", () => {
