@@ -29,5 +29,5 @@ if (entry === fleet) {
  */
 function examplesOf(file = "") {
   if (file.includes("mocha")) return [exampleFolder, frrFolder, platformFolder];
-  return /^(tools\/bench|test)\//.test(file) ? [exampleFolder] : [];
+  return /^(bench|test)\//.test(file) ? [exampleFolder] : [];
 }

@@ -3,12 +3,12 @@ import { once } from "node:events";
 import { globSync, readFileSync, rmSync, statSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { text } from "node:stream/consumers";
-import type { FleetOutcome } from "../../fleet/run/outcome.ts";
-import { nodeFlags } from "../node-flags.js";
+import type { FleetOutcome } from "../fleet/run/outcome.ts";
+import { nodeFlags } from "../tools/node-flags.js";
 import { TreeMemory } from "./processes.ts";
 import type { Scenario } from "./scenario.ts";
 
-const project = resolve(import.meta.dirname, "../..");
+const project = resolve(import.meta.dirname, "..");
 
 export interface FleetRun {
   wallMs: number;

@@ -1,15 +1,15 @@
 /**
  * Runs the Pulumi engine alone, with plain resources and a provider that does nothing. Prints the duration in
  * milliseconds.
- *     node tools/bench/floor-program.ts up|preview <folder> <resources> <bytes of input each>
+ *     node bench/floor-program.ts up|preview <folder> <resources> <bytes of input each>
  */
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { automation, CustomResource } from "@pulumi/pulumi";
-import type { LabProvider, ResourceType } from "../../lab/protocol/provider.ts";
-import { serveProvider } from "../../lab/protocol/serve.ts";
-import { createPulumiHome } from "../../lab/pulumi-home.ts";
+import type { LabProvider, ResourceType } from "../lab/protocol/provider.ts";
+import { serveProvider } from "../lab/protocol/serve.ts";
+import { createPulumiHome } from "../lab/pulumi-home.ts";
 
 const [verb, folder = "", count = "0", size = "0"] = process.argv.slice(2);
 

@@ -1,10 +1,10 @@
 import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { parse, stringify } from "yaml";
-import { imageLocations } from "../../components/talos-image/locations.ts";
-import { sharedSchema } from "../../config/index.ts";
+import { imageLocations } from "../components/talos-image/locations.ts";
+import { sharedSchema } from "../config/index.ts";
 
-const project = resolve(import.meta.dirname, "../..");
+const project = resolve(import.meta.dirname, "..");
 const stackFiles = join(project, "examples", "fleet");
 
 /** A project folder with generated stack files. */

@@ -53,7 +53,7 @@ async function run(): Promise<void> {
     // Results are kept even if a later size fails.
     const keep = () => {
       const results = { nodes, clusters };
-      if (!quick && !values["no-page"]) writePage(resolve(import.meta.dirname, "../../docs/benchmarks.md"), results);
+      if (!quick && !values["no-page"]) writePage(resolve(import.meta.dirname, "../docs/benchmarks.md"), results);
       return results;
     };
     for (const count of quick ? [6] : list(values.nodes)) {

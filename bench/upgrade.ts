@@ -1,9 +1,9 @@
 import { globSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse, stringify } from "yaml";
-import { pullMs } from "../../lab/talos/image-store.ts";
-import { writeMs } from "../../lab/tools/talosctl/upgrade.ts";
-import type { WorldRecord } from "../../lab/world/state.ts";
+import { pullMs } from "../lab/talos/image-store.ts";
+import { writeMs } from "../lab/tools/talosctl/upgrade.ts";
+import type { WorldRecord } from "../lab/world/state.ts";
 import { runFleet } from "./fleet-run.ts";
 import type { Scenario } from "./scenario.ts";
 
