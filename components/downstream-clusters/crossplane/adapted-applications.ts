@@ -43,7 +43,8 @@ export const adaptations: Readonly<Record<string, Adaptation>> = {
       const settings = addon.settings.parse({ replicas: 1, database: { instances: 1 } });
       const secrets = (addon.secrets?.(facts, settings) ?? []).map(randomSecret);
       const objects = [...secrets, ...(addon.objectsBefore?.(facts, settings) ?? [])];
-      return { ...addon.values?.(facts, settings), extraManifests: objects.map(createdOnce) };
+      // The cleanup job would delete the token of the login, which Zitadel only creates with a new database.
+      return { ...addon.values?.(facts, settings), cleanupJob: disabled, extraManifests: objects.map(createdOnce) };
     },
   },
 };

@@ -104,7 +104,8 @@ describe("tenants", () => {
     this.timeout(120_000);
     if (!canRunFunctions()) this.skip();
     const [service, operator] = profilesFor("zitadel");
-    const { zitadel, extraManifests } = parse(service.helmCharts[0].values);
+    const { zitadel, extraManifests, cleanupJob } = parse(service.helmCharts[0].values);
+    assert.deepEqual(cleanupJob, { enabled: false });
     assert.equal(zitadel.configmapConfig.ExternalDomain, "auth.lab.example.net");
     assert.deepEqual(
       extraManifests.map(({ kind, metadata }: KubernetesObject) => `${kind} ${metadata.name}`),
