@@ -1,0 +1,235 @@
+/** Real Argo CD with the objects of examples/platform. Needs argocd with all its commands, redis-server, helm and kustomize. */
+import assert from "node:assert/strict";
+import { cpSync, readFileSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { argoApplication, argoObjects } from "../../catalogue/delivery/argocd.ts";
+import { deliveredBy, hasChart } from "../../catalogue/delivery/delivered.ts";
+import { connection } from "../../components/downstream-clusters/registration.ts";
+import { readStackFiles } from "../../config/load.ts";
+import { repositoryPart } from "../../fleet/render/git-repository.ts";
+import { writeAtomically } from "../../io/write-atomically.ts";
+import { execute } from "../../lab/kubernetes/crossplane/functions.ts";
+import { planCluster } from "../../stacks/plan/plan.ts";
+import { downstream, folder, named, objectOf, replaced, sol } from "./example.ts";
+import { eventually, Servers } from "./servers.ts";
+import { serveChart, serveGit, startArgo } from "./support/argocd.ts";
+import { chartFolder, install, manifests, render } from "./support/controllers.ts";
+
+describe("Argo CD", () => {
+  const [management, media] = [new Servers(), new Servers()];
+  const checkout = join(management.folder, "clusters");
+  const argocd = named(sol.addons, "argocd");
+  const reloader = named(sol.addons, "reloader");
+  const chart = reloader.chart ?? assert.fail();
+  /** Addresses on loopback, by the public ones. */
+  const addresses: Record<string, string> = {};
+
+  function commit(): string {
+    const git = (line: string) => management.run(["git", "-C", checkout, ...line.split(" ")]);
+    git("add --all");
+    git("-c user.name=test -c user.email=test@example.net commit --allow-empty -m change");
+    return git("rev-parse HEAD");
+  }
+
+  const refresh = (name: string) =>
+    management.kubectl(`annotate application ${name} -n argocd --overwrite argocd.argoproj.io/refresh=normal`);
+  const application = (name: string) => JSON.parse(management.kubectl(`get application ${name} -n argocd -o json`));
+
+  /** Waits for a sync status, and for the end of the operation. */
+  function reaches(name: string, wanted: string, revision?: string) {
+    return eventually(() => {
+      const { status, operation } = application(name);
+      const { sync, conditions, operationState, resources } = status;
+      const details = JSON.stringify([conditions, operationState?.message, resources]);
+      assert.deepEqual([sync.status, revision && sync.revision], [wanted, revision], details);
+      if (wanted === "Synced") assert.equal(operation, undefined, details);
+      return status;
+    });
+  }
+
+  before(async () => {
+    const client = media.certificate("argocd");
+    await Promise.all([
+      management.startKubernetes(),
+      media.startKubernetes([`--client-ca-file=${client.certificate}`]),
+    ]);
+    const { gatewayApi } = sol.facts.release;
+    const file = "standard-install.yaml";
+    const routes = await manifests(
+      file,
+      `https://github.com/kubernetes-sigs/gateway-api/releases/download/v${gatewayApi}/${file}`,
+    );
+    const certificates = await render(media, named(sol.addons, "cert-manager"));
+    install(management, routes, "monitoring");
+    install(media, [...routes, ...certificates.filter(({ kind }) => kind === "CustomResourceDefinition")], "default");
+    media.kubectl("create clusterrolebinding argocd --clusterrole cluster-admin --user argocd");
+
+    cpSync(join(folder, "repository"), checkout, { recursive: true });
+    addresses["https://git.example.net/platform/clusters.git"] = await serveGit(management, checkout);
+    addresses[chart.repository] = await serveChart(management, chart);
+    commit();
+    await startArgo(management, argocd);
+
+    // External Secrets would fill the same templates with the kubeconfig from Cluster API.
+    const encoded = (path: string) => readFileSync(path, "base64");
+    const kubeconfig = JSON.stringify({
+      clusters: [{ cluster: { server: media.endpoint, "certificate-authority-data": encoded(media.authority) } }],
+      users: [
+        { user: { "client-certificate-data": encoded(client.certificate), "client-key-data": encoded(client.key) } },
+      ],
+    });
+    const fill = (template: string) => execute(template, [], { kubeconfig });
+    management.apply({
+      apiVersion: "v1",
+      kind: "Secret",
+      metadata: { name: "cluster-media", namespace: "argocd", labels: { "argocd.argoproj.io/secret-type": "cluster" } },
+      stringData: { name: "media", server: fill(connection.server), config: fill(connection.config) },
+    });
+  });
+  after(() => Promise.all([management.stop(), media.stop()]));
+
+  const set = () => replaced(objectOf(downstream.platform, "ApplicationSet", "downstream-apps"), addresses);
+
+  it("never shows the example's route as synced without server-side diff", async () => {
+    management.apply(replaced(set(), { "ServerSideDiff=true": "" }));
+    await eventually(() => assert.equal(application("media-apps").status.operationState.phase, "Succeeded"));
+    await eventually(() => {
+      const { resources } = application("media-apps").status as { resources: { kind: string; status: string }[] };
+      const differing = resources.filter(({ status }) => status !== "Synced").map(({ kind }) => kind);
+      assert.deepEqual(
+        differing.filter((kind) => kind !== "Gateway"),
+        ["HTTPRoute"],
+      );
+    });
+  });
+
+  it("syncs the example's application to its downstream cluster", async () => {
+    management.apply(set());
+    await eventually(() => assert.match(JSON.stringify(application("media-apps").metadata), /ServerSideDiff=true/));
+    refresh("media-apps");
+    assert.equal((await reaches("media-apps", "Synced")).resources.length, 7);
+    assert.match(media.kubectl("get httproute plex -n plex"), /plex\.media\./);
+  });
+
+  describe("a takeover", () => {
+    /** Plans the example with two add-ons that Argo CD delivers: a chart, and objects. */
+    function plan(takesOver: boolean) {
+      const files = readStackFiles(folder);
+      const addons = files.clusters.sol?.addons as unknown as Record<string, { settings: { repository: object } }>;
+      Object.assign(addons.argocd?.settings.repository ?? assert.fail(), { takesOver });
+      Object.assign(addons, {
+        reloader: { delivery: "argocd" },
+        "login-roles": { ...addons["login-roles"], delivery: "argocd" },
+      });
+      return planCluster("sol", files);
+    }
+
+    /** Renders the add-ons except for some, commits, and waits until Argo CD has applied the commit. */
+    async function push(takesOver: boolean, without: string[] = [], wanted = "Synced"): Promise<void> {
+      const { facts, addons } = plan(takesOver);
+      const { files } = repositoryPart(
+        facts,
+        addons.filter(({ name }) => !without.includes(name)),
+      );
+      rmSync(join(checkout, "clusters/sol/apps/platform"), { recursive: true, force: true });
+      for (const [path, text] of Object.entries(replaced(files, addresses)))
+        writeAtomically(join(checkout, path), text);
+      const revision = commit();
+      refresh("apps");
+      await eventually(() => {
+        reportReady();
+        assert.equal(application("apps").status.operationState.syncResult.revision, revision);
+        assert.equal(application("apps").status.operationState.phase, "Succeeded");
+      });
+      await reaches("apps", wanted, revision);
+    }
+
+    /** Writes the status that the controllers of the Deployment, its budget and the routes would report. */
+    function reportReady(): void {
+      const { items } = JSON.parse(management.kubectl("get deployments,poddisruptionbudgets,httproutes -A -o json"));
+      for (const { kind, metadata, spec, status: old } of items) {
+        const { name, namespace, generation: observedGeneration } = metadata;
+        if (JSON.stringify(old ?? {}).includes(`"observedGeneration":${observedGeneration}`)) continue;
+        const { replicas, parentRefs } = spec;
+        const accepted = { type: "Accepted", status: "True", reason: "Accepted", message: "", observedGeneration };
+        const conditions = [{ ...accepted, lastTransitionTime: metadata.creationTimestamp }];
+        const statuses: Record<string, object> = {
+          HTTPRoute: { parents: [{ parentRef: parentRefs?.[0], controllerName: "example.net/test", conditions }] },
+          PodDisruptionBudget: { observedGeneration, conditions },
+          Deployment: {
+            observedGeneration,
+            replicas,
+            updatedReplicas: replicas,
+            readyReplicas: replicas,
+            availableReplicas: replicas,
+          },
+        };
+        const status = statuses[kind];
+        management.kubectl(
+          `patch ${kind} ${name} -n ${namespace} --subresource status --type merge -p ${JSON.stringify({ status })}`,
+        );
+      }
+    }
+
+    /** Returns the IDs of all objects that can be pruned. */
+    const ids = () =>
+      management
+        .kubectl("get deployments,serviceaccounts,clusterroles,clusterrolebindings -A -o jsonpath={..metadata.uid}")
+        .split(" ")
+        .sort();
+    let installed: string[];
+
+    before(async () => {
+      const values = management.file("values.json", JSON.stringify(reloader.values));
+      management.run([
+        "helm",
+        "install",
+        "reloader",
+        await chartFolder(chart),
+        "-n",
+        "reloader",
+        "--create-namespace",
+        "-f",
+        values,
+      ]);
+      // The objects that Pulumi applies.
+      const delivered = deliveredBy("argocd", plan(false).addons);
+      management.apply(...delivered.flatMap(argoObjects));
+      installed = ids();
+      const applications = [
+        objectOf(argocd.objects, "Application", "apps"),
+        ...delivered.filter(hasChart).map(argoApplication),
+      ];
+      management.apply(...replaced(applications, addresses));
+    });
+
+    it("adopts a Helm release and the objects of Pulumi", async () => {
+      await push(false);
+      await reaches("reloader", "Synced");
+      assert.deepEqual(ids(), installed);
+    });
+
+    it("prunes nothing if files are deleted before it", async () => {
+      await push(false, ["reloader", "login-roles"], "OutOfSync");
+      assert.deepEqual([ids(), application("reloader").metadata.deletionTimestamp], [installed, undefined]);
+    });
+
+    it("prunes nothing", async () => {
+      await push(true);
+      await reaches("reloader", "Synced");
+      assert.deepEqual(application("reloader").metadata.finalizers, ["resources-finalizer.argocd.argoproj.io"]);
+      assert.deepEqual(ids(), installed);
+    });
+
+    it("can be undone", async () => {
+      await push(false);
+      assert.deepEqual([ids(), application("reloader").metadata.finalizers], [installed, undefined]);
+    });
+
+    it("allows Git to delete add-ons", async () => {
+      await push(true);
+      await push(true, ["login-roles"]);
+      assert.doesNotMatch(management.kubectl("get clusterrolebindings -o wide"), /oidc:/);
+    });
+  });
+});
