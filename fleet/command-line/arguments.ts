@@ -1,4 +1,4 @@
-/** What a command line requests, and how messages refer to one. */
+/** Requests that command lines describe, and command lines in messages. */
 import { orrery } from "../../config/command-name.ts";
 import { ConfigError } from "../../config/problems.ts";
 

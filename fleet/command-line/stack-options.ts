@@ -1,4 +1,4 @@
-/** What the commands that run the engine have in common. */
+/** Options and output of the commands that run the engine. */
 import type { FleetOutcome } from "../run/outcome.ts";
 import { type EngineRequest, type FleetRequest, UsageError, type Verb } from "./arguments.ts";
 import { commonOptions, exitCodes } from "./command.ts";

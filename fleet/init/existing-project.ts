@@ -1,4 +1,4 @@
-/** What `init` changes in the files of other tools, and when it refuses a folder. */
+/** Reads the files of other tools that `init` extends, and refuses projects that it would break. */
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { messageOf } from "../../facts/message.ts";
