@@ -18,6 +18,8 @@ interface CheckedFile {
   shared?: SharedConfig;
   cluster?: ClusterConfig;
   problems: Problem[];
+  /** Set instead of a problem if the file only has Pulumi's own settings: a program can define its cluster. */
+  missingCluster?: Problem;
   /** Folders with charts that it names, by their paths in its folder. @default none */
   chartFolders?: Map<string, ChartFolder>;
   /** Files with patches or manifests that it names, by their paths in its folder. @default none */
@@ -119,9 +121,21 @@ function checkText(text: string, file: string, readPatch: PatchReader, readChart
     );
     return { cluster, problems: [...problems, ...own] };
   } else if (problems.length === 0) {
-    problems.push(missingObject(content, config, file));
+    const missing = missingObject(content, config, file);
+    if (file !== sharedFile && !missing.hint && isOfPulumi(content)) return { problems, missingCluster: missing };
+    problems.push(missing);
   }
   return { problems };
+}
+
+/** Returns whether `pulumi stack init` and `pulumi config set` can have written the content of a file. */
+function isOfPulumi(content: unknown): boolean {
+  const entries = isObject(content) ? Object.entries(content).filter(([, value]) => value !== null) : [];
+  const isOwn = ([key, value]: [string, unknown]) =>
+    key === "config"
+      ? isObject(value) && Object.keys(value).every((name) => name.includes(":"))
+      : ["encryptionsalt", "secretsprovider", "encryptedkey", "environment"].includes(key);
+  return entries.length > 0 && entries.every(isOwn);
 }
 
 function missingObject(content: unknown, config: Record<string, unknown>, file: string): Problem {

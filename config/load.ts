@@ -1,13 +1,14 @@
 /** Reads the stack files of a folder and reports the problems of all of them together. */
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { checkFile, sharedFile } from "./check-file.ts";
-import { clusterKey, sharedKey } from "./check-value.ts";
+import { checkFile, readPatchFile, sharedFile } from "./check-file.ts";
+import { checkCluster, clusterKey, sharedKey } from "./check-value.ts";
 import { type ClusterConfig, clusterSchema } from "./cluster.ts";
 import { netbootStackProblems } from "./netboot.ts";
 import { ConfigError, locate, type Problem } from "./problems.ts";
 import type { SharedConfig } from "./shared.ts";
 import { unknownName } from "./shared-rules.ts";
+import { readChartFolder } from "./site-files.ts";
 
 export { clusterKey, sharedKey } from "./check-value.ts";
 
@@ -28,6 +29,15 @@ interface CheckedStackFiles extends Pick<StackFiles, "clusters"> {
   shared?: SharedConfig;
   created: Record<string, number>;
   problems: Problem[];
+  /** Files without a cluster, by stack name. That is only a problem for a run that needs the cluster in the file. */
+  missingClusters: Map<string, Problem>;
+}
+
+/** A cluster that a program defines instead of its stack file. */
+export interface GivenCluster {
+  stack: string;
+  /** Content of `orrery:cluster`. */
+  value: unknown;
 }
 
 export function stackFileName(stack: string): string {
@@ -39,28 +49,31 @@ export function stackFileName(stack: string): string {
  * @throws ConfigError with all problems of all files
  */
 export function readStackFiles(folder: string): StackFiles {
-  const { problems, shared, ...files } = checkStackFiles(folder);
+  const { problems, shared, clusters, created } = checkStackFiles(folder);
   if (!shared || problems.length > 0) throw new ConfigError(problems);
-  return { shared, ...files };
+  return { shared, clusters, created };
 }
 
 /** Reads every `Pulumi.<stack>.yaml` of a folder, and returns the valid parts with all problems. */
-export function checkStackFiles(folder: string): CheckedStackFiles {
+export function checkStackFiles(folder: string, given?: GivenCluster): CheckedStackFiles {
   // No prototype, so that `constructor` is an unknown stack like any other name.
   const checked: CheckedStackFiles = {
     clusters: Object.create(null),
     created: Object.create(null),
     problems: misnamedFiles(folder),
+    missingClusters: new Map(),
   };
   for (const file of stackFilesIn(folder)) {
     const result = checkFile(join(folder, file), file);
     checked.problems.push(...result.problems);
+    if (result.missingCluster) checked.missingClusters.set(stackOf(file), result.missingCluster);
     if (result.shared) checked.shared = result.shared;
     if (result.cluster) {
       checked.clusters[stackOf(file)] = result.cluster;
       checked.created[stackOf(file)] = statSync(join(folder, file)).birthtimeMs;
     }
   }
+  if (given) addGiven(checked, given, folder);
   if (!checked.shared && !checked.problems.some(({ file }) => file === sharedFile)) {
     checked.problems.push({
       file: sharedFile,
@@ -74,6 +87,21 @@ export function checkStackFiles(folder: string): CheckedStackFiles {
     checked.problems.push(...locate(netbootStackProblems(stack, checked.clusters), stackFileName(stack), clusterKey));
   }
   return checked;
+}
+
+function addGiven(checked: CheckedStackFiles, { stack, value }: GivenCluster, folder: string): void {
+  const file = stackFileName(stack);
+  if (stack in checked.clusters) {
+    const hint = `remove ${clusterKey} from the file, or omit the arguments`;
+    checked.problems.push({ file, path: "config", message: "defines the same cluster as the program", hint });
+    return;
+  }
+  const readPatch = (name: string) => readPatchFile(join(folder, name));
+  const readChart = (name: string) => readChartFolder(join(folder, name));
+  const { config, problems } = checkCluster(value, file, stack, undefined, readPatch, readChart);
+  checked.problems.push(...problems);
+  checked.missingClusters.delete(stack);
+  if (config) checked.clusters[stack] = config;
 }
 
 /** Clusters that wait for each other, or for one that does not exist, would never get a new release. */

@@ -4,17 +4,17 @@ import { PlatformAddons } from "../components/platform-addons.ts";
 import { TalosCluster } from "../components/talos-cluster.ts";
 import { TalosImage } from "../components/talos-image.ts";
 import type { StackFiles } from "../config/index.ts";
-import type { ClusterArgs } from "./cluster/args.ts";
 import { checkedPlan } from "./cluster/checked-plan.ts";
 import { ciliumOrder } from "./cluster/cilium-order.ts";
 import { downstreamArgs, imageArgs, networkArgs, platformArgs, talosArgs } from "./cluster/component-args.ts";
 import { netbootOrder } from "./cluster/netboot-order.ts";
 import { clusterOutputs } from "./cluster/outputs.ts";
+import type { ClusterRun } from "./cluster/run.ts";
 import { readSurroundings } from "./cluster/surroundings.ts";
 import type { Outputs } from "./options.ts";
 
 /** Creates a cluster stack: the image of its release, its network, the Talos cluster and its platform. */
-export async function cluster(stack: string, files: StackFiles, args: ClusterArgs): Promise<Outputs> {
+export async function cluster(stack: string, files: StackFiles, args: ClusterRun): Promise<Outputs> {
   const surroundings = await readSurroundings(stack, files, args);
   // An import expects VMs that the state does not have.
   const plan = await checkedPlan(stack, files, args.importing ? { ...surroundings, guests: [] } : surroundings, args);
@@ -39,6 +39,7 @@ export async function cluster(stack: string, files: StackFiles, args: ClusterArg
   );
   order.resolve(platform);
   netboot.resolve(platform);
+  args.own?.onComponents({ talos, platform });
 
   const downstream = downstreamArgs(plan, { network, talos, platform });
   if (downstream) new DownstreamClusters(name, downstream, opts);

@@ -1,6 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { StackFiles } from "../config/load.ts";
 import { ConfigError, type Problem } from "../config/problems.ts";
+import { inArguments } from "./cluster/arguments.ts";
 import { withoutStackTrace } from "./guards/failed-calls.ts";
 import { guardedStack } from "./guards/stack-guard.ts";
 import { sharedStack } from "./names.ts";
@@ -24,7 +25,8 @@ export async function program(options: ProgramOptions): Promise<Outputs> {
   let files: StackFiles | undefined;
   try {
     const settings = options.env && { ...pulumi.runtime.allConfig(), ...options.env };
-    const site = options.files ?? readSite(stack, options.folder, settings);
+    const given = options.own?.cluster;
+    const site = (given === undefined && options.files) || readSite(stack, options.folder, settings, given);
     files = site;
     const missing = options.files && settings ? credentialProblems(settings, site.shared) : [];
     const problems = [...missing, ...(stack === sharedStack ? vnetRangeProblems(site) : [])];
@@ -35,7 +37,9 @@ export async function program(options: ProgramOptions): Promise<Outputs> {
   } catch (error) {
     if (!(error instanceof ConfigError)) throw withoutStackTrace(error);
     const others = files ? [...missingSecretsOf(stack, files), ...problemsOfOthers([stack], files)] : [];
-    throw new pulumi.RunError(new ConfigError([...error.problems, ...others]).message);
+    const problems = [...error.problems, ...others];
+    const located = options.own?.cluster === undefined ? problems : inArguments(problems, stack);
+    throw new pulumi.RunError(new ConfigError(located).message);
   }
 }
 

@@ -1,4 +1,6 @@
 import type * as pulumi from "@pulumi/pulumi";
+import type { PlatformAddons } from "../components/platform-addons.ts";
+import type { TalosCluster } from "../components/talos-cluster.ts";
 import type { StackFiles } from "../config/load.ts";
 
 /** Returns inputs of a resource to add or replace and changes to ignore, or undefined to leave it unchanged. */
@@ -35,6 +37,16 @@ export interface Purpose {
   importing?: { controlPlane?: string };
 }
 
+/** Connects a run with a `Cluster` in the user's own program. */
+export interface OwnProgram {
+  /** Arguments of the cluster. @default those in the stack file */
+  cluster?: unknown;
+  /** Is called as soon as the components exist. */
+  onComponents(components: { talos: TalosCluster; platform: PlatformAddons }): void;
+  /** Is called when the engine has got all resources. */
+  onRegistered(): void;
+}
+
 export interface ProgramOptions extends Purpose {
   /** Folder with `Pulumi.yaml` and the stack files. */
   folder: string;
@@ -42,4 +54,6 @@ export interface ProgramOptions extends Purpose {
   files?: StackFiles;
   /** Environment with the credentials for Proxmox VE. @default not checked here */
   env?: Record<string, string | undefined>;
+  /** Set unless the program returns the outputs of the run as those of the stack. @default none */
+  own?: OwnProgram;
 }

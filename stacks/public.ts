@@ -15,6 +15,8 @@ export {
   type StackFiles,
   sharedSchema,
 } from "../config/index.ts";
+export { Cluster, type ClusterArgs } from "./cluster-component.ts";
 export type { Outputs, Transform } from "./options.ts";
 export { type ClusterPlan, planCluster } from "./plan/plan.ts";
-export { program, type SiteOptions } from "./site-program.ts";
+export { program } from "./site-program.ts";
+export type { SiteOptions } from "./site-run.ts";

@@ -27,8 +27,8 @@ export interface Selection {
 export function select(project: string, request: FleetRequest): Selection {
   const checked = checkStackFiles(project);
   const clusters = Object.keys(checked.clusters);
-  const stacks = stacksOf(request, clusters, checked.problems);
-  const problems = [...checked.problems];
+  const problems = [...checked.problems, ...request.stacks.flatMap((name) => checked.missingClusters.get(name) ?? [])];
+  const stacks = stacksOf(request, clusters, problems);
   const plans: Record<string, ClusterPlan> = {};
   // The lab has its own secrets, and `status` does not run the program.
   const needsSecrets = !request.lab && request.verb !== "status";

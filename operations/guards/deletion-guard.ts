@@ -16,6 +16,8 @@ interface DeletionGuardArgs {
   deployed: DeployedStack;
   /** Whether a destroy of only some resources is refused. */
   isIndivisible: boolean;
+  /** Values for the next run. Like the outputs of a stack, they are only stored if all resources succeed. @default none */
+  record?: Promise<pulumi.Inputs>;
 }
 
 const partialDestroy =
@@ -30,7 +32,7 @@ const partialDestroy =
  * destroy that does not run the program is rejected once a resource has such a hook).
  */
 export class DeletionGuard extends pulumi.ComponentResource {
-  constructor({ problem, protect = false, before, deployed, isIndivisible }: DeletionGuardArgs) {
+  constructor({ problem, protect = false, before, deployed, isIndivisible, record }: DeletionGuardArgs) {
     const problemOf = AsyncResource.bind(problem);
     const beginDestroy = async () => {
       const reason = await problemOf();
@@ -52,7 +54,7 @@ export class DeletionGuard extends pulumi.ComponentResource {
       },
     );
     if (isIndivisible) this.refusePartialDestroy(problemOf, keep, deployed);
-    this.registerOutputs();
+    this.registerOutputs(record);
   }
 
   /**

@@ -2,7 +2,7 @@ import type * as pulumi from "@pulumi/pulumi";
 import { refusalHook } from "../hooks/hooks.ts";
 
 /** Type of the resource that is deleted first when a stack is destroyed. */
-const guardType = "orrery:index:DeletionGuard";
+export const guardType = "orrery:index:DeletionGuard";
 
 /**
  * Ends the refusal to replace an object. With `pulumi up --refresh`, the program reads the state from before the refresh,

@@ -35,8 +35,18 @@ export function whenKnown<T>(output: pulumi.Output<T>): Promise<T> {
 
 /** Waits for resources and fails with them like `dependsOn`, but adds no dependencies to the state. */
 export async function whenRegistered(resources: pulumi.Resource[]): Promise<void> {
-  // The types of the SDK do not include this method.
-  await Promise.all(resources.map(({ urn }) => (urn as unknown as { promise(): Promise<string> }).promise()));
+  await Promise.all(resources.map(({ urn }) => whenSettled(urn)));
+}
+
+/** Like {@link whenKnown}, but fails if the output fails. */
+export function whenSettled<T>(output: pulumi.Output<T>): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const recovered = pulumi.recover(output, (error) => {
+      reject(error);
+      return undefined as T;
+    });
+    whenKnown(recovered).then(resolve);
+  });
 }
 
 /** Returns a function for hooks that returns the value of an output; at preview undefined if there is none yet. */

@@ -18,12 +18,12 @@ import { expectedSecrets } from "../plan/secrets.ts";
 import { deployedIn } from "../read/deployed.ts";
 import { readSecrets } from "../read/read-secrets.ts";
 import { readStateOf } from "../read/read-state.ts";
-import type { ClusterArgs } from "./args.ts";
+import type { ClusterRun } from "./run.ts";
 import type { Surroundings } from "./surroundings.ts";
 import { clusterWarnings } from "./warnings.ts";
 
 /** Everything that the components are built from. */
-export interface CheckedPlan extends ClusterPlan, ClusterArgs {
+export interface CheckedPlan extends ClusterPlan, ClusterRun {
   /** Outputs of the stack `shared`, with the cluster's current release while it waits for another cluster. */
   published: SharedFacts;
   /** Secrets of the stack, by configuration key. */
@@ -35,7 +35,7 @@ export async function checkedPlan(
   stack: string,
   files: StackFiles,
   { available, guests, deployed }: Surroundings,
-  args: ClusterArgs,
+  args: ClusterRun,
 ): Promise<CheckedPlan> {
   const { leftovers, folder } = args;
   let { destroying } = args;

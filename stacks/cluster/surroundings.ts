@@ -7,7 +7,7 @@ import { hiddenVms, listGuests } from "../read/guests.ts";
 import { withLiveVms } from "../read/live-vms.ts";
 import { readShared } from "../read/shared-facts.ts";
 import { publishedImages } from "../shared.ts";
-import type { ClusterArgs } from "./args.ts";
+import type { ClusterRun } from "./run.ts";
 
 export interface Surroundings {
   /** Outputs of the stack `shared`; for a preview that follows its deployment, those that it will have. */
@@ -20,7 +20,7 @@ export interface Surroundings {
 export async function readSurroundings(
   stack: string,
   files: StackFiles,
-  { deployed, providers, afterShared }: Pick<ClusterArgs, "deployed" | "providers" | "afterShared">,
+  { deployed, providers, afterShared }: Pick<ClusterRun, "deployed" | "providers" | "afterShared">,
 ): Promise<Surroundings> {
   const usesHosts = hasVms(files.clusters[stack], stack) || vmsOf(deployed).length > 0;
   const [outputs, listed] = await Promise.all([

@@ -6,6 +6,7 @@ import { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { Leftovers } from "../../machines/proxmox/leftovers.ts";
 import { collectResources, DeletionGuard } from "../../operations/guards/deletion-guard.ts";
 import { DeployedStack } from "../../operations/guards/deployed-stack.ts";
+import { whenRegistered } from "../../operations/hooks/hooks.ts";
 import { readOwnState } from "../../operations/hooks/read-state.ts";
 import { unfinishedRotation } from "../../operations/rotation/record.ts";
 import { ignoredSettings } from "../checks/ignored-settings.ts";
@@ -14,6 +15,7 @@ import { sharedStack } from "../names.ts";
 import type { Outputs, ProgramOptions } from "../options.ts";
 import { problemsOfOthers } from "../plan/plan.ts";
 import { proxmoxProvider } from "../proxmox-provider.ts";
+import { clusterOutputsIn, recordOf } from "../read/cluster-outputs.ts";
 import { deployedIn, isEmpty, scriptsIn } from "../read/deployed.ts";
 import { writtenConfig } from "../read/stack-config.ts";
 import {
@@ -33,7 +35,7 @@ import { guardImport } from "./unfinished-import.ts";
  * @throws pulumi.RunError if the stack is about to be destroyed but is protected
  */
 export async function guardedStack(stack: string, files: StackFiles, options: ProgramOptions): Promise<Outputs> {
-  const { folder, destroying = false, afterShared = false, unprotected = false, emptiedNode, importing } = options;
+  const { folder, destroying = false, afterShared = false, unprotected = false, emptiedNode, importing, own } = options;
   const ignored = ignoredSettings(stack, pulumi.runtime.allConfig(), (name) => writtenConfig(folder, name));
   for (const warning of ignored) pulumi.log.warn(warning);
   const resources = collectResources();
@@ -85,14 +87,20 @@ export async function guardedStack(stack: string, files: StackFiles, options: Pr
       providers,
       emptiedNode,
       importing,
+      own,
     };
     outputs = await cluster(stack, { ...files, clusters }, args);
   }
   const isIndivisible = stack !== sharedStack;
-  new DeletionGuard({ problem, protect, before: resources(urns), deployed: deployedStack, isIndivisible });
   const { nodeChanges, ...others } = outputs;
   // Nothing can be registered after the nodes have changed, because the engine may have stopped in the meantime.
-  return { ...others, ...((await nodeChanges) as Outputs | undefined) };
+  const all = Promise.resolve(nodeChanges as Outputs | undefined).then((late) => ({ ...others, ...late }));
+  // An own program has its own outputs, and the next run needs those of the cluster.
+  const record = own && all.then(recordOf, () => recordOf(clusterOutputsIn(state)));
+  const before = resources(urns);
+  const guard = new DeletionGuard({ problem, protect, before, deployed: deployedStack, isIndivisible, record });
+  if (own) await Promise.all([all, whenRegistered([guard])]).then(own.onRegistered);
+  return all;
 }
 
 /** The stack can be deployed before the clusters' files are adapted to it, but their next `up` would fail. */

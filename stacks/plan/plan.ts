@@ -86,10 +86,18 @@ export function planCluster(stack: string, files: StackFiles, existing?: Existin
 /**
  * Reads the stack files of a folder for one stack.
  * @param env environment with the credentials for Proxmox VE; not checked if undefined
+ * @param value the stack's cluster, if the program defines it
  * @throws ConfigError with all problems of all files, including those in the plan of this stack
  */
-export function readSite(stack: string, folder: string, env?: Record<string, string | undefined>): StackFiles {
-  const { shared, clusters, created, problems } = checkStackFiles(folder);
+export function readSite(
+  stack: string,
+  folder: string,
+  env?: Record<string, string | undefined>,
+  value?: unknown,
+): StackFiles {
+  const checked = checkStackFiles(folder, value === undefined ? undefined : { stack, value });
+  const { shared, clusters, created, missingClusters } = checked;
+  const problems = checked.problems.concat(missingClusters.get(stack) ?? []);
   if (!shared) throw new ConfigError(problems);
   const files = { shared, clusters, created };
   const missing = env ? credentialProblems(env, shared) : [];

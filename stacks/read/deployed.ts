@@ -7,6 +7,7 @@ import { deployedAccess } from "../../machines/proxmox/cluster-api-access.ts";
 import { publicPassword } from "../../operations/backup/identity.ts";
 import type { State } from "../../operations/hooks/read-state.ts";
 import { repairedKey, revertsKey } from "../../operations/nodes/bootstrap-request.ts";
+import { clusterOutputsIn } from "./cluster-outputs.ts";
 
 export type { State };
 
@@ -27,7 +28,7 @@ export function deployedIn(state: State): Deployed {
   const own = all.filter(isOfCluster);
   const ofType = (wanted: string) => own.filter(({ type }) => type === wanted);
   const lastOutputs = (type: string) => ofType(type).at(-1)?.outputs;
-  const stack = all.find(({ type }) => type === "pulumi:pulumi:Stack")?.outputs ?? {};
+  const stack = clusterOutputsIn(state);
   const cluster = lastOutputs("orrery:index:TalosCluster");
   const keys = lastOutputs("talos:machine/secrets:Secrets");
   const commands = ofType("command:local:Command").map(({ outputs }) => outputs);

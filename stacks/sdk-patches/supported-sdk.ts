@@ -30,6 +30,7 @@ const ofEveryProgram: Reliance[] = [
   { file: "runtime/resource.js", name: "registerResource", code: [/terminateRpcs\b/, /rpcKeepAlive\b/] },
   { file: "runtime/settings.js", name: "rpcKeepAlive", code: [/settings\.rpcDone =/] },
   { file: "runtime/index.js", name: "waitForRPCs", code: [/settings\.rpcDone/] },
+  { file: "runtime/stack.js", name: "Stack", code: [/this\.outputs = /] },
 ];
 
 const ofInlinePrograms: Reliance[] = [

@@ -5,7 +5,7 @@ import type { SdnObject } from "../../components/network/sdn-objects.ts";
 import { zoneType } from "../../components/network/sdn-resources.ts";
 import type { ClusterConfig, SharedConfig, StackFiles } from "../../config/index.ts";
 import { settingsIn } from "../../facts/api-settings.ts";
-import { nodesWithVms, wrongBackendHint } from "../checks/vm-id-conflicts.ts";
+import { type Guest, nodesWithVms, wrongBackendHint } from "../checks/vm-id-conflicts.ts";
 import { sharedStack } from "../names.ts";
 import { isEmpty, type State } from "../read/deployed.ts";
 import { listGuests } from "../read/guests.ts";
@@ -60,6 +60,10 @@ export async function refuseLostResources(
       .filter(([, { network }]) => what !== "network" || network.mode === "sdn")
       .map(([stack, config]) => ({ stack, names: nodesWithVms(config, config.name ?? stack, guests) }))
       .filter(({ names }) => names.length > 0);
+    // The network of a cluster without a stack file is unknown. Proxmox VE itself keeps a zone that has VNets.
+    const known = Object.entries(clusters).flatMap(([stack, config]) => namesOf(stack, config));
+    const unknown = what === "network" && isRenamed ? [] : unknownVmsIn(guests, known);
+    if (unknown.length > 0) users.push({ stack: "<stack>", names: unknown });
     if (users.length === 0) continue;
     const names = users.flatMap((user) => user.names).join(", ");
     const commands = users.map(({ stack }) => `pulumi up -s ${stack}`).join(", ");
@@ -109,15 +113,18 @@ async function findUsers(clusters: Clusters, provider?: pulumi.ProviderResource)
   const stacks = Object.keys(clusters).sort();
   const [guests, ...states] = await Promise.all([listGuests(provider), ...stacks.map(readStateOf)]);
   const users = stacks.filter((_, index) => !isEmpty(states[index] ?? {}));
-  // The names of a cluster and its downstream clusters are tags of their VMs.
-  const names = new Set(
-    users.flatMap((stack) => [
-      clusters[stack]?.name ?? stack,
-      ...Object.keys(clusters[stack]?.downstream?.clusters ?? {}),
-    ]),
-  );
-  const others = guests.filter(({ tags = [] }) => tags.includes("talos") && !tags.some((tag) => names.has(tag)));
-  return { users, unknownVms: others.map(({ name }) => name).sort() };
+  const names = users.flatMap((stack) => namesOf(stack, clusters[stack]));
+  return { users, unknownVms: unknownVmsIn(guests, names) };
+}
+
+/** The names of a cluster and its downstream clusters are tags of their VMs. */
+function namesOf(stack: string, config?: ClusterConfig): string[] {
+  return [config?.name ?? stack, ...Object.keys(config?.downstream?.clusters ?? {})];
+}
+
+function unknownVmsIn(guests: readonly Guest[], known: readonly string[]): string[] {
+  const others = guests.filter(({ tags = [] }) => tags.includes("talos") && !tags.some((tag) => known.includes(tag)));
+  return others.map(({ name }) => name).sort();
 }
 
 export async function filesInDrives(clusters: Clusters): Promise<string[]> {

@@ -13,6 +13,8 @@ import type { TestSite } from "./site.ts";
 
 interface CliOptions {
   faults?: FaultRule[];
+  /** Text of the user's own program. */
+  entry?: string;
   /** Output after which the user presses Ctrl-C. */
   interruptAt?: RegExp;
   /** Arguments of commands that run first. */
@@ -27,7 +29,7 @@ const root = join(import.meta.dirname, "..", "..", "..");
 export async function pulumiCli(
   site: TestSite,
   args: string[],
-  { faults, prepare = [], env, interruptAt }: CliOptions = {},
+  { faults, prepare = [], env, interruptAt, entry }: CliOptions = {},
 ) {
   const folders = foldersOf(site.folder, true);
   copyStackFiles(folders, true);
@@ -37,7 +39,8 @@ export async function pulumiCli(
   writeFileSync(join(work, "package.json"), JSON.stringify({ type: "module" }));
   writeFileSync(
     join(work, "cli.js"),
-    `import { program } from ${JSON.stringify(join(root, "stacks", "index.ts"))};
+    entry ??
+      `import { program } from ${JSON.stringify(join(root, "stacks", "index.ts"))};
 export default () => program({ folder: import.meta.dirname, env: process.env });`,
   );
   const session = await openLabSession(folders, readStackFiles(site.folder), { faults });

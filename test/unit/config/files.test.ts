@@ -5,6 +5,8 @@ import { join } from "node:path";
 import { afterEach, beforeEach, describe, it } from "mocha";
 import { stringify } from "yaml";
 import { checkStackFiles, readStackFiles } from "../../../config/index.ts";
+import { select } from "../../../fleet/run/stack-selection.ts";
+import { readSite } from "../../../stacks/plan/plan.ts";
 import { fleet } from "../../support/fleet.ts";
 import { problemLines } from "../../support/problem-lines.ts";
 import { sharedValue } from "../../support/site.ts";
@@ -79,6 +81,23 @@ describe("stack files", () => {
     );
   });
 
+  it("leaves a file with only Pulumi's settings to the runs that need its cluster", () => {
+    write("Pulumi.luna.yaml", { encryptionsalt: "v1:abc", config: { "orrery:token": { secure: "x" } } });
+    assert.deepEqual(Object.keys(readStackFiles(folder).clusters), []);
+    const missing = /Pulumi\.luna\.yaml: config: orrery:cluster is missing/;
+    assert.throws(() => readSite("luna", folder), missing);
+    assert.throws(() => select(folder, { verb: "up", stacks: ["luna"], lab: true }), missing);
+    assert.equal(readSite("luna", folder, undefined, { id: 102, release: "stable" }).clusters.luna?.id, 102);
+  });
+
+  it("refuses a cluster that both the program and its stack file define", () => {
+    write("Pulumi.luna.yaml", { config: { "orrery:cluster": { id: 102, release: "stable" } } });
+    assert.throws(
+      () => readSite("luna", folder, undefined, { id: 102, release: "stable" }),
+      /Pulumi\.luna\.yaml: config: defines the same cluster as the program/,
+    );
+  });
+
   const good = "config:\n  orrery:cluster:\n    id: 102\n    release: stable\n";
   const invalid: { name: string; content: unknown; says: string | string[] }[] = [
     {
@@ -88,7 +107,7 @@ describe("stack files", () => {
     },
     {
       name: "no object",
-      content: { config: { "orrery:token": { secure: "x" } } },
+      content: { config: { id: 102 } },
       says: "config: orrery:cluster is missing",
     },
     { name: "an empty file", content: "", says: "is empty (expected config with orrery:cluster)" },

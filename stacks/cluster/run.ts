@@ -6,9 +6,9 @@ import type { ProgramOptions } from "../options.ts";
 import type { ProxmoxProvider } from "../proxmox-provider.ts";
 
 /** Purpose of the run, and the state of the stack before it. */
-export interface ClusterArgs
+export interface ClusterRun
   extends Required<Pick<ProgramOptions, "folder" | "destroying" | "afterShared">>,
-    Pick<ProgramOptions, "emptiedNode" | "importing"> {
+    Pick<ProgramOptions, "emptiedNode" | "importing" | "own"> {
   deployed: Deployed;
   /** Scripts of the commands in the state, by resource name. */
   builds: Readonly<Record<string, string>>;

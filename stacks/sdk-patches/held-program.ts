@@ -1,0 +1,50 @@
+import { setImmediate as nextTurn } from "node:timers/promises";
+import * as pulumi from "@pulumi/pulumi";
+import { whenSettled } from "../../operations/hooks/hooks.ts";
+import { inlineRun } from "./run-store.ts";
+
+export interface Hold {
+  release(): void;
+  /** Makes the program fail, also if it has already returned. */
+  fail(reason: unknown): void;
+}
+
+/**
+ * Keeps a program of the Automation API from ending while work continues that it does not await. The engine would begin
+ * to delete the resources that are not registered yet. A program in its own process needs no hold: the process continues
+ * until its work ends, and an unhandled rejection makes it fail.
+ */
+export function holdProgram(): Hold {
+  const settings = inlineRun()?.settings;
+  if (!settings) return { release() {}, fail() {} };
+  const { promise: held, resolve, reject } = Promise.withResolvers<void>();
+  const hold = (): void => {
+    settings.rpcDone = settings.rpcDone.then(() => held);
+  };
+  const failReturned = async (reason: unknown): Promise<void> => {
+    // The SDK now waits for the hold. After its failure, the SDK waits once more, to close its connections.
+    await nextTurn();
+    settings.rpcDone.catch(() => {});
+    settings.rpcDone = Promise.resolve();
+    reject(reason);
+  };
+  hold();
+  const stack = pulumi.runtime.getStackResource() as unknown as { outputs: pulumi.Output<unknown> };
+  let isReleased = false;
+  return {
+    release() {
+      isReleased = true;
+      resolve();
+    },
+    fail(reason) {
+      if (isReleased) return;
+      // A lost connection has emptied the list of open calls.
+      hold();
+      // If the program fails itself, the SDK only has to finish its calls.
+      whenSettled(stack.outputs).then(
+        () => failReturned(reason),
+        () => resolve(),
+      );
+    },
+  };
+}

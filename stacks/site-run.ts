@@ -1,0 +1,45 @@
+import * as pulumi from "@pulumi/pulumi";
+import { useAddonsOf } from "../catalogue/addon-folder.ts";
+import { writeStoredCommands } from "../components/stored-commands.ts";
+import { messageOf } from "../facts/message.ts";
+import { fleetRun } from "./fleet-run.ts";
+import { program as stackProgram } from "./index.ts";
+import type { Outputs, OwnProgram, Transform } from "./options.ts";
+
+export interface SiteOptions {
+  /** Folder with `Pulumi.yaml`, the stack files and `addons`. @default the working directory, which Pulumi sets */
+  folder?: string;
+  /**
+   * Functions that change resources before Pulumi registers them, for settings that stack files do not have. Each is
+   * called for every resource of every stack. @default none
+   */
+  transforms?: readonly Transform[];
+}
+
+/** Prepares a site's folder, add-ons and transforms, and registers the resources of the current stack. */
+export async function runInSite(
+  { folder = process.cwd(), transforms = [] }: SiteOptions,
+  own?: OwnProgram,
+): Promise<Outputs> {
+  const run = fleetRun.getStore();
+  const options = run?.options ?? { folder, env: process.env };
+  if (run) run.isStarted = true;
+  else useAddonsOf(folder);
+  try {
+    writeStoredCommands(options.folder);
+  } catch (error) {
+    throw new pulumi.RunError(messageOf(error));
+  }
+  for (const transform of transforms) pulumi.runtime.registerStackTransformation(asTransformation(transform));
+  return stackProgram({ ...options, own });
+}
+
+/** Only inputs and `ignoreChanges` can change. The other options contain the hooks and the order that guard a cluster. */
+function asTransformation(transform: Transform): pulumi.ResourceTransformation {
+  return ({ type, name, props, opts }) => {
+    const result = transform({ type, name, stack: pulumi.getStack(), props });
+    if (!result) return undefined;
+    const ignoreChanges = [...(opts.ignoreChanges ?? []), ...(result.ignoreChanges ?? [])];
+    return { props: { ...props, ...result.props }, opts: { ...opts, ignoreChanges } };
+  };
+}
