@@ -71,6 +71,7 @@ export function planAddons(
   if (problems.length === 0) problems.push(...gitDependencyProblems(selected, byGit, facts, providers));
   const direct = withoutTransitive(dependencies, order.names);
   const byName = new Map(selected.map((entry) => [entry.addon.name, entry]));
+  const scope = config.downstream ? { skipsDownstream: true as const } : {};
   const addons = order.names.map((name) => {
     const one = byName.get(name) as Selected;
     const { catalogueValues, content } = contentOf(one);
@@ -81,7 +82,7 @@ export function planAddons(
     return {
       ...planAddon(one, direct.get(name) ?? [], facts, content, platform),
       ...(byGit.includes(name) ? { fromGit: true as const } : {}),
-      ...(template ? { template: { selector: selectorOf(one.addon, facts.labels), ...template } } : {}),
+      ...(template ? { template: { selector: selectorOf(one.addon, facts.labels), ...scope, ...template } } : {}),
     };
   });
   const defined = kindsOf(chosen);

@@ -189,13 +189,15 @@ export interface Addon<Settings extends z.ZodType = z.ZodType> {
 /** An add-on for all clusters with certain labels. Values that differ between the clusters are placeholders. */
 export interface AddonTemplate {
   selector: Record<string, string>;
+  /** True if the cluster has downstream clusters, which get their add-ons from other profiles. @default false */
+  skipsDownstream?: true;
   values: Values;
   objectsBefore: KubernetesObject[];
   objects: KubernetesObject[];
 }
 
 /** Plan of one add-on in one cluster. Contains plain values and no secrets. */
-export interface AddonPlan extends Omit<AddonTemplate, "selector"> {
+export interface AddonPlan extends Omit<AddonTemplate, "selector" | "skipsDownstream"> {
   name: string;
   description: string;
   /** Chart version; empty without a chart. */

@@ -4,6 +4,7 @@
  * `mgmt` in the namespace `mgmt`, adds labels to existing ones, keeps annotations and rewrites the specification with
  * every upgrade; libsveltos, api/v1beta1/sveltoscluster_type.go.
  */
+import { clusterLabel } from "../../facts/downstream-names.ts";
 import type { ClusterFacts, KubernetesObject } from "../addon.ts";
 
 const managementName = "mgmt";
@@ -16,6 +17,9 @@ const apiVersion = "lib.projectsveltos.io/v1beta1";
 const kind = "SveltosCluster";
 
 export const managementReference = { apiVersion, kind, name: managementName, namespace: managementNamespace } as const;
+
+/** Condition of a selector that excludes the management cluster, which can have the same labels as its clusters. */
+export const onlyDownstream = { key: clusterLabel, operator: "Exists" } as const;
 
 /** Returns the labels and facts of the management cluster. Sveltos manages the other fields. */
 export function managementCluster({ name, labels, addresses }: ClusterFacts): KubernetesObject {

@@ -7,7 +7,10 @@
  */
 import type { AddonPlan, ClusterFacts, KubernetesObject } from "../addon.ts";
 import { withoutUndefined } from "../merge.ts";
-import { sveltosAddons, sveltosProfiles } from "./sveltos.ts";
+import { addonProfiles, type ProfileSpec, sveltosAddons } from "./sveltos.ts";
+import { onlyDownstream } from "./sveltos-cluster.ts";
+import { guarded } from "./sveltos-guards.ts";
+import { type NamespaceProfile, namespaceOwners, namespaceProfile, withOwners } from "./sveltos-namespaces.ts";
 
 /** Annotations of a `Cluster` for templates, in addition to its specification. */
 export const downstreamAnnotations = {
@@ -64,7 +67,7 @@ export function downstreamProfiles(
 ): KubernetesObject[] {
   const rendered = clusters.map((cluster) => ({
     cluster,
-    profiles: sveltosProfiles(sveltosAddons(cluster.addons), cluster.facts),
+    profiles: addonProfiles(sveltosAddons(cluster.addons), cluster.facts),
     /** Final names of finished profiles and ConfigMaps. */
     names: new Map<string, string>(),
   }));
@@ -92,18 +95,41 @@ export function downstreamProfiles(
       const common = getting.includes(cluster) ? shared : undefined;
       const prefix = common ? "downstream" : cluster.name;
       for (const { metadata } of objects) names.set(metadata.name, `${prefix}-${metadata.name}`);
-      for (const object of named(objects, names)) {
-        const clusterSelector = common ?? { matchLabels: cluster.own };
-        const isProfile = object.kind === "ClusterProfile";
-        done.set(
-          `${object.kind} ${object.metadata.name}`,
-          isProfile ? { ...object, spec: { ...(object.spec as ProfileSpec), clusterSelector } } : object,
-        );
-      }
+      for (const object of named(objects, names))
+        done.set(`${object.kind} ${object.metadata.name}`, selecting(object, common ?? { matchLabels: cluster.own }));
     }
   }
   if (tenant && !done.has("ClusterProfile downstream-crossplane")) offer("crossplane", tenant);
-  return [...done.values()].sort((a, b) => Number(a.kind === "ClusterProfile") - Number(b.kind === "ClusterProfile"));
+  const isProfile = ({ kind }: KubernetesObject) => Number(kind === "ClusterProfile");
+  const objects = [...done.values()].sort((a, b) => isProfile(a) - isProfile(b));
+  const namespaces = namespaceProfiles(tenant ? [...clusters, tenant] : clusters);
+  return guarded(withOwners(objects, namespaceOwners(objects, namespaces)), namespaces);
+}
+
+function selecting(object: KubernetesObject, selector: ClusterSelector): KubernetesObject {
+  if (object.kind !== "ClusterProfile") return object;
+  const isForOne = onlyDownstream.key in selector.matchLabels;
+  const matchExpressions = [onlyDownstream, ...(selector.matchExpressions ?? [])];
+  const clusterSelector = isForOne ? selector : { ...selector, matchExpressions };
+  return { ...object, spec: { ...(object.spec as ProfileSpec), clusterSelector } };
+}
+
+/** Returns the possible profiles of namespaces: shared ones first, and dependencies before their dependents. */
+function namespaceProfiles(clusters: readonly DownstreamPlatform[]): NamespaceProfile[] {
+  const order = inOrder(clusters);
+  const all = clusters
+    .flatMap(({ name: cluster, addons }) =>
+      addons.map(({ name, namespace }) => ({
+        cluster,
+        addon: name,
+        profile: namespaceProfile({ name, namespace: namespace.name }),
+      })),
+    )
+    .sort((a, b) => order(a.addon, b.addon));
+  return [
+    ...all.map(({ addon, profile }) => ({ addon, name: `downstream-${profile}` })),
+    ...all.map(({ addon, profile, cluster }) => ({ addon, name: `${cluster}-${profile}` })),
+  ];
 }
 
 function dependsOnOwn(objects: readonly KubernetesObject[], names: ReadonlyMap<string, string>): boolean {
@@ -118,7 +144,7 @@ function tenantProfiles(
   clusters: readonly DownstreamPlatform[],
   done: ReadonlyMap<string, KubernetesObject>,
 ): KubernetesObject[] {
-  const profiles = sveltosProfiles(sveltosAddons(source.addons), source.facts);
+  const profiles = addonProfiles(sveltosAddons(source.addons), source.facts);
   const names = new Map([...profiles.values()].flat().map(({ metadata: { name } }) => [name, `downstream-${name}`]));
   const objects = named(profiles.get(addon) ?? [], names);
   const exists = (name: string) =>
@@ -128,10 +154,8 @@ function tenantProfiles(
   return objects.map((object) => {
     if (object.kind !== "ClusterProfile") return object;
     const spec = object.spec as ProfileSpec;
-    return {
-      ...object,
-      spec: withoutUndefined({ ...spec, dependsOn: spec.dependsOn?.filter(exists), clusterSelector }),
-    };
+    const own = { ...object, spec: withoutUndefined({ ...spec, dependsOn: spec.dependsOn?.filter(exists) }) };
+    return selecting(own, clusterSelector ?? { matchLabels: labels });
   });
 }
 
@@ -227,13 +251,6 @@ function named(objects: readonly KubernetesObject[], names: ReadonlyMap<string, 
     });
     return { ...object, metadata, spec: { ...spec, ...renamed } };
   });
-}
-
-interface ProfileSpec {
-  clusterRefs?: unknown;
-  dependsOn?: string[];
-  policyRefs?: { name?: string }[];
-  helmCharts?: { valuesFrom: { name: string }[] }[];
 }
 
 function templated(data: unknown): Record<string, string> {

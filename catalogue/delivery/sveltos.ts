@@ -5,11 +5,13 @@
  * the same version and values is adopted), examples/; projectsveltos.github.io/sveltos/template/template/ (annotation
  * `projectsveltos.io/template` on a ConfigMap whose content is a template).
  */
+import { clusterLabel } from "../../facts/downstream-names.ts";
 import { sha256 } from "../../io/checksums.ts";
-import type { Addon, AddonPlan, ClusterFacts, KubernetesObject } from "../addon.ts";
+import type { Addon, AddonPlan, AddonTemplate, ClusterFacts, KubernetesObject } from "../addon.ts";
 import { manifestsUrl } from "../charts/archive.ts";
 import { type DeliveredAddon, type DeliveredChart, deliveredBy, hasChart, partOf } from "./delivered.ts";
 import { managementReference } from "./sveltos-cluster.ts";
+import { namespaceOwners, namespaceProfile, withOwners } from "./sveltos-namespaces.ts";
 import { templateText } from "./sveltos-templates.ts";
 
 const engineNamespace = "projectsveltos";
@@ -21,7 +23,17 @@ export function selectorOf(addon: Addon, labels: Readonly<Record<string, string>
   return { ...(own ?? sets[0] ?? { [addon.name]: "true" }) };
 }
 
-type SveltosAddon = DeliveredAddon & { selector: Record<string, string> };
+/** Fields of a ClusterProfile that refer to clusters and other objects. */
+export interface ProfileSpec {
+  clusterRefs?: unknown;
+  clusterSelector?: { matchExpressions?: { values?: string[] }[] };
+  dependsOn?: string[];
+  policyRefs?: { name?: string }[];
+  helmCharts?: { valuesFrom: { name: string }[] }[];
+}
+
+type Selection = Pick<AddonTemplate, "selector" | "skipsDownstream">;
+type SveltosAddon = DeliveredAddon & Selection;
 
 /** Returns the add-ons that Sveltos delivers, in order, with placeholders in their values and objects. */
 export function sveltosAddons(addons: readonly AddonPlan[]): SveltosAddon[] {
@@ -29,34 +41,45 @@ export function sveltosAddons(addons: readonly AddonPlan[]): SveltosAddon[] {
 }
 
 /**
- * Returns Sveltos' objects for the add-ons of a cluster. Namespace, chart and objects are separate profiles, because
- * Sveltos does not guarantee their order within one.
+ * Returns Sveltos' objects for the add-ons of a cluster, with one profile for each namespace.
  * @param facts of the cluster, without placeholders
  */
 export function sveltosProfiles(addons: readonly SveltosAddon[], facts: ClusterFacts): Map<string, KubernetesObject[]> {
+  const profiles = [...addonProfiles(addons, facts)];
+  const owners = namespaceOwners(
+    profiles.flatMap(([, objects]) => objects),
+    addons.map((addon) => ({ name: namespaceProfile(addon), addon: addon.name })),
+  );
+  return new Map(profiles.map(([name, objects]) => [name, withOwners(objects, owners)]));
+}
+
+/**
+ * Returns the objects of each add-on, even if several have the same namespace. Namespace, chart and objects are separate
+ * profiles, because Sveltos does not guarantee their order within one.
+ */
+export function addonProfiles(addons: readonly SveltosAddon[], facts: ClusterFacts): Map<string, KubernetesObject[]> {
   const last = new Map(addons.map(({ name, objects }) => [name, objects.length > 0 ? `${name}-objects` : name]));
   return new Map(addons.map((addon) => [addon.name, profilesOf(addon, last, facts)]));
 }
 
 function profilesOf(addon: SveltosAddon, last: ReadonlyMap<string, string>, facts: ClusterFacts): KubernetesObject[] {
-  const { name, namespace, namespaceLabels, selector, objectsBefore, objects } = addon;
+  const { name, namespace, namespaceLabels, objectsBefore, objects } = addon;
   const profiles: KubernetesObject[] = [];
   const before = addon.after.map((other) => last.get(other) ?? other);
-  const add = (part: string, content: readonly unknown[], dependsOn: readonly string[]) => {
-    const profileName = `${name}-${part}`;
+  const add = (profileName: string, content: readonly unknown[], dependsOn: readonly string[]) => {
     const configMap = templateMap(profileName, "objects.yaml", templateText(content, facts));
-    profiles.push(configMap, profile(profileName, selector, dependsOn, { policyRefs: [referenceTo(configMap)] }));
+    profiles.push(configMap, profile(profileName, addon, dependsOn, { policyRefs: [referenceTo(configMap)] }));
     return profileName;
   };
   if (namespaceLabels) {
     const metadata = { name: namespace, labels: namespaceLabels };
-    before.unshift(add("namespace", [{ apiVersion: "v1", kind: "Namespace", metadata }], []));
+    before.unshift(add(namespaceProfile(addon), [{ apiVersion: "v1", kind: "Namespace", metadata }], []));
   }
-  if (objectsBefore.length > 0) before.push(add("before", objectsBefore, before));
+  if (objectsBefore.length > 0) before.push(add(`${name}-before`, objectsBefore, before));
   const manifests = addon.chart && manifestsUrl(addon.chart);
-  if (manifests) profiles.push(profile(name, selector, before, { policyRefs: [{ remoteURL: { url: manifests } }] }));
+  if (manifests) profiles.push(profile(name, addon, before, { policyRefs: [{ remoteURL: { url: manifests } }] }));
   else if (hasChart(addon)) profiles.push(...sveltosChart(addon, before, facts));
-  if (objects.length > 0) add("objects", objects, addon.chart ? [name] : before);
+  if (objects.length > 0) add(`${name}-objects`, objects, addon.chart ? [name] : before);
   return profiles;
 }
 
@@ -66,7 +89,7 @@ export function sveltosChart(
   dependsOn: readonly string[],
   facts: ClusterFacts,
 ): [values: KubernetesObject, profile: KubernetesObject] {
-  const { name, chart, namespace, selector, awaited, timeoutSeconds } = addon;
+  const { name, chart, namespace, awaited, timeoutSeconds } = addon;
   const values = templateMap(`${name}-values`, "values.yaml", templateText([addon.values], facts));
   const takeOwnership = true;
   const helmChart = {
@@ -87,7 +110,7 @@ export function sveltosChart(
     },
     valuesFrom: [referenceTo(values)],
   };
-  return [values, profile(name, selector, dependsOn, { helmCharts: [helmChart] })];
+  return [values, profile(name, addon, dependsOn, { helmCharts: [helmChart] })];
 }
 
 function templateMap(name: string, key: string, text: string): KubernetesObject {
@@ -106,7 +129,7 @@ function referenceTo({ kind, metadata }: KubernetesObject): Record<string, unkno
 
 function profile(
   name: string,
-  selector: Record<string, string>,
+  { selector, skipsDownstream }: Selection,
   dependsOn: readonly string[],
   content: Record<string, unknown>,
 ): KubernetesObject {
@@ -115,7 +138,10 @@ function profile(
     kind: "ClusterProfile",
     metadata: { name, labels: { ...partOf } },
     spec: {
-      clusterSelector: { matchLabels: selector },
+      clusterSelector: {
+        matchLabels: selector,
+        ...(skipsDownstream ? { matchExpressions: [{ key: clusterLabel, operator: "DoesNotExist" }] } : {}),
+      },
       // The cluster itself gets the add-on regardless of its labels.
       clusterRefs: [{ ...managementReference }],
       syncMode: "Continuous",

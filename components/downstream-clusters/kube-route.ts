@@ -9,6 +9,7 @@
  * kubernetes.github.io/ingress-nginx/user-guide/tls (without a Secret the default certificate answers);
  * Kubernetes: a Service without selector has the endpoints of EndpointSlices with the label kubernetes.io/service-name.
  */
+import { onlyDownstream } from "../../catalogue/delivery/sveltos-cluster.ts";
 import type { KubernetesObject } from "../../facts/facts.ts";
 
 const engineNamespace = "projectsveltos";
@@ -69,7 +70,7 @@ function eventTrigger(management: Readonly<Record<string, string>>): KubernetesO
     kind: "EventTrigger",
     metadata: { name },
     spec: {
-      sourceClusterSelector: { matchLabels: { capsule: "true" } },
+      sourceClusterSelector: { matchLabels: { capsule: "true" }, matchExpressions: [onlyDownstream] },
       destinationCluster: { ...management },
       eventSourceName: name,
       oneForEvent: true,

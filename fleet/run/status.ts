@@ -5,6 +5,7 @@ import { fleetCommand } from "../command-line/arguments.ts";
 import { expiryProblem, withValidCredentials } from "../rotation/expired.ts";
 import { clusterFiles, writeClusterFiles } from "../summary/cluster-files.ts";
 import { readDifferences } from "../summary/differences.ts";
+import { reportDownstreamAddons } from "../summary/downstream-addons.ts";
 import { summaryOf } from "../summary/stack-summary.ts";
 import { unusedImageNotices } from "../summary/unused-images.ts";
 import type { Work } from "./work.ts";
@@ -34,6 +35,7 @@ export async function status(work: Work): Promise<void> {
   if (plan && work.outcome.summary) {
     work.outcome.warnings.push(...(await readDifferences(plan.facts, clusterFiles(folders, work.stack))));
   }
+  await reportDownstreamAddons(work);
   if (work.stack === sharedStack) {
     const clusters = Object.keys(work.context.selection.files.clusters);
     const prune = fleetCommand("images", ["--prune"], work.context.request);

@@ -19,6 +19,7 @@ import { handBack, takeOver } from "../resume/runner-tag.ts";
 import { settle, settleFailed } from "../resume/settle.ts";
 import { removeTornSidecars } from "../resume/sidecars.ts";
 import { clusterFiles, hasClusterFiles, writeClusterFiles } from "../summary/cluster-files.ts";
+import { reportDownstreamAddons } from "../summary/downstream-addons.ts";
 import { machineWarnings, readFolderWarnings } from "../summary/downstream-warnings.ts";
 import { summaryOf } from "../summary/stack-summary.ts";
 import { previewStack } from "./preview.ts";
@@ -59,6 +60,7 @@ export async function up(work: Work): Promise<void> {
   if (!plan?.downstream || summary?.kind !== "cluster") return;
   // Controllers create downstream clusters after `up`, so their problems are only warnings.
   warnings.push(...machineWarnings(work.stack, summary.downstream, plan.downstream.delivery));
+  await reportDownstreamAddons(work);
   const { kubeconfig } = clusterFiles(folders, work.stack);
   warnings.push(...(await readFolderWarnings(work.stack, kubeconfig, Object.keys(plan.downstream.files))));
 }

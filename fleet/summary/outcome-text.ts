@@ -101,12 +101,20 @@ function renderCluster(cluster: ClusterSummary, folder: string): string {
     ["purpose", cluster.purpose],
     ["owner", [cluster.owner, ...cluster.contacts].filter((text) => text !== "").join(", ")],
     ["add-ons", cluster.addons.map(renderAddon).join(", ")],
-    ["downstream", cluster.downstream.map(({ name, state }) => `${name}: ${state}`).join("\n")],
+    ["downstream", cluster.downstream.flatMap(downstreamLines).join("\n")],
     ["backup", backupText(cluster.backup)],
     ["kubeconfig", shortPath(cluster.kubeconfig, folder)],
     ["talosconfig", shortPath(cluster.talosconfig, folder)],
   ];
   return indent([table.toString(), ...factLines(facts)].join("\n"));
+}
+
+function downstreamLines({ name, state, addons = [] }: ClusterSummary["downstream"][number]): string[] {
+  const lists = (["delivered", "pending", "failed"] as const).flatMap((wanted) => {
+    const names = addons.filter((addon) => addon.state === wanted).map((addon) => addon.name);
+    return names.length > 0 ? [`${name}: add-ons ${wanted}: ${names.join(", ")}`] : [];
+  });
+  return [`${name}: ${state}`, ...lists];
 }
 
 function renderAddon({ name, version, delivery }: ClusterSummary["addons"][number]): string {

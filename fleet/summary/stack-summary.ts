@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
 import { z } from "zod";
 import type { Versions } from "../../facts/facts.ts";
+import type { Progress } from "../../operations/addons/sveltos-wait.ts";
 import { readNodeStates } from "../../operations/health/node-states.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import type { BackupStatus } from "../backup/backup-status.ts";
@@ -40,8 +41,13 @@ export interface ClusterSummary extends Omit<z.output<typeof clusterOutputs>, "n
   upgradingTo?: Versions;
   /** Only from `status`, for a cluster with the add-on talos-backup. */
   backup?: BackupStatus;
-  /** Downstream clusters with the state of their machines: `3 of 3 machines ready`. */
-  downstream: { name: string; state: string }[];
+  downstream: {
+    name: string;
+    /** State of the machines: `3 of 3 machines ready`. */
+    state: string;
+    /** Absent if the management cluster does not answer. */
+    addons?: ({ name: string } & Progress)[] | undefined;
+  }[];
   nodes: (z.output<typeof node> & {
     /** `ready`, `not ready`, `ready, cordoned`, `not joined` or `unknown`. */
     state: string;

@@ -9,6 +9,7 @@ import { argocd } from "./engines/argocd.ts";
 import type { Engine, Order } from "./engines/delivery-engine.ts";
 import { flux } from "./engines/flux.ts";
 import { sveltos } from "./engines/sveltos.ts";
+import { removeOldSummaries } from "./engines/sveltos-profiles.ts";
 import { notFound } from "./errors.ts";
 import { makeSecrets } from "./external-secrets.ts";
 import { referenceTo } from "./fields.ts";
@@ -16,7 +17,7 @@ import { type Destinations, syncFromGit } from "./gitops/argocd.ts";
 import { applyFromGit } from "./gitops/flux.ts";
 import { remove } from "./gitops/tree.ts";
 import { applyChart, removeObjects, removeRecords, workloadKeys } from "./helm.ts";
-import type { DeliveryState } from "./state.ts";
+import type { DeliveryState, ObjectReference } from "./state.ts";
 
 const engines: readonly Engine[] = [argocd, flux, sveltos];
 
@@ -42,6 +43,7 @@ export function deliver(
     runJob(api, engine);
     run(api, engine, api);
   }
+  if (api.runs(sveltos.controller)) removeOldSummaries(api);
 }
 
 /**
@@ -66,8 +68,9 @@ export function deliverInto(api: ClusterApi, engine: Engine, home: ClusterApi): 
 
 function run(api: ClusterApi, engine: Engine, home: ClusterApi): void {
   const present = new Set<string>();
-  for (const object of home.all(engine.type)) {
-    const order = engine.orderOf(object, api);
+  const all = home.all(engine.type);
+  for (const object of all) {
+    const order = engine.orderOf(object, api, all);
     if (!order) continue;
     const key = home.keyFor(object);
     present.add(key);
@@ -76,9 +79,9 @@ function run(api: ClusterApi, engine: Engine, home: ClusterApi): void {
     if (home === api || engine.reportsToManagementCluster) {
       home.setStatus(object, engine.statusOf(order, state, api.world.clock.nowMs));
     }
-    if (engine.reportOf) report(api, state, engine.reportOf(object, order, state));
+    if (engine.reportOf) report(home, state, engine.reportOf(object, order, state));
   }
-  forget(api, engine, present);
+  forget(api, engine, present, home);
 }
 
 /** Hashes of specifications, which are new objects after every write. */
@@ -94,7 +97,7 @@ function hashOf(spec: object, values: unknown): string {
 
 function stateOf(api: ClusterApi, key: string, object: KubernetesObject, order: Order): DeliveryState {
   api.state.deliveries ??= {};
-  const spec = hashOf(object.spec, order.release?.values);
+  const spec = hashOf(object.spec, order.sources ?? order.release?.values);
   const before = api.state.deliveries[key];
   if (before?.spec === spec) {
     before.onDelete = order.onDelete;
@@ -154,9 +157,17 @@ function place(api: ClusterApi, engine: Engine, key: string, order: Order, state
         ? workloadKeys(release, found)
         : applyChart(api, release, found, engine.ownerOf(key, release));
     }
-    for (const object of order.objects?.() ?? []) {
+    const objects = order.objects?.() ?? [];
+    order.beforeApply?.(objects, api);
+    let stale = state.objects ?? [];
+    for (const object of objects) {
       const put = referenceTo(api.apply(object));
-      state.objects = [...(state.objects ?? []).filter((other) => !isDeepStrictEqual(other, put)), put];
+      state.objects = [...(state.objects ?? []).filter((other) => !isSame(other, put)), put];
+      stale = stale.filter((other) => !isSame(other, put));
+    }
+    if (engine.deletesStale && stale.length > 0) {
+      for (const object of stale) remove(api, object);
+      state.objects = state.objects?.filter((object) => !stale.includes(object));
     }
     return undefined;
   } catch (error) {
@@ -164,8 +175,12 @@ function place(api: ClusterApi, engine: Engine, key: string, order: Order, state
   }
 }
 
+function isSame(one: ObjectReference, other: ObjectReference): boolean {
+  return one.kind === other.kind && one.name === other.name && one.namespace === other.namespace;
+}
+
 /** Deletes or keeps the resources of objects that were deleted or no longer deploy anything. */
-function forget(api: ClusterApi, engine: Engine, present: ReadonlySet<string>): void {
+function forget(api: ClusterApi, engine: Engine, present: ReadonlySet<string>, home: ClusterApi): void {
   for (const [key, state] of Object.entries(api.state.deliveries ?? {})) {
     if (!key.startsWith(`${engine.type}/`) || present.has(key)) continue;
     delete api.state.deliveries?.[key];
@@ -177,7 +192,7 @@ function forget(api: ClusterApi, engine: Engine, present: ReadonlySet<string>): 
       for (const object of state.objects ?? []) remove(api, object);
       api.world.record(`${engine.name}.remove`, nameOf(key, state.release));
     }
-    if (state.report) remove(api, state.report);
+    if (state.report) remove(home, state.report);
     api.world.touch();
   }
 }

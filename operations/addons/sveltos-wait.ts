@@ -7,10 +7,11 @@
 import { pause, waitUntil } from "../../machines/wait.ts";
 import { readObject, watch, withKubectl } from "../clients/kubectl.ts";
 
-interface ClusterSummary {
+export interface ClusterSummary {
   spec?: { clusterProfileSpec?: { helmCharts?: ProfileChart[] } };
   status?: {
     dependencies?: string;
+    failureMessage?: string;
     featureSummaries?: { status?: string; failureMessage?: string }[];
   };
 }
@@ -36,7 +37,7 @@ export async function waitForProfile(
   { timeoutSeconds, isNew }: { timeoutSeconds: number; isNew: boolean },
 ): Promise<void> {
   const name = `${profile}-sveltos-${cluster.name}`;
-  const place = [clusterSummaries, name, "--namespace", cluster.namespace];
+  const place = [summaryType, name, "--namespace", cluster.namespace];
   await withKubectl(kubeconfig, `ClusterProfile ${profile}`, async (kubectl) => {
     const read = async () => stateOf((await readObject(kubectl, ...place)) ?? {}, chart);
     // Two polls in a row, at least a second apart, must find the chart deployed, because the status can be out of date.
@@ -59,20 +60,44 @@ export async function waitForProfile(
   });
 }
 
-const clusterSummaries = "clustersummaries.config.projectsveltos.io";
+export const summaryType = "clustersummaries.config.projectsveltos.io";
 const deployed = "deployed";
 const hasStarted = "Sveltos is deploying it";
+const isOutdated = "Sveltos still reports the previous version";
 const hasFailed = "Sveltos failed: ";
 
-function stateOf({ spec, status }: ClusterSummary, wanted: ProfileChart): string {
-  const [chart] = spec?.clusterProfileSpec?.helmCharts ?? [];
+function stateOf(summary: ClusterSummary, wanted: ProfileChart): string {
+  const [chart] = summary.spec?.clusterProfileSpec?.helmCharts ?? [];
   if (!chart) return "Sveltos has not processed the profile yet";
   const same = chart.chartVersion === wanted.chartVersion && chart.options?.description === wanted.options?.description;
-  if (!same) return "Sveltos still reports the previous version";
+  return same ? featuresState(summary) : isOutdated;
+}
+
+function featuresState({ status }: ClusterSummary): string {
   const features = status?.featureSummaries ?? [];
   if (features.length > 0 && features.every((feature) => feature.status === "Provisioned")) return deployed;
   const message = features.map(({ failureMessage }) => failureMessage).find((text) => text);
   if (features.some((feature) => feature.status === "FailedNonRetriable")) return `${hasFailed}${message}`;
   if (message) return message;
   return features.length > 0 ? hasStarted : (status?.dependencies ?? "Sveltos has not started");
+}
+
+export interface Progress {
+  state: "delivered" | "pending" | "failed";
+  /** Why it is not delivered, in the words of its controller if possible. */
+  reason?: string | undefined;
+}
+
+/**
+ * Returns the progress of a profile in a cluster. Sveltos retries most failures, and keeps their message meanwhile.
+ * @param chart as in the profile; undefined if it only has objects
+ */
+export function progressOf(summary: ClusterSummary | undefined, chart: ProfileChart | undefined): Progress {
+  if (!summary) return { state: "pending", reason: "Sveltos has not started" };
+  const { featureSummaries = [], failureMessage } = summary.status ?? {};
+  const state = chart ? stateOf(summary, chart) : featuresState(summary);
+  if (state === deployed) return { state: "delivered" };
+  const failure = featureSummaries.find((feature) => feature.failureMessage)?.failureMessage;
+  if (failure && state !== isOutdated) return { state: "failed", reason: failure.trim().replaceAll("\n", " ") };
+  return { state: "pending", reason: failureMessage ?? state };
 }

@@ -259,7 +259,6 @@ describe("downstream clusters in the lab", () => {
     );
     assert.deepEqual(changed(sol, "update"), [
       "ClusterProfile sol-clusterprofile-downstream-capsule-proxy",
-      "ClusterProfile sol-clusterprofile-downstream-capsule-proxy-namespace",
       "Command sol-downstream-router",
       "Release sol-media-autoscaler",
     ]);

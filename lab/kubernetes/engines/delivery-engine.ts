@@ -8,6 +8,10 @@ export interface Order {
   release?: ReleaseInputs;
   /** Objects to apply. @throws Error if they cannot be determined */
   objects?: () => KubernetesObject[];
+  /** Content from which the objects are made, if it is not in the engine's object. A change starts over. */
+  sources?: unknown;
+  /** @throws Error if the objects cannot be applied */
+  beforeApply?: (objects: readonly KubernetesObject[], api: ClusterApi) => void;
   timeoutSeconds: number;
   /** Whether deployed resources are kept when the object is deleted. */
   onDelete: DeliveryState["onDelete"];
@@ -29,12 +33,14 @@ export interface Engine {
   keepsRecords: boolean;
   /** True if its objects also report the status in other clusters. @default false */
   reportsToManagementCluster?: boolean;
+  /** True if it deletes the objects that an order no longer has. @default false */
+  deletesStale?: boolean;
   /** True if it stops after a timeout. */
   hasTimeout: boolean;
   /** A job of its chart, which runs once after each installation and upgrade. */
   job?: { afterMs: number; run(api: ClusterApi): void };
-  /** Returns the order of an object; undefined if it does not install anything. */
-  orderOf(object: KubernetesObject, api: ClusterApi): Order | undefined;
+  /** Returns the order of an object; undefined if it does not install anything. @param all objects of its type */
+  orderOf(object: KubernetesObject, api: ClusterApi, all?: readonly KubernetesObject[]): Order | undefined;
   /**
    * Runs before the installation; returns false to adopt the release unchanged. @throws Error if the chart cannot be
    * installed

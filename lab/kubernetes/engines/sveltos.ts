@@ -1,8 +1,8 @@
 /**
  * Sveltos' addon-controller.
  * Source: github.com/projectsveltos/addon-controller, v1.13.0: controllers/handlers_helm.go (existing releases of the
- * same version are adopted; one profile per release), controllers/clustersummary_controller.go (dependencies,
- * deletion), lib/clusterops/clustersummary.go (names); github.com/projectsveltos/register-mgmt-cluster, main.go.
+ * same version are adopted; one profile per release), controllers/handlers_resources.go (objects that a profile no
+ * longer contains are deleted); github.com/projectsveltos/register-mgmt-cluster, main.go.
  */
 import { parse } from "yaml";
 import { parseDocuments } from "../../../operations/configuration/configuration-diff.ts";
@@ -13,29 +13,38 @@ import { parseDuration } from "../../talos/duration.ts";
 import type { KubernetesObject, Yaml } from "../../talos/interface.ts";
 import type { ClusterApi } from "../api.ts";
 import { assertNoForeignObjects, helmOwner, newestRevision, type ReleaseInputs, writeRevision } from "../helm.ts";
-import { selects } from "../label-selector.ts";
-import type { Problem } from "../state.ts";
+import type { DeliveryState, Problem } from "../state.ts";
 import type { Engine, Order } from "./delivery-engine.ts";
+import {
+  assertNoConflict,
+  profilesFor,
+  profileType,
+  summaryName,
+  takenRelease,
+  unmet,
+  waiting,
+} from "./sveltos-profiles.ts";
 import { instantiate } from "./template.ts";
 
 const configApi = "config.projectsveltos.io/v1beta1";
 const libraryApi = "lib.projectsveltos.io/v1beta1";
-const type = "ClusterProfile.config.projectsveltos.io";
 const management = { name: "mgmt", namespace: "mgmt" };
+const managementCluster = { apiVersion: libraryApi, kind: "SveltosCluster", metadata: management };
 
 export const sveltos: Engine = {
   name: "sveltos",
   controller: "Deployment.apps/projectsveltos/addon-controller",
-  type,
+  type: profileType,
+  deletesStale: true,
   keepsRecords: true,
   hasTimeout: false,
 
   job: { afterMs: 90_000, run: registerManagementCluster },
 
-  orderOf(object, api): Order | undefined {
+  orderOf(object, api, all): Order | undefined {
     const cluster = api.get(libraryApi, "SveltosCluster", management.name, management.namespace);
     // Without the specification from the registration job, Sveltos has no credentials for the cluster.
-    return cluster?.spec ? orderFor(object, cluster, api) : undefined;
+    return cluster?.spec ? orderFor(object, cluster, api, all) : undefined;
   },
 
   beforeInstall(api, release, chart) {
@@ -59,26 +68,33 @@ export const sveltos: Engine = {
   // The progress is in the report.
   statusOf: () => ({}),
 
-  reportOf(profile, { release }, state): KubernetesObject {
-    const { problem, phase } = state;
-    const status = phase === "ready" ? "Provisioned" : problem?.reason === "Failed" ? "Failed" : "Provisioning";
-    const failure = status === "Failed" ? { failureMessage: problem?.message } : {};
-    const { name: clusterName, namespace: clusterNamespace } = management;
-    return {
-      apiVersion: configApi,
-      kind: "ClusterSummary",
-      metadata: { name: summaryName(profile.metadata.name), namespace: clusterNamespace },
-      spec: { clusterName, clusterNamespace, clusterType: "Sveltos", clusterProfileSpec: profile.spec },
-      status:
-        problem?.reason === waiting
-          ? { dependencies: problem.message, featureSummaries: [] }
-          : {
-              dependencies: "All dependencies deployed",
-              featureSummaries: [{ featureID: release ? "Helm" : "Resources", status, ...failure }],
-            },
-    };
-  },
+  reportOf: (profile, order, state) => summaryOf(profile, managementCluster, order, state),
 };
+
+function summaryOf(
+  profile: KubernetesObject,
+  cluster: KubernetesObject,
+  { release }: Order,
+  { problem, phase }: DeliveryState,
+): KubernetesObject {
+  const status = phase === "ready" ? "Provisioned" : problem?.reason === "Failed" ? "Failed" : "Provisioning";
+  const failure = status === "Failed" ? { failureMessage: problem?.message } : {};
+  const { name: clusterName, namespace: clusterNamespace } = cluster.metadata;
+  const clusterType = cluster.kind === "SveltosCluster" ? "Sveltos" : "Capi";
+  return {
+    apiVersion: configApi,
+    kind: "ClusterSummary",
+    metadata: { name: summaryName(profile.metadata.name, cluster), namespace: clusterNamespace },
+    spec: { clusterName, clusterNamespace, clusterType, clusterProfileSpec: profile.spec },
+    status:
+      problem?.reason === waiting
+        ? { dependencies: problem.message, featureSummaries: [] }
+        : {
+            dependencies: "All dependencies deployed",
+            featureSummaries: [{ featureID: release ? "Helm" : "Resources", status, ...failure }],
+          },
+  };
+}
 
 /** Creates the namespace unless it exists, and creates or completes the registration. */
 function registerManagementCluster(api: ClusterApi): void {
@@ -99,11 +115,18 @@ function registerManagementCluster(api: ClusterApi): void {
  * @param home cluster with the profiles and ConfigMaps
  */
 function orderFor(
-  { metadata, spec }: KubernetesObject,
+  profile: KubernetesObject,
   cluster: KubernetesObject,
   home: ClusterApi,
+  all: readonly KubernetesObject[] = [profile],
 ): Order | undefined {
-  if (!matches(spec, cluster)) return undefined;
+  const { metadata, spec } = profile;
+  if (!profilesFor(cluster, all).has(metadata.name)) return undefined;
+  const references = recordsIn(spec.policyRefs) as Yaml[];
+  const objects = () => references.flatMap((reference) => objectsOf(reference, cluster, home));
+  const sources = references.flatMap(({ kind, name, namespace }) =>
+    name ? [home.get("v1", kind, name, namespace)?.data] : [],
+  );
   const [chart, ...others]: Yaml[] = spec.helmCharts ?? [];
   if (others.length > 0) throw new Error(`the lab's Sveltos deploys one chart per profile: ${metadata.name}`);
   const { values = {}, problem } = chart ? valuesOf(chart, cluster, home) : {};
@@ -112,10 +135,12 @@ function orderFor(
   return {
     ...(release ? { release } : {}),
     ...(createsNamespace ? { createNamespace: {} } : {}),
-    objects: () => recordsIn(spec.policyRefs).flatMap((reference) => objectsOf(reference, cluster, home)),
+    objects,
+    ...(sources.length > 0 ? { sources } : {}),
+    beforeApply: (wanted, api) => assertNoConflict(metadata.name, wanted, api),
     timeoutSeconds: release?.timeout ?? 300,
     onDelete: spec.stopMatchingBehavior === "LeavePolicies" ? "keep" : "remove",
-    blocked: (api) => unmet(spec, api) ?? problem ?? taken(metadata.name, release, api),
+    blocked: (api) => unmet(spec, api) ?? problem ?? takenRelease(metadata.name, release, cluster, api),
   };
 }
 
@@ -126,7 +151,13 @@ function orderFor(
 export function sveltosFor(cluster: KubernetesObject, home: ClusterApi): Engine[] {
   const { reportOf: _, ...engine } = sveltos;
   return [
-    { ...engine, orderOf: (object) => orderFor(object, cluster, home) },
+    {
+      ...engine,
+      orderOf: (object, _api, all) => orderFor(object, cluster, home, all),
+      ...(cluster.metadata.deletionTimestamp
+        ? {}
+        : { reportOf: (profile, order, state) => summaryOf(profile, cluster, order, state) }),
+    },
     {
       ...engine,
       type: "Profile.config.projectsveltos.io",
@@ -134,21 +165,6 @@ export function sveltosFor(cluster: KubernetesObject, home: ClusterApi): Engine[
         object.metadata.namespace === cluster.metadata.namespace ? orderFor(object, cluster, home) : undefined,
     },
   ];
-}
-
-/** Reason for waiting: a dependency of the profile is not deployed yet. */
-const waiting = "Dependencies";
-
-function summaryName(profile: string): string {
-  return `${profile}-sveltos-${management.name}`;
-}
-
-function matches({ clusterRefs = [], clusterSelector = {} }: Yaml, { metadata }: KubernetesObject): boolean {
-  const isNamed = ({ kind, name, namespace }: Yaml) =>
-    kind === "SveltosCluster" && name === metadata.name && namespace === metadata.namespace;
-  if (clusterRefs.some(isNamed)) return true;
-  const hasLabels = Object.keys(clusterSelector.matchLabels ?? {}).length > 0;
-  return hasLabels && selects(clusterSelector, metadata.labels);
 }
 
 function releaseOf(chart: Yaml, values: Record<string, unknown>): ReleaseInputs {
@@ -218,34 +234,3 @@ export function objectsOf(
 
 /** Cached results of ConfigMap templates. */
 const instantiated = new WeakMap<KubernetesObject, Map<string, KubernetesObject[]>>();
-
-/** Returns why a profile must wait for its dependencies. */
-function unmet({ dependsOn = [] }: Yaml, api: ClusterApi): Problem | undefined {
-  for (const name of dependsOn) {
-    const state = api.state.deliveries?.[`${type}//${name}`];
-    if (state?.phase === "ready") continue;
-    const why = state
-      ? "and it is not fully deployed yet"
-      : ". The ClusterSummary instance for this profile/cluster was not found";
-    const message = `ClusterProfile ${name} is a dependency${state ? " " : ""}${why}`;
-    return { reason: waiting, message };
-  }
-  return undefined;
-}
-
-/** Returns whether another profile already manages the same release. */
-function taken(profile: string, release: ReleaseInputs | undefined, api: ClusterApi): Problem | undefined {
-  if (!release) return undefined;
-  const other = Object.entries(api.state.deliveries ?? {}).find(
-    ([key, state]) =>
-      key.startsWith(`${type}//`) &&
-      key !== `${type}//${profile}` &&
-      state.phase !== "fetching" &&
-      state.release?.name === release.name &&
-      state.release.namespace === release.namespace,
-  );
-  if (!other) return undefined;
-  const manager = summaryName(other[0].slice(type.length + 2));
-  const message = `cannot manage chart ${release.namespace}/${release.name}. ClusterSummary ${manager} managing it.`;
-  return { reason: "Failed", message };
-}

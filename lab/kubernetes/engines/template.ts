@@ -1,6 +1,6 @@
 /**
  * The subset of Go templates and Sprig that this project's Sveltos templates use.
- * Source: pkg.go.dev/text/template; github.com/Masterminds/sprig v3 (dig, dict, splitList); Sveltos sets
+ * Source: pkg.go.dev/text/template; github.com/Masterminds/sprig v3 (dig, dict, fail, has, list, splitList); Sveltos sets
  * `missingkey=error`.
  */
 import { isRecord } from "../../protocol/properties.ts";
@@ -10,6 +10,11 @@ const token = /\s*(?:"((?:[^"\\]|\\.)*)"|(\d+)|(\$\w+)|((?:\.\w+)+)|([a-zA-Z]\w*
 
 const functions: Record<string, (...args: unknown[]) => unknown> = {
   dict: () => ({}),
+  list: (...items) => items,
+  has: (item, list) => (list as unknown[]).includes(item),
+  fail: (message) => {
+    throw new Error(`error calling fail: ${message}`);
+  },
   index: (map, key) => (Array.isArray(map) ? element(map, Number(key)) : isRecord(map) ? map[String(key)] : undefined),
   splitList: (separator, text) => String(text).split(String(separator)),
   dig: (...args) => {
@@ -65,11 +70,22 @@ function evaluate(tokens: RegExpExecArray[], scope: Scope): unknown {
   const name = tokens[0]?.[5];
   if (name === undefined) return operand(tokens, scope);
   tokens.shift();
+  if (name === "and") return conjunction(tokens, scope);
   const call = functions[name];
   if (!call) throw new Error(`template: function "${name}" not defined`);
   const args: unknown[] = [];
   while (tokens[0] && tokens[0][6] !== ")") args.push(operand(tokens, scope));
   return call(...args);
+}
+
+/** Evaluates operands until one is false, and skips the others. */
+function conjunction(tokens: RegExpExecArray[], scope: Scope): unknown {
+  let value: unknown = true;
+  while (value && tokens[0] && tokens[0][6] !== ")") value = operand(tokens, scope);
+  for (let depth = 0; tokens[0] && (depth > 0 || tokens[0][6] !== ")"); tokens.shift()) {
+    if (tokens[0][6]) depth += tokens[0][6] === "(" ? 1 : -1;
+  }
+  return value;
 }
 
 function operand(tokens: RegExpExecArray[], scope: Scope): unknown {

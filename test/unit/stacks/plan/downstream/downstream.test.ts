@@ -620,7 +620,13 @@ describe("downstream clusters of a stack", () => {
       ["Sveltos", {}, {}],
       ["Argo CD", { platform: "argocd" }, byArgo],
     ] as const) {
-      const notIn = (values: string[]) => [{ key: "cluster.x-k8s.io/cluster-name", operator: "NotIn", values }];
+      // The management cluster can have the same labels, but not this one.
+      const scope = engine === "Sveltos" ? [{ key: "cluster.x-k8s.io/cluster-name", operator: "Exists" }] : [];
+      const scoped = scope.length > 0 ? { matchExpressions: scope } : {};
+      const notIn = (values: string[]) => [
+        ...scope,
+        { key: "cluster.x-k8s.io/cluster-name", operator: "NotIn", values },
+      ];
 
       it(`by ${engine}: a label of one add-on does not enable another one`, () => {
         const selectors = selectorsOf(planned({ clusters, ...configured }, changes));
@@ -632,8 +638,11 @@ describe("downstream clusters of a stack", () => {
           matchLabels: { "metrics-server": "true" },
           matchExpressions: notIn(["dev"]),
         });
-        assert.deepEqual(selectors["downstream-kubelet-csr-approver"], { matchLabels: { "metrics-server": "true" } });
-        assert.deepEqual(selectors["downstream-cilium"], { matchLabels: { cni: "cilium" } });
+        assert.deepEqual(selectors["downstream-kubelet-csr-approver"], {
+          matchLabels: { "metrics-server": "true" },
+          ...scoped,
+        });
+        assert.deepEqual(selectors["downstream-cilium"], { matchLabels: { cni: "cilium" }, ...scoped });
       });
 
       it(`by ${engine}: resources of other clusters stay unchanged if one cluster gets another configuration`, () => {

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { parse, parseAllDocuments } from "yaml";
+import { onlyDownstream } from "../../../../../catalogue/delivery/sveltos-cluster.ts";
 import type { KubernetesObject } from "../../../../../facts/facts.ts";
 import { canRunFunctions, execute } from "../../../../../lab/kubernetes/crossplane/functions.ts";
 import { planCluster } from "../../../../../stacks/plan/plan.ts";
@@ -49,10 +50,13 @@ describe("tenants", () => {
     }
     assert.deepEqual(specOf(shared, "downstream-cert-manager").clusterSelector, {
       matchLabels: { "cert-manager": "true" },
-      matchExpressions: [{ key: "cluster.x-k8s.io/cluster-name", operator: "NotIn", values: ["dev"] }],
+      matchExpressions: [onlyDownstream, { key: "cluster.x-k8s.io/cluster-name", operator: "NotIn", values: ["dev"] }],
     });
     assert.match(String(specOf(platform, "dev-cert-manager").dependsOn), /dev-coredns/);
-    assert.deepEqual(specOf(shared, "downstream-crossplane").clusterSelector, { matchLabels: { crossplane: "true" } });
+    assert.deepEqual(specOf(shared, "downstream-crossplane").clusterSelector, {
+      matchLabels: { crossplane: "true" },
+      matchExpressions: [onlyDownstream],
+    });
   });
 
   it("name an application of the catalogue", function () {
