@@ -8,7 +8,7 @@ import type { ProfileSpec } from "./sveltos.ts";
 import type { NamespaceProfile } from "./sveltos-namespaces.ts";
 
 /**
- * Makes the templates of shared profiles fail for the clusters that their selectors exclude. A ConfigMap can change
+ * Adds a check to the templates of shared profiles, which fails for excluded clusters. A ConfigMap can change
  * before its profile does. Sveltos would then give a leaving cluster the settings of others, and delete its own objects.
  * @param namespaces stay unchanged, because other clusters get them as dependencies
  */

@@ -1,5 +1,5 @@
 /**
- * Reads how far the add-ons of downstream clusters are. Sveltos or Argo CD installs them, and continues after `up`.
+ * Reads the status of the add-ons of downstream clusters. Sveltos or Argo CD installs them, and continues after `up`.
  * Source: github.com/projectsveltos/addon-controller, v1.13.0: api/v1beta1/clustersummary_types.go;
  * github.com/argoproj/argo-cd, v3.2.3: pkg/apis/application/v1alpha1/types.go.
  */

@@ -8,7 +8,7 @@ export interface Order {
   release?: ReleaseInputs;
   /** Objects to apply. @throws Error if they cannot be determined */
   objects?: () => KubernetesObject[];
-  /** Content from which the objects are made, if it is not in the engine's object. A change starts over. */
+  /** Source of the objects, if it is not in the engine's object. A change starts over. */
   sources?: unknown;
   /** @throws Error if the objects cannot be applied */
   beforeApply?: (objects: readonly KubernetesObject[], api: ClusterApi) => void;
