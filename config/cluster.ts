@@ -305,8 +305,8 @@ export const clusterSchema = z.strictObject({
   /**
    * Objects that another tool installs in the cluster, so that add-ons can refer to them: `cluster-issuer:<name>`,
    * `storage-class:<name>`, `default-storage-class`, `gateway:<namespace>/<name>`, `secret:<namespace>/<name>`,
-   * `service:<namespace>/<name>`, `load-balancer`, `reloader`. With `cni`, the cluster keeps the network plugin and
-   * kube-proxy of Talos or of your patches, and needs `addons.cilium: false`.
+   * `service:<namespace>/<name>`, `load-balancer`, `reloader`, or `dns:<host name>` for a record. With `cni`, the cluster keeps
+   * the network plugin and kube-proxy of Talos or of your patches, and needs `addons.cilium: false`.
    * @default none
    */
   provided: providedElsewhere.default([]),

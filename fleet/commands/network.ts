@@ -1,6 +1,8 @@
 import { routerConfiguration } from "../../components/network/router.ts";
+import { dnsCommands } from "../../components/network/router-dns.ts";
 import { staticRoutes } from "../../components/network/routes.ts";
 import { either } from "../../config/suggest.ts";
+import { forwardingOf } from "../../stacks/plan/dns/forwarding.ts";
 import { routerOf } from "../../stacks/plan/network/router-access.ts";
 import { UsageError } from "../command-line/arguments.ts";
 import { commonOptions, defineCommand, exitCodes } from "../command-line/command.ts";
@@ -14,8 +16,9 @@ export default defineCommand({
   hosts       script for every Proxmox host, in mode sdn with BGP on the nodes
   vyos        commands for a VyOS router
   frr         configuration for FRR
-  downstream  commands for a VyOS router that is the gateway of the downstream clusters`,
-  words: ["routes", "hosts", "vyos", "frr", "downstream"],
+  downstream  commands for a VyOS router that is the gateway of the downstream clusters
+  dns         commands with which a VyOS router forwards the zones of PowerDNS`,
+  words: ["routes", "hosts", "vyos", "frr", "downstream", "dns"],
   tools: "lab",
   options: commonOptions,
   async run({ names: [stack = "", part = ""], options }) {
@@ -29,6 +32,7 @@ export default defineCommand({
       hosts: `# cluster ${addresses.clusterName} needs no script on the hosts\n`,
       ...routerConfiguration({ addresses, nodes, zone: shared.sdn?.zone, hostAddresses, router }),
       downstream: plan.downstream?.router ?? `# cluster ${addresses.clusterName} has no downstream clusters\n`,
+      dns: dnsCommands(forwardingOf(plan)),
     };
     const text = new Map(Object.entries(parts)).get(part);
     if (text === undefined) throw new UsageError(`unknown part "${part}"; use ${either(Object.keys(parts))}`);

@@ -30,6 +30,7 @@ export function clusterWarnings(stack: string, plan: ClusterPlan, found: Found):
     ...ignoredDomainWarnings(config, facts.nodes),
     ...(plan.patchWarnings ?? []),
     ...(plan.imageWarnings ?? []),
+    ...(plan.nameWarnings ?? []),
     ...addonWarnings(addons, facts.release.kubernetes),
     ...lostVmWarnings(facts.nodes, guests, deployed, stack),
     ...movedVmWarnings(facts.nodes, guests, deployed, stack),

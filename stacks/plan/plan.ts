@@ -14,7 +14,7 @@ import {
   unknownName,
 } from "../../config/index.ts";
 import { secretReferences } from "../../config/plain-secrets.ts";
-import { ConfigError, type Problem, problemIf } from "../../config/problems.ts";
+import { ConfigError, describe, type Problem, problemIf } from "../../config/problems.ts";
 import { withWrittenIndexes } from "../../config/valid-part.ts";
 import type { ClusterFacts, Deployed, NodePlan, SharedFacts } from "../../facts/facts.ts";
 import { contains, parseRange } from "../../facts/ranges.ts";
@@ -32,6 +32,7 @@ import { type Guest, takenVmProblems } from "../checks/vm-id-conflicts.ts";
 import { addonStorageProblems } from "./addon-storages.ts";
 import { collisionProblems } from "./collisions.ts";
 import { credentialProblems } from "./credentials.ts";
+import { checkedLookups, deadlockProblems, localNameProblems } from "./dns/name-problems.ts";
 import { planDnsDomain } from "./dns-domain.ts";
 import { type Downstream, planDownstream } from "./downstream/downstream.ts";
 import { memoryProblems } from "./host-capacity.ts";
@@ -53,6 +54,8 @@ export interface ClusterPlan {
   patchWarnings?: string[];
   /** Warnings about the extensions of the nodes. @default none */
   imageWarnings?: string[];
+  /** Warnings about names that cannot be resolved. For a cluster that is known to be new, they are problems. @default none */
+  nameWarnings?: string[];
 }
 
 /** Facts that a plan is compared with, in addition to the stack files. Missing ones are not compared. */
@@ -249,7 +252,14 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
     ...(images.warnings.length > 0 ? { imageWarnings: images.warnings } : {}),
   };
   const plan = { facts, addons, ...(downstream ? { downstream } : {}), config, shared: site.shared, ...warnings };
-  return { plan, problems: locate(problems, file, clusterKey) };
+  const lookups = checkedLookups(plan);
+  problems.push(...deadlockProblems(lookups, plan));
+  // A cluster that runs can depend on public records that were created by hand.
+  const unresolved = localNameProblems(lookups, site);
+  const isNew = deployed?.nodes.size === 0 && !config.kept;
+  if (isNew) problems.push(...unresolved);
+  const names = isNew || unresolved.length === 0 ? {} : { nameWarnings: unresolved.map(describe) };
+  return { plan: { ...plan, ...names }, problems: locate(problems, file, clusterKey) };
 }
 
 /**

@@ -26,10 +26,12 @@ export const platformAddons = {
 export function platformConfig(downstream: object, addons: object = {}): Record<string, unknown> {
   return {
     domain: "sol.example.net",
+    machine: { dnsServers: ["10.10.40.1"] },
     addons: { ...platformAddons, ...addons },
     downstream: {
       domain: "example.net",
       kubeRoute: "none",
+      network: { dnsServers: ["10.10.40.1"] },
       proxmox: { url: "https://pve01.example.net:8006" },
       harvester: {
         server: "https://harvester.example.net:6443",

@@ -13,7 +13,12 @@ export interface Offers {
   argocd?: { repository: { url: string; revision: string; username?: string } };
   "argocd-agent-principal"?: { host?: string };
   "external-dns-powerdns"?: { url: string; serverId: string; insecure: boolean; domains?: string[] };
-  powerdns?: { zones: string[] };
+  "external-dns-pihole"?: { url: string; domains?: string[] };
+  "external-dns-cloudflare"?: { domains?: string[] };
+  powerdns?: { zones: string[]; address?: string; storageClass?: string };
+  "proxmox-csi"?: { url: string; insecure: boolean; authority?: string; storageClasses: { storage: string }[] };
+  "cert-manager"?: { acme?: { email: string; server: string } };
+  zitadel?: { host?: string };
   "kube-prometheus-stack"?: { receive?: z.output<typeof receiverSettings> };
   seaweedfs?: { host?: string; gateway?: { name: string; namespace: string } };
   "external-secrets"?: object;

@@ -33,7 +33,7 @@ describe("network", function () {
   it("lists the parts after an unknown one", () => {
     const { status, stderr } = network("frr", "luna", "constructor");
     assert.equal(status, 2);
-    assert.match(stderr, /^error: unknown part "constructor"; use routes, hosts, vyos, frr or downstream/);
+    assert.match(stderr, /^error: unknown part "constructor"; use routes, hosts, vyos, frr, downstream or dns/);
   });
 
   it("routes each family through the primary exit node, or says which address it lacks", () => {
