@@ -1,4 +1,4 @@
-# A management cluster in an EVPN network, with downstream clusters in a VLAN. In the lab: npm start -- sol --folder examples/platform
+# A management cluster in an EVPN network, with downstream clusters in a VLAN. docs/platform.md deploys it step by step.
 config:
   orrery:shared:
     proxmox:

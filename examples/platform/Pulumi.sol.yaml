@@ -9,7 +9,8 @@ config:
 
     controlPlanes: { count: 3 }
     workers:
-      wk: { count: 3 }
+      # While one worker is drained, three others have room for all pods, and for one server of OpenBAO each.
+      wk: { count: 4, memoryMiB: 12288 }
 
     # Login with Zitadel. It assigns the three client IDs in this file after the first `up`.
     machine:
