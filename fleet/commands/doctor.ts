@@ -5,6 +5,7 @@ export default defineCommand({
   details: [
     "Checks tools, the Pulumi backend, secrets, the privileges of the API token, hosts, storages, bridges, VM IDs and",
     "addresses, and changes nothing. It opens one connection to port 50000 of each address that a new node gets.",
+    "It asks the name servers of the nodes, and for a site with downstream clusters checks the steps of docs/platform.md.",
     "The exit code is 1 if a check finds an error; warnings do not count.",
   ].join("\n"),
   options: commonOptions,

@@ -11,7 +11,7 @@ import {
   resultOf,
   skipped,
 } from "./findings.ts";
-import { checkBridges, checkHosts, checkPool, checkStorages, type Host } from "./hosts.ts";
+import { checkBridges, checkHosts, checkPools, checkStorages, type Host } from "./hosts.ts";
 import { checkPrivileges } from "./privileges.ts";
 import { checkVmIds, readGuests } from "./vm-ids.ts";
 
@@ -58,9 +58,9 @@ export async function checkDataCenter(
   );
   const checks: (() => Promise<Finding[]>)[] = [
     () => checkPrivileges(planned, get, account, [major, minor], guests),
-    async () => [...checkHosts(planned, hosts, added), ...(await checkPool(planned, get))],
+    async () => [...checkHosts(planned, hosts, added), ...(await checkPools(planned, get))],
     () => checkStorages(planned, get, online, added),
-    () => checkBridges(get, online, vms),
+    () => checkBridges(planned, get, online, vms),
     () => checkVmIds(planned, get, guests),
   ];
   const failed = (reason: unknown) => [error(messageOf(reason), "check `systemctl status pveproxy` on the hosts")];

@@ -6,55 +6,78 @@ import { hasCredentials, stackVariables, type Variables } from "../../machines/p
 import { sharedStack } from "../../stacks/names.ts";
 import { credentialProblems } from "../../stacks/plan/credentials.ts";
 import type { FleetRequest } from "../command-line/arguments.ts";
-import { copyStackFiles } from "../engine/work-copy.ts";
+import { configKeys, copyStackFiles } from "../engine/work-copy.ts";
 import { openLabSession } from "../lab/session.ts";
 import { foldersOf, projectFolder } from "../project/folders.ts";
-import { hasProxmoxKeys, secretProblems } from "../project/stack-secrets.ts";
+import { hasProxmoxKeys, secretProblems, usesEsc } from "../project/stack-secrets.ts";
 import { type Selection, select } from "../run/stack-selection.ts";
-import { checkAddresses, probeInLab, probePort } from "./addresses.ts";
+import { checkAddresses, probeInLab } from "./addresses.ts";
+import { type Access, checkClusters } from "./clusters.ts";
 import { checkDataCenter, withoutApi } from "./data-center.ts";
-import { type CheckResult, error, type Finding, resultOf, skipped } from "./findings.ts";
+import { type CheckResult, error, type Finding, type Get, resultOf, skipped } from "./findings.ts";
 import { accountOf } from "./needs.ts";
+import { type Probes, realProbes } from "./probes.ts";
+import { withoutSteps, withSteps } from "./steps.ts";
 import { checkBackend, checkTools, pulumiJson } from "./workstation.ts";
 
 /** @throws UsageError or ConfigError if the command line or a stack file is invalid */
-export async function examine(request: Pick<FleetRequest, "stacks" | "lab" | "folder">): Promise<CheckResult[]> {
+export async function examine(
+  request: Pick<FleetRequest, "stacks" | "lab" | "folder">,
+  probes: Probes = realProbes,
+): Promise<CheckResult[]> {
   const project = projectFolder(request);
   const stacks = request.stacks.length > 0 ? [...new Set([sharedStack, ...request.stacks])] : [];
   // Like `status`, it accepts missing secrets and credentials. They are findings.
   const selection = select(project, { ...request, stacks, verb: "status", json: false, parallel: 1 });
-  if (!request.lab) return runChecks(selection, project, false);
+  if (!request.lab) return runChecks(selection, project, probes);
   const folders = foldersOf(project, true);
   copyStackFiles(folders, true);
   const lab = await openLabSession(folders, selection.files);
   try {
-    return await runChecks(selection, folders.work, true);
+    return await runChecks(selection, folders.work, undefined);
   } finally {
     await lab.close();
   }
 }
 
-async function runChecks(selection: Selection, folder: string, lab: boolean): Promise<CheckResult[]> {
+/** @param probes undefined in the lab */
+async function runChecks(selection: Selection, folder: string, probes: Probes | undefined): Promise<CheckResult[]> {
   const { plans, texts } = selection;
+  const lab = probes === undefined;
   const hasKeyService = lab || Object.values(texts).every((text) => /^secretsprovider: *(?!passphrase)\S/m.test(text));
-  const [backend, { results, guests }] = await Promise.all([
+  const [backend, { results, guests, api }] = await Promise.all([
     checkBackend(folder, hasKeyService),
     checkProxmox(selection, folder),
   ]);
   const secrets = Object.entries(plans).flatMap(([stack, plan]) => secretProblems(stack, texts[stack] ?? "", plan));
-  const addresses = Object.values(plans).map((plan) => checkAddresses(plan, guests, lab ? probeInLab : probePort));
+  const addresses = Object.values(plans).map((plan) => checkAddresses(plan, guests, probes?.port ?? probeInLab));
   const found = (await Promise.all(addresses)).flat();
   const isUnknown = guests === undefined && found.length === 0;
-  return [
+  const checks = [
     resultOf("tools", checkTools(selection)),
     resultOf("backend", backend),
     lab ? skipped("secrets", "the lab has its own") : resultOf("secrets", secrets.map(findingOf)),
     ...results,
     isUnknown ? skipped("addresses", "needs the API") : resultOf("addresses", found),
+    ...(await checkClusters(selection, { probes, api, secretOf: secretReader(texts, folder) })),
   ];
+  return Object.values(plans).some(({ downstream }) => downstream) ? withSteps(checks) : withoutSteps(checks);
 }
 
-async function checkProxmox(selection: Selection, folder: string): ReturnType<typeof checkDataCenter> {
+/** Returns a function that reads a secret of a stack. Each stack is decrypted once. */
+function secretReader(texts: Selection["texts"], folder: string): Access["secretOf"] {
+  const configs: Record<string, Promise<Variables>> = {};
+  return async (stack, key) => {
+    const text = texts[stack] ?? "";
+    if (!usesEsc(text) && !configKeys(text).includes(`orrery:${key}`)) return undefined;
+    configs[stack] ??= configOf(stack, folder);
+    return (await configs[stack])[`orrery:${key}`]?.trim();
+  };
+}
+
+type ProxmoxChecks = Awaited<ReturnType<typeof checkDataCenter>> & { api?: Access["api"] };
+
+async function checkProxmox(selection: Selection, folder: string): Promise<ProxmoxChecks> {
   const { shared } = selection.files;
   if (!usesProxmox(shared)) return { results: [], guests: [] };
   let config: Variables;
@@ -67,8 +90,14 @@ async function checkProxmox(selection: Selection, folder: string): ReturnType<ty
   const problems = credentialProblems({ ...config, ...process.env }, shared);
   if (problems.length > 0) return { results: withoutApi(problems.map(findingOf)) };
   const env = { ...process.env, ...stackVariables(process.env, config, shared.proxmox.endpoint) };
-  const api = new ProxmoxApi(shared.proxmox, env);
-  return checkDataCenter(selection, (path) => api.call("GET", path), accountOf(env));
+  const clientWith = (variables: Variables): Get => {
+    const client = new ProxmoxApi(shared.proxmox, { ...env, ...variables });
+    return (path) => client.call("GET", path);
+  };
+  const get = clientWith({});
+  const login = (token: string) => clientWith({ PROXMOX_VE_API_TOKEN: token });
+  const { results, guests } = await checkDataCenter(selection, get, accountOf(env));
+  return guests ? { results, guests, api: { get, login, guests } } : { results };
 }
 
 /** Returns the configuration of the first stack that can have credentials, unless the environment has all settings. */
@@ -76,6 +105,10 @@ export async function stackConfig({ texts, files }: Selection, folder: string): 
   const [stack] = Object.entries(texts).find(([, text]) => hasProxmoxKeys(text)) ?? [];
   const hasEndpoint = process.env.PROXMOX_VE_ENDPOINT || files.shared.proxmox.endpoint;
   if (stack === undefined || (hasEndpoint && hasCredentials(process.env))) return {};
+  return configOf(stack, folder);
+}
+
+async function configOf(stack: string, folder: string): Promise<Variables> {
   const args = ["config", "--show-secrets", "--stack", stack];
   const config = await pulumiJson<Record<string, { value?: string }>>(args, folder);
   return Object.fromEntries(Object.entries(config).map(([key, { value }]) => [key, value]));

@@ -7,6 +7,8 @@ export interface Finding {
   severity: "error" | "warning";
   message: string;
   fix: string;
+  /** Step of the manual that was skipped. @default none, for a site without downstream clusters */
+  step?: string;
 }
 
 export interface CheckResult {
@@ -59,7 +61,11 @@ export function plannedVms({ plans }: Pick<Planned, "plans">): PlannedVm[] {
 export function renderResults(results: readonly CheckResult[]): string {
   const lines = results.flatMap(({ name, result, reason, findings }) => [
     `${result.padEnd(8)} ${name}${reason ? `: ${reason}` : ""}`,
-    ...findings.flatMap(({ severity, message, fix }) => [`  ${severity}: ${message}`, `    fix: ${fix}`]),
+    ...findings.flatMap(({ severity, message, fix, step }) => [
+      `  ${severity}: ${message}`,
+      `    fix: ${fix}`,
+      ...(step ? [`    see: ${step}`] : []),
+    ]),
   ]);
   const count = (severity: Finding["severity"]) => {
     const { length } = results.flatMap(({ findings }) => findings).filter((each) => each.severity === severity);

@@ -8,6 +8,7 @@ import { suggestion } from "../../config/index.ts";
 import { messageOf } from "../../facts/message.ts";
 import { type HostInterface, mtuOf } from "../../machines/proxmox/vm-changes.ts";
 import { error, type Finding, type Get, type Planned, type PlannedVm, warning } from "./findings.ts";
+import { placeOf } from "./tokens.ts";
 
 export interface Host {
   node: string;
@@ -68,9 +69,13 @@ export function checkHosts({ files }: Planned, hosts: Host[], added: PlannedVm[]
   });
 }
 
-export async function checkPool({ files }: Planned, get: Get): Promise<Finding[]> {
-  const { pool } = files.shared.proxmox;
-  if (pool === undefined) return [];
+export async function checkPools({ files, plans }: Planned, get: Get): Promise<Finding[]> {
+  const ofDownstream = Object.values(plans).map((plan) => plan.downstream && placeOf(plan).pool);
+  const pools = new Set([files.shared.proxmox.pool, ...ofDownstream].filter((pool) => pool !== undefined));
+  return (await Promise.all([...pools].map((pool) => checkPool(pool, get)))).flat();
+}
+
+async function checkPool(pool: string, get: Get): Promise<Finding[]> {
   const refusal = await get(`/pools?${new URLSearchParams({ poolid: pool })}`).then(() => "", messageOf);
   if (!refusal.includes("does not exist")) return [];
   return [error(`resource pool ${pool} does not exist`, `pveum pool add ${pool}`)];
@@ -121,15 +126,25 @@ export async function checkStorages({ files }: Planned, get: Get, online: string
   return (await Promise.all(online.map(ofHost))).flat();
 }
 
-export async function checkBridges(get: Get, online: string[], vms: PlannedVm[]): Promise<Finding[]> {
+export async function checkBridges(
+  { plans }: Planned,
+  get: Get,
+  online: string[],
+  vms: PlannedVm[],
+): Promise<Finding[]> {
   const ofHost = async (host: string): Promise<Finding[]> => {
-    const cards = vms
+    const cards: { bridge: string; vlanId?: number | undefined; mtu?: number | undefined }[] = vms
       .filter((vm) => vm.host === host)
       .flatMap(({ node, plan: { facts } }) => [
         // The cluster's stack creates its VNet.
         ...(facts.addresses.sdn ? [] : [facts.addresses]),
         ...(node.settings.networkDevices ?? []),
       ]);
+    for (const plan of Object.values(plans)) {
+      const { network } = plan.config.downstream ?? {};
+      const hasMachines = plan.downstream?.templates.length && placeOf(plan).hosts.includes(host);
+      if (network && hasMachines) cards.push(network);
+    }
     if (cards.length === 0) return [];
     // Only the second list has VNets, and only the first one the ports of bridges.
     const [interfaces, bridges] = await Promise.all([

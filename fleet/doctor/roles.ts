@@ -9,6 +9,15 @@ export const vmPrivileges = [
   "VM.PowerMgmt",
 ];
 
+/** Privileges of the role CSI. */
+export const volumePrivileges = [
+  "VM.Audit",
+  "VM.Config.Disk",
+  "Datastore.Allocate",
+  "Datastore.AllocateSpace",
+  "Datastore.Audit",
+];
+
 export const documentedRoles: Record<string, string[]> = {
   OrreryVMs: ["Pool.Audit", ...vmPrivileges, "VM.Migrate"].sort(),
   OrreryGuests: ["VM.Audit", "VM.Config.Options"],
@@ -42,7 +51,7 @@ export function grantCommands([path, role]: Grant, user: string, missing: string
   const prepare = existing
     ? `pveum role modify ${role} --append 1 --privs "${lacking.join(" ")}"`
     : `pveum role add ${role} --privs "${[...new Set([...(documentedRoles[role] ?? []), ...missing])].join(" ")}"`;
-  const grant = `pveum acl modify ${path} --users ${user} --roles ${role}${path === "/" ? " --propagate 0" : ""}`;
+  const grant = `pveum acl modify ${path} --users ${user} --roles ${role}${path === "/" && role !== "CSI" ? " --propagate 0" : ""}`;
   // The roles of Proxmox VE exist, and cannot be changed.
   return lacking.length > 0 && !role.startsWith("PVE") ? `${prepare} && ${grant}` : grant;
 }

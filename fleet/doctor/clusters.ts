@@ -1,0 +1,80 @@
+/** Runs the checks of each cluster that need more than Orrery's own access to Proxmox VE. */
+import { orrery } from "../../config/command-name.ts";
+import { messageOf } from "../../facts/message.ts";
+import type { Guest } from "../../stacks/checks/vm-id-conflicts.ts";
+import type { ClusterPlan } from "../../stacks/plan/plan.ts";
+import {
+  type CheckResult,
+  error,
+  type Finding,
+  type Get,
+  type Planned,
+  resultOf,
+  skipped,
+  warning,
+} from "./findings.ts";
+import { checkNames } from "./names.ts";
+import {
+  checkClients,
+  checkDeployed,
+  checkDomain,
+  checkFrr,
+  checkGateway,
+  checkRepository,
+  isDeployed,
+} from "./platform.ts";
+import type { Probes } from "./probes.ts";
+import { titleOf } from "./steps.ts";
+import { checkCertificates, checkTokens, type Login } from "./tokens.ts";
+
+export interface Access {
+  /** Undefined in the lab, which has no name servers, routers or further tokens. */
+  probes: Probes | undefined;
+  /** Undefined if the API cannot be used. */
+  api: { get: Get; login: Login; guests: Guest[] } | undefined;
+  secretOf(stack: string, key: string): Promise<string | undefined>;
+}
+
+type Check = (plan: ClusterPlan, stack: string) => Finding[] | Promise<Finding[]>;
+
+export async function checkClusters(planned: Planned, { probes, api, secretOf }: Access): Promise<CheckResult[]> {
+  const plans = Object.entries(planned.plans);
+  const managers = plans.filter(([, { downstream }]) => downstream);
+  const run = async (name: string, selected: typeof plans, check: Check | undefined): Promise<CheckResult> => {
+    if (!check) return skipped(name, probes ? "needs the API" : "not part of the lab");
+    const failed = (reason: unknown) => [warning(`the check failed: ${messageOf(reason)}`, "run it again")];
+    const findings = selected.map(async ([stack, plan]) => check(plan, stack));
+    return resultOf(name, (await Promise.all(findings.map((each) => each.catch(failed)))).flat());
+  };
+  const names = run("names", plans, async (plan) => {
+    // `up` refuses them for a new cluster.
+    const severity = api && plan.facts.nodes.every(({ vm }) => vm) && !isDeployed(plan, api.guests) ? error : warning;
+    const known = (plan.nameWarnings ?? []).map((text) =>
+      severity(text, "correct the name servers in the stack files"),
+    );
+    return known.length > 0 || !probes ? known : checkNames(plan, planned, probes.ask);
+  });
+  if (managers.length === 0) return [await names];
+  const online = probes && api;
+  const running = managers.filter(([, plan]) => api && isDeployed(plan, api.guests));
+  const [waiting] = managers.find((manager) => api && !running.includes(manager)) ?? [];
+  const afterUp = (name: string, check: Check | undefined) =>
+    waiting && running.length === 0
+      ? skipped(name, `${waiting} is not deployed; run \`${orrery("up")}\`, ${titleOf("deploy")}`)
+      : run(name, running, api && check);
+  return Promise.all([
+    names,
+    run("domain", managers, probes && checkDomain),
+    run("certificates", managers, probes && ((plan) => checkCertificates(plan, probes.certificate))),
+    run(
+      "other tokens",
+      managers,
+      online && ((plan, stack) => checkTokens(plan, (key) => secretOf(stack, key), api.login)),
+    ),
+    run("FRR", managers, online && ((plan) => checkFrr(plan, api.get))),
+    run("router", managers, probes && ((plan) => checkGateway(plan, probes.port))),
+    run("repository", managers, probes && ((plan) => checkRepository(plan, probes.files))),
+    afterUp("services", probes && ((plan) => checkDeployed(plan, probes))),
+    afterUp("login", checkClients),
+  ]);
+}

@@ -1,0 +1,83 @@
+/** The requests that the doctor sends to other systems than the API of Proxmox VE. None of them changes anything. */
+import { execFile } from "node:child_process";
+import { Resolver } from "node:dns/promises";
+import { mkdtempSync, rmSync } from "node:fs";
+import { isIP } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { connect, rootCertificates } from "node:tls";
+import { promisify } from "node:util";
+import { type Answer, probePort } from "./addresses.ts";
+
+/** A resolver answers `failed` if it forwards the question to a server that is down. */
+export type Reply = "found" | "unknown" | "failed" | "silent";
+
+export interface Repository {
+  url: string;
+  revision: string;
+  username?: string;
+}
+
+export interface Probes {
+  /** @param port @default that of Talos' API */
+  port(address: string, port?: number): Promise<Answer>;
+  /** @param server undefined for those of this machine */
+  ask(server: string | undefined, name: string, type: "A" | "SOA"): Promise<Reply>;
+  /** Returns why a pod would reject the certificate of a server; undefined if it would not, or without a connection. */
+  certificate(url: string, authority: string | undefined): Promise<string | undefined>;
+  /** Returns the paths of all files. @throws Error with the reason of Git */
+  files(repository: Repository): Promise<string[]>;
+}
+
+export const realProbes: Probes = { port: probePort, ask, certificate, files };
+
+async function ask(server: string | undefined, name: string, type: "A" | "SOA"): Promise<Reply> {
+  const resolver = new Resolver({ timeout: 5_000, tries: 1 });
+  if (server) resolver.setServers([server]);
+  try {
+    await resolver.resolve(name, type);
+    return "found";
+  } catch (reason) {
+    const { code } = reason as NodeJS.ErrnoException;
+    // A host can have only an IPv6 address, but every zone has an SOA record.
+    if (code === "ENODATA") return type === "A" ? "found" : "unknown";
+    return code === "ENOTFOUND" ? "unknown" : code === "ESERVFAIL" ? "failed" : "silent";
+  }
+}
+
+function certificate(url: string, authority: string | undefined): Promise<string | undefined> {
+  const { hostname, port } = new URL(url);
+  const host = hostname.replace(/^\[|\]$/g, "");
+  // Pods do not have the authorities that were added to this machine.
+  const trust = { ca: [...rootCertificates, ...(authority ? [authority] : [])], rejectUnauthorized: false };
+  return new Promise((resolve) => {
+    const name = isIP(host) ? {} : { servername: host };
+    const socket = connect({ host, port: Number(port || 443), timeout: 5_000, ...name, ...trust });
+    const end = (problem?: string) => {
+      socket.destroy();
+      resolve(problem);
+    };
+    socket.on("secureConnect", () => end(socket.authorized ? undefined : String(socket.authorizationError)));
+    socket.on("timeout", () => end());
+    socket.on("error", () => end());
+  });
+}
+
+async function files({ url, revision, username }: Repository): Promise<string[]> {
+  const cwd = mkdtempSync(join(tmpdir(), "orrery-doctor-"));
+  const env = { GIT_SSH_COMMAND: "ssh -o BatchMode=yes", ...process.env, GIT_TERMINAL_PROMPT: "0" };
+  const git = async (...args: string[]) =>
+    (await promisify(execFile)("git", args, { cwd, env, timeout: 60_000, maxBuffer: 2 ** 26 })).stdout;
+  try {
+    await git("init", "--quiet", "--bare");
+    // Without a user name, Argo CD has no credentials either.
+    const login = username ? [] : ["-c", "credential.helper="];
+    await git(...login, "fetch", "--quiet", "--depth=1", "--", url, revision);
+    return (await git("ls-tree", "-r", "-z", "--name-only", "FETCH_HEAD")).split("\0").filter(Boolean);
+  } catch (reason) {
+    const { stderr, message } = reason as Error & { stderr?: string };
+    throw new Error((stderr?.trim() || message).replace(/^fatal: /, "").split("\n")[0]);
+  } finally {
+    rmSync(cwd, { recursive: true, force: true });
+  }
+}

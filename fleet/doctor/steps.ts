@@ -1,0 +1,57 @@
+/** Names the step of docs/platform.md that a finding belongs to. */
+import type { CheckResult, Finding } from "./findings.ts";
+
+/** The headings of the page, in their order. */
+export const steps = {
+  site: "Create the site",
+  state: "Choose a place for the state",
+  tokens: "Create the API tokens",
+  files: "Edit the stack files",
+  hosts: "Prepare the hosts",
+  router: "Configure the router",
+  machine: "Connect your machine",
+  repository: "Fill the Git repository",
+  secrets: "Set the secrets",
+  deploy: "Deploy",
+  login: "Create the clients in Zitadel",
+} as const;
+export type Step = keyof typeof steps;
+
+const stepOfCheck: Record<string, Step> = {
+  tools: "site",
+  backend: "state",
+  API: "tokens",
+  privileges: "tokens",
+  secrets: "secrets",
+};
+
+const stepOfFix: [RegExp, Step][] = [
+  [/^pveum /, "tokens"],
+  [/trusted certificates|^add a route/, "machine"],
+];
+
+/** Returns `step 3 of docs/platform.md, "Create the API tokens"`. */
+export function titleOf(step: Step): string {
+  return `step ${Object.keys(steps).indexOf(step) + 1} of docs/platform.md, "${steps[step]}"`;
+}
+
+export function inStep(step: Step, finding: Finding): Finding {
+  return { ...finding, step: titleOf(step) };
+}
+
+/** Gives each finding its step. Those of other checks concern the stack files. */
+export function withSteps(results: readonly CheckResult[]): CheckResult[] {
+  return results.map((result) => ({
+    ...result,
+    findings: result.findings.map((finding) => {
+      const [, ofFix] = stepOfFix.find(([pattern]) => pattern.test(finding.fix)) ?? [];
+      const step = ofFix ?? stepOfCheck[result.name] ?? "files";
+      return finding.step ? finding : inStep(step, finding);
+    }),
+  }));
+}
+
+/** The page is only about clusters that have downstream clusters. */
+export function withoutSteps(results: readonly CheckResult[]): CheckResult[] {
+  return results.map((result) => ({ ...result, findings: result.findings.map(({ step: _, ...finding }) => finding) }));
+}

@@ -1,0 +1,108 @@
+/** Checks the access that pods have to Proxmox VE: the tokens of Cluster API and of the add-on proxmox-csi. */
+import { messageOf } from "../../facts/message.ts";
+import { withAccess } from "../../machines/proxmox/cluster-api-access.ts";
+import { offersOf } from "../../stacks/plan/downstream/management.ts";
+import type { ClusterPlan } from "../../stacks/plan/plan.ts";
+import { expectedSecrets } from "../../stacks/plan/secrets.ts";
+import { error, type Finding, type Get, warning } from "./findings.ts";
+import { type Need, Permissions } from "./needs.ts";
+import type { Probes } from "./probes.ts";
+import { documentedRoles, volumePrivileges } from "./roles.ts";
+import { inStep } from "./steps.ts";
+
+/** Returns a client with another token: `user@realm!token=<secret>`. */
+export type Login = (token: string) => Get;
+
+/** @param secretOf returns the value of a secret key of the stack; undefined if it is not set */
+export async function checkTokens(
+  plan: ClusterPlan,
+  secretOf: (key: string) => Promise<string | undefined>,
+  login: Login,
+): Promise<Finding[]> {
+  const needs: Record<string, Need[]> = {
+    proxmoxCsiToken: volumeNeeds(
+      plan,
+      offersOf(plan.config)["proxmox-csi"]?.storageClasses.map(({ storage }) => storage),
+    ),
+    downstreamProxmoxCsiToken: volumeNeeds(plan, [placeOf(plan).storage]),
+    downstreamProxmoxToken: clusterApiNeeds(plan),
+  };
+  const findings: Finding[] = [];
+  const expected = new Map(expectedSecrets(plan).map(({ configKey, description }) => [configKey, description]));
+  for (const [key, description] of expected) {
+    const [account] = /\S+@\S+![^\s,]+/.exec(description) ?? [];
+    const secret = account && needs[key] && (await secretOf(key));
+    if (!account || !secret) continue;
+    const [user, name] = account.split("!");
+    const rejected = (reason: unknown) =>
+      /: 401 /.test(messageOf(reason))
+        ? [
+            error(
+              `Proxmox VE rejects the token ${account} with the secret in orrery:${key}`,
+              `create it with \`pveum user token add ${user} ${name} --privsep 0\`, and set the key to the value that this prints`,
+            ),
+          ]
+        : Promise.reject(reason);
+    const permissions = new Permissions(login(`${account}=${secret}`), account);
+    findings.push(...(await permissions.check(needs[key] ?? []).catch(rejected)));
+  }
+  return findings.map((finding) => inStep("tokens", finding));
+}
+
+/** Pods only trust public authorities, and the one in the stack file. */
+export async function checkCertificates({ config, shared }: ClusterPlan, probe: Probes["certificate"]) {
+  const servers = {
+    "addons.proxmox-csi.settings": offersOf(config)["proxmox-csi"],
+    "downstream.proxmox": config.downstream && withAccess(config.downstream, shared).proxmox,
+  };
+  const findings: Finding[] = [];
+  for (const [path, server] of Object.entries(servers)) {
+    const problem = server && !server.insecure && (await probe(server.url, server.authority));
+    if (!problem) continue;
+    const fix = `set ${path}.authority to the content of /etc/pve/pve-root-ca.pem, and use a name from the certificate in ${path}.url`;
+    findings.push(warning(`pods cannot verify the certificate of ${path}.url: ${problem}`, fix));
+  }
+  return findings;
+}
+
+/** Returns where the machines of downstream clusters are created. */
+export function placeOf({ config, shared }: ClusterPlan) {
+  const { pool, hosts, storage } = (config.downstream && withAccess(config.downstream, shared).proxmox) ?? {};
+  return {
+    pool: pool || undefined,
+    hosts: hosts ?? Object.keys(shared.proxmox.hosts),
+    storage: storage ?? shared.proxmox.diskStorage,
+  };
+}
+
+function volumeNeeds(plan: ClusterPlan, storages: string[] = []): Need[] {
+  const pools = [plan.shared.proxmox.pool, placeOf(plan).pool].flatMap((pool) => (pool ? `/pool/${pool}` : []));
+  return storages.map((storage) => ({
+    privileges: volumePrivileges,
+    paths: ["/vms", ...pools, `/storage/${storage}`],
+    purpose: "create volumes",
+    grant: ["/", "CSI"],
+  }));
+}
+
+/** The privileges of docs/privileges.md. */
+function clusterApiNeeds(plan: ClusterPlan): Need[] {
+  const { pool, hosts, storage } = placeOf(plan);
+  const { proxmox } = plan.shared;
+  const { bridge, vlanId } = plan.config.downstream?.network ?? {};
+  const inPool = (name: string | undefined) => (name ? `/pool/${name}` : "/vms");
+  const need = (path: string, role: string, purpose: string, privileges = documentedRoles[role] ?? []): Need => ({
+    privileges,
+    paths: [path, ...(path.startsWith("/pool/") ? ["/vms"] : [])],
+    purpose,
+    grant: [path, role],
+  });
+  return [
+    need(inPool(pool), "OrreryMachines", "create machines"),
+    need(inPool(proxmox.pool), "PVETemplateUser", "clone templates", ["VM.Audit", "VM.Clone"]),
+    { ...need("/nodes", "OrreryScheduler", "choose hosts"), paths: hosts.map((host) => `/nodes/${host}`) },
+    need(`/storage/${storage}`, "OrreryDisks", "create disks"),
+    need(`/storage/${proxmox.imageStorage}`, "OrreryImages", "store machine configurations"),
+    need(`/sdn/zones/localnetwork/${bridge}/${vlanId}`, "OrreryNetworks", "connect machines", ["SDN.Use"]),
+  ];
+}
