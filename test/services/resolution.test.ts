@@ -70,7 +70,7 @@ describe("names of the platform, with PowerDNS and its recursor", () => {
     await expect(parent, zone, "unknown", "SOA");
   });
 
-  it("finds a record that was asked for before it existed, and only through the router", async () => {
+  it("finds a record that was queried before it existed, and only through the router", async () => {
     startServer(platform, powerdns, "platform", zone);
     await expect(powerdns, zone, "found", "SOA");
     // The first recursor remembers for some time that PowerDNS was down.

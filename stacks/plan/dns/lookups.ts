@@ -23,7 +23,7 @@ export interface Lookup {
   name: string;
   /** Setting that causes it, below `orrery:cluster`. */
   path: string;
-  /** Who asks: `the nodes`, `the API server`, `the add-on argocd`, `the downstream cluster media`. */
+  /** Client: `the nodes`, `the API server`, `the add-on argocd`, `the downstream cluster media`. */
   user: string;
   /** Name servers that get the question. Pods ask those of their nodes. */
   servers: string[];

@@ -27,7 +27,7 @@ export function checkedLookups(plan: PlannedCluster): Lookup[] {
   return lookupsOf(plan).filter(({ name }) => !provided.includes(`dns:${name}`));
 }
 
-/** Returns at most one problem, with all local names that only public name servers are asked for. */
+/** Returns at most one problem, with all local names that are only sent to public name servers. */
 export function localNameProblems(lookups: readonly Lookup[], { clusters, shared }: StackFiles): Problem[] {
   const isPublic = (server: string) => publicServers.has(canonicalAddress(server));
   const asked = lookups.filter(({ servers }) => servers.length > 0 && servers.every(isPublic));
