@@ -63,9 +63,19 @@ export function addonsBySveltos({ addons, platform }: Platform, text: string): M
           return [`${isOwn ? cluster : "downstream"}-${part}`].filter((each) => profiles.has(each));
         });
       const ofAddons = new Set(plans.flatMap(ownOf));
-      const progress = (profile: string) => {
+      const needed = new Set([...ofAddons].flatMap((each) => [each, ...(profiles.get(each)?.dependsOn ?? [])]));
+      const summaryOf = (profile: string) => summaries.get(`${cluster}/${profile}-capi-${cluster}`);
+      // Sveltos removes profiles one after another, beginning with the dependents.
+      const isLeaving = (profile: string) => {
+        const summary = summaryOf(profile);
+        return !summary || "deletionTimestamp" in summary.metadata || (profiles.has(profile) && !needed.has(profile));
+      };
+      const progress = (profile: string): Progress => {
         const chart = profiles.get(profile)?.helmCharts?.[0] as ProfileChart | undefined;
-        return progressOf(summaries.get(`${cluster}/${profile}-capi-${cluster}`), chart);
+        const found = progressOf(summaryOf(profile), chart);
+        const owner = otherOwner(found, cluster);
+        // A cluster that moves to another profile has a conflict until the previous one is gone.
+        return owner && isLeaving(owner) ? { ...found, state: "pending" } : found;
       };
       const states = plans.map((addon) => {
         const own = ownOf(addon);
@@ -77,6 +87,12 @@ export function addonsBySveltos({ addons, platform }: Platform, text: string): M
       return [cluster, states];
     }),
   );
+}
+
+/** Returns the name of the other profile in a conflict about a release or an object. */
+function otherOwner({ reason = "" }: Progress, cluster: string): string | undefined {
+  const ofRelease = new RegExp(`ClusterSummary (\\S+)-capi-${cluster} managing it`);
+  return (ofRelease.exec(reason) ?? /currently deploying this resource is ClusterProfile (\S+);/.exec(reason))?.[1];
 }
 
 /** @param text list of Applications in JSON */

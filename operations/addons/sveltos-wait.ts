@@ -98,6 +98,10 @@ export function progressOf(summary: ClusterSummary | undefined, chart: ProfileCh
   const state = chart ? stateOf(summary, chart) : featuresState(summary);
   if (state === deployed) return { state: "delivered" };
   const failure = featureSummaries.find((feature) => feature.failureMessage)?.failureMessage;
-  if (failure && state !== isOutdated) return { state: "failed", reason: failure.trim().replaceAll("\n", " ") };
+  if (failure && state !== isOutdated) {
+    // Profiles of a cluster write to the same ClusterConfiguration. The next attempt resolves such a collision.
+    const isCollision = failure.includes("the object has been modified");
+    return { state: isCollision ? "pending" : "failed", reason: failure.trim().replaceAll("\n", " ") };
+  }
   return { state: "pending", reason: failureMessage ?? state };
 }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { managementReference } from "../../../../catalogue/delivery/sveltos-cluster.ts";
-import { waitForProfile } from "../../../../operations/addons/sveltos-wait.ts";
+import { progressOf, waitForProfile } from "../../../../operations/addons/sveltos-wait.ts";
 import { fakeKubectl } from "../../../support/kubectl.ts";
 
 describe("waiting for a Sveltos profile", () => {
@@ -70,5 +70,12 @@ describe("waiting for a Sveltos profile", () => {
     answers(summary("FailedNonRetriable", { failureMessage: "cannot manage chart" }));
     await assert.rejects(wait(), /^Error: ClusterProfile portal: Sveltos failed: cannot manage chart$/);
     assert.equal(kubectl.commands.length, 1);
+  });
+
+  it("reports a failure, but not a collision between two writes of Sveltos", () => {
+    const stateAfter = (failureMessage: string) => progressOf(summary("Failed", { failureMessage }), chart).state;
+    const collision =
+      'Operation cannot be fulfilled on clusterconfigurations.config.projectsveltos.io "capi--media": the object has been modified; please apply your changes to the latest version and try again';
+    assert.deepEqual([stateAfter(collision), stateAfter("context deadline exceeded")], ["pending", "failed"]);
   });
 });
