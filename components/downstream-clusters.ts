@@ -6,6 +6,7 @@ import { Release } from "@pulumi/kubernetes/helm/v3/release.js";
 import * as pulumi from "@pulumi/pulumi";
 import { archivePath } from "../catalogue/charts/archive.ts";
 import type { ExpectedSecret, KubernetesObject } from "../facts/facts.ts";
+import { types } from "../facts/resource-types.ts";
 import { type MachineTemplate, vmTemplateArguments } from "../machines/proxmox/vm-template.ts";
 import { replaceProgram } from "../operations/downstream/replace-request.ts";
 import { type AutoscalerPlan, autoscalerChart } from "./downstream-clusters/autoscaler.ts";
@@ -42,7 +43,7 @@ export class DownstreamClusters extends pulumi.ComponentResource {
   private readonly opts: pulumi.CustomResourceOptions;
 
   constructor(name: string, args: DownstreamClustersArgs, opts: pulumi.ComponentResourceOptions = {}) {
-    super("orrery:index:DownstreamClusters", name, {}, opts);
+    super(types.downstreamClusters, name, {}, opts);
     this.name = name;
     this.args = args;
     this.opts = { parent: this, provider: args.kubernetes };

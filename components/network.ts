@@ -4,6 +4,7 @@ import { Command } from "@pulumi/command/remote/command.js";
 import * as pulumi from "@pulumi/pulumi";
 import type { RouterConfig } from "../config/index.ts";
 import type { AddressPlan, NodePlan, SharedFacts } from "../facts/facts.ts";
+import { types } from "../facts/resource-types.ts";
 import { previewHook, refusalHook, whenKnown } from "../operations/hooks/hooks.ts";
 import type { ApiContext } from "./network/api-resources.ts";
 import { foreignGroup, securityGroup } from "./network/firewall.ts";
@@ -57,7 +58,7 @@ export class Network extends pulumi.ComponentResource {
   private readonly group?: { rules: number; resource: GroupLegacy };
 
   constructor(name: string, args: NetworkArgs, opts?: pulumi.ComponentResourceOptions) {
-    super("orrery:index:Network", name, {}, opts);
+    super(types.network, name, {}, opts);
     const zone = args.shared.sdn?.zone;
     const sdn = zone ? planSdn(args.addresses, zone) : undefined;
     const resources = new SdnResources(args.proxmox, [zone ?? [], args.proxmox?.controller ?? []].flat());

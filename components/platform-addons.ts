@@ -11,6 +11,7 @@ import { namespacesOf } from "../catalogue/namespaces.ts";
 import { valueAt } from "../config/schema-tree.ts";
 import { annotated } from "../facts/annotated.ts";
 import { groupOf } from "../facts/facts.ts";
+import { types } from "../facts/resource-types.ts";
 import { DeployedStack } from "../operations/guards/deployed-stack.ts";
 import { whenKnown } from "../operations/hooks/hooks.ts";
 import { KubernetesResource } from "./downstream-clusters/kubernetes-object.ts";
@@ -56,7 +57,7 @@ export class PlatformAddons extends pulumi.ComponentResource {
   private readonly applied = new Map<string, pulumi.Resource[]>();
 
   constructor(name: string, args: PlatformAddonsArgs, opts: pulumi.ComponentResourceOptions = {}) {
-    super("orrery:index:PlatformAddons", name, {}, opts);
+    super(types.platformAddons, name, {}, opts);
     this.name = name;
     this.args = args;
     this.kubernetes = this.createProvider(opts.dependsOn);

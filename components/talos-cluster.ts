@@ -6,6 +6,7 @@ import { ConfigurationApply } from "@pulumiverse/talos/machine/configurationAppl
 import { Secrets } from "@pulumiverse/talos/machine/secrets.js";
 import type { Deployed, NodePlan, UpgradeTimes } from "../facts/facts.ts";
 import { messageOf } from "../facts/message.ts";
+import { types } from "../facts/resource-types.ts";
 import { formOfNew } from "../machines/config/forms/versions.ts";
 import { machinesOf } from "../machines/infrastructures.ts";
 import { protectVms } from "../machines/proxmox/proxmox.ts";
@@ -83,7 +84,7 @@ export class TalosCluster extends pulumi.ComponentResource {
   private readonly configured = new Map<string, ConfigurationApply>();
 
   constructor(name: string, args: TalosClusterArgs, opts?: pulumi.ComponentResourceOptions) {
-    super("orrery:index:TalosCluster", name, {}, opts);
+    super(types.talosCluster, name, {}, opts);
     this.name = name;
     this.netboot = args.netboot;
     this.state = readDeployed(name, args.facts, args.deployed);

@@ -7,6 +7,7 @@ import { Provider } from "@pulumiverse/talos/provider.js";
 import type { Release, SharedConfig } from "../config/index.ts";
 import { httpFactoryOf } from "../facts/factory-mirror.ts";
 import type { PublishedImage } from "../facts/facts.ts";
+import { types } from "../facts/resource-types.ts";
 import type { ImageRecords } from "./talos-image/image-checksums.ts";
 import { imagerImage, isoUrl } from "./talos-image/image-names.ts";
 import {
@@ -69,7 +70,7 @@ export class TalosImage extends pulumi.ComponentResource {
   private readonly factory?: { host: string; provider: Provider };
 
   constructor(name: string, args: TalosImageArgs, opts?: pulumi.ComponentResourceOptions) {
-    super("orrery:index:TalosImage", name, {}, opts);
+    super(types.talosImage, name, {}, opts);
     const plan = planImage(args.release, args.proxmox);
 
     const reason = args.use === "use" ? unusableReason(args.releaseName, plan, args.published) : undefined;

@@ -1,4 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
+import { nameOf } from "../../facts/urn.ts";
 import { readVolumes } from "../../operations/clients/persistent-volumes.ts";
 import { chartKinds } from "../addon.ts";
 import { catalogue } from "../addons/index.ts";
@@ -26,7 +27,7 @@ export async function refuseRemovedStorage(
       !addons.some((addon) => addon.name === name) &&
       // The stack file can have chosen another namespace.
       [`namespace-${namespace.name}`, name, ...engineKinds.map((kind) => `${name}-${kind}`)].some((resource) =>
-        urns.some((urn) => urn.endsWith(`::${cluster}-${resource}`)),
+        urns.some((urn) => nameOf(urn) === `${cluster}-${resource}`),
       ),
   );
   for (const { name } of removed) {

@@ -5,6 +5,8 @@
 import type * as pulumi from "@pulumi/pulumi";
 import { clusterLabel } from "../../facts/downstream-names.ts";
 import type { KubernetesObject } from "../../facts/facts.ts";
+import { types } from "../../facts/resource-types.ts";
+import { urnOf, stackOf, chainOf } from "../../facts/urn.ts";
 import {
   endInterrupted,
   placeOfRelease,
@@ -107,7 +109,9 @@ function keepHook(name: string, { downstream, deployed }: DeletionArgs): pulumi.
     // All objects of a cluster depend on its `Cluster` and are removed from the state together with it.
     const cluster = object.metadata.labels?.[clusterLabel];
     const head =
-      cluster === undefined ? urn : urn.replace(/kubernetes:.*$/, `${clusterType}::${name}-cluster-${cluster}`);
+      cluster === undefined
+        ? urn
+        : urnOf(stackOf(urn), [...chainOf(urn).slice(0, -1), types.clusterApiCluster], `${name}-cluster-${cluster}`);
     const what = `the ${nameOf(object)} would be deleted before Git has created it, and with a cluster all of its machines`;
     throw new Error(`${what}; remove it from the state instead: pulumi state delete '${head}' --target-dependents`);
   });
@@ -142,8 +146,6 @@ function isRetained({ kind }: ObjectInputs): boolean {
 function nameOf({ kind, metadata }: ObjectInputs): string {
   return `${kind} ${metadata.name}`;
 }
-
-const clusterType = "kubernetes:cluster.x-k8s.io/v1beta2:Cluster";
 
 function keyOf({ kind, metadata }: ObjectInputs): string {
   return `${kind} ${metadata.namespace}/${metadata.name}`;

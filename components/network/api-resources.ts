@@ -7,6 +7,8 @@ import * as pulumi from "@pulumi/pulumi";
 import { isObject } from "../../config/is-object.ts";
 import { settingsIn } from "../../facts/api-settings.ts";
 import { effectPrefix, messageOf } from "../../facts/message.ts";
+import { types } from "../../facts/resource-types.ts";
+import { fullTypeOf, nameOf } from "../../facts/urn.ts";
 import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import type { DeployedStack } from "../../operations/guards/deployed-stack.ts";
 import { hookLog, refusalLog, resourceHook } from "../../operations/hooks/hooks.ts";
@@ -36,7 +38,7 @@ export type Planner<T> = (wanted: T | undefined, deployed: T | undefined) => Pro
 
 /** Returns the outputs of a resource in the state; undefined if it has none of this type and name. */
 export function outputsOf({ state }: Pick<ApiContext, "state">, type: string, name: string) {
-  return Object.entries(state).find(([urn]) => urn.endsWith(`${type}::${name}`))?.[1].outputs;
+  return Object.entries(state).find(([urn]) => fullTypeOf(urn) === type && nameOf(urn) === name)?.[1].outputs;
 }
 
 /** Resources of one kind. Create it in every run: the engine needs its hooks to delete a resource that is no longer planned. */
@@ -88,7 +90,7 @@ export class ApiResources<T> {
   }
 
   private outputs(name: string) {
-    return outputsOf(this.context, "command:local:Command", name);
+    return outputsOf(this.context, types.localCommand, name);
   }
 
   /** Returns a number that grows if Proxmox VE differs from unchanged settings, so that the engine runs the hook. */

@@ -2,6 +2,7 @@ import { Applier } from "@muhlba91/pulumi-proxmoxve/sdn/applier.js";
 import { Vnet } from "@muhlba91/pulumi-proxmoxve/sdn/vnet.js";
 import type * as pulumi from "@pulumi/pulumi";
 import { settingsIn } from "../../facts/api-settings.ts";
+import { types, isOfFamily } from "../../facts/resource-types.ts";
 import { refusalHook } from "../../operations/hooks/hooks.ts";
 import { type ApiContext, ApiResources, outputsOf } from "./api-resources.ts";
 import { type Bridge, planBridge } from "./sdn-apply.ts";
@@ -9,9 +10,6 @@ import { planSdnObject, type SdnObject } from "./sdn-objects.ts";
 import { foreignChanges } from "./sdn-pending.ts";
 
 type Options = pulumi.CustomResourceOptions;
-
-export const zoneType = "proxmoxve:sdn/zone/evpn:Evpn";
-const vnetType = "proxmoxve:sdn/vnet:Vnet";
 
 /**
  * Registers the SDN resources of a stack. Zones and VNets are created through the REST API, because the provider 8.3.0
@@ -56,14 +54,14 @@ export class SdnResources {
 
   /** Returns undefined if the zone belongs to the provider. Its controller and VNI only change with its name. */
   zone(name: string, id: string, values: SdnObject["values"], opts: Options): pulumi.Resource | undefined {
-    if (!this.context || outputsOf(this.context, zoneType, name)) return undefined;
+    if (!this.context || outputsOf(this.context, types.sdnZone, name)) return undefined;
     const deployed = this.objects?.deployed(name);
     const { controller, "vrf-vxlan": vni } = deployed?.id === id ? deployed.values : values;
     return this.objects?.add(name, { kind: "zone", id, values: { ...values, controller, "vrf-vxlan": vni } }, opts);
   }
 
   vnet(name: string, args: { resourceId: string; zone: string; tag: number; alias?: string }, opts: Options) {
-    if (!this.context || !this.objects || outputsOf(this.context, vnetType, name)) return new Vnet(name, args, opts);
+    if (!this.context || !this.objects || outputsOf(this.context, types.vnet, name)) return new Vnet(name, args, opts);
     const { resourceId: id, zone, tag, alias } = args;
     return this.objects.add(name, { kind: "vnet", id, values: { zone, tag: String(tag), alias } }, opts);
   }
@@ -81,8 +79,8 @@ export class SdnResources {
 function deployedNames({ state }: ApiContext): string[] {
   return Object.values(state).flatMap(({ type, outputs }) => {
     const object = settingsIn<Partial<SdnObject>>(outputs);
-    const names = type.startsWith("proxmoxve:sdn/")
-      ? [outputs.sdnControllerEvpnId, type === zoneType ? outputs.resourceId : outputs.zone]
+    const names = isOfFamily(type, "sdn")
+      ? [outputs.sdnControllerEvpnId, type === types.sdnZone ? outputs.resourceId : outputs.zone]
       : [object?.kind === "zone" ? object.id : object?.values?.zone];
     return names.filter((name) => typeof name === "string");
   });

@@ -1,28 +1,28 @@
 /** Reads what the state of a stack says about the resources of `TalosCluster`. */
 import { withoutUndefined } from "../../catalogue/merge.ts";
 import type { ClusterFacts, Deployed, DeployedNode } from "../../facts/facts.ts";
+import { types } from "../../facts/resource-types.ts";
+import { chainOf, nameOf } from "../../facts/urn.ts";
 import { hasEmptyEntry, isEmptied, isPodVolume } from "../../machines/proxmox/vm-changes.ts";
 import type { State } from "../../operations/hooks/read-state.ts";
-
-const clusterType = "orrery:index:TalosCluster";
 
 export type StoredResource = State[string] & { urn: string; name: string };
 
 export function resourcesIn(state: State): StoredResource[] {
-  return Object.entries(state).map(([urn, resource]) => ({ ...resource, urn, name: urn.split("::").at(-1) ?? "" }));
+  return Object.entries(state).map(([urn, resource]) => ({ ...resource, urn, name: nameOf(urn) }));
 }
 
 /** Other components also have VMs and secrets. */
 export function isOfCluster({ urn }: StoredResource): boolean {
-  return urn.includes(`::${clusterType}`) || urn.includes(`$${clusterType}`);
+  return chainOf(urn).includes(types.talosCluster);
 }
 
 /** Returns the nodes that have a VM or a configuration, by name. */
 export function nodesIn(own: StoredResource[]): Map<string, DeployedNode> {
   const nodes = new Map<string, DeployedNode>();
   for (const { name, type, outputs } of own) {
-    if (type === "proxmoxve:index/vmLegacy:VmLegacy") nodes.set(name, { ...nodes.get(name), ...nodeOf(name, outputs) });
-    if (type !== "talos:machine/configurationApply:ConfigurationApply") continue;
+    if (type === types.vm) nodes.set(name, { ...nodes.get(name), ...nodeOf(name, outputs) });
+    if (type !== types.configurationApply) continue;
     const hash = outputs.machineConfigurationHash;
     const applied = typeof hash === "string" ? { configurationHash: hash } : {};
     nodes.set(name, { ...nodes.get(name), address: String(outputs.node), ...applied });
@@ -40,7 +40,8 @@ export async function readDeployed(name: string, facts: ClusterFacts, given: Dep
   const { readOwnState } = await import("../../operations/hooks/read-state.ts");
   const own = resourcesIn(await readOwnState()).filter(isOfCluster);
   const has = (resource: string) => own.some((each) => each.name === `${name}-${resource}`);
-  const { release, talosconfig } = own.find((each) => each.type === clusterType && each.name === name)?.outputs ?? {};
+  const { release, talosconfig } =
+    own.find((each) => each.type === types.talosCluster && each.name === name)?.outputs ?? {};
   const nodes = nodesIn(own.filter((each) => facts.nodes.some((node) => node.name === each.name)));
   for (const [node, details] of given?.nodes ?? []) nodes.set(node, { ...nodes.get(node), ...details });
   const isConfigured = [...nodes.values()].some(({ address }) => address !== undefined);

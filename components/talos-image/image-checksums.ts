@@ -2,6 +2,7 @@
 import { join } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
 import type { Release } from "../../config/index.ts";
+import { nameOf } from "../../facts/urn.ts";
 import { imagePrefix, imagesFolder, readChecksums, recordChecksum } from "../../io/checksums.ts";
 import { hashOf, type Route, Unavailable } from "../../io/download.ts";
 import { digestOf } from "../../io/registry.ts";
@@ -44,7 +45,7 @@ export class ImageRecords {
 
   /** Returns whether the state has a resource with this name. */
   exists(name: string): boolean {
-    return this.deployed.urns.some((urn) => urn.endsWith(`::${name}`));
+    return this.deployed.urns.some((urn) => nameOf(urn) === name);
   }
 
   /**

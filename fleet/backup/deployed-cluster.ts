@@ -22,6 +22,7 @@ import { withEngine } from "../engine/with-engine.ts";
 import { foldersOf, projectFolder } from "../project/folders.ts";
 import { machineSecretsIn } from "../rotation/state-edits.ts";
 import { select } from "../run/stack-selection.ts";
+import { resourcesOf } from "../state/format.ts";
 import { storeOf } from "./backup-status.ts";
 
 /** A cluster as its state describes it. */
@@ -118,8 +119,8 @@ export async function withStoredCluster<T>(
 }
 
 async function identityOf(stack: EngineStack): Promise<ClusterIdentity> {
-  const { deployment } = JSON.parse(await stack.run(["stack", "export", "--show-secrets"]));
-  return identityIn(machineSecretsIn(deployment.resources), `the state of stack ${stack.name}`);
+  const resources = resourcesOf(await stack.state.read({ showSecrets: true }));
+  return identityIn(machineSecretsIn(resources), `the state of stack ${stack.name}`);
 }
 
 function clustersIn(project: string): string[] {

@@ -1,6 +1,6 @@
+import { resourceOf } from "../../facts/urn.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import type { FleetRequest } from "../command-line/arguments.ts";
-import { resourceOf } from "../progress/urn.ts";
 import { sorted } from "../review/stack-review.ts";
 import type { StackOutcome } from "../run/outcome.ts";
 import { runFleet } from "../run/run.ts";
@@ -60,10 +60,10 @@ async function checkNodes(work: Work, found: Drift): Promise<void> {
   const stack = await engine.open(work.stack);
   const talos = stack?.deployed.release?.talos;
   const outputs = stack && talos ? await stack.outputs() : {};
-  if (!talos || outputs.talosconfig === undefined) return;
+  if (!stack || !talos || outputs.talosconfig === undefined) return;
   writeClusterFiles(folders, work.stack, outputs);
   const files = clusterFiles(folders, work.stack);
-  const state = JSON.parse(await engine.run(work.stack, ["stack", "export", "--show-secrets"]));
+  const state = await stack.state.read({ showSecrets: true });
   const expiring = (nowMs: number) => Object.entries(files).flatMap(([name, path]) => expiryNotice(name, path, nowMs));
   const named = (texts: string[]) => texts.map((text) => `${work.stack}: ${text}`);
   found.certificates.push(...named(expiring(Date.now())));

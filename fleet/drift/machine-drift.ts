@@ -1,6 +1,8 @@
+import { types } from "../../facts/resource-types.ts";
+import { nameOf } from "../../facts/urn.ts";
+import { type ExportedState, resourcesOf } from "../state/format.ts";
+import { revealed } from "../state/secrets.ts";
 import { manualChanges } from "../../operations/configuration/manual-changes.ts";
-import { nameOf, typeOf } from "../progress/urn.ts";
-import type { ExportedState } from "../resume/repair.ts";
 
 /**
  * Returns the differences between the machine configurations in a state and those that the nodes run.
@@ -8,18 +10,12 @@ import type { ExportedState } from "../resume/repair.ts";
  * @param talosconfig path of the file
  */
 export function machineDrift(state: ExportedState, talos: string, talosconfig: string): Promise<string[]> {
-  const nodes = (state.deployment?.resources ?? [])
-    .filter((each) => typeOf(each.urn) === "ConfigurationApply" && !each.delete)
+  const nodes = resourcesOf(state)
+    .filter((each) => each.type === types.configurationApply && !each.delete)
     .map(({ urn, inputs = {} }) => ({
       name: nameOf(urn),
-      address: String(revealed(inputs.node)),
-      configuration: String(revealed(inputs.machineConfigurationInputWo)),
+      address: String(revealed(inputs.node ?? "")),
+      configuration: String(revealed(inputs.machineConfigurationInputWo ?? "")),
     }));
   return manualChanges(nodes, talos, talosconfig);
-}
-
-/** An exported secret contains its value as JSON. */
-function revealed(value: unknown): unknown {
-  const { plaintext } = Object(value);
-  return typeof plaintext === "string" ? revealed(JSON.parse(plaintext)) : value;
 }

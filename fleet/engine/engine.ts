@@ -1,18 +1,18 @@
-import { rmSync } from "node:fs";
 import { join } from "node:path";
 import type { automation } from "@pulumi/pulumi";
 import type { StackFiles } from "../../config/load.ts";
 import type { Deployed } from "../../facts/facts.ts";
 import { messageOf } from "../../facts/message.ts";
-import { writeAtomically } from "../../io/write-atomically.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import type { Purpose } from "../../stacks/options.ts";
-import { deployedIn } from "../../stacks/read/deployed.ts";
 import { backendUrl, canBeCloud } from "../backend/login.ts";
 import type { Folders } from "../project/folders.ts";
 import { userAgent } from "../resume/cloud-locks.ts";
-import type { Bag } from "../resume/identities.ts";
-import { type ExportedState, plainOutputs } from "../resume/repair.ts";
+import type { Bag, ExportedState } from "../state/format.ts";
+import { plainOutputs } from "../state/secrets.ts";
+import { StackState, type ReadOptions } from "../state/stack-state.ts";
+import { deployedOf } from "../state/deployed.ts";
+import { type Lock, locksIn } from "../state/locks.ts";
 import { StateFolder } from "../state/state-folder.ts";
 import { runCli } from "./cli.ts";
 import { runEntry } from "./entry.ts";
@@ -102,9 +102,10 @@ export class Engine {
     return this.shared;
   }
 
-  async run(stack: string, args: string[]): Promise<string> {
+  /** @param input standard input of the CLI */
+  async run(stack: string, args: string[], input?: string): Promise<string> {
     const { env } = await this.environment();
-    return runCli([...args, "--stack", stack], this.folders.work, env);
+    return runCli([...args, "--stack", stack], this.folders.work, env, input);
   }
 
   /** @param purpose is read each time the program runs */
@@ -129,6 +130,7 @@ export class EngineStack {
   readonly name: string;
   /** State when the stack was opened, with encrypted secrets. Other processes can have changed it since. */
   readonly opened: ExportedState;
+  readonly state: StackState;
   private readonly engine: Engine;
   /** Is read each time the program runs. */
   readonly purpose: Purpose;
@@ -139,6 +141,12 @@ export class EngineStack {
     this.engine = engine;
     this.name = name;
     this.opened = opened;
+    this.state = new StackState({
+      name,
+      export: (options) => this.export(options),
+      import: async (state) => void (await engine.run(name, ["stack", "import"], JSON.stringify(state))),
+      isLocked: async () => (await this.locks()).length > 0,
+    });
     this.purpose = { unprotected: engine.settings.unprotected ?? false };
   }
 
@@ -153,10 +161,7 @@ export class EngineStack {
 
   /** Cluster in the state when the stack was opened. */
   get deployed(): Deployed {
-    const resources = (this.opened.deployment?.resources ?? []).filter((each) => !each.delete);
-    return deployedIn(
-      Object.fromEntries(resources.map(({ urn, type, outputs = {} }) => [urn, { type, outputs }] as const)),
-    );
+    return deployedOf(this.opened);
   }
 
   /** False if the backend is known to be self-managed. */
@@ -209,17 +214,17 @@ export class EngineStack {
   }
 
   /**
-   * Takes and releases the stack's lock, and returns the answer of the CLI, which lists the locks of other processes. The
-   * CLI has no command for this, but it locks a stack before it refuses to create it a second time.
+   * Returns the locks of other processes in a self-managed backend. The CLI has no command for this, but it locks a stack
+   * before it refuses to create it a second time.
    * Source: github.com/pulumi/pulumi, v3.279.0: pkg/backend/diy/backend.go (`CreateStack`).
    */
-  async tryLock(): Promise<string> {
+  async locks(): Promise<Lock[]> {
     const { type, state } = (this.opened.deployment?.secrets_providers ?? {}) as SecretsProvider;
     // Only Pulumi Cloud has this provider.
-    if (!this.opened.deployment || type === "service") return "";
-    if ((await this.engine.stateFolder())?.isLocked(this.name) === false) return "";
+    if (!this.opened.deployment || type === "service") return [];
+    if ((await this.engine.stateFolder())?.isLocked(this.name) === false) return [];
     const provider = state?.url ?? type ?? (await this.engine.environment()).secretsProvider ?? "default";
-    return this.run(["stack", "init", "--no-select", "--secrets-provider", provider]).catch(messageOf);
+    return locksIn(await this.run(["stack", "init", "--no-select", "--secrets-provider", provider]).catch(messageOf));
   }
 
   /** Removes locks and marks a running update as cancelled. */
@@ -231,21 +236,11 @@ export class EngineStack {
     return readOutputs(this.name, this.engine.folders.work, (await this.engine.environment()).env);
   }
 
-  /** Returns the stack's state, with encrypted secrets. */
-  async exportState(): Promise<ExportedState> {
+  private async export({ showSecrets }: ReadOptions): Promise<ExportedState> {
+    if (showSecrets) return JSON.parse(await this.run(["stack", "export", "--show-secrets"]));
     const state = await this.engine.readState(this.name);
     if (!state) throw new Error(`stack "${this.name}" no longer exists`);
     return state;
-  }
-
-  async importState(state: ExportedState): Promise<void> {
-    const file = join(this.engine.folders.root, `${this.name}.import.json`);
-    try {
-      writeAtomically(file, JSON.stringify(state), 0o600);
-      await this.run(["stack", "import", "--file", file]);
-    } finally {
-      rmSync(file, { force: true });
-    }
   }
 
   /** Reads the tags once. */

@@ -9,8 +9,8 @@ import { chartsFolder } from "../../catalogue/charts/archive.ts";
 import { imagesFolder, sha256 } from "../../io/checksums.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { usesEsc } from "../project/stack-secrets.ts";
-import type { ExportedState } from "../resume/repair.ts";
 import type { Work } from "../run/work.ts";
+import type { ExportedState } from "../state/format.ts";
 import type { EngineStack } from "./engine.ts";
 
 const tag = "orrery:last-up";
@@ -81,7 +81,7 @@ function hasOtherInputs({ context, stack: name }: Work, stack: EngineStack): boo
 
 export async function recordUp(work: Work, stack: EngineStack): Promise<void> {
   if (!work.context.skipUpToDate) return;
-  await stack.setTag(tag, `${today()} ${await fingerprintOf(work, await stack.exportState())}`);
+  await stack.setTag(tag, `${today()} ${await fingerprintOf(work, await stack.state.read())}`);
 }
 
 /** Removes the record before an `up` with changes, because it can be interrupted. */

@@ -3,6 +3,8 @@
  * it, and its guards would refuse to create a lost object again.
  */
 import { orrery } from "../../config/command-name.ts";
+import { isOfFamily } from "../../facts/resource-types.ts";
+import { resourcesOf } from "../state/format.ts";
 import type { Work } from "../run/work.ts";
 import type { EngineStack } from "./engine.ts";
 
@@ -15,8 +17,8 @@ const unreachable = "failed to read resource state due to unreachable cluster";
  */
 export async function deployRefreshed<T>(work: Work, stack: EngineStack, deploy: () => Promise<T>): Promise<T> {
   if (await refreshAll(work, stack)) return deploy();
-  const resources = (await stack.exportState()).deployment?.resources ?? [];
-  const machines = resources.filter(({ type, custom }) => custom && !/^(kubernetes|pulumi):/.test(type));
+  const resources = resourcesOf(await stack.state.read());
+  const machines = resources.filter(({ type, custom }) => custom && !isOfFamily(type, "kubernetes", "pulumi"));
   const urns = machines.map(({ urn }) => urn);
   await stack.refresh(urns, work.begin("refreshing the machines, because Kubernetes is down"));
   await deploy();

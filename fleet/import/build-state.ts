@@ -4,17 +4,15 @@
  */
 import { compareVersions } from "../../config/compatibility.ts";
 import { isObject } from "../../config/is-object.ts";
+import { types, isOfFamily } from "../../facts/resource-types.ts";
+import { nameOf, isPartOf, providerReference } from "../../facts/urn.ts";
+import { type Bag, type DeploymentResource, type ExportedState, resourcesOf, withResources, without, withValues } from "../state/format.ts";
 import type { RunningNode } from "../../operations/import/running-node.ts";
 import { secretsBundleOf } from "../../operations/import/secrets-bundle.ts";
 import type { Survey } from "../../operations/import/survey.ts";
 import { bootstrapProgram } from "../../operations/nodes/bootstrap-request.ts";
-import { unfinishedImportType } from "../../stacks/guards/unfinished-import.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import type { EngineStack, OperationOptions } from "../engine/engine.ts";
-import { nameOf } from "../progress/urn.ts";
-import { without } from "../resume/git-managed.ts";
-import type { Bag, DeploymentResource } from "../resume/identities.ts";
-import type { ExportedState } from "../resume/repair.ts";
 import {
   candidateOf,
   finishedWork,
@@ -22,14 +20,13 @@ import {
   isAbsent,
   isOnlyRecorded,
   isVm,
-  releaseType,
   type Surroundings,
   withoutPodVolumes,
 } from "./existing-objects.ts";
 import type { ListedGuest } from "./existing-vms.ts";
 import { importedFormat } from "./first-changes.ts";
 import { markedStack, runningCluster } from "./first-state.ts";
-import { replaceSecrets, resourcesOf, withResources } from "./secrets-state.ts";
+import { replaceSecrets } from "./secrets-state.ts";
 
 export interface Import {
   stack: EngineStack;
@@ -52,10 +49,12 @@ export async function buildState(run: Import): Promise<string[]> {
     cluster && controlPlane
       ? runningCluster(name, cluster.plan, cluster.survey, importedFormat(cluster.plan, controlPlane))
       : [];
-  const { deployment, ...empty } = await stack.exportState();
-  const { manifest, secrets_providers } = deployment ?? {};
-  await stack.importState({
-    ...empty,
+  const seen = await stack.state.read();
+  // An `up` can have run while the nodes were read.
+  if (isComplete(seen)) throw stack.state.conflict();
+  const { manifest, secrets_providers } = seen.deployment ?? {};
+  await stack.state.replace(seen, {
+    ...seen,
     deployment: { manifest, secrets_providers, resources: [...markedStack(name), ...running] },
   });
   stack.purpose.importing = { controlPlane: controlPlane?.address };
@@ -74,12 +73,18 @@ export async function buildState(run: Import): Promise<string[]> {
   );
 
   // This stores the hooks and dependencies that guard each resource, and the outputs of the stack.
-  const state = await stack.exportState();
+  const state = await stack.state.read();
   const exclude = unreadable(run, resourcesOf(state));
   await step("recording the guards", (options) => engine.refresh({ ...options, ...quiet, runProgram: true, exclude }));
-  await stack.importState(completed(await stack.exportState(), cluster?.survey.nodes ?? [], planned));
+  await stack.state.edit((current) => completed(current, cluster?.survey.nodes ?? [], planned));
   delete stack.purpose.importing;
   return warnings;
+}
+
+/** Returns whether a stack has resources, and no import of it is unfinished. */
+export function isComplete(state: ExportedState = {}): boolean {
+  const found = resourcesOf(state).map(({ type }) => type);
+  return found.some((type) => !isOfFamily(type, "pulumi")) && !found.includes(types.unfinishedImport);
 }
 
 async function plannedCreations(stack: EngineStack, options: OperationOptions): Promise<DeploymentResource[]> {
@@ -98,7 +103,7 @@ async function plannedCreations(stack: EngineStack, options: OperationOptions): 
 /** Searches for the objects of planned resources, and adds those of this stack to its state. @returns warnings */
 async function addExisting(run: Import, creations: DeploymentResource[]): Promise<string[]> {
   const { stack, cluster, step } = run;
-  const before = await stack.exportState();
+  const before = await stack.state.read();
   const planned = creations.flatMap((each) => withProvider(each, resourcesOf(before)));
   const hasTemplates = planned.some((each) => isVm(each) && each.inputs?.template);
   const found: Surroundings = {
@@ -107,12 +112,13 @@ async function addExisting(run: Import, creations: DeploymentResource[]): Promis
     guests: hasTemplates ? await run.listGuests() : [],
   };
   const candidates = planned.flatMap((each) => candidateOf(each, planned, found) ?? []);
-  await stack.importState(withResources(before, [...resourcesOf(before), ...candidates]));
-  const urns = candidates.map(({ urn }) => urn).filter((urn) => !unreadable(run, candidates).includes(urn));
-  if (urns.length > 0) await step("searching for what exists", (options) => stack.refresh(urns, options));
-  const read = new Map(
-    resourcesOf(await stack.exportState()).map((each) => [each.urn, withoutPodVolumes(each, found)]),
-  );
+  const refreshed = await stack.state.search(before, {
+    state: withResources(before, [...resourcesOf(before), ...candidates]),
+    urns: candidates.map(({ urn }) => urn).filter((urn) => !unreadable(run, candidates).includes(urn)),
+    refresh: (urns) => step("searching for what exists", (options) => stack.refresh(urns, options)),
+    fallback: before,
+  });
+  const read = new Map(resourcesOf(refreshed).map((each) => [each.urn, withoutPodVolumes(each, found)]));
 
   const warnings: string[] = [];
   const kept: DeploymentResource[] = [];
@@ -125,7 +131,7 @@ async function addExisting(run: Import, creations: DeploymentResource[]): Promis
     if (reason) warnings.push(reason);
     else
       kept.push(
-        vm && each.type.startsWith("proxmoxve:") ? withValues(object, { nodeName: vm.outputs?.nodeName }) : object,
+        vm && isOfFamily(each.type, "proxmox") ? withValues(object, { nodeName: vm.outputs?.nodeName }) : object,
       );
   }
   const missing = candidates.filter(({ urn }) => !kept.some((each) => each.urn === urn));
@@ -138,29 +144,32 @@ async function addExisting(run: Import, creations: DeploymentResource[]): Promis
       `${nameOf(lost.urn)} runs, but its VM was not found: ${reason}; check the stack file and the privileges`,
     );
   }
-  await stack.importState(withResources(before, [...resourcesOf(before), ...kept, ...finishedWork(planned, missing)]));
+  const resources = [...resourcesOf(before), ...kept, ...finishedWork(planned, missing)];
+  await stack.state.replace(refreshed, withResources(before, resources));
   return warnings;
 }
 
 /** Providers have no ID in a preview. Returns nothing if the state does not have the provider. */
 function withProvider(resource: DeploymentResource, recorded: DeploymentResource[]): DeploymentResource[] {
-  const provider = recorded.find(({ urn }) => String(resource.provider).startsWith(`${urn}::`));
-  return provider ? [{ ...resource, provider: `${provider.urn}::${provider.id}` }] : [];
+  const provider = recorded.find(({ urn }) => String(resource.provider).startsWith(providerReference({ urn })));
+  return provider ? [{ ...resource, provider: providerReference(provider) }] : [];
 }
 
 /** Returns the resources that no refresh can read, because Kubernetes does not answer. */
 function unreadable({ cluster }: Import, resources: DeploymentResource[]): string[] {
-  return cluster?.survey.releases ? [] : resources.filter(({ type }) => type === releaseType).map(({ urn }) => urn);
+  return cluster?.survey.releases
+    ? []
+    : resources.filter(({ type }) => type === types.helmRelease).map(({ urn }) => urn);
 }
 
 /** Removes the mark, and corrects what the program could not know. */
 function completed(state: ExportedState, nodes: RunningNode[], planned: DeploymentResource[]): ExportedState {
   const lowest = (part: "talos" | "kubernetes") => nodes.map((node) => node[part]).sort(compareVersions)[0];
   const resources = resourcesOf(state).map((each) => {
-    if (each.urn.includes("::orrery:index:TalosCluster$command:local:Command::")) {
+    if (isPartOf(each.urn, types.talosCluster, types.localCommand)) {
       return withValues(each, { create: bootstrapProgram });
     }
-    if (each.type === releaseType) {
+    if (each.type === types.helmRelease) {
       // Hooks compare the next values with these. The deployed ones are unknown, so the next `up` applies them once.
       const { values } = planned.find(({ urn }) => urn === each.urn)?.inputs ?? {};
       return {
@@ -169,15 +178,11 @@ function completed(state: ExportedState, nodes: RunningNode[], planned: Deployme
         initErrors: ["it was imported"],
       };
     }
-    if (each.type !== "pulumi:pulumi:Stack" || nodes.length === 0) return each;
+    if (each.type !== types.stack || nodes.length === 0) return each;
     // If the nodes run other versions than the release, this is the state of an interrupted upgrade.
     const release = { ...(each.outputs?.release as Bag), talos: lowest("talos"), kubernetes: lowest("kubernetes") };
     return { ...each, outputs: { ...each.outputs, release } };
   });
-  const marks = resources.filter(({ type }) => type === unfinishedImportType).map(({ urn }) => urn);
+  const marks = resources.filter(({ type }) => type === types.unfinishedImport).map(({ urn }) => urn);
   return without(withResources(state, resources), marks);
-}
-
-function withValues(resource: DeploymentResource, values: Bag): DeploymentResource {
-  return { ...resource, inputs: { ...resource.inputs, ...values }, outputs: { ...resource.outputs, ...values } };
 }

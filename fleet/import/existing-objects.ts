@@ -1,20 +1,18 @@
 /** Decides how each planned resource gets into the state of an import. Pure functions. */
 import { settingsIn } from "../../facts/api-settings.ts";
 import type { NodePlan } from "../../facts/facts.ts";
-import { nameOf, resourceOf } from "../progress/urn.ts";
-import { asCreated, type DeploymentResource, identityOf } from "../resume/identities.ts";
-import { differenceOf } from "../resume/ownership.ts";
-import { asSecret } from "../resume/state-secrets.ts";
+import { types, isOfFamily } from "../../facts/resource-types.ts";
+import { nameOf, resourceOf, isPartOf } from "../../facts/urn.ts";
+import { identityOf, differenceOf } from "../../facts/lost-objects.ts";
+import type { DeploymentResource } from "../state/format.ts";
+import { asCreated, asCreatedRelease } from "../state/private-fields.ts";
 import { withoutLostDisks } from "../resume/vm-disks.ts";
 import type { ListedGuest } from "./existing-vms.ts";
 
-const vmType = "proxmoxve:index/vmLegacy:VmLegacy";
-export const releaseType = "kubernetes:helm.sh/v3:Release";
-
 /** Resources that the provider finds by their inputs, whatever their ID is. */
 const options: Record<string, string> = {
-  "proxmoxve:cluster/firewallLegacy:FirewallLegacy": "cluster-firewall",
-  "proxmoxve:firewall/optionsLegacy:OptionsLegacy": "options",
+  [types.clusterFirewall]: "cluster-firewall",
+  [types.firewallOptions]: "options",
 };
 
 export interface Surroundings {
@@ -26,11 +24,13 @@ export interface Surroundings {
 
 /** Returns whether the creation of a resource changes nothing that runs. */
 export function isOnlyRecorded({ urn, type, custom }: DeploymentResource): boolean {
-  if (!custom || type.startsWith("pulumi:")) return true;
+  if (!custom || isOfFamily(type, "pulumi")) return true;
   // A site can have its own resources of these types.
-  const own =
-    /::orrery:index:(TalosImage\$.*:Schematic|TalosCluster\$.*:(Kubeconfig|Command)|DeletionGuard\$.*:Command)::/;
-  return own.test(urn);
+  return (
+    isPartOf(urn, types.talosImage, types.schematic) ||
+    isPartOf(urn, types.talosCluster, types.kubeconfig) ||
+    [types.talosCluster, types.deletionGuard].some((component) => isPartOf(urn, component, types.localCommand))
+  );
 }
 
 /** Returns the resource with which a refresh finds the object of a planned one; undefined if `up` must create it. */
@@ -38,25 +38,15 @@ export function candidateOf(planned: DeploymentResource, all: DeploymentResource
   const { type, inputs = {} } = planned;
   const { vm } = nodeOf(planned, found) ?? {};
   // Without outputs, the provider reads all hardware, and not only the planned one.
-  if (type === vmType && vm?.isImported) return { ...planned, id: `${vm.host}/${vm.vmId}`, inputs: {} };
-  const template = type === vmType && found.guests.find((guest) => guest.name === inputs.name && !vm);
+  if (type === types.vm && vm?.isImported) return { ...planned, id: `${vm.host}/${vm.vmId}`, inputs: {} };
+  const template = type === types.vm && found.guests.find((guest) => guest.name === inputs.name && !vm);
   const id = template ? String(template.vmid) : (options[type] ?? identityOf(planned, all));
   if (id === undefined) return undefined;
-  if (type === releaseType) return (found.releases?.has(id) ?? true) ? releaseOf(planned, id) : undefined;
+  if (type === types.helmRelease) return (found.releases?.has(id) ?? true) ? asCreatedRelease(planned, id) : undefined;
   // The provider adopts an existing Kubernetes object when it creates it. Events do not contain secrets.
-  if (JSON.stringify(inputs).includes("[secret]") || (type.startsWith("kubernetes:") && !found.releases))
+  if (JSON.stringify(inputs).includes("[secret]") || (isOfFamily(type, "kubernetes") && !found.releases))
     return undefined;
   return asCreated(planned, id);
-}
-
-/**
- * The provider stores the values that it reads from a release as secrets only if those of its inputs are.
- * Source: github.com/pulumi/pulumi-kubernetes, provider/pkg/provider/helm_release.go (`Read`, `checkpointRelease`).
- */
-function releaseOf(planned: DeploymentResource, id: string): DeploymentResource {
-  const inputs = { ...planned.inputs, values: asSecret({}) };
-  const outputs = { ...inputs, __inputs: asSecret(inputs) };
-  return { ...planned, id, inputs, outputs };
 }
 
 /**
@@ -64,15 +54,15 @@ function releaseOf(planned: DeploymentResource, id: string): DeploymentResource 
  * address, because its description and tags change with the stack file.
  */
 export function foreignReason(planned: DeploymentResource, read: DeploymentResource, found: Surroundings) {
-  const node = planned.type === vmType ? nodeOf(planned, found) : undefined;
+  const node = planned.type === types.vm ? nodeOf(planned, found) : undefined;
   const [device] = (read.outputs?.networkDevices ?? []) as { macAddress?: string }[];
   const actual = device?.macAddress?.toLowerCase();
   // Mappings of earlier releases have no comment.
-  const isMapping = planned.type.startsWith("proxmoxve:hardware/mapping/");
+  const isMapping = planned.type === types.pciMapping || planned.type === types.usbMapping;
   const expected = isMapping ? { ...planned, inputs: { ...planned.inputs, comment: read.outputs?.comment } } : planned;
   const reason = node
     ? actual !== node.macAddress && `its MAC address is ${actual}, not ${node.macAddress}`
-    : planned.type !== vmType && differenceOf(expected, read);
+    : planned.type !== types.vm && differenceOf(expected, read.outputs);
   return reason ? `${resourceOf(planned.urn)} exists as ${read.id}, but was not imported: ${reason}` : undefined;
 }
 
@@ -83,9 +73,9 @@ export function withoutPodVolumes(read: DeploymentResource, found: Surroundings)
 
 /** Returns whether a refresh has returned a firewall setting that does not exist. */
 export function isAbsent({ type, outputs }: DeploymentResource, vm?: DeploymentResource): boolean {
-  if (!/^proxmoxve:firewall\/(rules|options)/.test(type)) return false;
+  if (type !== types.firewallRules && type !== types.firewallOptions) return false;
   if (outputs?.vmId !== undefined && !vm) return true;
-  return type.endsWith(":RulesLegacy") && (outputs?.rules as unknown[] | undefined)?.length === 0;
+  return type === types.firewallRules && (outputs?.rules as unknown[] | undefined)?.length === 0;
 }
 
 /**
@@ -95,18 +85,18 @@ export function isAbsent({ type, outputs }: DeploymentResource, vm?: DeploymentR
 export function finishedWork(planned: DeploymentResource[], missing: DeploymentResource[]): DeploymentResource[] {
   return planned.flatMap((each) => {
     if (settingsIn(each.inputs)) return asCreated(each, "imported");
-    const isBuild = each.urn.includes("::orrery:index:TalosImage$command:local:Command::");
-    if (!isBuild && !each.type.endsWith(":Applier")) return [];
+    const isBuild = isPartOf(each.urn, types.talosImage, types.localCommand);
+    if (!isBuild && each.type !== types.sdnApplier) return [];
     const isResult = ({ type, parent }: DeploymentResource) =>
-      isBuild ? parent === each.parent : type.startsWith("proxmoxve:sdn/");
+      isBuild ? parent === each.parent : isOfFamily(type, "sdn");
     return missing.some(isResult) ? [] : asCreated(each, "imported");
   });
 }
 
 export function isVm({ type }: DeploymentResource): boolean {
-  return type === vmType;
+  return type === types.vm;
 }
 
 function nodeOf({ urn }: DeploymentResource, { nodes }: Surroundings): NodePlan | undefined {
-  return urn.includes("::orrery:index:TalosCluster$") ? nodes.find(({ name }) => name === nameOf(urn)) : undefined;
+  return isPartOf(urn, types.talosCluster) ? nodes.find(({ name }) => name === nameOf(urn)) : undefined;
 }

@@ -6,7 +6,6 @@ import { messageOf } from "../../facts/message.ts";
 import { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { requireSecrets } from "../../operations/import/secrets-bundle.ts";
 import { discoverCluster, surveyCluster } from "../../operations/import/survey.ts";
-import { unfinishedImportType } from "../../stacks/guards/unfinished-import.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { resolveBackend } from "../backend/relative-paths.ts";
 import { UsageError } from "../command-line/arguments.ts";
@@ -19,16 +18,14 @@ import { Tracker } from "../progress/tracker.ts";
 import { type Folders, foldersOf, projectFolder } from "../project/folders.ts";
 import { projectSettings } from "../project/project-settings.ts";
 import { breakStaleLocks } from "../resume/locks.ts";
-import type { ExportedState } from "../resume/repair.ts";
 import { removeTornSidecars } from "../resume/sidecars.ts";
 import { select } from "../run/stack-selection.ts";
 import type { RunOptions } from "../run/work.ts";
 import { clusterFiles, writeClusterFiles } from "../summary/cluster-files.ts";
-import { buildState, type Import } from "./build-state.ts";
+import { buildState, type Import, isComplete } from "./build-state.ts";
 import { listedGuests } from "./existing-vms.ts";
 import { firstChanges } from "./first-changes.ts";
 import { describeNewStack, type ImportRequest, readPatchFiles, saveNewStack } from "./new-stack.ts";
-import { resourcesOf } from "./secrets-state.ts";
 import { readTalosconfig } from "./talos-access.ts";
 import { requireVmAccess } from "./vm-access.ts";
 
@@ -162,11 +159,6 @@ async function importStack(session: Session, name: string, cluster?: Import["clu
   const warnings = await buildState({ stack, project: projectOf(session), cluster, listGuests, step });
   if (cluster) writeClusterFiles(folders, name, await stack.outputs());
   return warnings;
-}
-
-function isComplete(state?: ExportedState): boolean {
-  const types = resourcesOf(state ?? {}).map(({ type }) => type);
-  return types.some((type) => !type.startsWith("pulumi:")) && !types.includes(unfinishedImportType);
 }
 
 function checkRequest({ stack, dryRun }: ImportRequest, isNew: boolean): void {

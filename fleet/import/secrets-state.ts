@@ -5,12 +5,11 @@
  * (`isRefresh`); github.com/siderolabs/terraform-provider-talos, v0.11.0: talos_machine_secrets_resource.go (`ImportState`).
  */
 import { closeSync, existsSync, openSync, rmSync } from "node:fs";
+import { types } from "../../facts/resource-types.ts";
+import { urnOf, stackOf, isPartOf } from "../../facts/urn.ts";
+import { resourcesOf, withResources } from "../state/format.ts";
 import { withPrivateFolder } from "../../machines/tools/private-folder.ts";
 import type { EngineStack, OperationOptions } from "../engine/engine.ts";
-import type { DeploymentResource } from "../resume/identities.ts";
-import type { ExportedState } from "../resume/repair.ts";
-
-export const secretsType = "talos:machine/secrets:Secrets";
 
 /**
  * Replaces the secrets of the cluster in a stack's state, and changes nothing else. After an interruption, the state has
@@ -18,23 +17,21 @@ export const secretsType = "talos:machine/secrets:Secrets";
  * @param bundle text of `secrets.yaml`
  */
 export async function replaceSecrets(stack: EngineStack, bundle: string, options: OperationOptions): Promise<void> {
-  const before = await stack.exportState();
-  const current = resourcesOf(before).find(({ urn }) => urn.includes(`::orrery:index:TalosCluster$${secretsType}::`));
+  const before = await stack.state.read();
+  const current = resourcesOf(before).find(({ urn }) => isPartOf(urn, types.talosCluster, types.secrets));
   if (!current) throw new Error(`the state of stack ${stack.name} has no secrets`);
   // Outside of the component, the program does not take it for the cluster's secrets.
-  const urn = `${current.urn.split("::").slice(0, 2).join("::")}::${secretsType}::imported-secrets`;
+  const urn = urnOf(stackOf(current.urn), [types.secrets], "imported-secrets");
   const others = resourcesOf(before).filter((each) => each.urn !== urn);
   const { provider, inputs, additionalSecretOutputs } = current;
-  const refreshed = await withSecretFile(bundle, async (id) => {
-    const temporary = { urn, type: secretsType, custom: true, id, provider, inputs, additionalSecretOutputs };
-    await stack.importState(withResources(before, [...others, temporary]));
-    try {
-      await stack.refresh([urn], options);
-    } catch (error) {
-      await stack.importState(withResources(before, others));
-      throw error;
-    }
-    return stack.exportState();
+  const refreshed = await withSecretFile(bundle, (id) => {
+    const temporary = { urn, type: types.secrets, custom: true, id, provider, inputs, additionalSecretOutputs };
+    return stack.state.search(before, {
+      state: withResources(before, [...others, temporary]),
+      urns: [urn],
+      refresh: (urns) => stack.refresh(urns, options),
+      fallback: withResources(before, others),
+    });
   });
   const read = resourcesOf(refreshed).find((each) => each.urn === urn);
   if (!read?.outputs?.machineSecrets) throw new Error("the Talos provider has not read the secrets");
@@ -42,15 +39,7 @@ export async function replaceSecrets(stack: EngineStack, bundle: string, options
   const outputs = { ...read.outputs, talosVersion: inputs?.talosVersion };
   const replaced = others.map((each) => (each === current ? { ...each, outputs } : each));
   // In Pulumi Cloud, a new stack only gets its secrets provider with its first operation.
-  await stack.importState(withResources(refreshed, replaced));
-}
-
-export function resourcesOf({ deployment }: ExportedState): DeploymentResource[] {
-  return deployment?.resources ?? [];
-}
-
-export function withResources(state: ExportedState, resources: DeploymentResource[]): ExportedState {
-  return { ...state, deployment: { ...state.deployment, resources } };
+  await stack.state.replace(refreshed, withResources(refreshed, replaced));
 }
 
 /** On Linux, the file has no name while it is used, so that even a killed process leaves nothing. */

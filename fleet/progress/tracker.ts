@@ -1,7 +1,8 @@
 import { effectPrefix, refusalPrefix, uncheckedNodes, upgradePrefix } from "../../facts/message.ts";
+import { types, isOfFamily } from "../../facts/resource-types.ts";
+import { fullTypeOf, typeOf, nameOf } from "../../facts/urn.ts";
+import type { DeploymentResource } from "../state/format.ts";
 import type { EngineEvent } from "../engine/engine.ts";
-import type { DeploymentResource } from "../resume/identities.ts";
-import { nameOf, typeOf } from "./urn.ts";
 
 export interface ProgressView {
   done: number;
@@ -128,12 +129,12 @@ export class Tracker {
   }
 
   private end(step: Step): void {
-    if (step.type === "pulumi:pulumi:Stack") {
+    if (step.type === types.stack) {
       this.outputs = step.new?.outputs;
       this.outputsDiffer = JSON.stringify(step.old?.outputs ?? {}) !== JSON.stringify(step.new?.outputs ?? {});
     }
     // New settings of a provider must reach the state, because refreshes and deletions read them there.
-    const isProviderUpdate = step.op === "update" && step.type.startsWith("pulumi:providers:");
+    const isProviderUpdate = step.op === "update" && isOfFamily(step.type, "provider");
     if (!isCustom(step) && !isProviderUpdate) return;
     this.seen.add(step.urn);
     this.running.delete(step.urn);
@@ -187,12 +188,12 @@ export class Tracker {
 type Step = NonNullable<EngineEvent["resourcePreEvent"]>["metadata"];
 
 function isCustom(step: Step): boolean {
-  return (step.new ?? step.old)?.custom === true && !step.type.startsWith("pulumi:");
+  return (step.new ?? step.old)?.custom === true && !isOfFamily(step.type, "pulumi");
 }
 
 /** Only components of this project have short messages; those of providers do not fit into a line. */
 function isComponent(urn: string): boolean {
-  return urn.split("::")[2]?.split("$").at(-1)?.startsWith("orrery:") ?? false;
+  return isOfFamily(fullTypeOf(urn), "orrery");
 }
 
 function isWaitingBootstrap(urn: string, text: string): boolean {

@@ -1,23 +1,8 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { hostname } from "node:os";
 import type { EngineStack } from "../engine/engine.ts";
+import type { Lock } from "../state/locks.ts";
 import { updateInProgress } from "./cloud-locks.ts";
-
-/** A lock of a self-managed backend, such as files or S3. */
-export interface Lock {
-  pid: number;
-  hostname: string;
-  username: string;
-}
-
-/**
- * Returns the locks in an error message of the CLI.
- * Source: github.com/pulumi/pulumi, v3.279.0: pkg/backend/diy/lock.go (`checkForLock`).
- */
-export function locksIn(message: string): Lock[] {
-  const lines = message.matchAll(/: created by (.*)@([^@\s]*) \(pid (\d+)\) at /g);
-  return [...lines].map(([, username = "", hostname = "", pid]) => ({ pid: Number(pid), hostname, username }));
-}
 
 /**
  * Removes the locks of ended processes.
@@ -26,7 +11,7 @@ export function locksIn(message: string): Lock[] {
  */
 export async function breakStaleLocks(stack: EngineStack, endedHost?: string): Promise<void> {
   if (stack.canBeInCloud) await cancelStaleUpdate(stack, endedHost);
-  const locks = locksIn(await stack.tryLock());
+  const locks = await stack.locks();
   const alive = locks.find((lock) => !isStale(lock) && (lock.hostname !== endedHost || endedHost === hostname()));
   if (alive) throw lockedBy(`process ${alive.pid} of ${alive.username} on ${alive.hostname}`, stack);
   if (locks.length > 0) await stack.cancel();

@@ -1,34 +1,11 @@
-import { resourceOf } from "../progress/urn.ts";
-import { asCreated, type Bag, type DeploymentResource, identityOf } from "./identities.ts";
-import { differenceOf } from "./ownership.ts";
-import { secretKey } from "./state-secrets.ts";
+import { types, isOfFamily } from "../../facts/resource-types.ts";
+import { resourceOf } from "../../facts/urn.ts";
+import { identityOf, differenceOf } from "../../facts/lost-objects.ts";
+import { type Bag, type DeploymentResource, type PendingOperation, type ExportedState, resourcesOf, withResources, withValues } from "../state/format.ts";
+import { asCreated } from "../state/private-fields.ts";
 import { withoutLostDisks } from "./vm-disks.ts";
 
-/** An interrupted operation of the engine with an unknown result. */
-export interface PendingOperation {
-  resource: DeploymentResource;
-  /** `creating`, `updating`, `deleting`, `reading`. */
-  type: string;
-}
-
-/** A stack's state in the format of `pulumi stack export`. Other fields are kept unchanged. */
-export interface ExportedState extends Bag {
-  deployment?: Bag & {
-    resources?: DeploymentResource[];
-    pending_operations?: PendingOperation[];
-  };
-}
-
-/** Returns the outputs of the stack without secrets; undefined if it has none. */
-export function plainOutputs({ deployment }: ExportedState): Bag | undefined {
-  const root = deployment?.resources?.find(({ type }) => type === "pulumi:pulumi:Stack");
-  const outputs = Object.entries(root?.outputs ?? {});
-  if (outputs.length === 0) return undefined;
-  return Object.fromEntries(outputs.filter(([, value]) => !JSON.stringify(value).includes(secretKey)));
-}
-
 export interface Repair {
-  /** Objects that may exist: they were added to the state and must be refreshed. */
   state: ExportedState;
   /** Objects that may exist: the state contains them, and they must be refreshed. */
   adopted: { urn: string; id: string }[];
@@ -54,7 +31,7 @@ const interruptedUpdate = "its last update was interrupted";
  * Source: github.com/pulumi/pulumi v3.259.0, pkg/resource/deploy/step_generator.go (`hasInitErrors`).
  */
 function wasUpdateInterrupted({ urn, type }: DeploymentResource, pending: readonly PendingOperation[]): boolean {
-  if (!type.startsWith("kubernetes:")) return false;
+  if (!isOfFamily(type, "kubernetes")) return false;
   return pending.some((operation) => operation.type === "updating" && operation.resource.urn === urn);
 }
 
@@ -66,7 +43,10 @@ export function repair(exported: ExportedState): Repair {
   const { resources: recorded = [], pending_operations: pending = [], ...rest } = exported.deployment ?? {};
   const hasFailed = ({ initErrors }: DeploymentResource) => Array.isArray(initErrors) && initErrors.length > 0;
   const outdated = recorded.flatMap((each) =>
-    (/^proxmoxve:.*Legacy$/.test(each.type) && hasFailed(each)) || withoutLostDisks(each) !== each ? each.urn : [],
+    (isOfFamily(each.type, "proxmox") && each.type.endsWith("Legacy") && hasFailed(each)) ||
+    withoutLostDisks(each) !== each
+      ? each.urn
+      : [],
   );
   const result: Repair = { state: exported, adopted: [], cleared: [], outdated };
   const resources = recorded
@@ -93,7 +73,7 @@ export function repair(exported: ExportedState): Repair {
  */
 export function withUnfinishedInstall(adopted: DeploymentResource): DeploymentResource {
   const { status } = (adopted.outputs?.status ?? {}) as Bag;
-  const isUnfinished = adopted.type === "kubernetes:helm.sh/v3:Release" && /^(pending-|failed)/.test(String(status));
+  const isUnfinished = adopted.type === types.helmRelease && /^(pending-|failed)/.test(String(status));
   return isUnfinished ? { ...adopted, initErrors: ["its installation was interrupted"] } : adopted;
 }
 
@@ -103,13 +83,13 @@ export function removeForeignObjects(
   after: ExportedState,
 ): { state: ExportedState; refused: string[] } {
   const refused: string[] = [];
-  let resources = after.deployment?.resources ?? [];
+  let resources = resourcesOf(after);
   for (const { resource, type } of before.deployment?.pending_operations ?? []) {
     const id = type === "creating" ? identityOf(resource, resources) : undefined;
     const found = resources.find((each) => each.urn === resource.urn && each.id === id);
     const known = before.deployment?.resources?.filter(({ urn }) => urn === resource.urn) ?? [];
     if (!found || known.some((each) => each.id === id)) continue;
-    const difference = differenceOf(resource, found);
+    const difference = differenceOf(resource, found.outputs);
     if (!difference) continue;
     refused.push(`${resourceOf(resource.urn)} exists as ${id} but belongs to another tool: ${difference}`);
     // Keeps the resource that it should have replaced.
@@ -117,7 +97,7 @@ export function removeForeignObjects(
       .filter((each) => each !== found)
       .map((each) => known.find(({ urn, id: old }) => urn === each.urn && old === each.id) ?? each);
   }
-  return { state: { ...after, deployment: { ...after.deployment, resources } }, refused };
+  return { state: withResources(after, resources), refused };
 }
 
 /**
@@ -126,17 +106,18 @@ export function removeForeignObjects(
  * Source: github.com/pulumi/pulumi, v3.259.0: pkg/resource/deploy/deployment_executor.go (`refresh`).
  */
 export function withEndpoint(exported: ExportedState, endpoint?: string): ExportedState | undefined {
-  const resources = exported.deployment?.resources ?? [];
-  const provider = resources.find(({ type }) => type === "pulumi:providers:proxmoxve");
+  const resources = resourcesOf(exported);
+  const provider = resources.find(({ type }) => type === types.proxmoxProvider);
   if (!provider || !endpoint || provider.inputs?.endpoint === endpoint) return undefined;
-  const [inputs, outputs] = [provider.inputs, provider.outputs].map((bag) => ({ ...bag, endpoint }));
-  const changed = resources.map((each) => (each === provider ? { ...each, inputs, outputs } : each));
-  return { ...exported, deployment: { ...exported.deployment, resources: changed } };
+  return withResources(
+    exported,
+    resources.map((each) => (each === provider ? withValues(each, { endpoint }) : each)),
+  );
 }
 
 /** A security group whose rules were not all created exists under its name instead of its temporary ID. */
 function settleGroup(resource: DeploymentResource, result: Repair): DeploymentResource {
-  if (!temporaryGroupId.test(resource.id ?? "") || !resource.type.endsWith(":GroupLegacy")) return { ...resource };
+  if (!temporaryGroupId.test(resource.id ?? "") || resource.type !== types.securityGroup) return { ...resource };
   const id = identityOf(resource, []);
   if (id === undefined) return { ...resource };
   result.adopted.push({ urn: resource.urn, id });

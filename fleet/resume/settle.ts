@@ -1,16 +1,11 @@
 import { rmSync } from "node:fs";
+import { isOfFamily } from "../../facts/resource-types.ts";
+import { marksOf } from "../../facts/lost-objects.ts";
+import { type DeploymentResource, type ExportedState, resourcesOf, withResources } from "../state/format.ts";
 import type { EngineStack, OperationOptions } from "../engine/engine.ts";
-import { type DeploymentResource, marksOf } from "./identities.ts";
 import { breakStaleLocks } from "./locks.ts";
 import { readNotes, withNotes, writeNotes } from "./pending-creations.ts";
-import {
-  type ExportedState,
-  type Repair,
-  removeForeignObjects,
-  repair,
-  withEndpoint,
-  withUnfinishedInstall,
-} from "./repair.ts";
+import { type Repair, removeForeignObjects, repair, withEndpoint, withUnfinishedInstall } from "./repair.ts";
 import { withoutLostDisks } from "./vm-disks.ts";
 
 /** Resolved operations of an interrupted run, by URN. */
@@ -34,12 +29,12 @@ export async function settle(stack: EngineStack, options: OperationOptions, conf
   const notes = readNotes(stack.notesFile);
   if (notes.length === 0 && isSettled(repair(stack.opened)) && !withEndpoint(stack.opened, endpoint)) return nothing;
   // Another run may have finished in the meantime, so the state is read again.
-  const exported = await stack.exportState();
+  const exported = await stack.state.read();
   const moved = withEndpoint(exported, endpoint);
   const before = withNotes(moved ?? exported, notes);
   // An import removes interrupted operations. Those are resolved with the new endpoint.
-  if (moved && isSettled(repair(before))) await stack.importState(moved);
-  return settleState(stack, before, options);
+  if (moved && isSettled(repair(before))) await stack.state.replace(exported, moved);
+  return settleState(stack, exported, before, options);
 }
 
 /** Text that replaces secrets in the engine's events. */
@@ -55,7 +50,7 @@ export async function settleFailed(
   options: OperationOptions,
 ): Promise<Settled> {
   if (failed.length === 0) return nothing;
-  const exported = await stack.exportState();
+  const exported = await stack.state.read();
   const { resources = [], pending_operations: pending = [] } = exported.deployment ?? {};
   const known = new Set<unknown>([undefined, ...resources.map(({ urn }) => urn)]);
   const noted = failed.filter(
@@ -63,17 +58,26 @@ export async function settleFailed(
   );
   if (noted.length === 0) return nothing;
   // No existing object can depend on a resource whose creation failed, so `destroy` deletes it first.
-  const existing = resources.filter((each) => each.custom && !each.type.startsWith("pulumi:") && !each.delete);
+  const existing = resources.filter((each) => each.custom && !isOfFamily(each.type, "pulumi") && !each.delete);
   const urns = new Set(existing.map(({ urn }) => urn));
   const creations = noted.map((resource) => {
     const dependencies = [...urns].filter((urn) => urn !== resource.urn);
     return { resource: { ...resource, dependencies }, type: "creating" };
   });
   const deployment = { ...exported.deployment, pending_operations: [...pending, ...creations] };
-  return settleState(stack, { ...exported, deployment }, options);
+  return settleState(stack, exported, { ...exported, deployment }, options);
 }
 
-async function settleState(stack: EngineStack, before: ExportedState, options: OperationOptions): Promise<Settled> {
+/**
+ * @param stored the state in the backend
+ * @param before that state with all operations to resolve
+ */
+async function settleState(
+  stack: EngineStack,
+  stored: ExportedState,
+  before: ExportedState,
+  options: OperationOptions,
+): Promise<Settled> {
   const repaired = repair(before);
   if (isSettled(repaired)) {
     rmSync(stack.notesFile, { force: true });
@@ -83,24 +87,21 @@ async function settleState(stack: EngineStack, before: ExportedState, options: O
   const adopting = [...adopted.map(({ urn }) => urn), ...outdated];
   const open = before.deployment?.pending_operations?.filter(({ resource }) => adopting.includes(resource.urn)) ?? [];
   if (open.length > 0) writeNotes(stack.notesFile, open);
-  await stack.importState(state);
-  if (adopting.length > 0) {
-    try {
-      await stack.refresh(adopting, options);
-    } catch (error) {
-      // The result is still unknown, so the next run must search again.
-      await stack.importState(before);
-      throw error;
-    }
-  }
-  const { state: owned, refused } = removeForeignObjects(before, await stack.exportState());
-  const read = owned.deployment?.resources ?? [];
+  const refreshed = await stack.state.search(stored, {
+    state,
+    urns: adopting,
+    refresh: (urns) => stack.refresh(urns, options),
+    // The result is still unknown, so the next run must search again.
+    fallback: before,
+  });
+  const { state: owned, refused } = removeForeignObjects(before, refreshed);
+  const read = resourcesOf(owned);
   // The refresh keeps an entry for each disk that a failed update has not created.
   const resources = read
     .map((each) => withoutLostDisks(each))
     .map((each) => (adopted.some(({ urn }) => urn === each.urn) ? withUnfinishedInstall(each) : each));
   if (refused.length > 0 || resources.some((each, index) => each !== read[index]))
-    await stack.importState({ ...owned, deployment: { ...owned.deployment, resources } });
+    await stack.state.replace(refreshed, withResources(owned, resources));
   rmSync(stack.notesFile, { force: true });
   const present = adopted.filter(({ urn, id }) => resources.some((each) => each.urn === urn && each.id === id));
   const gone = adopted.filter((object) => !present.includes(object));

@@ -4,8 +4,11 @@
  * Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: proxmoxtf/resource/vm/disk/disk.go (`Read`, `Update`) and
  * proxmoxtf/resource/vm/vm.go (`vmPlanDiskLocationAndSizeChanges`).
  */
+
+import { isOfFamily } from "../../facts/resource-types.ts";
+import type { Bag, DeploymentResource } from "../state/format.ts";
+import { withoutTypeDescription } from "../state/private-fields.ts";
 import { isPodVolume } from "../../machines/proxmox/vm-changes.ts";
-import type { Bag, DeploymentResource } from "./identities.ts";
 
 /**
  * Returns a resource without such entries; the same object if nothing changes. Before another disk, an empty entry stays,
@@ -14,15 +17,14 @@ import type { Bag, DeploymentResource } from "./identities.ts";
  */
 export function withoutLostDisks(resource: DeploymentResource, isImported = keepsDisks(resource)): DeploymentResource {
   const { type, inputs, outputs } = resource;
-  if (!type.startsWith("proxmoxve:") || !Array.isArray(outputs?.disks)) return resource;
+  if (!isOfFamily(type, "proxmox") || !Array.isArray(outputs?.disks)) return resource;
   const disks: (Bag | null)[] = outputs.disks;
   const isOwn = disks.map((disk) => Boolean(disk?.interface) && !isPodVolume(disk?.pathInDatastore));
   const needsEntry = (index: number) => !isImported && index < isOwn.lastIndexOf(true);
   if (disks.every((disk, index) => isOwn[index] || (needsEntry(index) && !disk?.interface))) return resource;
   const entriesAt = (disk: unknown, index: number) => (isOwn[index] ? [disk] : needsEntry(index) ? [{}] : []);
-  // The bridge describes the types of a state by position, and does without that description.
-  const corrected = ({ disks, __pulumi_raw_state_delta: _types, ...others }: Bag = {}): Bag => ({
-    ...others,
+  const corrected = ({ disks, ...others }: Bag = {}): Bag => ({
+    ...withoutTypeDescription(others),
     ...(Array.isArray(disks) ? { disks: disks.flatMap(entriesAt) } : {}),
   });
   return { ...resource, inputs: corrected(inputs), outputs: corrected(outputs) };

@@ -1,3 +1,5 @@
+import { types } from "../../facts/resource-types.ts";
+import { chainOf, fullTypeOf } from "../../facts/urn.ts";
 import type { StackOutcome } from "../run/outcome.ts";
 import type { StackReview } from "./stack-review.ts";
 
@@ -10,14 +12,17 @@ export function durationOf({ upgrade = "", changes, comparison }: StackOutcome, 
   if (measured) return measured;
   const { before, after } = comparison ?? {};
   const hasNewKubernetes = before?.release && before.release.kubernetes !== after?.release?.kubernetes;
-  const count = (pattern: RegExp) => changes.filter(({ urn, operation }) => pattern.test(`${operation} ${urn}`)).length;
+  const count = (wanted: string, matches: (urn: string) => boolean) =>
+    changes.filter(({ urn, operation }) => operation === wanted && matches(urn)).length;
+  const isImage = (urn: string) => chainOf(urn).slice(0, -1).includes(types.talosImage);
+  const isNode = (urn: string) => fullTypeOf(urn) === types.configurationApply;
   const minutes = Math.ceil(
-    assumed.image * Math.min(1, count(/^create .*TalosImage\$/)) +
+    assumed.image * Math.min(1, count("create", isImage)) +
       assumed.newNodes * Math.min(1, review.newNodes.length) +
       assumed.reboot * review.reboots.length +
       assumed.kubernetes * (hasNewKubernetes ? before.nodes.length : 0) +
-      assumed.removal * count(/^delete .*:ConfigurationApply::/) +
-      assumed.nodeChange * count(/^update .*:ConfigurationApply::/) +
+      assumed.removal * count("delete", isNode) +
+      assumed.nodeChange * count("update", isNode) +
       assumed.addon * review.addons.length,
   );
   if (minutes <= 1) return "roughly 1 minute";

@@ -1,6 +1,7 @@
 /** Selects from the preview of a stack what a reviewer must know. */
 
-import { nameOf, resourceOf, typeOf } from "../progress/urn.ts";
+import { types } from "../../facts/resource-types.ts";
+import { fullTypeOf, nameOf, resourceOf } from "../../facts/urn.ts";
 import type { StackOutcome } from "../run/outcome.ts";
 import { type Comparison, type StackView, type Versions, viewOf } from "./comparison.ts";
 
@@ -102,7 +103,7 @@ function nodeChangesOf({ changes }: StackOutcome, { nodes }: StackView): string[
 }
 
 function deletedNodes({ changes }: StackOutcome, { before, after }: Comparison): string[] {
-  const vms = changes.filter(({ urn, operation }) => typeOf(urn) === "VmLegacy" && /delete|replace/.test(operation));
+  const vms = changes.filter(({ urn, operation }) => fullTypeOf(urn) === types.vm && /delete|replace/.test(operation));
   const metal = missingIn(after.nodes, before.nodes).filter(({ host }) => host === undefined);
   return sorted([
     ...vms.map(
@@ -111,7 +112,7 @@ function deletedNodes({ changes }: StackOutcome, { before, after }: Comparison):
     ),
     ...metal.map(({ name }) => `${name}: leaves the cluster; the machine is kept`),
     ...changes.flatMap(({ urn, operation }) =>
-      operation === "delete" && typeOf(urn) === "PersistentVolumeClaim" ? resourceOf(urn) : [],
+      operation === "delete" && fullTypeOf(urn) === types.volumeClaim ? resourceOf(urn) : [],
     ),
   ]);
 }

@@ -5,6 +5,7 @@ import { fetchKubeconfig } from "../../operations/rotation/fetch-kubeconfig.ts";
 import { fleetCommand } from "../command-line/arguments.ts";
 import type { EngineStack, StackOutputs } from "../engine/engine.ts";
 import type { Work } from "../run/work.ts";
+import { resourcesOf } from "../state/format.ts";
 import { authorityIn } from "./state-edits.ts";
 
 /** Time for the control planes to issue a kubeconfig. */
@@ -37,8 +38,8 @@ export async function withValidCredentials(stack: EngineStack, outputs: StackOut
   const talos = release?.talos ?? "";
   const valid = { ...outputs };
   if (isExpired(outputs.talosconfig)) {
-    const { deployment } = JSON.parse(await stack.run(["stack", "export", "--show-secrets"]));
-    const client = await issueTalosClient(authorityIn(deployment.resources, "talos"), talos);
+    const resources = resourcesOf(await stack.state.read({ showSecrets: true }));
+    const client = await issueTalosClient(authorityIn(resources, "talos"), talos);
     valid.talosconfig = withCredentials(String(outputs.talosconfig), client);
   }
   if (isExpired(outputs.kubeconfig)) {

@@ -3,6 +3,10 @@
  * `Kubeconfig` only fetches again before its certificate expires.
  */
 import { isObject } from "../../config/is-object.ts";
+import { types, isOfFamily } from "../../facts/resource-types.ts";
+import { urnOf, stackOf, chainOf, fullTypeOf, nameOf } from "../../facts/urn.ts";
+import type { Bag, DeploymentResource } from "../state/format.ts";
+import { asSecret, isPlainSecret, revealed } from "../state/secrets.ts";
 import { sha256 } from "../../io/checksums.ts";
 import {
   bundleKeys,
@@ -12,10 +16,7 @@ import {
   withCredentials,
 } from "../../operations/rotation/certificates.ts";
 import { type Change, configurationAfter } from "../../operations/rotation/configuration.ts";
-import { type Api, type Authority, type RotationRecord, recordType } from "../../operations/rotation/record.ts";
-import { secretsType } from "../import/secrets-state.ts";
-import type { Bag, DeploymentResource } from "../resume/identities.ts";
-import { asSecret, isPlainSecret, revealed } from "../resume/state-secrets.ts";
+import type { Api, Authority, RotationRecord } from "../../operations/rotation/record.ts";
 
 /** Applies `edit` to every value, innermost first. Secrets stay secret. */
 function edited(value: unknown, edit: (value: unknown) => unknown): unknown {
@@ -27,7 +28,9 @@ function edited(value: unknown, edit: (value: unknown) => unknown): unknown {
 
 /** Returns the cluster's secrets. Other components can also have secrets. */
 export function machineSecretsIn<T>(resources: DeploymentResource[]): T {
-  const secrets = resources.findLast(({ urn }) => urn.includes(`:TalosCluster$${secretsType}::`));
+  const secrets = resources.findLast(
+    ({ urn }) => fullTypeOf(urn) === types.secrets && chainOf(urn).at(-2) === types.talosCluster,
+  );
   return revealed<T>(secrets?.outputs?.machineSecrets ?? {});
 }
 
@@ -39,26 +42,23 @@ export function authorityIn(resources: DeploymentResource[], api: Api): Authorit
 }
 
 export function recordIn(resources: DeploymentResource[]): RotationRecord | undefined {
-  const found = resources.find(({ type }) => type === recordType);
+  const found = resources.find(({ type }) => type === types.rotation);
   return found && revealed(found.outputs);
 }
 
 /** Sets or removes the record. It has no parent, so that a destroy deletes it last. */
 export function withRecord(resources: DeploymentResource[], record?: RotationRecord): DeploymentResource[] {
-  const others = resources.filter(({ type }) => type !== recordType);
+  const others = resources.filter(({ type }) => type !== types.rotation);
   if (!record) return others;
-  const [stack, project] = resources[0]?.urn.split("::") ?? [];
+  const urn = urnOf(stackOf(resources[0]?.urn ?? ""), [types.rotation], "rotation");
   const outputs = { ...record, authority: asSecret(record.authority) };
-  return [
-    ...others,
-    { urn: `${stack}::${project}::${recordType}::rotation`, custom: false, type: recordType, outputs },
-  ];
+  return [...others, { urn, custom: false, type: types.rotation, outputs }];
 }
 
 /** Replaces the client credentials for an API in a resource: in talosconfigs, in kubeconfigs, and in their parts. */
 export function withClient(resource: DeploymentResource, ca: string, credentials: Credentials): DeploymentResource {
   // Objects in Kubernetes can contain a user's own copy, which the state must show as it is.
-  if (resource.type.startsWith("kubernetes:")) return resource;
+  if (isOfFamily(resource.type, "kubernetes")) return resource;
   const authority = pemOf(ca);
   const isOwn = (found: unknown) => typeof found === "string" && pemOf(found).includes(authority);
   return edited(resource, (value) => {
@@ -80,7 +80,8 @@ export function withClient(resource: DeploymentResource, ca: string, credentials
 export function withAuthority(resource: DeploymentResource, change: Change, leftOut: string[]) {
   const { type, urn } = resource;
   const { api, old, next } = change;
-  if (!type.startsWith("talos:machine/") || leftOut.some((node) => urn.endsWith(`Apply::${node}`))) return resource;
+  const isLeftOut = type === types.configurationApply && leftOut.includes(nameOf(urn));
+  if (!isOfFamily(type, "talosMachine") || isLeftOut) return resource;
   const replace = (text: string) => text.replaceAll(old.crt, next.crt).replaceAll(old.key, next.key);
   const applied = revealed<Bag>(resource.inputs ?? {}).machineConfigurationInputWo;
   const replaced = new Map<string, string>();

@@ -2,6 +2,7 @@ import { setLabSecrets } from "../lab/random-secrets.ts";
 import { projectSettings } from "../project/project-settings.ts";
 import { settle } from "../resume/settle.ts";
 import { removeTornSidecars } from "../resume/sidecars.ts";
+import { resourcesOf } from "../state/format.ts";
 import { removeClusterFiles } from "../summary/cluster-files.ts";
 import type { Work } from "./work.ts";
 
@@ -13,7 +14,7 @@ export async function destroy(work: Work): Promise<void> {
   work.outcome.result = "absent";
   if (!stack) return;
   work.note(await settle(stack, opening, selection.files.shared.proxmox.endpoint));
-  const resources = (await stack.exportState()).deployment?.resources ?? [];
+  const resources = resourcesOf(await stack.state.read());
   if (resources.length === 0) return;
   // The program runs during a destroy and requires all secrets, including new ones.
   const plan = selection.plans[work.stack];

@@ -1,6 +1,7 @@
+import { types } from "../../facts/resource-types.ts";
+import { fullTypeOf, nameOf, resourceOf } from "../../facts/urn.ts";
 import { lostEngine } from "../../stacks/names.ts";
 import type { Tracker } from "../progress/tracker.ts";
-import { nameOf, resourceOf } from "../progress/urn.ts";
 
 export interface Failure {
   /** Phase in which the operation failed: `deploying`. */
@@ -92,7 +93,7 @@ export function failureOf(error: unknown, context: FailureContext): Failure {
   const causes = tracker.errors
     .filter(({ text }) => !ignored.some((pattern) => pattern.test(text)))
     .map(({ urn, text }) => ({
-      resource: urn && !urn.includes("::pulumi:pulumi:Stack::") ? resourceOf(urn) : undefined,
+      resource: urn && fullTypeOf(urn) !== types.stack ? resourceOf(urn) : undefined,
       message: withoutOrigin(text),
     }));
   const reported = [...new Map(causes.map((cause) => [`${cause.resource}/${cause.message}`, cause])).values()];

@@ -4,9 +4,9 @@ import type { EngineStack } from "../engine/engine.ts";
 import { isUpToDate } from "../engine/last-up.ts";
 import { setLabSecrets } from "../lab/random-secrets.ts";
 import { managedByGitIn } from "../resume/git-managed.ts";
-import { plainOutputs } from "../resume/repair.ts";
 import { viewOf } from "../review/comparison.ts";
 import { expiryProblem } from "../rotation/expired.ts";
+import { plainOutputs } from "../state/secrets.ts";
 import type { Work } from "./work.ts";
 
 /** Shows the changes that `up` would make. Creates an empty stack to plan in if there is none. */

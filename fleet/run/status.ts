@@ -1,3 +1,4 @@
+import { isOfFamily } from "../../facts/resource-types.ts";
 import { unfinishedRotation } from "../../operations/rotation/record.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { backupStatus, storeOf } from "../backup/backup-status.ts";
@@ -44,7 +45,8 @@ export async function status(work: Work): Promise<void> {
   // Imported on demand, because it loads the Pulumi SDK.
   if (work.context.request.json) await (await import("../summary/read-details.ts")).addDetails(work, stack, outputs);
   work.outcome.result = work.outcome.summary ? "shown" : "absent";
-  const resources = stack?.opened.deployment?.resources?.filter(({ type }) => !/^(pulumi|orrery):/.test(type)) ?? [];
+  const resources =
+    stack?.opened.deployment?.resources?.filter(({ type }) => !isOfFamily(type, "pulumi", "orrery")) ?? [];
   if (work.outcome.summary || resources.length === 0) return;
   const retry = fleetCommand("up", [work.stack], work.context.request);
   work.outcome.warnings.push(

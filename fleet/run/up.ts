@@ -2,6 +2,10 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { ConfigError } from "../../config/problems.ts";
 import { leavesVm } from "../../facts/message.ts";
+import { types, isOfFamily } from "../../facts/resource-types.ts";
+import { fullTypeOf, nameOf, isPartOf } from "../../facts/urn.ts";
+import { resourcesOf } from "../state/format.ts";
+import { plainOutputs } from "../state/secrets.ts";
 import { abandonRestore, restoreRecordIn } from "../../operations/backup/restore-record.ts";
 import { waitForNodes } from "../../operations/health/node-states.ts";
 import { vmsOf } from "../../stacks/checks/vm-id-conflicts.ts";
@@ -14,7 +18,6 @@ import { deployRefreshed } from "../engine/refresh.ts";
 import { setLabSecrets } from "../lab/random-secrets.ts";
 import { projectSettings } from "../project/project-settings.ts";
 import { leftToGit } from "../resume/git-managed.ts";
-import { plainOutputs } from "../resume/repair.ts";
 import { handBack, takeOver } from "../resume/runner-tag.ts";
 import { settle, settleFailed } from "../resume/settle.ts";
 import { removeTornSidecars } from "../resume/sidecars.ts";
@@ -74,12 +77,11 @@ async function emptyNode(work: Work, stack: EngineStack, node: string, { facts }
       `cannot replace ${node}: it is not a VM of cluster ${facts.name}; available: ${machines.join(", ")}`,
     );
   }
-  const machine = machinesIn(stack).find((urn) => urn.endsWith(`:VmLegacy::${node}`));
+  const machine = machinesIn(stack).find((urn) => fullTypeOf(urn) === types.vm && nameOf(urn) === node);
   if (!machine) return;
   await clearLastUp(work, stack);
   await stack.refresh([machine], work.begin(`searching for the VM of ${node}`));
-  const { deployment } = await stack.exportState();
-  if (!deployment?.resources?.some(({ urn }) => urn === machine)) return;
+  if (!resourcesOf(await stack.state.read()).some(({ urn }) => urn === machine)) return;
   work.touched = true;
   await stack.emptyNode(node, machine, work.begin(`removing ${node} and its system disk`));
 }
@@ -147,8 +149,8 @@ function report({ outcome, tracker }: Work): void {
 
 /** Returns the URNs of the VMs of a cluster's nodes, and of their firewalls. */
 function machinesIn({ opened }: EngineStack): string[] {
-  const urns = (opened.deployment?.resources ?? []).map(({ urn }) => urn);
-  return urns.filter((urn) => /::orrery:index:TalosCluster\$proxmoxve:/.test(urn));
+  const urns = resourcesOf(opened).map(({ urn }) => urn);
+  return urns.filter((urn) => isPartOf(urn, types.talosCluster) && isOfFamily(fullTypeOf(urn), "proxmox"));
 }
 
 /**

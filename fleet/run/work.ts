@@ -1,9 +1,9 @@
+import { resourceOf } from "../../facts/urn.ts";
 import type { FaultRule } from "../../lab/world/faults.ts";
 import type { FleetRequest } from "../command-line/arguments.ts";
 import type { Engine, OperationOptions } from "../engine/engine.ts";
 import type { Display } from "../progress/display.ts";
 import { type Change, Tracker } from "../progress/tracker.ts";
-import { resourceOf } from "../progress/urn.ts";
 import type { Folders } from "../project/folders.ts";
 import type { Settled } from "../resume/settle.ts";
 import { emptyOutcome, type StackOutcome } from "./outcome.ts";

@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { backendUrl } from "../backend/login.ts";
 import { fileBackend } from "../engine/cli.ts";
 import { projectSettings } from "../project/project-settings.ts";
-import type { ExportedState } from "../resume/repair.ts";
+import type { ExportedState } from "./format.ts";
 
 /** Parameters of a backend's URL that do not change where its files are. */
 const knownParameters = ["metadata", "no_tmp_dir", "create_dir"];

@@ -4,7 +4,7 @@ import { writeAtomically } from "../../io/write-atomically.ts";
 import { writeStoreFile } from "../backup/backup-status.ts";
 import type { StackOutputs } from "../engine/engine.ts";
 import type { Folders } from "../project/folders.ts";
-import type { ExportedState } from "../resume/repair.ts";
+import type { ExportedState } from "../state/format.ts";
 
 export function clusterFiles(folders: Folders, stack: string): { kubeconfig: string; talosconfig: string } {
   const folder = join(folders.root, stack);

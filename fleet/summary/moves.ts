@@ -1,6 +1,6 @@
 import { chartKinds } from "../../catalogue/addon.ts";
+import { typeOf, nameOf, resourceOf } from "../../facts/urn.ts";
 import type { Change } from "../progress/tracker.ts";
-import { nameOf, resourceOf, typeOf } from "../progress/urn.ts";
 
 /** A changed delivery: resources of the old one are deleted, and the workloads keep running. */
 export interface Move {

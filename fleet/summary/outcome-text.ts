@@ -1,8 +1,8 @@
 import Table from "cli-table3";
 import { printable } from "../../config/printable.ts";
+import { typeOf, nameOf, resourceOf } from "../../facts/urn.ts";
 import { backupText } from "../backup/backup-status.ts";
 import { duration } from "../progress/format.ts";
-import { nameOf, resourceOf, typeOf } from "../progress/urn.ts";
 import { renderFailure } from "../run/failure.ts";
 import { countChanges, describeChanges, type FleetOutcome, type StackOutcome } from "../run/outcome.ts";
 import { renderMoves } from "./moves.ts";

@@ -80,9 +80,12 @@ async function respond(dataCenter: DataCenter, vms: VirtualMachines, request: In
   const [, pos] = /^\/firewall\/rules\/(\d+)$/.exec(rest) ?? [];
   const rules = dataCenter.state.firewall[`vm/${vmId}`]?.rules ?? [];
   if (method === "GET" && rest === "/firewall/rules") {
-    return rules.map(({ securityGroup, action, type }, index) =>
-      securityGroup ? { pos: index, type: "group", action: securityGroup } : { pos: index, type, action },
-    );
+    return rules.map(({ securityGroup, action, type, comment, enabled = true }, index) => ({
+      ...(securityGroup ? { type: "group", action: securityGroup } : { type, action }),
+      pos: index,
+      enable: Number(enabled),
+      comment: comment || undefined,
+    }));
   }
   if (method === "PUT" && rest === "/firewall/options") {
     const enabled = new URLSearchParams(await text(request)).get("enable") === "1";

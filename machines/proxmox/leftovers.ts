@@ -4,6 +4,8 @@
  * that were deleted too early and the system disks of emptied nodes, and disables firewalls without rules.
  */
 import * as pulumi from "@pulumi/pulumi";
+import { types } from "../../facts/resource-types.ts";
+import { apiPathOf, isOwnReply } from "../../facts/lost-objects.ts";
 import type { ProxmoxApi } from "./api.ts";
 import { isEmptied } from "./vm-changes.ts";
 
@@ -22,26 +24,8 @@ interface VmLegacyState {
 
 type Bag = Record<string, unknown>;
 
-/** Objects of the SDN: their path, and the properties by which they are recognized. */
-const sdnObjects: Record<string, (inputs: Bag) => { path: string; marks: Bag }> = {
-  "proxmoxve:sdn/vnet:Vnet": ({ resourceId, zone, tag, alias }) => ({
-    path: `/cluster/sdn/vnets/${resourceId}`,
-    marks: { zone, tag, alias },
-  }),
-  "proxmoxve:sdn/zone/evpn:Evpn": ({ resourceId, controller, vrfVxlan }) => ({
-    path: `/cluster/sdn/zones/${resourceId}`,
-    marks: { controller, "vrf-vxlan": vrfVxlan },
-  }),
-  "proxmoxve:sdn/controller/evpn:Evpn": ({ sdnControllerEvpnId, asn }) => ({
-    path: `/cluster/sdn/controllers/${sdnControllerEvpnId}`,
-    marks: { asn },
-  }),
-};
-
-const types = [
-  ...["proxmoxve:index/vmLegacy:VmLegacy", "proxmoxve:firewall/rulesLegacy:RulesLegacy", "proxmoxve:sdn/subnet:Subnet"],
-  ...Object.keys(sdnObjects),
-];
+/** Types of the resources whose objects are deleted. */
+const cleared: string[] = [types.vm, types.firewallRules, types.subnet, types.vnet, types.sdnZone, types.sdnController];
 
 /** Clears the way for resources that are not in the state, each before its creation, and for deletions of VMs. */
 export class Leftovers {
@@ -62,11 +46,11 @@ export class Leftovers {
     const replace = new pulumi.ResourceHook("missing-vm", ({ oldOutputs = {} }) => this.replaceMissing(oldOutputs));
     const filter = new pulumi.ResourceHook("vm-firewall", (args) => this.enableFirewall(args));
     const hooksOf: Record<string, Partial<Record<"beforeUpdate" | "beforeDelete", pulumi.ResourceHook>>> = {
-      "proxmoxve:index/vmLegacy:VmLegacy": { beforeUpdate: renew, beforeDelete: replace },
-      "proxmoxve:firewall/rulesLegacy:RulesLegacy": { beforeUpdate: filter },
+      [types.vm]: { beforeUpdate: renew, beforeDelete: replace },
+      [types.firewallRules]: { beforeUpdate: filter },
     };
     pulumi.runtime.registerStackTransformation(({ type, props, opts }) => {
-      if (!types.includes(type)) return undefined;
+      if (!cleared.includes(type)) return undefined;
       const { hooks = {} }: pulumi.CustomResourceOptions = opts;
       const added = Object.entries({ beforeCreate: clear, ...hooksOf[type] }).map(([when, hook]) => [
         when,
@@ -84,14 +68,18 @@ export class Leftovers {
   private async clear({ urn, name, type, newInputs = {} }: pulumi.ResourceHookArgs): Promise<void> {
     // Replacements have other IDs.
     if (this.urns.size === 0 || this.urns.has(urn)) return;
-    if (type.endsWith(":VmLegacy")) return this.deleteVm(name);
-    if (type.endsWith(":RulesLegacy")) return this.deleteRules(newInputs);
-    if (type.endsWith(":Subnet")) return this.deleteSubnets(`/cluster/sdn/vnets/${newInputs.vnet}`, newInputs.cidr);
-    const { path, marks } = sdnObjects[type]?.(newInputs) ?? { path: "", marks: {} };
-    const found = await this.find<Bag>(path);
+    if (type === types.vm) return this.deleteVm(name);
+    // The rules of the data center also belong to other tools.
+    if (type === types.firewallRules && newInputs.vmId === undefined) return;
+    const resource = { type, inputs: newInputs };
+    const path = apiPathOf(resource) ?? "";
     // The provider reports objects of other tools.
-    if (!found || Object.entries(marks).some(([key, value]) => String(found[key]) !== String(value))) return;
-    if (type.endsWith(":Vnet")) await this.deleteSubnets(path);
+    const isOwn = (reply: unknown) => isOwnReply(resource, reply);
+    if (type === types.subnet) return this.deleteSubnets(path, (each) => each.cidr === newInputs.cidr && isOwn(each));
+    const found = await this.find<unknown>(path);
+    if (!found || !isOwn(found)) return;
+    if (type === types.firewallRules) return this.deleteRules(path, found as { pos: number }[]);
+    if (type === types.vnet) await this.deleteSubnets(`${path}/subnets`, () => true);
     await this.api.call("DELETE", path);
   }
 
@@ -160,22 +148,14 @@ export class Leftovers {
     await this.api.run("DELETE", `${path}?purge=1`);
   }
 
-  /** Deletes a VM's references to the security group. */
-  private async deleteRules({ nodeName, vmId, rules }: Bag): Promise<void> {
-    if (vmId === undefined) return;
-    const own = (rules as { securityGroup?: string }[] | undefined)?.map(({ securityGroup }) => securityGroup);
-    const path = `/nodes/${nodeName}/qemu/${vmId}/firewall/rules`;
-    const found = (await this.find<{ pos: number; type: string; action: string }[]>(path)) ?? [];
-    if (!found.every(({ type, action }) => type === "group" && own?.includes(action))) return;
+  private async deleteRules(path: string, rules: { pos: number }[]): Promise<void> {
     // The positions of later rules change with every deletion.
-    for (const { pos } of found.toReversed()) await this.api.call("DELETE", `${path}/${pos}`);
+    for (const { pos } of rules.toReversed()) await this.api.call("DELETE", `${path}/${pos}`);
   }
 
-  /** @param range of the subnet. @default all */
-  private async deleteSubnets(vnet: string, range?: unknown): Promise<void> {
-    const found = (await this.find<{ subnet: string; cidr: string }[]>(`${vnet}/subnets`)) ?? [];
-    for (const { subnet, cidr } of found) {
-      if (range === undefined || cidr === range) await this.api.call("DELETE", `${vnet}/subnets/${subnet}`);
+  private async deleteSubnets(path: string, isOwn: (subnet: Bag) => boolean): Promise<void> {
+    for (const { subnet } of (await this.find<Bag[]>(path))?.filter(isOwn) ?? []) {
+      await this.api.call("DELETE", `${path}/${subnet}`);
     }
   }
 

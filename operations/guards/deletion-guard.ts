@@ -2,6 +2,8 @@ import { AsyncResource } from "node:async_hooks";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { Command } from "@pulumi/command/local/command.js";
 import * as pulumi from "@pulumi/pulumi";
+import { types } from "../../facts/resource-types.ts";
+import { fullTypeOf, nameOf } from "../../facts/urn.ts";
 import { hookLog, refusalHook, whenRegistered } from "../hooks/hooks.ts";
 import type { DeployedStack } from "./deployed-stack.ts";
 
@@ -42,7 +44,7 @@ export class DeletionGuard extends pulumi.ComponentResource {
     // A replacement also deletes the old resource, and the rest of that `up` would pass for a destroy.
     const keep = deployed.refuseReplacement("keep-guard", () => "the deletion guard cannot be replaced", "fails");
     super(
-      "orrery:index:DeletionGuard",
+      types.deletionGuard,
       // A fixed name, so that a renamed stack keeps the resource: without its hook, the engine could not delete the old
       // one.
       "deletion-guard",
@@ -102,12 +104,11 @@ export class DeletionGuard extends pulumi.ComponentResource {
 export function collectResources(): (state: readonly string[]) => Promise<pulumi.Resource[]> {
   const resources: { resource: pulumi.Resource; key: string }[] = [];
   pulumi.runtime.registerStackTransformation(({ resource, type, name }) => {
-    resources.push({ resource, key: `${type}::${name}` });
+    resources.push({ resource, key: `${type} ${name}` });
     return undefined;
   });
   return async (state) => {
-    // A URN also contains the types of the parents: `urn:pulumi:luna::orrery::parent$type::name`.
-    const keys = new Set(state.map((urn) => urn.split("::").slice(2).join("::").split("$").at(-1)));
+    const keys = new Set(state.map((urn) => `${fullTypeOf(urn)} ${nameOf(urn)}`));
     const existing = resources.filter(({ key }) => keys.has(key)).map(({ resource }) => resource);
     const added = resources.filter(({ key }) => !keys.has(key)).map(({ resource }) => resource);
     // A component stands for all its children, including skipped ones.

@@ -1,8 +1,7 @@
 import type * as pulumi from "@pulumi/pulumi";
+import { types } from "../../facts/resource-types.ts";
+import { fullTypeOf, nameOf } from "../../facts/urn.ts";
 import { refusalHook } from "../hooks/hooks.ts";
-
-/** Type of the resource that is deleted first when a stack is destroyed. */
-export const guardType = "orrery:index:DeletionGuard";
 
 /**
  * Ends the refusal to replace an object. With `pulumi up --refresh`, the program reads the state from before the refresh,
@@ -12,7 +11,7 @@ export const ifLost = "if `--refresh` has found that it no longer exists, run `u
 
 /** Returns whether the state has a deletion guard. The first `up` creates it last. */
 function hasGuard(urns: readonly string[]): boolean {
-  return urns.some((urn) => urn.includes(`${guardType}::`));
+  return urns.some((urn) => fullTypeOf(urn) === types.deletionGuard);
 }
 
 /**
@@ -45,7 +44,7 @@ export class DeployedStack {
 
   /** Returns whether the state has a resource with this name. */
   has(resource: string): boolean {
-    return [...this.urns].some((urn) => urn.endsWith(`::${resource}`));
+    return [...this.urns].some((urn) => nameOf(urn) === resource);
   }
 
   /**

@@ -1,7 +1,6 @@
 /** The record of an unfinished rotation. It is a resource in the stack's state, which the program does not register. */
 import { orrery } from "../../config/command-name.ts";
-
-export const recordType = "orrery:index:Rotation";
+import { types } from "../../facts/resource-types.ts";
 
 export type Api = "talos" | "kubernetes";
 
@@ -41,7 +40,7 @@ export function unfinishedRotation(
   resources: readonly { type: string; outputs?: Record<string, unknown> }[],
   command = (words: string[]) => orrery(`rotate ${words.join(" ")}`),
 ): string | undefined {
-  const record = resources.find(({ type }) => type === recordType)?.outputs as RotationRecord | undefined;
+  const record = resources.find(({ type }) => type === types.rotation)?.outputs as RotationRecord | undefined;
   return (
     record &&
     `the rotation of the ${apiNames[record.api]} certificate authority of ${stack} has not finished; ` +

@@ -5,6 +5,8 @@ import { downstreamData } from "../../catalogue/lost-volumes.ts";
 import { type ClusterConfig, type Problem, problemIf, uniqueByPath } from "../../config/index.ts";
 import type { AddressPlan, Deployed, DeployedNode, NodePlan } from "../../facts/facts.ts";
 import { familyOf } from "../../facts/ranges.ts";
+import { types } from "../../facts/resource-types.ts";
+import { fullTypeOf, nameOf } from "../../facts/urn.ts";
 import { type Member, planMembers } from "../../machines/nodes/node-members.ts";
 import { fixedIdentityProblems, numberOf } from "./fixed-identities.ts";
 
@@ -208,7 +210,8 @@ export function removedClusterProblems({ urns }: Deployed, config: ClusterConfig
 
 /** Warns if running machines can lose their gateway. Another router can have taken over, so this is allowed. */
 export function removedRouterWarnings({ urns }: Deployed, { network, downstream }: ClusterConfig, name: string) {
-  const isDeployed = (router: string) => urns.some((urn) => urn.endsWith(`command:remote:Command::${name}-${router}`));
+  const isDeployed = (router: string) =>
+    urns.some((urn) => fullTypeOf(urn) === types.remoteCommand && nameOf(urn) === `${name}-${router}`);
   const hasDownstream = Object.keys(downstream?.clusters ?? {}).length > 0;
   const removed = [
     ...(network.mode !== "external" && !network.router && isDeployed("router") ? ["network.router"] : []),

@@ -1,15 +1,15 @@
 /** Finds the outputs of a cluster's last successful `up`, which the next run compares with its plan. */
-import { guardType } from "../../operations/guards/deployed-stack.ts";
 import type { State } from "../../operations/hooks/read-state.ts";
+import { types } from "../../facts/resource-types.ts";
 
 type Values = Record<string, unknown>;
 
 /** Returns the outputs of the stack. If a user's own program has chosen those, the deletion guard has the cluster's. */
 export function clusterOutputsIn(state: State): Values {
   const outputsOf = (wanted: string): Values => Object.values(state).find(({ type }) => type === wanted)?.outputs ?? {};
-  const recorded = outputsOf(guardType);
+  const recorded = outputsOf(types.deletionGuard);
   if ("nodes" in recorded) return recorded;
-  const stack = outputsOf("pulumi:pulumi:Stack");
+  const stack = outputsOf(types.stack);
   // The stack of an own program can be older than its cluster, and use the same names.
   return Object.values(state).some(({ type }) => type.startsWith("talos:") || type.startsWith("orrery:")) ? stack : {};
 }

@@ -3,6 +3,8 @@ import { releaseIn } from "../../catalogue/delivery/release-inputs.ts";
 import { deployedDownstream } from "../../components/downstream-clusters/deployed.ts";
 import { isOfCluster, nodesIn, resourcesIn } from "../../components/talos-cluster/deployed-cluster.ts";
 import type { Deployed, DeployedNode, KubernetesObject, NodePlan } from "../../facts/facts.ts";
+import { types, isOfFamily } from "../../facts/resource-types.ts";
+import { nameOf, isPartOf } from "../../facts/urn.ts";
 import { deployedAccess } from "../../machines/proxmox/cluster-api-access.ts";
 import { publicPassword } from "../../operations/backup/identity.ts";
 import type { State } from "../../operations/hooks/read-state.ts";
@@ -13,14 +15,12 @@ export type { State };
 
 /** Returns whether a state contains only the stack itself and its providers. */
 export function isEmpty(state: State): boolean {
-  return Object.values(state).every(({ type }) => type.startsWith("pulumi:"));
+  return Object.values(state).every(({ type }) => isOfFamily(type, "pulumi"));
 }
 
 export function scriptsIn(state: State): Record<string, string> {
-  const commands = Object.entries(state).filter(([, { type }]) => type === "command:local:Command");
-  return Object.fromEntries(
-    commands.map(([urn, { outputs }]) => [urn.split("::").at(-1) ?? "", String(outputs.create)]),
-  );
+  const commands = Object.entries(state).filter(([, { type }]) => type === types.localCommand);
+  return Object.fromEntries(commands.map(([urn, { outputs }]) => [nameOf(urn), String(outputs.create)]));
 }
 
 export function deployedIn(state: State): Deployed {
@@ -29,13 +29,13 @@ export function deployedIn(state: State): Deployed {
   const ofType = (wanted: string) => own.filter(({ type }) => type === wanted);
   const lastOutputs = (type: string) => ofType(type).at(-1)?.outputs;
   const stack = clusterOutputsIn(state);
-  const cluster = lastOutputs("orrery:index:TalosCluster");
-  const keys = lastOutputs("talos:machine/secrets:Secrets");
-  const commands = ofType("command:local:Command").map(({ outputs }) => outputs);
+  const cluster = lastOutputs(types.talosCluster);
+  const keys = lastOutputs(types.secrets);
+  const commands = ofType(types.localCommand).map(({ outputs }) => outputs);
   const variable = (key: string) =>
     commands.map(({ environment }) => (environment as Record<string, string> | undefined)?.[key]).find(Boolean);
-  const bootstrap = ofType("command:local:Command").find(({ name }) => !name.endsWith("-repairs"));
-  const access = lastOutputs("talos:cluster/kubeconfig:Kubeconfig");
+  const bootstrap = ofType(types.localCommand).find(({ name }) => !name.endsWith("-repairs"));
+  const access = lastOutputs(types.kubeconfig);
 
   const nodes = nodesIn(own);
   const planned = (stack.nodes ?? []) as (Pick<NodePlan, "name" | "role"> & { vmId?: number; host?: string })[];
@@ -63,9 +63,7 @@ export function deployedIn(state: State): Deployed {
     started?.kubernetes !== release?.kubernetes ||
     (schematic !== undefined && schematic !== (release?.published?.schematic ?? schematic));
   const downstream = deployedDownstream(all.map(({ outputs }) => outputs));
-  const platform = all
-    .filter(({ urn }) => urn.includes("::orrery:index:PlatformAddons$"))
-    .map(({ outputs }) => outputs);
+  const platform = all.filter(({ urn }) => isPartOf(urn, types.platformAddons)).map(({ outputs }) => outputs);
   const charts = platform.map(releaseIn);
   const reverts = Number(variable(revertsKey) ?? 0);
   const optional: Partial<Deployed> = {
@@ -92,7 +90,7 @@ export function deployedIn(state: State): Deployed {
     talosconfig: typeof talosconfig === "string" ? () => talosconfig : undefined,
     kubeconfig: access && (() => String(access.kubeconfigRaw)),
   };
-  const clusterNames = [...new Set(ofType("orrery:index:TalosCluster").map(({ name }) => name))];
+  const clusterNames = [...new Set(ofType(types.talosCluster).map(({ name }) => name))];
   const known = Object.entries(optional).filter(([, value]) => value !== undefined);
   return {
     ...Object.fromEntries(known),
@@ -104,13 +102,13 @@ export function deployedIn(state: State): Deployed {
 }
 
 function ciliumObjectsIn(state: State): KubernetesObject[] | undefined {
-  const platform = Object.entries(state).filter(([urn]) => urn.includes("::orrery:index:PlatformAddons$"));
+  const platform = Object.entries(state).filter(([urn]) => isPartOf(urn, types.platformAddons));
   const [release] =
-    platform.find(([, { type, outputs }]) => type.endsWith(":Release") && outputs.name === "cilium") ?? [];
+    platform.find(([, { type, outputs }]) => type === types.helmRelease && outputs.name === "cilium") ?? [];
   if (release === undefined) return undefined;
   return platform.flatMap(([urn, { outputs }]) => {
     const { apiVersion, kind, metadata } = outputs as Partial<KubernetesObject>;
-    const isOwn = urn.endsWith(`::${release.split("::").at(-1)}-${kind?.toLowerCase()}-${metadata?.name}`);
+    const isOwn = nameOf(urn) === `${nameOf(release)}-${kind?.toLowerCase()}-${metadata?.name}`;
     return isOwn && apiVersion && kind && metadata ? [{ apiVersion, kind, metadata: { name: metadata.name } }] : [];
   });
 }

@@ -3,6 +3,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { withoutDigest } from "../../components/talos-image/image-names.ts";
 import { extensionImages, recordLateDigests, withExistingImages } from "../../components/talos-image/late-digests.ts";
 import type { StackFiles } from "../../config/load.ts";
+import { nameOf } from "../../facts/urn.ts";
 import { imagesFolder } from "../../io/checksums.ts";
 import { sharedStack } from "../names.ts";
 import { readStateOf } from "./read-state.ts";
@@ -17,7 +18,7 @@ export async function readExistingImages(stack: string, files: StackFiles, proje
   const urns = Object.keys(await readStateOf(sharedStack));
   const folder = join(project, imagesFolder);
   const shared = withExistingImages(files.shared, folder, (name) =>
-    urns.some((urn) => urn.endsWith(`::talos-${name}-build`)),
+    urns.some((urn) => nameOf(urn) === `talos-${name}-build`),
   );
   if (stack !== sharedStack) return { ...files, shared };
 

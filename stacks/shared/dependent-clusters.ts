@@ -2,9 +2,9 @@
 import * as pulumi from "@pulumi/pulumi";
 import { outputsOf } from "../../components/network/api-resources.ts";
 import type { SdnObject } from "../../components/network/sdn-objects.ts";
-import { zoneType } from "../../components/network/sdn-resources.ts";
 import type { ClusterConfig, SharedConfig, StackFiles } from "../../config/index.ts";
 import { settingsIn } from "../../facts/api-settings.ts";
+import { types } from "../../facts/resource-types.ts";
 import { type Guest, nodesWithVms, wrongBackendHint } from "../checks/vm-id-conflicts.ts";
 import { sharedStack } from "../names.ts";
 import { isEmpty, type State } from "../read/deployed.ts";
@@ -78,9 +78,9 @@ export async function refuseLostResources(
 }
 
 function deployedZone(state: State): { resourceId?: string; nodes?: string[] } {
-  const zone = settingsIn<SdnObject>(outputsOf({ state }, "command:local:Command", "sdn-zone"));
+  const zone = settingsIn<SdnObject>(outputsOf({ state }, types.localCommand, "sdn-zone"));
   if (zone) return { resourceId: zone.id, nodes: zone.values.nodes?.split(",") };
-  return Object.values(state).find(({ type }) => type === zoneType)?.outputs ?? {};
+  return Object.values(state).find(({ type }) => type === types.sdnZone)?.outputs ?? {};
 }
 
 /** Returns why the stack cannot be destroyed; undefined if it can. */

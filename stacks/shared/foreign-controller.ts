@@ -6,6 +6,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { type ApiContext, outputsOf } from "../../components/network/api-resources.ts";
 import { orrery } from "../../config/command-name.ts";
 import type { SharedConfig } from "../../config/index.ts";
+import { types } from "../../facts/resource-types.ts";
 
 interface ListedController {
   controller: string;
@@ -19,7 +20,7 @@ interface ListedController {
  * @throws pulumi.RunError if the controller of the stack file exists, and is neither in the state nor a leftover
  */
 export async function refuseForeignController({ sdn }: SharedConfig, context: ApiContext): Promise<void> {
-  if (!sdn || outputsOf(context, "proxmoxve:sdn/controller/evpn:Evpn", "sdn-controller")) return;
+  if (!sdn || outputsOf(context, types.sdnController, "sdn-controller")) return;
   const all = await context.api.call<ListedController[]>("GET", "/cluster/sdn/controllers?pending=1").catch((error) => {
     // Previews often run without access to Proxmox VE.
     if (pulumi.runtime.isDryRun()) return [];
@@ -28,7 +29,7 @@ export async function refuseForeignController({ sdn }: SharedConfig, context: Ap
   const found = all.find(({ controller, state }) => controller === sdn.controller && state !== "deleted");
   if (!found) return;
   // The finalizer is created after this check and before the controller, and nothing is applied before that is recorded.
-  const hasStarted = outputsOf(context, "proxmoxve:sdn/applier:Applier", "sdn-finalizer") !== undefined;
+  const hasStarted = outputsOf(context, types.sdnApplier, "sdn-finalizer") !== undefined;
   if (hasStarted && found.state === "new" && Number(found.pending?.asn) === sdn.asn) return;
   throw new pulumi.RunError(
     `the SDN controller ${sdn.controller} already exists, and Orrery did not create it with this state; Proxmox VE allows only one EVPN controller, so delete it or remove \`sdn\`. If the state was lost, run \`${orrery("import shared")}\``,

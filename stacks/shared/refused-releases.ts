@@ -2,6 +2,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { clusterKey, locate, type SharedConfig, type StackFiles, stackFileName } from "../../config/index.ts";
 import { describe } from "../../config/problems.ts";
+import { types } from "../../facts/resource-types.ts";
 import { versionProblems } from "../checks/version-changes.ts";
 import { deployedIn, type State } from "../read/deployed.ts";
 import { readStateOf } from "../read/read-state.ts";
@@ -12,7 +13,7 @@ import { readStateOf } from "../read/read-state.ts";
  * @param state of the stack `shared`
  */
 export async function refusedReleases(state: State, { shared, clusters }: StackFiles): Promise<string | undefined> {
-  const { releases } = Object.values(state).find(({ type }) => type === "pulumi:pulumi:Stack")?.outputs ?? {};
+  const { releases } = Object.values(state).find(({ type }) => type === types.stack)?.outputs ?? {};
   const published = (releases ?? {}) as SharedConfig["releases"];
   const affected = Object.entries(clusters).filter(
     ([, { release }]) => !isDeepStrictEqual(versionsOf(published[release]), versionsOf(shared.releases[release])),

@@ -44,7 +44,7 @@ describe("import of bare metal with a bond, a VLAN, a lease and extensions", () 
     await site.withEngine("home", async (stack) => {
       await stack.cancel();
       // Like a new stack in Pulumi Cloud, the state has no secrets provider.
-      await stack.importState({ ...stack.opened, deployment: { resources: [] } });
+      await stack.state.replace(await stack.state.read(), { ...stack.opened, deployment: { resources: [] } });
     });
     const text = site.read("Pulumi.home.yaml");
     site.edit("home", (config) => delete (config.machine as Record<string, unknown>).workerPatches);

@@ -1,16 +1,17 @@
 import assert from "node:assert/strict";
-import type { ExportedState } from "../../fleet/resume/repair.ts";
+import type { ExportedState } from "../../fleet/state/format.ts";
 import { TestSite } from "./support/site.ts";
 
 describe("a state that does not describe the running cluster in the lab", () => {
   const site = new TestSite();
   const controlPlanes = (...suffixes: number[]) =>
     site.edit("luna", (config) => Object.assign(config, { controlPlanes: { suffixes }, workers: {}, addons: {} }));
-  const restore = (state: ExportedState) => site.withEngine("luna", (stack) => stack.importState(state));
+  const restore = (state: ExportedState) =>
+    site.withEngine("luna", async (stack) => stack.state.replace(await stack.state.read(), state));
   const save = async () => {
     let state: ExportedState = {};
     await site.withEngine("luna", async (stack) => {
-      state = await stack.exportState();
+      state = await stack.state.read();
     });
     return state;
   };

@@ -48,10 +48,10 @@ describe("a destroy of some resources of a cluster in the lab", () => {
   it("is refused for all but a resource that a user has protected", async () => {
     const before = urns();
     await site.withEngine("luna", async (stack) => {
-      const state = await stack.exportState();
+      const state = await stack.state.read();
       const secrets = state.deployment?.resources?.find(({ urn }) => urn.endsWith("::luna-secrets"));
       Object.assign(secrets ?? assert.fail(), { protect: true });
-      await stack.importState(state);
+      await stack.state.replace(await stack.state.read(), state);
     });
     assert.match((await destroy({ excludeProtected: true })).join("\n"), refusal);
     assert.deepEqual(urns(), before);

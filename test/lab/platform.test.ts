@@ -98,10 +98,10 @@ describe("a platform in the lab", () => {
 
   it("changes nothing in a state whose core objects have the types of earlier versions", async () => {
     await site.withEngine("luna", async (stack) => {
-      const state = JSON.stringify(await stack.exportState());
+      const state = JSON.stringify(await stack.state.read());
       const earlier = state.replaceAll(/kubernetes:core\/v1:(?!Namespace|Secret)/g, "kubernetes:v1:");
       assert.notEqual(earlier, state);
-      await stack.importState(JSON.parse(earlier));
+      await stack.state.replace(await stack.state.read(), JSON.parse(earlier));
     });
     const { luna } = await site.succeed("up luna --only");
     assert.equal(luna?.result, "unchanged");

@@ -3,7 +3,7 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { appendFileSync, existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
-import { asSecret } from "../../fleet/resume/state-secrets.ts";
+import { asSecret } from "../../fleet/state/secrets.ts";
 import { projectFolder } from "../../tools/setup/places.js";
 import { TestSite } from "./support/site.ts";
 

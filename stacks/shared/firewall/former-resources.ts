@@ -9,13 +9,14 @@ import { IpsetLegacy } from "@muhlba91/pulumi-proxmoxve/firewall/ipsetLegacy.js"
 import { RulesLegacy } from "@muhlba91/pulumi-proxmoxve/firewall/rulesLegacy.js";
 import type * as pulumi from "@pulumi/pulumi";
 import { type ApiContext, outputsOf } from "../../../components/network/api-resources.ts";
+import { types } from "../../../facts/resource-types.ts";
 import type { FormerFirewall } from "./changes.ts";
 
 function storedIn(context: ApiContext) {
   return {
-    options: outputsOf(context, "proxmoxve:cluster/firewallLegacy:FirewallLegacy", "firewall"),
-    set: outputsOf(context, "proxmoxve:firewall/ipsetLegacy:IpsetLegacy", "management"),
-    rules: outputsOf(context, "proxmoxve:firewall/rulesLegacy:RulesLegacy", "host-rules"),
+    options: outputsOf(context, types.clusterFirewall, "firewall"),
+    set: outputsOf(context, types.ipSet, "management"),
+    rules: outputsOf(context, types.firewallRules, "host-rules"),
   };
 }
 

@@ -1,8 +1,8 @@
 import { execFile } from "node:child_process";
 import { resolve } from "node:path";
 import { runCli } from "../../../fleet/engine/cli.ts";
-import type { DeploymentResource } from "../../../fleet/resume/identities.ts";
 import { authorityIn, withClient } from "../../../fleet/rotation/state-edits.ts";
+import type { DeploymentResource } from "../../../fleet/state/format.ts";
 import { issueAdminCertificate } from "../../../lab/talos/certificate.ts";
 import { decode, encode } from "../../../lab/talos/client-credentials.ts";
 import type { TestSite } from "./site.ts";

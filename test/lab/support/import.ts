@@ -1,6 +1,6 @@
+import { resourceOf } from "../../../facts/urn.ts";
 import type { ImportRequest } from "../../../fleet/import/new-stack.ts";
 import { runImport } from "../../../fleet/import/run-import.ts";
-import { resourceOf } from "../../../fleet/progress/urn.ts";
 import type { StackOutcome } from "../../../fleet/run/outcome.ts";
 import type { FaultRule } from "../../../lab/world/faults.ts";
 import type { TestSite } from "./site.ts";

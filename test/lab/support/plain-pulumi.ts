@@ -4,7 +4,6 @@ import { copyStackFiles } from "../../../fleet/engine/work-copy.ts";
 import { openLabSession } from "../../../fleet/lab/session.ts";
 import { type Change, Tracker } from "../../../fleet/progress/tracker.ts";
 import { foldersOf } from "../../../fleet/project/folders.ts";
-import { locksIn } from "../../../fleet/resume/locks.ts";
 import { failureOf } from "../../../fleet/run/failure.ts";
 import type { Mishaps } from "./site.ts";
 
@@ -45,7 +44,7 @@ export async function runPulumi(
     const engine = new Engine(folders, async () => session);
     const opened = (await engine.open(stack)) ?? (await engine.create(stack));
     // Pulumi requires this after a killed run.
-    if (locksIn(await opened.tryLock()).length > 0) await opened.cancel();
+    if ((await opened.locks()).length > 0) await opened.cancel();
     await commands[command](opened, {
       onEvent: (event) => tracker.take(event),
       signal: new AbortController().signal,

@@ -37,7 +37,7 @@ describe("fleet/last-up", () => {
     const stack = {
       opened,
       deployed: {},
-      exportState: async () => opened,
+      state: { read: async () => opened },
       tag: async (key: string) => tags.get(key),
       setTag: async (key: string, value?: string) => tags.set(key, value),
     } as unknown as EngineStack;

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import { uncheckedNodes } from "../../../../facts/message.ts";
+import { resourceOf } from "../../../../facts/urn.ts";
 import type { EngineEvent } from "../../../../fleet/engine/engine.ts";
 import { type Display, terminalDisplay } from "../../../../fleet/progress/display.ts";
 import { progressLine } from "../../../../fleet/progress/format.ts";
 import { Tracker } from "../../../../fleet/progress/tracker.ts";
-import { resourceOf } from "../../../../fleet/progress/urn.ts";
 import { type FailureContext, failureOf, renderFailure } from "../../../../fleet/run/failure.ts";
 
 const root = "urn:pulumi:luna::orrery::pulumi:pulumi:Stack::orrery-luna";

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import type { AddonPlan, Delivery } from "../../../../catalogue/addon.ts";
 import { planAddons } from "../../../../catalogue/addon-plan.ts";
-import { managedByGitIn, without } from "../../../../fleet/resume/git-managed.ts";
+import { managedByGitIn } from "../../../../fleet/resume/git-managed.ts";
+import { without } from "../../../../fleet/state/format.ts";
 import { configOf, factsOf } from "../../catalogue/facts.ts";
 
 const facts = factsOf("luna");

@@ -1,10 +1,12 @@
 import assert from "node:assert/strict";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { identityOf } from "../../../../facts/lost-objects.ts";
+import type { DeploymentResource, ExportedState } from "../../../../fleet/state/format.ts";
 import type { EngineStack } from "../../../../fleet/engine/engine.ts";
-import { type DeploymentResource, identityOf } from "../../../../fleet/resume/identities.ts";
-import { type ExportedState, repair, withEndpoint } from "../../../../fleet/resume/repair.ts";
+import { repair, withEndpoint } from "../../../../fleet/resume/repair.ts";
 import { settle } from "../../../../fleet/resume/settle.ts";
+import { MemoryStack } from "../../../support/memory-state.ts";
 
 function resource(type: string, name: string, inputs: Record<string, unknown>, id?: string): DeploymentResource {
   return { urn: `urn:pulumi:luna::orrery::${type}::${name}`, type, custom: true, inputs, ...(id ? { id } : {}) };
@@ -168,20 +170,13 @@ describe("fleet/resume: repair", () => {
   it("still adopts the objects of an interrupted run with another endpoint, although an import forgets them", async () => {
     const provider = resource("pulumi:providers:proxmoxve", "proxmox", { endpoint: "https://pve01:8006" });
     const settled = async (pending: [DeploymentResource, string][]) => {
-      let state = stateOf([provider], pending);
-      const stack = {
-        opened: state,
+      const stack = Object.assign(new MemoryStack(stateOf([provider], pending)), {
         notesFile: join(tmpdir(), `orrery-${process.pid}.pending.json`),
-        tryLock: async () => "",
-        exportState: async () => state,
-        importState: async ({ deployment }: ExportedState) => {
-          state = { deployment: { ...deployment, pending_operations: [] } };
-        },
         refresh: async () => {},
-      };
+      });
       const options = { onEvent: () => {}, signal: AbortSignal.timeout(1000) };
       const { adopted } = await settle(stack as unknown as EngineStack, options, "https://pve02:8006");
-      return [state.deployment?.resources?.[0]?.inputs?.endpoint, adopted];
+      return [stack.stored.deployment?.resources?.[0]?.inputs?.endpoint, adopted];
     };
     assert.deepEqual(await settled([[vm, "creating"]]), ["https://pve02:8006", [vm.urn]]);
     assert.deepEqual(await settled([]), ["https://pve02:8006", []]);

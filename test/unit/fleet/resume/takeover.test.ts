@@ -2,13 +2,13 @@ import assert from "node:assert/strict";
 import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { differenceOf } from "../../../../facts/lost-objects.ts";
+import type { DeploymentResource, ExportedState } from "../../../../fleet/state/format.ts";
 import type { EngineStack } from "../../../../fleet/engine/engine.ts";
 import { Tracker } from "../../../../fleet/progress/tracker.ts";
-import type { DeploymentResource } from "../../../../fleet/resume/identities.ts";
-import { differenceOf } from "../../../../fleet/resume/ownership.ts";
 import { withNotes } from "../../../../fleet/resume/pending-creations.ts";
-import type { ExportedState } from "../../../../fleet/resume/repair.ts";
 import { settle, settleFailed } from "../../../../fleet/resume/settle.ts";
+import { MemoryStack } from "../../../support/memory-state.ts";
 
 const types = {
   vm: "proxmoxve:index/vmLegacy:VmLegacy",
@@ -69,7 +69,7 @@ describe("fleet/resume: ownership", () => {
   ];
   for (const [what, type, inputs, outputs, difference] of cases) {
     it(`${difference ? "refuses" : "knows"} ${what}`, () => {
-      const found = differenceOf(resource(type, "x", inputs), resource(type, "x", inputs, { outputs }));
+      const found = differenceOf(resource(type, "x", inputs), outputs);
       assert.equal(found?.slice(0, difference?.length), difference);
     });
   }
@@ -99,43 +99,28 @@ describe("fleet/resume: creations with a lost response", () => {
    * A simulated engine with one state, whose refresh finds existing objects. Like the real one, it cannot import
    * pending operations.
    */
-  class FakeStack {
-    readonly name = "luna";
+  class FakeStack extends MemoryStack {
     readonly notesFile = join(folder, "luna.pending.json");
     refreshed: string[] = [];
-    state: ExportedState;
     there: Record<string, Bag>;
     reachable = true;
 
     constructor(resources: DeploymentResource[], there: Record<string, Bag>) {
-      this.state = { version: 3, deployment: { resources } };
+      super({ version: 3, deployment: { resources } });
       this.there = there;
-    }
-    get opened() {
-      return this.state;
-    }
-    async tryLock() {
-      return "";
-    }
-    async exportState() {
-      return structuredClone(this.state);
-    }
-    async importState({ deployment, ...rest }: ExportedState) {
-      const { pending_operations, ...kept } = structuredClone(deployment ?? {});
-      this.state = { ...rest, deployment: kept };
     }
     async refresh(urns: string[]) {
       if (!this.reachable) throw new Error("no route to host");
       this.refreshed.push(...urns);
-      const resources = (this.state.deployment?.resources ?? []).flatMap((each) => {
+      const resources = (this.stored.deployment?.resources ?? []).flatMap((each) => {
         const found = this.there[each.id ?? ""];
         if (!urns.includes(each.urn)) return [each];
         return found ? [{ ...each, outputs: found }] : [];
       });
-      this.state = { ...this.state, deployment: { ...this.state.deployment, resources } };
+      this.stored = { ...this.stored, deployment: { ...this.stored.deployment, resources } };
     }
     get ids() {
-      return this.state.deployment?.resources?.map(({ id }) => id);
+      return this.stored.deployment?.resources?.map(({ id }) => id);
     }
     get engine() {
       return this as unknown as EngineStack;
@@ -149,7 +134,7 @@ describe("fleet/resume: creations with a lost response", () => {
     const settled = await settleFailed(stack.engine, [failed], options);
     assert.deepEqual(settled, { adopted: [failed.urn], cleared: [], refused: [] });
     assert.deepEqual(stack.ids, ["vnet102", "102013"]);
-    assert.deepEqual(stack.state.deployment?.resources?.[1]?.dependencies, [vnet.urn]);
+    assert.deepEqual(stack.stored.deployment?.resources?.[1]?.dependencies, [vnet.urn]);
     assert.equal(existsSync(stack.notesFile), false);
   });
 
@@ -174,7 +159,7 @@ describe("fleet/resume: creations with a lost response", () => {
     const old = resource(types.vm, "lunacp03", { ...vm, vmId: 7 }, { id: "7", outputs: vm });
     const stack = new FakeStack([old], { 7: vm, 102013: { ...vm, tags: [] } });
     await settleFailed(stack.engine, [failed], options);
-    assert.deepEqual(stack.state.deployment?.resources, [old]);
+    assert.deepEqual(stack.stored.deployment?.resources, [old]);
   });
 
   it("are ignored if they have no distinguishing inputs, contain secrets, or have a missing parent", async () => {

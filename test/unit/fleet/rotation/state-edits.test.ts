@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import type { DeploymentResource } from "../../../../fleet/resume/identities.ts";
-import { asSecret, revealed } from "../../../../fleet/resume/state-secrets.ts";
 import { withAuthority } from "../../../../fleet/rotation/state-edits.ts";
+import type { DeploymentResource } from "../../../../fleet/state/format.ts";
+import { asSecret, revealed } from "../../../../fleet/state/secrets.ts";
 import { sha256 } from "../../../../io/checksums.ts";
 
 const pem = (name: string, body: string) => `-----BEGIN ${name}-----\n${body}\n-----END ${name}-----\n`;

@@ -1,9 +1,9 @@
 /** Secrets in an exported state. Source: `specialSigKey` and `specialSecretSig` in @pulumi/pulumi, runtime/rpc. */
 import { isObject } from "../../config/is-object.ts";
-import type { Bag } from "./identities.ts";
+import { type Bag, type ExportedState, outputsIn } from "./format.ts";
 
 /** Key that marks a secret, whether its value is encrypted or not. */
-export const secretKey = "4dabf18193072939515e22adb298388d";
+const secretKey = "4dabf18193072939515e22adb298388d";
 
 /** Returns a value as a secret. An import of the state encrypts it. */
 export function asSecret(value: unknown): Bag {
@@ -20,4 +20,11 @@ export function revealed<T>(value: unknown): T {
   return JSON.parse(JSON.stringify(value), (_, item) =>
     isPlainSecret(item) ? revealed(JSON.parse(item.plaintext)) : item,
   );
+}
+
+/** Returns the outputs of the stack without secrets; undefined if it has none. */
+export function plainOutputs(state: ExportedState): Bag | undefined {
+  const outputs = Object.entries(outputsIn(state));
+  if (outputs.length === 0) return undefined;
+  return Object.fromEntries(outputs.filter(([, value]) => !JSON.stringify(value).includes(secretKey)));
 }

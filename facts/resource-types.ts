@@ -1,0 +1,63 @@
+/** The types of resources that Orrery searches for in a state. They are part of URNs, so they never change. */
+export const types = {
+  stack: "pulumi:pulumi:Stack",
+  proxmoxProvider: "pulumi:providers:proxmoxve",
+  talosProvider: "pulumi:providers:talos",
+
+  network: "orrery:index:Network",
+  talosImage: "orrery:index:TalosImage",
+  talosCluster: "orrery:index:TalosCluster",
+  platformAddons: "orrery:index:PlatformAddons",
+  downstreamClusters: "orrery:index:DownstreamClusters",
+  /** Is deleted first when a stack is destroyed. */
+  deletionGuard: "orrery:index:DeletionGuard",
+  /** Is in a state until a rotation has finished. */
+  rotation: "orrery:index:Rotation",
+  /** Is in a state until its import is complete. */
+  unfinishedImport: "orrery:index:UnfinishedImport",
+
+  localCommand: "command:local:Command",
+  remoteCommand: "command:remote:Command",
+
+  secrets: "talos:machine/secrets:Secrets",
+  configurationApply: "talos:machine/configurationApply:ConfigurationApply",
+  kubeconfig: "talos:cluster/kubeconfig:Kubeconfig",
+  schematic: "talos:imageFactory/schematic:Schematic",
+
+  vm: "proxmoxve:index/vmLegacy:VmLegacy",
+  uploadedFile: "proxmoxve:index/fileLegacy:FileLegacy",
+  downloadedFile: "proxmoxve:download/file:File",
+  clusterFirewall: "proxmoxve:cluster/firewallLegacy:FirewallLegacy",
+  securityGroup: "proxmoxve:cluster/firewall/security/groupLegacy:GroupLegacy",
+  ipSet: "proxmoxve:firewall/ipsetLegacy:IpsetLegacy",
+  firewallRules: "proxmoxve:firewall/rulesLegacy:RulesLegacy",
+  firewallOptions: "proxmoxve:firewall/optionsLegacy:OptionsLegacy",
+  pciMapping: "proxmoxve:hardware/mapping/pci:Pci",
+  usbMapping: "proxmoxve:hardware/mapping/usb:Usb",
+  sdnController: "proxmoxve:sdn/controller/evpn:Evpn",
+  sdnZone: "proxmoxve:sdn/zone/evpn:Evpn",
+  vnet: "proxmoxve:sdn/vnet:Vnet",
+  subnet: "proxmoxve:sdn/subnet:Subnet",
+  sdnApplier: "proxmoxve:sdn/applier:Applier",
+
+  helmRelease: "kubernetes:helm.sh/v3:Release",
+  volumeClaim: "kubernetes:core/v1:PersistentVolumeClaim",
+  clusterApiCluster: "kubernetes:cluster.x-k8s.io/v1beta2:Cluster",
+} as const;
+
+/** Beginnings that several types share. */
+const families = {
+  /** The stack itself, providers and references to other stacks. */
+  pulumi: "pulumi:",
+  provider: "pulumi:providers:",
+  orrery: "orrery:",
+  talosMachine: "talos:machine/",
+  proxmox: "proxmoxve:",
+  sdn: "proxmoxve:sdn/",
+  kubernetes: "kubernetes:",
+};
+
+/** Returns whether a type belongs to one of the families. */
+export function isOfFamily(type: string, ...wanted: (keyof typeof families)[]): boolean {
+  return wanted.some((family) => type.startsWith(families[family]));
+}

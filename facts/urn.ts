@@ -1,0 +1,55 @@
+/** Reads and builds URNs: `urn:pulumi:<stack>::<project>::<type of the parent>$<type>::<name>`. */
+import { isOfFamily } from "./resource-types.ts";
+
+export interface StackName {
+  project: string;
+  stack: string;
+}
+
+/** @param chain types of the parents without the stack, and then that of the resource */
+export function urnOf({ project, stack }: StackName, chain: readonly string[], name: string): string {
+  return `urn:pulumi:${stack}::${project}::${chain.join("$")}::${name}`;
+}
+
+export function stackOf(urn: string): StackName {
+  const [start = "", project = ""] = urn.split("::");
+  return { project, stack: start.slice("urn:pulumi:".length) };
+}
+
+/** Returns the types of the parents without the stack, and then that of the resource. */
+export function chainOf(urn: string): string[] {
+  return urn.split("::")[2]?.split("$") ?? [];
+}
+
+export function fullTypeOf(urn: string): string {
+  return chainOf(urn).at(-1) ?? "";
+}
+
+/** Returns the short name of a resource's type: `VmLegacy` for `proxmoxve:index/vmLegacy:VmLegacy`. */
+export function typeOf(urn: string): string {
+  const type = fullTypeOf(urn);
+  return isOfFamily(type, "provider") ? "Provider" : (type.split(":").at(-1) ?? type);
+}
+
+export function nameOf(urn: string): string {
+  return urn.split("::").slice(3).join("::");
+}
+
+/** Returns type and name: `VmLegacy lunacp01`. */
+export function resourceOf(urn: string): string {
+  return `${typeOf(urn)} ${nameOf(urn)}`;
+}
+
+/**
+ * Returns whether a resource is inside a component that has no parent.
+ * @param type of the resource. @default any
+ */
+export function isPartOf(urn: string, component: string, type?: string): boolean {
+  const [first, ...rest] = chainOf(urn);
+  return first === component && rest.length > 0 && (type === undefined || rest.at(-1) === type);
+}
+
+/** Returns how a resource refers to its provider. */
+export function providerReference({ urn, id = "" }: { urn: string; id?: string }): string {
+  return `${urn}::${id}`;
+}
