@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { stringify } from "yaml";
-import { controlPlane } from "../support/netboot.ts";
-import { externalNetwork } from "../support/site.ts";
-import { TestSite } from "./support/site.ts";
+import { controlPlane } from "../../support/netboot.ts";
+import { externalNetwork } from "../../support/site.ts";
+import { TestSite } from "../support/site.ts";
 
 const first = "a0:36:9f:00:00:21";
 const second = "a0:36:9f:00:01:21";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { TestSite } from "./support/site.ts";
+import { TestSite } from "../support/site.ts";
 
 describe("add-ons with volumes in a namespace of the stack file", () => {
   const site = new TestSite(["shared", "home"], "home");

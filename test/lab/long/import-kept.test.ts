@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
-import { startForeignMetal } from "./support/foreign-metal.ts";
-import { changesOf, events, importOf } from "./support/import.ts";
-import { TestSite } from "./support/site.ts";
+import { startForeignMetal } from "../support/foreign-metal.ts";
+import { changesOf, events, importOf } from "../support/import.ts";
+import { TestSite } from "../support/site.ts";
 
 describe("import of bare metal with a bond, a VLAN, a lease and extensions", () => {
   const site = new TestSite(["shared"]);

@@ -3,9 +3,9 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { appendFileSync, existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
-import { asSecret } from "../../fleet/state/secrets.ts";
-import { projectFolder } from "../../tools/setup/places.js";
-import { TestSite } from "./support/site.ts";
+import { asSecret } from "../../../fleet/state/secrets.ts";
+import { projectFolder } from "../../../tools/setup/places.js";
+import { TestSite } from "../support/site.ts";
 
 describe("a backend in a relative folder", () => {
   let site: TestSite;

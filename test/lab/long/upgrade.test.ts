@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { withPulumi } from "./support/automation.ts";
-import { fewestMembers, rebootOrder } from "./support/judge.ts";
-import { TestSite } from "./support/site.ts";
+import { withPulumi } from "../support/automation.ts";
+import { fewestMembers, rebootOrder } from "../support/judge.ts";
+import { TestSite } from "../support/site.ts";
 
 const older = { talos: "v1.11.5", kubernetes: "1.33.4", cilium: "1.18.4" };
 const newer = { talos: "v1.12.0", kubernetes: "1.34.1", cilium: "1.19.2" };

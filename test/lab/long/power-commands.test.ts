@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { runCommand } from "./support/command-line.ts";
-import { TestSite } from "./support/site.ts";
+import { runCommand } from "../support/command-line.ts";
+import { TestSite } from "../support/site.ts";
 
 describe("the commands `shutdown` and `power-on` in the lab", () => {
   const site = new TestSite(["shared", "luna", "terra"]);

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
-import { withPulumi } from "./support/automation.ts";
-import { TestSite } from "./support/site.ts";
+import { withPulumi } from "../support/automation.ts";
+import { TestSite } from "../support/site.ts";
 
 type Config = Record<string, unknown>;
 

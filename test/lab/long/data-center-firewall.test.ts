@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { extractSync } from "tar";
-import type { Properties } from "../../lab/protocol/properties.ts";
-import type { FirewallScope } from "../../lab/proxmox/state.ts";
-import { withPulumi } from "./support/automation.ts";
-import { TestSite } from "./support/site.ts";
+import type { Properties } from "../../../lab/protocol/properties.ts";
+import type { FirewallScope } from "../../../lab/proxmox/state.ts";
+import { withPulumi } from "../support/automation.ts";
+import { TestSite } from "../support/site.ts";
 
 const ssh = { type: "in", action: "ACCEPT", dport: "22", comment: "administrator" };
 const office = { name: "192.168.1.0/24" };
@@ -126,7 +126,7 @@ describe("the firewall that a release has deployed with the provider", () => {
   beforeEach(() => {
     site = new TestSite([]);
     const filter = (file: string) => !/(Pulumi\.sol\.yaml|stacks\/orrery\/sol\.json.*)$/.test(file);
-    extractSync({ file: join(import.meta.dirname, "stored", "ab304d04.tgz"), cwd: site.folder, filter });
+    extractSync({ file: join(import.meta.dirname, "../stored", "ab304d04.tgz"), cwd: site.folder, filter });
     const state = JSON.parse(site.read(path));
     const { resources } = state.checkpoint.latest;
     const index = resources.findIndex(({ urn }: Properties) => urn.endsWith("::management"));

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { changed } from "./support/judge.ts";
-import { TestSite } from "./support/site.ts";
-import { entries, prepareForAll, selectAll } from "./support/whole-catalogue.ts";
+import { changed } from "../support/judge.ts";
+import { TestSite } from "../support/site.ts";
+import { entries, prepareForAll, selectAll } from "../support/whole-catalogue.ts";
 
 const deliveries = ["direct", "argocd", "flux", "sveltos"];
 

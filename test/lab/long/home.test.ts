@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { renameSync } from "node:fs";
 import { join } from "node:path";
-import { TestSite } from "./support/site.ts";
+import { TestSite } from "../support/site.ts";
 
 const addons = `argocd cert-manager cilium cloudflared coredns envoy-gateway external-dns-cloudflare external-dns-pihole
   external-secrets gateway-api kubelet-csr-approver metrics-server openebs reloader rook-ceph rook-ceph-cluster

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { cpSync } from "node:fs";
 import { join } from "node:path";
-import { maintainHost, resumeHost } from "../../fleet/hosts/maintenance.ts";
-import { powerOn, shutDown } from "../../fleet/hosts/power.ts";
-import { rebootNodes } from "../../fleet/hosts/reboot.ts";
-import { silent, TestSite } from "./support/site.ts";
+import { maintainHost, resumeHost } from "../../../fleet/hosts/maintenance.ts";
+import { powerOn, shutDown } from "../../../fleet/hosts/power.ts";
+import { rebootNodes } from "../../../fleet/hosts/reboot.ts";
+import { silent, TestSite } from "../support/site.ts";
 
 describe("hosts that fail, are maintained or lose power in the lab", () => {
   const site = new TestSite([]);
@@ -13,7 +13,7 @@ describe("hosts that fail, are maintained or lose power in the lab", () => {
   const surroundings = { options, log: () => {} };
   const place = { lab: true, folder: site.folder };
   before(async () => {
-    cpSync(join(import.meta.dirname, "cases", "ha-moved-vm"), site.folder, { recursive: true });
+    cpSync(join(import.meta.dirname, "../cases", "ha-moved-vm"), site.folder, { recursive: true });
     site.edit("x", (config) => Object.assign(config, { rollout: { healthTimeoutSeconds: 200 } }));
     await site.succeed("up x");
   });

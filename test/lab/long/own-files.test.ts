@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { appendFileSync, cpSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, describe, it } from "mocha";
-import { caseFolder } from "../unit/stacks/plan/cases.ts";
-import { silent, TestSite } from "./support/site.ts";
+import { caseFolder } from "../../unit/stacks/plan/cases.ts";
+import { silent, TestSite } from "../support/site.ts";
 
 describe("charts and manifests from the site's folder in the lab", () => {
   const site = new TestSite([]);

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { callInFolder } from "../../lab/tools/folder.ts";
-import type { FaultRule } from "../../lab/world/faults.ts";
-import type { WorldRecord } from "../../lab/world/state.ts";
-import { withPulumi } from "./support/automation.ts";
-import { changed } from "./support/judge.ts";
-import { TestSite } from "./support/site.ts";
+import { callInFolder } from "../../../lab/tools/folder.ts";
+import type { FaultRule } from "../../../lab/world/faults.ts";
+import type { WorldRecord } from "../../../lab/world/state.ts";
+import { withPulumi } from "../support/automation.ts";
+import { changed } from "../support/judge.ts";
+import { TestSite } from "../support/site.ts";
 
 const driver = "csi.proxmox.sinextra.dev";
 const vmIds: Record<string, number> = { lunawk01: 102_021, lunawk02: 102_022 };

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { cpSync } from "node:fs";
 import { after, describe, it } from "mocha";
-import { caseFolder } from "../unit/stacks/plan/cases.ts";
-import { TestSite } from "./support/site.ts";
+import { caseFolder } from "../../unit/stacks/plan/cases.ts";
+import { TestSite } from "../support/site.ts";
 
 describe("Calico as an own add-on in the lab", () => {
   const site = new TestSite([]);

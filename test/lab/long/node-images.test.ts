@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { after, describe, it } from "mocha";
 import { parse } from "yaml";
-import type { FaultRule } from "../../lab/world/faults.ts";
-import { TestSite } from "./support/site.ts";
+import type { FaultRule } from "../../../lab/world/faults.ts";
+import { TestSite } from "../support/site.ts";
 
 describe("nodes with their own images and identifiers in the lab", () => {
   const site = new TestSite();

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { parse } from "yaml";
-import { ConfigError } from "../../config/problems.ts";
-import type { FaultRule } from "../../lab/world/faults.ts";
-import { withPulumi } from "./support/automation.ts";
-import { TestSite } from "./support/site.ts";
+import { ConfigError } from "../../../config/problems.ts";
+import type { FaultRule } from "../../../lab/world/faults.ts";
+import { withPulumi } from "../support/automation.ts";
+import { TestSite } from "../support/site.ts";
 
 describe("destroying a cluster in the lab", () => {
   const site = new TestSite();

@@ -3,14 +3,14 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { existsSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { generateX25519Identity, identityToRecipient } from "age-encryption";
-import { sha256 } from "../../io/checksums.ts";
-import { requireWithin } from "../../machines/wait.ts";
-import { Store } from "../../operations/backup/store.ts";
-import { snapshotProblems } from "../days/backups.ts";
-import { startWeed } from "../support/s3.ts";
-import { runCommand } from "./support/command-line.ts";
-import { stopVms, withLab } from "./support/outside-pulumi.ts";
-import { silent, TestSite } from "./support/site.ts";
+import { sha256 } from "../../../io/checksums.ts";
+import { requireWithin } from "../../../machines/wait.ts";
+import { Store } from "../../../operations/backup/store.ts";
+import { snapshotProblems } from "../../days/backups.ts";
+import { startWeed } from "../../support/s3.ts";
+import { runCommand } from "../support/command-line.ts";
+import { stopVms, withLab } from "../support/outside-pulumi.ts";
+import { silent, TestSite } from "../support/site.ts";
 
 describe("backup and restore in the lab", () => {
   const site = new TestSite();

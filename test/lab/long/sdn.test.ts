@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import type { ProxmoxState, SdnObject } from "../../lab/proxmox/state.ts";
-import { withPulumi } from "./support/automation.ts";
-import { TestSite } from "./support/site.ts";
+import type { ProxmoxState, SdnObject } from "../../../lab/proxmox/state.ts";
+import { withPulumi } from "../support/automation.ts";
+import { TestSite } from "../support/site.ts";
 
 describe("the SDN of a data center with a zone of its own in the lab", () => {
   const site = new TestSite();

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { withPulumi } from "./support/automation.ts";
-import { changed } from "./support/judge.ts";
-import { TestSite } from "./support/site.ts";
+import { withPulumi } from "../support/automation.ts";
+import { changed } from "../support/judge.ts";
+import { TestSite } from "../support/site.ts";
 
 const gateway = { name: "public", namespace: "envoy-gateway-system" };
 const login = { issuer: "https://auth.luna.example.net", clientId: "client" };

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { showCommands } from "../../lab/vyos/router.ts";
-import { changed } from "./support/judge.ts";
-import { TestSite } from "./support/site.ts";
+import { showCommands } from "../../../lab/vyos/router.ts";
+import { changed } from "../support/judge.ts";
+import { TestSite } from "../support/site.ts";
 
 const host = "10.0.0.1";
 const router = { host, hostKey: "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIHk", interface: "eth1" };

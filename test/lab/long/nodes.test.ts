@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { callInFolder } from "../../lab/tools/folder.ts";
-import type { WorldRecord } from "../../lab/world/state.ts";
-import { changed, fewestMembers } from "./support/judge.ts";
-import { silent, TestSite } from "./support/site.ts";
+import { callInFolder } from "../../../lab/tools/folder.ts";
+import type { WorldRecord } from "../../../lab/world/state.ts";
+import { changed, fewestMembers } from "../support/judge.ts";
+import { silent, TestSite } from "../support/site.ts";
 
 describe("nodes that lose their machine, their cluster or their network in the lab", () => {
   const site = new TestSite(["shared", "luna"], "frr");

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { rebootNodes } from "../../fleet/hosts/reboot.ts";
-import { changed, fewestApiServers, fewestMembers, rebootOrder } from "./support/judge.ts";
-import { silent, TestSite } from "./support/site.ts";
+import { rebootNodes } from "../../../fleet/hosts/reboot.ts";
+import { changed, fewestApiServers, fewestMembers, rebootOrder } from "../support/judge.ts";
+import { silent, TestSite } from "../support/site.ts";
 
 describe("changes to a running cluster in the lab", () => {
   const site = new TestSite(["shared", "luna"], "frr");

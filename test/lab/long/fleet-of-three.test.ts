@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import { TestSite } from "./support/site.ts";
+import { TestSite } from "../support/site.ts";
 
 describe("three clusters in the lab", () => {
   const site = new TestSite(["shared", "sol", "luna", "terra"]);

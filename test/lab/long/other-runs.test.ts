@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
-import { rebootNodes } from "../../fleet/hosts/reboot.ts";
-import { outage } from "../../lab/talos/outages.ts";
-import type { FaultRule } from "../../lab/world/faults.ts";
-import { withPulumi } from "./support/automation.ts";
-import { changed, fewestMembers, rebootOrder } from "./support/judge.ts";
-import { rotateLuna } from "./support/rotation.ts";
-import { rebootMeanwhile } from "./support/second-command.ts";
-import { neverStopped, silent, TestSite } from "./support/site.ts";
+import { rebootNodes } from "../../../fleet/hosts/reboot.ts";
+import { outage } from "../../../lab/talos/outages.ts";
+import type { FaultRule } from "../../../lab/world/faults.ts";
+import { withPulumi } from "../support/automation.ts";
+import { changed, fewestMembers, rebootOrder } from "../support/judge.ts";
+import { rotateLuna } from "../support/rotation.ts";
+import { rebootMeanwhile } from "../support/second-command.ts";
+import { neverStopped, silent, TestSite } from "../support/site.ts";
 
 describe("runs beside `up` in the lab", () => {
   const site = new TestSite();

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import type { FaultRule } from "../../lab/world/faults.ts";
-import { withPulumi } from "./support/automation.ts";
-import { changed } from "./support/judge.ts";
-import { hooksEnded, keepCheckpoints, killAt } from "./support/kill-engine.ts";
-import { TestSite } from "./support/site.ts";
+import type { FaultRule } from "../../../lab/world/faults.ts";
+import { withPulumi } from "../support/automation.ts";
+import { changed } from "../support/judge.ts";
+import { hooksEnded, keepCheckpoints, killAt } from "../support/kill-engine.ts";
+import { TestSite } from "../support/site.ts";
 
 describe("an interrupted first up in the lab", () => {
   keepCheckpoints();
