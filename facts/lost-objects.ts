@@ -4,7 +4,7 @@
  */
 import { isObject } from "../config/is-object.ts";
 import { settingsIn } from "./api-settings.ts";
-import { types, isOfFamily } from "./resource-types.ts";
+import { isOfFamily, types } from "./resource-types.ts";
 
 type Bag = Record<string, unknown>;
 

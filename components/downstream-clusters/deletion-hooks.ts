@@ -6,7 +6,7 @@ import type * as pulumi from "@pulumi/pulumi";
 import { clusterLabel } from "../../facts/downstream-names.ts";
 import type { KubernetesObject } from "../../facts/facts.ts";
 import { types } from "../../facts/resource-types.ts";
-import { urnOf, stackOf, chainOf } from "../../facts/urn.ts";
+import { chainOf, stackOf, urnOf } from "../../facts/urn.ts";
 import {
   endInterrupted,
   placeOfRelease,

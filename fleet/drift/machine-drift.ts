@@ -1,8 +1,8 @@
 import { types } from "../../facts/resource-types.ts";
 import { nameOf } from "../../facts/urn.ts";
+import { manualChanges } from "../../operations/configuration/manual-changes.ts";
 import { type ExportedState, resourcesOf } from "../state/format.ts";
 import { revealed } from "../state/secrets.ts";
-import { manualChanges } from "../../operations/configuration/manual-changes.ts";
 
 /**
  * Returns the differences between the machine configurations in a state and those that the nodes run.

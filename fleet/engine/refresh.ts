@@ -4,8 +4,8 @@
  */
 import { orrery } from "../../config/command-name.ts";
 import { isOfFamily } from "../../facts/resource-types.ts";
-import { resourcesOf } from "../state/format.ts";
 import type { Work } from "../run/work.ts";
+import { resourcesOf } from "../state/format.ts";
 import type { EngineStack } from "./engine.ts";
 
 /** Source: github.com/pulumi/pulumi-kubernetes, v4.34.2: provider/pkg/provider/provider.go (`Read`). */

@@ -4,15 +4,23 @@
  */
 import { compareVersions } from "../../config/compatibility.ts";
 import { isObject } from "../../config/is-object.ts";
-import { types, isOfFamily } from "../../facts/resource-types.ts";
-import { nameOf, isPartOf, providerReference } from "../../facts/urn.ts";
-import { type Bag, type DeploymentResource, type ExportedState, resourcesOf, withResources, without, withValues } from "../state/format.ts";
+import { isOfFamily, types } from "../../facts/resource-types.ts";
+import { isPartOf, nameOf, providerReference } from "../../facts/urn.ts";
 import type { RunningNode } from "../../operations/import/running-node.ts";
 import { secretsBundleOf } from "../../operations/import/secrets-bundle.ts";
 import type { Survey } from "../../operations/import/survey.ts";
 import { bootstrapProgram } from "../../operations/nodes/bootstrap-request.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import type { EngineStack, OperationOptions } from "../engine/engine.ts";
+import {
+  type Bag,
+  type DeploymentResource,
+  type ExportedState,
+  resourcesOf,
+  without,
+  withResources,
+  withValues,
+} from "../state/format.ts";
 import {
   candidateOf,
   finishedWork,

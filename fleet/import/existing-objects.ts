@@ -1,12 +1,12 @@
 /** Decides how each planned resource gets into the state of an import. Pure functions. */
 import { settingsIn } from "../../facts/api-settings.ts";
 import type { NodePlan } from "../../facts/facts.ts";
-import { types, isOfFamily } from "../../facts/resource-types.ts";
-import { nameOf, resourceOf, isPartOf } from "../../facts/urn.ts";
-import { identityOf, differenceOf } from "../../facts/lost-objects.ts";
+import { differenceOf, identityOf } from "../../facts/lost-objects.ts";
+import { isOfFamily, types } from "../../facts/resource-types.ts";
+import { isPartOf, nameOf, resourceOf } from "../../facts/urn.ts";
+import { withoutLostDisks } from "../resume/vm-disks.ts";
 import type { DeploymentResource } from "../state/format.ts";
 import { asCreated, asCreatedRelease } from "../state/private-fields.ts";
-import { withoutLostDisks } from "../resume/vm-disks.ts";
 import type { ListedGuest } from "./existing-vms.ts";
 
 /** Resources that the provider finds by their inputs, whatever their ID is. */

@@ -1,12 +1,12 @@
 /** The resources that an import writes before the engine runs, because no provider can read them. */
 import { createRequire } from "node:module";
 import { types } from "../../facts/resource-types.ts";
-import { type StackName, urnOf, providerReference } from "../../facts/urn.ts";
-import type { DeploymentResource } from "../state/format.ts";
-import { withSchemaVersion, defaultProvider } from "../state/private-fields.ts";
+import { providerReference, type StackName, urnOf } from "../../facts/urn.ts";
 import { sha256 } from "../../io/checksums.ts";
 import type { Survey } from "../../operations/import/survey.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
+import type { DeploymentResource } from "../state/format.ts";
+import { defaultProvider, withSchemaVersion } from "../state/private-fields.ts";
 
 /** Returns the stack itself, and the mark of an unfinished import. */
 export function markedStack(name: StackName): DeploymentResource[] {

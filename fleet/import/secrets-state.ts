@@ -6,10 +6,10 @@
  */
 import { closeSync, existsSync, openSync, rmSync } from "node:fs";
 import { types } from "../../facts/resource-types.ts";
-import { urnOf, stackOf, isPartOf } from "../../facts/urn.ts";
-import { resourcesOf, withResources } from "../state/format.ts";
+import { isPartOf, stackOf, urnOf } from "../../facts/urn.ts";
 import { withPrivateFolder } from "../../machines/tools/private-folder.ts";
 import type { EngineStack, OperationOptions } from "../engine/engine.ts";
+import { resourcesOf, withResources } from "../state/format.ts";
 
 /**
  * Replaces the secrets of the cluster in a stack's state, and changes nothing else. After an interruption, the state has

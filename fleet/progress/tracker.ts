@@ -1,8 +1,8 @@
 import { effectPrefix, refusalPrefix, uncheckedNodes, upgradePrefix } from "../../facts/message.ts";
-import { types, isOfFamily } from "../../facts/resource-types.ts";
-import { fullTypeOf, typeOf, nameOf } from "../../facts/urn.ts";
-import type { DeploymentResource } from "../state/format.ts";
+import { isOfFamily, types } from "../../facts/resource-types.ts";
+import { fullTypeOf, nameOf, typeOf } from "../../facts/urn.ts";
 import type { EngineEvent } from "../engine/engine.ts";
+import type { DeploymentResource } from "../state/format.ts";
 
 export interface ProgressView {
   done: number;

@@ -7,9 +7,9 @@ import type { KubernetesObject } from "../../catalogue/addon.ts";
 import { objectId, ownedByGit } from "../../catalogue/delivery/from-git.ts";
 import { repositoryObjects } from "../../components/downstream-clusters/cluster-plan.ts";
 import { isOfFamily } from "../../facts/resource-types.ts";
-import { type ExportedState, resourcesOf, without } from "../state/format.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import type { EngineStack } from "../engine/engine.ts";
+import { type ExportedState, resourcesOf, without } from "../state/format.ts";
 
 export function managedByGitIn(state: ExportedState, plan: Pick<ClusterPlan, "addons" | "downstream">): string[] {
   const owned = new Set(ownedBy(plan).map(objectId));

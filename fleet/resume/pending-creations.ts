@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { identityOf } from "../../facts/lost-objects.ts";
-import type { DeploymentResource, PendingOperation, ExportedState } from "../state/format.ts";
 import { writeAtomically } from "../../io/write-atomically.ts";
+import type { DeploymentResource, ExportedState, PendingOperation } from "../state/format.ts";
 
 /** Reads interrupted creations that were not resolved yet; an imported state cannot contain them. */
 export function readNotes(file: string): PendingOperation[] {

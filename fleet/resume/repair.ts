@@ -1,7 +1,15 @@
-import { types, isOfFamily } from "../../facts/resource-types.ts";
+import { differenceOf, identityOf } from "../../facts/lost-objects.ts";
+import { isOfFamily, types } from "../../facts/resource-types.ts";
 import { resourceOf } from "../../facts/urn.ts";
-import { identityOf, differenceOf } from "../../facts/lost-objects.ts";
-import { type Bag, type DeploymentResource, type PendingOperation, type ExportedState, resourcesOf, withResources, withValues } from "../state/format.ts";
+import {
+  type Bag,
+  type DeploymentResource,
+  type ExportedState,
+  type PendingOperation,
+  resourcesOf,
+  withResources,
+  withValues,
+} from "../state/format.ts";
 import { asCreated } from "../state/private-fields.ts";
 import { withoutLostDisks } from "./vm-disks.ts";
 

@@ -1,8 +1,8 @@
 import { rmSync } from "node:fs";
-import { isOfFamily } from "../../facts/resource-types.ts";
 import { marksOf } from "../../facts/lost-objects.ts";
-import { type DeploymentResource, type ExportedState, resourcesOf, withResources } from "../state/format.ts";
+import { isOfFamily } from "../../facts/resource-types.ts";
 import type { EngineStack, OperationOptions } from "../engine/engine.ts";
+import { type DeploymentResource, type ExportedState, resourcesOf, withResources } from "../state/format.ts";
 import { breakStaleLocks } from "./locks.ts";
 import { readNotes, withNotes, writeNotes } from "./pending-creations.ts";
 import { type Repair, removeForeignObjects, repair, withEndpoint, withUnfinishedInstall } from "./repair.ts";

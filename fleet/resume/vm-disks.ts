@@ -6,9 +6,9 @@
  */
 
 import { isOfFamily } from "../../facts/resource-types.ts";
+import { isPodVolume } from "../../machines/proxmox/vm-changes.ts";
 import type { Bag, DeploymentResource } from "../state/format.ts";
 import { withoutTypeDescription } from "../state/private-fields.ts";
-import { isPodVolume } from "../../machines/proxmox/vm-changes.ts";
 
 /**
  * Returns a resource without such entries; the same object if nothing changes. Before another disk, an empty entry stays,

@@ -3,10 +3,8 @@
  * `Kubeconfig` only fetches again before its certificate expires.
  */
 import { isObject } from "../../config/is-object.ts";
-import { types, isOfFamily } from "../../facts/resource-types.ts";
-import { urnOf, stackOf, chainOf, fullTypeOf, nameOf } from "../../facts/urn.ts";
-import type { Bag, DeploymentResource } from "../state/format.ts";
-import { asSecret, isPlainSecret, revealed } from "../state/secrets.ts";
+import { isOfFamily, types } from "../../facts/resource-types.ts";
+import { chainOf, fullTypeOf, nameOf, stackOf, urnOf } from "../../facts/urn.ts";
 import { sha256 } from "../../io/checksums.ts";
 import {
   bundleKeys,
@@ -17,6 +15,8 @@ import {
 } from "../../operations/rotation/certificates.ts";
 import { type Change, configurationAfter } from "../../operations/rotation/configuration.ts";
 import type { Api, Authority, RotationRecord } from "../../operations/rotation/record.ts";
+import type { Bag, DeploymentResource } from "../state/format.ts";
+import { asSecret, isPlainSecret, revealed } from "../state/secrets.ts";
 
 /** Applies `edit` to every value, innermost first. Secrets stay secret. */
 function edited(value: unknown, edit: (value: unknown) => unknown): unknown {

@@ -2,15 +2,22 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Deployed } from "../../facts/facts.ts";
 import { types } from "../../facts/resource-types.ts";
-import { type DeploymentResource, type ExportedState, resourcesOf, withResources, hasPendingOperations, outputsIn } from "../state/format.ts";
-import { revealed } from "../state/secrets.ts";
-import { deployedOf } from "../state/deployed.ts";
 import type { Credentials } from "../../operations/rotation/certificates.ts";
 import type { Change } from "../../operations/rotation/configuration.ts";
 import type { Api, Authority, RotationRecord } from "../../operations/rotation/record.ts";
 import { Engine, type EngineStack } from "../engine/engine.ts";
 import type { Folders } from "../project/folders.ts";
 import { breakStaleLocks } from "../resume/locks.ts";
+import { deployedOf } from "../state/deployed.ts";
+import {
+  type DeploymentResource,
+  type ExportedState,
+  hasPendingOperations,
+  outputsIn,
+  resourcesOf,
+  withResources,
+} from "../state/format.ts";
+import { revealed } from "../state/secrets.ts";
 import { writeClusterFiles } from "../summary/cluster-files.ts";
 import { authorityIn, recordIn, withAuthority, withClient, withRecord } from "./state-edits.ts";
 

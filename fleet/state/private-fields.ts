@@ -3,7 +3,7 @@
  * this file names those.
  */
 import { randomUUID } from "node:crypto";
-import { types, isOfFamily } from "../../facts/resource-types.ts";
+import { isOfFamily, types } from "../../facts/resource-types.ts";
 import { type StackName, urnOf } from "../../facts/urn.ts";
 import type { Bag, DeploymentResource } from "./format.ts";
 import { asSecret } from "./secrets.ts";

@@ -3,7 +3,7 @@
  * itself, and would overwrite what another run has stored since the export, so every change first checks for other runs.
  */
 import { isDeepStrictEqual } from "node:util";
-import { type ExportedState, resourcesOf, hasPendingOperations } from "./format.ts";
+import { type ExportedState, hasPendingOperations, resourcesOf } from "./format.ts";
 
 /** Access to the state of one stack. */
 export interface StateStore {

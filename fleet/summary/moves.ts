@@ -1,5 +1,5 @@
 import { chartKinds } from "../../catalogue/addon.ts";
-import { typeOf, nameOf, resourceOf } from "../../facts/urn.ts";
+import { nameOf, resourceOf, typeOf } from "../../facts/urn.ts";
 import type { Change } from "../progress/tracker.ts";
 
 /** A changed delivery: resources of the old one are deleted, and the workloads keep running. */

@@ -1,6 +1,6 @@
 import Table from "cli-table3";
 import { printable } from "../../config/printable.ts";
-import { typeOf, nameOf, resourceOf } from "../../facts/urn.ts";
+import { nameOf, resourceOf, typeOf } from "../../facts/urn.ts";
 import { backupText } from "../backup/backup-status.ts";
 import { duration } from "../progress/format.ts";
 import { renderFailure } from "../run/failure.ts";

@@ -4,8 +4,8 @@
  * that were deleted too early and the system disks of emptied nodes, and disables firewalls without rules.
  */
 import * as pulumi from "@pulumi/pulumi";
-import { types } from "../../facts/resource-types.ts";
 import { apiPathOf, isOwnReply } from "../../facts/lost-objects.ts";
+import { types } from "../../facts/resource-types.ts";
 import type { ProxmoxApi } from "./api.ts";
 import { isEmptied } from "./vm-changes.ts";
 

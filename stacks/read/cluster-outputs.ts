@@ -1,6 +1,7 @@
 /** Finds the outputs of a cluster's last successful `up`, which the next run compares with its plan. */
-import type { State } from "../../operations/hooks/read-state.ts";
+
 import { types } from "../../facts/resource-types.ts";
+import type { State } from "../../operations/hooks/read-state.ts";
 
 type Values = Record<string, unknown>;
 

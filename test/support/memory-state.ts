@@ -1,6 +1,5 @@
 import type { ExportedState } from "../../fleet/state/format.ts";
-import { StackState } from "../../fleet/state/stack-state.ts";
-import { type StateStore } from "../../fleet/state/stack-state.ts";
+import { StackState, type StateStore } from "../../fleet/state/stack-state.ts";
 
 /** A stack whose state is in memory. Like the CLI, it discards pending operations when it imports a state. */
 export class MemoryStack implements StateStore {

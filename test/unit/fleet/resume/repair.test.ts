@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { identityOf } from "../../../../facts/lost-objects.ts";
-import type { DeploymentResource, ExportedState } from "../../../../fleet/state/format.ts";
 import type { EngineStack } from "../../../../fleet/engine/engine.ts";
 import { repair, withEndpoint } from "../../../../fleet/resume/repair.ts";
 import { settle } from "../../../../fleet/resume/settle.ts";
+import type { DeploymentResource, ExportedState } from "../../../../fleet/state/format.ts";
 import { MemoryStack } from "../../../support/memory-state.ts";
 
 function resource(type: string, name: string, inputs: Record<string, unknown>, id?: string): DeploymentResource {
