@@ -6,13 +6,30 @@ import type { AddonPlan } from "./addon.ts";
 import { movedProblems } from "./addon-namespaces.ts";
 import { catalogue } from "./addons/index.ts";
 import { classChanges } from "./chart-classes.ts";
+import { namespacesOf } from "./namespaces.ts";
 
 /**
  * Returns settings that existing data depends on, and that differ from the deployed add-ons. They are reported in the
  * plan, because nodes change before the charts.
  */
 export function dataProblems(deployed: Deployed, addons: readonly AddonPlan[]): Problem[] {
-  return [...movedProblems(deployed, addons, catalogue()), ...valueProblems(deployed, addons)];
+  return [...movedProblems(deployed, addons, catalogue()), ...valueProblems(deployed, addons), ...sharedNamespaces(deployed, addons)];
+}
+
+/** Two resources would manage one namespace, and the removal of either would delete it. Deployed ones must stay. */
+function sharedNamespaces({ urns }: Deployed, addons: readonly AddonPlan[]): Problem[] {
+  const created = new Set(namespacesOf(addons).map(({ name }) => name));
+  return addons.flatMap(({ name, objects }) =>
+    objects.flatMap(({ kind, metadata }) => {
+      const isShared = kind === "Namespace" && created.has(metadata.name);
+      const owner = addons.find(({ namespace }) => namespace.name === metadata.name)?.name;
+      return problemIf(isShared && !urns.some((urn) => urn.endsWith(`-${name}-namespace-${metadata.name}`)), {
+        path: `addons.${name}`,
+        message: `has a manifest for the namespace ${metadata.name}, which Orrery creates for ${owner}`,
+        hint: "remove the manifest",
+      });
+    }),
+  );
 }
 
 function valueProblems({ chartOf = () => undefined }: Deployed, addons: readonly AddonPlan[]): Problem[] {

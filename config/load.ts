@@ -16,7 +16,7 @@ export interface StackFiles {
   shared: SharedConfig;
   /** By stack name. */
   clusters: Record<string, ClusterConfig>;
-  /** Creation time of each stack file in milliseconds, by stack name. @default unknown */
+  /** Time in milliseconds at which each stack file got its content, by stack name. @default unknown */
   created?: Readonly<Record<string, number>>;
 }
 
@@ -70,7 +70,7 @@ export function checkStackFiles(folder: string, given?: GivenCluster): CheckedSt
     if (result.shared) checked.shared = result.shared;
     if (result.cluster) {
       checked.clusters[stackOf(file)] = result.cluster;
-      checked.created[stackOf(file)] = statSync(join(folder, file)).birthtimeMs;
+      checked.created[stackOf(file)] = statSync(join(folder, file)).mtimeMs;
     }
   }
   if (given) addGiven(checked, given, folder);

@@ -58,9 +58,17 @@ function hostProblems({ proxmox, sdn }: SharedConfig): Problem[] {
   const hosts = Object.keys(proxmox.hosts);
   const mappings = (["pciMappings", "usbMappings"] as const).flatMap((key) =>
     Object.entries(proxmox[key]).flatMap(([name, maps]) =>
-      maps.flatMap(({ host }, index) =>
-        unknownName(pathOf(["proxmox", key, name, index, "host"]), host, "host", hosts),
-      ),
+      maps.flatMap(({ host, id, path }, index) => {
+        const first = maps.findIndex((other) => other.host === host && (other.path ?? other.id) === (path ?? id));
+        return [
+          ...unknownName(pathOf(["proxmox", key, name, index, "host"]), host, "host", hosts),
+          ...problemIf(first < index, {
+            path: pathOf(["proxmox", key, name, index]),
+            message: `lists the device ${path ?? id} of ${host} again`,
+            allowed: "each device once",
+          }),
+        ];
+      }),
     ),
   );
   const exits = (sdn?.exitNodes ?? []).flatMap((host, index) =>

@@ -18,18 +18,23 @@ import {
 } from "./values.ts";
 import { vnets } from "./vnets.ts";
 
+/** Docker accepts more forms than the installer of a node, such as names without a registry. */
+const extensionImage = z
+  .string()
+  .regex(/^[\w[][\w.:/@[\]-]*$/, 'an image such as "ghcr.io/siderolabs/iscsi-tools:v0.2.0@sha256:..."');
+
 const officialExtension = z.strictObject({
   /** Name in the official catalogue, such as `siderolabs/qemu-guest-agent`. */
   name: officialExtensionName,
   /** Image reference with a digest, from the catalogue of this Talos version. Only the imager needs it. @default none */
-  image: z.string().min(1).optional(),
+  image: extensionImage.optional(),
 });
 
 const customExtension = z.strictObject({
   /** Custom name. */
   name: z.string().min(1),
   /** Image reference with a digest. */
-  image: z.string().min(1),
+  image: extensionImage,
   /** Set it to false to omit the extension from the image. @default true */
   enabled: z.boolean().default(true),
 });

@@ -5,6 +5,7 @@ import { ConfigError, type Problem } from "../../config/problems.ts";
 import { suggestion } from "../../config/suggest.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { type ClusterPlan, checkCluster, problemsOfOthers } from "../../stacks/plan/plan.ts";
+import { sidesOf } from "../../stacks/plan/site.ts";
 import { type FleetRequest, UsageError } from "../command-line/arguments.ts";
 import { foldersOf } from "../project/folders.ts";
 import { environmentProblems, secretProblems } from "../project/stack-secrets.ts";
@@ -35,7 +36,11 @@ export function select(project: string, request: FleetRequest): Selection {
   if (checked.shared) {
     const files = { shared: checked.shared, clusters: checked.clusters, created: checked.created };
     const folders = foldersOf(project, request.lab);
-    const deployedStacks = clusters.filter((name) => existsSync(clusterFiles(folders, name).kubeconfig));
+    // After a change of its ID, the file of a stack no longer describes the deployed cluster.
+    const deployedStacks = sidesOf(files).flatMap(({ stack, plan }) => {
+      const { kubeconfig } = clusterFiles(folders, stack);
+      return existsSync(kubeconfig) && readFileSync(kubeconfig, "utf8").includes(plan.endpoint) ? stack : [];
+    });
     for (const stack of stacks.filter((name) => name in checked.clusters)) {
       const { plan, problems: own } = checkCluster(stack, { ...files, deployedStacks });
       problems.push(...own);

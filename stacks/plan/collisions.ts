@@ -57,7 +57,7 @@ export function collisionProblems(stack: string, site: Site): Problem[] {
  * 1. the stack without VMs, if the other one has VMs;
  * 2. the stack that is not deployed, if the other one is;
  * 3. the stack whose `name` is the name of the other stack;
- * 4. the stack with the newer file, if both have the same ID;
+ * 4. the stack whose file was changed last, if both have the same ID;
  * 5. the stack that is being planned.
  *
  * Users often copy the file of a running cluster and forget to change a value. A change to the original would break the

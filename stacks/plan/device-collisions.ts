@@ -54,10 +54,13 @@ interface Mark {
   path: (string | number)[];
 }
 
-function identityOf({ macAddress, maintenanceAddress, addresses = [], installDisk }: MetalNode): Mark[] {
+function identityOf({ macAddress, maintenanceAddress, addresses = [], installDisk, bond }: MetalNode): Mark[] {
   const { serial, wwid } = typeof installDisk === "string" ? {} : installDisk;
   const marks: (Omit<Mark, "value"> & { value?: string })[] = [
     { key: "mac", value: macAddress, path: ["macAddress"] },
+    ...(bond?.links ?? []).flatMap((link, index): Mark | [] =>
+      link.includes(":") ? { key: "mac", value: link, path: ["bond", "links", index] } : [],
+    ),
     { key: "serial", value: serial, path: ["installDisk", "serial"] },
     { key: "wwid", value: wwid, path: ["installDisk", "wwid"] },
     { key: "address", value: maintenanceAddress && canonicalAddress(maintenanceAddress), path: ["maintenanceAddress"] },
