@@ -4,7 +4,7 @@ import { catalogue } from "../../catalogue/addons/index.ts";
 import { readStackFiles } from "../../config/load.ts";
 import type { ClusterFacts } from "../../facts/facts.ts";
 import { planCluster } from "../../stacks/plan/plan.ts";
-import { readComments } from "./comments.ts";
+import { readSettingComments } from "./comments.ts";
 import { settingsText } from "./configuration-page.ts";
 
 /** Returns the page `docs/add-ons.md`, generated from the catalogue. */
@@ -50,7 +50,7 @@ function entryText(addon: Addon, facts: ClusterFacts, root: string): string {
     ...secrets.map(secretText),
   ];
   const file = join(root, "catalogue/addons", `${addon.name}.ts`);
-  const own = settingsText(addon.settings, readComments(file, "settings"));
+  const own = settingsText(addon.settings, readSettingComments(file));
   return [`## ${addon.name}`, lines.filter(Boolean).join("\n"), own].filter(Boolean).join("\n\n");
 }
 

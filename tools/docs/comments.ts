@@ -23,6 +23,15 @@ export function readComments(file: string, exportName: string): Commented {
   return sourceOf(resolve({ file, name: exportName }));
 }
 
+/** Returns the comments of the schema that an add-on file passes to `defineAddon` as `settings`. */
+export function readSettingComments(file: string): Commented {
+  const call = parse(file).statements.find(ts.isExportAssignment)?.expression;
+  const fields = call && ts.isCallExpression(call) ? call.arguments[0] : undefined;
+  const properties = fields && ts.isObjectLiteralExpression(fields) ? fields.properties : [];
+  const named = properties.filter(ts.isPropertyAssignment).find(({ name }) => name.getText() === "settings");
+  return named ? sourceOf({ expression: named.initializer, file }) : readComments(file, "settings");
+}
+
 interface Located {
   expression: ts.Expression;
   file: string;

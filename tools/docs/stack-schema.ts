@@ -2,7 +2,7 @@ import { join } from "node:path";
 import { z } from "zod";
 import { catalogue } from "../../catalogue/addons/index.ts";
 import { clusterKey, clusterSchema, sharedKey, sharedSchema } from "../../config/index.ts";
-import { type Commented, readComments } from "./comments.ts";
+import { type Commented, readComments, readSettingComments } from "./comments.ts";
 
 /** Path of the JSON schema in the repository and in the package. */
 export const stackSchemaFile = "config/stack.schema.json";
@@ -40,7 +40,7 @@ function addCatalogue(addons: JsonSchema, root: string): void {
   const place = `#/properties/config/properties/${clusterKey}/properties/addons/additionalProperties/anyOf/1/properties`;
   const common = Object.keys(keys ?? {}).filter((key) => !/^(chart|manifests|namespace|podSecurity|after)$/.test(key));
   const entries = catalogue().map(({ name, description, settings, movable }) => {
-    const source = readComments(join(root, "catalogue/addons", `${name}.ts`), "settings");
+    const source = readSettingComments(join(root, "catalogue/addons", `${name}.ts`));
     const properties = {
       ...Object.fromEntries(common.map((key) => [key, { $ref: `${place}/${key}` }])),
       ...(movable ? { namespace: { $ref: `${place}/namespace` } } : {}),

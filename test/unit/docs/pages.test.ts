@@ -27,4 +27,10 @@ describe("docs/add-ons.md", () => {
     const written = readFileSync(join(root, "docs/add-ons.md"), "utf8");
     assert.equal(written, addonsPage(root), "run `npm run docs` and commit docs/add-ons.md");
   });
+
+  it("describes settings whose schema is in another file", () => {
+    const page = readFileSync(join(root, "docs/add-ons.md"), "utf8");
+    const rows = page.slice(page.indexOf("## talos-backup")).split("\n");
+    assert.match(rows.find((row) => row.startsWith("| `keepDays`")) ?? "", /\| \w[^|]{10,} \|$/);
+  });
 });
