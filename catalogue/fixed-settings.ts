@@ -13,7 +13,11 @@ import { namespacesOf } from "./namespaces.ts";
  * plan, because nodes change before the charts.
  */
 export function dataProblems(deployed: Deployed, addons: readonly AddonPlan[]): Problem[] {
-  return [...movedProblems(deployed, addons, catalogue()), ...valueProblems(deployed, addons), ...sharedNamespaces(deployed, addons)];
+  return [
+    ...movedProblems(deployed, addons, catalogue()),
+    ...valueProblems(deployed, addons),
+    ...sharedNamespaces(deployed, addons),
+  ];
 }
 
 /** Two resources would manage one namespace, and the removal of either would delete it. Deployed ones must stay. */

@@ -41,7 +41,8 @@ describe("mistakes that a schema alone accepts", () => {
 
   it("refuses a device twice in a mapping", () => {
     const device = { host: "pve01", id: "8086:46a6", path: "0000:00:02.0" };
-    const shared = (...gpu) => problemLines(() => testShared({ proxmox: { ...sharedValue().proxmox, pciMappings: { gpu } } }));
+    const shared = (...gpu) =>
+      problemLines(() => testShared({ proxmox: { ...sharedValue().proxmox, pciMappings: { gpu } } }));
     assert.match(shared(device, device).join(), /gpu\[1\]: lists the device 0000:00:02\.0 of pve01 again/);
     assert.deepEqual(shared(device, { ...device, host: "pve02" }), []);
   });
