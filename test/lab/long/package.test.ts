@@ -54,8 +54,9 @@ describe("the installed package", function () {
 
   describe("from a tarball", () => {
     let folder: string;
+    let tarball: string;
     before(() => {
-      const tarball = run(projectFolder, ["npm", "pack", "--silent", "--pack-destination", root]).trim();
+      tarball = run(projectFolder, ["npm", "pack", "--silent", "--pack-destination", root]).trim();
       rmSync(join(projectFolder, "dist"), { recursive: true });
       folder = install("home lab", join(root, tarball));
     });
@@ -66,6 +67,16 @@ describe("the installed package", function () {
       const help = run(folder, ["env", `ORRERY_TOOLS=${tools}`, "npx", "--no-install", "orrery", "up", "--help"]);
       assert.match(help, /^Usage: npx orrery up /m);
       assert.equal(existsSync(tools), false);
+    });
+
+    it("deploys the platform in the lab after the first step of its page", () => {
+      const own = install("platform", join(root, tarball));
+      const page = readFileSync(join(own, "node_modules/orrery/docs/platform.md"), "utf8");
+      const lines = page.split("\n").filter((line) => /^(cp -r node_modules|npx orrery init)/.test(line));
+      assert.equal(lines.length, 2);
+      for (const line of lines) run(own, ["sh", "-c", line]);
+      orrery(own, "start sol");
+      assert.match(orrery(own, "status sol --lab"), /dev: add-ons delivered: .*capsule-proxy/);
     });
 
     it("contains the scripts for pods", () => {
@@ -89,18 +100,22 @@ describe("the installed package", function () {
       assert.deepEqual(results(join(folder, "addons"), "preview --refresh"), ["shared unchanged", "home unchanged"]);
       assert.deepEqual(run(folder, "git ls-files --others --exclude-standard").trim().split("\n"), [
         ...[".gitignore", "Pulumi.home.yaml", "Pulumi.shared.yaml", "Pulumi.yaml"],
-        ...["addons/podinfo.ts", "index.ts", "package-lock.json", "package.json"],
+        ...["addons/podinfo.ts", "index.ts", "package-lock.json", "package.json", "renovate.json"],
       ]);
     });
 
     it("has types for a site's code", () => {
-      const wrong =
-        'import { program, TalosCluster } from "orrery";\nprogram({ folder: 1 });\nnew TalosCluster("a", {});\n';
+      const wrong = `import { Cluster, program, TalosCluster } from "orrery";
+program({ folder: 1 });
+new TalosCluster("a", {});
+new Cluster("a", { id: 1, release: "stable", network: { mode: "lan" } });
+new Cluster("a", { id: 1, release: "stable", network: { mode: "vlan" } });
+`;
       writeFileSync(join(folder, "wrong.ts"), wrong);
       const tsc = [join(projectFolder, "node_modules/typescript/bin/tsc"), "--noEmit", "--strict", "--skipLibCheck"];
       const args = [...tsc, "--module", "nodenext", "--types", "node", "index.ts", "addons/podinfo.ts", "wrong.ts"];
       const { stdout } = spawnSync(process.execPath, args, { cwd: folder, encoding: "utf8" });
-      assert.deepEqual(stdout.match(/^[^ (]+\(\d+/gm), ["wrong.ts(2", "wrong.ts(3"], stdout);
+      assert.deepEqual(stdout.match(/^[^ (]+\(\d+/gm), ["wrong.ts(2", "wrong.ts(3", "wrong.ts(4"], stdout);
     });
 
     it("takes over the stacks of a fork without a change", async () => {
