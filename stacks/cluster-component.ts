@@ -24,7 +24,7 @@ const taken = new WeakSet<object>();
  * A whole cluster in your own program: image, network, nodes and add-ons, with all checks and guards. A stack has one
  * cluster. Its hosts and releases come from `Pulumi.shared.yaml` and the stack `shared`.
  *
- * It is no resource itself, so its resources have the same URNs as with `program`, and a stack can change between both.
+ * It is not a resource itself, so its resources have the same URNs as with `program`, and a stack can change between both.
  * @example
  * const luna = new Cluster("luna", { id: 102, release: "stable", network: { mode: "vlan" } });
  * const provider = new kubernetes.Provider("apps", { kubeconfig: luna.kubeconfig });

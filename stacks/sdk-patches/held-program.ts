@@ -5,7 +5,7 @@ import { inlineRun } from "./run-store.ts";
 
 export interface Hold {
   release(): void;
-  /** Makes the program fail, also if it has already returned. */
+  /** Fails the program, even if it has already returned. */
   fail(reason: unknown): void;
 }
 
