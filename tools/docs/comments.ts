@@ -27,7 +27,7 @@ export function readComments(file: string, exportName: string): Commented {
 export function readSettingComments(file: string): Commented {
   const call = parse(file).statements.find(ts.isExportAssignment)?.expression;
   const fields = call && ts.isCallExpression(call) ? call.arguments[0] : undefined;
-  const properties = fields && ts.isObjectLiteralExpression(fields) ? fields.properties : [];
+  const properties = fields && ts.isObjectLiteralExpression(fields) ? [...fields.properties] : [];
   const named = properties.filter(ts.isPropertyAssignment).find(({ name }) => name.getText() === "settings");
   return named ? sourceOf({ expression: named.initializer, file }) : readComments(file, "settings");
 }
