@@ -9,16 +9,21 @@ import { TestSite } from "./support/site.ts";
 const interruptions =
   /^(node\.(reboot|upgrade|reset|install|drain|delete)|vm\.(create|clone|start|delete|renew)|machine\.(create|delete)|etcd\.(bootstrap|leave)|volume\.delete|helm\.uninstall)$/;
 
+/** A second profile for the namespace of Capsule, which Sveltos refused. The namespace stays. */
+const secondOwner = ["clusterprofile", "configmap"].map(
+  (kind) => `delete sol-${kind}-downstream-capsule-proxy-namespace`,
+);
+
 const releases = [
   {
     commit: "ab304d04",
     // Values of a chart that the Gateway API's own release has replaced.
-    deleted: ["delete sol-configmap-downstream-gateway-api-values"],
+    deleted: [...secondOwner, "delete sol-configmap-downstream-gateway-api-values"],
     // The stack file has an extension without a digest.
     edit: (text: string) => text.replace("frr-talos-extension:v1.0.18", `$&@sha256:${"a".repeat(64)}`),
   },
-  { commit: "87616047", deleted: [] },
-  { commit: "009051c7", deleted: [] },
+  { commit: "87616047", deleted: secondOwner },
+  { commit: "009051c7", deleted: secondOwner },
 ];
 
 /** Sets the clock of this process to another time, from which it continues. Returns a function that restores it. */
@@ -68,6 +73,11 @@ for (const { commit, deleted, edit } of releases) {
       await site.pass(1800);
       assert.deepEqual(namesOf(stacks, "replace", "delete"), deleted);
       assert.deepEqual(interrupted(), []);
+      const removed = site.recordsSince(mark, "kubernetes.delete");
+      assert.deepEqual(
+        removed.filter(({ details }) => details?.kind === "Namespace"),
+        [],
+      );
       const summary = stacks.sol?.summary;
       assert.ok(summary?.kind === "cluster");
       assert.deepEqual(
