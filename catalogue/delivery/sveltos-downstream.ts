@@ -106,12 +106,20 @@ export function downstreamProfiles(
   return guarded(withOwners(objects, namespaceOwners(objects, namespaces)), namespaces);
 }
 
+/**
+ * The profiles of one cluster take over from shared ones, which have the default tier 100. Otherwise they would wait for
+ * each other: Sveltos only removes a chart's shared profile, and its dependencies, after its successor has started.
+ */
+const ownTier = 99;
+
 function selecting(object: KubernetesObject, selector: ClusterSelector): KubernetesObject {
   if (object.kind !== "ClusterProfile") return object;
   const isForOne = onlyDownstream.key in selector.matchLabels;
   const matchExpressions = [onlyDownstream, ...(selector.matchExpressions ?? [])];
-  const clusterSelector = isForOne ? selector : { ...selector, matchExpressions };
-  return { ...object, spec: { ...(object.spec as ProfileSpec), clusterSelector } };
+  const selection = isForOne
+    ? { clusterSelector: selector, tier: ownTier }
+    : { clusterSelector: { ...selector, matchExpressions } };
+  return { ...object, spec: { ...(object.spec as ProfileSpec), ...selection } };
 }
 
 /** Returns the possible profiles of namespaces: shared ones first, and dependencies before their dependents. */

@@ -165,4 +165,16 @@ describe("Sveltos", () => {
     });
     assert.deepEqual(lost(before), []);
   });
+
+  // The cluster also moves back to its own profiles.
+  it("stops managing add-ons whose labels are removed, and deletes nothing", async () => {
+    const planned = plan({ labels: {}, addons: {} });
+    const before = ids();
+    up(planned);
+    await reports(planned, (states) => {
+      assert.doesNotMatch(summaries(), /capsule|flux|prometheus/);
+      assert.deepEqual(undelivered(states), []);
+    });
+    assert.deepEqual(lost(before), []);
+  });
 });

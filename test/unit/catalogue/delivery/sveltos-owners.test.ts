@@ -85,4 +85,11 @@ describe("Sveltos: one owner for each object", () => {
       assert.deepEqual(contested(objects, { kind: "Cluster", metadata, spec }), [], name);
     }
   });
+
+  it("lets the profiles of one cluster take over from shared ones", () => {
+    const objects = downstreamProfiles([platformOf("one"), platformOf("two"), platformOf("own", ["capsule"])]);
+    const profiles: Yaml[] = objects.filter(({ kind }) => kind === "ClusterProfile");
+    const tiers = profiles.map(({ metadata, spec }) => `${metadata.name.split("-")[0]} ${spec.tier ?? 100}`);
+    assert.deepEqual([...new Set(tiers)].sort(), ["downstream 100", "own 99"]);
+  });
 });
