@@ -42,9 +42,11 @@ function birdConfiguration(facts: SpeakerFacts): string {
     next hop self;
   };`,
   );
+  // Cilium's next hop is its end of the session. BIRD drops routes of the other family without `extended next hop`.
+  const extended = (family: string) => family === "ipv4" || !facts.ciliumAddress.includes(":");
   const local = families.map(
     ({ name, cilium }) => `  ${name} {
-    ${name === "ipv4" ? "extended next hop on;\n    " : ""}import where ${among(cilium)};
+    ${extended(name) ? "extended next hop on;\n    " : ""}import where ${among(cilium)};
     export none;
   };`,
   );
