@@ -95,7 +95,12 @@ function bgpObjects({ addresses }: ClusterFacts, { announcePods, router }: Annou
       kind: "CiliumBGPPeerConfig",
       metadata: { name: "node" },
       spec: {
-        timers: { keepAliveTimeSeconds: bgp?.keepaliveSeconds ?? 10, holdTimeSeconds: bgp?.holdSeconds ?? 30 },
+        timers: {
+          keepAliveTimeSeconds: bgp?.keepaliveSeconds ?? 10,
+          holdTimeSeconds: bgp?.holdSeconds ?? 30,
+          // Only Cilium opens the session. By default, it waits two minutes if the peer is restarting.
+          connectRetryTimeSeconds: 5,
+        },
         gracefulRestart: { enabled: true, restartTimeSeconds: 120 },
         families,
       },

@@ -65,7 +65,7 @@ describe("catalogue: cilium", () => {
       },
     ]);
     const peer = objects.find(({ kind }) => kind === "CiliumBGPPeerConfig")?.spec as Record<string, unknown>;
-    assert.deepEqual(peer.timers, { keepAliveTimeSeconds: 10, holdTimeSeconds: 30 });
+    assert.deepEqual(peer.timers, { keepAliveTimeSeconds: 10, holdTimeSeconds: 30, connectRetryTimeSeconds: 5 });
     assert.deepEqual(
       (peer.families as { afi: string }[]).map(({ afi }) => afi),
       ["ipv6", "ipv4"],
