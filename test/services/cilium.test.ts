@@ -10,6 +10,7 @@ import type { AddressPlan, KubernetesObject, NodePlan } from "../../facts/facts.
 import { bgpDocument } from "../../machines/config/bgp.ts";
 import { planDownstreamAddresses } from "../../stacks/plan/network/downstream.ts";
 import { type ClusterPlan, planCluster } from "../../stacks/plan/plan.ts";
+import { fleet } from "../support/fleet.ts";
 import { downstream, folder, named, objectOf, sol } from "./example.ts";
 import { eventually, Servers } from "./servers.ts";
 import { CiliumCluster } from "./support/cilium.ts";
@@ -109,6 +110,22 @@ for (const primaryFamily of ["ipv4", "ipv6"] as const) {
     });
   });
 }
+
+describe("Cilium in a VLAN without BGP", () => {
+  const { facts, addons } = planCluster("luna", readStackFiles(fleet));
+  const [worker, cilium] = [named(facts.nodes, "lunawk01"), named(addons, "cilium")];
+  const { gateway, cluster, expectPage } = network(facts.addresses, worker, "eth0.102");
+
+  it("answers ARP and NDP for a Service, and forwards to its pod", async () => {
+    for (const range of facts.addresses.loadBalancerRanges) gateway.ip(`route add ${range} dev eth0.102`);
+    await cluster.install(cilium, worker.addresses);
+    await cluster.startOperator(cilium.objects);
+    await cluster.startAgent();
+    await cluster.createService("web");
+    await cluster.startPod("web", page);
+    await expectPage(["10.102.27.1", "fd00:102:1b::1"]);
+  });
+});
 
 describe("Cilium in a downstream cluster", () => {
   const dev = named(downstream.clusters, "dev");
