@@ -1,5 +1,5 @@
 /** Reads objects from manifests. */
-import { parseAllDocuments } from "yaml";
+import { parseAllDocuments, type Tags } from "yaml";
 import { type Bag, isBag } from "../chart-files.ts";
 
 /**
@@ -13,7 +13,9 @@ export function readManifests(text: string): { objects: Bag[]; problems: string[
     version: "1.1",
     logLevel: "error",
     customTags: (tags) =>
-      tags.filter((tag) => typeof tag === "string" || (tag.format !== "TIME" && !tag.tag.endsWith(":timestamp"))),
+      tags
+        .filter((tag) => typeof tag === "string" || (tag.format !== "TIME" && !tag.tag.endsWith(":timestamp")))
+        .map(requiringDigit),
   });
   for (const document of documents) {
     const [error] = document.errors;
@@ -22,6 +24,12 @@ export function readManifests(text: string): { objects: Bag[]; problems: string[
     if (isBag(content)) objects.push(...itemsOf(content));
   }
   return { objects, problems };
+}
+
+/** A float needs a digit before its exponent. Otherwise the parser would read `e1000` and `.` as NaN. */
+function requiringDigit(tag: Tags[number]): Tags[number] {
+  if (typeof tag === "string" || tag.collection || !tag.test || !tag.tag.endsWith(":float")) return tag;
+  return { ...tag, test: new RegExp(`(?![-+]?[._]*(?:[eE]|$))${tag.test.source}`) };
 }
 
 function itemsOf(object: Bag): Bag[] {

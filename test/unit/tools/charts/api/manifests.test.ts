@@ -18,6 +18,13 @@ text: "yes"
     assert.deepEqual(objects, [{ true: true, mode: 420, ports: "8080:80", time: "2026-01-01" }, { text: "yes" }]);
   });
 
+  it("have text where a number would have no digits", () => {
+    const { objects } = readManifests("text: [e1000, E5, -e1, .e1, ., ._]\nnumbers: [1e3, .5e1, 1., -.5, .inf]");
+    assert.deepEqual(objects, [
+      { text: ["e1000", "E5", "-e1", ".e1", ".", "._"], numbers: [1000, 5, 1, -0.5, Number.POSITIVE_INFINITY] },
+    ]);
+  });
+
   it("can contain lists, whose items are returned", () => {
     const list = "{ kind: List, items: [{ kind: A }, { kind: BList, items: [{ kind: B }] }, { kind: WhiteList }] }";
     assert.deepEqual(readManifests(list).objects, [{ kind: "A" }, { kind: "B" }, { kind: "WhiteList" }]);
