@@ -1,0 +1,71 @@
+/** Prepares real Proxmox VE for the clones of Cluster API, and observes the requests of its provider. */
+import type { OutgoingHttpHeaders } from "node:http";
+import { pathToFileURL } from "node:url";
+import { VmLegacy } from "@muhlba91/pulumi-proxmoxve/vmLegacy.js";
+import { LocalWorkspace } from "@pulumi/pulumi/automation/index.js";
+import { type MachineTemplate, vmTemplateArguments } from "../../../machines/proxmox/vm-template.ts";
+import { Client, type Reply } from "../../proxmox/support/client.ts";
+import type { Target } from "../../proxmox/support/target.ts";
+
+/** Keeps the cloud-init images that pass through it, because Proxmox VE cannot download them. */
+export class ImageRecorder extends Client {
+  /** Images of running VMs, by VM ID. */
+  readonly running = new Map<number, Buffer>();
+  private readonly uploaded = new Map<number, Buffer>();
+
+  override async forward(method: string, url: string, headers: OutgoingHttpHeaders, body: Buffer): Promise<Reply> {
+    const reply = await super.forward(method, url, headers, body);
+    if (method !== "POST" || reply.status !== 200) return reply;
+    const [, owner] = /user-data-(\d+)\.iso/.exec(url.endsWith("/upload") ? body.toString("latin1") : "") ?? [];
+    // The first volume descriptor of an image follows 16 sectors.
+    if (owner) this.uploaded.set(Number(owner), body.subarray(body.indexOf("\x01CD001") - 32_768));
+    const [, vmId, action] = /\/qemu\/(\d+)\/status\/(start|stop)$/.exec(url) ?? [];
+    const image = this.uploaded.get(Number(vmId));
+    if (action === "start" && image) this.running.set(Number(vmId), image);
+    if (action === "stop") this.running.delete(Number(vmId));
+    return reply;
+  }
+}
+
+/**
+ * Creates a template with the real Pulumi provider and Orrery's token. Its boot image is empty. Returns a function that
+ * deletes both.
+ * @param folder for Pulumi's state
+ */
+export async function createTemplate(target: Target, template: MachineTemplate, folder: string) {
+  const { api, hosts, pool, firstVmId: vmId, imageStorage, diskStorage } = target;
+  const [host] = hosts;
+  const name = `orrery-test-${target.id}.iso`;
+  const fileId = `${imageStorage.name}:iso/${name}`;
+  const storage = `/nodes/${host}/storage/${imageStorage.name}`;
+  const form = new FormData();
+  form.set("content", "iso");
+  form.set("filename", new Blob([Buffer.alloc(65_536)]), name);
+  const upload = new Response(form);
+  const headers = {
+    authorization: `PVEAPIToken=${api.token}`,
+    "content-type": `${upload.headers.get("content-type")}`,
+  };
+  const { body } = await api.forward(
+    "POST",
+    `/api2/json${storage}/upload`,
+    headers,
+    Buffer.from(await upload.arrayBuffer()),
+  );
+  await api.resultOf(JSON.parse(body.toString()).data);
+  const image = { ...template.image, fileIds: { [host]: fileId } };
+  const args = vmTemplateArguments({ ...template, image, host, pool, storage: diskStorage.name });
+  const stack = await LocalWorkspace.createStack(
+    {
+      projectName: "templates",
+      stackName: "test",
+      program: async () => void new VmLegacy("template", { ...args, vmId }),
+    },
+    { envVars: { PULUMI_BACKEND_URL: pathToFileURL(folder).href, PULUMI_CONFIG_PASSPHRASE: "test" } },
+  );
+  await stack.up();
+  return async (): Promise<void> => {
+    await stack.destroy();
+    await api.change("DELETE", `${storage}/content/${encodeURIComponent(fileId)}`);
+  };
+}
