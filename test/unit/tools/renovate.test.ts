@@ -15,7 +15,7 @@ const { customManagers, ignorePaths, packageRules } = JSON.parse(
 ) as {
   customManagers: Manager[];
   ignorePaths: string[];
-  packageRules: { groupName?: string; matchFileNames?: string[] }[];
+  packageRules: { groupName?: string; matchFileNames?: string[]; matchPackageNames?: string[]; versioning?: string }[];
 };
 const catalogue = "catalogue/addons";
 const examples = path.relative(projectFolder, exampleFolder);
@@ -52,7 +52,8 @@ describe("renovate.json", () => {
       const matches = found(manager);
       assert.ok(matches.length > 0);
       for (const { currentValue, depName, registry } of matches) {
-        assert.match(currentValue ?? "", /^v?\d+\.\d+/);
+        const rule = packageRules.find((each) => each.versioning && each.matchPackageNames?.includes(depName ?? ""));
+        assert.match(currentValue ?? "", new RegExp(rule?.versioning?.replace("regex:", "") ?? /^v?\d+\.\d+/));
         assert.ok(depName ?? registry ?? manager.depNameTemplate);
       }
     });
