@@ -44,7 +44,11 @@ describe("access to capsule-proxy, with the lab's Sveltos", () => {
     const cluster = {
       apiVersion: "cluster.x-k8s.io/v1beta2",
       kind: "Cluster",
-      metadata: { name: "media", namespace: "media", labels: { capsule: "true" } },
+      metadata: {
+        name: "media",
+        namespace: "media",
+        labels: { "cluster.x-k8s.io/cluster-name": "media", capsule: "true" },
+      },
     };
     forwardEvents(home, cluster, downstream);
     return home;

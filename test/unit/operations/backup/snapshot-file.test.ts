@@ -64,7 +64,10 @@ describe("files with a snapshot of etcd", () => {
     assert.deepEqual(await exposedWarnings(luna, folder), []);
 
     const isInState = (snapshotPassword: string) =>
-      deployedIn({ stack: { type: "pulumi:pulumi:Stack", outputs: { snapshotPassword } } }).hasPublicSnapshots;
+      deployedIn({
+        stack: { type: "pulumi:pulumi:Stack", outputs: { snapshotPassword } },
+        cluster: { type: "orrery:index:TalosCluster", outputs: {} },
+      }).hasPublicSnapshots;
     assert.deepEqual(await exposedWarnings(luna, folder, isInState("own")), []);
     assert.deepEqual(await exposedWarnings(luna, join(folder, "none"), isInState(oldPassword)), [
       warning("the snapshots of etcd from earlier upgrades of luna, if any"),
