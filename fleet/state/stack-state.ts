@@ -77,7 +77,9 @@ export class StackState {
       // Without targets, the engine would refresh all resources.
       if (urns.length > 0) await refresh(urns);
     } catch (error) {
-      await this.write({}, (current) => checked(current) && fallback);
+      checked(await this.read());
+      // A killed engine keeps its lock, so that nothing can be stored. The next run then repeats the search.
+      await this.write({}, (current) => checked(current) && fallback).catch(() => {});
       throw error;
     }
     const found = checked(await this.read());

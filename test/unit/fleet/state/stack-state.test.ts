@@ -64,6 +64,16 @@ describe("fleet/state: a search", () => {
     assert.deepEqual(stack.stored, stateOf(known));
   });
 
+  it("reports the failure of a killed engine, and not its lock", async () => {
+    const stack = new MemoryStack(stateOf(known));
+    const refresh = async () => {
+      stack.hasLock = true;
+      throw new Error("killed");
+    };
+    const options = { state: stateOf(known, candidate), urns: [candidate.urn], refresh, fallback: stateOf(known) };
+    await assert.rejects(stack.state.search(stateOf(known), options), /killed/);
+  });
+
   for (const failure of [undefined, new Error("the stack is locked")]) {
     it(`keeps what another run has stored${failure ? ", even if the refresh fails" : ""}`, async () => {
       for (const left of [[known, candidate, foreign], [resource("known", "2"), candidate], [candidate]]) {
