@@ -260,6 +260,8 @@ describe("downstream clusters in the lab", () => {
     assert.deepEqual(changed(sol, "update"), [
       "ClusterProfile sol-clusterprofile-downstream-capsule-proxy",
       "Command sol-downstream-router",
+      // Its template now fails for dev.
+      "ConfigMap sol-configmap-downstream-capsule-proxy-values",
       "Release sol-media-autoscaler",
     ]);
     assert.ok(changed(sol, "create").includes("TenantCluster sol-tenantcluster-media"));
