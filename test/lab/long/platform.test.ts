@@ -74,8 +74,8 @@ describe("a platform in the lab", () => {
       config.domain = "luna.example.net";
       config.controlPlanes = { count: 1 };
       config.workers = { wk: { count: 2 } };
-      // OpenBAO requires three nodes.
-      config.machine = { scheduleOnControlPlanes: true };
+      // OpenBAO requires three nodes, and only the router can resolve the names in PowerDNS.
+      config.machine = { scheduleOnControlPlanes: true, dnsServers: ["10.102.0.254"] };
     });
     await site.succeed("up luna");
     const { workloads: present, objects } = kubernetes();
