@@ -76,7 +76,7 @@ describe("the installed package", function () {
       assert.equal(lines.length, 2);
       for (const line of lines) run(own, ["sh", "-c", line]);
       orrery(own, "start sol");
-      assert.match(orrery(own, "status sol --lab"), /dev: add-ons delivered: .*capsule-proxy/);
+      assert.match(orrery(own, "status sol --lab"), /dev: add-ons delivered:[^:]*capsule-proxy/);
     });
 
     it("contains the scripts for pods", () => {
