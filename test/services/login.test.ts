@@ -80,7 +80,7 @@ describe("login with the roles of Zitadel, on a real Kubernetes API", () => {
 
   it("is the same in all clusters", () => {
     assert.deepEqual(named(sol.addons, "login-roles").objects, named(downstream.addons.dev, "login-roles").objects);
-    const flags = /oidc-groups-claim.*oidc-issuer-url.*auth\.sol\.example\.net/;
+    const flags = /oidc-groups-claim.*oidc-issuer-url.*auth\.sol\.k8s\.example\.net/;
     for (const { steps } of downstream.clusters) assert.match(JSON.stringify(steps), flags);
   });
 
