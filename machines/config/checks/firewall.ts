@@ -18,7 +18,7 @@ interface Port {
   isRemote?: true;
 }
 
-/** All use TCP. Cilium routes without tunnels, and nodes open their BGP sessions themselves. */
+/** All use TCP. Nodes open their BGP sessions themselves. The UDP port of Cilium's tunnels for `otherSubnets` is not checked. */
 const ports: Port[] = [
   { number: 2379, service: "etcd", on: "controlplane", from: "controlplane" },
   { number: 2380, service: "etcd peers", on: "controlplane", from: "controlplane" },
