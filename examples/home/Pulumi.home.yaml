@@ -1,5 +1,5 @@
 # Eight small machines without a hypervisor, in an existing network with IPv4 only. To try it in the lab:
-# npm start -- home --folder examples/home
+# npx orrery start home --folder <this folder>
 config:
   orrery:cluster:
     id: 60
@@ -52,7 +52,7 @@ config:
         net.core.rmem_max: "7500000"
         net.core.wmem_max: "7500000"
 
-    # The platform. `npm run fleet -- preview home` lists missing secrets.
+    # The platform. `npx orrery preview home` lists missing secrets.
     addons:
       # Basic services.
       cilium: true
