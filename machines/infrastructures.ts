@@ -1,4 +1,4 @@
-/** All infrastructures. docs/design.md lists the steps to add one. */
+/** All infrastructures. docs/contributing.md lists the steps to add one. */
 import type { Infrastructure } from "../config/downstream.ts";
 import type { NodePlan } from "../facts/facts.ts";
 import { harvester } from "./harvester/cluster-api.ts";

@@ -1,4 +1,7 @@
-/** Boots QEMU machines from the real Tinkerbell. `npm run test:netboot` runs this file in its own network namespace. */
+/**
+ * Boots QEMU machines from the real Tinkerbell. `npm run test:netboot` runs this file in its own network namespace.
+ * Needs user namespaces, etcd, kube-apiserver, kubectl, tinkerbell, dnsmasq and qemu-system-x86_64.
+ */
 import assert from "node:assert/strict";
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";

@@ -1,4 +1,24 @@
-/** `npm run test:proxmox`: see docs/contributing.md. */
+/**
+ * `npm run test:proxmox [-- <files>] [--grep <part of a title>]` runs the fleet program without `--lab`, with the real
+ * provider, on up to three hosts. Talos and Kubernetes are simulated: each VM gets a node of the lab, which follows its
+ * power state.
+ * Needs spare hosts with the token of docs/first-cluster.md, 12 GiB of free memory, and access to the Internet.
+ *
+ * The test only changes its own boot image and the VM IDs 250000 to 250999, and does not start if one of them is used.
+ * Its VMs are in VLAN 250, in a VNet, or directly on the bridge with addresses in 10.250.0.0/24. It uses storages that
+ * the token can write to. After each suite, it destroys everything and checks that the hosts have their previous
+ * configuration. If you interrupt the test, delete its VMs yourself.
+ *
+ * - `PROXMOX_VE_ENDPOINT` and `PROXMOX_VE_API_TOKEN` are required.
+ * - `PROXMOX_VE_INSECURE=true` skips the check of the host's certificate.
+ * - `ORRERY_PROXMOX_ID` is the cluster ID, from which VM IDs, VLAN and addresses follow. The default is 250.
+ * - `ORRERY_PROXMOX_POOL` and `ORRERY_PROXMOX_BRIDGE` default to `orrery` and `vmbr0`.
+ * - `ORRERY_PROXMOX_FACTORY` names another Image Factory than the public one.
+ * - `ORRERY_PROXMOX_ADMIN_TOKEN` is the token of an administrator. It enables the tests that CHANGE THE WHOLE DATA
+ *   CENTER: firewall, SDN, high availability and users. The other token then needs `SDN.Allocate` and the privileges
+ *   for the firewall, see docs/privileges.md.
+ * - `ORRERY_TEST_LOGS=fleet` shows the progress of the fleet program.
+ */
 import { globSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";

@@ -1,3 +1,7 @@
+/**
+ * `npm test` compares the lab's API with the real replies in ./fixtures. To add a request, put it into
+ * support/scenario.ts, and record the replies again: `ORRERY_PROXMOX_RECORD=1 npm run test:proxmox -- replies`.
+ */
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { labReplies } from "./support/lab-replies.ts";

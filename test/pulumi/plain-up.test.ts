@@ -1,4 +1,8 @@
-/** `npm run test:pulumi`: see docs/contributing.md. */
+/**
+ * `npm run test:pulumi` runs `index.ts` with plain `pulumi up`, `preview` and `destroy` against the lab.
+ * Needs Pulumi's language host for Node.js, which is part of the official release but not of a CLI that set-up has
+ * built.
+ */
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { mkdirSync } from "node:fs";

@@ -1,4 +1,4 @@
-/** Deploys the shipped stacks with the real Kubernetes provider; docs/contributing.md describes how to run it. */
+/** Deploys the shipped stacks with the real Kubernetes provider; main.ts describes how to run it. */
 import assert from "node:assert/strict";
 import { keepCheckpoints } from "../lab/support/kill-engine.ts";
 import { entries, prepareForAll, selectAll } from "../lab/support/whole-catalogue.ts";

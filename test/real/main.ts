@@ -1,4 +1,15 @@
-/** `npm run test:real -- --kubeconfig <file>`: see docs/contributing.md. */
+/**
+ * `npm run test:real -- --kubeconfig <file>` deploys add-ons with the real Kubernetes provider, Helm, charts and
+ * Kubernetes API, to find what the lab accepts and they refuse. Proxmox VE, Talos and the kubelets are simulated, so no
+ * container starts. The files in ./support write the status that the controllers of add-ons would report.
+ *
+ * Needs kubectl, access to the Internet, and a control plane of Kubernetes 1.33 or newer with IPv4 and IPv6, without
+ * nodes, and with client certificates in its kubeconfig. `test/real/kind.sh <file>` creates one with Docker and kind
+ * 0.29 or newer, and `kind delete cluster --name orrery` deletes it.
+ *
+ * The test stops at the first failure and leaves everything in the cluster for inspection. Create a new cluster before
+ * the next run.
+ */
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import Mocha from "mocha";

@@ -1,4 +1,8 @@
-/** Real Argo CD with the objects of examples/platform. Needs argocd with all its commands, redis-server, helm and kustomize. */
+/**
+ * Runs real Argo CD with the objects of examples/platform.
+ * Needs etcd, kube-apiserver, kubectl, kube-controller-manager, helm, kustomize, git, redis-server, Go, and the program
+ * argocd of Argo CD's image, which has all commands. That program opens its metrics port on all addresses.
+ */
 import assert from "node:assert/strict";
 import { cpSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";

@@ -1,4 +1,7 @@
-/** Runs the BGP speaker of a node, and FRR as its Proxmox host. */
+/**
+ * Runs the BGP speaker of a node, and FRR as its Proxmox host.
+ * Needs root, cgroup v2, unshare, nsenter, ip, bird, and FRR 10 with its user.
+ */
 import assert from "node:assert/strict";
 import { routerConfiguration } from "../../components/network/router.ts";
 import { bgpDocument } from "../../machines/config/bgp.ts";

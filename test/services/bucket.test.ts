@@ -1,3 +1,4 @@
+/** Needs micromamba, with which `npm run test:services` installs SeaweedFS. */
 import assert from "node:assert/strict";
 import { serverCommand } from "../../catalogue/seaweedfs-server.ts";
 import { bucketKeys, bucketObjects } from "../../components/downstream-clusters/services/bucket.ts";

@@ -1,4 +1,9 @@
-/** Runs Cilium's operator and agent on one node, with the node's BGP speaker and with FRR as its gateway. */
+/**
+ * Runs Cilium's operator and agent on one node, with the node's BGP speaker and with FRR as its gateway.
+ * Needs everything that bgp.test.ts needs, and etcd, kube-apiserver, kubectl, helm, birdc, socat, setpriv, clang,
+ * bpftool, iptables, ipset, cilium-agent, cilium-operator-generic and cilium-cni. The folder in `ORRERY_TEST_SOURCES`
+ * must contain Cilium's folder `bpf` as `cilium-bpf`.
+ */
 import assert from "node:assert/strict";
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";

@@ -1,4 +1,8 @@
-/** Runs PowerDNS on PostgreSQL, and external-dns for the management cluster and for `media`. */
+/**
+ * Runs PowerDNS on PostgreSQL, and external-dns for the management cluster and for `media`.
+ * Needs etcd, kube-apiserver, kubectl, external-dns, PostgreSQL's initdb, postgres and psql, and Debian's packages
+ * pdns-server and pdns-backend-pgsql.
+ */
 import assert from "node:assert/strict";
 import { Resolver } from "node:dns/promises";
 import { readFileSync } from "node:fs";

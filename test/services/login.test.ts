@@ -1,4 +1,7 @@
-/** The issuer is a stand-in. Its tokens follow github.com/zitadel/zitadel, internal/api/oidc/userinfo.go. */
+/**
+ * The issuer is a stand-in. Its tokens follow github.com/zitadel/zitadel, internal/api/oidc/userinfo.go.
+ * Needs etcd, kube-apiserver and kubectl.
+ */
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { generateKeyPairSync, sign } from "node:crypto";

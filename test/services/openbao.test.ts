@@ -1,4 +1,8 @@
-/** Runs three OpenBAO servers from the chart in `sol`, and cert-manager in `sol` and in `dev`. */
+/**
+ * Runs three OpenBAO servers from the chart in `sol`, and cert-manager in `sol` and in `dev`.
+ * Needs etcd, kube-apiserver, kubectl, helm, bao, cert-manager-controller and cert-manager-webhook. It creates Linux
+ * namespaces with unshare, nsenter and ip.
+ */
 import assert from "node:assert/strict";
 import type { ChildProcess } from "node:child_process";
 import { randomBytes, X509Certificate } from "node:crypto";

@@ -1,4 +1,8 @@
-/** Resolves the names of examples/platform through PowerDNS Recursor, which VyOS uses, with the router's commands. */
+/**
+ * Resolves the names of examples/platform through PowerDNS Recursor, which VyOS uses, with the router's commands.
+ * Needs PostgreSQL's initdb, postgres and psql, and Debian's packages pdns-server, pdns-backend-pgsql and
+ * pdns-recursor.
+ */
 import assert from "node:assert/strict";
 import { setTimeout } from "node:timers/promises";
 import { dnsCommands } from "../../components/network/router-dns.ts";

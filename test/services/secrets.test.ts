@@ -1,4 +1,7 @@
-/** Runs OpenBAO with the add-on's configuration, and external-secrets in the management cluster and in `media`. */
+/**
+ * Runs OpenBAO with the add-on's configuration, and external-secrets in the management cluster and in `media`.
+ * Needs etcd, kube-apiserver, kubectl, bao, and the controller external-secrets.
+ */
 import assert from "node:assert/strict";
 import { createHash, randomBytes } from "node:crypto";
 import { mkdirSync, readFileSync } from "node:fs";

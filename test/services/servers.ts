@@ -1,4 +1,9 @@
-/** Real servers on loopback, from programs on the PATH. docs/contributing.md lists them. */
+/**
+ * Real servers on loopback, from programs on the PATH. All tests need curl and openssl, and the header of each test
+ * file lists its other programs.
+ * - `ORRERY_TEST_LOGS=bao,external-dns` shows the logs of these programs.
+ * - `ORRERY_TEST_SOURCES` names a folder with charts and manifests. The tests download those that it lacks.
+ */
 import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { generateKeyPairSync, randomUUID } from "node:crypto";
 import { once } from "node:events";

@@ -1,4 +1,7 @@
-/** Real Sveltos with the profiles of examples/platform and small charts. Needs addon-controller and helm. */
+/**
+ * Runs real Sveltos with the profiles of examples/platform and small charts.
+ * Needs etcd, kube-apiserver, kubectl, helm, and Sveltos' addon-controller.
+ */
 import assert from "node:assert/strict";
 import { setTimeout } from "node:timers/promises";
 import type { ProfileSpec } from "../../catalogue/delivery/sveltos.ts";

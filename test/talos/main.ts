@@ -1,4 +1,22 @@
-/** `npm run test:talos`: see docs/contributing.md. */
+/**
+ * `npm run test:talos [-- <files>] [--grep <part of a title>]` runs the fleet program without `--lab` against real
+ * Talos nodes in containers. Each file creates its own cluster, in 10.102.0.0/24 and fd00:102::/64. All files together
+ * take an hour or more.
+ * Needs Linux, Docker, kubectl, micromamba, 8 GiB of memory, and access to the Internet. support/driver.ts describes
+ * how to use other nodes than Docker's.
+ *
+ * Proxmox VE and the Image Factory are simulated, and each VM starts a container. No add-on is installed, and a local
+ * CNI replaces Cilium. The nodes get Orrery's machine configurations, except for the selector of the link, DNS
+ * forwarding and the digest of the installer.
+ *
+ * The lab's Talos provider sends its requests with talosctl. The test uses the real providers instead if they are
+ * installed, and prints their paths:
+ * - `pulumi plugin install resource talos 0.8.1 --server github://api.github.com/pulumiverse`
+ * - `pulumi plugin install resource command 1.2.1`
+ *
+ * After a failure, or with `ORRERY_TALOS_KEEP=1`, the nodes keep running. The test then prints the value of
+ * `ORRERY_TALOS_SITE` with which the next run continues. `test/talos/docker.sh remove <node>` deletes a node.
+ */
 import { globSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";

@@ -1,4 +1,7 @@
-/** Needs Pulumi's language host for Node.js: see docs/contributing.md. */
+/**
+ * Needs Pulumi's language host for Node.js, which is part of the official release but not of a CLI that set-up has
+ * built.
+ */
 import assert from "node:assert/strict";
 import { globSync } from "node:fs";
 import { join } from "node:path";

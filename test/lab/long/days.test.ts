@@ -1,3 +1,7 @@
+/**
+ * Plays a few random days, and random events from test/days/skips.ts. `ORRERY_SEQUENCES=100` plays more of those
+ * events.
+ */
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import { DaysCluster } from "../../days/cluster.ts";

@@ -26,7 +26,7 @@ export async function refuseUsedCluster(api: Api): Promise<void> {
   const foreign = (await api.list(nodes)).find(({ metadata }) => metadata.labels?.[ownLabel] === undefined);
   if (foreign) {
     throw new Error(
-      `the test deletes everything in its cluster, and this one has the node ${foreign.metadata.name}; use a cluster without nodes, as described in docs/contributing.md`,
+      `the test deletes everything in its cluster, and this one has the node ${foreign.metadata.name}; use a cluster without nodes, as described in test/real/main.ts`,
     );
   }
 }

@@ -1,4 +1,16 @@
-/** The program that runs Talos nodes for the test. docs/contributing.md describes its commands. */
+/**
+ * The program that runs Talos nodes for the test: ../docker.sh, or the one that `ORRERY_TALOS_DRIVER` names. Talos
+ * refuses to reboot, reset or upgrade in a container, so these tests are skipped with Docker. A driver has these
+ * commands:
+ * - `describe` prints a {@link Description} as JSON.
+ * - `start <node> <MAC address> <addresses> <gateways> <schematic> <Talos version>` starts a node. A new node runs that
+ *   version in maintenance mode. Lists are separated by commas, addresses have a prefix length, and the schematic can
+ *   be empty.
+ * - `stop <node>` powers a node off, and keeps its disks.
+ * - `remove <node>` deletes a node if it exists.
+ * - `digest <installer>` prints the digest that nodes get for an installer. Only a driver with `canReboot` needs it.
+ *   After an upgrade, a node must boot the Talos version of the installer.
+ */
 import { join } from "node:path";
 import { z } from "zod";
 import { run } from "../../../machines/tools/run-tool.ts";
