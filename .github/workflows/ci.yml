@@ -68,6 +68,8 @@ jobs:
         with:
           node-version-file: .nvmrc
           cache: npm
+      # For etcd, which the test of a restore needs.
+      - uses: mamba-org/setup-micromamba@v2
       - run: npm run test:talos
       - name: Show the consoles of the nodes
         if: failure()

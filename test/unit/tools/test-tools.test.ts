@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, globSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { exampleFolder, pinnedPulumi, projectFolder } from "../../../tools/setup/places.js";
@@ -29,6 +29,16 @@ describe("tools while tests run", () => {
     assert.deepEqual(needs("test:long"), ["conda", "etcd", "chromium", "talosctl for real nodes"]);
     assert.deepEqual(needs("test:lab"), needs("test:long"));
     assert.deepEqual(needsOf(["test/lab/long/ci.test.ts", "-g", "lock"]), ["conda", "etcd"]);
+  });
+
+  it("are installed for each test file that uses one", () => {
+    const files = globSync(join(projectFolder, "test/**/*.test.ts")).filter((file) => file !== import.meta.filename);
+    const uncovered = files.flatMap((file) =>
+      [...readFileSync(file, "utf8").matchAll(/testTool\("(\w+)"\)/g)]
+        .filter(([, tool]) => !needsOf([file]).includes(tool === "etcd" ? "etcd" : "conda"))
+        .map(([, tool]) => `${file}: ${tool}`),
+    );
+    assert.deepEqual(uncovered, []);
   });
 
   it("are not installed by a command, a task or a test", async () => {

@@ -3,11 +3,11 @@ import { spawnSync } from "node:child_process";
 import { globSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { shellScript } from "../../catalogue/shell-script.ts";
-import { testTool } from "../../tools/test-tools.js";
+import { shellScript } from "../../../catalogue/shell-script.ts";
+import { testTool } from "../../../tools/test-tools.js";
 
 describe("shell scripts", () => {
-  const cwd = join(import.meta.dirname, "../..");
+  const cwd = join(import.meta.dirname, "../../..");
   const inPods = globSync("{catalogue,components}/**/*.sh", { cwd });
 
   function shellcheck(args: string[], input = ""): void {
