@@ -1,5 +1,10 @@
 /** The roles of docs/first-cluster.md and docs/privileges.md, and the commands that grant them. */
 
+/**
+ * `CDROM` is for the boot image, `Cloudinit` for the first addresses, `Disk` also for the boot order, `HWType` for the
+ * machine type, the controller and devices, `Network` also for the VM's firewall, and `Options` for the name, the
+ * firmware, the agent, tags and the start at boot. Orrery never calls the guest agent, so it needs no privilege for that.
+ */
 const configuration = ["CDROM", "CPU", "Cloudinit", "Disk", "HWType", "Memory", "Network", "Options"];
 
 /** Privileges that `up` needs on a VM. */
