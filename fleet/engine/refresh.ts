@@ -3,13 +3,17 @@
  * it, and its guards would refuse to create a lost object again.
  */
 import { orrery } from "../../config/command-name.ts";
-import { isOfFamily } from "../../facts/resource-types.ts";
+import { isOfFamily, types } from "../../facts/resource-types.ts";
+import { fullTypeOf } from "../../facts/urn.ts";
 import type { Work } from "../run/work.ts";
 import { resourcesOf } from "../state/format.ts";
 import type { EngineStack } from "./engine.ts";
 
 /** Source: github.com/pulumi/pulumi-kubernetes, v4.34.2: provider/pkg/provider/provider.go (`Read`). */
 const unreachable = "failed to read resource state due to unreachable cluster";
+
+/** Errors of Proxmox VE for a request that it cannot forward, because the host was removed or is offline. */
+const absentHost = /hostname lookup '[^']+' failed|HTTP 595 /;
 
 /**
  * Refreshes and deploys a stack. If Kubernetes is down, it first does both for the machines alone, which starts them or
@@ -20,7 +24,7 @@ export async function deployRefreshed<T>(work: Work, stack: EngineStack, deploy:
   const resources = resourcesOf(await stack.state.read());
   const machines = resources.filter(({ type, custom }) => custom && !isOfFamily(type, "kubernetes", "pulumi"));
   const urns = machines.map(({ urn }) => urn);
-  await stack.refresh(urns, work.begin("refreshing the machines, because Kubernetes is down"));
+  await refreshResources(work, stack, urns, "refreshing the machines, because Kubernetes is down");
   await deploy();
   work.earlierChanges = work.changes;
   if (!(await refreshAll(work, stack))) {
@@ -34,11 +38,30 @@ export async function deployRefreshed<T>(work: Work, stack: EngineStack, deploy:
   return result;
 }
 
+/**
+ * Refreshes resources, except the firewall options of VMs whose host in the state is absent. Proxmox VE only reads them
+ * on that host, although the VM has moved or is lost. The engine saves the other results of a failed refresh.
+ * Source: github.com/proxmox/pve-firewall, src/PVE/API2/Firewall/VM.pm (`proxyto` of `get_options`).
+ * @param urns empty for all resources
+ */
+export async function refreshResources(work: Work, stack: EngineStack, urns: string[], phase: string): Promise<void> {
+  try {
+    await stack.refresh(urns, work.begin(phase));
+  } catch (error) {
+    const failures = work.tracker.errors.filter(({ urn }) => urn && fullTypeOf(urn) !== types.stack);
+    const isOnlyOptions = failures.every(
+      ({ urn = "", text }) => fullTypeOf(urn) === types.firewallOptions && absentHost.test(text),
+    );
+    if (failures.length === 0 || !isOnlyOptions || work.context.stop.run.aborted) throw error;
+    work.tracker.clearFailures();
+  }
+}
+
 /** Returns false if Kubernetes is down. */
 async function refreshAll(work: Work, stack: EngineStack): Promise<boolean> {
   if (!stack.opened.deployment?.resources?.length) return true;
   try {
-    await stack.refresh([], work.begin("refreshing"));
+    await refreshResources(work, stack, [], "refreshing");
     return true;
   } catch (error) {
     if (!work.tracker.errors.some(({ text }) => text.includes(unreachable))) throw error;

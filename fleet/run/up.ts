@@ -12,7 +12,7 @@ import { type ClusterPlan, checkCluster } from "../../stacks/plan/plan.ts";
 import { deployedIn } from "../../stacks/read/deployed.ts";
 import type { EngineStack, OperationOptions, StackOutputs } from "../engine/engine.ts";
 import { clearLastUp, isUpToDate, recordUp } from "../engine/last-up.ts";
-import { deployRefreshed } from "../engine/refresh.ts";
+import { deployRefreshed, refreshResources } from "../engine/refresh.ts";
 import { setLabSecrets } from "../lab/random-secrets.ts";
 import { projectSettings } from "../project/project-settings.ts";
 import { leftToGit } from "../resume/git-managed.ts";
@@ -135,7 +135,7 @@ async function checkClusters({ context: { engine, selection } }: Work): Promise<
 async function hasChanges(work: Work, stack: EngineStack): Promise<boolean> {
   await previewStack(work, stack, false, false);
   if (work.tracker.warnings.some(({ text }) => text.includes(lostVm))) {
-    await stack.refresh(machinesIn(stack), work.begin("searching for lost VMs"));
+    await refreshResources(work, stack, machinesIn(stack), "searching for lost VMs");
     await previewStack(work, stack, false, false);
   }
   report(work);

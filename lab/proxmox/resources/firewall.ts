@@ -94,8 +94,10 @@ function options(
     ...definition,
     create: put,
     async read(id, inputs) {
-      const { scope } = targetOf(inputs, id);
+      const { target, scope } = targetOf(inputs, id);
       return dataCenter.call(`GET ${routeOf(scope)}/options`, scope, () => {
+        // Unlike for rules, Proxmox VE forwards the request to the host in its path.
+        if (target.vmId !== undefined) dataCenter.host(target.nodeName);
         // Proxmox VE returns no options for a deleted VM, and the provider keeps those in the state.
         const current = { ...withoutNotes(inputs), ...dataCenter.state.firewall[scope]?.options };
         if (Object.keys(current).length === 0) return undefined;
