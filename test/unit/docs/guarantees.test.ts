@@ -5,14 +5,14 @@ import { join, resolve } from "node:path";
 const root = resolve(import.meta.dirname, "../../..");
 
 describe("docs/guarantees.md", () => {
-  it("names an existing test in each line", () => {
-    const rows = readFileSync(join(root, "docs/guarantees.md"), "utf8").match(/^\| \*\*.*/gm) ?? assert.fail();
-    const problems = rows.flatMap((row) => {
-      const tests = [...row.matchAll(/`([\w/-]+\.test\.ts)`: _(.*?)_/g)];
+  it("names an existing test for each guarantee", () => {
+    const items = readFileSync(join(root, "docs/guarantees.md"), "utf8").match(/^- .*(\n {2}.*)*/gm) ?? assert.fail();
+    const problems = items.flatMap((item) => {
+      const tests = [...item.matchAll(/`([\w/-]+\.test\.ts)`: _(.*?)_/g)];
       const missing = tests.filter(
         ([, file = "", title = ""]) => !readFileSync(join(root, file), "utf8").includes(title),
       );
-      return tests.length === 0 ? [row] : missing.map(([text]) => text);
+      return tests.length === 0 ? [item] : missing.map(([text]) => text);
     });
     assert.deepEqual(problems, []);
   });
