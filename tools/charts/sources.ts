@@ -1,4 +1,10 @@
-/** Reads charts from a folder, or downloads them from their repositories. */
+/**
+ * Reads charts from a folder, or downloads them from their repositories.
+ * The folder of `npm run charts -- --from` can contain:
+ * - charts at any depth: unpacked, as archives of `helm pull`, or in folders named `<chart>-<version>`;
+ * - `kubernetes/<version>/swagger.json`, the API description of each Kubernetes version;
+ * - `definitions`, with manifests of the custom resource definitions that no chart renders.
+ */
 import { existsSync, readdirSync, renameSync } from "node:fs";
 import { basename, join } from "node:path";
 import { type Chart, chartsFolder } from "../../catalogue/charts/archive.ts";
