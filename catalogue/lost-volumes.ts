@@ -1,4 +1,7 @@
-/** Determines which volumes a deletion loses, and whether the stack file allows it. */
+/**
+ * Determines which volumes a deletion loses, and whether the stack file allows it.
+ * Volumes with the reclaim policy `Retain` count like all others.
+ */
 import { type ClusterConfig, either, type Problem, problemIf, suggestion } from "../config/index.ts";
 import { groupOf } from "../facts/facts.ts";
 import type { Volume } from "../operations/clients/persistent-volumes.ts";

@@ -4,6 +4,9 @@
  * Source: vyos/vyos-documentation, `docs/automation/command-scripting.rst` (script-template, group vyattacfg, `vbash
  * -s`); vyos/vyatta-cfg, `functions/` and `src/commit/commit-algorithm.cpp`: `commit` in a script always exits with 0,
  * a failed commit keeps the parts that succeeded, and a commit is refused while another one is in progress.
+ * The script reverts its own lines instead of loading a backup, which would contain passwords and undo the changes of
+ * other users.
+ * Each change deletes the lines that a user has added below the cluster's own paths.
  */
 import type { VyosPlan } from "./router-vyos.ts";
 

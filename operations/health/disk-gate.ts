@@ -6,6 +6,8 @@
  * Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: proxmoxtf/resource/vm/vm.go (`vmUpdate`) and disk/disk.go
  * (`Read`, `Update`); github.com/sergelogvinov/proxmox-csi-plugin, v0.19.1: pkg/csi/driver.go and utils.go
  * (`attachVolume`).
+ * Ignoring `disks` would prevent growing them. Passing the volumes to the provider would still detach one that is
+ * attached between the preview and the update.
  */
 
 import { messageOf } from "../../facts/message.ts";

@@ -56,7 +56,8 @@ export function sameVersions(a: ConfiguredVersions, b: ConfiguredVersions): bool
 /**
  * Returns whether a node runs the requested Talos version and schematic. Without a schematic, compares the requested
  * installer with the one in the node's configuration. If that one has another Talos version than the node, the result
- * is true: an interrupted upgrade has installed the new system, but has not updated the configuration.
+ * is true: an interrupted upgrade has installed the new system, but has not updated the configuration. If only the
+ * extensions of such an image have changed, an interrupted upgrade is therefore repeated.
  */
 export function runsSystem(running: RunningVersions, talos: string, wanted: ConfiguredVersions): boolean {
   if (running.talos !== talos) return false;

@@ -6,6 +6,8 @@
  * only on a node with the name of the HarvesterMachine, which control planes do not have);
  * github.com/ionos-cloud/cluster-api-provider-proxmox, v0.9.0: api/v1alpha2/proxmoxmachine_types.go (`proxmoxNode`);
  * github.com/sergelogvinov/proxmox-csi-plugin, v0.19.1: pkg/csi/node.go (refuses nodes without region and zone).
+ * Proxmox's cloud controller manager could label the nodes too, but it needs other node names, which would replace the
+ * machines.
  */
 import { shellScript } from "../../../catalogue/shell-script.ts";
 import type { KubernetesObject } from "../../../facts/facts.ts";
