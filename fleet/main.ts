@@ -5,7 +5,7 @@ import { keepLabInHints, orrery } from "../config/command-name.ts";
 import { ConfigError } from "../config/problems.ts";
 import { projectFolder } from "../tools/setup/places.js";
 import { SetupError } from "../tools/setup/run-quietly.js";
-import { type Place, UsageError } from "./command-line/arguments.ts";
+import { type ProjectRequest, UsageError } from "./command-line/arguments.ts";
 import { exitCodes } from "./command-line/command.ts";
 import { commandTable } from "./command-line/command-table.ts";
 import { installTools } from "./command-line/install-tools.ts";
@@ -31,9 +31,9 @@ async function main(argv: string[]): Promise<number> {
     const command = await entry.load();
     const call = parseCall(name, command, rest);
     if (!call) return show(commandHelp(name, entry.summary, command));
-    const place = call.options as Partial<Place>;
-    if (place.lab) keepLabInHints();
-    await installTools(place, command.tools);
+    const request = call.options as Partial<ProjectRequest>;
+    if (request.lab) keepLabInHints();
+    await installTools(request, command.tools);
     return await command.run(call);
   } catch (error) {
     return report(error, entry && name);

@@ -34,7 +34,7 @@ declare module "./world/state.ts" {
   }
 }
 
-interface LabOptions {
+export interface LabOptions {
   /** Folder for the lab's state. Only one process can use it at a time. */
   folder: string;
   site: Site;

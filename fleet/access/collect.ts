@@ -4,8 +4,8 @@ import { readChildren } from "../../operations/downstream/credentials.ts";
 import { type FleetRequest, UsageError } from "../command-line/arguments.ts";
 import { withEngine } from "../engine/with-engine.ts";
 import type { Folders } from "../project/folders.ts";
+import type { RunOptions } from "../run/run-options.ts";
 import { select } from "../run/stack-selection.ts";
-import type { RunOptions } from "../run/work.ts";
 import { clusterFiles } from "../summary/cluster-files.ts";
 import type { Access } from "./merge.ts";
 import { readClusters } from "./read-cluster.ts";
@@ -16,7 +16,7 @@ export async function collectAccess(
   request: Pick<FleetRequest, "stacks" | "lab" | "folder">,
   options: RunOptions,
 ): Promise<{ found: Access[]; problems: string[] }> {
-  const { files } = select(folders.project, { ...request, verb: "status", json: false, parallel: 1 });
+  const { files } = select(folders.project, { ...request, verb: "status" });
   if (request.stacks.includes("shared")) throw new UsageError("shared is not a cluster");
   const names = request.stacks.length > 0 ? [...new Set(request.stacks)] : Object.keys(files.clusters);
   const found: Access[] = [];

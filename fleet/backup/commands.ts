@@ -7,7 +7,7 @@ import { Restore } from "../../operations/backup/restore.ts";
 import { restoreRecordIn } from "../../operations/backup/restore-record.ts";
 import { decrypt, requireFrom, requireIntact } from "../../operations/backup/snapshot-file.ts";
 import { controlPlanesOf } from "../../operations/health/health.ts";
-import { type Place, UsageError } from "../command-line/arguments.ts";
+import { type ProjectRequest, UsageError } from "../command-line/arguments.ts";
 import type { Terminal } from "../command-line/terminal.ts";
 import { projectFolder } from "../project/folders.ts";
 import { backupStatus } from "./backup-status.ts";
@@ -31,13 +31,17 @@ export interface Drilled extends DrillResult {
   seconds: number;
 }
 
-export async function backUp(cluster: string, place: Place, terminal: Terminal) {
-  for (const warning of keyFileWarnings(projectFolder(place))) terminal.log(`warning: ${warning}`);
-  const snapshot = await withStoredCluster(cluster, place, terminal, (found) => new Backup(found).run());
+export async function backUp(cluster: string, request: ProjectRequest, terminal: Terminal) {
+  for (const warning of keyFileWarnings(projectFolder(request))) terminal.log(`warning: ${warning}`);
+  const snapshot = await withStoredCluster(cluster, request, terminal, (found) => new Backup(found).run());
   return { cluster, snapshot: snapshot ?? notDeployed(cluster) };
 }
 
-export async function restore(cluster: string, request: Place & Source & { wipe: string[] }, terminal: Terminal) {
+export async function restore(
+  cluster: string,
+  request: ProjectRequest & Source & { wipe: string[] },
+  terminal: Terminal,
+) {
   // The lab changes the working directory.
   const cwd = process.cwd();
   const restored = await withCluster(cluster, request, terminal, (found) =>
@@ -61,7 +65,7 @@ export async function restore(cluster: string, request: Place & Source & { wipe:
   return { cluster, ...(restored ?? notDeployed(cluster)) };
 }
 
-type Drillable = Omit<StoredCluster, "files">;
+type Drillable = Omit<StoredCluster, "files" | "stack">;
 
 /** Decrypts a snapshot into a folder, and checks it like a restore. It needs no node. */
 export async function openSnapshot(found: Drillable, { from, key }: Source, cwd: string, folder: PrivateFolder) {

@@ -15,11 +15,11 @@ import type { BackupOptions } from "../../operations/backup/backup.ts";
 import { type ClusterIdentity, identityIn } from "../../operations/backup/identity.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { readCluster } from "../access/read-cluster.ts";
-import { type Place, UsageError } from "../command-line/arguments.ts";
+import { type ProjectRequest, UsageError } from "../command-line/arguments.ts";
 import type { Terminal } from "../command-line/terminal.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import { withEngine } from "../engine/with-engine.ts";
-import { foldersOf, projectFolder } from "../project/folders.ts";
+import { projectFolder } from "../project/folders.ts";
 import { machineSecretsIn } from "../rotation/state-edits.ts";
 import { select } from "../run/stack-selection.ts";
 import { resourcesOf } from "../state/format.ts";
@@ -27,6 +27,7 @@ import { storeOf } from "./backup-status.ts";
 
 /** A cluster as its state describes it. */
 export interface StoredCluster extends BackupOptions {
+  stack: EngineStack;
   /** Folder with the cluster's credentials. */
   files: string;
   /** Folder in which earlier versions saved the snapshots of the lab. @default `folder` */
@@ -40,17 +41,17 @@ export interface DeployedCluster extends StoredCluster {
 }
 
 /** Returns the clusters whose stack file enables scheduled snapshots. If the files have errors, their states decide. */
-export async function clustersWithStore(place: Place, { options }: Terminal): Promise<string[]> {
-  const project = projectFolder(place);
+export async function clustersWithStore(request: ProjectRequest, { options }: Terminal): Promise<string[]> {
+  const project = projectFolder(request);
   try {
-    const { plans } = select(project, { ...place, verb: "status", stacks: [], json: false, yes: false, parallel: 1 });
+    const { plans } = select(project, { ...request, verb: "status", stacks: [] });
     return Object.keys(plans).filter((name) => plans[name]?.addons.some((addon) => addon.name === backupAddon));
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
   }
   const found: string[] = [];
   for (const name of clustersIn(project)) {
-    const hasJob = withStoredCluster(name, place, { options, log() {} }, async ({ hasJob }) => hasJob);
+    const hasJob = withStoredCluster(name, request, { options, log() {} }, async ({ hasJob }) => hasJob);
     // The caller reports a stack that cannot be read.
     if (await hasJob.catch(() => true)) found.push(name);
   }
@@ -63,15 +64,15 @@ export async function clustersWithStore(place: Place, { options }: Terminal): Pr
  */
 export async function withCluster<T>(
   name: string,
-  place: Place,
+  request: ProjectRequest,
   terminal: Terminal,
   work: (cluster: DeployedCluster) => Promise<T>,
 ): Promise<T | undefined> {
-  const project = projectFolder(place);
+  const project = projectFolder(request);
   requireCluster(project, name);
   const { cluster: config, problems } = checkFile(join(project, stackFileName(name)), stackFileName(name));
   if (!config || problems.length > 0) throw new ConfigError(problems);
-  return withStoredCluster(name, place, terminal, (found) => work({ ...found, config }));
+  return withStoredCluster(name, request, terminal, (found) => work({ ...found, config }));
 }
 
 /**
@@ -80,25 +81,25 @@ export async function withCluster<T>(
  */
 export async function withStoredCluster<T>(
   name: string,
-  place: Place,
+  request: ProjectRequest,
   { options, log }: Terminal,
   work: (cluster: StoredCluster) => Promise<T>,
 ): Promise<T | undefined> {
-  const project = projectFolder(place);
+  const project = projectFolder(request);
   requireCluster(project, name);
-  const folders = foldersOf(project, place.lab);
   const { shared, clusters, problems } = checkStackFiles(project);
   // The lab builds its data center from this file.
-  if (place.lab && !shared) throw new ConfigError(problems);
+  if (request.lab && !shared) throw new ConfigError(problems);
   const invalid = [...new Set(problems.flatMap(({ file }) => file ?? []))];
   if (invalid.length > 0) log(`warning: ignoring errors in ${invalid.join(", ")}; a preview lists them`);
   const files = shared && { shared, clusters };
-  return withEngine(place, { ...options, files, skipped: invalid }, async (engine) => {
+  return withEngine(request, { ...options, files, skipped: invalid }, async (engine) => {
     const found = await readCluster(engine, name).catch((error: unknown) => {
       throw new Error(`cannot read stack ${name}: ${messageOf(error)}`);
     });
     if (!found) return undefined;
     const { stack, summary } = found;
+    const { folders } = engine;
     const nodes = summary.nodes.map(({ name, role, addresses: [address = ""] }) => ({
       name,
       role: role === "worker" ? ("worker" as const) : ("controlplane" as const),
@@ -106,6 +107,7 @@ export async function withStoredCluster<T>(
     }));
     const talosconfig = async () => readFileSync(summary.talosconfig, "utf8");
     return work({
+      stack,
       cluster: { name, talos: summary.release.talos, nodes, talosconfig },
       files: join(folders.root, name),
       folder: join(folders.root, "snapshots"),

@@ -3,13 +3,13 @@ import { orrery } from "../../config/command-name.ts";
 import { ConfigError } from "../../config/problems.ts";
 
 /** Selects the project and the data center of a command. */
-export interface Place {
+export interface ProjectRequest {
   lab: boolean;
   /** Folder with the stack files. @default the project's own */
   folder?: string;
 }
 
-export interface EngineRequest extends Place {
+export interface EngineRequest extends ProjectRequest {
   json: boolean;
   parallel: number;
 }
@@ -53,7 +53,7 @@ export function isBadInput(error: unknown): boolean {
 export function fleetCommand(
   verb: string,
   stacks: string[],
-  { lab, folder, only }: Place & Pick<FleetRequest, "only">,
+  { lab, folder, only }: ProjectRequest & Pick<FleetRequest, "only">,
 ): string {
   const flags = [
     ...(only ? ["--only"] : []),

@@ -4,7 +4,7 @@ import { SetupError } from "../../tools/setup/run-quietly.js";
 import { backendUrl, hasLogin, isLoginAccepted } from "../backend/login.ts";
 import { fileBackend } from "../engine/cli.ts";
 import { foldersOf, projectFolder } from "../project/folders.ts";
-import type { Place } from "./arguments.ts";
+import type { ProjectRequest } from "./arguments.ts";
 import type { Command } from "./command.ts";
 
 /** Time for the check of the login before optional tools. In a power failure, a backend can stay silent for many minutes. */
@@ -15,7 +15,7 @@ const loginSeconds = 10;
  * that is not logged in: the command checks its input as usual, and then reports the login.
  * @throws SetupError if a tool is not available, or the user has interrupted the set-up
  */
-export async function installTools({ folder, lab }: Partial<Place>, tools?: Command["tools"]): Promise<void> {
+export async function installTools({ folder, lab }: Partial<ProjectRequest>, tools?: Command["tools"]): Promise<void> {
   if (tools === "none") return;
   const needsLogin = !lab && tools !== "lab" && tools !== "all";
   const project = projectFolder({ folder });

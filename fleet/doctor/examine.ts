@@ -6,9 +6,9 @@ import { hasCredentials, stackVariables, type Variables } from "../../machines/p
 import { sharedStack } from "../../stacks/names.ts";
 import { credentialProblems } from "../../stacks/plan/credentials.ts";
 import type { FleetRequest } from "../command-line/arguments.ts";
-import { configKeys, copyStackFiles } from "../engine/work-copy.ts";
-import { openLabSession } from "../lab/session.ts";
-import { foldersOf, projectFolder } from "../project/folders.ts";
+import { withEngine } from "../engine/with-engine.ts";
+import { configKeys } from "../engine/work-copy.ts";
+import { projectFolder } from "../project/folders.ts";
 import { hasProxmoxKeys, secretProblems, usesEsc } from "../project/stack-secrets.ts";
 import { type Selection, select } from "../run/stack-selection.ts";
 import { checkAddresses, probeInLab } from "./addresses.ts";
@@ -28,16 +28,11 @@ export async function examine(
   const project = projectFolder(request);
   const stacks = request.stacks.length > 0 ? [...new Set([sharedStack, ...request.stacks])] : [];
   // Like `status`, it accepts missing secrets and credentials. They are findings.
-  const selection = select(project, { ...request, stacks, verb: "status", json: false, parallel: 1 });
+  const selection = select(project, { ...request, stacks, verb: "status" });
   if (!request.lab) return runChecks(selection, project, probes);
-  const folders = foldersOf(project, true);
-  copyStackFiles(folders, true);
-  const lab = await openLabSession(folders, selection.files);
-  try {
-    return await runChecks(selection, folders.work, undefined);
-  } finally {
-    await lab.close();
-  }
+  return withEngine(request, { files: selection.files }, ({ folders }) =>
+    runChecks(selection, folders.work, undefined),
+  );
 }
 
 /** @param probes undefined in the lab */

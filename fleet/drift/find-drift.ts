@@ -4,7 +4,8 @@ import type { FleetRequest } from "../command-line/arguments.ts";
 import { sorted } from "../review/stack-review.ts";
 import type { StackOutcome } from "../run/outcome.ts";
 import { runFleet } from "../run/run.ts";
-import type { RunOptions, Work } from "../run/work.ts";
+import type { RunOptions } from "../run/run-options.ts";
+import type { StackRun } from "../run/stack-run.ts";
 import { clusterFiles, writeClusterFiles } from "../summary/cluster-files.ts";
 import { expiryNotice } from "../summary/differences.ts";
 import { machineDrift } from "./machine-drift.ts";
@@ -29,12 +30,12 @@ const verbs = { create: "is missing", update: "differs", replace: "differs", del
 /** Compares the stack files with the running resources and nodes. Changes neither them nor the state. */
 export async function findDrift(request: Omit<FleetRequest, "verb">, options: RunOptions): Promise<Drift> {
   const found: Drift = { failures: [], drift: [], certificates: [], newerVersions: [] };
-  const afterStack = async (work: Work) => {
-    const { releases } = work.context.selection.files.shared;
-    if (work.stack === sharedStack) found.newerVersions = await newerVersions(releases);
-    else await checkNodes(work, found);
+  const afterStack = async (run: StackRun) => {
+    const { releases } = run.fleet.selection.files.shared;
+    if (run.stack === sharedStack) found.newerVersions = await newerVersions(releases);
+    else await checkNodes(run, found);
   };
-  const outcome = await runFleet({ ...request, verb: "preview", refresh: true }, { ...options, afterStack });
+  const outcome = await runFleet({ ...request, verb: "preview", refresh: true }, options, afterStack);
   for (const each of outcome?.stacks ?? []) {
     const causes = each.failure?.causes.map(({ resource, message }) =>
       resource ? `${resource}: ${message}` : message,
@@ -54,18 +55,19 @@ function differencesOf({ changes, comparison, unchangedResources }: StackOutcome
   );
 }
 
-async function checkNodes(work: Work, found: Drift): Promise<void> {
-  const { engine, folders } = work.context;
-  work.begin("reading the nodes");
-  const stack = await engine.open(work.stack);
+async function checkNodes(run: StackRun, found: Drift): Promise<void> {
+  const { engine } = run.fleet;
+  const { folders } = engine;
+  run.begin("reading the nodes");
+  const stack = await engine.open(run.stack);
   const talos = stack?.deployed.release?.talos;
   const outputs = stack && talos ? await stack.outputs() : {};
   if (!stack || !talos || outputs.talosconfig === undefined) return;
-  writeClusterFiles(folders, work.stack, outputs);
-  const files = clusterFiles(folders, work.stack);
+  writeClusterFiles(folders, run.stack, outputs);
+  const files = clusterFiles(folders, run.stack);
   const state = await stack.state.read({ showSecrets: true });
   const expiring = (nowMs: number) => Object.entries(files).flatMap(([name, path]) => expiryNotice(name, path, nowMs));
-  const named = (texts: string[]) => texts.map((text) => `${work.stack}: ${text}`);
+  const named = (texts: string[]) => texts.map((text) => `${run.stack}: ${text}`);
   found.certificates.push(...named(expiring(Date.now())));
   found.drift.push(
     ...named([...(await machineDrift(state, talos, files.talosconfig)), ...expiring(Date.now() - untilRenewalMs)]),

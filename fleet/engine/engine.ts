@@ -3,18 +3,22 @@ import type { automation } from "@pulumi/pulumi";
 import type { StackFiles } from "../../config/load.ts";
 import type { Deployed } from "../../facts/facts.ts";
 import { messageOf } from "../../facts/message.ts";
+import type { Lab } from "../../lab/lab.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import type { Purpose } from "../../stacks/options.ts";
 import { backendUrl, canBeCloud } from "../backend/login.ts";
+import { resolveBackend } from "../backend/relative-paths.ts";
 import type { Folders } from "../project/folders.ts";
+import { projectSettings } from "../project/project-settings.ts";
 import { userAgent } from "../resume/cloud-locks.ts";
+import { removeTornSidecars } from "../resume/sidecars.ts";
 import { deployedOf } from "../state/deployed.ts";
 import type { Bag, ExportedState } from "../state/format.ts";
 import { type Lock, locksIn } from "../state/locks.ts";
 import { plainOutputs } from "../state/secrets.ts";
 import { type ReadOptions, StackState } from "../state/stack-state.ts";
 import { StateFolder } from "../state/state-folder.ts";
-import { runCli } from "./cli.ts";
+import { backendFolder, runCli } from "./cli.ts";
 import { runEntry } from "./entry.ts";
 import { openWorkspace, readOutputs } from "./workspace.ts";
 
@@ -28,16 +32,9 @@ export interface OperationOptions {
   signal: AbortSignal;
 }
 
-export interface EngineEnvironment {
-  /** Environment variables of the engine and its providers. */
-  env: Record<string, string>;
-  /** URL of the secrets provider for new stacks. @default the user's setting */
-  secretsProvider?: string;
-}
-
 interface EngineSettings {
-  /** Allows protected clusters to be destroyed, as in the lab. @default false */
-  unprotected?: boolean;
+  /** Uses the stacks of the lab, whose protected clusters can be destroyed. @default those of the user's backend */
+  lab?: Pick<Lab, "env" | "secretsProvider">;
   /** Stack files to deploy, even if they are edited meanwhile. @default read each time the program runs */
   files?: StackFiles;
 }
@@ -51,19 +48,34 @@ interface SecretsProvider {
 /** Options of every operation of the engine. */
 const common = { color: "never", suppressOutputs: true, userAgent } as const;
 
-/** Opens stacks with the Pulumi CLI, in any backend. The program runs in this process. */
+/** Access to the stacks of a project, in any backend. Commands get it from `withEngine`. */
 export class Engine {
   readonly folders: Folders;
   readonly settings: EngineSettings;
-  /** Prepares the environment before the first use. */
-  readonly environment: () => Promise<EngineEnvironment>;
+  private resolved?: Promise<void>;
+  private reported?: Promise<string | undefined>;
   private shared?: Promise<Bag | undefined>;
   private folder?: StateFolder;
 
-  constructor(folders: Folders, environment: () => Promise<EngineEnvironment>, settings: EngineSettings = {}) {
+  constructor(folders: Folders, settings: EngineSettings = {}) {
     this.folders = folders;
-    this.environment = environment;
     this.settings = settings;
+  }
+
+  /** Name of the Pulumi project. */
+  get project(): string {
+    return String(projectSettings(this.folders.work).name);
+  }
+
+  /**
+   * Finds the backend once, and returns the additional environment variables of the CLI and its providers.
+   * @throws Error if the backend has two states
+   */
+  async connect(): Promise<Record<string, string>> {
+    if (this.settings.lab) return this.settings.lab.env;
+    this.resolved ??= resolveBackend(this.folders);
+    await this.resolved;
+    return {};
   }
 
   async open(name: string): Promise<EngineStack | undefined> {
@@ -71,15 +83,29 @@ export class Engine {
     return opened && new EngineStack(this, name, opened);
   }
 
-  async create(name: string): Promise<EngineStack> {
-    const stack = new EngineStack(this, name, {});
-    await stack.stack("create");
+  async openOrCreate(name: string): Promise<EngineStack> {
+    const opened = await this.readState(name);
+    const stack = new EngineStack(this, name, opened ?? {});
+    if (!opened) await stack.stack("create");
     return stack;
   }
 
-  /** Returns undefined if only the CLI can read the backend. */
+  /** Returns the folder of a file backend; undefined for other backends. */
+  async backendFolder(): Promise<string | undefined> {
+    if (this.settings.lab) return this.folders.state;
+    this.reported ??= this.connect().then(() => backendFolder(this.folders.work));
+    return this.reported;
+  }
+
+  /** Makes the state of a stack readable again after its engine was killed. */
+  async removeTornSidecars(stack: string): Promise<void> {
+    const folder = await this.backendFolder();
+    if (folder) removeTornSidecars(folder, this.project, stack);
+  }
+
+  /** Returns a reader that needs no CLI; undefined if only the CLI can read the backend. */
   async stateFolder(): Promise<StateFolder | undefined> {
-    const { env } = await this.environment();
+    const env = await this.connect();
     this.folder ??= StateFolder.find(this.folders.work, { ...process.env, ...env });
     return this.folder;
   }
@@ -104,34 +130,17 @@ export class Engine {
 
   /** @param input standard input of the CLI */
   async run(stack: string, args: string[], input?: string): Promise<string> {
-    const { env } = await this.environment();
-    return runCli([...args, "--stack", stack], this.folders.work, env, input);
-  }
-
-  /** @param purpose is read each time the program runs */
-  async workspace(purpose: Purpose): Promise<automation.Workspace> {
-    const { env, secretsProvider } = await this.environment();
-    return openWorkspace({
-      program: () =>
-        runEntry(this.folders.project, {
-          folder: this.folders.work,
-          files: this.settings.files,
-          env: process.env,
-          ...purpose,
-        }),
-      workDir: this.folders.work,
-      envVars: env,
-      secretsProvider,
-    });
+    return runCli([...args, "--stack", stack], this.folders.work, await this.connect(), input);
   }
 }
 
+/** The operations of Pulumi on one stack. The program runs in this process. */
 export class EngineStack {
+  readonly engine: Engine;
   readonly name: string;
   /** State when the stack was opened, with encrypted secrets. Other processes can have changed it since. */
   readonly opened: ExportedState;
   readonly state: StackState;
-  private readonly engine: Engine;
   /** Is read each time the program runs. */
   readonly purpose: Purpose;
   private selected?: Promise<automation.Stack>;
@@ -147,16 +156,26 @@ export class EngineStack {
       import: async (state) => void (await engine.run(name, ["stack", "import"], JSON.stringify(state))),
       isLocked: async () => (await this.locks()).length > 0,
     });
-    this.purpose = { unprotected: engine.settings.unprotected ?? false };
+    this.purpose = { unprotected: engine.settings.lab !== undefined };
   }
 
   /** The stack in the Automation API. */
   stack(how: "select" | "create" = "select"): Promise<automation.Stack> {
-    this.selected ??= this.engine.workspace(this.purpose).then(async (workspace) => {
-      const { automation } = await import("@pulumi/pulumi");
-      return automation.Stack[how](this.name, workspace);
-    });
+    this.selected ??= this.select(how);
     return this.selected;
+  }
+
+  private async select(how: "select" | "create"): Promise<automation.Stack> {
+    const { folders, settings } = this.engine;
+    const options = { folder: folders.work, files: settings.files, env: process.env };
+    const workspace = await openWorkspace({
+      program: () => runEntry(folders.project, { ...options, ...this.purpose }),
+      workDir: folders.work,
+      envVars: await this.engine.connect(),
+      secretsProvider: settings.lab?.secretsProvider,
+    });
+    const { automation } = await import("@pulumi/pulumi");
+    return automation.Stack[how](this.name, workspace);
   }
 
   /** Cluster in the state when the stack was opened. */
@@ -223,7 +242,7 @@ export class EngineStack {
     // Only Pulumi Cloud has this provider.
     if (!this.opened.deployment || type === "service") return [];
     if ((await this.engine.stateFolder())?.isLocked(this.name) === false) return [];
-    const provider = state?.url ?? type ?? (await this.engine.environment()).secretsProvider ?? "default";
+    const provider = state?.url ?? type ?? this.engine.settings.lab?.secretsProvider ?? "default";
     return locksIn(await this.run(["stack", "init", "--no-select", "--secrets-provider", provider]).catch(messageOf));
   }
 
@@ -233,7 +252,7 @@ export class EngineStack {
   }
 
   async outputs(): Promise<StackOutputs> {
-    return readOutputs(this.name, this.engine.folders.work, (await this.engine.environment()).env);
+    return readOutputs(this.name, this.engine.folders.work, await this.engine.connect());
   }
 
   private async export({ showSecrets }: ReadOptions): Promise<ExportedState> {

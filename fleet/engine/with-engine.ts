@@ -1,14 +1,17 @@
 import type { StackFiles } from "../../config/load.ts";
-import { resolveBackend } from "../backend/relative-paths.ts";
-import type { Place } from "../command-line/arguments.ts";
-import { openLabSession } from "../lab/session.ts";
+import type { ProjectRequest } from "../command-line/arguments.ts";
+import { enterLab, type LabSettings } from "../lab/enter-lab.ts";
 import { foldersOf, projectFolder } from "../project/folders.ts";
-import { Engine, type EngineEnvironment } from "./engine.ts";
+import { Engine } from "./engine.ts";
 import { copyStackFiles } from "./work-copy.ts";
 
-interface EngineOptions extends NonNullable<Parameters<typeof openLabSession>[2]> {
-  /** The lab builds its data center from them. Real hosts do not need them. */
+interface EngineOptions extends LabSettings {
+  /** The lab builds its data center from them. Real hosts only need them with `pinsFiles`. */
   files?: StackFiles;
+  /** Whether the program deploys `files`, even if they are edited meanwhile. @default false */
+  pinsFiles?: boolean;
+  /** Folder from which the stack files are copied. @default the project's folder */
+  source?: string;
   /** Invalid stack files, whose earlier copies are used. @default none */
   skipped?: string[];
 }
@@ -18,23 +21,16 @@ interface EngineOptions extends NonNullable<Parameters<typeof openLabSession>[2]
  * reads a stack, so `work` can continue without it.
  */
 export async function withEngine<T>(
-  place: Place,
-  { files, skipped, ...mishaps }: EngineOptions,
+  request: ProjectRequest,
+  { files, pinsFiles, source, skipped, ...settings }: EngineOptions,
   work: (engine: Engine) => Promise<T>,
 ): Promise<T> {
-  const folders = foldersOf(projectFolder(place), place.lab);
-  if (place.lab && !files) throw new TypeError("the lab needs the stack files");
-  copyStackFiles(folders, place.lab, folders.project, skipped);
-  const lab = place.lab && files ? await openLabSession(folders, files, mishaps) : undefined;
-  let resolved: Promise<void> | undefined;
-  async function environment(): Promise<EngineEnvironment> {
-    if (lab) return lab;
-    resolved ??= resolveBackend(folders);
-    await resolved;
-    return { env: {} };
-  }
+  const folders = foldersOf(projectFolder(request), request.lab);
+  if (request.lab && !files) throw new TypeError("the lab needs the stack files");
+  copyStackFiles(folders, request.lab, source, skipped);
+  const lab = request.lab && files ? await enterLab(folders, files, settings) : undefined;
   try {
-    return await work(new Engine(folders, environment, { unprotected: place.lab }));
+    return await work(new Engine(folders, { lab, files: pinsFiles ? files : undefined }));
   } finally {
     await lab?.close();
   }

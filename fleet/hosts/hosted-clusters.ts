@@ -11,7 +11,7 @@ import { hasCredentials, stackVariables } from "../../machines/proxmox/credentia
 import { VmControl } from "../../machines/proxmox/vm-control.ts";
 import type { HostedCluster, HostedNode } from "../../operations/hosts/hosted-cluster.ts";
 import { readClusters } from "../access/read-cluster.ts";
-import { isBadInput, type Place, UsageError } from "../command-line/arguments.ts";
+import { isBadInput, type ProjectRequest, UsageError } from "../command-line/arguments.ts";
 import type { Terminal } from "../command-line/terminal.ts";
 import { stackConfig } from "../doctor/examine.ts";
 import type { Engine } from "../engine/engine.ts";
@@ -21,7 +21,7 @@ import { type Selection, select } from "../run/stack-selection.ts";
 import { clusterFiles } from "../summary/cluster-files.ts";
 import type { ClusterSummary } from "../summary/stack-summary.ts";
 
-export interface ClustersRequest extends Place {
+export interface ClustersRequest extends ProjectRequest {
   /** @default all */
   clusters?: string[];
   /** Host that the command names. @default none */
@@ -41,9 +41,9 @@ export async function withClusters<T>(
   { options, log }: Terminal,
   work: (clusters: FoundCluster[], vms: VmControl) => Promise<T>,
 ): Promise<T> {
-  const { lab, folder, host, clusters: named = [] } = request;
+  const { lab, host, clusters: named = [] } = request;
   const project = projectFolder(request);
-  const selection = select(project, { verb: "status", stacks: named, lab, folder, json: false, parallel: 1 });
+  const selection = select(project, { verb: "status", stacks: named, lab });
   const { files } = selection;
   if (host !== undefined) requireKnown("host", host, Object.keys(files.shared.proxmox.hosts));
   for (const name of named) requireKnown("cluster", name, Object.keys(files.clusters));

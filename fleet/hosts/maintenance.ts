@@ -4,11 +4,11 @@ import { messageOf } from "../../facts/message.ts";
 import type { Step } from "../../operations/hosts/evacuation.ts";
 import { type OtherGuest, planMaintenance, requireOnline } from "../../operations/hosts/maintenance.ts";
 import { Resumption } from "../../operations/hosts/resumption.ts";
-import { isBadInput, type Place } from "../command-line/arguments.ts";
+import { isBadInput, type ProjectRequest } from "../command-line/arguments.ts";
 import type { Terminal } from "../command-line/terminal.ts";
 import { withClusters } from "./hosted-clusters.ts";
 
-export interface MaintainRequest extends Place {
+export interface MaintainRequest extends ProjectRequest {
   host: string;
   /** Only shows the plan. @default false */
   dryRun?: boolean;
@@ -62,7 +62,10 @@ export async function maintainHost(request: MaintainRequest, terminal: Terminal)
 }
 
 /** @throws UsageError or ConfigError before anything is changed */
-export async function resumeHost(request: Place & { host: string }, terminal: Terminal): Promise<ResumeOutcome> {
+export async function resumeHost(
+  request: ProjectRequest & { host: string },
+  terminal: Terminal,
+): Promise<ResumeOutcome> {
   const { host } = request;
   const returned: string[] = [];
   const errors: string[] = [];

@@ -4,11 +4,11 @@ import type { VmControl } from "../../machines/proxmox/vm-control.ts";
 import { type Inventory, vmOfNode } from "../../machines/proxmox/vm-inventory.ts";
 import { nodesOf } from "../../operations/hosts/hosted-cluster.ts";
 import { Reboot } from "../../operations/nodes/reboot.ts";
-import { isBadInput, type Place, UsageError } from "../command-line/arguments.ts";
-import type { RunOptions } from "../run/work.ts";
+import { isBadInput, type ProjectRequest, UsageError } from "../command-line/arguments.ts";
+import type { RunOptions } from "../run/run-options.ts";
 import { type FoundCluster, requireKnown, withClusters } from "./hosted-clusters.ts";
 
-export interface RebootRequest extends Place {
+export interface RebootRequest extends ProjectRequest {
   /** @default all clusters */
   cluster?: string;
   nodes: string[];

@@ -10,8 +10,7 @@ import { requireSecrets } from "../../operations/import/secrets-bundle.ts";
 import type { DiscoveredCluster } from "../../operations/import/survey.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { credentialProblems } from "../../stacks/plan/credentials.ts";
-import { UsageError } from "../command-line/arguments.ts";
-import { runCli } from "../engine/cli.ts";
+import { type ProjectRequest, UsageError } from "../command-line/arguments.ts";
 import type { Engine } from "../engine/engine.ts";
 import { copyStackFiles, mergeStackFile } from "../engine/work-copy.ts";
 import { locateNodes } from "./describe-network.ts";
@@ -20,10 +19,8 @@ import { readGivenFile } from "./given-files.ts";
 import { describeCluster, type StackFile } from "./stack-file.ts";
 import { requireVmAccess } from "./vm-access.ts";
 
-export interface ImportRequest {
+export interface ImportRequest extends ProjectRequest {
   stack: string;
-  lab: boolean;
-  folder?: string;
   talosconfig?: string;
   /** Addresses of control planes. @default those of the talosconfig */
   nodes?: string[];
@@ -117,11 +114,10 @@ async function writeStackFile(engine: Engine, stack: string, { text, secrets, fi
   const earlier = [copy, `${copy}.aside`].find(existsSync);
   writeAtomically(copy, earlier ? mergeStackFile(text, readFileSync(earlier, "utf8"), false) : text, 0o600);
   rmSync(`${copy}.aside`, { force: true });
-  if (!(await engine.open(stack))) await engine.create(stack);
-  const { env } = await engine.environment();
+  await engine.openOrCreate(stack);
   for (const [key, value] of secrets) {
     // Other users can read arguments. The CLI removes one line break from its input.
-    await runCli(["config", "set", "--secret", `orrery:${key}`, "--stack", stack], folders.work, env, `${value}\n`);
+    await engine.run(stack, ["config", "set", "--secret", `orrery:${key}`], `${value}\n`);
   }
   if (existsSync(file)) throw new Error(`${file} was created during the import, which never overwrites a stack file`);
   for (const { path, content } of patches) writeAtomically(path, content);

@@ -7,20 +7,16 @@ import { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { requireSecrets } from "../../operations/import/secrets-bundle.ts";
 import { discoverCluster, surveyCluster } from "../../operations/import/survey.ts";
 import { sharedStack } from "../../stacks/names.ts";
-import { resolveBackend } from "../backend/relative-paths.ts";
 import { UsageError } from "../command-line/arguments.ts";
-import { backendFolder } from "../engine/cli.ts";
-import { Engine } from "../engine/engine.ts";
-import { copyStackFiles } from "../engine/work-copy.ts";
+import type { Engine } from "../engine/engine.ts";
+import { withEngine } from "../engine/with-engine.ts";
+import type { LabSettings } from "../lab/enter-lab.ts";
 import { setLabSecrets } from "../lab/random-secrets.ts";
-import { openLabSession } from "../lab/session.ts";
 import { Tracker } from "../progress/tracker.ts";
-import { type Folders, foldersOf, projectFolder } from "../project/folders.ts";
-import { projectSettings } from "../project/project-settings.ts";
+import { projectFolder } from "../project/folders.ts";
 import { breakStaleLocks } from "../resume/locks.ts";
-import { removeTornSidecars } from "../resume/sidecars.ts";
 import { select } from "../run/stack-selection.ts";
-import type { RunOptions } from "../run/work.ts";
+import type { Stop } from "../run/stop.ts";
 import { clusterFiles, writeClusterFiles } from "../summary/cluster-files.ts";
 import { buildState, type Import, isComplete } from "./build-state.ts";
 import { listedGuests } from "./existing-vms.ts";
@@ -43,46 +39,36 @@ export interface ImportResult {
   warnings: string[];
 }
 
-interface Session {
+/** Inputs that all steps of an import share. */
+interface ImportRun {
   request: ImportRequest;
-  folders: Folders;
   files: StackFiles;
   patchFiles: Map<string, string>;
   engine: Engine;
-  options: Pick<RunOptions, "stop" | "faults" | "seed">;
+  stop: Stop;
   log: (line: string) => void;
 }
 
-export async function runImport(request: ImportRequest, options: Session["options"], log: Session["log"]) {
-  const folders = foldersOf(projectFolder(request), request.lab);
-  const files = readStackFiles(folders.project);
+export async function runImport(
+  request: ImportRequest,
+  { stop, ...settings }: LabSettings & { stop: Stop },
+  log: ImportRun["log"],
+): Promise<ImportResult> {
+  const project = projectFolder(request);
+  const files = readStackFiles(project);
   // The lab changes the working directory.
   const talosconfig = request.talosconfig && resolve(request.talosconfig);
-  const patchFiles = readPatchFiles(request.patches ?? [], folders.project);
-  copyStackFiles(folders, request.lab);
-  if (!request.lab) await resolveBackend(folders);
-  const lab = request.lab ? await openLabSession(folders, files, options) : undefined;
-  try {
-    const engine = new Engine(folders, async () => lab ?? { env: {} }, { unprotected: request.lab });
-    return await importStacks({
-      request: { ...request, talosconfig },
-      folders,
-      files,
-      patchFiles,
-      engine,
-      options,
-      log,
-    });
-  } finally {
-    await lab?.close();
-  }
+  const patchFiles = readPatchFiles(request.patches ?? [], project);
+  return withEngine(request, { ...settings, files }, (engine) =>
+    importStacks({ request: { ...request, talosconfig }, files, patchFiles, engine, stop, log }),
+  );
 }
 
-async function importStacks(session: Session): Promise<ImportResult> {
-  const { request, folders, files, engine, log } = session;
+async function importStacks(run: ImportRun): Promise<ImportResult> {
+  const { request, files, engine, log } = run;
+  const { folders } = engine;
   const { stack: name } = request;
-  const stateFolder = request.lab ? folders.state : await backendFolder(folders.work);
-  for (const each of [sharedStack, name]) if (stateFolder) removeTornSidecars(stateFolder, projectOf(session), each);
+  for (const each of [sharedStack, name]) await engine.removeTornSidecars(each);
   const [own, shared] = await Promise.all([engine.readState(name), engine.readState(sharedStack)]);
   if (isComplete(own)) throw new UsageError(`stack ${name} already has a state, and import never overwrites one`);
   const isNew = name !== sharedStack && !(name in files.clusters);
@@ -93,7 +79,7 @@ async function importStacks(session: Session): Promise<ImportResult> {
     result.warnings.push(...warnings);
   };
   if (name === sharedStack) {
-    warn(...(await importStack(session, name)));
+    warn(...(await importStack(run, name)));
     return { ...result, stacks: [name] };
   }
 
@@ -105,7 +91,7 @@ async function importStacks(session: Session): Promise<ImportResult> {
     const given = request.nodes?.length ? request.nodes : addresses;
     if (given.length === 0) throw new UsageError("the talosconfig has no endpoints; name a control plane with --node");
     log(`${name}: reading the cluster`);
-    const file = await describeNewStack(request, files, await discoverCluster(access, given), session.patchFiles);
+    const file = await describeNewStack(request, files, await discoverCluster(access, given), run.patchFiles);
     // A run that continues with the saved file cannot repeat these.
     warn(...file.warnings);
     if (request.dryRun) return { ...result, text: file.text, problems: file.error?.message };
@@ -114,8 +100,7 @@ async function importStacks(session: Session): Promise<ImportResult> {
     if (file.files.size > 0) result.patchFiles = [...file.files.keys()];
   }
 
-  const up = { verb: "up", json: false, yes: false, parallel: 1, lab: request.lab } as const;
-  const plan = select(folders.project, { ...up, stacks: [name] }).plans[name];
+  const plan = select(folders.project, { verb: "up", stacks: [name], lab: request.lab }).plans[name];
   if (!plan) throw new Error(`${stackFileName(name)} has no cluster`);
   const vmIds = plan.facts.nodes.flatMap(({ vm }) => vm?.vmId ?? []);
   if (!isNew && !request.dryRun) await requireVmAccess(files.shared, vmIds);
@@ -126,7 +111,7 @@ async function importStacks(session: Session): Promise<ImportResult> {
   if (!isNew) warn(...firstChanges(plan, survey.nodes));
   if (request.dryRun) return { ...result, text: readFileSync(join(folders.project, stackFileName(name)), "utf8") };
   for (const each of isComplete(shared) ? [name] : [sharedStack, name]) {
-    warn(...(await importStack(session, each, each === name ? { plan, survey } : undefined)));
+    warn(...(await importStack(run, each, each === name ? { plan, survey } : undefined)));
     result.stacks.push(each);
   }
   if (survey.silent.length > 0) {
@@ -139,16 +124,17 @@ async function importStacks(session: Session): Promise<ImportResult> {
   return result;
 }
 
-async function importStack(session: Session, name: string, cluster?: Import["cluster"]): Promise<string[]> {
-  const { engine, folders, files, request, options, log } = session;
-  const stack = (await engine.open(name)) ?? (await engine.create(name));
+async function importStack(run: ImportRun, name: string, cluster?: Import["cluster"]): Promise<string[]> {
+  const { engine, files, request, stop, log } = run;
+  const { folders } = engine;
+  const stack = await engine.openOrCreate(name);
   await breakStaleLocks(stack);
   if (request.lab && cluster) await setLabSecrets(name, folders, cluster.plan);
   const step: Import["step"] = async (phase, work) => {
-    options.stop.run.throwIfAborted();
+    stop.run.throwIfAborted();
     log(`${name}: ${phase}`);
     const tracker = new Tracker();
-    return work({ onEvent: (event) => tracker.take(event), signal: options.stop.engine }).catch((error: unknown) => {
+    return work({ onEvent: (event) => tracker.take(event), signal: stop.engine }).catch((error: unknown) => {
       const reasons = [...new Set(tracker.errors.map(({ text }) => text))].join("\n") || messageOf(error);
       throw new Error(
         `the import of stack ${name} failed while ${phase}; fix the cause, then run the same command again:\n${reasons}`,
@@ -156,7 +142,7 @@ async function importStack(session: Session, name: string, cluster?: Import["clu
     });
   };
   const listGuests = () => listedGuests(new ProxmoxApi(files.shared.proxmox, process.env));
-  const warnings = await buildState({ stack, project: projectOf(session), cluster, listGuests, step });
+  const warnings = await buildState({ stack, project: engine.project, cluster, listGuests, step });
   if (cluster) writeClusterFiles(folders, name, await stack.outputs());
   return warnings;
 }
@@ -166,8 +152,4 @@ function checkRequest({ stack, dryRun }: ImportRequest, isNew: boolean): void {
   if (isNew && !/^[a-z][a-z0-9-]*$/.test(stack)) {
     throw new UsageError(`the name of a cluster must have lower-case letters, digits and dashes, got "${stack}"`);
   }
-}
-
-function projectOf({ folders }: Session): string {
-  return String(projectSettings(folders.work).name);
 }

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { parse, stringify } from "yaml";
 import { UsageError } from "../command-line/arguments.ts";
 
-interface Context {
+interface TalosContext {
   endpoints?: string[];
   nodes?: string[];
   ca?: string;
@@ -36,7 +36,7 @@ export function readTalosconfig(cluster: string, given: string | undefined, save
   };
 }
 
-function contentOf(path: string): { context?: string; contexts?: Record<string, Context | undefined> } {
+function contentOf(path: string): { context?: string; contexts?: Record<string, TalosContext | undefined> } {
   try {
     return parse(readFileSync(path, "utf8"), { logLevel: "error" }) ?? {};
   } catch {

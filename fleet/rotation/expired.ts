@@ -4,7 +4,7 @@ import { credentialsIn, issueTalosClient, pemOf, withCredentials } from "../../o
 import { fetchKubeconfig } from "../../operations/rotation/fetch-kubeconfig.ts";
 import { fleetCommand } from "../command-line/arguments.ts";
 import type { EngineStack, StackOutputs } from "../engine/engine.ts";
-import type { Work } from "../run/work.ts";
+import type { StackRun } from "../run/stack-run.ts";
 import { resourcesOf } from "../state/format.ts";
 import { authorityIn } from "./state-edits.ts";
 
@@ -21,11 +21,11 @@ function isExpired(config: unknown): boolean {
 }
 
 /** Returns what has expired and how to renew it; undefined if nothing has. */
-export function expiryProblem({ stack, context }: Work, outputs: StackOutputs): string | undefined {
+export function expiryProblem({ stack, fleet }: StackRun, outputs: StackOutputs): string | undefined {
   const expired = ["kubeconfig", "talosconfig"].filter((name) => isExpired(outputs[name]));
   if (expired.length === 0) return undefined;
   const [verb, pronoun] = expired.length > 1 ? ["have", "them"] : ["has", "it"];
-  const command = fleetCommand("up", [stack], context.request);
+  const command = fleetCommand("up", [stack], fleet.request);
   return `the ${expired.join(" and the ")} in the state ${verb} expired; to renew ${pronoun}, run ${command}`;
 }
 

@@ -9,12 +9,11 @@ import { type Api, apiNames, flagsOf, type RotationRecord, type Step } from "../
 import type { StepOptions } from "../../operations/rotation/steps.ts";
 import { TalosSteps } from "../../operations/rotation/talos-steps.ts";
 import { type DeployedCluster, notDeployed, withCluster } from "../backup/deployed-cluster.ts";
-import { fleetCommand, type Place, UsageError } from "../command-line/arguments.ts";
+import { fleetCommand, type ProjectRequest, UsageError } from "../command-line/arguments.ts";
 import type { Terminal } from "../command-line/terminal.ts";
-import { foldersOf, projectFolder } from "../project/folders.ts";
 import { StoredRotation } from "./stored-rotation.ts";
 
-export interface RotateRequest extends Place {
+export interface RotateRequest extends ProjectRequest {
   /** The Talos API must be first: a talosconfig can read the key of the Kubernetes authority. */
   apis: Api[];
   /** Lost nodes, which keep the old authority. */
@@ -26,10 +25,9 @@ export interface RotateRequest extends Place {
 type Options = Omit<StepOptions, "change">;
 
 export async function rotate(cluster: string, request: RotateRequest, terminal: Terminal) {
-  const folders = foldersOf(projectFolder(request), request.lab);
   const { apis, without } = request;
   const result = await withCluster(cluster, request, terminal, async (found) => {
-    const stored = await StoredRotation.open(cluster, folders);
+    const stored = await StoredRotation.open(found.stack);
     try {
       const options = await prepare(cluster, stored, request, found);
       const current = { ...options.cluster, talosconfig: () => currentTalosconfig(stored, found) };

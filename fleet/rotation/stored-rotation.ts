@@ -5,8 +5,7 @@ import { types } from "../../facts/resource-types.ts";
 import type { Credentials } from "../../operations/rotation/certificates.ts";
 import type { Change } from "../../operations/rotation/configuration.ts";
 import type { Api, Authority, RotationRecord } from "../../operations/rotation/record.ts";
-import { Engine, type EngineStack } from "../engine/engine.ts";
-import type { Folders } from "../project/folders.ts";
+import type { EngineStack } from "../engine/engine.ts";
 import { breakStaleLocks } from "../resume/locks.ts";
 import { deployedOf } from "../state/deployed.ts";
 import {
@@ -23,23 +22,18 @@ import { authorityIn, recordIn, withAuthority, withClient, withRecord } from "./
 
 export class StoredRotation {
   private readonly stack: EngineStack;
-  private readonly folders: Folders;
   /** With secrets in plain text. */
   private state: ExportedState;
 
-  private constructor(stack: EngineStack, folders: Folders, state: ExportedState) {
+  private constructor(stack: EngineStack, state: ExportedState) {
     this.stack = stack;
-    this.folders = folders;
     this.state = state;
   }
 
   /** @throws Error if a running process has the stack's lock. That of a killed one is removed. */
-  static async open(name: string, folders: Folders): Promise<StoredRotation> {
-    // A session of the lab has set its variables in this process.
-    const stack = await new Engine(folders, async () => ({ env: {} })).open(name);
-    if (!stack) throw new Error(`stack "${name}" no longer exists`);
+  static async open(stack: EngineStack): Promise<StoredRotation> {
     await breakStaleLocks(stack);
-    return new StoredRotation(stack, folders, await stack.state.read({ showSecrets: true }));
+    return new StoredRotation(stack, await stack.state.read({ showSecrets: true }));
   }
 
   get record(): RotationRecord | undefined {
@@ -92,7 +86,7 @@ export class StoredRotation {
       return withResources(current, withRecord(resources.map(edit), record));
     };
     this.state = await this.stack.state.edit(change, { showSecrets: true });
-    writeClusterFiles(this.folders, this.stack.name, revealed(outputsIn(this.state)));
+    writeClusterFiles(this.stack.engine.folders, this.stack.name, revealed(outputsIn(this.state)));
   }
 }
 

@@ -5,7 +5,7 @@ import { withChangedStackFiles } from "../engine/work-copy.ts";
 import { foldersOf, projectFolder } from "../project/folders.ts";
 import type { FleetOutcome } from "./outcome.ts";
 import { runFleet } from "./run.ts";
-import type { RunOptions } from "./work.ts";
+import type { RunOptions } from "./run-options.ts";
 
 /**
  * Shows the boot images, or deletes those that neither a release nor a VM uses.

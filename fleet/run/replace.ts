@@ -2,8 +2,8 @@ import { type FleetRequest, fleetCommand, type ReplaceRequest } from "../command
 import { projectFolder } from "../project/folders.ts";
 import type { FleetOutcome } from "./outcome.ts";
 import { runFleet } from "./run.ts";
+import type { RunOptions } from "./run-options.ts";
 import { select } from "./stack-selection.ts";
-import type { RunOptions } from "./work.ts";
 
 /**
  * Creates a broken node again, with the same name, addresses and data disks. The node leaves its cluster first. After

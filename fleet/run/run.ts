@@ -1,12 +1,8 @@
 import { existsSync } from "node:fs";
 import { netbootServers } from "../../config/netboot.ts";
 import { sharedStack } from "../../stacks/names.ts";
-import { resolveBackend } from "../backend/relative-paths.ts";
 import { type FleetRequest, fleetCommand, type Verb } from "../command-line/arguments.ts";
-import { backendFolder } from "../engine/cli.ts";
-import { Engine, type EngineEnvironment } from "../engine/engine.ts";
-import { copyStackFiles } from "../engine/work-copy.ts";
-import { openLabSession } from "../lab/session.ts";
+import { withEngine } from "../engine/with-engine.ts";
 import type { LineResult } from "../progress/display.ts";
 import { type Folders, foldersOf, projectFolder } from "../project/folders.ts";
 import { downstreamMovesOf, movesOf } from "../summary/moves.ts";
@@ -14,21 +10,26 @@ import { destroy } from "./destroy.ts";
 import { failureOf } from "./failure.ts";
 import { countChanges, describeChanges, type FleetOutcome, type StackOutcome } from "./outcome.ts";
 import { preview } from "./preview.ts";
+import type { RunOptions } from "./run-options.ts";
 import { orderOf, runSteps, type Steps } from "./schedule.ts";
+import { type FleetRun, StackRun } from "./stack-run.ts";
 import { select } from "./stack-selection.ts";
 import { status } from "./status.ts";
 import type { Stop } from "./stop.ts";
 import { up } from "./up.ts";
-import { type Context, type RunOptions, Work } from "./work.ts";
 
-const verbs: Record<Verb, (work: Work) => Promise<void>> = { up, preview, destroy, status };
+const verbs: Record<Verb, (run: StackRun) => Promise<void>> = { up, preview, destroy, status };
 
 /**
  * Executes a request.
  * @returns undefined if the user did not confirm it
  * @throws UsageError or ConfigError before anything is started
  */
-export async function runFleet(request: FleetRequest, options: RunOptions): Promise<FleetOutcome | undefined> {
+export async function runFleet(
+  request: FleetRequest,
+  options: RunOptions,
+  afterStack?: FleetRun["afterStack"],
+): Promise<FleetOutcome | undefined> {
   const startedMs = performance.now();
   const project = projectFolder(request);
   const folders = foldersOf(project, request.lab);
@@ -36,47 +37,30 @@ export async function runFleet(request: FleetRequest, options: RunOptions): Prom
   if (request.verb === "destroy" && !request.yes && !(await (options.confirm?.(selection.stacks) ?? true))) {
     return undefined;
   }
-  copyStackFiles(folders, request.lab, source);
-  if (!request.lab) await resolveBackend(folders);
-  let lab: ReturnType<typeof openLabSession> | undefined;
-  const environment = async (): Promise<EngineEnvironment> => {
-    if (!request.lab) return { env: {} };
-    lab ??= openLabSession(folders, selection.files, options);
-    return lab;
-  };
-  await environment();
-  const steps = orderOf(request.verb, selection.stacks);
-  const display = options.display(steps.flat());
-  try {
-    const stateFolder = request.lab ? folders.state : await backendFolder(folders.work);
-    const { files } = selection;
-    const engine = new Engine(folders, environment, { unprotected: request.lab, files });
-    const stacks = await workOn(steps, {
-      skipUpToDate: true,
-      previewFirst: true,
-      ...options,
-      request,
-      selection,
-      folders,
-      engine,
-      display,
-      stateFolder,
-    });
-    for (const stack of stacks) stack.warnings.push(...warnings);
-    return {
-      verb: request.verb,
-      lab: request.lab,
-      ...(request.folder === undefined ? {} : { folder: request.folder }),
-      ...(request.only ? { only: true as const } : {}),
-      ok: stacks.every(({ result }) => result !== "failed" && result !== "skipped"),
-      seconds: (performance.now() - startedMs) / 1000,
-      stacks,
-      state: stateFolder,
-    };
-  } finally {
-    await display.close();
-    await (await lab?.catch(() => undefined))?.close();
-  }
+  return withEngine(request, { ...options, source, files: selection.files, pinsFiles: true }, async (engine) => {
+    // A problem of the backend ends the command, instead of failing each stack.
+    await engine.connect();
+    const steps = orderOf(request.verb, selection.stacks);
+    const display = options.display(steps.flat());
+    try {
+      const state = await engine.backendFolder();
+      const settings = { skipUpToDate: true, previewFirst: true, ...options };
+      const stacks = await runStacks(steps, { request, options: settings, selection, engine, display, afterStack });
+      for (const stack of stacks) stack.warnings.push(...warnings);
+      return {
+        verb: request.verb,
+        lab: request.lab,
+        ...(request.folder === undefined ? {} : { folder: request.folder }),
+        ...(request.only ? { only: true as const } : {}),
+        ok: stacks.every(({ result }) => result !== "failed" && result !== "skipped"),
+        seconds: (performance.now() - startedMs) / 1000,
+        stacks,
+        state,
+      };
+    } finally {
+      await display.close();
+    }
+  });
 }
 
 /**
@@ -98,21 +82,21 @@ function selectFrom(source: string, request: FleetRequest, { work }: Folders) {
   }
 }
 
-async function workOn(steps: Steps, context: Context): Promise<StackOutcome[]> {
-  const works = new Map(steps.flat().map((stack) => [stack, new Work(stack, context)]));
+async function runStacks(steps: Steps, fleet: FleetRun): Promise<StackOutcome[]> {
+  const runs = new Map(steps.flat().map((stack) => [stack, new StackRun(stack, fleet)]));
   await runSteps(
     steps,
-    context.request.parallel,
-    (stack) => workOnStack(works.get(stack) as Work),
+    fleet.request.parallel,
+    (stack) => runStack(runs.get(stack) as StackRun),
     (stack, causes) => {
-      const { outcome } = works.get(stack) as Work;
+      const { outcome } = runs.get(stack) as StackRun;
       outcome.result = "skipped";
-      outcome.skipped = skipReason(causes, context.stop);
-      context.display.finish(stack, { kind: "skipped", text: `skipped, ${outcome.skipped}` });
+      outcome.skipped = skipReason(causes, fleet.options.stop);
+      fleet.display.finish(stack, { kind: "skipped", text: `skipped, ${outcome.skipped}` });
     },
-    (stack) => (context.request.verb === "up" ? netbootServers(stack, context.selection.files.clusters) : []),
+    (stack) => (fleet.request.verb === "up" ? netbootServers(stack, fleet.selection.files.clusters) : []),
   );
-  return [...works.values()].map(({ outcome }) => outcome);
+  return [...runs.values()].map(({ outcome }) => outcome);
 }
 
 function skipReason(causes: string[], stop: Stop): string {
@@ -121,41 +105,41 @@ function skipReason(causes: string[], stop: Stop): string {
   return `because ${causes.join(", ")} could not be destroyed`;
 }
 
-async function workOnStack(work: Work): Promise<boolean> {
-  const { outcome, context, stack } = work;
+async function runStack(run: StackRun): Promise<boolean> {
+  const { outcome, fleet, stack } = run;
   const startedMs = performance.now();
   try {
-    context.stop.run.throwIfAborted();
-    await verbs[context.request.verb](work);
-    await context.afterStack?.(work);
+    run.stopped.throwIfAborted();
+    await verbs[fleet.request.verb](run);
+    await fleet.afterStack?.(run);
   } catch (error) {
     outcome.result = "failed";
     outcome.failure = failureOf(error, {
-      during: work.phase,
-      tracker: work.tracker,
-      touched: work.touched,
-      command: retryCommand(work),
-      restore: fleetCommand("restore", [stack, "--from <snapshot>"], { ...context.request, only: false }),
-      interrupted: context.stop.run.aborted,
+      during: run.phase,
+      tracker: run.tracker,
+      touched: run.touched,
+      command: retryCommand(run),
+      restore: fleetCommand("restore", [stack, "--from <snapshot>"], { ...fleet.request, only: false }),
+      interrupted: run.stopped.aborted,
     });
   }
   outcome.seconds = (performance.now() - startedMs) / 1000;
-  const { verb } = context.request;
-  if (work.touched || verb === "preview") outcome.changes = work.changes;
-  if (verb === "preview" && work.tracker.upgrade) outcome.upgrade = work.tracker.upgrade;
+  const { verb } = fleet.request;
+  if (run.touched || verb === "preview") outcome.changes = run.changes;
+  if (verb === "preview" && run.tracker.upgrade) outcome.upgrade = run.tracker.upgrade;
   if (verb !== "destroy") {
-    const own = movesOf(stack, outcome.changes, context.selection.plans[stack]?.addons ?? []);
+    const own = movesOf(stack, outcome.changes, run.plan?.addons ?? []);
     outcome.moves = [...own, ...downstreamMovesOf(stack, outcome.changes)];
   }
-  outcome.warnings.unshift(...work.warnings);
-  context.display.finish(stack, lineOf(outcome));
+  outcome.warnings.unshift(...run.warnings);
+  fleet.display.finish(stack, lineOf(outcome));
   return outcome.result !== "failed";
 }
 
 /**
  * Returns the command that continues after a failure. If `shared` failed, it includes the clusters that were skipped.
  */
-function retryCommand({ stack, context: { request, command } }: Work): string {
+function retryCommand({ stack, command, fleet: { request } }: StackRun): string {
   if (command !== undefined) return command;
   const builds = request.verb === "up" || request.verb === "preview";
   const all = stack === sharedStack && builds && !request.only;

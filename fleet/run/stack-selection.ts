@@ -20,12 +20,14 @@ export interface Selection {
   texts: Record<string, string>;
 }
 
+type SelectionRequest = Pick<FleetRequest, "verb" | "stacks" | "lab" | "only">;
+
 /**
  * Finds the stacks of a request and validates all stack files before anything is started.
  * @throws UsageError if a stack has no file
  * @throws ConfigError with all problems of all files
  */
-export function select(project: string, request: FleetRequest): Selection {
+export function select(project: string, request: SelectionRequest): Selection {
   const checked = checkStackFiles(project);
   const clusters = Object.keys(checked.clusters);
   const problems = [...checked.problems, ...request.stacks.flatMap((name) => checked.missingClusters.get(name) ?? [])];
@@ -57,7 +59,7 @@ export function select(project: string, request: FleetRequest): Selection {
   throw new ConfigError(problems);
 }
 
-function stacksOf(request: FleetRequest, clusters: string[], problems: Problem[]): string[] {
+function stacksOf(request: SelectionRequest, clusters: string[], problems: Problem[]): string[] {
   const known = [sharedStack, ...clusters];
   // The stack may exist if a file cannot be read; the file's problems are reported instead.
   const invalidFiles = problems.map(({ file }) => file);

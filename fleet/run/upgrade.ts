@@ -8,9 +8,9 @@ import { withChangedStackFiles } from "../engine/work-copy.ts";
 import { foldersOf, projectFolder } from "../project/folders.ts";
 import type { FleetOutcome, StackOutcome } from "./outcome.ts";
 import { runFleet } from "./run.ts";
+import type { RunOptions } from "./run-options.ts";
 import { select } from "./stack-selection.ts";
 import { type ReleaseVersions, upgradePath } from "./upgrade-path.ts";
-import type { RunOptions } from "./work.ts";
 
 /**
  * Upgrades a cluster to the release in its stack file, through all minor versions in between. Each step is an `up`

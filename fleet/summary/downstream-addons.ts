@@ -15,7 +15,7 @@ import {
 } from "../../operations/addons/sveltos-wait.ts";
 import { queryCluster } from "../../operations/clients/query-cluster.ts";
 import type { Downstream } from "../../stacks/plan/downstream/downstream.ts";
-import type { Work } from "../run/work.ts";
+import type { StackRun } from "../run/stack-run.ts";
 
 export type DownstreamAddon = { name: string } & Progress;
 
@@ -32,8 +32,8 @@ interface Application {
 }
 
 /** Adds the add-ons of downstream clusters to the summary of their management cluster, and warns about failed ones. */
-export async function reportDownstreamAddons({ context, stack, outcome }: Work): Promise<void> {
-  const { downstream, config } = context.selection.plans[stack] ?? {};
+export async function reportDownstreamAddons({ plan, outcome }: StackRun): Promise<void> {
+  const { downstream, config } = plan ?? {};
   const { summary } = outcome;
   if (!downstream || summary?.kind !== "cluster" || summary.downstream.length === 0) return;
   const isArgo = config?.downstream?.platform === "argocd";

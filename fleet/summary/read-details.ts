@@ -4,28 +4,27 @@ import { sharedStack } from "../../stacks/names.ts";
 import type { Get } from "../doctor/findings.ts";
 import type { EngineStack, StackOutputs } from "../engine/engine.ts";
 import { hasProxmoxKeys } from "../project/stack-secrets.ts";
-import type { Work } from "../run/work.ts";
+import type { StackRun } from "../run/stack-run.ts";
 import { clusterDetails } from "./cluster-details.ts";
 import { readDataCenter } from "./data-center.ts";
 
 /** Adds what only the JSON document of `status` has to the outcome of a stack. */
-export async function addDetails(work: Work, stack: EngineStack | undefined, outputs: StackOutputs): Promise<void> {
-  const { outcome, context } = work;
-  if (work.stack === sharedStack) {
-    outcome.dataCenter = await readDataCenter(context.selection.files.shared, () => connect(work));
+export async function addDetails(run: StackRun, stack: EngineStack | undefined, outputs: StackOutputs): Promise<void> {
+  const { outcome, plan, fleet } = run;
+  if (run.stack === sharedStack) {
+    outcome.dataCenter = await readDataCenter(fleet.selection.files.shared, () => connect(run));
   }
-  const plan = context.selection.plans[work.stack];
   if (!plan) return;
   const summary = outcome.summary?.kind === "cluster" ? outcome.summary : undefined;
   const { after } = plan.config;
   // The other stack reports its own failure.
-  const predecessor = after && summary ? await context.engine.open(after).catch(() => undefined) : undefined;
+  const predecessor = after && summary ? await fleet.engine.open(after).catch(() => undefined) : undefined;
   const { kubeconfig, talosconfig } = outputs;
   const releases = { release: stack?.deployed.release, predecessor: predecessor?.deployed.release };
   outcome.details = clusterDetails(plan, { summary, ...releases, kubeconfig, talosconfig }, Date.now());
 }
 
-async function connect({ context: { engine, selection } }: Work): Promise<Get> {
+async function connect({ fleet: { engine, selection } }: StackRun): Promise<Get> {
   const { proxmox } = selection.files.shared;
   let config: Variables = {};
   if (hasProxmoxKeys(selection.texts[sharedStack] ?? "")) {

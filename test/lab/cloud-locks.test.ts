@@ -44,7 +44,7 @@ describe("a lock in Pulumi Cloud, through the Pulumi CLI and a stand-in for the 
     });
     const folders = foldersOf(site.folder, false);
     copyStackFiles(folders, false);
-    stack = new EngineStack(new Engine(folders, async () => ({ env: {} })), "shared", {});
+    stack = new EngineStack(new Engine(folders), "shared", {});
   });
   after(() => {
     for (const name of ["PULUMI_BACKEND_URL", "PULUMI_ACCESS_TOKEN", "PULUMI_HOME"]) delete process.env[name];

@@ -1,10 +1,6 @@
 import type { automation } from "@pulumi/pulumi";
-import { readStackFiles } from "../../../config/load.ts";
-import { Engine } from "../../../fleet/engine/engine.ts";
-import { copyStackFiles } from "../../../fleet/engine/work-copy.ts";
-import { openLabSession } from "../../../fleet/lab/session.ts";
-import { foldersOf } from "../../../fleet/project/folders.ts";
 import type { FaultRule } from "../../../lab/world/faults.ts";
+import { withPlainStack } from "./plain-stack.ts";
 import type { TestSite } from "./site.ts";
 
 /** Errors of an operation with their resources; empty if it succeeded. */
@@ -25,21 +21,14 @@ export async function withPulumi(
   operation: Operation,
   faults: FaultRule[] = [],
 ): Promise<Errors> {
-  const folders = foldersOf(site.folder, true);
-  copyStackFiles(folders, true);
-  const session = await openLabSession(folders, readStackFiles(site.folder), { faults });
   const errors: Errors = [];
   const onEvent = ({ diagnosticEvent: event }: automation.EngineEvent) => {
     if (event?.severity === "error") errors.push(event.message.replaceAll(/<\{%.*?%\}>/g, "").trim());
   };
   try {
-    const engine = new Engine(folders, async () => session);
-    const stack = (await engine.open(name)) ?? (await engine.create(name));
-    await operation(await stack.stack(), { onEvent });
+    await withPlainStack(site.folder, name, { faults }, async (stack) => operation(await stack.stack(), { onEvent }));
   } catch (error) {
     if (errors.length === 0) throw error;
-  } finally {
-    await session.close();
   }
   return errors;
 }

@@ -1,10 +1,7 @@
-import { readStackFiles } from "../../../config/load.ts";
-import { Engine, type EngineStack, type OperationOptions } from "../../../fleet/engine/engine.ts";
-import { copyStackFiles } from "../../../fleet/engine/work-copy.ts";
-import { openLabSession } from "../../../fleet/lab/session.ts";
+import type { EngineStack, OperationOptions } from "../../../fleet/engine/engine.ts";
 import { type Change, Tracker } from "../../../fleet/progress/tracker.ts";
-import { foldersOf } from "../../../fleet/project/folders.ts";
 import { failureOf } from "../../../fleet/run/failure.ts";
+import { withPlainStack } from "./plain-stack.ts";
 import type { Mishaps } from "./site.ts";
 
 /** Commands of the Pulumi CLI. */
@@ -36,18 +33,15 @@ export async function runPulumi(
   command: PulumiCommand,
   mishaps: Mishaps = {},
 ): Promise<PulumiResult> {
-  const folders = foldersOf(folder, true);
-  copyStackFiles(folders, true);
-  const session = await openLabSession(folders, readStackFiles(folder), mishaps);
   const tracker = new Tracker();
   try {
-    const engine = new Engine(folders, async () => session);
-    const opened = (await engine.open(stack)) ?? (await engine.create(stack));
-    // Pulumi requires this after a killed run.
-    if ((await opened.locks()).length > 0) await opened.cancel();
-    await commands[command](opened, {
-      onEvent: (event) => tracker.take(event),
-      signal: new AbortController().signal,
+    await withPlainStack(folder, stack, mishaps, async (opened) => {
+      // Pulumi requires this after a killed run.
+      if ((await opened.locks()).length > 0) await opened.cancel();
+      await commands[command](opened, {
+        onEvent: (event) => tracker.take(event),
+        signal: new AbortController().signal,
+      });
     });
     return { changes: tracker.changes };
   } catch (error) {
@@ -55,7 +49,5 @@ export async function runPulumi(
     const { causes } = failureOf(error, context);
     const failure = causes.map(({ resource, message }) => (resource ? `${resource}: ${message}` : message)).join("\n");
     return { changes: tracker.changes, failure };
-  } finally {
-    await session.close();
   }
 }

@@ -4,9 +4,8 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { readStackFiles } from "../../../config/load.ts";
-import { copyStackFiles } from "../../../fleet/engine/work-copy.ts";
-import { openLabSession } from "../../../fleet/lab/session.ts";
-import { foldersOf } from "../../../fleet/project/folders.ts";
+import type { Engine } from "../../../fleet/engine/engine.ts";
+import { withEngine } from "../../../fleet/engine/with-engine.ts";
 import type { FaultRule } from "../../../lab/world/faults.ts";
 import { serveLanguageHost } from "./language-host.ts";
 import type { TestSite } from "./site.ts";
@@ -26,14 +25,13 @@ interface CliOptions {
 const root = join(import.meta.dirname, "..", "..", "..");
 
 /** Runs the Pulumi CLI in the lab, with the program in its own process. */
-export async function pulumiCli(
-  site: TestSite,
-  args: string[],
-  { faults, prepare = [], env, interruptAt, entry }: CliOptions = {},
-) {
-  const folders = foldersOf(site.folder, true);
-  copyStackFiles(folders, true);
-  const { work } = folders;
+export function pulumiCli(site: TestSite, args: string[], { faults, ...options }: CliOptions = {}) {
+  const files = readStackFiles(site.folder);
+  return withEngine({ lab: true, folder: site.folder }, { files, faults }, (engine) => run(engine, args, options));
+}
+
+async function run(engine: Engine, args: string[], { prepare = [], env, interruptAt, entry }: CliOptions) {
+  const { work } = engine.folders;
   const runtime = { name: "nodejs", options: { typescript: false } };
   writeFileSync(join(work, "Pulumi.yaml"), JSON.stringify({ name: "orrery", runtime, main: "cli.js" }));
   writeFileSync(join(work, "package.json"), JSON.stringify({ type: "module" }));
@@ -43,8 +41,7 @@ export async function pulumiCli(
       `import { program } from ${JSON.stringify(join(root, "stacks", "index.ts"))};
 export default () => program({ folder: import.meta.dirname, env: process.env });`,
   );
-  const session = await openLabSession(folders, readStackFiles(site.folder), { faults });
-  const variables = { ...process.env, PULUMI_SKIP_UPDATE_CHECK: "1", ...env?.(session.env) };
+  const variables = { ...process.env, PULUMI_SKIP_UPDATE_CHECK: "1", ...env?.(await engine.connect()) };
   const host = await serveLanguageHost(join(work, "cli.js"), variables);
   try {
     for (const each of prepare) await promisify(execFile)("pulumi", each, { cwd: work, env: variables });
@@ -65,6 +62,5 @@ export default () => program({ folder: import.meta.dirname, env: process.env });
     return { code: code as number, output, diagnostics: output.split("Diagnostics:")[1] ?? "" };
   } finally {
     host.close();
-    await session.close();
   }
 }

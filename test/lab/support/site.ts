@@ -3,20 +3,18 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse, stringify } from "yaml";
 import { readStackFiles } from "../../../config/load.ts";
-import { Engine, type EngineStack, type OperationOptions } from "../../../fleet/engine/engine.ts";
-import { copyStackFiles } from "../../../fleet/engine/work-copy.ts";
-import { openLabSession } from "../../../fleet/lab/session.ts";
+import type { EngineStack, OperationOptions } from "../../../fleet/engine/engine.ts";
 import type { Display } from "../../../fleet/progress/display.ts";
-import { foldersOf } from "../../../fleet/project/folders.ts";
 import { runImages } from "../../../fleet/run/images.ts";
 import type { FleetOutcome, StackOutcome } from "../../../fleet/run/outcome.ts";
 import { runReplace } from "../../../fleet/run/replace.ts";
 import { runFleet } from "../../../fleet/run/run.ts";
+import type { RunOptions } from "../../../fleet/run/run-options.ts";
 import { runUpgrade } from "../../../fleet/run/upgrade.ts";
-import type { RunOptions } from "../../../fleet/run/work.ts";
 import { openLab, siteOf } from "../../../lab/lab.ts";
 import type { WorldRecord, WorldState } from "../../../lab/world/state.ts";
 import { requestOf } from "../../support/fleet-request.ts";
+import { withPlainStack } from "./plain-stack.ts";
 
 /** Faults during a run. */
 export type Mishaps = Pick<
@@ -136,21 +134,12 @@ export class TestSite {
     name: string,
     work: (stack: EngineStack, options: OperationOptions, messages: EngineMessage[]) => Promise<void>,
   ): Promise<void> {
-    const folders = foldersOf(this.folder, true);
-    copyStackFiles(folders, true);
-    const lab = await openLabSession(folders, readStackFiles(this.folder));
     const messages: EngineMessage[] = [];
     const onEvent: OperationOptions["onEvent"] = ({ diagnosticEvent: event }) => {
       const severity: string = event?.severity ?? "debug";
       if (event && severity !== "debug") messages.push({ severity, text: event.message.trim() });
     };
-    try {
-      const stack = await new Engine(folders, async () => lab).open(name);
-      if (!stack) throw new Error(`there is no stack ${name}`);
-      await work(stack, { onEvent, signal }, messages);
-    } finally {
-      await lab.close();
-    }
+    await withPlainStack(this.folder, name, { mustExist: true }, (stack) => work(stack, { onEvent, signal }, messages));
   }
 
   /** Changes a stack file. */

@@ -25,7 +25,7 @@ describe("patches in files and as text", () => {
   const cluster = (value: object) =>
     write("Pulumi.sol.yaml", stringify({ config: { "orrery:cluster": { id: 101, release: "stable", ...value } } }));
   const patchesIn = (place: string) => readStackFiles(place).clusters.sol?.machine.patches;
-  const selected = () => select(folder, { verb: "up", stacks: ["sol"], lab: true, json: false, parallel: 1 });
+  const selected = () => select(folder, { verb: "up", stacks: ["sol"], lab: true });
   const sysctl = (value: string) => ({ machine: { sysctls: { "vm.swappiness": value } } });
 
   function problems(value: object): string[] {

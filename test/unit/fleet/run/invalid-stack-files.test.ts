@@ -5,8 +5,8 @@ import { join } from "node:path";
 import { stringify } from "yaml";
 import { ConfigError } from "../../../../config/problems.ts";
 import { runImages } from "../../../../fleet/run/images.ts";
+import type { RunOptions } from "../../../../fleet/run/run-options.ts";
 import { runUpgrade } from "../../../../fleet/run/upgrade.ts";
-import type { RunOptions } from "../../../../fleet/run/work.ts";
 import { sharedValue } from "../../../support/site.ts";
 
 describe("commands that change copies of the stack files", () => {

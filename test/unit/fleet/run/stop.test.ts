@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { EventEmitter, once } from "node:events";
 import { join } from "node:path";
+import { type FleetRun, StackRun } from "../../../../fleet/run/stack-run.ts";
 import { type Stop, stopOn } from "../../../../fleet/run/stop.ts";
-import { type Context, Work } from "../../../../fleet/run/work.ts";
 import { nodeFlags } from "../../../../tools/node-flags.js";
 import { projectFolder } from "../../../../tools/setup/places.js";
 
@@ -32,11 +32,11 @@ describe("fleet/stop", () => {
   it("starts no operation of the engine after a stop was requested", () => {
     const signals = new EventEmitter();
     const stop: Stop = stopOn(signals, false, assert.fail);
-    const work = new Work("luna", { stop, display: { phase() {} } } as unknown as Context);
-    assert.equal(work.begin("planning").signal, stop.engine);
+    const run = new StackRun("luna", { options: { stop }, display: { phase() {} } } as unknown as FleetRun);
+    assert.equal(run.begin("planning").signal, stop.engine);
     signals.emit("SIGTERM");
-    assert.throws(() => work.begin("deploying"), /^Error: stop requested$/);
-    assert.equal(work.phase, "deploying");
+    assert.throws(() => run.begin("deploying"), /^Error: stop requested$/);
+    assert.equal(run.phase, "deploying");
   });
 
   it("continues if its output was closed", async () => {

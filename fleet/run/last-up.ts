@@ -8,10 +8,10 @@ import { join, relative } from "node:path";
 import { chartsFolder } from "../../catalogue/charts/archive.ts";
 import { imagesFolder, sha256 } from "../../io/checksums.ts";
 import { sharedStack } from "../../stacks/names.ts";
+import type { EngineStack } from "../engine/engine.ts";
 import { usesEsc } from "../project/stack-secrets.ts";
-import type { Work } from "../run/work.ts";
 import type { ExportedState } from "../state/format.ts";
-import type { EngineStack } from "./engine.ts";
+import type { StackRun } from "./stack-run.ts";
 
 const tag = "orrery:last-up";
 
@@ -57,44 +57,45 @@ function hashOf(cwd: string, patterns: string[]): string {
 }
 
 /** Returns whether a plan of the stack would show no changes; false if that is uncertain. */
-export async function isUpToDate(work: Work, stack: EngineStack): Promise<boolean> {
-  const { folders, request, skipUpToDate } = work.context;
-  siteHash(folders.project);
-  if (!skipUpToDate || request.refresh || hasOtherInputs(work, stack)) return false;
+export async function isUpToDate(run: StackRun, stack: EngineStack): Promise<boolean> {
+  const { engine, request, options } = run.fleet;
+  siteHash(engine.folders.project);
+  if (!options.skipUpToDate || request.refresh || hasOtherInputs(run, stack)) return false;
   const [day, fingerprint] = (await stack.tag(tag))?.split(" ") ?? [];
   const age = today() - Number(day);
-  return age >= 0 && age < validDays && fingerprint === (await fingerprintOf(work, stack.opened));
+  return age >= 0 && age < validDays && fingerprint === (await fingerprintOf(run, stack.opened));
 }
 
 /** Returns whether the plan depends on more than the fingerprint. */
-function hasOtherInputs({ context, stack: name }: Work, stack: EngineStack): boolean {
-  const { shared, clusters } = context.selection.files;
+function hasOtherInputs({ fleet, stack: name }: StackRun, stack: EngineStack): boolean {
+  const { shared, clusters } = fleet.selection.files;
   // Environments of Pulumi ESC change without any change of the files.
-  if (usesEsc(context.selection.texts[name] ?? "")) return true;
+  if (usesEsc(fleet.selection.texts[name] ?? "")) return true;
   // Former images are deleted as soon as no VM of any cluster uses them.
   if (name === sharedStack) return shared.retiredImages === "remove";
   // A delayed release becomes due without any change of the files.
   const isDelayed = clusters[name]?.after !== undefined;
   // An `up` can succeed and leave an upgrade unfinished, if a node does not answer.
-  return isDelayed || stack.deployed.upgradingTo !== undefined || context.hasSharedChanges === true;
+  return isDelayed || stack.deployed.upgradingTo !== undefined || fleet.hasSharedChanges === true;
 }
 
-export async function recordUp(work: Work, stack: EngineStack): Promise<void> {
-  if (!work.context.skipUpToDate) return;
-  await stack.setTag(tag, `${today()} ${await fingerprintOf(work, await stack.state.read())}`);
+export async function recordUp(run: StackRun, stack: EngineStack): Promise<void> {
+  if (!run.fleet.options.skipUpToDate) return;
+  await stack.setTag(tag, `${today()} ${await fingerprintOf(run, await stack.state.read())}`);
 }
 
 /** Removes the record before an `up` with changes, because it can be interrupted. */
-export async function clearLastUp(work: Work, stack: EngineStack): Promise<void> {
-  if (work.context.skipUpToDate && (await stack.tag(tag)) !== undefined) await stack.setTag(tag, undefined);
+export async function clearLastUp(run: StackRun, stack: EngineStack): Promise<void> {
+  if (run.fleet.options.skipUpToDate && (await stack.tag(tag)) !== undefined) await stack.setTag(tag, undefined);
 }
 
 function today(): number {
   return Math.floor(Date.now() / 86_400_000);
 }
 
-async function fingerprintOf({ context, stack: name }: Work, state: ExportedState): Promise<string> {
-  const { engine, folders, request, selection } = context;
+async function fingerprintOf({ fleet, stack: name }: StackRun, state: ExportedState): Promise<string> {
+  const { engine, request, selection } = fleet;
+  const { folders } = engine;
   const parts = [
     programHash,
     siteHash(folders.project),

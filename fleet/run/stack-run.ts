@@ -1,60 +1,35 @@
 import { resourceOf } from "../../facts/urn.ts";
-import type { FaultRule } from "../../lab/world/faults.ts";
+import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import type { FleetRequest } from "../command-line/arguments.ts";
 import type { Engine, OperationOptions } from "../engine/engine.ts";
 import type { Display } from "../progress/display.ts";
 import { type Change, Tracker } from "../progress/tracker.ts";
-import type { Folders } from "../project/folders.ts";
 import type { Settled } from "../resume/settle.ts";
 import { emptyOutcome, type StackOutcome } from "./outcome.ts";
+import type { RunOptions } from "./run-options.ts";
 import type { Selection } from "./stack-selection.ts";
-import type { Stop } from "./stop.ts";
 
-export interface RunOptions {
-  display: (stacks: string[]) => Display;
-  /** Stops the run after the current operations have finished. */
-  stop: Stop;
-  /** Asks for confirmation before stacks are destroyed; false stops the run. @default always yes */
-  confirm?: (stacks: string[]) => Promise<boolean>;
-  /** Asks for confirmation before a node loses its system disk; false stops the run. @default always yes */
-  confirmReplace?: (node: string) => Promise<boolean>;
-  /** Folder with the stack files to use instead of those of the project. @default the project's folder */
-  stackFiles?: string;
-  /** Command that continues after a failure. @default that of the request */
-  command?: string;
-  /** Node to replace before the `up` of its cluster. @default none */
-  replacedNode?: string;
-  /** Further work on each stack after the command has succeeded for it. @default none */
-  afterStack?: (work: Work) => Promise<void>;
-  /** Simulated failures in the lab. @default none */
-  faults?: FaultRule[];
-  /** Seed for failures with a probability. @default 0 */
-  seed?: number;
-  /** Whether stacks without changes since their last `up` are skipped. @default true */
-  skipUpToDate?: boolean;
-  /** Whether `up` previews a stack before it deploys the stack. @default true */
-  previewFirst?: boolean;
-  /** Kubeconfig of a real Kubernetes cluster, which replaces the Kubernetes of the lab's clusters. @default none */
-  kubeconfig?: string;
-}
-
-export interface Context extends Omit<RunOptions, "display"> {
+/** Data that all stacks of a run share. */
+export interface FleetRun {
   request: FleetRequest;
+  options: RunOptions;
   selection: Selection;
-  folders: Folders;
   engine: Engine;
   display: Display;
-  /** Folder of the backend's files, if it uses files. */
-  stateFolder?: string;
+  /** Further work on each stack after the command has succeeded for it. @default none */
+  afterStack?: (run: StackRun) => Promise<void>;
   /** True after a preview of `shared` with changes. The previews of clusters then use its planned outputs. */
   hasSharedChanges?: boolean;
 }
 
-export class Work {
+/** Progress and outcome of one stack in a run. */
+export class StackRun {
   readonly stack: string;
-  readonly context: Context;
+  readonly fleet: FleetRun;
   readonly outcome: StackOutcome;
   phase = "opening";
+  /** Command that continues after a failure. @default that of the request */
+  command?: string;
   /** Events of the current or the last operation of the engine. */
   tracker = new Tracker();
   private readonly trackers: Tracker[] = [];
@@ -63,10 +38,21 @@ export class Work {
   /** Changes of an earlier deployment in the same run. */
   earlierChanges: Change[] = [];
 
-  constructor(stack: string, context: Context) {
+  constructor(stack: string, fleet: FleetRun) {
     this.stack = stack;
-    this.context = context;
+    this.fleet = fleet;
     this.outcome = emptyOutcome(stack);
+    this.command = fleet.options.command;
+  }
+
+  /** Undefined for the stack `shared`. */
+  get plan(): ClusterPlan | undefined {
+    return this.fleet.selection.plans[this.stack];
+  }
+
+  /** Aborted when no new operations must be started. */
+  get stopped(): AbortSignal {
+    return this.fleet.options.stop.run;
   }
 
   /**
@@ -86,11 +72,11 @@ export class Work {
     this.phase = phase;
     this.tracker = tracker;
     this.trackers.push(tracker);
-    const { display, stop } = this.context;
+    const { display, options } = this.fleet;
     // The engine only receives a stop during an operation.
-    stop.run.throwIfAborted();
+    this.stopped.throwIfAborted();
     display.phase(this.stack, phase, () => tracker.view);
-    return { onEvent: (event) => tracker.take(event), signal: stop.engine };
+    return { onEvent: (event) => tracker.take(event), signal: options.stop.engine };
   }
 
   /** Adds the results of unrecorded creates to the outcome. */

@@ -4,8 +4,8 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { mock } from "node:test";
 import type { EngineStack } from "../../../../fleet/engine/engine.ts";
-import { clearLastUp, isUpToDate, recordUp } from "../../../../fleet/engine/last-up.ts";
-import type { Work } from "../../../../fleet/run/work.ts";
+import { clearLastUp, isUpToDate, recordUp } from "../../../../fleet/run/last-up.ts";
+import type { StackRun } from "../../../../fleet/run/stack-run.ts";
 
 const project = join(import.meta.dirname, "../../../..");
 
@@ -42,16 +42,15 @@ describe("fleet/last-up", () => {
       setTag: async (key: string, value?: string) => tags.set(key, value),
     } as unknown as EngineStack;
     const outputs = {};
-    const context = {
-      skipUpToDate: true,
+    const fleet = {
+      options: { skipUpToDate: true },
       request: {},
-      folders: { project: folder, work: folder },
-      engine: { sharedOutputs: async () => outputs },
+      engine: { folders: { project: folder, work: folder }, sharedOutputs: async () => outputs },
       selection: { files: { shared, clusters: { luna: cluster } }, texts: {}, plans: { luna: {} } },
     };
-    const work = { stack: name, context } as unknown as Work;
-    await record(work, stack);
-    return { work, stack, outputs, ...context };
+    const run = { stack: name, fleet } as unknown as StackRun;
+    await record(run, stack);
+    return { run, stack, outputs, ...fleet };
   }
 
   const { assign } = Object;
@@ -66,7 +65,7 @@ describe("fleet/last-up", () => {
     [false, "another endpoint", () => assign(process.env, { PROXMOX_VE_ENDPOINT: "https://other.example.net:8006" })],
     [false, "a variable of the Kubernetes provider", () => assign(process.env, { PULUMI_K8S_CLIENT_QPS: "7" })],
     [false, "--refresh", ({ request }) => assign(request, { refresh: true })],
-    [false, "an interrupted up", ({ work, stack }) => clearLastUp(work, stack)],
+    [false, "an interrupted up", ({ run, stack }) => clearLastUp(run, stack)],
     [
       false,
       "another command changed the state",
@@ -74,7 +73,7 @@ describe("fleet/last-up", () => {
     ],
     [false, "an unfinished upgrade", ({ stack }) => assign(stack.deployed, { upgradingTo: {} })],
     [false, "new outputs of shared", ({ outputs }) => assign(outputs, { releases: {} })],
-    [false, "planned changes of shared", ({ work }) => assign(work.context, { hasSharedChanges: true })],
+    [false, "planned changes of shared", ({ run }) => assign(run.fleet, { hasSharedChanges: true })],
     [false, "a new secret", ({ selection }) => assign(selection.texts, { luna: "secure: v1:next" })],
     [false, "another plan", ({ selection }) => assign(selection.plans.luna, { addons: [] })],
     [false, "a change of the project file", () => write("Pulumi.yaml")],
@@ -84,23 +83,23 @@ describe("fleet/last-up", () => {
   for (const [skipped, after, change] of cases) {
     it(`${skipped ? "skips" : "plans"} a cluster after ${after}`, async () => {
       const up = await deployed();
-      assert.equal(await isUpToDate(up.work, up.stack), true);
+      assert.equal(await isUpToDate(up.run, up.stack), true);
       await change(up);
-      assert.equal(await isUpToDate(up.work, up.stack), skipped);
+      assert.equal(await isUpToDate(up.run, up.stack), skipped);
     });
   }
 
   it("plans a cluster that waits for another one, and shared while it removes former images", async () => {
-    for (const { work, stack } of [
+    for (const { run, stack } of [
       await deployed("luna", { cluster: { after: "terra" } }),
       await deployed("shared", { shared: { retiredImages: "remove" } }),
     ]) {
-      assert.equal(await isUpToDate(work, stack), false, work.stack);
+      assert.equal(await isUpToDate(run, stack), false, run.stack);
     }
   });
 
   it("plans a cluster that another version of the program has deployed", async () => {
-    cpSync(join(project, "fleet/engine/last-up.ts"), join(folder, "fleet/engine/last-up.ts"));
+    cpSync(join(project, "fleet/run/last-up.ts"), join(folder, "fleet/run/last-up.ts"));
     writeFileSync(join(folder, "package.json"), '{ "type": "module" }');
     for (const file of [
       "catalogue/charts/archive.ts",
@@ -111,13 +110,13 @@ describe("fleet/last-up", () => {
       mkdirSync(dirname(join(folder, file)), { recursive: true });
       symlinkSync(join(project, file), join(folder, file));
     }
-    const load = (version: string) => import(`${folder}/fleet/engine/last-up.ts?${version}`);
+    const load = (version: string) => import(`${folder}/fleet/run/last-up.ts?${version}`);
     for (const file of ["README.md", "index.ts", "package-lock.json", "machines/config/new.ts", "sdks/talos/new.js"]) {
       const older = await load(`before-${file}`);
       // The older program is still running when its files change.
       write(file);
-      const { work, stack } = await deployed("luna", {}, older.recordUp);
-      assert.equal(await (await load(file)).isUpToDate(work, stack), file === "README.md", file);
+      const { run, stack } = await deployed("luna", {}, older.recordUp);
+      assert.equal(await (await load(file)).isUpToDate(run, stack), file === "README.md", file);
     }
   });
 });

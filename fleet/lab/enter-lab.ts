@@ -2,18 +2,21 @@ import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { StackFiles } from "../../config/load.ts";
-import type { FaultRule } from "../../lab/world/faults.ts";
+import type { Lab, LabOptions } from "../../lab/lab.ts";
 import type { Folders } from "../project/folders.ts";
+
+/** Settings of the lab that only tests use. */
+export type LabSettings = Pick<LabOptions, "faults" | "seed" | "kubeconfig">;
 
 /**
  * Opens the lab. Also sets its environment variables and working directory in this process until it is closed, because
  * resource hooks and the lab's providers run here.
  */
-export async function openLabSession(
+export async function enterLab(
   folders: Folders,
   files: StackFiles,
-  { faults, seed, kubeconfig }: { faults?: FaultRule[]; seed?: number; kubeconfig?: string } = {},
-) {
+  { faults, seed, kubeconfig }: LabSettings,
+): Promise<Pick<Lab, "env" | "secretsProvider" | "close">> {
   // Imported on demand, because runs on real hosts do not need it.
   const { openLab } = await import("../../lab/lab.ts");
   const { siteOf } = await import("../../lab/initial-site.ts");

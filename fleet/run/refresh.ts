@@ -5,9 +5,9 @@
 import { orrery } from "../../config/command-name.ts";
 import { isOfFamily, types } from "../../facts/resource-types.ts";
 import { fullTypeOf } from "../../facts/urn.ts";
-import type { Work } from "../run/work.ts";
+import type { EngineStack } from "../engine/engine.ts";
 import { resourcesOf } from "../state/format.ts";
-import type { EngineStack } from "./engine.ts";
+import type { StackRun } from "./stack-run.ts";
 
 /** Source: github.com/pulumi/pulumi-kubernetes, v4.34.2: provider/pkg/provider/provider.go (`Read`). */
 const unreachable = "failed to read resource state due to unreachable cluster";
@@ -19,22 +19,22 @@ const absentHost = /hostname lookup '[^']+' failed|HTTP 595 /;
  * Refreshes and deploys a stack. If Kubernetes is down, it first does both for the machines alone, which starts them or
  * reports that etcd is lost.
  */
-export async function deployRefreshed<T>(work: Work, stack: EngineStack, deploy: () => Promise<T>): Promise<T> {
-  if (await refreshAll(work, stack)) return deploy();
+export async function deployRefreshed<T>(run: StackRun, stack: EngineStack, deploy: () => Promise<T>): Promise<T> {
+  if (await refreshAll(run, stack)) return deploy();
   const resources = resourcesOf(await stack.state.read());
   const machines = resources.filter(({ type, custom }) => custom && !isOfFamily(type, "kubernetes", "pulumi"));
   const urns = machines.map(({ urn }) => urn);
-  await refreshResources(work, stack, urns, "refreshing the machines, because Kubernetes is down");
+  await refreshResources(run, stack, urns, "refreshing the machines, because Kubernetes is down");
   await deploy();
-  work.earlierChanges = work.changes;
-  if (!(await refreshAll(work, stack))) {
+  run.earlierChanges = run.changes;
+  if (!(await refreshAll(run, stack))) {
     throw new Error(
-      `cannot refresh the add-ons of ${work.stack}, because its Kubernetes API is not available; ` +
-        `start its control planes, or if etcd has lost its quorum, run \`${orrery(`restore ${work.stack} --from <snapshot>`)}\``,
+      `cannot refresh the add-ons of ${run.stack}, because its Kubernetes API is not available; ` +
+        `start its control planes, or if etcd has lost its quorum, run \`${orrery(`restore ${run.stack} --from <snapshot>`)}\``,
     );
   }
   const result = await deploy();
-  if (work.touched) work.outcome.result = "changed";
+  if (run.touched) run.outcome.result = "changed";
   return result;
 }
 
@@ -44,30 +44,35 @@ export async function deployRefreshed<T>(work: Work, stack: EngineStack, deploy:
  * Source: github.com/proxmox/pve-firewall, src/PVE/API2/Firewall/VM.pm (`proxyto` of `get_options`).
  * @param urns empty for all resources
  */
-export async function refreshResources(work: Work, stack: EngineStack, urns: string[], phase: string): Promise<void> {
+export async function refreshResources(
+  run: StackRun,
+  stack: EngineStack,
+  urns: string[],
+  phase: string,
+): Promise<void> {
   try {
-    await stack.refresh(urns, work.begin(phase));
+    await stack.refresh(urns, run.begin(phase));
   } catch (error) {
-    const failures = work.tracker.errors.filter(({ urn }) => urn && fullTypeOf(urn) !== types.stack);
+    const failures = run.tracker.errors.filter(({ urn }) => urn && fullTypeOf(urn) !== types.stack);
     const isOnlyOptions = failures.every(
       ({ urn = "", text }) => fullTypeOf(urn) === types.firewallOptions && absentHost.test(text),
     );
-    if (failures.length === 0 || !isOnlyOptions || work.context.stop.run.aborted) throw error;
-    work.tracker.clearFailures();
+    if (failures.length === 0 || !isOnlyOptions || run.stopped.aborted) throw error;
+    run.tracker.clearFailures();
   }
 }
 
 /** Returns false if Kubernetes is down. */
-async function refreshAll(work: Work, stack: EngineStack): Promise<boolean> {
+async function refreshAll(run: StackRun, stack: EngineStack): Promise<boolean> {
   if (!stack.opened.deployment?.resources?.length) return true;
   try {
-    await refreshResources(work, stack, [], "refreshing");
+    await refreshResources(run, stack, [], "refreshing");
     return true;
   } catch (error) {
-    if (!work.tracker.errors.some(({ text }) => text.includes(unreachable))) throw error;
+    if (!run.tracker.errors.some(({ text }) => text.includes(unreachable))) throw error;
     // The provider reports each object, and recommends deleting it from the state.
-    work.tracker.clearFailures();
-    work.tracker.warnings.length = 0;
+    run.tracker.clearFailures();
+    run.tracker.warnings.length = 0;
     return false;
   }
 }

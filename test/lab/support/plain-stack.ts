@@ -1,0 +1,22 @@
+import { readStackFiles } from "../../../config/load.ts";
+import type { EngineStack } from "../../../fleet/engine/engine.ts";
+import { withEngine } from "../../../fleet/engine/with-engine.ts";
+import type { LabSettings } from "../../../fleet/lab/enter-lab.ts";
+
+/**
+ * Opens a stack in the lab like the Pulumi CLI: without the fleet program's checks and repairs, and with the protection of
+ * its cluster.
+ */
+export function withPlainStack<T>(
+  folder: string,
+  name: string,
+  settings: LabSettings & { mustExist?: boolean },
+  work: (stack: EngineStack) => Promise<T>,
+): Promise<T> {
+  return withEngine({ lab: true, folder }, { ...settings, files: readStackFiles(folder) }, async (engine) => {
+    const stack = await (settings.mustExist ? engine.open(name) : engine.openOrCreate(name));
+    if (!stack) throw new Error(`there is no stack ${name}`);
+    stack.purpose.unprotected = false;
+    return work(stack);
+  });
+}
