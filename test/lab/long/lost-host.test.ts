@@ -18,17 +18,21 @@ describe("a cluster with a firewall and local boot images after the loss of a ho
       settings.imageStorage = "local";
       config.firewall = { enabled: true, managementRanges: ["10.0.10.0/24"] };
     });
-    site.edit("luna", (config) => Object.assign(config, { workers: { wk: { count: 1 } }, addons: {} }));
+    site.edit("luna", (config) => Object.assign(config, { workers: { wk: { count: 3 } }, addons: {} }));
     await site.succeed("up luna");
   });
   after(() => site.remove());
 
-  it("gets its control plane again on another host", async () => {
-    assert.equal(proxmox().vms[102013]?.host, "pve03");
+  it("starts a VM whose configuration was moved, and creates a deleted one again", async () => {
+    const [moved, deleted] = [102013, 102023];
+    assert.deepEqual([proxmox().vms[moved]?.host, proxmox().vms[deleted]?.host], ["pve03", "pve03"]);
+    const mark = site.mark();
     site.changeWorld(({ parts }) => {
       delete parts.proxmox?.hosts.pve03;
-      delete parts.proxmox?.vms[102013];
-      delete parts.talos?.machines["vm/102013"];
+      Object.assign(parts.proxmox?.vms[moved] ?? assert.fail(), { host: "pve01", status: "stopped" });
+      Object.assign(parts.talos?.machines[`vm/${moved}`] ?? assert.fail(), { phase: "off", ready: false });
+      delete parts.proxmox?.vms[deleted];
+      delete parts.talos?.machines[`vm/${deleted}`];
     });
     site.edit("shared", (config) => void delete (config.proxmox as Proxmox).hosts.pve03);
 
@@ -37,10 +41,13 @@ describe("a cluster with a firewall and local boot images after the loss of a ho
     assert.ok(luna?.summary?.kind === "cluster");
     assert.deepEqual(
       luna.summary.nodes.map(({ state }) => state),
-      Array(4).fill("ready"),
+      Array(6).fill("ready"),
     );
-    const host = proxmox().vms[102013]?.host ?? assert.fail("the VM does not exist");
-    assert.equal(proxmox().firewall["vm/102013"]?.options?.nodeName, host);
+    assert.equal(site.recordsSince(mark, "vm.create").length, 1);
+    for (const vmId of [moved, deleted]) {
+      const host = proxmox().vms[vmId]?.host ?? assert.fail("the VM does not exist");
+      assert.equal(proxmox().firewall[`vm/${vmId}`]?.options?.nodeName, host);
+    }
     assert.equal((await site.succeed("up luna --refresh")).luna?.result, "unchanged");
   });
 });
