@@ -239,8 +239,8 @@ export class EngineStack {
    */
   async locks(): Promise<Lock[]> {
     const { type, state } = (this.opened.deployment?.secrets_providers ?? {}) as SecretsProvider;
-    // Only Pulumi Cloud has this provider.
-    if (!this.opened.deployment || type === "service") return [];
+    // Only Pulumi Cloud has this provider. A new stack has no state that names one.
+    if (this.opened.deployment ? type === "service" : this.canBeInCloud) return [];
     if ((await this.engine.stateFolder())?.isLocked(this.name) === false) return [];
     const provider = state?.url ?? type ?? this.engine.settings.lab?.secretsProvider ?? "default";
     return locksIn(await this.run(["stack", "init", "--no-select", "--secrets-provider", provider]).catch(messageOf));

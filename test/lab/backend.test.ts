@@ -5,16 +5,17 @@ import { hostname, tmpdir } from "node:os";
 import { join } from "node:path";
 import { backendFolder } from "../../fleet/engine/cli.ts";
 import { isStale } from "../../fleet/resume/locks.ts";
+import { withPlainStack } from "./support/plain-stack.ts";
 import { silent, TestSite } from "./support/site.ts";
 
 describe("a backend, through the Pulumi CLI", () => {
   const site = new TestSite(["shared"]);
   const backend = join(site.folder, ".orrery/lab/state/.pulumi");
   const locks = join(backend, "locks/organization/orrery/shared");
-  const lock = (pid: number, host: string) => {
-    mkdirSync(locks, { recursive: true });
+  const lock = (pid: number, host: string, folder = locks) => {
+    mkdirSync(folder, { recursive: true });
     const content = { pid, username: "kim@example.net", hostname: host, timestamp: new Date() };
-    writeFileSync(join(locks, "a.json"), JSON.stringify(content));
+    writeFileSync(join(folder, "a.json"), JSON.stringify(content));
   };
   const up = async () => (await site.run("up shared", silent, { skipUpToDate: true })).stacks[0];
 
@@ -51,6 +52,14 @@ describe("a backend, through the Pulumi CLI", () => {
       },
     ]);
     assert.deepEqual(readdirSync(locks), ["a.json"]);
+  });
+
+  it("has the locks of a stack that the same run has created", async () => {
+    await withPlainStack(site.folder, "new", {}, async (stack) => {
+      assert.deepEqual(await stack.locks(), []);
+      lock(4711, "elsewhere", join(locks, "../new"));
+      assert.deepEqual(await stack.locks(), [{ pid: 4711, username: "kim@example.net", hostname: "elsewhere" }]);
+    });
   });
 
   it("tells a user who is not logged in how to do that", () => {
