@@ -32,10 +32,15 @@ export function hasLogin(project: string, env: NodeJS.ProcessEnv = process.env):
  * Returns whether the CLI can use the backend.
  * @param seconds time for its answer. @default unlimited
  */
-export function isLoginAccepted(project: string, signal: AbortSignal, seconds = 0): Promise<boolean> {
-  const options = { cwd: project, signal, timeout: seconds * 1000, killSignal: "SIGKILL" } as const;
+export function isLoginAccepted(project: string, signal: AbortSignal, seconds?: number): Promise<boolean> {
   return new Promise((resolve) => {
-    execFile("pulumi", ["whoami", "--non-interactive"], options, (error) => resolve(error === null)).stdin?.end();
+    const options = { cwd: project, signal, killSignal: "SIGKILL" } as const;
+    const child = execFile("pulumi", ["whoami", "--non-interactive"], options, (error) => {
+      clearTimeout(limit);
+      resolve(error === null);
+    });
+    const limit = seconds && setTimeout(() => child.kill("SIGKILL"), seconds * 1000);
+    child.stdin?.end();
   });
 }
 
