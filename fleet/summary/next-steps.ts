@@ -29,7 +29,8 @@ export function nextSteps(outcome: FleetOutcome, folder: string): string[] {
   }
   return [
     `kubectl --kubeconfig ${shortPath(first.summary.kubeconfig, folder)} get pods -A`,
-    `talosctl --talosconfig ${shortPath(first.summary.talosconfig, folder)} dashboard`,
+    // The talosconfig names no nodes.
+    `talosctl --talosconfig ${shortPath(first.summary.talosconfig, folder)} -n ${first.summary.nodes[0]?.addresses[0]} dashboard`,
     change,
   ];
 }

@@ -24,7 +24,7 @@ func main() {
 	if err := root.ExecuteContext(context.Background()); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		if _, _, unknown := root.Find(os.Args[1:]); unknown != nil {
-			fmt.Fprintln(os.Stderr, "This talosctl was built for the lab. `npm run setup` installs the whole program.")
+			fmt.Fprintln(os.Stderr, "This talosctl was built for the lab. Orrery's command `setup` installs the whole program.")
 		}
 		os.Exit(1)
 	}

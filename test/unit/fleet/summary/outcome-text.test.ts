@@ -147,6 +147,10 @@ describe("fleet/summary", () => {
     assert.equal(commands?.length, 4);
     assert.equal(next({ folder: "/p" })?.length, 3, "the lab of another folder is not used");
     assert.match(next({ lab: false })?.[0] ?? "", /^ {2}kubectl --kubeconfig /);
+    assert.equal(
+      next({ lab: false })?.[1],
+      "  talosctl --talosconfig .orrery/lab/luna/talosconfig -n fd00:102::11 dashboard",
+    );
   });
 
   it("lists resources that only Git manages in one line", () => {
