@@ -141,6 +141,11 @@ export function stackFilesIn(folder: string): string[] {
     .sort();
 }
 
+/** Returns the stacks with a file other than `shared`, even if the file is invalid or defines no cluster. */
+export function clusterStacksIn(folder: string): string[] {
+  return stackFilesIn(folder).flatMap((file) => (file === sharedFile ? [] : stackOf(file)));
+}
+
 /** Returns the files with patches or manifests that the stack files of a folder name: their texts by path in the folder. */
 export function patchFilesIn(folder: string): Map<string, string> {
   const files = stackFilesIn(folder).flatMap((file) => [...(checkFile(join(folder, file), file).patchFiles ?? [])]);

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { backupAddon } from "../../catalogue/backup-store.ts";
 import { checkFile } from "../../config/check-file.ts";
 import type { ClusterConfig } from "../../config/index.ts";
-import { checkStackFiles, stackFileName, stackFilesIn } from "../../config/load.ts";
+import { checkStackFiles, clusterStacksIn, stackFileName } from "../../config/load.ts";
 import { ConfigError } from "../../config/problems.ts";
 import { suggestion } from "../../config/suggest.ts";
 import { messageOf } from "../../facts/message.ts";
@@ -50,7 +50,7 @@ export async function clustersWithStore(request: ProjectRequest, { options }: Te
     if (!(error instanceof ConfigError)) throw error;
   }
   const found: string[] = [];
-  for (const name of clustersIn(project)) {
+  for (const name of clusterStacksIn(project)) {
     const hasJob = withStoredCluster(name, request, { options, log() {} }, async ({ hasJob }) => hasJob);
     // The caller reports a stack that cannot be read.
     if (await hasJob.catch(() => true)) found.push(name);
@@ -125,14 +125,9 @@ async function identityOf(stack: EngineStack): Promise<ClusterIdentity> {
   return identityIn(machineSecretsIn(resources), `the state of stack ${stack.name}`);
 }
 
-function clustersIn(project: string): string[] {
-  const stacks = stackFilesIn(project).map((file) => file.replace(/^Pulumi\.|\.yaml$/g, ""));
-  return stacks.filter((stack) => stack !== sharedStack);
-}
-
 /** @throws UsageError if a cluster has no stack file */
 export function requireCluster(project: string, name: string): void {
-  const known = clustersIn(project);
+  const known = clusterStacksIn(project);
   if (known.includes(name)) return;
   const problem =
     name === sharedStack

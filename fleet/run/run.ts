@@ -47,6 +47,7 @@ export async function runFleet(
       const settings = { skipUpToDate: true, previewFirst: true, ...options };
       const stacks = await runStacks(steps, { request, options: settings, selection, engine, display, afterStack });
       for (const stack of stacks) stack.warnings.push(...warnings);
+      stacks.find(({ stack }) => stack === sharedStack)?.warnings.push(...selection.skipped);
       return {
         verb: request.verb,
         lab: request.lab,

@@ -1,6 +1,6 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { checkStackFiles, type StackFiles, stackFileName } from "../../config/load.ts";
+import { checkStackFiles, clusterKey, type StackFiles, stackFileName } from "../../config/load.ts";
 import { ConfigError, type Problem } from "../../config/problems.ts";
 import { suggestion } from "../../config/suggest.ts";
 import { sharedStack } from "../../stacks/names.ts";
@@ -18,6 +18,8 @@ export interface Selection {
   plans: Record<string, ClusterPlan>;
   /** Text of the stack files, which can change during a run. */
   texts: Record<string, string>;
+  /** Reasons why a request for all stacks skips some stack files. */
+  skipped: string[];
 }
 
 type SelectionRequest = Pick<FleetRequest, "verb" | "stacks" | "lab" | "only">;
@@ -53,7 +55,8 @@ export function select(project: string, request: SelectionRequest): Selection {
     const readable = stacks.filter((name) => name === sharedStack || name in checked.clusters);
     const texts = Object.fromEntries(readable.map((stack) => [stack, textOf(project, stack)]));
     if (needsSecrets) problems.push(...environmentProblems(process.env, checked.shared, Object.values(texts)));
-    if (problems.length === 0) return { files, stacks, plans, texts };
+    const skipped = request.stacks.length === 0 ? [...checked.missingClusters.keys()].map(skippedFile) : [];
+    if (problems.length === 0) return { files, stacks, plans, texts, skipped };
     problems.push(...problemsOfOthers(stacks, files));
   }
   throw new ConfigError(problems);
@@ -76,6 +79,10 @@ function stacksOf(request: SelectionRequest, clusters: string[], problems: Probl
   if (request.stacks.length === 0) return known;
   const withShared = (request.verb === "up" || request.verb === "preview") && !request.only;
   return [...new Set(withShared ? [sharedStack, ...request.stacks] : request.stacks)];
+}
+
+function skippedFile(stack: string): string {
+  return `skipped stack ${stack}, because ${stackFileName(stack)} has no ${clusterKey}; restore it, or use pulumi for this stack if your program defines its cluster`;
 }
 
 function textOf(project: string, stack: string): string {

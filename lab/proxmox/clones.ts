@@ -98,7 +98,8 @@ function clone(template: VmState, vmId: number, host: string, name: string, spec
     template: false,
     poolId: spec.pool as string | undefined,
     name,
-    tags: tags as string[],
+    // The provider adds its tags to those of the template.
+    tags: [...new Set([...(template.config.tags ?? []), ...(tags as string[])])],
     cpu: { ...template.config.cpu, cores: Number(numCores) },
     memory: { dedicated: Number(memoryMiB) },
     networkDevices: devices.filter(isRecord).map(({ bridge, vlan }) => ({ bridge, vlanId: vlan })) as Properties[],

@@ -58,7 +58,11 @@ export async function respondVm(
 /** Returns the settings of the configuration file that commands read. */
 export function optionsOf({ config }: VmState) {
   const options = { cpu: config.cpu?.type, onboot: Number(config.onBoot === true), tags: config.tags?.join(";") };
-  return { ...options, digest: createHash("sha1").update(JSON.stringify(config)).digest("hex") };
+  return {
+    ...options,
+    description: config.description,
+    digest: createHash("sha1").update(JSON.stringify(config)).digest("hex"),
+  };
 }
 
 function setOptions(vm: VmState, parameters: URLSearchParams): null {

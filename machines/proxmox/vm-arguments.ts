@@ -150,6 +150,11 @@ function descriptionOf({ name, purpose, owner, contacts }: ClusterFacts, node: N
   ].join("; ");
 }
 
+/** Returns whether the description of a VM is that of a node. Users can have added their own notes. */
+export function isNodeDescription(description: string): boolean {
+  return /^(control plane|worker of pool \S+) of cluster \S/m.test(description);
+}
+
 /** Proxmox sorts tags, and allows lower-case letters, digits and some other characters. */
 function tagsOf({ facts, shared }: MachineContext, node: NodePlan): string[] {
   const tags = [

@@ -1,6 +1,6 @@
 /** Registers the resources of a stack together with a hook that can prevent its destruction. */
 import * as pulumi from "@pulumi/pulumi";
-import { type StackFiles, stackFileName } from "../../config/load.ts";
+import { clusterStacksIn, type StackFiles, stackFileName } from "../../config/load.ts";
 import { describe } from "../../config/problems.ts";
 import { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { Leftovers } from "../../machines/proxmox/leftovers.ts";
@@ -40,6 +40,7 @@ export async function guardedStack(stack: string, files: StackFiles, options: Pr
   for (const warning of ignored) pulumi.log.warn(warning);
   const resources = collectResources();
   const providers = proxmoxProvider(files.shared);
+  const proxmox = { provider: providers.proxmoxve, api: new ProxmoxApi(files.shared.proxmox) };
   const state = await readOwnState();
   // The state has the old authority until the end, and its configurations would bring that back.
   const rotation = destroying ? undefined : unfinishedRotation(stack, Object.values(state));
@@ -50,7 +51,7 @@ export async function guardedStack(stack: string, files: StackFiles, options: Pr
   const config = files.clusters[stack];
   const protect = config?.protect === true && !unprotected;
   const problem = async () => {
-    if (stack === sharedStack) return problemOfUsers(files.clusters, providers.proxmoxve);
+    if (stack === sharedStack) return problemOfUsers(files.clusters, proxmox);
     if (!protect) return undefined;
     return `${stack} is protected and was not destroyed; to destroy it, set \`protect: false\` in ${stackFileName(stack)} first`;
   };
@@ -58,19 +59,19 @@ export async function guardedStack(stack: string, files: StackFiles, options: Pr
   if (refusal !== undefined) throw new pulumi.RunError(refusal);
 
   const deployedStack = new DeployedStack(urns, destroying);
-  const apiContext = { api: new ProxmoxApi(files.shared.proxmox), state, deployed: deployedStack };
+  const apiContext = { api: proxmox.api, state, deployed: deployedStack };
   const leftovers = new Leftovers(isEmpty(state) ? [] : urns, apiContext.api);
   let outputs: Outputs;
   if (stack === sharedStack) {
-    if (isEmpty(state)) await refuseForeignVms(files.clusters, providers.proxmoxve);
+    if (isEmpty(state)) await refuseForeignVms(files.clusters, clusterStacksIn(folder), proxmox);
     if (!destroying) {
-      await refuseLostResources(state, files, providers.proxmoxve);
+      await refuseLostResources(state, files, proxmox);
       if (!importing) await refuseForeignController(files.shared, apiContext);
       warnOfClusters(files);
       const refused = await refusedReleases(state, files);
       if (refused) pulumi.log.warn(refused);
     }
-    const kept = await keepUnknownImages(files, providers.proxmoxve);
+    const kept = await keepUnknownImages(files, proxmox);
     const usedFiles = kept.retiredImages === "remove" ? await filesInDrives(files.clusters) : [];
     outputs = await shared(kept, providers, { folder, urns, builds, destroying, usedFiles }, apiContext);
   } else {

@@ -5,24 +5,37 @@ import type { SdnObject } from "../../components/network/sdn-objects.ts";
 import type { ClusterConfig, SharedConfig, StackFiles } from "../../config/index.ts";
 import { settingsIn } from "../../facts/api-settings.ts";
 import { types } from "../../facts/resource-types.ts";
+import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { type Guest, nodesWithVms, wrongBackendHint } from "../checks/vm-id-conflicts.ts";
 import { sharedStack } from "../names.ts";
 import { isEmpty, type State } from "../read/deployed.ts";
 import { listGuests } from "../read/guests.ts";
 import { readStateOf } from "../read/read-state.ts";
+import { ownVmsIn } from "./own-vms.ts";
 
 export type Clusters = Record<string, ClusterConfig>;
+
+export interface Proxmox {
+  /** Undefined if the site has no hosts. */
+  provider?: pulumi.ProviderResource;
+  api: Pick<ProxmoxApi, "call">;
+}
+
+const fileTypes: string[] = [types.uploadedFile, types.downloadedFile];
 
 /**
  * Rejects the first `up` while VMs of a cluster exist: they use the network and images of a stack `shared` with another
  * state. Destroying this one later would delete both.
+ * @param stacks all cluster stacks with a file. If a program defines a cluster, its VMs are found by the stack's name
  */
-export async function refuseForeignVms(clusters: Clusters, provider?: pulumi.ProviderResource): Promise<void> {
-  if (Object.keys(clusters).length === 0) return;
-  const guests = await listGuests(provider);
-  const names = Object.entries(clusters).flatMap(([stack, config]) =>
-    nodesWithVms(config, config.name ?? stack, guests),
-  );
+export async function refuseForeignVms(clusters: Clusters, stacks: readonly string[], proxmox: Proxmox): Promise<void> {
+  if (stacks.length === 0) return;
+  const guests = await listGuests(proxmox.provider);
+  const others = guests.filter(({ tags = [] }) => tags.some((tag) => stacks.includes(tag) && !(tag in clusters)));
+  const names = [
+    ...Object.entries(clusters).flatMap(([stack, config]) => nodesWithVms(config, config.name ?? stack, guests)),
+    ...(await ownVmsIn(others, proxmox.api)),
+  ];
   if (names.length === 0) return;
   throw new pulumi.RunError(
     `VMs of clusters exist (${names.join(", ")}), but the state of stack "${sharedStack}" is empty: wrong backend? ${wrongBackendHint}`,
@@ -37,14 +50,14 @@ export async function refuseForeignVms(clusters: Clusters, provider?: pulumi.Pro
 export async function refuseLostResources(
   state: State,
   { clusters, shared }: StackFiles,
-  provider?: pulumi.ProviderResource,
+  proxmox: Proxmox,
 ): Promise<void> {
   const { hosts, storages } = shared.proxmox;
   const resources = Object.values(state);
   const zone = deployedZone(state);
   const isRenamed = zone.resourceId !== undefined && zone.resourceId !== shared.sdn?.zone;
   const images = resources
-    .filter(({ type, outputs }) => /:File(Legacy)?$/.test(type) && !hosts[String(outputs.nodeName)])
+    .filter(({ type, outputs }) => fileTypes.includes(type) && !hosts[String(outputs.nodeName)])
     .filter(({ outputs }) => storages[String(outputs.datastoreId)]?.shared === false);
   const used = images.length > 0 ? await filesInDrives(clusters) : [];
   const losses = {
@@ -55,14 +68,14 @@ export async function refuseLostResources(
   };
   for (const [what, removed] of Object.entries(losses)) {
     if (removed.length === 0) continue;
-    const guests = (await listGuests(provider)).filter(({ host }) => removed.includes(host));
+    const guests = (await listGuests(proxmox.provider)).filter(({ host }) => removed.includes(host));
     const users = Object.entries(clusters)
       .filter(([, { network }]) => what !== "network" || network.mode === "sdn")
       .map(([stack, config]) => ({ stack, names: nodesWithVms(config, config.name ?? stack, guests) }))
       .filter(({ names }) => names.length > 0);
     // The network of a cluster without a stack file is unknown. Proxmox VE itself keeps a zone that has VNets.
     const known = Object.entries(clusters).flatMap(([stack, config]) => namesOf(stack, config));
-    const unknown = what === "network" && isRenamed ? [] : unknownVmsIn(guests, known);
+    const unknown = what === "network" && isRenamed ? [] : await unknownVmsIn(guests, known, proxmox);
     if (unknown.length > 0) users.push({ stack: "<stack>", names: unknown });
     if (users.length === 0) continue;
     const names = users.flatMap((user) => user.names).join(", ");
@@ -84,11 +97,8 @@ function deployedZone(state: State): { resourceId?: string; nodes?: string[] } {
 }
 
 /** Returns why the stack cannot be destroyed; undefined if it can. */
-export async function problemOfUsers(
-  clusters: Clusters,
-  provider?: pulumi.ProviderResource,
-): Promise<string | undefined> {
-  const { users, unknownVms } = await findUsers(clusters, provider);
+export async function problemOfUsers(clusters: Clusters, proxmox: Proxmox): Promise<string | undefined> {
+  const { users, unknownVms } = await findUsers(clusters, proxmox);
   if (unknownVms.length > 0) users.push(`clusters without a stack file (VMs ${unknownVms.join(", ")})`);
   if (users.length === 0) return undefined;
   const files = unknownVms.length > 0 ? "restore the missing stack files, then " : "";
@@ -96,11 +106,8 @@ export async function problemOfUsers(
 }
 
 /** Keeps the boot images of former releases if VMs without a stack file can have them in their drives. */
-export async function keepUnknownImages(
-  { shared, clusters }: StackFiles,
-  provider?: pulumi.ProviderResource,
-): Promise<SharedConfig> {
-  const { unknownVms } = shared.retiredImages === "remove" ? await findUsers(clusters, provider) : { unknownVms: [] };
+export async function keepUnknownImages({ shared, clusters }: StackFiles, proxmox: Proxmox): Promise<SharedConfig> {
+  const { unknownVms } = shared.retiredImages === "remove" ? await findUsers(clusters, proxmox) : { unknownVms: [] };
   if (unknownVms.length === 0) return shared;
   pulumi.log.warn(
     `boot images of former releases are kept, because VMs of clusters without a stack file can need them to start (${unknownVms.join(", ")}); to delete the images, restore the missing stack files first`,
@@ -108,13 +115,13 @@ export async function keepUnknownImages(
   return { ...shared, retiredImages: "keep" };
 }
 
-/** Finds deployed clusters, and the VMs of those without a stack file: they have the tag `talos`. */
-async function findUsers(clusters: Clusters, provider?: pulumi.ProviderResource) {
+/** Finds deployed clusters, and the VMs of those without a stack file. */
+async function findUsers(clusters: Clusters, proxmox: Proxmox) {
   const stacks = Object.keys(clusters).sort();
-  const [guests, ...states] = await Promise.all([listGuests(provider), ...stacks.map(readStateOf)]);
+  const [guests, ...states] = await Promise.all([listGuests(proxmox.provider), ...stacks.map(readStateOf)]);
   const users = stacks.filter((_, index) => !isEmpty(states[index] ?? {}));
   const names = users.flatMap((stack) => namesOf(stack, clusters[stack]));
-  return { users, unknownVms: unknownVmsIn(guests, names) };
+  return { users, unknownVms: await unknownVmsIn(guests, names, proxmox) };
 }
 
 /** The names of a cluster and its downstream clusters are tags of their VMs. */
@@ -122,9 +129,10 @@ function namesOf(stack: string, config?: ClusterConfig): string[] {
   return [config?.name ?? stack, ...Object.keys(config?.downstream?.clusters ?? {})];
 }
 
-function unknownVmsIn(guests: readonly Guest[], known: readonly string[]): string[] {
-  const others = guests.filter(({ tags = [] }) => tags.includes("talos") && !tags.some((tag) => known.includes(tag)));
-  return others.map(({ name }) => name).sort();
+/** Returns the VMs of Orrery that belong to none of the known clusters. */
+function unknownVmsIn(guests: readonly Guest[], known: readonly string[], { api }: Proxmox): Promise<string[]> {
+  const others = guests.filter(({ tags = [] }) => !tags.some((tag) => known.includes(tag)));
+  return ownVmsIn(others, api);
 }
 
 export async function filesInDrives(clusters: Clusters): Promise<string[]> {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { readFileSync, writeFileSync } from "node:fs";
+import { readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Namespace } from "@pulumi/kubernetes/core/v1/namespace.js";
 import { Provider } from "@pulumi/kubernetes/provider.js";
@@ -120,6 +120,27 @@ describe("Cluster in a user's own program", () => {
 
   it("keeps the stack shared from being destroyed", async () => {
     await assert.rejects(site.succeed("destroy shared --yes"), /is used by clusters without a stack file/);
+  });
+
+  it("is named by a command for all stacks, which skips it", async () => {
+    const [shared, ...others] = (await site.run("status")).stacks;
+    assert.deepEqual(others, []);
+    assert.equal(
+      shared?.warnings.at(-1),
+      "skipped stack luna, because Pulumi.luna.yaml has no orrery:cluster; restore it, or use pulumi for this stack if your program defines its cluster",
+    );
+    assert.doesNotMatch((await site.succeed("status shared")).shared?.warnings.join() ?? "", /skipped/);
+  });
+
+  it("keeps the stack shared from being created again in another backend", async () => {
+    const { state } = foldersOf(site.folder, true);
+    renameSync(state, `${state}.right`);
+    try {
+      await assert.rejects(site.succeed("up shared"), /VMs of clusters exist \(lunacp01, .*lunawk02\).*wrong backend/);
+    } finally {
+      rmSync(state, { recursive: true });
+      renameSync(`${state}.right`, state);
+    }
   });
 
   it("has the same resources as the same cluster in a stack file", async () => {

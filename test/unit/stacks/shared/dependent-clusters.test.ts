@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
 import { Provider } from "@muhlba91/pulumi-proxmoxve/provider.js";
 import { describe, it } from "mocha";
+import { messageOf } from "../../../../facts/message.ts";
 import {
   keepUnknownImages,
+  type Proxmox,
   problemOfUsers,
   refuseForeignVms,
   refuseLostResources,
@@ -19,16 +21,32 @@ const vm = (vmId: number, name: string, ...tags: string[]) => ({
   tags,
 });
 const lunacp01 = vm(102_011, "lunacp01", "controlplane", "luna", "talos");
+const terracp01 = vm(103_011, "terracp01", "controlplane", "talos", "terra");
+const foreign = vm(200, "home-1", "controlplane", "home", "talos");
+const descriptions: Record<string, string | undefined> = {
+  102011: "control plane of cluster luna",
+  103011: "control plane of cluster terra (development); owner: platform\nNotes of the user",
+  103021: "worker of pool wk of cluster terra",
+  200: "Managed by Terraform",
+  201: undefined,
+};
+const api = {
+  async call(_method: string, path: string) {
+    const [, vmId = ""] = /^\/nodes\/pve01\/qemu\/(\d+)\/config$/.exec(path) ?? [];
+    if (!(vmId in descriptions)) throw new Error("595 No route to host");
+    return { description: descriptions[vmId] };
+  },
+} as Proxmox["api"];
 const cdrom = { fileId: "local:iso/talos.iso" };
 const clusters = { luna: testCluster({ id: 102 }, "luna"), sol: testCluster({ id: 101 }) };
 
 /** Runs a check with these VMs and these deployed stacks. */
 async function checked(
-  check: (provider: Provider) => Promise<string | undefined>,
+  check: (proxmox: Proxmox) => Promise<string | undefined>,
   vms: object[],
   deployed: string[] = [],
 ): Promise<string | undefined> {
-  const { result } = await runMocked(() => check(new Provider("proxmox", {})), {}, "shared", {
+  const { result } = await runMocked(() => check({ provider: new Provider("proxmox", {}), api }), {}, "shared", {
     "proxmoxve:index/getVmsLegacy:getVmsLegacy": () => ({ vms }),
     "proxmoxve:index/getContainersLegacy:getContainersLegacy": () => ({ containers: [] }),
     "pulumi:pulumi:readStackResourceOutputs": ({ stackName }) => {
@@ -43,7 +61,7 @@ async function checked(
 
 describe("clusters that use the stack shared", () => {
   const problem = (vms: object[], deployed?: string[]) =>
-    checked((provider) => problemOfUsers(clusters, provider), vms, deployed);
+    checked((proxmox) => problemOfUsers(clusters, proxmox), vms, deployed);
 
   it("include those with resources in their state", async () => {
     assert.equal(
@@ -54,7 +72,7 @@ describe("clusters that use the stack shared", () => {
 
   it("are found by their VMs if their stack files are missing", async () => {
     assert.equal(
-      await problem([lunacp01, vm(103_011, "terracp01", "talos", "terra"), vm(100, "web")], ["luna"]),
+      await problem([lunacp01, terracp01, vm(100, "web")], ["luna"]),
       'stack "shared" is used by luna, clusters without a stack file (VMs terracp01); restore the missing stack files, then destroy these clusters first',
     );
   });
@@ -62,27 +80,55 @@ describe("clusters that use the stack shared", () => {
   it("keep the images of former releases if their stack files are missing", async () => {
     const files = { shared: testShared({ retiredImages: "remove" }), clusters };
     const images = (...vms: object[]) =>
-      checked(async (provider) => (await keepUnknownImages(files, provider)).retiredImages, vms, ["luna"]);
-    assert.equal(await images(lunacp01, vm(100, "web")), "remove");
-    assert.equal(await images(lunacp01, vm(103_011, "terracp01", "talos", "terra")), "keep");
+      checked(async (proxmox) => (await keepUnknownImages(files, proxmox)).retiredImages, vms, ["luna"]);
+    assert.equal(await images(lunacp01, vm(100, "web"), foreign), "remove");
+    assert.equal(await images(lunacp01, terracp01), "keep");
   });
 
-  it("do not include destroyed ones", async () => {
-    assert.equal(await problem([vm(100, "web")]), undefined);
+  it("do not include destroyed ones, or those of other tools", async () => {
+    assert.equal(await problem([vm(100, "web"), foreign]), undefined);
   });
 
   it("prevent the creation of a second shared stack from an empty state", async () => {
     const refusal = (vms: object[]) =>
-      checked(async (provider) => {
-        await refuseForeignVms(clusters, provider);
+      checked(async (proxmox) => {
+        await refuseForeignVms(clusters, ["luna", "sol", "terra", "home"], proxmox);
         return "accepted";
       }, vms);
-    assert.equal(await refusal([vm(102_011, "web")]), "accepted");
+    assert.equal(await refusal([vm(102_011, "web"), foreign]), "accepted");
+    assert.equal(await refusal([vm(103_021, "marswk01", "mars", "talos")]), "accepted", "a cluster of another site");
+    // A program defines the cluster of this stack.
+    await assert.rejects(refusal([terracp01]), /VMs of clusters exist \(terracp01\), but the state/);
     await assert.rejects(refusal([lunacp01]), {
       message:
         'VMs of clusters exist (lunacp01), but the state of stack "shared" is empty: wrong backend? `pulumi whoami --verbose` shows the backend in use; log in to the one that has the state, rebuild a lost state with `npm run fleet -- import`, or delete the VMs on their hosts if they are not needed',
     });
   });
+
+  const unknownVms: [what: string, guest: ReturnType<typeof vm>, isKept: boolean][] = [
+    ["a control plane of Orrery", terracp01, true],
+    ["a worker of Orrery", vm(103_021, "terrawk01", "talos", "terra", "worker"), true],
+    ["a downstream machine", vm(103_500, "media-abcde", "media", "orrery-template", "talos", "worker"), true],
+    ["a Talos VM that cannot be read", vm(300, "silent", "talos"), true],
+    ["a Talos VM of another tool", foreign, false],
+    ["a Talos VM without a description", vm(201, "home-2", "talos", "worker"), false],
+    ["a VM template", vm(103_400, "talos-v1-13-9", "orrery-template", "v1.13.9"), false],
+  ];
+  for (const [what, guest, isKept] of unknownVms) {
+    it(`${isKept ? "keep" : "do not keep"} a host with ${what} that no stack file names`, async () => {
+      const zone = {
+        type: "proxmoxve:sdn/zone/evpn:Evpn",
+        outputs: { resourceId: "evpnz1", nodes: ["pve01", "pve02"] },
+      };
+      const shared = testShared({ sdn: { peers: ["10.255.0.1"] } });
+      const { pve01: _, ...hosts } = shared.proxmox.hosts;
+      const files = { shared: { ...shared, proxmox: { ...shared.proxmox, hosts } }, clusters: {} };
+      const refusal = (proxmox: Proxmox) =>
+        refuseLostResources({ zone }, files, proxmox).then(() => undefined, messageOf);
+      const message = `VMs on pve01 would lose their network (${guest.name}); deploy their clusters first, which moves them: pulumi up -s <stack>`;
+      assert.equal(await checked(refusal, [guest]), isKept ? message : undefined);
+    });
+  }
 
   it("keep the zone of their VMs, and boot images in the drives of VMs", async () => {
     const file = { nodeName: "pve01", datastoreId: "local" };
@@ -105,8 +151,8 @@ describe("clusters that use the stack shared", () => {
       const files = { shared, clusters: { luna: testCluster({ id: 102, network: { mode } }, "luna") } };
       file.datastoreId = storage;
       return checked(
-        async (provider) => {
-          await refuseLostResources(state, files, provider).catch(({ message }) => assert.fail(message));
+        async (proxmox) => {
+          await refuseLostResources(state, files, proxmox).catch(({ message }) => assert.fail(message));
           return "accepted";
         },
         [lunacp01],
