@@ -51,6 +51,7 @@ const families = {
   pulumi: "pulumi:",
   provider: "pulumi:providers:",
   orrery: "orrery:",
+  talos: "talos:",
   talosMachine: "talos:machine/",
   proxmox: "proxmoxve:",
   sdn: "proxmoxve:sdn/",

@@ -1,7 +1,7 @@
 /** Selects from the preview of a stack what a reviewer must know. */
 
 import { types } from "../../facts/resource-types.ts";
-import { fullTypeOf, nameOf, resourceOf } from "../../facts/urn.ts";
+import { fullTypeOf, isPartOf, nameOf, resourceOf } from "../../facts/urn.ts";
 import type { StackOutcome } from "../run/outcome.ts";
 import { type Comparison, type StackView, type Versions, viewOf } from "./comparison.ts";
 
@@ -121,7 +121,7 @@ function addonsOf({ changes, moves }: StackOutcome, { cluster, before, after }: 
   const names = sorted([...before.addons, ...after.addons].map(({ name }) => name));
   // `rook-ceph-cluster` begins with `rook-ceph`, and is sorted after it.
   const changed = changes
-    .filter(({ urn }) => urn.includes("PlatformAddons$"))
+    .filter(({ urn }) => isPartOf(urn, types.platformAddons))
     .map(({ urn }) => names.findLast((name) => `${nameOf(urn)}-`.startsWith(`${cluster}-${name}-`)));
   return names.flatMap((name) => {
     const [old, next] = [before, after].map(({ addons }) => addons.find((addon) => addon.name === name));

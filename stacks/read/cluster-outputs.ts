@@ -1,6 +1,6 @@
 /** Finds the outputs of a cluster's last successful `up`, which the next run compares with its plan. */
 
-import { types } from "../../facts/resource-types.ts";
+import { isOfFamily, types } from "../../facts/resource-types.ts";
 import type { State } from "../../operations/hooks/read-state.ts";
 
 type Values = Record<string, unknown>;
@@ -12,7 +12,7 @@ export function clusterOutputsIn(state: State): Values {
   if ("nodes" in recorded) return recorded;
   const stack = outputsOf(types.stack);
   // The stack of an own program can be older than its cluster, and use the same names.
-  return Object.values(state).some(({ type }) => type.startsWith("talos:") || type.startsWith("orrery:")) ? stack : {};
+  return Object.values(state).some(({ type }) => isOfFamily(type, "talos", "orrery")) ? stack : {};
 }
 
 /** Returns the outputs that the next run reads. */
