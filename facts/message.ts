@@ -17,3 +17,6 @@ export function messageOf(error: unknown): string {
 
 /** Part of the warnings about work that a later run must do. The fleet program does not skip such a stack. */
 export const leavesVm = "`up` leaves the VM";
+
+/** Start of the error message of a program that has lost its engine. */
+export const lostEngine = "the connection between the program and the engine broke";

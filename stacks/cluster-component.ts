@@ -1,10 +1,10 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { z } from "zod";
 import type { clusterSchema } from "../config/index.ts";
+import { holdProgram } from "../operations/sdk-patches/held-program.ts";
 import { plainArguments } from "./cluster/arguments.ts";
 import { sharedStack } from "./names.ts";
 import type { Outputs, OwnProgram } from "./options.ts";
-import { holdProgram } from "./sdk-patches/held-program.ts";
 import { runInSite, type SiteOptions } from "./site-run.ts";
 
 /** The content of `orrery:cluster` in a stack file: docs/configuration.md. Only plain values, no outputs. */

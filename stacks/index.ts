@@ -1,8 +1,10 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { StackFiles } from "../config/load.ts";
 import { ConfigError, type Problem } from "../config/problems.ts";
+import { withoutStackTrace } from "../operations/sdk-patches/failed-calls.ts";
+import { checkSdk } from "../operations/sdk-patches/supported-sdk.ts";
+import { registerAllResources } from "../operations/sdk-patches/whole-program.ts";
 import { inArguments } from "./cluster/arguments.ts";
-import { withoutStackTrace } from "./guards/failed-calls.ts";
 import { guardedStack } from "./guards/stack-guard.ts";
 import { sharedStack } from "./names.ts";
 import type { Outputs, ProgramOptions } from "./options.ts";
@@ -12,8 +14,6 @@ import { expectedSecrets } from "./plan/secrets.ts";
 import { vnetRangeProblems } from "./plan/vnet-collisions.ts";
 import { readExistingImages } from "./read/existing-images.ts";
 import { readSecrets } from "./read/read-secrets.ts";
-import { checkSdk } from "./sdk-patches/supported-sdk.ts";
-import { registerAllResources } from "./sdk-patches/whole-program.ts";
 
 /**
  * Runs the program of the current stack: `shared`, or a cluster.

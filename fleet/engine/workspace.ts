@@ -11,7 +11,7 @@ const commands = new Map<string | undefined, Promise<automation.PulumiCommand>>(
 export async function openWorkspace(options: Options): Promise<automation.Workspace> {
   // Imported on demand, because many commands start no engine.
   const { automation } = await import("@pulumi/pulumi");
-  (await import("../../stacks/sdk-patches/inline-programs.ts")).guardInlinePrograms();
+  (await import("../../operations/sdk-patches/inline-programs.ts")).guardInlinePrograms();
   const { PATH } = process.env;
   const command = commands.get(PATH) ?? automation.PulumiCommand.get();
   commands.set(PATH, command);

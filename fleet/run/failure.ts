@@ -1,6 +1,6 @@
+import { lostEngine } from "../../facts/message.ts";
 import { types } from "../../facts/resource-types.ts";
 import { fullTypeOf, nameOf, resourceOf } from "../../facts/urn.ts";
-import { lostEngine } from "../../stacks/names.ts";
 import type { Tracker } from "../progress/tracker.ts";
 
 export interface Failure {

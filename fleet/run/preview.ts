@@ -1,4 +1,5 @@
-import { lostEngine, sharedStack } from "../../stacks/names.ts";
+import { lostEngine } from "../../facts/message.ts";
+import { sharedStack } from "../../stacks/names.ts";
 import { fleetCommand } from "../command-line/arguments.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import { setLabSecrets } from "../lab/random-secrets.ts";

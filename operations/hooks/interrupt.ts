@@ -4,12 +4,10 @@
  * Source: github.com/pulumi/pulumi, v3.279.0: sdk/nodejs/cmd/pulumi-language-nodejs/main.go (`execRuntime`).
  */
 import { setMaxListeners } from "node:events";
+import { errorWasReported, isProgramProcess } from "../sdk-patches/program-process.ts";
 
 /** Time until the program ends itself. Until then, hooks that the engine calls later also fail with the message. */
 const graceMs = 4000;
-
-/** Exit code with which the language host adds no message of its own. */
-const reported = 32;
 
 let interrupted: AbortSignal | undefined;
 
@@ -18,7 +16,7 @@ let interrupted: AbortSignal | undefined;
  * fleet program and other users of the Automation API handle their own signals.
  */
 export function interruptSignal(): AbortSignal | undefined {
-  if (interrupted || !/@pulumi[\\/]pulumi[\\/]cmd[\\/]run\b/.test(process.argv[1] ?? "")) return interrupted;
+  if (interrupted || !isProgramProcess()) return interrupted;
   const controller = new AbortController();
   interrupted = controller.signal;
   setMaxListeners(0, interrupted);
@@ -31,7 +29,7 @@ export function interruptSignal(): AbortSignal | undefined {
 
 /** Ends an interrupted program whose engine has finished. It could only print that its messages are not delivered. */
 export function exitIfInterrupted(): void {
-  if (interrupted?.aborted) process.exit(reported);
+  if (interrupted?.aborted) process.exit(errorWasReported);
 }
 
 /** Returns the result of `work`, or fails with the signal's reason as soon as the signal is aborted. */

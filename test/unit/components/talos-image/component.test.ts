@@ -6,6 +6,7 @@ import type { ImageRecords } from "../../../../components/talos-image/image-chec
 import { planImage } from "../../../../components/talos-image/image-plan.ts";
 import { TalosImage, type TalosImageArgs } from "../../../../components/talos-image.ts";
 import type { Release } from "../../../../config/index.ts";
+import { whenSettled } from "../../../../operations/hooks/hooks.ts";
 import { resolved, runMocked } from "../../../support/mocks.ts";
 import { imagerRelease, release, sharedConfig } from "./releases.ts";
 
@@ -112,9 +113,8 @@ describe("TalosImage", () => {
     const args: TalosImageArgs = { releaseName: "stable", release: release(), use: "publish", proxmox };
     const refused = () => {
       const { ready } = new TalosImage("talos", args);
-      // Only the promise of an output reports its failure.
       return assert.rejects(
-        (ready as unknown as { promise(): Promise<unknown> }).promise(),
+        whenSettled(ready),
         /the Image Factory returned the ID 0000 for the schematic instead of [0-9a-f]{64}/,
       );
     };

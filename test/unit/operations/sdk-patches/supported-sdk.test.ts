@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { globSync, readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { resolve } from "node:path";
-import { checkSdk, type LoadSdk } from "../../../../stacks/sdk-patches/supported-sdk.ts";
+import { checkSdk, type LoadSdk } from "../../../../operations/sdk-patches/supported-sdk.ts";
 
 const require = createRequire(import.meta.url);
 const remedy = "run: npm install --save-exact @pulumi/pulumi@3.279.0";
@@ -40,14 +40,14 @@ describe("the check of Pulumi's SDK", () => {
     assert.throws(() => checkSdk(true, moved), /\(LanguageServer in automation\/server\.js\)/);
   });
 
-  it("covers the only folder that loads private files of the SDK", () => {
+  it("covers the only folder that uses private parts of the SDK", () => {
     const root = resolve(import.meta.dirname, "../../../..");
     const files = globSync("{stacks,components,catalogue,operations,machines,fleet,tools}/**/*.{ts,js}", { cwd: root });
     const loading = files.filter((file) =>
-      /["'`]@pulumi\/pulumi\/(?!package\.json)/.test(readFileSync(resolve(root, file), "utf8")),
+      /["'`]@pulumi\/pulumi\/(?!package\.json)|@pulumi\[|\.promise\(\)/.test(readFileSync(resolve(root, file), "utf8")),
     );
     assert.deepEqual(
-      loading.filter((file) => !file.startsWith("stacks/sdk-patches/")),
+      loading.filter((file) => !file.startsWith("operations/sdk-patches/")),
       [],
     );
   });

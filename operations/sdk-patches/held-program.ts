@@ -1,6 +1,6 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
-import { whenSettled } from "../../operations/hooks/hooks.ts";
+import { whenSettled } from "../hooks/hooks.ts";
 import { inlineRun } from "./run-store.ts";
 
 export interface Hold {

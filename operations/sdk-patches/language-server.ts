@@ -1,6 +1,6 @@
 import { createRequire } from "node:module";
 import type * as Grpc from "@grpc/grpc-js";
-import { lostEngine } from "../names.ts";
+import { lostEngine } from "../../facts/message.ts";
 
 /** Time for the engine to accept the program's connections. */
 const connectSeconds = 30;
