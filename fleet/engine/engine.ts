@@ -97,7 +97,7 @@ export class Engine {
     return this.reported;
   }
 
-  /** Makes the state of a stack readable again after its engine was killed. */
+  /** Deletes the incomplete files of a killed engine, with which the CLI cannot read the state of a stack. */
   async removeTornSidecars(stack: string): Promise<void> {
     const folder = await this.backendFolder();
     if (folder) removeTornSidecars(folder, this.project, stack);

@@ -1,6 +1,5 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
-import { whenSettled } from "../hooks/hooks.ts";
 import { inlineRun } from "./run-store.ts";
 
 export interface Hold {
@@ -29,7 +28,7 @@ export function holdProgram(): Hold {
     reject(reason);
   };
   hold();
-  const stack = pulumi.runtime.getStackResource() as unknown as { outputs: pulumi.Output<unknown> };
+  const stack = pulumi.runtime.getStackResource() as unknown as { outputs: { promise(): Promise<unknown> } };
   let isReleased = false;
   return {
     release() {
@@ -40,8 +39,9 @@ export function holdProgram(): Hold {
       if (isReleased) return;
       // A lost connection has emptied the list of open calls.
       hold();
-      // If the program fails itself, the SDK only has to finish its calls.
-      whenSettled(stack.outputs).then(
+      // If the program fails itself, the SDK only has to finish its calls. `apply` would handle rejections
+      // that Node.js has already reported, which prints a warning.
+      stack.outputs.promise().then(
         () => failReturned(reason),
         () => resolve(),
       );

@@ -31,6 +31,7 @@ const ofEveryProgram: Reliance[] = [
   { file: "runtime/settings.js", name: "rpcKeepAlive", code: [/settings\.rpcDone =/] },
   { file: "runtime/index.js", name: "waitForRPCs", code: [/settings\.rpcDone/] },
   { file: "runtime/stack.js", name: "Stack", code: [/this\.outputs = /] },
+  { file: "runtime/stack.js", name: "runInPulumiStack", code: [/\.outputs\.promise\(\)/] },
 ];
 
 const ofInlinePrograms: Reliance[] = [
