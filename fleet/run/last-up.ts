@@ -1,6 +1,7 @@
 /**
  * Detects stacks that can be skipped, because nothing that affects their plan has changed since their last successful
- * `up`. The fingerprint is stored as a tag of the stack, so it is available on every machine.
+ * `up`. The fingerprint is stored as a tag of the stack, so it is available on every machine. The time of the last
+ * update cannot replace the state in it, because `pulumi stack import` keeps that time.
  */
 
 import { existsSync, globSync, readFileSync } from "node:fs";

@@ -17,6 +17,8 @@ export function holdProgram(): Hold {
   const settings = inlineRun()?.settings;
   if (!settings) return { release() {}, fail() {} };
   const { promise: held, resolve, reject } = Promise.withResolvers<void>();
+  // It can fail before the calls ahead of it have ended. The SDK then still gets its rejection.
+  held.catch(() => {});
   const hold = (): void => {
     settings.rpcDone = settings.rpcDone.then(() => held);
   };
