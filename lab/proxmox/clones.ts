@@ -91,7 +91,7 @@ function roomiest({ state }: DataCenter, hosts: readonly string[], memoryMiB: nu
 }
 
 function clone(template: VmState, vmId: number, host: string, name: string, spec: Record<string, unknown>): VmState {
-  const { numCores, memoryMiB, network, tags } = spec;
+  const { numCores, memoryMiB, network, tags = [] } = spec;
   const devices = isRecord(network) && Array.isArray(network.networkDevices) ? network.networkDevices : [];
   const config: Properties = {
     ...structuredClone(template.config),
