@@ -5,8 +5,9 @@ import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { type Measurement, measure } from "./measure.ts";
 import { resultText, writePage } from "./page.ts";
+import { measurePlainPreview } from "./plain-preview.ts";
 
-const help = `Measures the program in the lab. Takes about fifteen minutes on two cores.
+const help = `Measures the program in the lab. Takes about twenty minutes on two cores.
 
 Usage
   npm run bench [-- options]
@@ -50,9 +51,11 @@ async function run(): Promise<void> {
   const nodes: Measurement[] = [];
   const clusters: Measurement[] = [];
   try {
+    const plainPreview = quick ? undefined : await measurePlainPreview(join(folder, "plain"), runs);
+    if (!quick && !plainPreview) print("skipped plain `pulumi preview`: pulumi-language-nodejs is not on the PATH");
     // Results are kept even if a later size fails.
     const keep = () => {
-      const results = { nodes, clusters };
+      const results = { nodes, clusters, plainPreview };
       if (!quick && !values["no-page"]) writePage(resolve(import.meta.dirname, "../docs/benchmarks.md"), results);
       return results;
     };

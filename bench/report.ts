@@ -1,5 +1,6 @@
 import type { Cost, Measurement } from "./measure.ts";
 import { bytes, duration, slope } from "./numbers.ts";
+import type { PlainPreview } from "./plain-preview.ts";
 
 /** One result with its aim. */
 export interface Line {
@@ -14,13 +15,15 @@ export interface Results {
   nodes: Measurement[];
   /** A growing number of clusters of the same size. */
   clusters: Measurement[];
+  plainPreview?: PlainPreview;
 }
 
 /** Compares the results with the aims. Durations are ratios within one run, so that they apply to other machines. */
-export function linesOf({ nodes, clusters }: Results): Line[] {
+export function linesOf({ nodes, clusters, plainPreview }: Results): Line[] {
   return [
     ...nodes.flatMap(upgradeLine),
     ...unchangedFleetLines(clusters),
+    ...(plainPreview ? [plainPreviewLine(plainPreview)] : []),
     ...additionalCostLines(nodes),
     ...growthLines("nodes", nodes, (at) => at.nodesPerCluster),
     ...growthLines("clusters", clusters, (at) => at.clusters),
@@ -53,8 +56,13 @@ function unchangedFleetLines(clusters: Measurement[]): Line[] {
   const times = [last.skipped.wallMs, first.skipped.wallMs] as const;
   return [
     { ...started, isMet: engines === 0 },
-    ...(first === last ? [] : [ratioLine(what, 5, `that of ${first.clusters}`, times, duration)]),
+    ...(first === last ? [] : [ratioLine(what, 2, `that of ${first.clusters}`, times, duration)]),
   ];
+}
+
+function plainPreviewLine({ nodes, programMs, emptyMs }: PlainPreview): Line {
+  const what = `plain \`pulumi preview\` of ${nodes} nodes`;
+  return ratioLine(what, 2, "that of an empty program", [programMs, emptyMs], duration);
 }
 
 function additionalCostLines(nodes: Measurement[]): Line[] {

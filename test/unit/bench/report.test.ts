@@ -30,6 +30,13 @@ describe("the report of the benchmark", () => {
     ]);
   });
 
+  it("compares a plain preview with that of an empty program", () => {
+    const plainPreview = { nodes: 5, programMs: 5000, emptyMs: 2000 };
+    assert.deepEqual(results(linesOf({ nodes: [], clusters: [], plainPreview })), [
+      ["plain `pulumi preview` of 5 nodes", "2.50 times (5.0 s, 2.0 s)", false],
+    ]);
+  });
+
   it("compares fleets with the aims", () => {
     const large = at(100, 1, { skipped: cost(6000, 2), up: cost(22_000), downloads: 3 });
     assert.deepEqual(results(linesOf({ nodes: [], clusters: [at(3, 1, {}), at(10, 1, { up: cost(2000) }), large] })), [
