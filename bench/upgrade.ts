@@ -7,6 +7,9 @@ import type { WorldRecord } from "../lab/world/state.ts";
 import { runFleet } from "./fleet-run.ts";
 import type { Scenario } from "./scenario.ts";
 
+/** Factor by which waiting is faster than in real time. The time of other processes, such as the engine, counts as often. */
+const speed = 10;
+
 /** Duration of an upgrade of all nodes, in the virtual time of the lab. */
 export interface UpgradeTime {
   /** From the first pull of the installer until the last node has its new configuration. */
@@ -27,7 +30,7 @@ export async function measureUpgrade(scenario: Scenario, stack: string): Promise
   }
   writeFileSync(file, stringify(shared));
   const before = recordsOf(scenario).length;
-  await runFleet(scenario, "up", [stack], { ORRERY_LAB_NEXT_CALL_MS: "600" });
+  await runFleet(scenario, "up", [stack], { ORRERY_LAB_SPEED: String(speed) });
   return upgradeTime(recordsOf(scenario).slice(before));
 }
 

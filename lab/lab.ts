@@ -1,5 +1,6 @@
 import { delimiter, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
+import { pauses } from "../machines/wait.ts";
 import { openChartRepositories } from "./charts/chart-repositories.ts";
 import { openCommand } from "./command/index.ts";
 import type { Site } from "./initial-site.ts";
@@ -16,6 +17,7 @@ import type { TalosLab } from "./talos/open.ts";
 import { openLabTools } from "./tools/register.ts";
 import { openTransit, secretsProvider } from "./vault/transit.ts";
 import { routersOf } from "./vyos/tool.ts";
+import type { Clock } from "./world/clock.ts";
 import type { FaultRule } from "./world/faults.ts";
 import { openStore, type Store } from "./world/store.ts";
 import { World } from "./world/world.ts";
@@ -88,6 +90,7 @@ async function openParts(world: World, { folder, site, kubeconfig }: LabOptions,
     openChartRepositories(world, site.releases),
     openRest(dataCenter, proxmox.vms),
   ]);
+  const speed = Number(process.env.ORRERY_LAB_SPEED);
   const env: Record<string, string> = {
     ...transit.env,
     // A real cluster runs real charts, with the provider in the user's home.
@@ -95,7 +98,7 @@ async function openParts(world: World, { folder, site, kubeconfig }: LabOptions,
     ORRERY_IMAGE_MIRROR: charts.url,
     ORRERY_LAB: await tools.listen(),
     // Controllers of a real cluster need real time.
-    ORRERY_POLL_INTERVAL_MS: kubeconfig ? "200" : "5",
+    ...(speed > 0 ? {} : { ORRERY_POLL_INTERVAL_MS: kubeconfig ? "200" : "5" }),
     PATH: [kubeconfig && realKubectl(folder), toolsFolder, process.env.PATH].filter(Boolean).join(delimiter),
     ORRERY_PROXMOX_MIRROR: rest.url,
     PROXMOX_VE_API_TOKEN: proxmox.apiToken,
@@ -110,6 +113,7 @@ async function openParts(world: World, { folder, site, kubeconfig }: LabOptions,
   const routers = routersOf(world);
   for (const [host, router] of Object.entries(site.routers)) routers[host] ??= router;
   bootMetal(world, site, talos);
+  const stopClock = speed > 0 ? runWithPauses(world.clock, speed) : undefined;
   return {
     world,
     providers,
@@ -119,8 +123,20 @@ async function openParts(world: World, { folder, site, kubeconfig }: LabOptions,
     async close() {
       // Calls can end after the lab is closed, and their faults would kill the engine of the next command.
       world.faults.clear();
+      stopClock?.();
       for (const part of [command, ...served, tools, transit, charts, rest, store]) part.close();
     },
+  };
+}
+
+/** Lets the clock run for a benchmark, and the program of this process pause on it. Returns a function that ends both. */
+function runWithPauses(clock: Clock, speed: number): () => void {
+  const { sleep } = pauses;
+  pauses.sleep = (ms) => clock.sleep(ms);
+  clock.runAt(speed);
+  return () => {
+    clock.stop();
+    pauses.sleep = sleep;
   };
 }
 

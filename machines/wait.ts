@@ -11,9 +11,12 @@ function fixedIntervalMs(): number | undefined {
   return Number.isFinite(value) && value > 0 ? value : undefined;
 }
 
+/** The clock of all pauses. For a benchmark, the lab sets its own. */
+export const pauses = { sleep: (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms)) };
+
 /** Waits between two polls. */
 export function pause(seconds: number): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, fixedIntervalMs() ?? seconds * 1000));
+  return pauses.sleep(fixedIntervalMs() ?? seconds * 1000);
 }
 
 /**

@@ -4,14 +4,10 @@ import { listen } from "./listen.ts";
 import { verbOf } from "./offline.js";
 import { type Tool, type ToolCall, ToolFailure, type ToolResult } from "./tool.ts";
 
-/** Virtual time for a request to a running node or API. */
-const callMs = 5000;
-
-/**
- * Real time in which a program makes its next call, in milliseconds. Virtual time waits for it, so that parallel work
- * does not take as long as the sum of its calls. @default virtual time does not wait, which is faster
- */
-const nextCallMs = () => Number(process.env.ORRERY_LAB_NEXT_CALL_MS ?? 0);
+/** Duration of a request to a real node or API, with the start of its tool. */
+const requestMs = 300;
+/** A clock that jumps does not see the pause between two polls, so each request stands for one. */
+const pollMs = 5000;
 
 export type ToolServer = ReturnType<typeof openTools>;
 
@@ -19,29 +15,12 @@ export type ToolServer = ReturnType<typeof openTools>;
  * Creates the server for command-line tools. Every call is counted, can be affected by faults, and takes virtual time.
  */
 export function openTools(world: World, tools: Record<string, Tool>) {
-  const expected = new Set<() => void>();
   let listener: Awaited<ReturnType<typeof listen>> | undefined;
-
-  function expectCall(): void {
-    const withinMs = nextCallMs();
-    if (withinMs === 0) return;
-    const { promise, resolve } = Promise.withResolvers<void>();
-    expected.add(resolve);
-    setTimeout(resolve, withinMs).unref();
-    void world.clock.hold(promise).then(() => expected.delete(resolve));
-  }
 
   /** Runs a tool. Never throws. */
   async function call(name: string, request: ToolCall): Promise<ToolResult> {
     const tool = tools[name];
     if (!tool) return { stdout: "", stderr: `${name}: command not found\n`, code: 127 };
-    // Calls that a program starts together arrive one after another, and must still take their virtual time together.
-    if (nextCallMs() > 0) void world.clock.hold(new Promise((resolve) => setTimeout(resolve, nextCallMs() / 2)));
-    const [arrived] = expected;
-    if (arrived) {
-      expected.delete(arrived);
-      arrived();
-    }
     const labCall = {
       provider: name,
       operation: verbOf(request.args) ?? "",
@@ -50,14 +29,12 @@ export function openTools(world: World, tools: Record<string, Tool>) {
     };
     try {
       await world.enter(labCall);
-      await world.clock.sleep(callMs);
+      await world.clock.sleep(world.clock.isRunning ? requestMs : pollMs);
       const result = await tool(request);
       await world.leave(labCall);
       return typeof result === "string" ? { stdout: result, stderr: "", code: 0 } : result;
     } catch (error) {
       return { stdout: "", stderr: `${messageOf(error)}\n`, code: error instanceof ToolFailure ? error.code : 1 };
-    } finally {
-      expectCall();
     }
   }
 

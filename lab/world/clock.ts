@@ -1,8 +1,11 @@
+import { performance } from "node:perf_hooks";
 import { setTimeout } from "node:timers/promises";
 import type { WorldState } from "./state.ts";
 
 /** Polling interval in real time, in milliseconds. */
 const pollMs = 20;
+/** Real time between two steps of a clock that runs at a speed, in milliseconds. */
+const tickMs = 2;
 
 type Handler = (subject: string) => void;
 
@@ -18,6 +21,7 @@ export class Clock {
   private readonly sleepers: { atMs: number; wake: () => void }[] = [];
   private armed = false;
   private holds = 0;
+  private ticker?: NodeJS.Timeout;
   /**
    * Time to wait for an external process before the virtual time continues, in milliseconds. The engine's next call can
    * be late on a slow machine.
@@ -88,8 +92,34 @@ export class Clock {
     }
   }
 
+  /** True if the time follows real time: see {@link runAt}. */
+  get isRunning(): boolean {
+    return this.ticker !== undefined;
+  }
+
+  /**
+   * Lets the time pass without jumps until {@link stop}, so that parallel work takes its time together. Computing takes
+   * its real time, and waiting is `speed` times as fast.
+   */
+  runAt(speed: number): void {
+    let last = performance.eventLoopUtilization();
+    this.ticker = setInterval(() => {
+      const now = performance.eventLoopUtilization();
+      const { active, idle } = performance.eventLoopUtilization(now, last);
+      last = now;
+      if (this.holds > 0) return;
+      const atMs = this.state.nowMs + Math.round(active + idle * speed);
+      if (this.state.events.some((event) => event.atMs <= atMs)) this.runEvents(atMs);
+      this.wakeSleepers(atMs);
+    }, tickMs);
+  }
+
+  stop(): void {
+    clearInterval(this.ticker);
+  }
+
   private arm(): void {
-    if (this.armed || this.holds > 0) return;
+    if (this.armed || this.holds > 0 || this.isRunning) return;
     this.armed = true;
     // Waits for two turns of the event loop, so that calls which have already arrived are processed first.
     setImmediate(() => setImmediate(() => this.step()));

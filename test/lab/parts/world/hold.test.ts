@@ -12,6 +12,24 @@ describe("lab/world clock.hold", () => {
     assert.equal(world.clock.nowMs, 5000);
   });
 
+  it("also stops a running clock, which otherwise passes by itself and runs its events", async () => {
+    const { clock } = new World({ version: 1, nowMs: 0, events: [], counters: {}, records: [], parts: {} }, () => {});
+    const happened = [];
+    clock.handle("boot", (subject) => happened.push(subject));
+    clock.schedule(500, "boot", "lunacp01");
+    clock.runAt(100);
+    try {
+      assert.equal(await clock.hold(realTime(30).then(() => clock.nowMs)), 0);
+      while (happened.length === 0) await realTime(5);
+      assert.ok(clock.nowMs >= 500);
+      const startMs = clock.nowMs;
+      await clock.sleep(1000);
+      assert.ok(clock.nowMs >= startMs + 1000);
+    } finally {
+      clock.stop();
+    }
+  });
+
   it("continues after failed work", async () => {
     const world = new World({ version: 1, nowMs: 0, events: [], counters: {}, records: [], parts: {} }, () => {});
     const sleeping = world.clock.sleep(1000);
