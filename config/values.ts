@@ -13,7 +13,7 @@ export const clusterName = z
   .string()
   .regex(
     /^(?!default$)[a-z]([a-z0-9-]{0,30}[a-z0-9])?$/,
-    "up to 32 lower-case letters, digits and dashes, starting with a letter, except default",
+    "up to 32 lower-case letters, digits and dashes, starting with a letter and not ending with a dash, except default",
   );
 
 export const objectName = z.string().regex(/^[a-z0-9]([a-z0-9-]*[a-z0-9])?$/, "lower-case letters, digits and dashes");

@@ -211,7 +211,7 @@ describe("parseCluster", () => {
     {
       value: { name: "lun\u0430" },
       says: [
-        'name: is not valid (found "lun\u0430", expected up to 32 lower-case letters, digits and dashes, starting with a letter, except default; type it again: \u0430 is an unusual character (U+0430))',
+        'name: is not valid (found "lun\u0430", expected up to 32 lower-case letters, digits and dashes, starting with a letter and not ending with a dash, except default; type it again: \u0430 is an unusual character (U+0430))',
       ],
     },
     ...[
@@ -262,7 +262,7 @@ describe("parseCluster", () => {
     {
       value: { name: "Luna" },
       says: [
-        'name: is not valid (found "Luna", expected up to 32 lower-case letters, digits and dashes, starting with a letter, except default)',
+        'name: is not valid (found "Luna", expected up to 32 lower-case letters, digits and dashes, starting with a letter and not ending with a dash, except default)',
       ],
     },
   ];
@@ -283,7 +283,7 @@ describe("parseCluster", () => {
       const file = `Pulumi.${name}.yaml`;
       const parse = () => parseCluster({ id: 1, release: "stable" }, file, name);
       assert.deepEqual(problemLines(parse, `${file}: orrery:cluster`), [
-        `name: is not a valid cluster name (found "${name}", expected up to 32 lower-case letters, digits and dashes, starting with a letter, except default; the default is the stack's name; set another one)`,
+        `name: is not a valid cluster name (found "${name}", expected up to 32 lower-case letters, digits and dashes, starting with a letter and not ending with a dash, except default; the default is the stack's name; set another one)`,
       ]);
     });
   }
