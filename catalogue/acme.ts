@@ -11,18 +11,22 @@ import { type ExpectedSecret, type KubernetesObject, type Problem, secretPlaceho
 export const acmeSettings = z.strictObject({
   /** E-mail address of the ACME account. */
   email: z.email(),
-  /** @default Let's Encrypt */
+  /** Directory of the ACME server. @default Let's Encrypt */
   server: z.url({ protocol: /^https$/ }).default("https://acme-v02.api.letsencrypt.org/directory"),
+  /** How cert-manager proves that you own a name. */
   solver: z.discriminatedUnion("type", [
     z.strictObject({
       /** Answers challenges over HTTP with a route on a gateway. */
       type: z.literal("gateway"),
+      /** Name of the Gateway. */
       gateway: z.string().min(1),
+      /** Namespace of the Gateway. */
       namespace: z.string().min(1),
     }),
     z.strictObject({
       /** Solves challenges in a DNS zone at Cloudflare; its API token is `orrery:cloudflareToken`. */
       type: z.literal("cloudflare"),
+      /** Zones whose names the issuer signs. @default any zone */
       zones: z.array(dnsName).min(1).optional(),
     }),
   ]),

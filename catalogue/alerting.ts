@@ -22,7 +22,9 @@ const receiver = z.discriminatedUnion("type", [
   z.strictObject({
     /** Email; the secret is the password for the mail server. */
     type: z.literal("email"),
+    /** Recipient of the alerts. */
     to: z.email(),
+    /** Sender of the alerts. */
     from: z.email(),
     /** Mail server: `mail.example.net:587`. */
     server: z.string().regex(/^[^\s:]+:\d+$/, "a host name and a port"),

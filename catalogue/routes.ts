@@ -3,7 +3,9 @@ import type { KubernetesObject, Need, Values } from "./addon.ts";
 
 /** Reference to the gateway of an add-on. */
 export const gatewayReference = z.strictObject({
+  /** Name of the Gateway. */
   name: z.string().min(1),
+  /** Namespace of the Gateway. */
   namespace: z.string().min(1),
   /** Listener of the gateway, such as `https`. @default all, or those with TLS if the add-on envoy-gateway created it */
   sectionName: z.string().min(1).optional(),

@@ -25,6 +25,7 @@ const login = loginSettings.extend({
 const settings = z.strictObject({
   /** Git repository that holds the cluster's applications. */
   repository: z.strictObject({
+    /** Git repository of the applications. */
     url: z
       .string()
       .regex(/^(https:\/\/|ssh:\/\/|git@)\S+$/, 'a Git URL such as "https://git.example.net/clusters.git"'),

@@ -3,7 +3,7 @@ import { defineAddon } from "../addon.ts";
 import { canMoveReplicas, controlPlaneToleration, replicasOf, spreadOverNodes } from "../placement.ts";
 
 const settings = z.strictObject({
-  /** @default 2, or 1 if the cluster has only one node */
+  /** Replicas of the server. @default 2, or 1 if the cluster has only one node */
   replicas: z.number().int().min(1).optional(),
   /** Maximum time in seconds to cache answers. @default 30 */
   cacheSeconds: z.number().int().min(0).default(30),

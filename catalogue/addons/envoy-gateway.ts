@@ -20,7 +20,7 @@ const settings = replicaSettings.extend({
   /** A gateway for the whole cluster. Routes configure redirects from HTTP to HTTPS. @default none */
   gateway: z
     .strictObject({
-      /** @default public */
+      /** Name of the Gateway. @default public */
       name: objectName.default("public"),
       /** Host names that the gateway serves with TLS. @default `*.<domain of the cluster>` */
       hostnames: hostnames.optional(),

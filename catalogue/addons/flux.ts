@@ -17,10 +17,11 @@ const settings = z.strictObject({
    */
   repository: z
     .strictObject({
+      /** Git repository that Flux follows. */
       url: z.string().regex(/^(https|ssh):\/\/\S+$/, 'a Git URL such as "https://git.example.net/clusters.git"'),
       /** Folder of this cluster. @default clusters/<cluster>/flux/platform */
       path: z.string().min(1).optional(),
-      /** @default main */
+      /** Branch that Flux follows. @default main */
       branch: z.string().min(1).default("main"),
       /**
        * User of a private repository; the token is `orrery:fluxRepositoryToken`. A URL with SSH also needs

@@ -20,7 +20,7 @@ const settings = replicaSettings.extend({
   /** Exposes the server outside the cluster with a load-balancer address. @default true */
   loadBalancer: z.boolean().default(true),
   /**
-   * Fixed load-balancer address, to which your name server forwards the zones. `orrery network <cluster> vyos` prints the
+   * Fixed load-balancer address, to which your name server forwards the zones. `orrery network <cluster> dns` prints the
    * commands. @default any free address
    */
   address: z.ipv4().optional(),

@@ -6,12 +6,13 @@ import { classProblems, storageClass as storageClassOf } from "../common-needs.t
 import { controlPlaneToleration, tolerationsOf } from "../placement.ts";
 
 const storageClass = z.strictObject({
+  /** Name of the storage class. */
   name: objectName,
   /** Proxmox storage for the disks. */
   storage: z.string().min(1),
   /** Marks the class as the default. @default false */
   default: z.boolean().default(false),
-  /** @default ext4 */
+  /** File system of new volumes. @default ext4 */
   filesystem: z.enum(["ext4", "xfs"]).default("ext4"),
   /** Reclaim policy for disks whose claim is deleted. @default Delete */
   reclaimPolicy: z.enum(["Delete", "Retain"]).default("Delete"),
@@ -35,6 +36,7 @@ const settings = z.strictObject({
     .default("kubernetes-csi@pve!csi"),
   /** Topology region, which identifies the Proxmox cluster. @default proxmox */
   region: z.string().default("proxmox"),
+  /** Storage classes to create. */
   storageClasses: z.array(storageClass).min(1),
 });
 

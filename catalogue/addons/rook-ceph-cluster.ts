@@ -26,6 +26,7 @@ const settings = z.strictObject({
   blockPools: z
     .array(
       z.strictObject({
+        /** Name of the pool and of its storage class. */
         name: objectName,
         /** Replicas, on different nodes. @default 3 */
         copies: z.number().int().min(1).max(5).default(3),

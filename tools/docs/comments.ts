@@ -1,3 +1,7 @@
+/**
+ * Reads the descriptions of keys from their TSDoc comments. Unlike Zod's metadata, these also appear in an editor, for the
+ * arguments of `Cluster`.
+ */
 import { dirname, join } from "node:path";
 import ts from "typescript";
 

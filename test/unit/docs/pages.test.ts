@@ -28,9 +28,14 @@ describe("docs/add-ons.md", () => {
     assert.equal(written, addonsPage(root), "run `npm run docs` and commit docs/add-ons.md");
   });
 
-  it("describes settings whose schema is in another file", () => {
+  it("describes every setting, also if its schema is in another file", () => {
     const page = readFileSync(join(root, "docs/add-ons.md"), "utf8");
-    const rows = page.slice(page.indexOf("## talos-backup")).split("\n");
-    assert.match(rows.find((row) => row.startsWith("| `keepDays`")) ?? "", /\| \w[^|]{10,} \|$/);
+    const settings = page.split("\n").filter((row) => row.startsWith("| `"));
+    assert.ok(settings.some((row) => row.startsWith("| `keepDays`")));
+    assert.deepEqual(
+      settings.filter((row) => row.endsWith("|  |")),
+      [],
+      "settings without a comment in their schema",
+    );
   });
 });
