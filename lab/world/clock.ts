@@ -114,8 +114,11 @@ export class Clock {
     }, tickMs);
   }
 
+  /** Lets the time jump again. */
   stop(): void {
     clearInterval(this.ticker);
+    this.ticker = undefined;
+    this.arm();
   }
 
   private arm(): void {

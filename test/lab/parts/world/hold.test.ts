@@ -28,6 +28,9 @@ describe("lab/world clock.hold", () => {
     } finally {
       clock.stop();
     }
+    const stoppedMs = clock.nowMs;
+    await clock.sleep(60_000);
+    assert.equal(clock.nowMs, stoppedMs + 60_000);
   });
 
   it("continues after failed work", async () => {
