@@ -129,7 +129,7 @@ async function openParts(world: World, { folder, site, kubeconfig }: LabOptions,
   };
 }
 
-/** Lets the clock run for a benchmark, and the program of this process pause on it. Returns a function that ends both. */
+/** Runs the clock for a benchmark, and uses it for the pauses of this process. Returns a function that ends both. */
 function runWithPauses(clock: Clock, speed: number): () => void {
   const { sleep } = pauses;
   pauses.sleep = (ms) => clock.sleep(ms);

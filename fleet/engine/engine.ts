@@ -198,7 +198,7 @@ export class EngineStack {
     this.purpose.afterShared = afterShared;
     const stack = await this.stack();
     // By default, the engine compares one resource at a time, and a VM takes 40 ms. Updates keep this default.
-    // PULUMI_ENABLE_LEGACY_DIFF is no alternative: it would hide differences after a refresh.
+    // Do not use PULUMI_ENABLE_LEGACY_DIFF instead: it would hide differences after a refresh.
     stack.workspace.envVars.PULUMI_PARALLEL_DIFF = "true";
     try {
       await stack.preview({ ...options, ...common, refresh });

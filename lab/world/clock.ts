@@ -98,7 +98,7 @@ export class Clock {
   }
 
   /**
-   * Lets the time pass without jumps until {@link stop}, so that parallel work takes its time together. Computing takes
+   * Advances the time without jumps until {@link stop}, so that parallel work takes its time together. Computing takes
    * its real time, and waiting is `speed` times as fast.
    */
   runAt(speed: number): void {
@@ -114,7 +114,7 @@ export class Clock {
     }, tickMs);
   }
 
-  /** Lets the time jump again. */
+  /** Returns to jumping from one event to the next. */
   stop(): void {
     clearInterval(this.ticker);
     this.ticker = undefined;

@@ -28,7 +28,7 @@ describe("docs/add-ons.md", () => {
     assert.equal(written, addonsPage(root), "run `npm run docs` and commit docs/add-ons.md");
   });
 
-  it("describes every setting, also if its schema is in another file", () => {
+  it("describes every setting, even when its schema is in another file", () => {
     const page = readFileSync(join(root, "docs/add-ons.md"), "utf8");
     const settings = page.split("\n").filter((row) => row.startsWith("| `"));
     assert.ok(settings.some((row) => row.startsWith("| `keepDays`")));
