@@ -109,6 +109,7 @@ function stateOf(api: ClusterApi, key: string, object: KubernetesObject, order: 
     sinceMs: api.world.clock.nowMs,
     workloads: before?.workloads ?? [],
     release: order.release && { name: order.release.name, namespace: order.release.namespace },
+    claim: before?.claim,
     objects: before?.objects,
     onDelete: order.onDelete,
   };
@@ -121,7 +122,7 @@ function advance(api: ClusterApi, engine: Engine, key: string, order: Order, sta
   const elapsedMs = api.world.clock.nowMs - state.sinceMs;
   if (order.suspended || state.phase === "failed") return;
   if (state.phase === "fetching" && elapsedMs >= fetchMs) {
-    const problem = order.blocked?.(api) ?? place(api, engine, key, order, state);
+    const problem = order.blocked?.(api, state) ?? place(api, engine, key, order, state);
     if (!isDeepStrictEqual(problem, state.problem)) api.world.touch();
     state.problem = problem;
     if (problem) return;

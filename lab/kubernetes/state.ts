@@ -43,6 +43,8 @@ export interface DeliveryState {
   workloads: string[];
   /** Helm release; absent if the object only applies other objects. */
   release?: { name: string; namespace: string };
+  /** Whether a profile of Sveltos manages its release, or waits for another profile to leave it. */
+  claim?: "manager" | "queued";
   /** Other objects that it has created. */
   objects?: ObjectReference[];
   /** Separate object with the status. */

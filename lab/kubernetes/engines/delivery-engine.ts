@@ -19,7 +19,7 @@ export interface Order {
   suspended?: boolean;
   /** Labels of the namespace, if the engine creates it. */
   createNamespace?: Record<string, string>;
-  blocked?: (api: ClusterApi) => Problem | undefined;
+  blocked?: (api: ClusterApi, state: DeliveryState) => Problem | undefined;
 }
 
 /** A controller that installs charts from objects of the Kubernetes API. */

@@ -15,15 +15,8 @@ import type { ClusterApi } from "../api.ts";
 import { assertNoForeignObjects, helmOwner, newestRevision, type ReleaseInputs, writeRevision } from "../helm.ts";
 import type { DeliveryState, Problem } from "../state.ts";
 import type { Engine, Order } from "./delivery-engine.ts";
-import {
-  assertNoConflict,
-  profilesFor,
-  profileType,
-  summaryName,
-  takenRelease,
-  unmet,
-  waiting,
-} from "./sveltos-profiles.ts";
+import { claimObjects, claimRelease, profileType, summaryName } from "./sveltos-owners.ts";
+import { selectionOf, unmet, waiting } from "./sveltos-profiles.ts";
 import { instantiate } from "./template.ts";
 
 const configApi = "config.projectsveltos.io/v1beta1";
@@ -44,7 +37,7 @@ export const sveltos: Engine = {
   orderOf(object, api, all): Order | undefined {
     const cluster = api.get(libraryApi, "SveltosCluster", management.name, management.namespace);
     // Without the specification from the registration job, Sveltos has no credentials for the cluster.
-    return cluster?.spec ? orderFor(object, cluster, api, all) : undefined;
+    return cluster?.spec ? orderFor(object, cluster, api, api, all) : undefined;
   },
 
   beforeInstall(api, release, chart) {
@@ -113,15 +106,19 @@ function registerManagementCluster(api: ClusterApi): void {
 /**
  * Returns the order of a profile for a cluster: the management cluster, or a downstream cluster.
  * @param home cluster with the profiles and ConfigMaps
+ * @param target API of the cluster
  */
 function orderFor(
   profile: KubernetesObject,
   cluster: KubernetesObject,
   home: ClusterApi,
+  target: ClusterApi,
   all: readonly KubernetesObject[] = [profile],
 ): Order | undefined {
   const { metadata, spec } = profile;
-  if (!profilesFor(cluster, all).has(metadata.name)) return undefined;
+  const { deployed, leaving } = selectionOf(cluster, all, target);
+  if (!deployed.has(metadata.name) && !leaving.has(metadata.name)) return undefined;
+  const claimant = { profile, cluster, home };
   const references = recordsIn(spec.policyRefs) as Yaml[];
   const objects = () => references.flatMap((reference) => objectsOf(reference, cluster, home));
   const sources = references.flatMap(({ kind, name, namespace }) =>
@@ -137,10 +134,11 @@ function orderFor(
     ...(createsNamespace ? { createNamespace: {} } : {}),
     objects,
     ...(sources.length > 0 ? { sources } : {}),
-    beforeApply: (wanted, api) => assertNoConflict(metadata.name, wanted, api),
+    beforeApply: (wanted, api) => claimObjects(claimant, wanted, api),
+    suspended: !deployed.has(metadata.name),
     timeoutSeconds: release?.timeout ?? 300,
     onDelete: spec.stopMatchingBehavior === "LeavePolicies" ? "keep" : "remove",
-    blocked: (api) => unmet(spec, api) ?? problem ?? takenRelease(metadata.name, release, cluster, api),
+    blocked: (api, state) => unmet(spec, api) ?? claimRelease(claimant, state, api) ?? problem,
   };
 }
 
@@ -153,7 +151,7 @@ export function sveltosFor(cluster: KubernetesObject, home: ClusterApi): Engine[
   return [
     {
       ...engine,
-      orderOf: (object, _api, all) => orderFor(object, cluster, home, all),
+      orderOf: (object, api, all) => orderFor(object, cluster, home, api, all),
       ...(cluster.metadata.deletionTimestamp
         ? {}
         : { reportOf: (profile, order, state) => summaryOf(profile, cluster, order, state) }),
@@ -161,8 +159,8 @@ export function sveltosFor(cluster: KubernetesObject, home: ClusterApi): Engine[
     {
       ...engine,
       type: "Profile.config.projectsveltos.io",
-      orderOf: (object) =>
-        object.metadata.namespace === cluster.metadata.namespace ? orderFor(object, cluster, home) : undefined,
+      orderOf: (object, api) =>
+        object.metadata.namespace === cluster.metadata.namespace ? orderFor(object, cluster, home, api) : undefined,
     },
   ];
 }

@@ -52,4 +52,22 @@ describe("Sveltos in downstream clusters", () => {
     await rig.pass(400);
     assert.deepEqual([inState(plan, "pending"), inState(plan, "failed"), uid()], [[], [], before]);
   });
+
+  it("moves a cluster from the shared Cilium to its own profiles, and back", async () => {
+    /** Returns the Cilium profiles of dev after all of its add-ons were delivered. */
+    const deliver = async (addons: object) => {
+      const clusters = { media: { id: 1, workers: 1, labels }, dev: { id: 2, workers: 1, labels, addons } };
+      const plan = await rig.up(platformConfig({ clusters }));
+      // The rig does not delete objects.
+      const planned = plan.downstream?.platform.map(({ metadata }) => metadata.name) ?? [];
+      for (const { apiVersion, kind, metadata } of rig.api.all("clusterprofiles"))
+        if (!planned.includes(metadata.name)) rig.api.delete(apiVersion, kind, metadata.name);
+      await rig.pass(900);
+      assert.deepEqual([addonWarnings(states(plan)), inState(plan, "pending")], [[], []]);
+      return rig.api.all("clustersummaries").flatMap(({ metadata }) => metadata.name.match(/.*cilium-capi-dev$/) ?? []);
+    };
+    assert.deepEqual(await deliver({}), ["downstream-cilium-capi-dev"]);
+    assert.deepEqual(await deliver({ cilium: { values: { debug: { enabled: true } } } }), ["dev-cilium-capi-dev"]);
+    assert.deepEqual(await deliver({}), ["downstream-cilium-capi-dev"]);
+  });
 });
