@@ -42,14 +42,16 @@ export function planVyos(router: Router, version: RouterConfig["version"], hasLe
     plan.prefer.push(...neighbors.flatMap(({ manners }) => manners));
   } else {
     plan.set.push(...group, ...neighbors.flatMap(({ identity, manners }) => [...identity, ...manners]));
+    plan.set.push(...router.neighbors.flatMap((neighbor) => nextHopLines(router, neighbor)));
   }
   return plan;
 }
 
-/** Returns the paths of a cluster's own lists, peer group and neighbors. */
+/** Returns the paths of a cluster's own lists, route maps, peer group and neighbors. */
 function bgpPaths(router: Router): string[] {
   return [
     ...acceptedByFamily(router).map(({ family, list }) => policyOf(family, list)),
+    `policy route-map ${nextHopMap(router, "*")}`,
     `protocols bgp peer-group ${router.group}`,
     `protocols bgp neighbor * peer-group '${router.group}'`,
   ];
@@ -162,4 +164,26 @@ function neighborLines(
       ...(bgp ? [`${neighbor} timers keepalive '${bgp.keepaliveSeconds}'`] : []),
     ],
   };
+}
+
+function nextHopMap({ group }: Router, node: string): string {
+  return `${group}-NEXT-HOP-${node}`;
+}
+
+/**
+ * Returns a route map that sets the global address of a node as the next hop. Current VyOS has FRR 10, which installs no
+ * route with a link-local one. Version 1.4 also gets it, so that the routes remain when the router is upgraded.
+ */
+function nextHopLines(router: Router, { name, address, nextHop }: Router["neighbors"][number]): string[] {
+  if (!nextHop) return [];
+  const map = nextHopMap(router, name);
+  const rule = `policy route-map ${map} rule 10`;
+  return [
+    `${rule} action 'permit'`,
+    `${rule} set ipv6-next-hop global '${nextHop}'`,
+    `${rule} set ipv6-next-hop prefer-global`,
+    ...acceptedByFamily(router).map(
+      ({ family }) => `protocols bgp neighbor ${address} address-family ${family}-unicast route-map import '${map}'`,
+    ),
+  ];
 }

@@ -25,9 +25,13 @@ const prefixList = tag({
   description: leaf,
   rule: tag({ action: leaf, description: leaf, ge: leaf, le: leaf, prefix: leaf }),
 });
+const routeMap = tag({
+  rule: tag({ action: leaf, set: node({ "ipv6-next-hop": node({ global: leaf, "prefer-global": flag }) }) }),
+});
 const groupFamily = node({
   "default-originate": node({ "route-map": leaf }),
   "prefix-list": node({ export: leaf, import: leaf }),
+  "route-map": node({ export: leaf, import: leaf }),
 });
 const groupFamilies = node({ "ipv4-unicast": groupFamily, "ipv6-unicast": groupFamily });
 const globalFamily = node({ "maximum-paths": node({ ebgp: leaf, ibgp: leaf }), network: tag({}) });
@@ -82,7 +86,7 @@ export function schemaOf(version: VyosVersion): ConfigNode {
         }),
       }),
     }),
-    policy: node({ "prefix-list": prefixList, "prefix-list6": prefixList }),
+    policy: node({ "prefix-list": prefixList, "prefix-list6": prefixList, "route-map": routeMap }),
     protocols: node({
       bgp: node({
         "address-family": node({ "ipv4-unicast": globalFamily, "ipv6-unicast": globalFamily }),

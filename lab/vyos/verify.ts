@@ -73,6 +73,10 @@ function verifyBgp(candidate: Tree): string | undefined {
       for (const list of Object.values(lists).flatMap((names) => Object.keys(names))) {
         if (!treeAt(candidate, "policy", kind, list)) return `${kind} ${list} does not exist!`;
       }
+      const maps = treeAt(peer, "address-family", family, "route-map") ?? {};
+      for (const map of Object.values(maps).flatMap((names) => Object.keys(names))) {
+        if (!treeAt(candidate, "policy", "route-map", map)) return `Specified route-map "${map}" does not exist!`;
+      }
     }
   }
   return undefined;

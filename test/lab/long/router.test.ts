@@ -99,7 +99,7 @@ describe("the router of a cluster in the lab", () => {
     assert.deepEqual(more, []);
     assert.deepEqual(commit?.removed, []);
     assert.ok(commit?.added.every((line) => /terrawk02|fe80::be24:11ff:fe10:3022/.test(line)));
-    assert.equal(commit?.added.length, 8);
+    assert.equal(commit?.added.length, 13);
     const added = commit?.added.map((line) => `+ set ${line}`) ?? [];
     assert.deepEqual(
       lines.filter((line) => !added.includes(line) && !line.startsWith("+ own ")),

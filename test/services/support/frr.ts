@@ -33,33 +33,63 @@ export function learnedRoutes(machine: Machine): string[] {
   return routes.map(({ dst }) => dst).sort();
 }
 
-/** Lines of `router bgp` by the command of VyOS. Source: vyos/vyos-1x, data/templates/frr/bgpd.frr.j2. */
-const bgpLines: [RegExp, string][] = [
-  [/^parameters (bestpath .*)/, "bgp $1"],
-  [/^listen .*/, "bgp $&"],
+type Translation = [command: RegExp, lines: string];
+
+const peer = String.raw`^(?:peer-group|neighbor) (\S+)`;
+
+function inFamily(command: string, line: string): Translation {
+  return [
+    new RegExp(String.raw`${peer} address-family (\w+)-unicast ${command}`),
+    `address-family $2 unicast\nneighbor $1 ${line}\nneighbor $1 activate\nexit`,
+  ];
+}
+
+/** Lines of `router bgp` by the command of VyOS, in their order. Source: vyos/vyos-1x, data/templates/frr/bgpd.frr.j2. */
+const bgpLines: Translation[] = [
   [/^address-family (\w+)-unicast maximum-paths ebgp (\d+)/, "address-family $1 unicast\nmaximum-paths $2\nexit"],
-  [
-    /^peer-group (\S+) address-family (\w+)-unicast prefix-list import (\S+)/,
-    "neighbor $1 peer-group\naddress-family $2 unicast\nneighbor $1 activate\nneighbor $1 prefix-list $3 in\nexit",
-  ],
-  [/^peer-group (\S+ remote-as .*)/, "neighbor $1"],
+  [/^neighbor \S+ peer-group .*/, "$&"],
+  [new RegExp(`${peer} (remote-as|bfd|capability|description|ttl-security|timers)`), "neighbor $1 $2"],
+  [/^neighbor (\S+) interface source-interface/, "neighbor $1 interface"],
+  inFamily("default-originate", "default-originate"),
+  inFamily(String.raw`(route-map|prefix-list) import (\S+)`, "$3 $4 in"),
+  [/^listen .*/, "bgp $&"],
+  [/^parameters (bestpath .*)/, "bgp $1"],
 ];
 
-/** Returns the configuration that VyOS writes for FRR from the commands for downstream clusters. */
+/** Returns the configuration that VyOS writes for FRR from the commands for BGP. */
 export function frrOfVyos({ need, prefer, set }: VyosPlan): string {
   const commands = [...need, ...prefer, ...set].map((line) => line.replaceAll("'", ""));
   const below = (path: string) => commands.flatMap((line) => (line.startsWith(path) ? line.slice(path.length) : []));
-  const rules = below("policy prefix-list ").flatMap((line) => {
-    const [, list, rule, prefix] = line.match(/^(\S+) rule (\d+) prefix (\S+)$/) ?? [];
-    const value = (key: string) => below(`policy prefix-list ${list} rule ${rule} ${key} `);
-    return prefix ? `ip prefix-list ${list} seq ${rule} ${value("action")} ${prefix} le ${value("le")}` : [];
-  });
-  const lines = below("protocols bgp ")
-    .filter((line) => !line.startsWith("system-as "))
-    .map((line) => {
-      const [pattern, text] = bgpLines.find(([each]) => each.test(line)) ?? assert.fail(`unknown command: ${line}`);
-      return line.replace(pattern, text);
-    });
-  const defaults = ["no bgp ebgp-requires-policy", "no bgp default ipv4-unicast"];
-  return [...rules, `router bgp ${below("protocols bgp system-as ")}`, ...defaults, ...lines, ""].join("\n");
+  const bgp = below("protocols bgp ")
+    .filter((line) => !/^system-as | timers holdtime /.test(line))
+    .map((line) =>
+      line.replace(/^(.* timers) keepalive (\d+)/, (_, timers, keepalive) =>
+        [timers, keepalive, ...below(`protocols bgp ${timers} holdtime `)].join(" "),
+      ),
+    );
+  const unknown = bgp.filter((line) => !bgpLines.some(([pattern]) => pattern.test(line)));
+  assert.deepEqual(unknown, [], "unknown commands");
+  return [
+    ...below("policy ").flatMap((line) => policyLines(line, below)),
+    `router bgp ${below("protocols bgp system-as ")}`,
+    ...["no bgp ebgp-requires-policy", "no bgp default ipv4-unicast", "no bgp network import-check"],
+    ...new Set(below("protocols bgp peer-group ").map((line) => `neighbor ${line.split(" ")[0]} peer-group`)),
+    ...bgpLines.flatMap(([pattern, text]) =>
+      bgp.filter((line) => pattern.test(line)).map((line) => line.replace(pattern, text)),
+    ),
+    "",
+  ].join("\n");
+}
+
+/** Returns the lines of a rule for the command that sets its action. Source: data/templates/frr/policy.frr.j2. */
+function policyLines(command: string, below: (path: string) => string[]): string[] {
+  const [, kind, name, rule, action] = command.match(/^(\S+) (\S+) rule (\d+) action (\S+)$/) ?? [];
+  if (!kind) return [];
+  const values = (key: string) => below(`policy ${kind} ${name} rule ${rule} ${key} `);
+  if (kind === "route-map") {
+    const changes = values("set ipv6-next-hop").map((value) => `set ipv6 next-hop ${value}`);
+    return [`route-map ${name} ${action} ${rule}`, ...changes, "exit"];
+  }
+  const range = [...values("prefix"), ...values("le").map((length) => `le ${length}`)].join(" ");
+  return [`${kind === "prefix-list6" ? "ipv6" : "ip"} prefix-list ${name} seq ${rule} ${action} ${range}`];
 }

@@ -94,6 +94,11 @@ set protocols bgp neighbor fe80::be24:11ff:fe10:3011 remote-as '4210103011'
 set protocols bgp neighbor fe80::be24:11ff:fe10:3011 description 'terracp01'
 set protocols bgp neighbor fe80::be24:11ff:fe10:3011 timers holdtime '30'
 set protocols bgp neighbor fe80::be24:11ff:fe10:3011 timers keepalive '10'
+set policy route-map CLUSTER-103-NEXT-HOP-terracp01 rule 10 action 'permit'
+set policy route-map CLUSTER-103-NEXT-HOP-terracp01 rule 10 set ipv6-next-hop global 'fd00:103::11'
+set policy route-map CLUSTER-103-NEXT-HOP-terracp01 rule 10 set ipv6-next-hop prefer-global
+set protocols bgp neighbor fe80::be24:11ff:fe10:3011 address-family ipv6-unicast route-map import 'CLUSTER-103-NEXT-HOP-terracp01'
+set protocols bgp neighbor fe80::be24:11ff:fe10:3011 address-family ipv4-unicast route-map import 'CLUSTER-103-NEXT-HOP-terracp01'
 `,
     );
   });
