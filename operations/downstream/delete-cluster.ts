@@ -33,8 +33,11 @@ export async function deleteCluster(
   if (!(await clusterExists(kubectl, name, type))) return;
   const place = [type, name, "--namespace", name];
   report(`cluster ${name}: deleting its machines`);
-  // In the foreground: the object exists until everything that it owns is deleted.
-  await kubectl("delete", ...place, "--ignore-not-found", "--cascade=foreground", "--wait=false");
+  // Cluster API keeps a Cluster until it has deleted its parts in order. In the foreground, Kubernetes would delete them
+  // all at once, and a ProxmoxCluster can lose its credentials before its provider has released it.
+  // A TenantCluster only waits for its Cluster in the foreground. Crossplane deletes that one in the background.
+  const cascade = type === resourceTypes.cluster ? "background" : "foreground";
+  await kubectl("delete", ...place, "--ignore-not-found", `--cascade=${cascade}`, "--wait=false");
   for (let waited = 0; !(await watch(kubectl, place, "delete")); ) {
     waited += watchSeconds;
     const left = describeMachines(await machinesOf(kubectl, name));

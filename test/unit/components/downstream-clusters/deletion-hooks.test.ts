@@ -227,7 +227,8 @@ describe("hooks before downstream clusters are deleted", () => {
       "wait clusters": "met",
     });
     await run((await hooks("direct", [], engines)).cluster, plan.cluster as unknown as Inputs);
-    assert.ok(kubectl.commands.some((line) => line.startsWith("delete clusters.cluster.x-k8s.io media")));
+    // In the foreground, the ProxmoxCluster can stay indefinitely.
+    assert.ok(kubectl.commands.some((line) => /^delete clusters\S+ media .* --cascade=background /.test(line)));
   });
 
   it("refuse to delete a definition that is in use", async () => {
