@@ -37,7 +37,7 @@ API would reject, including unknown fields.
 Options
   --write           update the lists of the charts' top-level values in catalogue/charts/value-keys.json
   --from <folder>   use charts and API descriptions in a folder instead of downloading them
-  --published       only check that every chart, and every image in it or in other objects, can be downloaded
+  --published       only check that every chart, every provider of Cluster API and every image can be downloaded
   --help            show this text
 
 Exit code: 0 if all checks passed, 1 if a check failed, 2 if a download failed`;

@@ -2,8 +2,11 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { Unavailable } from "../../io/download.ts";
+import { download, Unavailable } from "../../io/download.ts";
 import { getManifest } from "../../io/registry.ts";
+import { providerManifests } from "./api/definition-sources.ts";
+import { readManifests } from "./api/manifests.ts";
+import { isBag } from "./chart-files.ts";
 import { render } from "./check.ts";
 import { imagesIn, manifestUrl } from "./images.ts";
 import type { PlannedChart } from "./planned.ts";
@@ -17,7 +20,8 @@ export interface ImageUser {
 }
 
 /**
- * Downloads and renders each chart, then requests the manifest of each image. Yields one result for each.
+ * Downloads and renders each chart, downloads the providers of Cluster API, then requests the manifest of each image.
+ * Yields one result for each.
  * @param own users of images other than charts
  * @param helm path of the program
  */
@@ -50,10 +54,30 @@ export async function* checkPublished(
   } finally {
     rmSync(project, { recursive: true, force: true });
   }
+  for (const [url, entry] of providersOf(own)) {
+    const problems = await problemsOf(async () => {
+      note({ entry, objects: readManifests((await download(url)).toString("utf8")).objects });
+      return [];
+    });
+    yield verdict(`${entry}: manifests ${url}`, problems, counts);
+  }
   for (const image of [...users.keys()].sort()) {
     const problems = await problemsOf(() => getManifest(manifestUrl(image)).then(() => []));
     yield verdict(`${[...(users.get(image) ?? [])].join(", ")}: image ${image}`, problems, counts);
   }
+}
+
+/** Returns the add-ons by the URLs of the manifests that they make an operator download. */
+function providersOf(own: readonly ImageUser[]): Map<string, string> {
+  return new Map(
+    own.flatMap(({ entry, objects }) =>
+      [objects]
+        .flat()
+        .filter(isBag)
+        .flatMap(providerManifests)
+        .map((url) => [url, entry] as const),
+    ),
+  );
 }
 
 async function problemsOf(check: () => Promise<string[]>): Promise<string[]> {

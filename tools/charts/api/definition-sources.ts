@@ -53,7 +53,7 @@ export function definitionUrls(sets: readonly ObjectSet[], charts: readonly Char
     const mine = known.filter(({ groups }) => groups.test(group));
     return mine.flatMap(({ versions, url }) => [...versions].map((one) => url(one, { group, version, plural })));
   };
-  return [...new Set(objects.flatMap((object) => [...registered(object), ...provided(object)]))].sort();
+  return [...new Set(objects.flatMap((object) => [...registered(object), ...providerManifests(object)]))].sort();
 }
 
 function versionsOf(name: string, charts: readonly ChartOfEntry[]): string[] {
@@ -67,7 +67,7 @@ function packaged(name: string, spec: unknown): string[] {
 }
 
 /** Returns the URL of the manifests that the Cluster API operator downloads for a provider. */
-function provided({ apiVersion, spec }: Bag): string[] {
+export function providerManifests({ apiVersion, spec }: Bag): string[] {
   if (!String(apiVersion).startsWith("operator.cluster.x-k8s.io/") || !isBag(spec)) return [];
   const url = isBag(spec.fetchConfig) ? String(spec.fetchConfig.url) : "";
   return /\/releases\/v[^/]+\/[^/]+\.yaml$/.test(url) ? [url.replace("/releases/", "/releases/download/")] : [];
