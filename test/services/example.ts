@@ -5,7 +5,6 @@ import { repositoryObjects } from "../../components/downstream-clusters/cluster-
 import { readStackFiles } from "../../config/load.ts";
 import type { KubernetesObject } from "../../facts/facts.ts";
 import { planCluster } from "../../stacks/plan/plan.ts";
-import { fetchDefinitions } from "../../tools/charts/api/api-sources.ts";
 import type { Servers } from "./servers.ts";
 
 const root = join(import.meta.dirname, "../..");
@@ -27,13 +26,6 @@ export function objectOf(objects: readonly KubernetesObject[], kind: string, nam
 /** Returns a copy with other addresses or paths. */
 export function replaced<T>(value: T, texts: Record<string, string>): T {
   return JSON.parse(Object.entries(texts).reduce((all, [from, to]) => all.replaceAll(from, to), JSON.stringify(value)));
-}
-
-/** Installs the definitions of custom resources from a URL. */
-export async function define(servers: Servers, url: string): Promise<void> {
-  const objects = await fetchDefinitions(join(root, ".orrery/charts"), url);
-  servers.apply(...objects.filter(({ kind }) => kind === "CustomResourceDefinition"));
-  servers.kubectl("wait --for condition=Established --timeout 100s crd --all");
 }
 
 /** Applies objects after their namespaces. */

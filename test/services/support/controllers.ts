@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import type { Chart, Values } from "../../../catalogue/addon.ts";
 import type { KubernetesObject } from "../../../facts/facts.ts";
 import { fetchDefinitions } from "../../../tools/charts/api/api-sources.ts";
@@ -37,6 +37,13 @@ export async function chartFolder(chart: Chart): Promise<string> {
 export async function manifests(name: string, url: string): Promise<KubernetesObject[]> {
   const file = localSource(name);
   return file ? parsed(readFileSync(file, "utf8")) : (fetchDefinitions(join(root, cache), url) as Promise<never>);
+}
+
+/** Installs the definitions of custom resources from a URL, or from the local source with its file name. */
+export async function define(servers: Servers, url: string): Promise<void> {
+  const objects = await manifests(basename(url), url);
+  servers.apply(...objects.filter(({ kind }) => kind === "CustomResourceDefinition"));
+  servers.kubectl("wait --for condition=Established --timeout 100s crd --all");
 }
 
 /** Returns the objects of a release, including definitions and hooks. */
