@@ -1,4 +1,8 @@
-/** Deletes a cluster without machines, with the controllers of Cluster API and the garbage collector of Kubernetes. */
+/**
+ * Deletes a cluster without machines, with the controllers of Cluster API and the garbage collector of Kubernetes.
+ * Needs etcd, kube-apiserver, kubectl, kube-controller-manager, the controllers capi, cabpt, cacppt, ipam and capmox,
+ * and the port 9443.
+ */
 import assert from "node:assert/strict";
 import { createServer } from "node:https";
 import { setTimeout as sleep } from "node:timers/promises";
