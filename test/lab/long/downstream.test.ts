@@ -158,6 +158,15 @@ describe("downstream clusters in the lab", () => {
     assert.match(JSON.stringify(bgp?.spec), /"localASN":4220101001,.*"peerASN":4200001000,"peerAddress":"10.10.40.1"/);
   });
 
+  for (const command of ["status sol", "up sol --only"]) {
+    it(`reports their add-ons in the result of ${command}`, async () => {
+      const summary = (await site.succeed(command)).sol?.summary;
+      assert.ok(summary?.kind === "cluster");
+      const states = new Map(summary.downstream[0]?.addons?.map(({ name, state }) => [name, state]));
+      assert.deepEqual([states.get("cilium"), states.get("capsule-proxy")], ["delivered", "delivered"]);
+    });
+  }
+
   it("makes the tenants' API available once capsule-proxy has an address", () => {
     const { objects } = cluster();
     const slice = objects["EndpointSlice.discovery.k8s.io/media/kube-media"];
