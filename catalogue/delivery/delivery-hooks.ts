@@ -29,13 +29,14 @@ import { type ProfileChart, waitForProfile } from "../../operations/addons/svelt
 import { type DeployedStack, ifLost } from "../../operations/guards/deployed-stack.ts";
 import { namespaceHooks } from "../../operations/guards/live-namespaces.ts";
 import { readOnce, resourceHook, whenKnown } from "../../operations/hooks/hooks.ts";
-import type { AddonPlan, ClusterFacts, Delivery } from "../addon.ts";
+import type { AddonPlan, ClusterFacts, Delivery, KubernetesObject } from "../addon.ts";
 import { catalogue } from "../addons/index.ts";
 import { namespacesOf } from "../namespaces.ts";
 import { cascade } from "./argocd.ts";
 import { updateDefinitions } from "./chart-definitions.ts";
 import { keepHook } from "./deletion-hook.ts";
 import { fluxNamespaceName } from "./flux.ts";
+import { waitForDefinition } from "./late-definitions.ts";
 import { gitHooks } from "./left-in-git.ts";
 import { releaseIn } from "./release-inputs.ts";
 import { fixedClaimsHook, quorumHook } from "./stateful-sets.ts";
@@ -183,6 +184,10 @@ export function deliveryHooks(name: string, args: DeliveryHooksArgs): DeliveryHo
     await removeRecords({ kubeconfig: config, namespace: releaseNamespace, name: releaseName });
   });
 
+  const defined = hook("defined", ({ newInputs }, config) =>
+    waitForDefinition(newInputs as KubernetesObject, addons, config),
+  );
+
   const objects = addons.flatMap((addon) => addon.objects).filter(({ kind }) => kind === "Namespace");
   const namespaces = [...objects.map(({ metadata }) => metadata), ...namespacesOf(addons)];
   const live = namespaceHooks(`${name}-platform`, {
@@ -217,7 +222,7 @@ export function deliveryHooks(name: string, args: DeliveryHooksArgs): DeliveryHo
       beforeDelete: [keep, git.remove, leaveFlux],
     },
     namespaces: { beforeCreate: [whole, live.namespace], beforeDelete: [keep, git.remove] },
-    objects: { beforeCreate: [live.inside], beforeDelete: [keep, git.remove] },
+    objects: { beforeCreate: [live.inside, defined], beforeDelete: [keep, git.remove] },
     secrets: {
       beforeCreate: [live.inside, fixedSecrets],
       beforeUpdate: [fixedSecrets],

@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Values, Workload } from "../../catalogue/addon.ts";
 import { mergeValues } from "../../catalogue/merge.ts";
+import { valueAt } from "../../config/schema-tree.ts";
 import { annotated } from "../../facts/annotated.ts";
 import type { KubernetesObject } from "../talos/interface.ts";
 import type { ClusterApi, Connection } from "./api.ts";
@@ -121,9 +122,18 @@ async function roll(
     chart: chart.name,
     version: chart.version,
   });
-  const failure = release.skipAwait ? undefined : await wait(api, workloads, release.timeout ?? 300, again);
+  const failure = isAwaited(release, chart) ? await wait(api, workloads, release.timeout ?? 300, again) : undefined;
   writeRevision(api, release, chart, revision, failure === undefined ? "deployed" : "failed");
   return { ...(releaseState(api, release) as Outcome), failure };
+}
+
+/**
+ * Helm does not wait for pods that can be unavailable in a rollout. On a single node, this applies to all pods of Cilium.
+ * Source: github.com/cilium/cilium, v1.20.5: install/kubernetes/cilium, `maxUnavailable` of the agents and of a single
+ * operator; helm.sh/helm, v3.20.2: pkg/kube/ready.go.
+ */
+function isAwaited({ skipAwait, values = {} }: ReleaseInputs, chart: LabChart): boolean {
+  return !skipAwait && !(chart.name === "cilium" && valueAt(values, ["operator", "replicas"]) === 1);
 }
 
 /** Applies the objects of a chart. Returns the keys of its workloads. */

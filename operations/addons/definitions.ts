@@ -1,4 +1,5 @@
 /** Definitions of custom resources in a running cluster. */
+import { tryUntil } from "../../machines/wait.ts";
 import { fieldManager, withKubectl } from "../clients/kubectl.ts";
 
 export async function applyDefinitions(addon: string, items: readonly unknown[], kubeconfig: string): Promise<void> {
@@ -15,4 +16,22 @@ export async function definedGroups(kubeconfig: string): Promise<ReadonlySet<str
   );
   // `customresourcedefinition.apiextensions.k8s.io/backends.gateway.envoyproxy.io`
   return new Set(names.split("\n").map((name) => name.replace(/^.*\/[^.]*\./, "").trim()));
+}
+
+/**
+ * Waits until the API server has a type: `CiliumNetworkPolicy.cilium.io`.
+ * @param workload that registers it
+ * @throws Error with the last answer of kubectl
+ */
+export async function waitForType(
+  type: string,
+  workload: { name: string; namespace: string },
+  timeoutSeconds: number,
+  kubeconfig: string,
+): Promise<void> {
+  const purpose = `${workload.name} has not registered ${type} after ${timeoutSeconds} seconds`;
+  await withKubectl(kubeconfig, purpose, async (kubectl) => {
+    const [problem] = await tryUntil(async () => void (await kubectl("get", type, "--output", "name")), timeoutSeconds);
+    if (problem) throw new Error(`${problem}; check its pods: kubectl get pods --namespace ${workload.namespace}`);
+  });
 }

@@ -28,7 +28,7 @@ describe("backup and restore on real Talos", () => {
   it("saves a snapshot that a drill can read, and refuses to restore it while etcd works", async () => {
     await cluster.createSecret("first");
     ({ snapshot } = await orrery("backup luna"));
-    cluster.dataCenter.env.PATH = `${process.env.PATH}:${dirname(testTool("etcd"))}`;
+    cluster.dataCenter.env.PATH += `:${dirname(testTool("etcd"))}`;
     const [{ kinds }] = (await orrery(`drill luna --from ${snapshot}`)).clusters;
     const count = async (kind: string) =>
       JSON.parse(await cluster.kubectl("get", kind, "-A", "-o", "json")).items.length;

@@ -15,7 +15,7 @@ import { nodeFlags } from "../../../tools/node-flags.js";
 import { installedPlugin, linkPlugin, wrapTalosPlugin } from "./plugins.ts";
 import { Power } from "./power.ts";
 import { talosForRealNodes, withoutAddons } from "./providers.ts";
-import { linkTools } from "./tools.ts";
+import { linkTools, pathWithoutAddons } from "./tools.ts";
 
 const fleet = join(import.meta.dirname, "../../../fleet/main.ts");
 
@@ -37,6 +37,7 @@ export async function openDataCenter(folder: string, talos: string, canUpgrade: 
     PULUMI_CONFIG_PASSPHRASE: "test",
     ORRERY_TOOLS: linkTools(join(folder, "wrapped-tools"), canUpgrade),
   };
+  env.PATH = pathWithoutAddons(join(folder, "bin"));
   const command = openCommand(lab.world, { ...process.env, ...env });
   const providers = lab.providers.map((provider) => {
     if (provider.name === "talos") return talosForRealNodes(provider, talos, canUpgrade);

@@ -1,12 +1,15 @@
-/** From Talos 1.14 on, `talosctl` generates the machine configurations instead of the provider. */
+/** Wrappers of the tools that the program runs. */
 import { cpSync, existsSync, mkdirSync, readdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { delimiter, join } from "node:path";
 import { minorNumber } from "../../../config/compatibility.ts";
 import { nodeFlags } from "../../../tools/node-flags.js";
 import { toolsFolder } from "../../../tools/setup/places.js";
 import { shellWords } from "./plugins.ts";
 
-/** Fills a folder with links to the user's tools, in which `talosctl` adapts configurations to containers. */
+/**
+ * Fills a folder with links to the user's tools, in which `talosctl` adapts configurations to containers. From Talos 1.14
+ * on, it generates them instead of the provider.
+ */
 export function linkTools(folder: string, canUpgrade: boolean): string {
   const source = toolsFolder(process.env);
   rmSync(folder, { recursive: true, force: true });
@@ -40,4 +43,16 @@ case $text in
   *) printf '%s\\n' "$text" ;;
 esac
 `;
+}
+
+/** Returns a PATH whose `kubectl` finds the kinds of Cilium. The program waits for them, but no operator registers them. */
+export function pathWithoutAddons(folder: string): string {
+  const { PATH = "" } = process.env;
+  const script = `#!/bin/sh
+case "$3 $4" in "get Cilium"*.cilium.io) exit 0 ;; esac
+PATH=${shellWords([PATH])} exec kubectl "$@"
+`;
+  mkdirSync(folder, { recursive: true });
+  writeFileSync(join(folder, "kubectl"), script, { mode: 0o755 });
+  return [folder, PATH].join(delimiter);
 }

@@ -198,7 +198,7 @@ describe("PlatformAddons", () => {
       "pulumi:providers:kubernetes": [],
     };
     for (const { type, name, createHooks } of tree) {
-      assert.deepEqual(createHooks, hooks[type] ?? ["sol-platform-live-namespace"], name);
+      assert.deepEqual(createHooks, hooks[type] ?? ["sol-platform-live-namespace", "sol-defined"], name);
     }
   });
 
