@@ -72,8 +72,10 @@ const template = (file: string) =>
   `{{ .Files.Get "${file}" | replace "\\n  annotations:\\n" "\\n  annotations:\\n    helm.sh/resource-policy: keep\\n" }}\n`;
 
 /** @throws Unavailable with the URL and the reason */
-export async function chartOfManifests({ name, version }: Chart, url: string): Promise<Buffer> {
-  const file = url.slice(url.lastIndexOf("/") + 1);
-  const text = (await download(url)).toString("utf8");
+export async function chartOfManifests(chart: Chart, url: string): Promise<Buffer> {
+  return packManifests(chart, url.slice(url.lastIndexOf("/") + 1), (await download(url)).toString("utf8"));
+}
+
+export function packManifests({ name, version }: Chart, file: string, text: string): Buffer {
   return packChart(name, version, { "templates/manifests.yaml": template(file), [file]: text });
 }

@@ -5,9 +5,9 @@
  * Needs Linux, Docker, kubectl, micromamba, 8 GiB of memory, and access to the Internet. support/driver.ts describes
  * how to use other nodes than Docker's.
  *
- * Proxmox VE and the Image Factory are simulated, and each VM starts a container. No add-on is installed, and a local
- * CNI replaces Cilium. The nodes get Orrery's machine configurations, except for the selector of the link, DNS
- * forwarding and the digest of the installer.
+ * Proxmox VE and the Image Factory are simulated, and each VM starts a container. Except in cilium.test.ts, no add-on is
+ * installed, and a local CNI replaces Cilium. The nodes get Orrery's machine configurations, except for the selector of
+ * the link, DNS forwarding and the digest of the installer.
  *
  * The lab's Talos provider sends its requests with talosctl. The test uses the real providers instead if they are
  * installed, and prints their paths:

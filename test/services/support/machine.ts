@@ -68,20 +68,31 @@ export class Machine {
   }
 
   connect(own: Port, other: Machine, theirs: Port, mtu: number): void {
-    const end = ({ name, macAddress }: Port, { pid }: Machine) => [
-      ...["name", name, "netns", pid, "mtu", String(mtu)],
-      ...(macAddress ? ["address", macAddress] : []),
-    ];
-    this.servers.run(["ip", "link", "add", ...end(own, this), "type", "veth", "peer", ...end(theirs, other)]);
-    for (const [machine, { name, addresses }] of [[this, own] as const, [other, theirs] as const]) {
-      for (const address of addresses) machine.ip(`address add ${address} dev ${name}`);
-      machine.ip(`link set ${name} up`);
-    }
+    this.servers.run(["ip", "link", "add", ...this.end(own, mtu), "type", "veth", "peer", ...other.end(theirs, mtu)]);
+    this.enable(own);
+    other.enable(theirs);
+  }
+
+  /** Connects the machine to a bridge in the network of the test. The bridge's new port ends with the machine. */
+  plug(own: Port, bridge: string, mtu: number): void {
+    const peer = ["name", `orrery${this.pid}`, "mtu", String(mtu)];
+    this.servers.run(["ip", "link", "add", ...peer, "type", "veth", "peer", ...this.end(own, mtu)]);
+    this.servers.run(["ip", "link", "set", `orrery${this.pid}`, "master", bridge, "up"]);
+    this.enable(own);
   }
 
   async stop(): Promise<void> {
     writeFileSync(join(this.cgroup, "cgroup.kill"), "1");
     await eventually(() => rmdirSync(this.cgroup));
+  }
+
+  private end({ name, macAddress }: Port, mtu: number): string[] {
+    return ["name", name, "netns", this.pid, "mtu", String(mtu), ...(macAddress ? ["address", macAddress] : [])];
+  }
+
+  private enable({ name, addresses }: Port): void {
+    for (const address of addresses) this.ip(`address add ${address} dev ${name}`);
+    this.ip(`link set ${name} up`);
   }
 
   private inside(command: string[]): string[] {

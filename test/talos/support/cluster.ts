@@ -6,10 +6,10 @@ import type { StackOutcome } from "../../../fleet/run/outcome.ts";
 import { talosctlPath } from "../../../machines/tools/required-tools.ts";
 import { run } from "../../../machines/tools/run-tool.ts";
 import { requireWithin } from "../../../machines/wait.ts";
-import { planCluster } from "../../../stacks/plan/plan.ts";
+import { type ClusterPlan, planCluster } from "../../../stacks/plan/plan.ts";
 import { TestSite } from "../../lab/support/site.ts";
 import { type DataCenter, openDataCenter } from "./data-center.ts";
-import type { Description } from "./driver.ts";
+import type { Description, Extra } from "./driver.ts";
 
 // biome-ignore lint/suspicious/noExplicitAny: stack files and Kubernetes objects
 type Open = any;
@@ -19,6 +19,7 @@ export class RealCluster {
   readonly site = new TestSite();
   readonly driver: Description;
   dataCenter!: DataCenter;
+  extras: readonly Extra[] = [];
 
   /** @param folder of an earlier run, whose nodes still run */
   constructor(driver: Description, folder?: string) {
@@ -34,12 +35,17 @@ export class RealCluster {
     );
   }
 
+  get plan(): ClusterPlan {
+    return planCluster("luna", readStackFiles(this.site.folder));
+  }
+
   get facts() {
-    return planCluster("luna", readStackFiles(this.site.folder)).facts;
+    return this.plan.facts;
   }
 
   async open(): Promise<void> {
-    this.dataCenter = await openDataCenter(this.site.folder, this.facts.release.talos, this.driver.canReboot);
+    const { site, facts, driver, extras } = this;
+    this.dataCenter = await openDataCenter(site.folder, facts.release.talos, driver.canReboot, extras);
   }
 
   edit(change: (config: Open) => void): void {

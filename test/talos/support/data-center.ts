@@ -12,6 +12,7 @@ import { openCommand } from "../../../lab/command/index.ts";
 import { openLab, siteOf } from "../../../lab/lab.ts";
 import { serveProvider } from "../../../lab/protocol/serve.ts";
 import { nodeFlags } from "../../../tools/node-flags.js";
+import type { Extra } from "./driver.ts";
 import { installedPlugin, linkPlugin, wrapTalosPlugin } from "./plugins.ts";
 import { Power } from "./power.ts";
 import { talosForRealNodes, withoutAddons } from "./providers.ts";
@@ -25,8 +26,9 @@ export type DataCenter = Awaited<ReturnType<typeof openDataCenter>>;
  * Opens the lab's Proxmox VE with a real node for each VM. The fleet program runs as it does on real hosts: without
  * `--lab`, in real time, and with the real `talosctl` and `kubectl`.
  * @param folder with the stack files
+ * @param extras of the nodes. With `cilium`, the real Kubernetes provider installs the add-ons from their real charts
  */
-export async function openDataCenter(folder: string, talos: string, canUpgrade: boolean) {
+export async function openDataCenter(folder: string, talos: string, canUpgrade: boolean, extras: readonly Extra[]) {
   const lab = await openLab({ folder: join(folder, "data-center"), site: siteOf(readStackFiles(folder)) });
   const state = join(folder, "state");
   mkdirSync(state, { recursive: true });
@@ -37,7 +39,9 @@ export async function openDataCenter(folder: string, talos: string, canUpgrade: 
     PULUMI_CONFIG_PASSPHRASE: "test",
     ORRERY_TOOLS: linkTools(join(folder, "wrapped-tools"), canUpgrade),
   };
-  env.PATH = pathWithoutAddons(join(folder, "bin"));
+  const runsAddons = extras.includes("cilium");
+  if (runsAddons) delete env.ORRERY_CHART_MIRROR;
+  else env.PATH = pathWithoutAddons(join(folder, "bin"));
   const command = openCommand(lab.world, { ...process.env, ...env });
   const providers = lab.providers.map((provider) => {
     if (provider.name === "talos") return talosForRealNodes(provider, talos, canUpgrade);
@@ -47,15 +51,17 @@ export async function openDataCenter(folder: string, talos: string, canUpgrade: 
   const served = await Promise.all(providers.map((provider) => serveProvider(provider, lab.world)));
   const attachments = providers.flatMap((provider, index) => {
     const [attachment, home] = [served[index]?.attachment ?? "", env.PULUMI_HOME ?? ""];
-    const program = ["talos", "command"].includes(provider.name) && installedPlugin(provider);
+    const isRequired = runsAddons && provider.name === "kubernetes";
+    const program = (isRequired || ["talos", "command"].includes(provider.name)) && installedPlugin(provider);
+    if (isRequired && !program) throw new Error(`run: pulumi plugin install resource kubernetes ${provider.version}`);
     if (!program) return [attachment];
     console.log(`The ${provider.name} provider is ${program}.`);
-    if (provider.name === "command") linkPlugin(home, provider, program);
+    if (provider.name !== "talos") linkPlugin(home, provider, program);
     else wrapTalosPlugin(home, provider, program, attachment.slice("talos:".length), canUpgrade);
     return [];
   });
   env.PULUMI_DEBUG_PROVIDERS = attachments.join(",");
-  const power = new Power(lab.world);
+  const power = new Power(lab.world, extras);
   /** Runs the fleet program, and returns its JSON. Its progress goes to the terminal. */
   async function runCommand(line: string) {
     const args = [...nodeFlags, fleet, ...line.split(" "), "--json", "--folder", folder];

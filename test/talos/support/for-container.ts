@@ -1,4 +1,4 @@
-import { driver } from "./driver.ts";
+import { describeDriver, driver } from "./driver.ts";
 
 /**
  * Adapts a patch or a configuration: a container has no physical link, Talos requires it to forward DNS, and the digest of
@@ -6,9 +6,12 @@ import { driver } from "./driver.ts";
  */
 export async function forContainer(text: string, canUpgrade: boolean): Promise<string> {
   const [pinned, installer] = text.match(/(\S+installer\S+)@sha256:[0-9a-f]+/) ?? [];
-  const adapted = text
-    .replaceAll("physical: true", "driver: veth")
-    .replace("forwardKubeDNSToHost: false", "forwardKubeDNSToHost: true");
+  const adapted = await withDnsForwarding(text.replaceAll("physical: true", "driver: veth"));
   if (!canUpgrade || !pinned || !installer) return adapted;
   return adapted.replace(pinned, `${installer}@${await driver("digest", installer)}`);
+}
+
+async function withDnsForwarding(text: string): Promise<string> {
+  const forwarding = text.replace("forwardKubeDNSToHost: false", "forwardKubeDNSToHost: true");
+  return forwarding === text || (await describeDriver()).canRunCilium ? text : forwarding;
 }

@@ -4,7 +4,7 @@ import { DataCenter } from "../../../lab/proxmox/datacenter.ts";
 import { detectedHardware, macAddresses } from "../../../lab/proxmox/vm-config.ts";
 import type { WorldRecord } from "../../../lab/world/state.ts";
 import type { World } from "../../../lab/world/world.ts";
-import { driver } from "./driver.ts";
+import { driver, type Extra } from "./driver.ts";
 
 const commands: Record<string, string> = {
   "vm.stop": "stop",
@@ -18,10 +18,12 @@ export class Power {
   readonly nodes = new Map<string, string>();
   private readonly dataCenter: DataCenter;
   private readonly following: Promise<void>;
+  private readonly extras: readonly Extra[];
   private next: number;
   private isOpen = true;
 
-  constructor(world: World) {
+  constructor(world: World, extras: readonly Extra[]) {
+    this.extras = extras;
     this.dataCenter = new DataCenter(world);
     this.next = world.state.records.length;
     for (const { vmId, config } of Object.values(this.dataCenter.state.vms)) this.nodes.set(`vm/${vmId}`, config.name);
@@ -56,6 +58,6 @@ export class Power {
     const { schematic = "", talosVersion = "" } = detectedHardware(this.dataCenter, vm).bootImage ?? {};
     this.nodes.set(subject, vm.config.name);
     const [mac = ""] = macAddresses(vm.config);
-    await driver("start", vm.config.name, mac, addresses, gateways, schematic, talosVersion);
+    await driver("start", vm.config.name, mac, addresses, gateways, schematic, talosVersion, this.extras.join());
   }
 }

@@ -1,0 +1,24 @@
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { archiveFile, chartsFolder } from "../../../catalogue/charts/archive.ts";
+import { packManifests } from "../../../catalogue/charts/repository.ts";
+import { run } from "../../../machines/tools/run-tool.ts";
+import { releasedCharts } from "../../../stacks/plan/charts.ts";
+import { localSource } from "../../services/support/controllers.ts";
+import type { RealCluster } from "./cluster.ts";
+
+/** Copies the charts that `ORRERY_TEST_SOURCES` has into the site. The program downloads the others. */
+export async function vendorLocalCharts({ site, plan }: RealCluster): Promise<void> {
+  const folder = join(site.folder, chartsFolder);
+  mkdirSync(folder, { recursive: true });
+  for (const { chart } of releasedCharts(plan)) {
+    const file = chart.manifests?.file;
+    const source = localSource(file ?? chart.name);
+    if (source && file) {
+      writeFileSync(join(folder, archiveFile(chart)), packManifests(chart, file, readFileSync(source, "utf8")));
+    } else if (source) {
+      const { code, stderr } = await run("helm", ["package", source, "--destination", folder]);
+      if (code !== 0) throw new Error(`cannot pack ${source}: ${stderr.trim()}`);
+    }
+  }
+}
