@@ -7,7 +7,7 @@ import { type Measurement, measure } from "./measure.ts";
 import { resultText, writePage } from "./page.ts";
 import { measurePlainPreview } from "./plain-preview.ts";
 
-const help = `Measures the program in the lab. Takes about twenty minutes on two cores.
+const help = `Measures the program in the lab. Takes about fifteen minutes on two cores.
 
 Usage
   npm run bench [-- options]
