@@ -65,9 +65,14 @@ export async function runMocked<T>(
   const call = ({ token, inputs }: pulumi.runtime.MockCallArgs) => functions[token]?.(inputs) ?? inputs;
   await pulumi.runtime.setMocks({ newResource, call }, "orrery", stack, preview, "organization");
   const resources = watch(settings.getMonitor());
-  const result = await program();
-  await settings.waitForRPCs();
-  return { result, resources };
+  try {
+    const result = await program();
+    await settings.waitForRPCs();
+    return { result, resources };
+  } finally {
+    // Otherwise, later tests of this process would also run in a preview.
+    settings._setIsDryRun(false);
+  }
 }
 
 /** Returns the value of an output once it is known. */
