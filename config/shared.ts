@@ -304,8 +304,8 @@ export const sharedSchema = z.strictObject({
       searchDomains: z.array(dnsName).default([]),
     })
     .default({ servers: ["2606:4700:4700::1111", "1.1.1.1"], searchDomains: [] }),
-  /** Time servers of all nodes. @default time.cloudflare.com */
-  ntpServers: z.array(timeServer).min(1).default(["time.cloudflare.com"]),
+  /** Time servers of all nodes, without NTS. @default those of DHCP, or time.cloudflare.com, with NTS from Talos 1.14 on */
+  ntpServers: z.array(timeServer).min(1).optional(),
   /** Global IPv6 prefixes for clusters that are reachable from outside. Cluster C gets the /64 number C of each. */
   ipv6GlobalPrefixes: z.array(globalCidr).default([]),
   /** The Proxmox firewall: [firewall.md](firewall.md). */

@@ -242,6 +242,8 @@ export interface DeployedNode {
   network?: Pick<AddressPlan, "bridge" | "vlanId">;
   /** IPv4 gateway of the VM's cloud-init drive. */
   bootGateway?: string;
+  /** Whether it gets Talos' own time server if the stack file names none. @default only if it has no configuration yet */
+  allowsDefaultTime?: true;
   /** SHA-256 of the machine configuration that was last applied. */
   configurationHash?: string;
   /** Address for Talos API requests; absent until the node has been configured. */

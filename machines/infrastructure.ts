@@ -23,6 +23,8 @@ export interface MachineDescription {
   /** Selector for the same disk, if its name can change between boots. @default none */
   systemDisk?: Record<string, string>;
   networkInterface: string;
+  /** Links that Orrery configures, as far as their names are known. */
+  linkNames: string[];
   labels: Record<string, string>;
 }
 

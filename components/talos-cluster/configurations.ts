@@ -10,7 +10,7 @@ import type { ClusterFacts, Deployed, MachineRequirement, NodePlan } from "../..
 import { generationOf } from "../../machines/config/checks/index.ts";
 import { documentForm, hasDocuments, olderForm } from "../../machines/config/forms/versions.ts";
 import { nodeConfiguration } from "../../machines/config/node-configuration.ts";
-import { clusterPatches } from "../../machines/config/patches.ts";
+import { clusterPatches, earlierForms } from "../../machines/config/patches.ts";
 import type { MachineContext } from "../../machines/infrastructure.ts";
 import { resolveTexts, type SecretKeys } from "../secrets/secret-references.ts";
 import { appliedConfiguration } from "./applied-configuration.ts";
@@ -38,21 +38,23 @@ type Patches = pulumi.Output<string[]>;
 /** Returns the secret configuration of each node, by name. */
 export function renderConfigurations(args: ConfigurationArgs, cluster: Cluster): Map<string, pulumi.Output<string>> {
   const { image, metalInstallers, vmInstallers, requirements = [], secretKeys = {}, facts, deployed } = args;
-  const forms = [false, true].map((isFirstForm) => clusterPatches({ ...args, requirements, isFirstForm }));
+  const forms = [{}, ...earlierForms].map((form) => clusterPatches({ ...args, requirements, ...form }));
   const configurations = facts.nodes.map((node) => {
     const installer = pulumi.output(metalInstallers?.[node.name] ?? vmInstallers?.[node.name] ?? image.installer);
-    const [current, first] = forms.map(
+    const [current, second, first] = forms.map(
       (patchesOf) => () => installer.apply((each) => pulumi.all(resolveTexts(patchesOf(node, each), secretKeys))),
-    ) as [() => Patches, () => Patches];
+    ) as [() => Patches, () => Patches, () => Patches];
     const before = deployed?.nodes.get(node.name);
     // Up to its own version, the provider's library reads all documents, and its text is that of deployed nodes.
     if (!hasDocuments(facts.release.talos)) {
       const generate = (patches: Patches) => withProvider(facts, node, patches, cluster);
-      return [node.name, appliedConfiguration(before, generate(current()), [() => generate(first())])] as const;
+      const earlier = [second, first].map((patches) => () => generate(patches()));
+      return [node.name, appliedConfiguration(before, generate(current()), earlier)] as const;
     }
-    const earlier = (facts.configurationVersion ? [current, first] : []).map(
+    const ofProvider = (facts.configurationVersion ? [second, first] : []).map(
       (patches) => () => formerText(facts, node, patches(), cluster),
     );
+    const earlier = [() => withTalosctl(facts, node, second(), cluster), ...ofProvider];
     return [node.name, appliedConfiguration(before, withTalosctl(facts, node, current(), cluster), earlier)] as const;
   });
   return new Map(configurations.map(([name, text]) => [name, pulumi.secret(text)]));

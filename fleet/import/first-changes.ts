@@ -1,11 +1,13 @@
 /** Lists what the first `up` after an import changes on the nodes. */
 import { messageOf } from "../../facts/message.ts";
+import { earlierForms } from "../../machines/config/patches.ts";
+import type { PatchForm } from "../../machines/config/types.ts";
 import { differencesOf, writtenDocuments } from "../../operations/import/differences.ts";
 import { listedChanges } from "../../operations/import/listed-changes.ts";
 import type { RunningNode } from "../../operations/import/running-node.ts";
 import { runsSystem, versionsIn } from "../../operations/upgrade/node-versions.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
-import { formatOf, plannedConfiguration } from "./planned-configuration.ts";
+import { formatOf, plannedConfiguration, timeRecordOf } from "./planned-configuration.ts";
 
 /** Returns the Talos version whose format the configurations of an imported cluster get. */
 export function importedFormat(plan: ClusterPlan, controlPlane: RunningNode): string {
@@ -25,15 +27,18 @@ export function firstChanges(plan: ClusterPlan, nodes: readonly RunningNode[]): 
 function changesOf(plan: ClusterPlan, node: RunningNode): string[] {
   const { name, talos, configuration, schematic } = node;
   const withoutDigest = (text: string) => text.replace(/(installer\S*)@sha256:[0-9a-f]{64}/, "$1");
-  const compare = (isFirstForm: boolean) => {
-    const planned = plannedConfiguration(plan, name, isFirstForm);
+  const nodes = new Map([[name, { address: node.address, ...timeRecordOf(configuration) }]]);
+  const deployed = { nodes, clusterNames: [], hasSecrets: true, urns: [] };
+  const compare = (form: PatchForm) => {
+    const planned = plannedConfiguration(plan, name, { ...form, deployed });
     const [own = [], next = []] = [configuration, planned].map(withoutDigest).map(writtenDocuments);
     return { planned, differences: differencesOf(own, next) };
   };
   try {
-    const { planned, differences } = compare(false);
-    // A node keeps the first form of Orrery's patches as long as nothing else changes.
-    const isUnchanged = differences.length === 0 || (!plan.config.kept && compare(true).differences.length === 0);
+    const { planned, differences } = compare({});
+    // A node keeps an earlier form of Orrery's patches as long as nothing else changes.
+    const forms = plan.config.kept ? [] : earlierForms;
+    const isUnchanged = differences.length === 0 || forms.some((form) => compare(form).differences.length === 0);
     const wanted = versionsIn(planned);
     const system = `Talos ${talos} ${schematic ? `with the schematic ${schematic}` : "without a schematic"}`;
     return [

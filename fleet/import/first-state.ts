@@ -7,6 +7,7 @@ import type { Survey } from "../../operations/import/survey.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import type { DeploymentResource } from "../state/format.ts";
 import { defaultProvider, withSchemaVersion } from "../state/private-fields.ts";
+import { timeRecordOf } from "./planned-configuration.ts";
 
 /** Returns the stack itself, and the mark of an unfinished import. */
 export function markedStack(name: StackName): DeploymentResource[] {
@@ -25,6 +26,7 @@ export function runningCluster(name: StackName, { facts }: ClusterPlan, survey: 
     type: types.talosCluster,
     custom: false,
     parent: rootOf(name),
+    outputs: { nodes: Object.fromEntries(survey.nodes.map((node) => [node.name, timeRecordOf(node.configuration)])) },
   };
   const plugin = createRequire(import.meta.url)("@pulumiverse/talos/package.json").pulumi;
   const talos = defaultProvider(name, types.talosProvider, plugin);

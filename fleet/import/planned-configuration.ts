@@ -2,17 +2,26 @@
 import { machineRequirements } from "../../catalogue/addon-plan.ts";
 import { installerOf } from "../../components/talos-image/image-plan.ts";
 import { minorNumber, supportedTalos } from "../../config/compatibility.ts";
-import type { NodePlan } from "../../facts/facts.ts";
+import type { DeployedNode, NodePlan } from "../../facts/facts.ts";
 import { documentForm, formOf } from "../../machines/config/forms/versions.ts";
 import { printedConfiguration } from "../../machines/config/printed-configuration.ts";
-import { changedPathsOf, documentsOf } from "../../operations/configuration/configuration-diff.ts";
+import { listAt } from "../../machines/config/stack-patches.ts";
+import { defaultTimeServer } from "../../machines/config/time-servers.ts";
+import type { PatchContext } from "../../machines/config/types.ts";
+import { changedPathsOf, documentsOf, mainDocumentOf } from "../../operations/configuration/configuration-diff.ts";
 import type { RunningNode } from "../../operations/import/running-node.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 
-export function plannedConfiguration(plan: ClusterPlan, name: string, isFirstForm = false): string {
+export function plannedConfiguration(plan: ClusterPlan, name: string, form: Partial<PatchContext> = {}): string {
   const node = nodeOf(plan, name);
-  const context = { ...plan, isFirstForm, requirements: machineRequirements(plan.addons) };
+  const context = { ...plan, ...form, requirements: machineRequirements(plan.addons) };
   return printedConfiguration(context, node, installerOf(plan.facts.release, node));
+}
+
+/** Returns the record for the state with which a node keeps Talos' default time server, if its configuration names it. */
+export function timeRecordOf(configuration: string): Pick<DeployedNode, "allowsDefaultTime"> {
+  const servers = listAt<string>(mainDocumentOf(configuration), "machine.time.servers");
+  return servers.includes(defaultTimeServer) ? {} : { allowsDefaultTime: true };
 }
 
 /**

@@ -10,7 +10,8 @@ interface CommonSettings {
   /** Whether the network plugin is that of Talos or of another tool. @default false */
   hasOtherCni?: boolean;
   resolver: MachineSection["network"];
-  ntpServers: string[];
+  /** @default those of Talos */
+  ntpServers?: string[] | undefined;
   kubelet: MachineSection["kubelet"];
   registryMirrors: SharedConfig["registryMirrors"];
   registryCredentials?: ClusterConfig["machine"]["registryCredentials"];
@@ -24,7 +25,7 @@ export function commonPatches(settings: CommonSettings): { base: MachinePatch[];
   const { addresses, ranges, resolver, ntpServers, kubelet, registryMirrors, registryCredentials } = settings;
   return {
     base: [
-      { machine: { network: resolver, time: { servers: ntpServers } } },
+      { machine: { network: resolver, ...(ntpServers && { time: { servers: ntpServers } }) } },
       // A loopback must not become the address of a node.
       { machine: { kubelet: { ...kubelet, nodeIP: { validSubnets: addresses.nodeSubnets.map(({ cidr }) => cidr) } } } },
       settings.hasOtherCni

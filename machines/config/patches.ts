@@ -18,16 +18,24 @@ import { hostnamePatch, interfacesPatch, resolverOf } from "./node-network.ts";
 import { removeDoubleDeletions } from "./patch-deletions.ts";
 import { exemptionLists, removeDoubleEntries, replaceDefaults } from "./patch-lists.ts";
 import { withoutIdleDeletions, withoutRepeats } from "./repeated-settings.ts";
+import { advertisementsPatch, withoutAutomaticAddresses } from "./router-advertisements.ts";
 import { isWritten, type PlacedPatch, type Plain, stackPatches, volumePath } from "./stack-patches.ts";
 import { featuresPatch, installPatch, selectedDiskPatch, sysctlsPatch, watchdogPatch } from "./system.ts";
-import type { Patch, PatchContext } from "./types.ts";
+import { timeServersOf } from "./time-servers.ts";
+import type { Patch, PatchContext, PatchForm } from "./types.ts";
+
+/** The patches of earlier versions of Orrery, the newest first. Installed nodes keep them until they change. */
+export const earlierForms: readonly PatchForm[] = [
+  { acceptsAdvertisements: true },
+  { acceptsAdvertisements: true, isFirstForm: true },
+];
 
 /** Returns a function for the patches of a node, as YAML. Common patches are only formatted once. */
 export function clusterPatches(context: PatchContext): (node: NodePlan, installer: string) => string[] {
   const patchesOf = placedClusterPatches(context);
   const texts = new WeakMap<object, string>();
   return (node, installer) =>
-    mergedPatches(patchesOf(node, installer), context, node.role).map(({ content }) => {
+    finalPatches(patchesOf(node, installer), context, node).map(({ content }) => {
       const [text = ""] = texts.has(content) ? [texts.get(content)] : patchTexts([content]);
       texts.set(content, text);
       return text;
@@ -37,12 +45,18 @@ export function clusterPatches(context: PatchContext): (node: NodePlan, installe
 /** Returns a function for the patches of a node with their places, before {@link mergedPatches}. */
 export function placedClusterPatches(context: PatchContext): (node: NodePlan, installer: string) => PlacedPatch[] {
   const { config, requirements } = context;
-  const worker = clusterWidePatches(context);
-  const common = { worker, controlplane: [...worker, ...controlPlanePatches(context)] };
+  const byTimeServers = new Map<string | undefined, Patch[]>();
+  const ofControlPlanes = controlPlanePatches(context);
+  const common = (node: NodePlan): Patch[] => {
+    const servers = timeServersOf(context, node);
+    const worker = byTimeServers.get(servers?.join()) ?? clusterWidePatches(context, servers);
+    byTimeServers.set(servers?.join(), worker);
+    return node.role === "worker" ? worker : [...worker, ...ofControlPlanes];
+  };
   const ownPatches = (node: NodePlan, installer: string): Patch[] =>
     node.isKept
       ? keptNodePatches(context, node, installer)
-      : [...common[node.role], ...nodePatches(context, node, installer)];
+      : [...common(node), ...nodePatches(context, node, installer)];
   return (node, installer) => [
     ...[...ownPatches(node, installer), ...requiredPatches(requirements, node)].map((patch): PlacedPatch => {
       const content = patch as Plain;
@@ -53,8 +67,18 @@ export function placedClusterPatches(context: PatchContext): (node: NodePlan, in
   ];
 }
 
+/** Returns the patches that a node gets. */
+export function finalPatches(
+  patches: readonly PlacedPatch[],
+  context: PatchContext,
+  node: NodePlan,
+): readonly PlacedPatch[] {
+  const merged = mergedPatches(patches, context, node.role);
+  return context.acceptsAdvertisements ? merged : withoutAutomaticAddresses(merged, node);
+}
+
 /**
- * Returns the patches that Talos gets: those of the stack file replace the default name and time servers, add to the
+ * Returns the merged patches: those of the stack file replace the default name and time servers, add to the
  * settings of containerd, double no entry of a list, and use the flag of their family for the size of pod ranges.
  */
 export function mergedPatches(
@@ -87,7 +111,7 @@ export function leastMerged(patches: readonly PlacedPatch[]): readonly PlacedPat
   return copies;
 }
 
-function clusterWidePatches(context: PatchContext): Patch[] {
+function clusterWidePatches(context: PatchContext, ntpServers: string[] | undefined): Patch[] {
   const { facts, shared, config } = context;
   const { machine } = config;
   const { podSubnets, serviceSubnets } = facts.addresses;
@@ -96,7 +120,7 @@ function clusterWidePatches(context: PatchContext): Patch[] {
     ranges: { podSubnets, serviceSubnets },
     hasOtherCni: hasOtherCni(config),
     resolver: resolverOf(context),
-    ntpServers: machine.ntpServers ?? shared.ntpServers,
+    ntpServers,
     kubelet: { extraConfig: { maxParallelImagePulls: 5, serializeImagePulls: false } },
     registryMirrors: { ...factoryMirror(facts.release), ...shared.registryMirrors, ...machine.registryMirrors },
     registryCredentials: machine.registryCredentials,
@@ -124,6 +148,7 @@ export function nodePatches(context: PatchContext, node: NodePlan, installer: st
       ? selectedDiskPatch(machine.systemDisk, installer)
       : installPatch(machine, installer),
     nodeObjectPatch(context.facts, node, machine),
+    context.acceptsAdvertisements ? undefined : advertisementsPatch(context, node, machine),
     sysctls && { machine: { sysctls } },
     ...userVolumePatches(context, node),
     watchdogPatch(node),

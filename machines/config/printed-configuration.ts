@@ -6,7 +6,7 @@ import type { NodePlan } from "../../facts/facts.ts";
 import { reasonOf } from "../tools/run-tool.ts";
 import { generationOf } from "./checks/index.ts";
 import { kindOf } from "./forms/sections.ts";
-import { mergedPatches, placedClusterPatches } from "./patches.ts";
+import { finalPatches, placedClusterPatches } from "./patches.ts";
 import { clusterSecrets } from "./reserved-settings.ts";
 import { parseConfiguration } from "./talos-yaml.ts";
 import { generate, standInFor } from "./talosctl-generate.ts";
@@ -17,7 +17,7 @@ import type { PatchContext } from "./types.ts";
  * @throws Error if `talosctl` is not installed or fails
  */
 export function printedConfiguration(context: PatchContext, node: NodePlan, installer: string): string {
-  const patches = mergedPatches(placedClusterPatches(context)(node, installer), context, node.role);
+  const patches = finalPatches(placedClusterPatches(context)(node, installer), context, node);
   const contents = patches.map(({ content }) => content);
   const { text, error } = generate(generationOf(context.facts, node), contents);
   if (text === undefined) {

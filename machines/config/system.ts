@@ -3,7 +3,7 @@ import type { ClusterFacts, NodePlan } from "../../facts/facts.ts";
 import type { MachineDescription } from "../infrastructure.ts";
 import type { ConfigDocument, MachinePatch } from "./types.ts";
 
-/** Enables routing on every node, and disables automatic addresses. */
+/** Enables routing on every node, and disables automatic addresses on links that are created later. */
 export function sysctlsPatch({ addresses }: ClusterFacts): MachinePatch {
   const ipv6 = addresses.nodeSubnets.some(({ family }) => family === "ipv6");
   const ipv4 = addresses.nodeSubnets.some(({ family }) => family === "ipv4");

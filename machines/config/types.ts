@@ -95,7 +95,11 @@ export interface PatchContext {
   deployed?: Deployed;
   /** Whether VMs install to `/dev/sda`, name servers keep their order, and lists keep harmless double entries. @default false */
   isFirstForm?: boolean;
+  /** Whether links accept router advertisements, and etcd can use automatic addresses, as up to Orrery 1.0. @default false */
+  acceptsAdvertisements?: boolean;
 }
+
+export type PatchForm = Pick<PatchContext, "isFirstForm" | "acceptsAdvertisements">;
 
 /** Facts for the configuration of a BGP daemon. */
 export interface SpeakerFacts {

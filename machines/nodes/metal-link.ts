@@ -51,6 +51,12 @@ export function linkName({ interface: name, vlanId }: MetalLink): string | undef
   return name === undefined || vlanId === undefined ? name : `${name}.${vlanId}`;
 }
 
+/** Returns the names of the link and of its VLAN, without a name that Talos shortens. */
+export function knownLinkNames({ interface: name, vlanId }: MetalLink): string[] {
+  if (name === undefined) return [];
+  return vlanId === undefined || name.length > longestParent ? [name] : [name, `${name}.${vlanId}`];
+}
+
 /** @param path of the machine: `metal[0]` */
 export function metalLinkProblems(
   metal: MetalNode,

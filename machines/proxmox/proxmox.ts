@@ -15,15 +15,25 @@ const installDisk = "/dev/sda";
  */
 const systemDisk = { busPath: "*/virtio*:0:0:0" };
 
+/** Predictable names contain the PCI slot: net0 to net5 are ens18 to ens23. Further devices are on another bus. */
+const firstSlot = 18;
+const adjacentSlots = 6;
+
 export const proxmox: { own: OwnMachines; clusterApi: ClusterApiMachines } = {
   own: {
-    describe: ({ vm, image }, { platform, kernelArguments }) => ({
-      installDisk,
-      systemDisk,
-      // The predictable name of the first interface on q35 is ens18.
-      networkInterface: hasKernelLinkNames(platform, image?.kernelArguments ?? kernelArguments) ? "eth0" : "ens18",
-      labels: vm ? topology(vm.host) : {},
-    }),
+    describe: ({ vm, image, settings }, { platform, kernelArguments }) => {
+      const hasKernelNames = hasKernelLinkNames(platform, image?.kernelArguments ?? kernelArguments);
+      const nameOf = (index: number) => (hasKernelNames ? `eth${index}` : `ens${firstSlot + index}`);
+      const devices = 1 + (settings.networkDevices?.length ?? 0);
+      const named = hasKernelNames ? devices : Math.min(devices, adjacentSlots);
+      return {
+        installDisk,
+        systemDisk,
+        networkInterface: nameOf(0),
+        linkNames: Array.from({ length: named }, (_, index) => nameOf(index)),
+        labels: vm ? topology(vm.host) : {},
+      };
+    },
     // Plans do not need the provider's SDK.
     create: (...args) => (require("./vm.ts") as typeof import("./vm.ts")).createVm(...args),
   },

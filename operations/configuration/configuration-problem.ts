@@ -4,6 +4,7 @@ import { movableVolumes, ownPartitions } from "../../machines/nodes/system-parti
 import type { RunningCluster } from "../clients/cluster-tools.ts";
 import type { Talosctl } from "../clients/talosctl.ts";
 import { controlPlanesOf, type GateNode } from "../health/health.ts";
+import { advertisementProblem } from "./advertisement-problem.ts";
 import { documentsOf, mainDocumentOf } from "./configuration-diff.ts";
 
 /** Returns why a running node cannot get a configuration; undefined if it can. */
@@ -20,7 +21,8 @@ export async function configurationProblem(
     systemDiskProblem(running, next) ??
     partitionProblem(running, next) ??
     (node.role === "worker" || isNew || allowsPluginChange ? undefined : networkPluginProblem(running, next)) ??
-    (await linkProblem(node, running, next, talosctl));
+    (await linkProblem(node, running, next, talosctl)) ??
+    (await advertisementProblem(node, running, next, talosctl));
   const ranges = rangeProblem(running, next);
   if (own || !ranges) return own;
   // A node that was added together with other ranges can still get those of the cluster.

@@ -1,4 +1,5 @@
 /** Lists the host names that the nodes and pods of a cluster, and its downstream clusters, must resolve. */
+
 import { isIP } from "node:net";
 import type { AddonPlan } from "../../../catalogue/addon.ts";
 import type { ClusterConfig, SharedConfig } from "../../../config/index.ts";
@@ -6,6 +7,7 @@ import { leavesOf } from "../../../config/leaves.ts";
 import { pathOf } from "../../../config/problems.ts";
 import type { ClusterFacts } from "../../../facts/facts.ts";
 import { resolverOf } from "../../../machines/config/node-network.ts";
+import { defaultTimeServer } from "../../../machines/config/time-servers.ts";
 import type { Downstream } from "../downstream/downstream.ts";
 import { addonsOf } from "../downstream/implied-addons.ts";
 import { offersOf } from "../downstream/management.ts";
@@ -62,7 +64,7 @@ function nodeTargets({ facts, config: { machine }, shared }: PlannedCluster): Ta
   const { image } = facts.release;
   const registry = image.source === "factory" ? new URL(image.url).host : (image.repository.split("/")[0] ?? "");
   const mirrors = { ...shared.registryMirrors, ...machine.registryMirrors };
-  const [timeServer, fallback] = machine.ntpServers ?? shared.ntpServers;
+  const [timeServer, fallback] = machine.ntpServers ?? shared.ntpServers ?? [defaultTimeServer];
   return [
     { target: registry in mirrors || "*" in mirrors ? undefined : registry, path: "release", user: nodesUser },
     { target: fallback ? undefined : timeServer, path: "machine.ntpServers", user: nodesUser },

@@ -39,6 +39,7 @@ import { clusterLabel, sorted } from "../../../facts/downstream-names.ts";
 import { factoryMirror } from "../../../facts/factory-mirror.ts";
 import type { DeployedDownstream } from "../../../facts/facts.ts";
 import { checkDownstreamConfigurations } from "../../../machines/config/checks/downstream.ts";
+import { defaultTimeServer } from "../../../machines/config/time-servers.ts";
 import { clusterApiMachines } from "../../../machines/infrastructures.ts";
 import { accessWarnings, type DeployedAccess, withAccess } from "../../../machines/proxmox/cluster-api-access.ts";
 import type { MachineTemplate } from "../../../machines/proxmox/vm-template.ts";
@@ -270,7 +271,8 @@ function argsOf(
     ...(downstream.login ? { oidc: config.machine.oidc } : {}),
     ...placeOf(downstream, shared),
     dnsServers: downstream.network.dnsServers ?? shared.dns.servers.filter((address) => !address.includes(":")),
-    ntpServers: shared.ntpServers,
+    // Another patch would replace all machines, and `render` has no state that shows whether a cluster exists.
+    ntpServers: shared.ntpServers ?? [defaultTimeServer],
     registryMirrors: { ...factoryMirror(target.release), ...shared.registryMirrors },
     downstream,
   };

@@ -1,7 +1,58 @@
 import assert from "node:assert/strict";
 import { describe, it } from "mocha";
+import { nodeRecords } from "../../../../components/talos-cluster/node-records.ts";
+import type { DeployedNode } from "../../../../facts/facts.ts";
+import { timeRecordOf } from "../../../../fleet/import/planned-configuration.ts";
 import { printedConfiguration } from "../../../../machines/config/printed-configuration.ts";
 import { planCase } from "../../stacks/plan/cases.ts";
+import { document, generated, generatedDocuments, planned } from "./planned.ts";
+
+describe("Talos' default time server", () => {
+  for (const release of ["old", "next"]) {
+    it(`is only in the configuration of a new node if the stack file names it, in the release ${release}`, () => {
+      assert.equal(generated({ release }).machine.time, undefined);
+      for (const ntpServers of [["time.cloudflare.com"], ["192.168.1.1"]]) {
+        assert.deepEqual(generated({ release, machine: { ntpServers } }).machine.time, { servers: ntpServers });
+      }
+    });
+  }
+
+  it("is added to a patch for NTS, which Talos would ignore without a server", () => {
+    const patches = [document("TimeSyncConfig", { ntp: { useNTS: false } })];
+    const documents = generatedDocuments({ release: "next", machine: { patches } });
+    const { ntp } = documents.find(({ kind }) => kind === "TimeSyncConfig");
+    assert.deepEqual(ntp, { servers: ["time.cloudflare.com"], useNTS: false });
+  });
+
+  it("can still be deleted by a patch", () => {
+    const patches = [{ machine: { time: { $patch: "delete" } } }];
+    for (const release of ["old", "next"]) {
+      assert.equal(generated({ release, machine: { patches } }).machine.time, undefined);
+    }
+  });
+
+  it("stays in the configuration of a node that has it, and never gets into another one", () => {
+    const { plan } = planned({});
+    const node = plan?.facts.nodes[0];
+    assert.ok(plan && node);
+    /** Returns for two runs whether the configuration names the server. */
+    const runs = (first?: DeployedNode) => {
+      let before = first;
+      return [1, 2].map(() => {
+        const nodes = new Map(before ? [[node.name, before]] : []);
+        const deployed = { nodes, clusterNames: [], hasSecrets: true, urns: [] };
+        before = { address: "192.168.1.11", ...nodeRecords(plan.facts, deployed)[node.name] };
+        return printedConfiguration({ ...plan, deployed, requirements: [] }, node, "i:v1").includes("time.cloudflare");
+      });
+    };
+    const imported = (machine: object) => ({ address: "192.168.1.11", ...timeRecordOf(JSON.stringify({ machine })) });
+    assert.deepEqual(runs(), [false, false]);
+    assert.deepEqual(runs({ vmId: 101011 }), [false, false]);
+    assert.deepEqual(runs({ address: "192.168.1.11" }), [true, true]);
+    assert.deepEqual(runs(imported({})), [false, false]);
+    assert.deepEqual(runs(imported({ time: { servers: ["time.cloudflare.com"] } })), [true, true]);
+  });
+});
 
 describe("a PTP device", () => {
   it("is the only time source of the nodes", () => {

@@ -32,9 +32,6 @@ machine:
       - fd00::53
     searchDomains:
       - example.net
-  time:
-    servers:
-      - time.cloudflare.com
 ---
 machine:
   kubelet:
@@ -135,6 +132,10 @@ machine:
         - key: dedicated
           value: test
           effect: NoSchedule
+---
+machine:
+  sysctls:
+    net.ipv6.conf.eth0.accept_ra: "0"
 ---
 machine:
   sysctls:

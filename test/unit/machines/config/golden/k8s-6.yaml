@@ -27,9 +27,6 @@ machine:
     nameservers:
       - 10.0.60.2
     disableSearchDomain: true
-  time:
-    servers:
-      - time.cloudflare.com
 ---
 machine:
   kubelet:

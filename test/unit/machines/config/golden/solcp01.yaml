@@ -32,9 +32,6 @@ machine:
       - 1.1.1.1
       - 2606:4700:4700::1111
     disableSearchDomain: true
-  time:
-    servers:
-      - time.cloudflare.com
 ---
 machine:
   kubelet:
@@ -81,10 +78,10 @@ cluster:
 ---
 cluster:
   etcd:
-    advertisedSubnets:
-      - fd00:101::/64
     extraArgs:
       listen-metrics-urls: http://[::]:2381
+    advertisedSubnets:
+      - fd00:101::11/128
 ---
 machine:
   network:
@@ -126,6 +123,10 @@ machine:
     orrery/pool: cp
     topology.kubernetes.io/region: proxmox
     topology.kubernetes.io/zone: pve01
+---
+machine:
+  sysctls:
+    net.ipv6.conf.eth0.accept_ra: "0"
 ---
 apiVersion: v1alpha1
 kind: ExtensionServiceConfig

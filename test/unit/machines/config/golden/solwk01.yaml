@@ -32,9 +32,6 @@ machine:
       - 1.1.1.1
       - 2606:4700:4700::1111
     disableSearchDomain: true
-  time:
-    servers:
-      - time.cloudflare.com
 ---
 machine:
   kubelet:
@@ -97,6 +94,10 @@ machine:
     orrery/pool: wk
     topology.kubernetes.io/region: proxmox
     topology.kubernetes.io/zone: pve02
+---
+machine:
+  sysctls:
+    net.ipv6.conf.eth0.accept_ra: "0"
 ---
 apiVersion: v1alpha1
 kind: ExtensionServiceConfig

@@ -943,6 +943,7 @@ describe("downstream clusters of a stack", () => {
   it("reject a patch that Talos cannot use", () => {
     const problemsWith = (patch: object) => problemsOf({ proxmox, clusters: { media: { id: 1, patches: [patch] } } });
     assert.deepEqual(problemsWith({ machine: { sysctls: { "vm.swappiness": "1" } } }), []);
+    assert.deepEqual(problemsWith({ machine: { time: { $patch: "delete" } } }), []);
     assert.deepEqual(problemsWith({ sysctls: { "vm.swappiness": "1" } }), [
       `downstream.clusters.media.patches[0].sysctls: "sysctls" is not a key of Talos' machine configuration (expected version, debug, persist, machine or cluster, or a document with apiVersion and kind; "sysctls" belongs in machine)`,
     ]);
