@@ -6,6 +6,7 @@ import { attachVolumes, type DiskHost } from "./attachments.ts";
 import { reconcileClusters } from "./cluster-api/controllers.ts";
 import { assignAddresses, forwardEvents } from "./cluster-api/events.ts";
 import type { Hypervisor } from "./cluster-api/hypervisor.ts";
+import { downstreamKey, parseClusterKey } from "./cluster-keys.ts";
 import { runCrossplane } from "./crossplane/crossplane.ts";
 import { runInside } from "./downstream/controllers.ts";
 import { argocdFor } from "./engines/argocd.ts";
@@ -35,7 +36,7 @@ export class Clusters {
   diskHost?: DiskHost;
   /** Time and revision of the world at which the controllers of a cluster had nothing left to do. */
   private readonly settled = new Map<string, string>();
-  /** Running nodes by the ID of a downstream cluster: `<ID of the management cluster>/<name>`. */
+  /** Running nodes by the key of a downstream cluster. */
   private readonly downstreamNodes = new Map<string, RunningNode[]>();
 
   private readonly repositories: Repositories | undefined;
@@ -57,7 +58,7 @@ export class Clusters {
   /** Runs the controllers of a cluster, as of the current time. */
   refresh(id: string): void {
     // The management cluster runs those of its downstream clusters.
-    const [clusterId = id] = id.split("/");
+    const { clusterId } = parseClusterKey(id);
     const present = () => `${this.world.clock.nowMs} ${this.world.revision}`;
     const before = present();
     if (this.settled.get(clusterId) === before) return;
@@ -67,23 +68,24 @@ export class Clusters {
 
   private runControllers(clusterId: string): void {
     const api = this.api(clusterId);
+    const inside = (name: string) => this.api(downstreamKey(clusterId, name));
     api.finishNamespaces();
     refreshWorkloads(api, this.machines.runningNodes(clusterId));
-    deliver(api, this.repositories, (name) => (isRegistered(api, name) ? this.api(`${clusterId}/${name}`) : undefined));
+    deliver(api, this.repositories, (name) => (isRegistered(api, name) ? inside(name) : undefined));
     runStatefulSets(api, this.machines.runningNodes(clusterId));
     publishRootCa(api, this.machines.runningNodes(clusterId));
     provisionVolumes(api);
     if (this.diskHost) attachVolumes(api, this.diskHost);
     runCrossplane(api);
-    const made = reconcileClusters(api, this.hypervisors, (name) => this.api(`${clusterId}/${name}`));
+    const made = reconcileClusters(api, this.hypervisors, inside);
     for (const { cluster, nodes } of made) {
       const { name } = cluster.metadata;
-      this.downstreamNodes.set(`${clusterId}/${name}`, nodes);
+      this.downstreamNodes.set(downstreamKey(clusterId, name), nodes);
       if (nodes.length === 0) continue;
-      refreshDownstream(api, this.api(`${clusterId}/${name}`), cluster, nodes);
-      runInside(api, this.api(`${clusterId}/${name}`), name, this.repositories);
+      refreshDownstream(api, inside(name), cluster, nodes);
+      runInside(api, inside(name), name, this.repositories);
     }
-    pushSecrets(api, (name) => this.api(`${clusterId}/${name}`));
+    pushSecrets(api, inside);
     const names = new Set(made.map(({ cluster }) => cluster.metadata.name));
     this.forget((home, name) => home === clusterId && name !== undefined && !names.has(name));
     const { clock, state } = this.world;
@@ -97,7 +99,7 @@ export class Clusters {
   private forget(isGone: (clusterId: string, downstream?: string) => boolean): void {
     const { clusters } = this.world.part("kubernetes", () => ({ clusters: {} }));
     for (const key of Object.keys(clusters)) {
-      const [clusterId = "", downstream] = key.split("/");
+      const { clusterId, downstream } = parseClusterKey(key);
       if (isGone(clusterId, downstream)) delete clusters[key];
     }
   }

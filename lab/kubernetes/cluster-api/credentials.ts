@@ -8,6 +8,7 @@ import { encode } from "../../talos/client-credentials.ts";
 import type { KubernetesObject } from "../../talos/interface.ts";
 import type { World } from "../../world/world.ts";
 import type { ClusterApi } from "../api.ts";
+import { downstreamKey } from "../cluster-keys.ts";
 
 /** A cluster that is created again has other credentials. */
 const placeholder = (what: string, { metadata }: KubernetesObject) => encode(`${what} of ${metadata.uid}`);
@@ -45,7 +46,7 @@ export function downstreamFor(world: World, certificate: string): string | undef
     const cluster = Object.values(objects).find(
       (object) => object.kind === "Cluster" && placeholder("certificate", object) === certificate,
     );
-    if (cluster) return `${home}/${cluster.metadata.name}`;
+    if (cluster) return downstreamKey(home, cluster.metadata.name);
   }
   return undefined;
 }

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { cpSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { renderStack } from "../../../fleet/render/render-stack.ts";
+import { parseClusterKey } from "../../../lab/kubernetes/cluster-keys.ts";
 import { TestRepository } from "../support/repository.ts";
 import { TestSite } from "../support/site.ts";
 
@@ -20,7 +21,7 @@ describe("downstream clusters that Git takes over", () => {
 
   function objects(downstream?: string): string[] {
     const clusters = Object.entries(site.world().parts.kubernetes?.clusters ?? {});
-    return Object.keys(clusters.find(([key]) => key.split("/")[1] === downstream)?.[1].objects ?? {});
+    return Object.keys(clusters.find(([key]) => parseClusterKey(key).downstream === downstream)?.[1].objects ?? {});
   }
 
   /** Changes the clusters in the stack file, renders and pushes them. Pulumi does not run. */

@@ -4,6 +4,7 @@ import { dirname, join } from "node:path";
 import { stringify } from "yaml";
 import type { Display } from "../../../fleet/progress/display.ts";
 import { renderStack } from "../../../fleet/render/render-stack.ts";
+import { parseClusterKey } from "../../../lab/kubernetes/cluster-keys.ts";
 import type { ClusterState } from "../../../lab/kubernetes/state.ts";
 import type { VmState } from "../../../lab/proxmox/state.ts";
 import { callInFolder } from "../../../lab/tools/folder.ts";
@@ -102,7 +103,9 @@ describe("downstream clusters in the lab", () => {
 
   /** Returns the management cluster, or one of its downstream clusters. */
   function cluster(name?: string, world: WorldState = site.world()): ClusterState {
-    const found = Object.entries(world.parts.kubernetes?.clusters ?? {}).find(([key]) => key.split("/")[1] === name);
+    const found = Object.entries(world.parts.kubernetes?.clusters ?? {}).find(
+      ([key]) => parseClusterKey(key).downstream === name,
+    );
     assert.ok(found, `there is no cluster ${name ?? "that makes clusters"}`);
     return found[1];
   }

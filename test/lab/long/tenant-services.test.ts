@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { parse } from "yaml";
 import { ClusterApi } from "../../../lab/kubernetes/api.ts";
+import { parseClusterKey } from "../../../lab/kubernetes/cluster-keys.ts";
 import { World } from "../../../lab/world/world.ts";
 import { platformAddons, platformConfig } from "../../support/platform.ts";
 import { TestSite } from "../support/site.ts";
@@ -9,8 +10,9 @@ describe("services for a cluster that a tenant creates", () => {
   const site = new TestSite(["shared", "sol"]);
   after(() => site.remove());
   const objectsOf = (downstream?: string) =>
-    Object.entries(site.world().parts.kubernetes?.clusters ?? {}).find(([key]) => key.split("/")[1] === downstream)?.[1]
-      .objects ?? {};
+    Object.entries(site.world().parts.kubernetes?.clusters ?? {}).find(
+      ([key]) => parseClusterKey(key).downstream === downstream,
+    )?.[1].objects ?? {};
   const machines = () => Object.keys(site.world().parts.harvester ?? {}).filter((name) => name.includes("/lab-"));
   let request = "";
 

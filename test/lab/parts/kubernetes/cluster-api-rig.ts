@@ -6,6 +6,7 @@ import type { KubernetesObject as PlannedObject } from "../../../../facts/facts.
 import type { ClusterApi } from "../../../../lab/kubernetes/api.ts";
 import { findChart } from "../../../../lab/kubernetes/charts.ts";
 import type { Hypervisor } from "../../../../lab/kubernetes/cluster-api/hypervisor.ts";
+import { downstreamKey } from "../../../../lab/kubernetes/cluster-keys.ts";
 import { Clusters } from "../../../../lab/kubernetes/clusters.ts";
 import { applyChart } from "../../../../lab/kubernetes/helm.ts";
 import { serverSideApplied } from "../../../../lab/kubernetes/server-side-apply.ts";
@@ -44,10 +45,13 @@ export class ClusterApiRig {
     runningNodes: () => [nodeOf("solcp01", "controlplane")],
   });
   private readonly wishes = new Map<string, PlannedObject>();
+  private readonly id: string;
 
-  constructor() {
+  /** @param id cluster ID of Talos */
+  constructor(id = "sol") {
+    this.id = id;
     this.clusters.hypervisors = [this.hypervisor("Proxmox"), this.hypervisor("Harvester")];
-    this.api = this.clusters.api("sol");
+    this.api = this.clusters.api(id);
     this.api.define(Object.fromEntries(namespaced.map((key) => [key, true])));
     this.runNetwork(this.api);
   }
@@ -90,14 +94,14 @@ export class ClusterApiRig {
 
   /** Runs the controllers for a while. */
   async pass(seconds: number): Promise<void> {
-    this.clusters.refresh("sol");
+    this.clusters.refresh(this.id);
     await this.world.clock.sleep(seconds * 1000);
-    this.clusters.refresh("sol");
+    this.clusters.refresh(this.id);
   }
 
   /** Returns the API of a downstream cluster. */
   inside(name: string): ClusterApi {
-    return this.clusters.api(`sol/${name}`);
+    return this.clusters.api(downstreamKey(this.id, name));
   }
 
   /** `kubectl` on the management cluster. Every call takes some time. */
@@ -119,7 +123,7 @@ export class ClusterApiRig {
     if (verb === "wait") {
       const wanted = flag("for") ?? "";
       const holds = () => {
-        this.clusters.refresh("sol");
+        this.clusters.refresh(this.id);
         const [object] = find();
         return wanted === "delete" ? !object : object !== undefined && conditionOf(wanted)(object);
       };
