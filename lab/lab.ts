@@ -14,6 +14,7 @@ import { openRest } from "./proxmox/rest.ts";
 import { createPulumiHome } from "./pulumi-home.ts";
 import type { MachinePower } from "./talos/interface.ts";
 import type { TalosLab } from "./talos/open.ts";
+import { recordVersions } from "./tools/offline.js";
 import { openLabTools } from "./tools/register.ts";
 import { openTransit, secretsProvider } from "./vault/transit.ts";
 import { routersOf } from "./vyos/tool.ts";
@@ -81,6 +82,10 @@ export async function openLab(options: LabOptions): Promise<Lab> {
 
 async function openParts(world: World, { folder, site, kubeconfig }: LabOptions, store: Store): Promise<Lab> {
   publishOwnCharts(site.ownAddons ?? []);
+  recordVersions(
+    folder,
+    site.releases.map(({ talos }) => talos),
+  );
   const { talos, repositories, kubernetes, dataCenter } = openClusters(world, folder, kubeconfig);
   for (const url of site.repositories) repositories.create(url, site.repositoryContent);
   const proxmox = openProxmox(dataCenter, site, talos.power);
@@ -96,7 +101,7 @@ async function openParts(world: World, { folder, site, kubeconfig }: LabOptions,
     // A real cluster runs real charts, with the provider in the user's home.
     ...(kubeconfig ? {} : { ORRERY_CHART_MIRROR: charts.url, PULUMI_HOME: createPulumiHome(folder) }),
     ORRERY_IMAGE_MIRROR: charts.url,
-    ORRERY_LAB: await tools.listen(),
+    ORRERY_LAB: await tools.listen(folder),
     // Controllers of a real cluster need real time.
     ...(speed > 0 ? {} : { ORRERY_POLL_INTERVAL_MS: kubeconfig ? "200" : "5" }),
     PATH: [kubeconfig && realKubectl(folder), toolsFolder, process.env.PATH].filter(Boolean).join(delimiter),

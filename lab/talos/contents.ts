@@ -9,8 +9,11 @@ const results = new Map<string, Promise<string>>();
 /**
  * Stores texts that are too large or too secret for the state file, each in a file with mode 0600 that is named by its
  * content.
+ * @param lab the lab's folder
  */
-export function openContents(root: string) {
+export function openContents(lab: string) {
+  const root = join(lab, "talos");
+
   /** Stores a text and returns its SHA-256. */
   function put(text: string): string {
     const hash = sha256(text);
@@ -55,7 +58,7 @@ export function openContents(root: string) {
     if (!existsSync(file)) writeAtomically(file, text, 0o600);
   }
 
-  return { put, get, remember, inScratch };
+  return { lab, put, get, remember, inScratch };
 }
 
 export type Contents = ReturnType<typeof openContents>;

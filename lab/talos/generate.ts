@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { parse, stringify } from "yaml";
 import { hasDocuments } from "../../machines/config/forms/versions.ts";
 import { secretsBundle } from "../../machines/config/node-configuration.ts";
+import { parseConfiguration } from "../../machines/config/talos-yaml.ts";
 import { isRecord } from "../protocol/properties.ts";
 import type { ClientCredentials } from "./client-credentials.ts";
 import { type Contents, writeSecret } from "./contents.ts";
@@ -49,14 +50,14 @@ function renamed(value: Yaml, rename: (key: string) => string): Yaml {
 export async function generateSecrets(contents: Contents): Promise<MachineSecrets> {
   return contents.inScratch(async (folder) => {
     const args = ["gen", "secrets", "-o", "secrets.yaml", "--talos-version", "v1.6"];
-    await generate(args, folder);
+    await generate(contents, args, folder);
     return readSecrets(join(folder, "secrets.yaml"));
   });
 }
 
 /** Reads a file in the format of `talosctl gen secrets`. */
 export function readSecrets(file: string): MachineSecrets {
-  return renamed(parse(readFileSync(file, "utf8")), (key) =>
+  return renamed(parseConfiguration(readFileSync(file, "utf8"))[0]?.toJS(), (key) =>
     key === "crt" ? "cert" : (providerKeys.find((name) => name.toLowerCase() === key) ?? key),
   );
 }
@@ -66,7 +67,7 @@ export async function generateCredentials(contents: Contents, secrets: MachineSe
   return contents.inScratch(async (folder) => {
     writeSecret(folder, "secrets.yaml", secretsBundle(secrets));
     const args = ["gen", "config", "cluster", "https://localhost:6443", "--with-secrets", "secrets.yaml"];
-    const talosconfig = await generate([...args, "--output-types", "talosconfig", "-o", "-"], folder);
+    const talosconfig = await generate(contents, [...args, "--output-types", "talosconfig", "-o", "-"], folder);
     const context = parse(talosconfig).contexts.cluster;
     return { caCertificate: context.ca, clientCertificate: context.crt, clientKey: context.key };
   });
@@ -99,7 +100,7 @@ export function generateConfiguration(contents: Contents, inputs: ConfigurationI
         ...["--talos-version", hasDocuments(talosVersion) ? machineryVersion : talosVersion],
         ...patches,
       ];
-      return generate(args, folder);
+      return generate(contents, args, folder);
     }),
   );
 }
@@ -111,8 +112,8 @@ export function talosconfigOf(clusterName: string, credentials: ClientCredential
 }
 
 /** Returns the output of `talosctl`. @throws Error with its message if it fails */
-async function generate(args: string[], folder: string): Promise<string> {
-  const { code, stdout, stderr } = await runTalosctl(machineryVersion, args, folder);
+async function generate({ lab }: Contents, args: string[], folder: string): Promise<string> {
+  const { code, stdout, stderr } = await runTalosctl(machineryVersion, args, folder, lab);
   if (code !== 0) throw new Error(stderr.trim() || stdout.trim());
   return stdout;
 }

@@ -1,4 +1,3 @@
-import { join } from "node:path";
 import type { Clusters } from "../kubernetes/clusters.ts";
 import type { World } from "../world/world.ts";
 import { openTalosApi, type TalosApi } from "./api.ts";
@@ -26,7 +25,7 @@ export type TalosLab = ReturnType<typeof openTalos>;
  */
 export function openTalos(world: World, folder: string, kubeconfig?: string) {
   const part = world.part("talos", emptyTalosPart);
-  const contents = openContents(join(folder, "talos"));
+  const contents = openContents(folder);
   const etcd = openEtcd(world, part);
   const machines = openMachines(world, part, etcd);
   handleOutages(world, machines);

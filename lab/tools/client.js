@@ -18,11 +18,11 @@ process.exitCode = code;
 
 /** @returns {Promise<ToolResult> | ToolResult} */
 function run() {
+  const folder = process.env.ORRERY_LAB_FOLDER ?? join(siteFolder() ?? ".", ".orrery", "lab");
   if (tool === "talosctl" && isOffline(args)) {
-    const real = realTalosctl(process.env);
+    const real = realTalosctl(process.env, folder);
     return "file" in real ? replaceBy(real.file, args) : failed(127, real.problem);
   }
-  const folder = process.env.ORRERY_LAB_FOLDER ?? join(siteFolder() ?? ".", ".orrery", "lab");
   if (!existsSync(join(folder, "world.json"))) {
     return failed(
       125,

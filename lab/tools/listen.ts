@@ -15,9 +15,10 @@ interface ReceivedCommand extends TypedCommand {
 /**
  * Accepts commands from `client.sh` on a free local port.
  * @param run must not throw
+ * @param lab the lab's folder
  * @returns value of `ORRERY_LAB` for `client.sh`: `127.0.0.1:<port>/<key>`. Callers without the key are rejected
  */
-export async function listen(run: (tool: string, call: ToolCall) => Promise<ToolResult>) {
+export async function listen(run: (tool: string, call: ToolCall) => Promise<ToolResult>, lab?: string) {
   const key = randomBytes(16).toString("hex");
   const server = createServer((socket) => {
     // The caller has ended and does not need a response.
@@ -35,7 +36,7 @@ export async function listen(run: (tool: string, call: ToolCall) => Promise<Tool
   async function answer(received: ReceivedCommand): Promise<string> {
     if (received.key !== key) return written({ code: 125, stdout: "", stderr: "the lab rejected the key\n" });
     if (received.tool === "talosctl" && isOffline(received.args)) {
-      const real = realTalosctl({ ...process.env, ...received.env });
+      const real = realTalosctl({ ...process.env, ...received.env }, lab);
       return "file" in real ? `exec 0 0 ${real.file}\n` : written({ code: 127, stdout: "", stderr: real.problem });
     }
     try {

@@ -1,8 +1,10 @@
 /** Commands of talosctl that do not need a node. The real talosctl executes them. */
-import { existsSync, readdirSync } from "node:fs";
-import { homedir } from "node:os";
+import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { isCompiled } from "../../tools/setup/places.js";
+import { isCompiled, toolsFolder } from "../../tools/setup/places.js";
+
+/** File in the lab's folder. The lab's `talosctl` also reads it while no lab runs. */
+const versionsFile = "talos-versions";
 
 const offlineVerbs = new Set(["gen", "validate", "machineconfig", "mc", "config", "completion", "help", "cluster"]);
 
@@ -33,18 +35,39 @@ export function isOffline(args) {
 }
 
 /**
- * Returns the real talosctl for the Talos version in `ORRERY_TALOS_VERSION`, or the newest installed one.
+ * Records the Talos versions of the releases, for which set-up installs `talosctl`.
+ * @param {string} lab the lab's folder
+ * @param {string[]} versions
+ */
+export function recordVersions(lab, versions) {
+  writeFileSync(join(lab, versionsFile), versions.join("\n"), { mode: 0o600 });
+}
+
+/**
+ * Returns the real talosctl for the Talos version in `ORRERY_TALOS_VERSION`, or for the newest release. Only the
+ * versions of the lab's releases are candidates, so that the tools of other projects have no effect. Another version
+ * stands in for one that set-up could not install, which set-up reports.
  *
  * @param {Record<string, string | undefined>} env
+ * @param {string} [lab] the lab's folder; without it, all installed versions are candidates
  * @returns {{ file: string } | { problem: string }}
  */
-export function realTalosctl(env) {
-  const root = join(env.ORRERY_TOOLS ?? join(homedir(), ".orrery", "tools"), "talosctl");
-  const versions = existsSync(root) ? readdirSync(root).filter((name) => existsSync(join(root, name, "talosctl"))) : [];
-  const version = chooseVersion(env.ORRERY_TALOS_VERSION, versions);
-  if (!version)
-    return { problem: `talosctl: not found in ${root}; run ${isCompiled ? "npx orrery setup" : "npm run setup"}\n` };
-  return { file: join(root, version, "talosctl") };
+export function realTalosctl(env, lab) {
+  const root = join(toolsFolder(env), "talosctl");
+  const fileOf = (/** @type {string} */ version) =>
+    [version, `${version}-lab`].map((name) => join(root, name, "talosctl")).find((file) => existsSync(file));
+  const installed = (existsSync(root) ? readdirSync(root) : []).map((name) => name.replace(/-lab$/, "")).filter(fileOf);
+  const wanted = chooseVersion(env.ORRERY_TALOS_VERSION, recordedVersions(lab)) ?? env.ORRERY_TALOS_VERSION;
+  const version = chooseVersion(wanted, installed);
+  const file = version && fileOf(version);
+  if (file) return { file };
+  return { problem: `talosctl: not found in ${root}; run ${isCompiled ? "npx orrery setup" : "npm run setup"}\n` };
+}
+
+/** @param {string} [lab] */
+function recordedVersions(lab) {
+  const file = lab && join(lab, versionsFile);
+  return file && existsSync(file) ? readFileSync(file, "utf8").split("\n").filter(Boolean) : [];
 }
 
 /**

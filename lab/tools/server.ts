@@ -40,9 +40,9 @@ export function openTools(world: World, tools: Record<string, Tool>) {
 
   return {
     call,
-    /** Starts to accept commands; returns the address for `ORRERY_LAB`. */
-    async listen() {
-      listener = await listen(call);
+    /** Starts to accept commands; returns the address for `ORRERY_LAB`. @param lab the lab's folder */
+    async listen(lab?: string) {
+      listener = await listen(call, lab);
       return listener.address;
     },
     close: () => listener?.close(),

@@ -82,29 +82,25 @@ export function standInFor(name: string): string {
 
 function generateIn(folder: string, generation: Generation, patches: string[]): Generated {
   const { talos } = generation;
-  // Up to its own version, the provider generates. If one of the two versions is missing, the other one does both.
-  const installed = (hasDocuments(talos) ? [talos] : [olderForm, talos])
+  // The release's own version, whatever else is installed. Without it, the provider's version generates the older form.
+  const installed = (hasDocuments(talos) ? [talos] : [talos, olderForm])
     .map((version) => talosctlPath(version))
-    .filter((path) => path !== "talosctl");
-  const [generator = "talosctl", validator = generator] = installed;
-  const isSuitable = () => installed.length > 0 || isSameMinor(talos);
+    .find((path) => path !== "talosctl");
+  const program = installed ?? "talosctl";
+  const isSuitable = () => installed !== undefined || isSameMinor(talos);
   const write = (name: string, text: string) => {
     writeFileSync(join(folder, name), text, { mode: 0o600 });
     return name;
   };
   // Later versions have an RSA key for service accounts, which takes seconds to generate.
-  if (!secrets && talosctl(generator, ["gen", "secrets", "--talos-version", "v1.6"], folder).status !== 0) return {};
+  if (!secrets && talosctl(program, ["gen", "secrets", "--talos-version", "v1.6"], folder).status !== 0) return {};
   secrets ??= readFileSync(join(folder, "secrets.yaml"), "utf8");
   const files = patches.map((patch, index) => write(`patch-${index}.yaml`, patch));
   const args = generationArguments(generation, write("secrets.yaml", secrets), files);
-  const generated = talosctl(generator, args, folder);
+  const generated = talosctl(program, args, folder);
   if (generated.status !== 0) return !generated.error && isSuitable() ? { error: generated.stderr } : {};
   const text = generated.stdout;
-  const validated = talosctl(
-    validator,
-    ["validate", "--mode", "metal", "--config", write("machine.yaml", text)],
-    folder,
-  );
+  const validated = talosctl(program, ["validate", "--mode", "metal", "--config", write("machine.yaml", text)], folder);
   return validated.status === 0 || validated.error || !isSuitable() ? { text } : { text, error: validated.stderr };
 }
 

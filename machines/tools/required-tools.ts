@@ -40,7 +40,7 @@ export function talosctlPath(talos: string, forNodes = false): string {
   const isUsable = (name: string) => !(forNodes && name.endsWith("-lab"));
   const installed = existsSync(folder) ? readdirSync(folder).filter(isUsable) : [];
   const suitable = [
-    talos,
+    ...[talos, `${talos}-lab`].filter(isUsable),
     ...[minor, minor + 1].flatMap((wanted) => installed.filter((name) => minorNumber(name) === wanted)),
   ];
   return suitable.map((version) => join(folder, version, "talosctl")).find((path) => existsSync(path)) ?? "talosctl";
