@@ -6,7 +6,7 @@
 import { launch } from "./launch.js";
 import { inTests } from "./setup/in-tests.js";
 import { exampleFolder, frrFolder, platformFolder, projectFolder } from "./setup/places.js";
-import { installTestTools, needsOf } from "./test-tools.js";
+import { basicTools, installTestTools, needsOf } from "./test-tools.js";
 
 const fleet = "fleet/main.ts";
 const [entry = fleet, ...args] = process.argv.length > 2 ? process.argv.slice(2) : [fleet, "setup"];
@@ -20,14 +20,14 @@ if (entry === fleet) {
   const needs = needsOf(isOnTalos ? ["test/talos"] : isMocha ? args : []);
   for (const problem of installTestTools(needs)) console.error(`set-up: ${problem}; the tests that need it will fail`);
   const forLab = !isOnTalos && !needs.includes("talosctl for real nodes");
-  await launch(entry, args, [projectFolder, ...examplesOf(entry)], forLab, isMocha ? { [inTests]: "1" } : {});
-}
-
-/**
- * Folders of stack files that tests and benchmarks use, in addition to the user's.
- * @param {string} [file] to run
- */
-function examplesOf(file = "") {
-  if (file.includes("mocha")) return [exampleFolder, frrFolder, platformFolder];
-  return /^(bench|test)\//.test(file) ? [exampleFolder] : [];
+  const needsOlder = isMocha && needs.includes("older talosctl");
+  const isShortTest = entry === "tools/check.js" || (isMocha && !needsOlder);
+  // Tests and benchmarks use the examples, in addition to the user's stack files.
+  const folders = [projectFolder];
+  if (isMocha || isShortTest || /^(bench|test)\//.test(entry)) folders.push(exampleFolder);
+  if (needsOlder) folders.push(frrFolder, platformFolder);
+  await launch(entry, args, folders, forLab, {
+    ...(isMocha ? { [inTests]: "1" } : {}),
+    ...(isShortTest ? { ORRERY_TOOLS: basicTools(folders, process.env) } : {}),
+  });
 }

@@ -4,23 +4,31 @@
  * `node tools/test-tools.js` installs Chromium and the packages from conda-forge.
  */
 import { spawnSync } from "node:child_process";
-import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { fileURLToPath } from "node:url";
 import { installChromium } from "./chromium.js";
 import { refuseInTests } from "./setup/in-tests.js";
 import { projectFolder, toolsFolder } from "./setup/places.js";
+import { requiredVersions } from "./setup/talosctl.js";
 
 const environments = {
   conda: ["actionlint=1.7.12", "seaweedfs=4.18", "shellcheck=0.11.0"],
   etcd: ["etcd=3.4.16"],
 };
 
-/** Files and folders with the tests that need a tool, in addition to the Pulumi CLI and the lab's `talosctl`. */
+/** Folders with the tests that `npm test` does not run. */
+const otherTests = ["lab/long", "netboot", "proxmox", "pulumi", "real", "services", "talos"].map(
+  (name) => `test/${name}`,
+);
+
+/** Files and folders with the tests that need a tool which `npm start` does not install. */
 const users = {
-  conda: ["test/lab", "test/services"],
-  etcd: ["test/lab", "test/talos"],
+  conda: ["test/lab/long", "test/services"],
+  etcd: ["test/lab/long", "test/talos"],
   chromium: ["test/lab/long/report.test.ts"],
+  "Crossplane's functions": ["test/lab/long", "test/services"],
+  "older talosctl": otherTests,
   "talosctl for real nodes": ["test/lab/long/built-talosctl.test.ts"],
 };
 
@@ -52,7 +60,7 @@ function overlaps([part, ...pattern], [name, ...place]) {
 }
 
 /**
- * Installs the missing tools, except `talosctl`.
+ * Installs the missing tools, except `talosctl` and Crossplane's functions.
  * @param {Need[]} needs
  * @returns {string[]} the reasons why tools could not be installed
  */
@@ -66,6 +74,28 @@ export function installTestTools(needs) {
       return [/** @type {Error} */ (error).message];
     }
   });
+}
+
+/**
+ * Returns a folder for `ORRERY_TOOLS` with links to the tools that `npm start` installs, and no others. With it, the
+ * short tests have the same results on every machine.
+ * @param {string[]} stackFolders
+ * @param {NodeJS.ProcessEnv} env
+ * @returns {string}
+ */
+export function basicTools(stackFolders, env) {
+  const versions = requiredVersions(stackFolders);
+  const folder = path.join(toolsFolder(env), "test", ["basic", ...versions].join("-"));
+  mkdirSync(path.join(folder, "talosctl"), { recursive: true });
+  for (const name of ["node", ...versions.flatMap((version) => [`talosctl/${version}`, `talosctl/${version}-lab`])]) {
+    const link = path.join(folder, name);
+    try {
+      symlinkSync(path.relative(path.dirname(link), path.join(toolsFolder(env), name)), link);
+    } catch (error) {
+      if (/** @type {NodeJS.ErrnoException} */ (error).code !== "EEXIST") throw error;
+    }
+  }
+  return folder;
 }
 
 /**

@@ -1,9 +1,5 @@
 import "./direct-tools.ts";
-import { prepareFunctions } from "../../lab/kubernetes/crossplane/functions.ts";
 import { inTests } from "../../tools/setup/in-tests.js";
-
-/** Mocha calls it before it starts workers, which would all build the program. */
-export { prepareFunctions as mochaGlobalSetup };
 
 // Even when Mocha was started without `tools/run.js`.
 process.env[inTests] = "1";

@@ -12,6 +12,7 @@ import { locateNodes } from "../../fleet/import/describe-network.ts";
 import { vmOf } from "../../fleet/import/existing-vms.ts";
 import { plannedConfiguration } from "../../fleet/import/planned-configuration.ts";
 import { describeCluster } from "../../fleet/import/stack-file.ts";
+import { hasDocuments } from "../../machines/config/forms/versions.ts";
 import { talosctlPath } from "../../machines/tools/required-tools.ts";
 import { imageOf, type NodeDetails } from "../../operations/import/running-node.ts";
 import { requireSecrets } from "../../operations/import/secrets-bundle.ts";
@@ -62,6 +63,8 @@ export function foreignNodes(spec: Open, shared: SharedConfig): (NodeDetails & {
       const configuration = talosctl(
         ...["gen", "config", spec.cluster ?? "x", spec.endpoint, "--with-secrets", "secrets.yaml", "-t", node.role],
         ...["--talos-version", spec.format ?? talos, "--kubernetes-version", kubernetes],
+        // The default of older versions, for which a newer talosctl can stand in.
+        ...(hasDocuments(talos) ? [] : ["--install-image", `ghcr.io/siderolabs/installer:${talos}`]),
         ...["-o", "-", "--with-docs=false", "--with-examples=false", ...flags],
       );
       return { talos, configuration, kubernetes: versionsIn(configuration).kubernetes, ...statusOf(node, index) };

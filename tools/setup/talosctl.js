@@ -27,8 +27,10 @@ const labProgram = toolModule("talosctl-lab.go");
  * @returns {Task[]}
  */
 export function planTalosctl(env, folders, forLab = false) {
-  // Tests download nothing, and the lab works with another version.
-  const isReplaced = (/** @type {string} */ version) => forLab && env[inTests] && !existsSync(moduleOf(version));
+  // Tests install nothing, and the lab works with another version.
+  const hasOthers = existsSync(path.join(toolsFolder(env), "talosctl"));
+  const isReplaced = (/** @type {string} */ version) =>
+    forLab && env[inTests] && (hasOthers || !existsSync(moduleOf(version)));
   return requiredVersions(folders)
     .filter((version) => !isReplaced(version))
     .filter((version) => !isCurrent(version, env) && !(forLab && isCurrent(`${version}-lab`, env)))

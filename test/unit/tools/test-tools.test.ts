@@ -1,11 +1,20 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { existsSync, globSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import {
+  existsSync,
+  globSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { exampleFolder, pinnedPulumi, projectFolder } from "../../../tools/setup/places.js";
 import { planTalosctl } from "../../../tools/setup/talosctl.js";
-import { needsOf } from "../../../tools/test-tools.js";
+import { basicTools, needsOf } from "../../../tools/test-tools.js";
 
 describe("tools while tests run", () => {
   let home: string;
@@ -25,10 +34,11 @@ describe("tools while tests run", () => {
     const { scripts } = JSON.parse(readFileSync(join(projectFolder, "package.json"), "utf8"));
     const needs = (script: string) => needsOf(scripts[script].replaceAll('"', "").split(" ").slice(3));
     assert.deepEqual(needs("test:unit"), []);
-    assert.deepEqual(needs("test"), ["conda", "etcd"]);
-    assert.deepEqual(needs("test:long"), ["conda", "etcd", "chromium", "talosctl for real nodes"]);
+    assert.deepEqual(needs("test"), []);
+    const long = ["conda", "etcd", "Crossplane's functions", "older talosctl"];
+    assert.deepEqual(needs("test:long").sort(), [...long, "chromium", "talosctl for real nodes"].sort());
     assert.deepEqual(needs("test:lab"), needs("test:long"));
-    assert.deepEqual(needsOf(["test/lab/long/ci.test.ts", "-g", "lock"]), ["conda", "etcd"]);
+    assert.deepEqual(needsOf(["test/lab/long/ci.test.ts", "-g", "lock"]), long);
   });
 
   it("are installed for each test file that uses one", () => {
@@ -39,6 +49,17 @@ describe("tools while tests run", () => {
         .map(([, tool]) => `${file}: ${tool}`),
     );
     assert.deepEqual(uncovered, []);
+  });
+
+  it("are only those of npm start for the short tests", () => {
+    const tools = join(home, ".orrery/tools");
+    for (const name of ["talosctl/v1.13.9", "talosctl/v1.14.1-lab", "test/conda"]) {
+      mkdirSync(join(tools, name), { recursive: true });
+    }
+    const folder = basicTools([exampleFolder], env);
+    assert.equal(basicTools([exampleFolder], env), folder);
+    const found = globSync("*/*", { cwd: folder }).filter((name) => existsSync(join(folder, name)));
+    assert.deepEqual(found, ["talosctl/v1.14.1-lab"]);
   });
 
   it("are not installed by a command, a task or a test", async () => {

@@ -44,21 +44,6 @@ describe("lab/talos ConfigurationApply", () => {
     });
   }
 
-  it("refuses documents that the machine's Talos does not know", async () => {
-    lab.talos.power.powerOn(hardware(11));
-    const text = await configuration(lab, 11, "controlplane");
-    const { clientConfiguration } = await testSecrets(lab);
-    await assert.rejects(
-      create(lab, token, {
-        node: address(11),
-        applyMode: "auto",
-        clientConfigurationWo: clientConfiguration,
-        machineConfigurationInputWo: `${text}---\napiVersion: v1alpha1\nkind: HostnameConfig\nhostname: node11\n`,
-      }),
-      /code = InvalidArgument desc = configuration validation failed: "HostnameConfig" "v1alpha1": not registered/,
-    );
-  });
-
   it("refuses a hostname that is set twice on Talos 1.12", async () => {
     const machine = { bootImage: { talosVersion: "v1.12.0", schematic: "0", platform: "nocloud" as const } };
     lab.talos.power.powerOn(hardware(11, machine));

@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { existsSync, readdirSync, readFileSync, utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -7,6 +6,7 @@ import { Backup } from "../../../../operations/backup/backup.ts";
 import { identityOf } from "../../../../operations/backup/identity.ts";
 import { Restore, type RestoreOptions } from "../../../../operations/backup/restore.ts";
 import { ClusterLock } from "../../../../operations/guards/cluster-lock.ts";
+import { decryptLikeOpenssl, encryptLikeOpenssl } from "../../../support/openssl-format.ts";
 import { openRig, type Rig } from "./operations-rig.ts";
 
 describe("backup and restore of etcd", () => {
@@ -59,7 +59,7 @@ describe("backup and restore of etcd", () => {
   });
   afterEach(() => rig.close());
 
-  it("refuses while etcd has a quorum, then restores new machines from a file that openssl wrote", async () => {
+  it("refuses while etcd has a quorum, then restores new machines from a file in the format of openssl", async () => {
     await assert.rejects(restore({ wipe: names }), {
       message:
         "cannot restore cluster luna: etcd has a quorum on node11, node12, node13, and a restore would discard its data; " +
@@ -68,11 +68,9 @@ describe("backup and restore of etcd", () => {
     assert.deepEqual(changes(), []);
 
     const { password } = identityOf(await rig.options.machineConfiguration("node11"));
-    const cipher = ["enc", "-aes-256-cbc", "-pbkdf2", "-pass", "env:PASSWORD"];
-    const env = { ...process.env, PASSWORD: password };
-    const input = execFileSync("openssl", [...cipher, "-d", "-in", file], { env });
+    const plain = decryptLikeOpenssl(password, readFileSync(file));
     await lose(...names);
-    await restore(written(execFileSync("openssl", cipher, { env, input })));
+    await restore(written(encryptLikeOpenssl(password, plain)));
     assert.deepEqual(changesSince(), ["etcd.restore node11"]);
     assert.deepEqual(members().sort(), names);
     assert.ok(objects()["Namespace./shop"]);

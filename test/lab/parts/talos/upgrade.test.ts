@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
+import { readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import type { UpgradeTimes } from "../../../../facts/facts.ts";
 import { Repositories } from "../../../../lab/git/repositories.ts";
@@ -13,6 +13,7 @@ import { Gate } from "../../../../operations/health/gate.ts";
 import type { GateNode } from "../../../../operations/health/health.ts";
 import { Rejoin } from "../../../../operations/nodes/rejoin.ts";
 import { Upgrade } from "../../../../operations/upgrade/upgrade.ts";
+import { decryptLikeOpenssl } from "../../../support/openssl-format.ts";
 import { processOf, replaceTools } from "../../../support/processes.ts";
 import { fewestApiServers, fewestMembers } from "../../support/judge.ts";
 import { addNode, address, cluster, configuration, openTestLab, type TestLab, testSecrets } from "./helpers.ts";
@@ -237,8 +238,7 @@ describe("an upgrade that fails", () => {
     await lab.world.clock.sleep(120_000);
     await assert.rejects(upgrade("v1.11.5", "1.31.4"), /node11 runs Talos v1\.12\.0, which cannot be downgraded/);
     const file = join(lab.folder, "luna-talos-v1.11.5-kubernetes-1.31.4.db.enc");
-    const decrypt = ["enc", "-d", "-aes-256-cbc", "-pbkdf2", "-pass", "pass:password", "-in", file];
-    assert.match(execFileSync("openssl", decrypt, { encoding: "utf8" }), /"cluster":"luna"/);
+    assert.match(decryptLikeOpenssl("password", readFileSync(file)).toString(), /"cluster":"luna"/);
     assertUpgraded();
   });
 

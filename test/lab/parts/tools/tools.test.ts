@@ -419,9 +419,9 @@ describe("lab/tools", () => {
 
     it("pass verbs that need no node to the real talosctl", async () => {
       const tools = process.env.ORRERY_TOOLS ?? join(process.env.HOME ?? "", ".orrery", "tools");
-      const env = { ORRERY_TOOLS: tools, ORRERY_TALOS_VERSION: "v1.11.5" };
+      const env = { ORRERY_TOOLS: tools, ORRERY_TALOS_VERSION: "v1.14.1" };
       const { stdout, code } = await run("talosctl", ["version", "--client", "--short"], env);
-      assert.deepEqual([stdout.trim(), code], ["Client:\nTalos v1.11.5", 0]);
+      assert.deepEqual([stdout.trim(), code], ["Client:\nTalos v1.14.1", 0]);
       assert.equal((await run("talosctl", ["gen", "nothing"], env)).code, 0);
       assert.equal((await run("talosctl", ["validate", "--mode", "cloud", "--config", "absent"], env)).code, 1);
     });

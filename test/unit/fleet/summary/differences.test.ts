@@ -1,11 +1,12 @@
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { differences, expiryNotice } from "../../../../fleet/summary/differences.ts";
+import { issueAdminCertificate } from "../../../../lab/talos/certificate.ts";
 import { planCluster } from "../../../../stacks/plan/plan.ts";
 import { testCluster, testShared } from "../../../support/site.ts";
+import { key } from "../../machines/proxmox/test-certificate.ts";
 
 describe("differences between a cluster and its stack file", () => {
   const luna = testCluster({ id: 102, controlPlanes: { count: 1 }, workers: { wk: { count: 2, cores: 6 } } }, "luna");
@@ -37,9 +38,8 @@ describe("differences between a cluster and its stack file", () => {
     try {
       const path = join(folder, "kubeconfig");
       assert.deepEqual(expiryNotice("kubeconfig", path, 0), []);
-      const key = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-keyout", "/dev/null"];
-      const args = ["req", "-x509", ...key, "-days", "90", "-subj", "/CN=admin"];
-      const data = execFileSync("openssl", args, { stdio: ["ignore", "pipe", "ignore"] }).toString("base64");
+      // It is valid for a year, of which 90 days are left.
+      const data = btoa(issueAdminCertificate(key, Date.now() - 275 * 86_400_000).certificate);
       writeFileSync(path, JSON.stringify({ users: [{ user: { "client-certificate-data": data } }] }));
       assert.deepEqual(expiryNotice("kubeconfig", path, Date.now()), []);
       const later = Date.now() + 40 * 86_400_000;

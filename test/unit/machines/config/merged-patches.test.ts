@@ -181,12 +181,6 @@ describe("deletions in patches", () => {
     assert.deepEqual(findings([deletion], { addons: { "kubelet-csr-approver": true } }), []);
   });
 
-  it("are refused for a document that the configuration does not have", () => {
-    assert.deepEqual(findings([document("VolumeConfig", { name: "EPHEMERAL", $patch: "delete" })]), [
-      `[0]: Talos rejects it: cannot delete from a document that is not in the configuration ${hint}`,
-    ]);
-  });
-
   it("are refused on workers for a key of control planes", () => {
     const patch = { cluster: { apiServer: { admissionControl: { $patch: "delete" } } } };
     assert.deepEqual(findings([patch], { workers: { wk: { count: 1 } } }), [
@@ -216,12 +210,6 @@ describe("documents in patches", () => {
   it("are checked for a release with Talos 1.14", () => {
     assert.deepEqual(findings([{ machine: { sysctl: {} } }], { release: "next" }), [
       '[0].machine.sysctl: Talos rejects it: unknown key (did you mean "sysctls"?)',
-    ]);
-  });
-
-  it("are validated by the Talos version of the release", () => {
-    assert.deepEqual(findings([document("DummyLinkConfig", { name: "dummy0" })], { release: "old" }), [
-      '[0]: Talos rejects it: "DummyLinkConfig" "v1alpha1": not registered',
     ]);
   });
 });

@@ -35,10 +35,6 @@ describe("patches that Talos rejects", () => {
       ': Talos rejects it: invalid machine node labels; label value "a b" is invalid',
     ],
     [
-      document("VolumeConfig", { name: "DATA" }),
-      ': Talos rejects it: only ["STATE" "EPHEMERAL" "IMAGECACHE"] volumes are supported',
-    ],
-    [
       document("VolumeConfig", { name: "EPHEMERAL", provisioning: { maxSize: "10X" } }),
       ".provisioning.maxSize: Talos rejects it: unhandled size name: x",
     ],
@@ -63,6 +59,14 @@ describe("patches that Talos rejects", () => {
   for (const [patch, says] of cases) {
     it(says, () => assert.deepEqual(patched(patch), [says]));
   }
+
+  it("include a volume that is not a system volume", () => {
+    // The list depends on the version of talosctl.
+    assert.match(
+      patched(document("VolumeConfig", { name: "DATA" })).join(),
+      /^: Talos rejects it: only \["STATE" "EPHEMERAL" "IMAGECACHE"[ "A-Z]*\] volumes are supported$/,
+    );
+  });
 
   it("are reported with the correct path for patches of control planes", () => {
     assert.deepEqual(patched({ cluster: { etcd: { extraArgs: { a: "b" } } } }, "patches"), [

@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
 import { createHash, randomBytes } from "node:crypto";
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -12,6 +11,7 @@ import { identityOf, passwordOf } from "../../../../operations/backup/identity.t
 import { decrypt, encrypt } from "../../../../operations/backup/snapshot-file.ts";
 import { keepSnapshot } from "../../../../operations/upgrade/snapshot.ts";
 import { deployedIn } from "../../../../stacks/read/deployed.ts";
+import { encryptLikeOpenssl } from "../../../support/openssl-format.ts";
 
 describe("files with a snapshot of etcd", () => {
   const database = randomBytes(512 * 300);
@@ -25,8 +25,7 @@ describe("files with a snapshot of etcd", () => {
   afterEach(() => rmSync(folder, { recursive: true }));
 
   function encrypted(name: string, password: string, input: Buffer = snapshot): string {
-    const args = ["enc", "-aes-256-cbc", "-pbkdf2", "-pass", "env:PASSWORD", "-out", join(folder, name)];
-    execFileSync("openssl", args, { env: { ...process.env, PASSWORD: password }, input });
+    writeFileSync(join(folder, name), encryptLikeOpenssl(password, input));
     return join(folder, name);
   }
 

@@ -1,19 +1,19 @@
 import assert from "node:assert/strict";
 import { parseAllDocuments } from "yaml";
-import { planDownstreamCluster } from "../../../../components/downstream-clusters/cluster-plan.ts";
-import { tenantClusterComposition } from "../../../../components/downstream-clusters/crossplane/composition.ts";
-import { platformServiceComposition } from "../../../../components/downstream-clusters/crossplane/platform-service.ts";
+import { planDownstreamCluster } from "../../../components/downstream-clusters/cluster-plan.ts";
+import { tenantClusterComposition } from "../../../components/downstream-clusters/crossplane/composition.ts";
+import { platformServiceComposition } from "../../../components/downstream-clusters/crossplane/platform-service.ts";
 import {
   settledMark,
   tenantCluster,
   tenantClusterDefinition,
-} from "../../../../components/downstream-clusters/crossplane/tenant-cluster.ts";
-import { downstreamSchema } from "../../../../config/downstream.ts";
-import type { DownstreamCluster } from "../../../../facts/downstream-cluster.ts";
-import type { KubernetesObject } from "../../../../facts/facts.ts";
-import { canRunFunctions, execute, holds } from "../../../../lab/kubernetes/crossplane/functions.ts";
-import { planDownstreamAddresses } from "../../../../stacks/plan/network/downstream.ts";
-import { downstreamSettings, exampleCluster } from "./example.ts";
+} from "../../../components/downstream-clusters/crossplane/tenant-cluster.ts";
+import { downstreamSchema } from "../../../config/downstream.ts";
+import type { DownstreamCluster } from "../../../facts/downstream-cluster.ts";
+import type { KubernetesObject } from "../../../facts/facts.ts";
+import { canRunFunctions, execute, holds } from "../../../lab/kubernetes/crossplane/functions.ts";
+import { planDownstreamAddresses } from "../../../stacks/plan/network/downstream.ts";
+import { downstreamSettings, exampleCluster } from "../../unit/components/downstream-clusters/example.ts";
 
 const resourceName = "gotemplating.fn.crossplane.io/composition-resource-name";
 const readyMark = "gotemplating.fn.crossplane.io/ready";

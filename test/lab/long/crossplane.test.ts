@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
-import { settledMark } from "../../../../components/downstream-clusters/crossplane/tenant-cluster.ts";
-import { canRunFunctions } from "../../../../lab/kubernetes/crossplane/functions.ts";
-import type { KubernetesObject } from "../../../../lab/talos/interface.ts";
-import { planned, TenantRig } from "./tenant-rig.ts";
+import { settledMark } from "../../../components/downstream-clusters/crossplane/tenant-cluster.ts";
+import { canRunFunctions } from "../../../lab/kubernetes/crossplane/functions.ts";
+import type { KubernetesObject } from "../../../lab/talos/interface.ts";
+import { planned, TenantRig } from "../parts/kubernetes/tenant-rig.ts";
 
 const tenants = "tenantclusters.platform.orrery";
 
@@ -151,7 +151,7 @@ describe("Crossplane in the lab", function () {
   });
 
   it("runs the examples in the documentation: a cluster of a tenant, and a service in it", async () => {
-    const page = readFileSync(join(import.meta.dirname, "../../../../docs/tenants.md"), "utf8");
+    const page = readFileSync(join(import.meta.dirname, "../../../docs/tenants.md"), "utf8");
     const examples = [...page.matchAll(/```yaml\n(apiVersion: platform[^`]*)```/g)].map(([, text]) =>
       parse(String(text)),
     );

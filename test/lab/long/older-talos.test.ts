@@ -2,8 +2,18 @@ import assert from "node:assert/strict";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { runTalosctl } from "../../../../lab/talos/real-talosctl.ts";
-import { type NodePatches, patchesOf } from "../../../unit/machines/config/node-patches.ts";
+import { runTalosctl } from "../../../lab/talos/real-talosctl.ts";
+import { type NodePatches, patchesOf } from "../../unit/machines/config/node-patches.ts";
+import { document, findings } from "../../unit/machines/config/planned.ts";
+import {
+  address,
+  configuration,
+  create,
+  hardware,
+  openTestLab,
+  type TestLab,
+  testSecrets,
+} from "../parts/talos/helpers.ts";
 
 describe("machine configurations, checked by Talos", () => {
   let folder = "";
@@ -42,6 +52,44 @@ describe("machine configurations, checked by Talos", () => {
     await assert.rejects(
       run("v1.11.5", ["gen", "config", "x", "https://x:6443", "-t", "worker", "-o", file, "--config-patch", document]),
       /HostnameConfig/,
+    );
+  });
+});
+
+describe("patches of a stack file", () => {
+  it("cannot delete a document that the configuration does not have, up to Talos 1.13", () => {
+    assert.deepEqual(findings([document("VolumeConfig", { name: "EPHEMERAL", $patch: "delete" })]), [
+      "[0]: Talos rejects it: cannot delete from a document that is not in the configuration (remove the deletion, or move it to the patches of the nodes that have the setting)",
+    ]);
+  });
+
+  it("are validated by the Talos version of the release", () => {
+    assert.deepEqual(findings([document("DummyLinkConfig", { name: "dummy0" })], { release: "old" }), [
+      '[0]: Talos rejects it: "DummyLinkConfig" "v1alpha1": not registered',
+    ]);
+  });
+});
+
+describe("a machine in the lab", () => {
+  const token = "talos:machine/configurationApply:ConfigurationApply";
+  let lab: TestLab;
+  before(() => {
+    lab = openTestLab();
+  });
+  after(() => lab.remove());
+
+  it("refuses documents that the machine's Talos does not know", async () => {
+    lab.talos.power.powerOn(hardware(11));
+    const text = await configuration(lab, 11, "controlplane");
+    const { clientConfiguration } = await testSecrets(lab);
+    await assert.rejects(
+      create(lab, token, {
+        node: address(11),
+        applyMode: "auto",
+        clientConfigurationWo: clientConfiguration,
+        machineConfigurationInputWo: `${text}---\napiVersion: v1alpha1\nkind: HostnameConfig\nhostname: node11\n`,
+      }),
+      /code = InvalidArgument desc = configuration validation failed: "HostnameConfig" "v1alpha1": not registered/,
     );
   });
 });

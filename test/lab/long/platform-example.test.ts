@@ -2,14 +2,14 @@ import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { cpSync } from "node:fs";
 import { join } from "node:path";
-import { TestSite } from "./support/site.ts";
+import { TestSite } from "../support/site.ts";
 
 describe("examples/platform in the lab", () => {
   const site = new TestSite(["shared", "sol"], "platform");
   after(() => site.remove());
 
   it("runs an application from Git in media, with a volume, a certificate and a DNS name", async () => {
-    const repository = join(import.meta.dirname, "../../examples/platform/repository");
+    const repository = join(import.meta.dirname, "../../../examples/platform/repository");
     cpSync(repository, join(site.folder, "repository"), { recursive: true });
     const { sol } = await site.succeed("up sol");
     assert.deepEqual(sol?.warnings, []);
@@ -25,7 +25,7 @@ describe("examples/platform in the lab", () => {
     assert.deepEqual(Object.keys(vault ?? {}).sort(), ["downstream-dev", "downstream-media"]);
   });
 
-  const root = join(import.meta.dirname, "../..");
+  const root = join(import.meta.dirname, "../../..");
   const kubectl = (context: string, line: string) => {
     const lab = join(site.folder, ".orrery/lab");
     const env = { ...process.env, ORRERY_LAB_FOLDER: lab };
