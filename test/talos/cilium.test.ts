@@ -1,22 +1,22 @@
 /**
  * Installs Cilium and CoreDNS from their charts, with BIRD on the nodes and FRR as the router of their VLAN.
  *
- * It is skipped unless the driver has `canRunCilium`, which docker.sh does not. It needs root, cgroup v2, FRR 10, `ip`,
- * `unshare`, `nsenter`, `curl`, and `pulumi plugin install resource kubernetes 4.34.2`. Charts in `ORRERY_TEST_SOURCES`
- * also need `helm`.
+ * It is skipped unless the user is root and the driver has `canRunCilium`, which docker.sh does not. It needs cgroup v2,
+ * FRR 10, `ip`, `unshare`, `nsenter`, `curl`, and `pulumi plugin install resource kubernetes 4.34.2`. Charts in
+ * `ORRERY_TEST_SOURCES` also need `helm`.
  */
 import assert from "node:assert/strict";
 import { routerConfiguration } from "../../components/network/router.ts";
-import { requireWithin } from "../../machines/wait.ts";
 import { eventually, Servers } from "../services/servers.ts";
 import { learnedRoutes, neighborAsns, startFrr } from "../services/support/frr.ts";
 import { Machine } from "../services/support/machine.ts";
 import { vendorLocalCharts } from "./support/local-charts.ts";
 import { deployForSuite, realCluster, smallCluster } from "./support/suite.ts";
+import { within } from "./support/wait.ts";
 import { createWeb, pageBytes, urlOf, webPodOn } from "./support/web.ts";
 
-const cluster = await realCluster({ ...smallCluster, workers: {}, addons: { coredns: true } }, "v1.14.1");
-cluster.extras = ["cilium", "bird2"];
+const settings = { ...smallCluster, workers: {}, addons: { coredns: true } };
+const cluster = await realCluster(settings, "v1.14.1", ["cilium", "bird2"]);
 cluster.editRelease((release) => {
   const extensions = ["qemu-guest-agent", "bird2"].map((name) => ({ name: `siderolabs/${name}` }));
   Object.assign(release, { kubernetes: cluster.driver.kubernetes[1], extensions, bgpSpeaker: "bird" });
@@ -32,7 +32,7 @@ async function get(line: string) {
 
 async function assertPodsReady(): Promise<void> {
   const wait = ["wait", "pods", "--all", "--namespace=kube-system", "--for=condition=Ready", "--timeout=5s"];
-  await requireWithin(300, async () => void (await cluster.kubectl(...wait)));
+  await within(300, async () => void (await cluster.kubectl(...wait)));
 }
 
 async function assertPodsConnected(): Promise<void> {
@@ -43,7 +43,9 @@ async function assertPodsConnected(): Promise<void> {
   }
 }
 
-(cluster.driver.canRunCilium ? describe : describe.skip)("Cilium and CoreDNS on real Talos", () => {
+const canRun = cluster.driver.canRunCilium && process.getuid?.() === 0;
+
+(canRun ? describe : describe.skip)("Cilium and CoreDNS on real Talos", () => {
   let servers: Servers;
   let router: Machine;
 
@@ -140,7 +142,7 @@ async function assertPodsConnected(): Promise<void> {
     const { ok, error } = await cluster.dataCenter.command("reboot luna lunawk01");
     assert.ok(ok, error);
     assert.notEqual(await cluster.bootOf("lunawk01"), before);
-    await requireWithin(600, assertPodsConnected);
+    await within(600, assertPodsConnected);
     await assertPodsReady();
     await expectRoutes();
     await expectPages();

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { parseAllDocuments } from "yaml";
-import { requireWithin } from "../../machines/wait.ts";
 import { deployForSuite, realCluster, smallCluster } from "./support/suite.ts";
+import { within } from "./support/wait.ts";
 
 const cluster = await realCluster(smallCluster, "v1.14.1");
 
@@ -44,7 +44,7 @@ describe("a new cluster on real Talos 1.14", () => {
     });
     await cluster.succeed("up luna --only");
     assert.deepEqual([await sysctl("tcp_keepalive_time"), await sysctl("tcp_keepalive_probes")], ["601", "7"]);
-    await requireWithin(60, async () => {
+    await within(60, async () => {
       const { metadata, status } = (await cluster.nodes()).lunawk01;
       assert.deepEqual([status.capacity.pods, metadata.labels["example.net/rack"]], ["151", "a"]);
     });

@@ -1,13 +1,17 @@
 /**
  * `npm run test:talos [-- <files>] [--grep <part of a title>]` runs the fleet program without `--lab` against real
- * Talos nodes in containers. Each file creates its own cluster, in 10.102.0.0/24 and fd00:102::/64. All files together
- * take an hour or more.
- * Needs Linux, Docker, kubectl, micromamba, 8 GiB of memory, and access to the Internet. support/driver.ts describes
- * how to use other nodes than Docker's.
+ * Talos nodes. Each file creates its own cluster, in 10.102.0.0/24 and fd00:102::/64. All files together take an hour or
+ * more. Needs Linux, kubectl, micromamba, and access to the Internet.
  *
- * Proxmox VE and the Image Factory are simulated, and each VM starts a container. Except in cilium.test.ts, no add-on is
- * installed, and a local CNI replaces Cilium. The nodes get Orrery's machine configurations, except for the selector of
- * the link, DNS forwarding and the digest of the installer.
+ * Proxmox VE is simulated, and a driver (support/driver.ts) starts a node for each of its VMs:
+ * - By default, the nodes are containers, which need Docker and 8 GiB of memory. Reboots, resets and upgrades are skipped.
+ *   The Image Factory is simulated. The nodes get Orrery's machine configurations, except for the selector of the link and
+ *   DNS forwarding.
+ * - With `ORRERY_TALOS_DRIVER=test/talos/qemu.sh`, the nodes are VMs, which need 16 GiB of memory and what that file lists.
+ *   They boot and install the images of the Image Factory in `ORRERY_TALOS_FACTORY`, by default the public one, and get
+ *   Orrery's configurations unchanged. Without KVM, start with the file `single-node`.
+ *
+ * Except in cilium.test.ts, no add-on is installed, and a local CNI replaces Cilium.
  *
  * The lab's Talos provider sends its requests with talosctl. The test uses the real providers instead if they are
  * installed, and prints their paths:
@@ -15,15 +19,20 @@
  * - `pulumi plugin install resource command 1.2.1`
  *
  * After a failure, or with `ORRERY_TALOS_KEEP=1`, the nodes keep running. The test then prints the value of
- * `ORRERY_TALOS_SITE` with which the next run continues. `test/talos/docker.sh remove <node>` deletes a node.
+ * `ORRERY_TALOS_SITE` with which the next run continues. The driver's command `remove <node>` deletes a node.
  */
 import { globSync } from "node:fs";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import Mocha from "mocha";
 
 const { values, positionals } = parseArgs({ options: { grep: { type: "string" } }, allowPositionals: true });
 const { grep } = values;
+
+// Plugins also run the driver, in other folders.
+if (process.env.ORRERY_TALOS_DRIVER?.includes("/")) {
+  process.env.ORRERY_TALOS_DRIVER = resolve(process.env.ORRERY_TALOS_DRIVER);
+}
 
 const all = globSync("*.test.ts", { cwd: import.meta.dirname })
   .map((file) => file.slice(0, -".test.ts".length))

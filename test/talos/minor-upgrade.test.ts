@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { requireWithin } from "../../machines/wait.ts";
 import { deployForSuite, realCluster } from "./support/suite.ts";
+import { within } from "./support/wait.ts";
 
 const network = {
   mode: "external",
@@ -46,7 +46,7 @@ async function setLegacyFlag(name: string): Promise<void> {
   it("then has a controller manager that creates pods", async () => {
     await cluster.kubectl("create", "deployment", "after", "--image=registry.k8s.io/pause:3.10");
     await cluster.kubectl("wait", "--for=condition=Available", "deployment/after");
-    await requireWithin(120, async () => {
+    await within(120, async () => {
       const selector = "--selector=k8s-app=kube-controller-manager";
       const path = "-o=jsonpath={.items[*].status.containerStatuses[0].ready}";
       assert.equal(await cluster.kubectl("get", "pods", "-n", "kube-system", selector, path), "true true true");

@@ -7,9 +7,10 @@ import { globSync } from "node:fs";
 import { join } from "node:path";
 import { addProgram } from "../../lab/add-program.ts";
 import { ProxmoxApi } from "../../machines/proxmox/api.ts";
-import { pause, requireWithin } from "../../machines/wait.ts";
+import { pause } from "../../machines/wait.ts";
 import { stopVms } from "../lab/support/outside-pulumi.ts";
 import { deployForSuite, realCluster } from "./support/suite.ts";
+import { within } from "./support/wait.ts";
 
 const cluster = await realCluster({ workers: {}, protect: true });
 const itWithReboot = cluster.driver.canReboot ? it : it.skip;
@@ -47,7 +48,7 @@ async function holdDrains(): Promise<void> {
   await cluster.kubectl("create", "poddisruptionbudget", "hold", "--selector=app=hold", "--min-available=3");
 }
 
-/** Another extension needs another installer, which is all that the nodes of a test can install. */
+/** Another extension needs another installer of the same Talos version. */
 async function raiseRelease(): Promise<void> {
   const extensions = ["qemu-guest-agent", "iscsi-tools"].map((name) => ({ name: `siderolabs/${name}` }));
   cluster.editRelease((release) => Object.assign(release, { extensions, kubernetes: newKubernetes }));
@@ -97,7 +98,7 @@ describe("the Pulumi CLI on real Talos", () => {
   itWithReboot("refuses a reboot during a drain, and keeps the quorum if another control plane stops", async () => {
     await holdDrains();
     const before = await cluster.boots();
-    cluster.edit((config) => Object.assign(config, { rollout: { healthTimeoutSeconds: 120 } }));
+    cluster.setHealthTimeout(120);
     await raiseRelease();
     let hasEnded = false;
     const upgrade = cluster.dataCenter.pulumi(up).finally(() => {
@@ -120,7 +121,7 @@ describe("the Pulumi CLI on real Talos", () => {
     assert.deepEqual(await cluster.boots(), before);
 
     await stopVms(cluster.dataCenter.env, [stopped]);
-    await requireWithin(60, () =>
+    await within(60, () =>
       cluster.bootOf(stopped).then(
         () => [`${stopped} still runs`],
         () => [],
@@ -137,11 +138,11 @@ describe("the Pulumi CLI on real Talos", () => {
     await cluster.createSecret("during");
 
     await startVm(stopped);
-    await requireWithin(300, () => cluster.assertComplete());
+    await within(300, () => cluster.assertComplete());
   });
 
   itWithReboot("upgrades Talos and Kubernetes, and then has no changes", async () => {
-    cluster.edit((config) => Object.assign(config, { rollout: {} }));
+    cluster.setHealthTimeout();
     await raiseRelease();
     await succeed(up);
     await cluster.assertComplete();

@@ -4,11 +4,11 @@ import { once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { requireWithin } from "../../machines/wait.ts";
 import { credentialsIn, pemOf, withCredentials } from "../../operations/rotation/certificates.ts";
 import { nodeFlags } from "../../tools/node-flags.js";
 import { ageCertificates } from "../lab/support/certificates.ts";
 import { deployForSuite, realCluster, smallCluster } from "./support/suite.ts";
+import { within } from "./support/wait.ts";
 
 const access = { enabled: true, allowedRoles: ["os:etcd:backup"], allowedKubernetesNamespaces: ["default"] };
 const patches = [{ machine: { features: { kubernetesTalosAPIAccess: access } } }];
@@ -41,7 +41,7 @@ async function apply(...items: object[]): Promise<void> {
 
 /** With TLS 1.3, a client can see a closed connection before it reads why. */
 function fails(request: () => Promise<unknown>, message: RegExp): Promise<void> {
-  return requireWithin(30, () => assert.rejects(request, message));
+  return within(30, () => assert.rejects(request, message));
 }
 
 /** Asserts that a client with the earlier certificate is refused, even if it trusts the new authority. */
@@ -77,7 +77,7 @@ describe("rotation on real Talos", () => {
     // The control plane forwards requests to the worker.
     assert.match(await cluster.talosctl("lunacp01", "-n", cluster.addressOf("lunawk01"), "version"), /::21/);
     const { ca } = credentialsIn(readFileSync(pathOf("talosconfig"), "utf8"));
-    await requireWithin(120, async () => {
+    await within(120, async () => {
       const config = await cluster.kubectl("get", "secret", "backup", "-o", "jsonpath={.data.config}");
       assert.equal(credentialsIn(pemOf(config)).ca, ca);
     });
@@ -100,7 +100,7 @@ describe("rotation on real Talos", () => {
     assert.match(log, /Starting Kubernetes Scheduler/);
     assert.doesNotMatch(log, /x509/);
     const { ca } = credentialsIn(readFileSync(pathOf("kubeconfig"), "utf8"));
-    await requireWithin(120, async () => {
+    await within(120, async () => {
       assert.equal(await inSystem("get", "cm", "kube-root-ca.crt", "-o", "jsonpath={.data.ca\\.crt}"), pemOf(ca));
     });
     assert.equal((await cluster.succeed("preview luna --only")).result, "unchanged");

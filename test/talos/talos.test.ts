@@ -21,12 +21,12 @@ async function breakAndRevert(text: string, change: Change, most = 1): Promise<s
   cluster.edit((config) => {
     before = structuredClone(config);
     change(config);
-    config.rollout = { healthTimeoutSeconds: 120 };
   });
+  cluster.setHealthTimeout(120);
   const reasons = await cluster.fail(up);
   const changed = await cluster.nodesWith(text, ...configuration);
   assert.ok(changed.length >= 1 && changed.length <= most, `[${changed}] got the setting: ${reasons}`);
-  cluster.edit((config) => Object.assign(config, { overrides: {}, rollout: {} }, before));
+  cluster.edit((config) => Object.assign(config, { overrides: {} }, before));
   await cluster.succeed(up);
   assert.deepEqual(await cluster.nodesWith(text, ...configuration), []);
   await cluster.assertComplete();
@@ -125,8 +125,7 @@ describe("luna on real Talos", () => {
   });
 
   itWithReboot("restores a control plane that a user has reset", async () => {
-    const labels = ["--system-labels-to-wipe", "STATE", "--system-labels-to-wipe", "EPHEMERAL"];
-    await cluster.talosctl("lunacp02", "reset", "--graceful=false", "--reboot", "--wait=false", ...labels);
+    await cluster.reset("lunacp02");
     await inMaintenance(cluster, "lunacp02");
     await cluster.succeed(up);
     await cluster.assertComplete();
@@ -135,7 +134,9 @@ describe("luna on real Talos", () => {
   itWithReboot("resets a removed bare-metal machine, and installs it again", async () => {
     // Without pods, the machine has a single link.
     const taints = [{ key: "test", effect: "NoSchedule" }];
-    const machines = [{ name: metal, role: "worker", suffix: 31, installDisk: "/dev/sda", taints }];
+    // In maintenance mode, it only has the address of its DHCP lease.
+    const maintenanceAddress = "10.102.0.31";
+    const machine = { name: metal, role: "worker", suffix: 31, installDisk: "/dev/sda", maintenanceAddress, taints };
     const deploy = async (list: object[]) => {
       cluster.edit((config) => Object.assign(config, { metal: list }));
       await cluster.succeed(up);
@@ -143,10 +144,11 @@ describe("luna on real Talos", () => {
     };
     const link = ["02:00:00:00:66:31", "fd00:102::31/64,10.102.0.31/24", "fd00:102::fffe,10.102.0.254"];
     await driver("start", metal, ...link, "", cluster.facts.release.talos);
-    await deploy(machines);
+    await inMaintenance(cluster, maintenanceAddress);
+    await deploy([machine]);
     await deploy([]);
-    await inMaintenance(cluster, "fd00:102::31");
-    await deploy(machines);
+    await inMaintenance(cluster, maintenanceAddress);
+    await deploy([machine]);
     await deploy([]);
     await driver("remove", metal);
   });

@@ -1,5 +1,5 @@
-/** Adapts the machine configuration on its standard input to containers. The argument is `canReboot` of the driver. */
+/** Adapts the machine configuration on its standard input to containers. */
 import { text } from "node:stream/consumers";
 import { forContainer } from "./for-container.ts";
 
-process.stdout.write(await forContainer(await text(process.stdin), process.argv[2] === "true"));
+process.stdout.write(await forContainer(await text(process.stdin)));

@@ -5,11 +5,12 @@ import { readStackFiles } from "../../../config/load.ts";
 import type { StackOutcome } from "../../../fleet/run/outcome.ts";
 import { talosctlPath } from "../../../machines/tools/required-tools.ts";
 import { run } from "../../../machines/tools/run-tool.ts";
-import { requireWithin } from "../../../machines/wait.ts";
 import { type ClusterPlan, planCluster } from "../../../stacks/plan/plan.ts";
 import { TestSite } from "../../lab/support/site.ts";
 import { type DataCenter, openDataCenter } from "./data-center.ts";
 import type { Description, Extra } from "./driver.ts";
+import { localCniPatch } from "./local-cni.ts";
+import { within } from "./wait.ts";
 
 // biome-ignore lint/suspicious/noExplicitAny: stack files and Kubernetes objects
 type Open = any;
@@ -18,21 +19,28 @@ type Open = any;
 export class RealCluster {
   readonly site = new TestSite();
   readonly driver: Description;
+  readonly extras: readonly Extra[];
   dataCenter!: DataCenter;
-  extras: readonly Extra[] = [];
 
   /** @param folder of an earlier run, whose nodes still run */
-  constructor(driver: Description, folder?: string) {
+  constructor(driver: Description, extras: readonly Extra[], folder?: string) {
     this.driver = driver;
+    this.extras = extras;
     if (folder) {
       this.site.remove();
       Object.assign(this.site, { folder });
       return;
     }
-    this.editRelease((release) => Object.assign(release, { kubernetes: driver.kubernetes[0] }));
-    this.edit((config) =>
-      Object.assign(config, { workers: { wk: { count: 2 } }, addons: {}, machine: driver.machine }),
-    );
+    this.editRelease((release) => {
+      release.kubernetes = driver.kubernetes[0];
+      if (driver.factory) release.image.url = driver.factory;
+    });
+    this.edit((config) => {
+      const machine: Open = { ...driver.machine };
+      if (driver.factory && !extras.includes("cilium")) machine.patches = [...(machine.patches ?? []), localCniPatch];
+      Object.assign(config, { workers: { wk: { count: 2 } }, addons: {}, machine });
+    });
+    this.setHealthTimeout();
   }
 
   get plan(): ClusterPlan {
@@ -44,8 +52,7 @@ export class RealCluster {
   }
 
   async open(): Promise<void> {
-    const { site, facts, driver, extras } = this;
-    this.dataCenter = await openDataCenter(site.folder, facts.release.talos, driver.canReboot, extras);
+    this.dataCenter = await openDataCenter(this.site.folder, this.facts.release.talos, this.extras);
   }
 
   edit(change: (config: Open) => void): void {
@@ -54,6 +61,11 @@ export class RealCluster {
 
   editRelease(change: (release: Open) => void): void {
     this.site.edit("shared", (config: Open) => change(config.releases.stable));
+  }
+
+  /** @param seconds for nodes that are not slowed down. @default that of the stack file */
+  setHealthTimeout(seconds = 900): void {
+    this.edit((config) => Object.assign(config, { rollout: { healthTimeoutSeconds: seconds * this.driver.slowdown } }));
   }
 
   /** Runs the fleet program, which must succeed. */
@@ -88,10 +100,16 @@ export class RealCluster {
     return this.output(talosctlPath(this.facts.release.talos, true), [...target, ...args]);
   }
 
+  /** Wipes the configuration and the data of a node, as a user does. It reboots into maintenance mode. */
+  async reset(name: string): Promise<void> {
+    const labels = ["--system-labels-to-wipe", "STATE", "--system-labels-to-wipe", "EPHEMERAL"];
+    await this.talosctl(name, "reset", "--graceful=false", "--reboot", "--wait=false", ...labels);
+  }
+
   /** Uses the VIP, which can take a minute to move. */
   async kubectl(...args: string[]): Promise<string> {
     let output = "";
-    await requireWithin(180, async () => {
+    await within(180, async () => {
       const options = ["--kubeconfig", join(this.site.folder, "kubeconfig"), "--request-timeout=10s"];
       output = await this.output("kubectl", [...options, ...args]);
     });
@@ -162,7 +180,7 @@ export class RealCluster {
     const names = this.facts.nodes.map(({ name }) => name).sort();
     const controlPlanes = this.facts.nodes.filter(({ role }) => role === "controlplane").map(({ name }) => name);
     assert.deepEqual(await this.members(), controlPlanes.sort());
-    await requireWithin(180, async () => {
+    await within(180, async () => {
       const states = Object.entries(await this.nodes()).map(([name, { spec, status }]) => {
         const isReady = status.conditions.some((each: Open) => each.type === "Ready" && each.status === "True");
         return `${name}${isReady ? "" : " (not ready)"}${spec.unschedulable ? " (cordoned)" : ""}`;

@@ -12,7 +12,8 @@ import { openCommand } from "../../../lab/command/index.ts";
 import { openLab, siteOf } from "../../../lab/lab.ts";
 import { serveProvider } from "../../../lab/protocol/serve.ts";
 import { nodeFlags } from "../../../tools/node-flags.js";
-import type { Extra } from "./driver.ts";
+import { describeDriver, type Extra } from "./driver.ts";
+import { openFactoryMirror } from "./factory-mirror.ts";
 import { installedPlugin, linkPlugin, wrapTalosPlugin } from "./plugins.ts";
 import { Power } from "./power.ts";
 import { talosForRealNodes, withoutAddons } from "./providers.ts";
@@ -28,7 +29,7 @@ export type DataCenter = Awaited<ReturnType<typeof openDataCenter>>;
  * @param folder with the stack files
  * @param extras of the nodes. With `cilium`, the real Kubernetes provider installs the add-ons from their real charts
  */
-export async function openDataCenter(folder: string, talos: string, canUpgrade: boolean, extras: readonly Extra[]) {
+export async function openDataCenter(folder: string, talos: string, extras: readonly Extra[]) {
   const lab = await openLab({ folder: join(folder, "data-center"), site: siteOf(readStackFiles(folder)) });
   const state = join(folder, "state");
   mkdirSync(state, { recursive: true });
@@ -37,14 +38,17 @@ export async function openDataCenter(folder: string, talos: string, canUpgrade: 
     ...services,
     PULUMI_BACKEND_URL: pathToFileURL(state).href,
     PULUMI_CONFIG_PASSPHRASE: "test",
-    ORRERY_TOOLS: linkTools(join(folder, "wrapped-tools"), canUpgrade),
   };
+  const { factory } = await describeDriver();
+  const mirror = factory ? await openFactoryMirror(factory, lab) : undefined;
+  if (mirror) env.ORRERY_IMAGE_MIRROR = mirror.url;
+  else env.ORRERY_TOOLS = linkTools(join(folder, "wrapped-tools"));
   const runsAddons = extras.includes("cilium");
   if (runsAddons) delete env.ORRERY_CHART_MIRROR;
   else env.PATH = pathWithoutAddons(join(folder, "bin"));
   const command = openCommand(lab.world, { ...process.env, ...env });
   const providers = lab.providers.map((provider) => {
-    if (provider.name === "talos") return talosForRealNodes(provider, talos, canUpgrade);
+    if (provider.name === "talos") return talosForRealNodes(provider, talos);
     if (provider.name === "kubernetes") return withoutAddons(provider);
     return provider.name === "command" ? command.provider : provider;
   });
@@ -57,7 +61,7 @@ export async function openDataCenter(folder: string, talos: string, canUpgrade: 
     if (!program) return [attachment];
     console.log(`The ${provider.name} provider is ${program}.`);
     if (provider.name !== "talos") linkPlugin(home, provider, program);
-    else wrapTalosPlugin(home, provider, program, attachment.slice("talos:".length), canUpgrade);
+    else wrapTalosPlugin(home, provider, program, attachment.slice("talos:".length));
     return [];
   });
   env.PULUMI_DEBUG_PROVIDERS = attachments.join(",");
@@ -110,7 +114,7 @@ export async function openDataCenter(folder: string, talos: string, canUpgrade: 
     /** The nodes keep running. */
     async close(): Promise<void> {
       await power.close();
-      for (const part of [command, ...served]) part.close();
+      for (const part of [command, mirror, ...served]) part?.close();
       await lab.close();
     },
   };

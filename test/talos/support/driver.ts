@@ -1,11 +1,12 @@
 /**
- * The program that runs Talos nodes for the test: ../docker.sh, or the one that `ORRERY_TALOS_DRIVER` names. Talos
- * refuses to reboot, reset or upgrade in a container, so these tests are skipped with Docker. A driver has these
- * commands:
+ * The program that runs Talos nodes for the test: ../docker.sh, or the one that `ORRERY_TALOS_DRIVER` names, such as
+ * ../qemu.sh. Talos refuses to reboot, reset or upgrade in a container, so these tests are skipped with Docker. A driver
+ * has these commands:
  * - `describe` prints a {@link Description} as JSON.
  * - `start <node> <MAC address> <addresses> <gateways> <schematic> <Talos version> <extras>` starts a node. A new node
  *   runs that version in maintenance mode. Lists are separated by commas, addresses have a prefix length, and the
- *   schematic and the list of {@link Extra}s can be empty.
+ *   list of {@link Extra}s can be empty. Without a schematic, the node is a bare-metal machine, which only needs its IPv4
+ *   address in maintenance mode.
  * - `stop <node>` powers a node off, and keeps its disks.
  * - `remove <node>` deletes a node if it exists.
  * - `digest <installer>` prints the digest that nodes get for an installer. Only a driver with `canReboot` needs it.
@@ -24,22 +25,36 @@ const description = z.strictObject({
   canReboot: z.boolean(),
   /** Whether nodes accept the {@link Extra}s, and do not require that DNS is forwarded to the host. @default false */
   canRunCilium: z.boolean().default(false),
+  /**
+   * URL of the Image Factory, if the nodes are VMs that boot and install its images. They get Orrery's configurations
+   * unchanged, and their CNI from a patch in the stack file. @default the nodes are containers
+   */
+  factory: z.url().optional(),
+  /** Factor for the timeouts of the tests and of the health checks. @default 1 */
+  slowdown: z.int().min(1).default(1),
   /** Settings for `machine` in the stack file. */
   machine: z.record(z.string(), z.unknown()),
 });
 
 export type Description = z.infer<typeof description>;
 
-/** Properties of a new node: with `cilium` it has no CNI, and with `bird2` it has that extension service. */
-export type Extra = "cilium" | "bird2";
+/**
+ * Properties of a node: with `cilium` it has no CNI, with `bird2` it has that extension service, and with `agent` its VM has
+ * the channel for the guest agent.
+ */
+export type Extra = "cilium" | "bird2" | "agent";
 
 /** Runs a command of the driver, and returns its output. */
 export async function driver(...args: string[]): Promise<string> {
-  const { code, stdout, stderr } = await run(program, args, { timeoutSeconds: 600 });
+  // An Image Factory builds a boot image when it is requested for the first time.
+  const { code, stdout, stderr } = await run(program, args, { timeoutSeconds: 1800 });
   if (code !== 0) throw new Error(`${program} ${args.join(" ")} failed: ${stderr.trim()}`);
   return stdout.trim();
 }
 
-export async function describeDriver(): Promise<Description> {
-  return description.parse(JSON.parse(await driver("describe")));
+let described: Promise<Description> | undefined;
+
+export function describeDriver(): Promise<Description> {
+  described ??= driver("describe").then((text) => description.parse(JSON.parse(text)));
+  return described;
 }

@@ -6,10 +6,10 @@ import { promisify } from "node:util";
 import { stringify } from "yaml";
 import { minorNumber } from "../../../config/compatibility.ts";
 import { talosctlPath } from "../../../machines/tools/required-tools.ts";
-import { requireWithin } from "../../../machines/wait.ts";
 import type { RealCluster } from "./cluster.ts";
 import { driver } from "./driver.ts";
 import { inMaintenance } from "./suite.ts";
+import { within } from "./wait.ts";
 
 export const controlPlane = { name: "plain", address: "10.102.0.51", role: "controlplane" };
 export const plainNodes = [controlPlane, { name: "plain-worker", address: "10.102.0.52", role: "worker" }];
@@ -38,10 +38,11 @@ export async function createPlainCluster(cluster: RealCluster, talos: string): P
     await inMaintenance(cluster, node.address);
     await talosctl(`apply-config --insecure -n ${node.address} --file ${node.role}.yaml`);
   }
-  await requireWithin(300, async () => void (await cluster.talosctl(address, "bootstrap")));
+  // A VM first installs Talos, and reboots.
+  await within(600, async () => void (await cluster.talosctl(address, "bootstrap")));
   await cluster.talosctl(address, "kubeconfig", join(folder, "kubeconfig"));
   const names = plainNodes.map(({ name }) => `node/${name}`);
-  await requireWithin(600, async () => void (await cluster.kubectl("wait", "--for=condition=Ready", ...names)));
+  await within(600, async () => void (await cluster.kubectl("wait", "--for=condition=Ready", ...names)));
 }
 
 interface Servers {

@@ -29,9 +29,9 @@ export function linkPlugin(home: string, plugin: Plugin, program: string): void 
 }
 
 /** @param labPort of the lab's Talos provider, which stands in for the Image Factory */
-export function wrapTalosPlugin(home: string, plugin: Plugin, program: string, labPort: string, canUpgrade: boolean) {
+export function wrapTalosPlugin(home: string, plugin: Plugin, program: string, labPort: string) {
   const wrapper = join(import.meta.dirname, "talos-plugin.ts");
-  const words = [process.execPath, ...nodeFlags, wrapper, program, labPort, String(canUpgrade)];
+  const words = [process.execPath, ...nodeFlags, wrapper, program, labPort];
   writeFileSync(emptyPlace(home, plugin), `#!/bin/sh\nexec ${shellWords(words)} "$@"\n`, { mode: 0o755 });
 }
 

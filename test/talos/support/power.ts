@@ -58,6 +58,7 @@ export class Power {
     const { schematic = "", talosVersion = "" } = detectedHardware(this.dataCenter, vm).bootImage ?? {};
     this.nodes.set(subject, vm.config.name);
     const [mac = ""] = macAddresses(vm.config);
-    await driver("start", vm.config.name, mac, addresses, gateways, schematic, talosVersion, this.extras.join());
+    const extras: readonly Extra[] = vm.config.agent?.enabled ? [...this.extras, "agent"] : this.extras;
+    await driver("start", vm.config.name, mac, addresses, gateways, schematic, talosVersion, extras.join());
   }
 }

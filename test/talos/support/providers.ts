@@ -7,8 +7,8 @@ import { partsOf } from "../../../lab/talos/kubeconfig.ts";
 import { withPrivateFolder } from "../../../machines/tools/private-folder.ts";
 import { talosctlPath } from "../../../machines/tools/required-tools.ts";
 import { run } from "../../../machines/tools/run-tool.ts";
-import { requireWithin } from "../../../machines/wait.ts";
 import { forContainer } from "./for-container.ts";
+import { within } from "./wait.ts";
 
 const applyToken = "talos:machine/configurationApply:ConfigurationApply";
 const kubeconfigToken = "talos:cluster/kubeconfig:Kubeconfig";
@@ -18,7 +18,7 @@ const configurationToken = "talos:machine/getConfiguration:getConfiguration";
 const timeoutSeconds = 600;
 
 /** The lab's Talos provider, which sends its requests to real nodes with `talosctl`. */
-export function talosForRealNodes(lab: LabProvider, talos: string, canUpgrade: boolean): LabProvider {
+export function talosForRealNodes(lab: LabProvider, talos: string): LabProvider {
   const { [applyToken]: applies, [kubeconfigToken]: kubeconfigs } = lab.resources;
   const generate = lab.functions[configurationToken];
   if (!applies || !kubeconfigs || !generate) throw new Error("the lab's Talos provider is incomplete");
@@ -30,7 +30,7 @@ export function talosForRealNodes(lab: LabProvider, talos: string, canUpgrade: b
       const all = ["--talosconfig", talosconfig, "-n", node, "-e", endpoint, ...args];
       if (file) all.push("--file", await folder.write("configuration.yaml", file));
       let output = "";
-      await requireWithin(timeoutSeconds, async () => {
+      await within(timeoutSeconds, async () => {
         let answer = await run(talosctlPath(talos, true), all);
         if (file && /x509/.test(answer.stderr)) answer = await run(talosctlPath(talos, true), [...all, "--insecure"]);
         output = answer.stdout;
@@ -68,7 +68,7 @@ export function talosForRealNodes(lab: LabProvider, talos: string, canUpgrade: b
     functions: {
       ...lab.functions,
       async [configurationToken](args) {
-        const patches = (args.configPatches as string[]).map((patch) => forContainer(patch, canUpgrade));
+        const patches = (args.configPatches as string[]).map(forContainer);
         return generate({ ...args, configPatches: await Promise.all(patches) });
       },
     },

@@ -1,6 +1,6 @@
-import { requireWithin } from "../../../machines/wait.ts";
 import { RealCluster } from "./cluster.ts";
-import { describeDriver, driver } from "./driver.ts";
+import { describeDriver, driver, type Extra } from "./driver.ts";
+import { within } from "./wait.ts";
 
 /** `luna` with one control plane and one worker, which is ready in a few minutes. */
 export const smallCluster = { controlPlanes: { count: 1 }, workers: { wk: { count: 1 } } };
@@ -9,10 +9,11 @@ export const smallCluster = { controlPlanes: { count: 1 }, workers: { wk: { coun
  * Returns the cluster of a test file. {@link deployForSuite} creates its nodes.
  * @param settings for the stack file. @default three control planes and two workers
  * @param talos version of its release. @default that of the shipped stacks
+ * @param extras of its nodes. @default none
  */
-export async function realCluster(settings: object = {}, talos?: string): Promise<RealCluster> {
+export async function realCluster(settings: object = {}, talos?: string, extras: Extra[] = []): Promise<RealCluster> {
   const earlier = process.env.ORRERY_TALOS_SITE;
-  const cluster = new RealCluster(await describeDriver(), earlier);
+  const cluster = new RealCluster(await describeDriver(), extras, earlier);
   if (!earlier) cluster.edit((config) => Object.assign(config, settings));
   if (!earlier && talos) cluster.editRelease((release) => Object.assign(release, { talos }));
   return cluster;
@@ -47,7 +48,7 @@ export function deployForSuite(
 
 /** Waits until a node is in maintenance mode. @param node name or address */
 export function inMaintenance(cluster: RealCluster, node: string): Promise<void> {
-  return requireWithin(180, async () => {
+  return within(300, async () => {
     const status = await cluster.talosctl(node, "get", "machinestatus", "--insecure");
     return status.includes("maintenance") ? [] : [status];
   });

@@ -1,6 +1,6 @@
 /**
  * The engine starts this program in place of the real Talos provider, and it passes all calls on to that provider. There
- * are two exceptions: schematics go to the lab, and patches are adapted to containers.
+ * are two exceptions: schematics go to the lab, and patches are adapted if the nodes are containers.
  */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
@@ -14,13 +14,13 @@ const { InvokeRequest } = require("@pulumi/pulumi/proto/provider_pb.js");
 const { Struct } = require("google-protobuf/google/protobuf/struct_pb.js");
 const service: grpc.ServiceDefinition = require("@pulumi/pulumi/proto/provider_grpc_pb.js").ResourceProviderService;
 
-const [program = "", labPort, canUpgrade, ...args] = process.argv.slice(2);
+const [program = "", labPort, ...args] = process.argv.slice(2);
 const unlimited = { "grpc.max_receive_message_length": -1, "grpc.max_send_message_length": -1 };
 const same = (bytes: Buffer) => bytes;
 
 /** Adapts all texts in a value, which can be wrapped as a secret. */
 async function adapt(value: unknown): Promise<unknown> {
-  if (typeof value === "string") return forContainer(value, canUpgrade === "true");
+  if (typeof value === "string") return forContainer(value);
   if (Array.isArray(value)) return Promise.all(value.map(adapt));
   return value && typeof value === "object" && "value" in value ? { ...value, value: await adapt(value.value) } : value;
 }

@@ -10,7 +10,7 @@ import { shellWords } from "./plugins.ts";
  * Fills a folder with links to the user's tools, in which `talosctl` adapts configurations to containers. From Talos 1.14
  * on, it generates them instead of the provider.
  */
-export function linkTools(folder: string, canUpgrade: boolean): string {
+export function linkTools(folder: string): string {
   const source = toolsFolder(process.env);
   rmSync(folder, { recursive: true, force: true });
   mkdirSync(join(folder, "talosctl"), { recursive: true });
@@ -21,20 +21,15 @@ export function linkTools(folder: string, canUpgrade: boolean): string {
     if (!isWrapped) symlinkSync(from, to);
     else {
       cpSync(from, to, { recursive: true, filter: (path) => path !== join(from, "talosctl") });
-      writeFileSync(join(to, "talosctl"), wrapper(join(from, "talosctl"), canUpgrade), { mode: 0o755 });
+      writeFileSync(join(to, "talosctl"), wrapper(join(from, "talosctl")), { mode: 0o755 });
     }
   }
   return folder;
 }
 
 /** Only a configuration for a node has an installer with a digest. Those that the plan checks stay as they are. */
-function wrapper(program: string, canUpgrade: boolean): string {
-  const adapter = [
-    process.execPath,
-    ...nodeFlags,
-    join(import.meta.dirname, "adapt-configuration.ts"),
-    `${canUpgrade}`,
-  ];
+function wrapper(program: string): string {
+  const adapter = [process.execPath, ...nodeFlags, join(import.meta.dirname, "adapt-configuration.ts")];
   return `#!/bin/sh
 [ "$1 $2" = "gen config" ] || exec ${shellWords([program])} "$@"
 text=$(${shellWords([program])} "$@") || exit

@@ -1,6 +1,6 @@
 /** A web server on every node, behind a Service of the type LoadBalancer. */
-import { requireWithin } from "../../../machines/wait.ts";
 import type { RealCluster } from "./cluster.ts";
+import { within } from "./wait.ts";
 
 /** Larger than a packet, so that a wrong MTU stops it. */
 export const pageBytes = 60_000;
@@ -30,7 +30,7 @@ export async function createWeb(cluster: RealCluster): Promise<void> {
       },
     },
   ]);
-  await requireWithin(300, async () => void (await cluster.kubectl("rollout", "status", "daemonset/web")));
+  await within(300, async () => void (await cluster.kubectl("rollout", "status", "daemonset/web")));
 }
 
 export interface WebPod {
