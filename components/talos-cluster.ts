@@ -107,7 +107,7 @@ export class TalosCluster extends pulumi.ComponentResource {
     });
     this.createMachines(args, secrets, hooks.machine, guard);
     this.configureNodes(args, secrets, configurations, hooks);
-    const bootstrap = this.bootstrap(args, hooks.revert);
+    const bootstrap = this.bootstrap(args, hooks);
 
     this.kubeconfig = this.createKubeconfig(args, secrets, bootstrap);
     this.endpoint = args.facts.addresses.endpoint;
@@ -262,7 +262,8 @@ export class TalosCluster extends pulumi.ComponentResource {
   }
 
   /** The provider's bootstrap cannot be repeated after an interruption, but this program can. */
-  private bootstrap({ facts, config, cilium, deployed }: TalosClusterArgs, revert?: pulumi.ResourceHook): Command {
+  private bootstrap({ facts, config, cilium, deployed }: TalosClusterArgs, hooks: NodeHooks): Command {
+    const { revert, beforeBootstrap } = hooks;
     const members = controlPlanesOf(facts.nodes);
     const request: BootstrapRequest = {
       cluster: facts.name,
@@ -286,7 +287,11 @@ export class TalosCluster extends pulumi.ComponentResource {
         },
         addPreviousOutputInEnv: false,
       },
-      { parent: this, dependsOn: cilium ? [] : before, hooks: revert ? { beforeUpdate: [revert] } : {} },
+      {
+        parent: this,
+        dependsOn: cilium ? [] : before,
+        hooks: { beforeCreate: [beforeBootstrap], ...(revert ? { beforeUpdate: [revert] } : {}) },
+      },
     );
   }
 

@@ -11,7 +11,7 @@ import { TalosError, unreachable } from "./errors.ts";
 import type { Etcd } from "./etcd.ts";
 import { etcFilesOf } from "./extension-services.ts";
 import { kubeconfigOf } from "./kubeconfig.ts";
-import { addressesOf, type Machines, platformModeOf, talosVersionOf } from "./machines.ts";
+import { addressesOf, configurationOf, type Machines, platformModeOf, talosVersionOf } from "./machines.ts";
 import { runTalosctl } from "./real-talosctl.ts";
 import type { ConfigurationFacts, EtcdCluster, Machine, TalosPart } from "./state.ts";
 import { talosTrust, withIssued } from "./trust.ts";
@@ -71,10 +71,11 @@ export function openTalosApi(
   function connect(endpoint: string, node: string, credentials: ClientCredentials): Machine {
     const door = machines.at(endpoint);
     if (!door) throw unreachable(endpoint);
-    if (door.phase === "maintenance" || !door.active) {
+    const facts = configurationOf(door);
+    if (door.phase === "maintenance" || !facts) {
       throw handshakeError("tls: failed to verify certificate: x509: certificate signed by unknown authority");
     }
-    const { issuer, accepted } = talosTrust(door.active);
+    const { issuer, accepted } = talosTrust(facts);
     const certificateOf = (key: string) => part.authorities[key] ?? "";
     verifyHandshake(credentials, certificateOf(issuer), accepted.map(certificateOf));
     if (node === endpoint) return door;
@@ -116,7 +117,7 @@ export function openTalosApi(
   }
 
   function applyRunning(machine: Machine, text: string, dryRun: boolean): string {
-    const { active } = machine;
+    const active = configurationOf(machine);
     if (!active) throw unreachable(addressesOf(machine)[0] ?? "");
     const before = contents.get(active.hash);
     // Talos 1.14 never reboots to apply a configuration.
@@ -128,8 +129,9 @@ export function openTalosApi(
       return `Dry run summary:\n${details} (skipped in dry-run).\nConfig diff:\n\n${diff}`;
     }
     contents.put(text);
-    machines.reconfigure(machine, factsFor(machine, text), reboots ? "next-boot" : "now");
-    if (!reboots) return details;
+    const isInstalling = machine.phase === "installing";
+    machines.reconfigure(machine, factsFor(machine, text), reboots || isInstalling ? "next-boot" : "now");
+    if (!reboots || isInstalling) return details;
     machines.reboot(machine, "configuration applied");
     return `${details}: this config change can't be applied in immediate mode\ndiff:\n${paths.join("\n")}`;
   }
@@ -164,7 +166,7 @@ export function openTalosApi(
     const verdict = await contents.remember("validate", JSON.stringify([version, mode, sha256(text)]), () =>
       contents.inScratch(async (folder) => {
         const config = writeSecret(folder, "machine.yaml", text);
-        const run = await runTalosctl(version, ["validate", "--config", config, "--mode", mode], folder);
+        const run = await runTalosctl(version, ["validate", "--config", config, "--mode", mode], folder, contents.lab);
         return run.code === 0
           ? ""
           : run.stderr.trim() || run.stdout.trim() || `talosctl validate ended with ${run.code}`;
@@ -174,7 +176,8 @@ export function openTalosApi(
   }
 
   /** Returns the current configuration of a running machine; undefined if it has none. */
-  function activeConfiguration({ active }: Machine): string | undefined {
+  function activeConfiguration(machine: Machine): string | undefined {
+    const active = configurationOf(machine);
     return active && contents.get(active.hash);
   }
 

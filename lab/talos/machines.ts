@@ -4,11 +4,11 @@ import { hasInstallDisk } from "./boot.ts";
 import { talosVersionOfImage } from "./configuration.ts";
 import type { Etcd } from "./etcd.ts";
 import type { MachineHardware } from "./interface.ts";
-import type { ConfigurationFacts, Installation, Machine, MachinePhase, TalosPart } from "./state.ts";
+import type { ConfigurationFacts, EtcdCluster, Installation, Machine, MachinePhase, TalosPart } from "./state.ts";
 import { partitionWith } from "./volumes.ts";
 
 /** Duration of the phases in virtual time. */
-const durationsMs = { boot: 20_000, install: 60_000, reboot: 30_000, disconnect: 8_000 };
+const durationsMs = { boot: 20_000, install: 60_000, reboot: 30_000, disconnect: 8_000, pull: 1_200_000 };
 
 /** The machines and their phases, which change with power, installation, reboot and reset. */
 export function openMachines(world: World, part: TalosPart, etcd: Etcd) {
@@ -40,8 +40,16 @@ export function openMachines(world: World, part: TalosPart, etcd: Etcd) {
   function at(address: string): Machine | undefined {
     return machines
       .all()
-      .filter(({ phase, disconnected }) => (phase === "maintenance" || phase === "running") && !disconnected)
+      .filter(({ phase, disconnected }) => ["maintenance", "installing", "running"].includes(phase) && !disconnected)
+      .filter((machine) => machine.phase !== "installing" || hasCertificate(machine))
       .find((machine) => addressesOf(machine).includes(address));
+  }
+
+  /** A worker gets the certificate of its API from a control plane, through the endpoint of the cluster. */
+  function hasCertificate({ persisted }: Machine): boolean {
+    const isServed = (cluster: EtcdCluster) =>
+      cluster.clusterId === persisted?.clusterId && etcd.health(cluster).quorum;
+    return persisted?.role === "controlplane" || Object.values(part.etcd).some(isServed);
   }
 
   function powerOn(hardware: MachineHardware): void {
@@ -63,7 +71,10 @@ export function openMachines(world: World, part: TalosPart, etcd: Etcd) {
 
   function powerOff(key: string): void {
     const machine = part.machines[key];
-    if (machine && machine.phase !== "off") enter(machine, "off");
+    if (!machine || machine.phase === "off") return;
+    // Until Talos is installed, the configuration is only in memory.
+    if (!machine.installed) machine.persisted = undefined;
+    enter(machine, "off");
   }
 
   function disconnect(key: string, forMs = durationsMs.disconnect): void {
@@ -168,7 +179,13 @@ export function openMachines(world: World, part: TalosPart, etcd: Etcd) {
   function finishInstall(machine: Machine): void {
     const { persisted: facts, hardware } = machine;
     const image = facts?.installImage;
-    if (facts && image && hasInstallDisk(hardware, facts)) {
+    const canInstall = facts && image && hasInstallDisk(hardware, facts);
+    const canPull = hasUplink(part, machine);
+    if (canInstall && !canPull && world.clock.nowMs < machine.phaseSinceMs + durationsMs.pull) {
+      world.clock.schedule(durationsMs.install, "talos.phase", hardware.key);
+      return;
+    }
+    if (canInstall && canPull) {
       machine.installed = {
         talosVersion: talosVersionOfImage(image) ?? hardware.bootImage?.talosVersion ?? "",
         image,
@@ -194,7 +211,8 @@ export function openMachines(world: World, part: TalosPart, etcd: Etcd) {
     }
     const fault = machine.bootFault;
     if (fault && (fault.talosVersion ?? talosVersionOf(machine)) === talosVersionOf(machine)) {
-      failBoot(machine, fault.reason);
+      if (fault.isPanic) enter(machine, "booting");
+      else failBoot(machine, fault.reason);
       return;
     }
     const { encryptedVolumes: wanted = [], nodeName, clusterName, clusterId } = machine.active;
@@ -245,10 +263,20 @@ export function platformModeOf(machine: Machine): "cloud" | "metal" {
   return platform === "nocloud" ? "cloud" : "metal";
 }
 
+export function hasUplink({ withoutUplink = [] }: TalosPart, machine: Machine): boolean {
+  return !withoutUplink.includes("*") && !withoutUplink.includes(nameOf(machine));
+}
+
+/** Returns the configuration that a machine uses. It already does while it installs Talos. */
+export function configurationOf({ phase, active, persisted }: Machine): ConfigurationFacts | undefined {
+  return phase === "installing" ? persisted : active;
+}
+
 /** Returns the current addresses of a machine, without prefix lengths. */
 export function addressesOf(machine: Machine): string[] {
-  const configured = machine.phase === "running" ? (machine.active?.addresses ?? []) : [];
-  const leased = machine.active?.usesDhcp ? machine.hardware.addresses.filter((address) => !address.includes(":")) : [];
+  const facts = configurationOf(machine);
+  const configured = ["installing", "running"].includes(machine.phase) ? (facts?.addresses ?? []) : [];
+  const leased = facts?.usesDhcp ? machine.hardware.addresses.filter((address) => !address.includes(":")) : [];
   return configured.length > 0 ? [...new Set([...configured, ...leased])] : machine.hardware.addresses;
 }
 

@@ -89,6 +89,8 @@ interface BootFault {
   talosVersion?: string;
   /** Error of the failed boot. */
   reason: string;
+  /** Whether the kernel fails, so that nothing returns to the previous system. @default false */
+  isPanic?: boolean;
 }
 
 export interface Machine {
@@ -166,6 +168,8 @@ export interface TalosPart {
   authorities: Record<string, string>;
   /** Schematics registered with the Image Factory, by ID. */
   schematics: Record<string, string>;
+  /** Names of the nodes that reach no server outside their network, or `*` for all. @default none */
+  withoutUplink?: string[];
 }
 
 declare module "../world/state.ts" {

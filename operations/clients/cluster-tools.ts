@@ -86,7 +86,7 @@ export class ClusterTools {
   async notBootstrapped(talosctl: Talosctl): Promise<boolean> {
     const isEmpty = async (node: GateNode) =>
       (await bootstrapState([node], talosctl)) === "empty" ||
-      (await talosctl.stage(node).catch(() => undefined)) === "maintenance";
+      ["maintenance", "installing"].includes(await talosctl.stage(node).catch(() => ""));
     return (await Promise.all(controlPlanesOf(this.cluster.nodes).map(isEmpty))).every(Boolean);
   }
 

@@ -148,14 +148,12 @@ export class Talosctl {
   }
 
   async machineStatus(node: NodeAddress): Promise<MachineStatus> {
-    const { metadata, spec } = await this.get(node, ["machinestatus"], quick);
-    const unmet: { name: string }[] = spec?.status?.unmetConditions ?? [];
-    return {
-      stage: spec?.stage ?? "unknown",
-      ready: spec?.status?.ready === true,
-      unmetConditions: unmet.map(({ name }) => name),
-      bootedAt: metadata?.created ?? "",
-    };
+    return statusIn((await this.call(node, ["get", "machinestatus", "-o", "json"], quick)).stdout);
+  }
+
+  /** Like {@link machineStatus}, but also for a machine without a configuration. */
+  async anyStatus(node: NodeAddress): Promise<MachineStatus> {
+    return statusIn(await this.getFromAny(node, "machinestatus"));
   }
 
   /** Returns the Talos version of a node, such as `v1.11.5`. Machines without a configuration do not report it. */
@@ -171,7 +169,7 @@ export class Talosctl {
    * @throws ToolError if the machine is not available
    */
   async stage(node: NodeAddress): Promise<string> {
-    return JSON.parse(await this.getFromAny(node, "machinestatus")).spec?.stage ?? "unknown";
+    return (await this.anyStatus(node)).stage;
   }
 
   /** Returns resources of a machine with or without a configuration. */
@@ -285,6 +283,17 @@ export class Talosctl {
       throw error;
     }
   }
+}
+
+function statusIn(output: string): MachineStatus {
+  const { metadata, spec } = JSON.parse(output);
+  const unmet: { name: string }[] = spec?.status?.unmetConditions ?? [];
+  return {
+    stage: spec?.stage ?? "unknown",
+    ready: spec?.status?.ready === true,
+    unmetConditions: unmet.map(({ name }) => name),
+    bootedAt: metadata?.created ?? "",
+  };
 }
 
 function leased({ name, address, leasedAddress = address }: NodeAddress): NodeAddress {

@@ -11,6 +11,7 @@ import { changesBootSettings, changesOnlyInstaller } from "../configuration/boot
 import { configurationProblem, linkProblem } from "../configuration/configuration-problem.ts";
 import { LockedError } from "../guards/cluster-lock.ts";
 import { uncordonAfter } from "../nodes/drain.ts";
+import { findMachine } from "../nodes/installations.ts";
 import { WaveDrain } from "../nodes/wave-drain.ts";
 import { sameVersions, versionsIn } from "../upgrade/node-versions.ts";
 import { describeAbsence, owingReboot } from "./absence.ts";
@@ -66,6 +67,9 @@ export class Gate extends Operation<GateOptions> {
   async before(name: string): Promise<void> {
     const node = this.node(name);
     if (node.maintenanceAddress) {
+      // Its installation has failed, and the change can be the remedy.
+      const found = await this.tools.use((tools) => findMachine(node, tools));
+      if (found?.status.stage === "maintenance") return this.beforeInstall(name);
       throw new Error(
         `${name} was not changed: it is installed and now has the address ${node.address}; ` +
           "remove its `maintenanceAddress` from the stack file, then run `up` again",

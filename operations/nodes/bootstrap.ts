@@ -11,6 +11,7 @@ import { type NodeAddress, Talosctl } from "../clients/talosctl.ts";
 import { queryControlPlanes } from "../health/health.ts";
 import { reporting } from "../health/progress.ts";
 import type { BootstrapRequest } from "./bootstrap-request.ts";
+import { obstaclesOf } from "./obstacles.ts";
 
 type EtcdState = "has-cluster" | "empty" | "not-ready";
 
@@ -57,14 +58,17 @@ async function ensureEtcd(
         "revert the changes of the stack file, and restore the cluster (docs/recovery.md#all-control-planes-are-lost)",
     );
   }
-  if (missing.length > 0) {
-    throw new Error(
-      `cluster ${request.cluster} was not bootstrapped, because not all control planes are available:\n` +
-        `${missing.map((line) => `  ${line}`).join("\n")}\n` +
-        "ensure that these nodes run and are reachable, then run `up` again",
-    );
-  }
+  if (missing.length > 0) throw new Error(notAvailable(request.cluster, missing));
   return bootstrapFirst(first, request, talosctl);
+}
+
+/** @param missing what each control plane lacks */
+export function notAvailable(cluster: string, missing: string[]): string {
+  return (
+    `cluster ${cluster} was not bootstrapped, because not all control planes are available:\n` +
+    `${missing.map((line) => `  ${line}`).join("\n")}\n` +
+    "ensure that these nodes run and are reachable, then run `up` again"
+  );
 }
 
 /** Polls until a control plane has a cluster, or all report that they have none. */
@@ -81,10 +85,10 @@ async function lookForCluster(request: BootstrapRequest, talosctl: Talosctl, joi
   return { exists, missing };
 }
 
-async function etcdState(
+export async function etcdState<Node extends NodeAddress>(
   talosctl: Talosctl,
-  node: NodeAddress,
-): Promise<{ node: NodeAddress; state: EtcdState; reason: string }> {
+  node: Node,
+): Promise<{ node: Node; state: EtcdState; reason: string }> {
   try {
     const service = await talosctl.etcdService(node);
     if (service === "Running") return { node, state: "has-cluster", reason: "" };
@@ -133,6 +137,9 @@ export async function waitForKubernetes(
     return isReady ? [] : ["the Kubernetes API is not ready"];
   }, request.timeoutSeconds);
   if (missing.length === 0) return;
+  for (const node of request.controlPlanes) {
+    missing.push(...(await obstaclesOf(node, talosctl)).map((obstacle) => `${node.name}: ${obstacle}`));
+  }
   throw new Error(
     `cluster ${request.cluster} is bootstrapped, but Kubernetes is not available: ${missing.join("; ")}; ` +
       "check `talosctl health` and `talosctl services` on the control planes, then run `up` again",

@@ -51,6 +51,8 @@ export class NodeHooks {
   readonly machine: pulumi.ResourceHookBinding;
   /** Hooks for machine configurations: they change through the gate, and nodes leave the cluster before a deletion. */
   readonly configuration: pulumi.ResourceHookBinding;
+  /** Waits until the control planes have installed Talos. */
+  readonly beforeBootstrap: pulumi.ResourceHook;
   /** Returns nodes to the release, if the stack file has reverted an interrupted upgrade. @default nothing to revert */
   readonly revert?: pulumi.ResourceHook;
   /** Versions of a reverted upgrade, until no node runs them. */
@@ -66,6 +68,7 @@ export class NodeHooks {
   private readonly lock: RolloutLock;
   private readonly repairs: Repairs;
   private readonly operations: () => Promise<NodeOperations>;
+  private isBootstrapping = false;
 
   constructor(component: pulumi.Resource, name: string, args: NodeHooksArgs) {
     const { facts, deployed, talosconfig, configurations, snapshots, backupStore } = args;
@@ -98,6 +101,12 @@ export class NodeHooks {
     );
     this.machine = this.machineHooks();
     this.configuration = this.configurationHooks();
+    this.beforeBootstrap = resourceHook(`${name}-installed`, () =>
+      this.step(async ({ arrival }) => {
+        await (await arrival()).beforeBootstrap();
+        this.isBootstrapping = true;
+      }),
+    );
     this.revertedUpgrade = revertedUpgrade(deployed ?? {}, facts.release, args.image.schematic);
     this.revert = this.revertedUpgrade && this.revertHook();
   }
@@ -125,7 +134,12 @@ export class NodeHooks {
       await changed;
       const operations = await this.operations();
       // New nodes cannot be absent.
-      if (this.args.facts.nodes.every((node) => operations.created.configurations.has(node.name))) return [];
+      if (this.args.facts.nodes.every((node) => operations.created.configurations.has(node.name))) {
+        if (!this.isBootstrapping) return [];
+        const isNew = this.newlyConfigured(operations);
+        await (await operations.arrival()).afterBootstrap(operations.options.cluster.nodes, isNew);
+        return [];
+      }
       if (this.isPreview) {
         const found = await Promise.all([this.describeAbsent(operations), this.finishVms(operations)]);
         return [...new Set(found.flat())];
@@ -245,13 +259,18 @@ export class NodeHooks {
     if (endpoint !== undefined) await removal.reset({ name: node, address });
   }
 
-  private async repair({ created, rejoin, gate }: NodeOperations): Promise<void> {
-    // An `up --target` can skip the creation of a configuration, which then has no ID.
-    const installing = new Set<string>();
+  /** Returns whether this run has applied a node's first configuration. One that `up --target` skips has no ID. */
+  private newlyConfigured({ created }: NodeOperations): (node: string) => boolean {
+    const configured = new Set<string>();
     for (const node of created.configurations) {
-      (this.args.resourceOf(node) as pulumi.CustomResource).id.apply((id) => id && installing.add(node));
+      (this.args.resourceOf(node) as pulumi.CustomResource).id.apply((id) => id && configured.add(node));
     }
-    await (await rejoin()).run((node) => installing.has(node));
+    return (node) => configured.has(node);
+  }
+
+  private async repair(operations: NodeOperations): Promise<void> {
+    const { rejoin, gate } = operations;
+    await (await rejoin()).run(this.newlyConfigured(operations));
     if (minorNumber(this.args.facts.release.talos) < 14) return;
     await (await gate()).finishReboots(() => this.repairs.requireUpdate());
   }

@@ -54,6 +54,11 @@ export class NodeOperations {
     return new Rejoin({ ...this.options, created: this.created, beforeRepair: this.args.beforeRepair });
   });
 
+  readonly arrival = lazily(async () => {
+    const { Arrival } = await import("./arrival.ts");
+    return new Arrival({ ...this.options, created: this.created, beforeRepair: this.args.beforeRepair });
+  });
+
   readonly gate: () => Promise<Gate> = lazily(async () => {
     const { Gate } = await import("../health/gate.ts");
     const upgrade = async () => (await this.upgrade()).run();
@@ -136,10 +141,11 @@ function createdIn({ facts, deployed }: NodeOperationsArgs): Created {
 }
 
 export function runningCluster(facts: MachineContext["facts"], talosconfig: pulumi.Output<string>): RunningCluster {
-  const nodes = facts.nodes.map(({ name, role, addresses: [address = "", second], metal }) => {
+  const nodes = facts.nodes.map(({ name, role, addresses: [address = "", second], metal, settings }) => {
+    const node = { name, role, address, ...(settings.sysctls && { sysctlNames: Object.keys(settings.sysctls) }) };
     const { maintenanceAddress = address } = metal ?? {};
-    if (maintenanceAddress === second) return { name, role, address, leasedAddress: second };
-    return { name, role, address, ...(maintenanceAddress === address ? {} : { maintenanceAddress }) };
+    if (maintenanceAddress === second) return { ...node, leasedAddress: second };
+    return { ...node, ...(maintenanceAddress === address ? {} : { maintenanceAddress }) };
   });
   return { name: facts.name, talos: facts.release.talos, nodes, talosconfig: () => whenKnown(talosconfig) };
 }

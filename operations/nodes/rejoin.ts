@@ -28,6 +28,8 @@ import {
 import { controlPlanesOf, type GateNode, quorumReasons, readEtcdHealth } from "../health/health.ts";
 import { nodeReasons } from "../health/node-health.ts";
 import { versionsIn, withRunningKubernetes } from "../upgrade/node-versions.ts";
+import { Arrival } from "./arrival.ts";
+import { Installations } from "./installations.ts";
 import { waitForJoining } from "./joining.ts";
 
 interface RejoinOptions extends Omit<OperationOptions, "drainTimeoutSeconds" | "requireReady"> {
@@ -57,7 +59,10 @@ export class Rejoin extends Operation<RejoinOptions> {
     }
     await this.tools.use(async (tools) => {
       const membership = await this.restore(tools, () => true);
-      if (membership) await waitForJoining(this.options, membership.members, isInstalling, tools.talosctl);
+      if (!membership) return;
+      const absent = cluster.nodes.filter(({ name }) => !membership.nodes.some((node) => node.name === name));
+      await new Arrival(this.options).afterBootstrap(absent, isInstalling);
+      await waitForJoining(this.options, membership.members, isInstalling, tools.talosctl);
     });
   }
 
@@ -194,16 +199,25 @@ export class Rejoin extends Operation<RejoinOptions> {
     const dead = members.find(({ hostname, address }) => hostname === shortName(node.name) || address === node.address);
     if (dead) await tools.talosctl.removeEtcdMember(witness, dead.id);
     const { kubelet } = versionsIn(await tools.talosctl.machineConfiguration(witness));
-    await this.apply(node, tools, kubelet);
-    await this.waitUntilHealthy(node, tools);
+    const next = await this.options.machineConfiguration(node.name);
+    const configuration = kubelet ? withRunningKubernetes(next, this.options.cluster.talos, kubelet) : next;
+    const options = { ...this.options, machineConfiguration: async () => configuration, log: () => {} };
+    const installations = new Installations(options, tools);
+    await installations.follow({ node });
+    const missing = await installations.wait("waiting for a node", async () => {
+      const reasons = await nodeReasons(node, undefined, false, tools.talosctl, await tools.kubectl()).catch(
+        (error: unknown) => [messageOf(error)],
+      );
+      return reasons.length > 0 ? [{ node, reason: reasons.join("; ") }] : [];
+    });
+    if (missing.length > 0) throw new Error(missing.join("; "));
   }
 
-  /** @param kubernetes version that the cluster runs. @default that of the configuration */
-  private async apply(node: GateNode, { talosctl, write }: Tools, kubernetes?: string): Promise<void> {
-    const { cluster, machineConfiguration } = this.options;
-    const next = await machineConfiguration(node.name);
-    const configuration = kubernetes ? withRunningKubernetes(next, cluster.talos, kubernetes) : next;
-    await talosctl.configure(node, await write(`${node.name}.yaml`, configuration));
+  private async apply(node: GateNode, { talosctl, write }: Tools): Promise<void> {
+    await talosctl.configure(
+      node,
+      await write(`${node.name}.yaml`, await this.options.machineConfiguration(node.name)),
+    );
   }
 
   /** A control plane that Kubernetes does not know can still be a member of etcd. */
@@ -216,16 +230,8 @@ export class Rejoin extends Operation<RejoinOptions> {
     }
     const before = await tools.talosctl.machineStatus(node);
     await tools.talosctl.reboot(node);
-    await this.waitUntilHealthy(node, tools, before);
-  }
-
-  private async waitUntilHealthy(
-    node: GateNode,
-    { talosctl, kubectl }: Tools,
-    before?: Parameters<typeof nodeReasons>[1],
-  ): Promise<void> {
-    await requireWithin(this.options.healthTimeoutSeconds, async () =>
-      nodeReasons(node, before, before !== undefined, talosctl, await kubectl()),
+    await requireWithin(healthTimeoutSeconds, async () =>
+      nodeReasons(node, before, true, tools.talosctl, await tools.kubectl()),
     );
   }
 

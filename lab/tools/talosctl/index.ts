@@ -9,6 +9,7 @@ import { type Tool, type ToolCall, ToolFailure, type ToolResult } from "../tool.
 import { connect, explain, type Session } from "./client.ts";
 import { listContainers } from "./containers.ts";
 import { etcdCommand } from "./etcd.ts";
+import { kernelLog } from "./kernel-log.ts";
 import { getResources } from "./resources.ts";
 import { etcdServiceOf } from "./services.ts";
 import { copyDatabase, recover, saveSnapshot } from "./snapshots.ts";
@@ -49,6 +50,8 @@ export function talosctlTool(world: World, talos: TalosLab): Tool {
         return etcdCommand(api, session(`error getting ${words[0] ?? ""}`), words);
       case "list":
         return listFolder(session("error fetching logs"), words[0]);
+      case "dmesg":
+        return kernelLog(api, session("error getting dmesg"));
       case "containers":
         return listContainers(api, session("error getting container list"));
       case "copy":

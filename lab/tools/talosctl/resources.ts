@@ -3,7 +3,7 @@ import type { TalosApi } from "../../talos/api.ts";
 import { staticPods } from "../../talos/components.ts";
 import { configVersion } from "../../talos/configuration.ts";
 import { schematicOfInstaller } from "../../talos/installers.ts";
-import { addressesOf } from "../../talos/machines.ts";
+import { addressesOf, hasUplink } from "../../talos/machines.ts";
 import type { Machine } from "../../talos/state.ts";
 import { timestamp } from "../../world/clock.ts";
 import { ToolFailure } from "../tool.ts";
@@ -32,6 +32,11 @@ const kinds: Record<string, Kind> = {
     type: "MachineStatuses.runtime.talos.dev",
     namespace: "runtime",
     items: (api, machine) => ({ machine: machineStatusOf(api, machine) }),
+  },
+  timestatus: {
+    type: "TimeStatuses.v1alpha1.talos.dev",
+    namespace: "runtime",
+    items: (api, machine) => ({ node: { synced: hasUplink(api.part, machine) } }),
   },
   links: {
     type: "LinkStatuses.net.talos.dev",

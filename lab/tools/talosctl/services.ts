@@ -24,7 +24,9 @@ export function etcdServiceOf({ etcd }: TalosApi, machine: Machine) {
 /** Returns the resource MachineStatus: the machine's stage, and why it is not ready. */
 export function machineStatusOf(api: TalosApi, machine: Machine) {
   const { phase, active, bootFinished } = machine;
-  if (phase === "maintenance") return { stage: "maintenance", status: { ready: true, unmetConditions: [] } };
+  if (phase === "maintenance" || phase === "installing") {
+    return { stage: phase, status: { ready: true, unmetConditions: [] } };
+  }
   const unmetConditions: { name: string; reason: string }[] = [];
   if (active?.role === "controlplane" && etcdServiceOf(api, machine).health !== "OK") {
     unmetConditions.push({ name: "services", reason: "etcd not healthy" });

@@ -574,7 +574,19 @@ describe("gate for changes to running nodes", () => {
       gate({ cluster: { ...cluster, nodes: moved } }).before("solwk01"),
       /remove its `maintenanceAddress` from the stack file/,
     );
-    assert.equal(tools.record, "");
+    assert.deepEqual(tools.calls(/apply-config|kubectl/), []);
+  });
+
+  it("lets a corrected configuration reach bare metal whose installation has failed", async () => {
+    const moved = nodes.map((node) => (node.name === "solwk01" ? { ...node, maintenanceAddress: "10.9.9.9" } : node));
+    tools.answer("10.0.0.21", "get machinestatus -o json", fails("no route to host"));
+    tools.answer(
+      "10.9.9.9",
+      "get machinestatus -o json --insecure",
+      JSON.stringify({ spec: { stage: "maintenance" } }),
+    );
+    await gate({ cluster: { ...cluster, nodes: moved } }).before("solwk01");
+    assert.deepEqual(tools.calls(/apply-config|kubectl/), []);
   });
 
   it("does not install a bare-metal machine whose network interface does not exist, because it could not be reached", async () => {

@@ -109,9 +109,10 @@ describe("nodes outside their cluster", () => {
     tools.answer(worker.address, "apply-config --insecure --file solwk01.yaml", "");
     await assert.rejects(rejoin().run(), {
       message:
-        "cannot restore solwk01 in cluster sol: talosctl get machinestatus on solwk01 (10.0.0.21) failed: x509: certificate signed by unknown authority; " +
+        "cannot restore solwk01 in cluster sol: solwk01: it has got its configuration, but is still in maintenance mode; " +
         "check `talosctl -n 10.0.0.21 dmesg`, then run `up` again",
     });
+    assert.equal(tools.calls(/apply-config/).length, 1);
     assert.doesNotMatch(tools.record, /-secret/);
   });
 

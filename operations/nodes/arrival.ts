@@ -1,0 +1,68 @@
+/** Waits until the nodes of a cluster are installed: control planes before the bootstrap, and all others after it. */
+import { RunError } from "@pulumi/pulumi";
+import { Operation, type OperationOptions } from "../clients/cluster-tools.ts";
+import type { Created } from "../health/absence.ts";
+import { controlPlanesOf, type GateNode } from "../health/health.ts";
+import { etcdState, notAvailable } from "./bootstrap.ts";
+import { type Awaited, findMachine, type InstallationOptions, Installations } from "./installations.ts";
+
+interface ArrivalOptions extends InstallationOptions, Pick<OperationOptions, "cluster"> {
+  created: Created;
+  /** Runs before a node that an earlier run has configured is awaited, and can reject that. @default nothing */
+  beforeRepair?: () => Promise<void>;
+}
+
+export class Arrival extends Operation<ArrivalOptions> {
+  /** @throws Error if a control plane is not ready for the bootstrap in time */
+  beforeBootstrap(): Promise<void> {
+    const { cluster, created } = this.options;
+    return this.tools.use(async (tools) => {
+      const installations = new Installations(this.options, tools);
+      // Until there is a cluster, a worker with a configuration has no certificate for its API, and cannot be followed.
+      const workers = cluster.nodes.filter(({ name, role }) => role === "worker" && !created.configurations.has(name));
+      await Promise.allSettled(workers.map((node) => installations.follow({ node })));
+      const missing = await installations.wait("waiting for the control planes", async () => {
+        const states = await Promise.all(controlPlanesOf(cluster.nodes).map((node) => etcdState(tools.talosctl, node)));
+        // A bootstrap whose run was interrupted needs no answer from the others.
+        const exists = states.some(({ state }) => state === "has-cluster");
+        return states.flatMap(({ node, state, reason }): Awaited[] =>
+          state === "not-ready" ? [exists ? { node } : { node, reason }] : [],
+        );
+      });
+      if (missing.length > 0) throw new Error(notAvailable(cluster.name, missing));
+    });
+  }
+
+  /**
+   * Waits until Kubernetes has the new nodes, and those whose installation an earlier run has begun.
+   * @param absent nodes that Kubernetes may not have
+   * @param isNew whether this run has applied a node's first configuration
+   * @throws Error if one of them does not arrive in time
+   */
+  async afterBootstrap(absent: GateNode[], isNew: (node: string) => boolean): Promise<void> {
+    const { cluster, created, beforeRepair } = this.options;
+    if (absent.length === 0) return;
+    await this.tools.use(async (tools) => {
+      const stagesOf = (nodes: GateNode[]) =>
+        Promise.all(nodes.map(async (node) => ({ node, stage: (await findMachine(node, tools))?.status.stage })));
+      const earlier = await stagesOf(absent.filter(({ name }) => !created.configurations.has(name)));
+      const unfinished = earlier.filter(({ stage }) => stage === "installing" || stage === "maintenance");
+      if (unfinished.length > 0) await beforeRepair?.();
+      const awaited = [...absent.filter(({ name }) => isNew(name)), ...unfinished.map(({ node }) => node)];
+      if (awaited.length === 0) return;
+      const missing = await new Installations(this.options, tools).wait("waiting for new nodes", async () => {
+        const seen = await (await tools.kubectl()).nodes();
+        const stages = await stagesOf(awaited.filter(({ name }) => !seen.some((node) => node.name === name)));
+        // A patch can keep a running node out of Kubernetes.
+        return stages.flatMap(({ node, stage }): Awaited[] =>
+          stage === "running" ? [] : [{ node, reason: stage ? "it has not joined yet" : "it does not answer" }],
+        );
+      });
+      if (missing.length === 0) return;
+      throw new RunError(
+        `not all nodes have joined cluster ${cluster.name}:\n${missing.map((line) => `  ${line}`).join("\n")}\n` +
+          "fix the cause, then run `up` again",
+      );
+    });
+  }
+}
