@@ -33,7 +33,7 @@ jobs:
             ~/.orrery/tools
             ~/.pulumi/versions
           key: tools-${{ runner.os }}-${{ runner.arch }}-${{ hashFiles('tools/pinned/**', 'lab/kubernetes/crossplane/functions/**', '.nvmrc', 'package.json') }}
-      # For SeaweedFS and actionlint.
+      # For the tools of the long tests. .ci/run first runs `npm start` and `npm test` without micromamba and the cached tools.
       - uses: mamba-org/setup-micromamba@v2
       - run: .ci/run
 
