@@ -43,20 +43,18 @@ export class Arrival extends Operation<ArrivalOptions> {
     const { cluster, created, beforeRepair } = this.options;
     if (absent.length === 0) return;
     await this.tools.use(async (tools) => {
-      const stagesOf = (nodes: GateNode[]) =>
-        Promise.all(nodes.map(async (node) => ({ node, stage: (await findMachine(node, tools))?.status.stage })));
-      const earlier = await stagesOf(absent.filter(({ name }) => !created.configurations.has(name)));
-      const unfinished = earlier.filter(({ stage }) => stage === "installing" || stage === "maintenance");
+      const earlier = absent.filter(({ name }) => !created.configurations.has(name));
+      const found = await Promise.all(earlier.map((node) => findMachine(node, tools)));
+      // A machine that does not answer can be off, and one that is running has left the cluster.
+      const unfinished = earlier.filter((_, index) => (found[index]?.status.stage ?? "running") !== "running");
       if (unfinished.length > 0) await beforeRepair?.();
-      const awaited = [...absent.filter(({ name }) => isNew(name)), ...unfinished.map(({ node }) => node)];
+      const awaited = [...absent.filter(({ name }) => isNew(name)), ...unfinished];
       if (awaited.length === 0) return;
       const missing = await new Installations(this.options, tools).wait("waiting for new nodes", async () => {
         const seen = await (await tools.kubectl()).nodes();
-        const stages = await stagesOf(awaited.filter(({ name }) => !seen.some((node) => node.name === name)));
-        // A patch can keep a running node out of Kubernetes.
-        return stages.flatMap(({ node, stage }): Awaited[] =>
-          stage === "running" ? [] : [{ node, reason: stage ? "it has not joined yet" : "it does not answer" }],
-        );
+        // Talos reports the stage `running` before the kubelet has a certificate.
+        const unknown = awaited.filter(({ name }) => !seen.some((node) => node.name === name));
+        return unknown.map((node) => ({ node, reason: "it has not joined yet" }));
       });
       if (missing.length === 0) return;
       throw new RunError(

@@ -67,7 +67,7 @@ export class Installations {
     if (reason === undefined && !isAwaited) return [];
     const obstacles = found ? await obstaclesOf(node, this.tools.talosctl) : [];
     if (isInstalling) this.attempts.set(node.name, obstacles.length > 0 ? { ...attempt, obstacles } : attempt);
-    const state = isInstalling ? "it is installing Talos" : !found && isAwaited ? "it does not answer" : reason;
+    const state = isInstalling ? "it is installing Talos" : found ? reason : "it does not answer";
     return [`${node.name}: ${[state, ...obstacles].join(", and ")}`];
   }
 

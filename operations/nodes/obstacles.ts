@@ -31,9 +31,11 @@ export function obstaclesIn(log: string, hasTime: boolean): string[] {
   ].map(printable);
 }
 
-/** The error repeats the name of the image three times. */
+/** The error names the image three times, with its schematic and its digest. */
 function shorter(error: string): string {
-  return error.replace(/failed to resolve reference "[^"]*": |failed to do request: /g, "");
+  return error
+    .replace(/^failed to pull image |failed to resolve reference "[^"]*": |failed to do request: /g, "")
+    .replace(/([0-9a-f]{8})[0-9a-f]{56}/g, "$1...");
 }
 
 function adviceFor(error: string, server: string): string {

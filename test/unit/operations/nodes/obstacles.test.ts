@@ -1,0 +1,43 @@
+import assert from "node:assert/strict";
+import { obstaclesIn } from "../../../../operations/nodes/obstacles.ts";
+
+const [schematic, digest] = ["b92fda38".repeat(8), "21074258".repeat(8)];
+const image = `factory.talos.dev/nocloud-installer/${schematic}@sha256:${digest}`;
+const url = `https://factory.talos.dev/v2/nocloud-installer/${schematic}/manifests/sha256:${digest}`;
+
+/** Lines in the format of `talosctl dmesg` on Talos 1.14.1. */
+const log = (...lines: string[]) =>
+  lines.map((line) => `fd00:102::11: user: warning: [2026-12-27T10:43:30.804456771Z]: [talos] ${line}\n`).join("");
+const pull = (cause: string) =>
+  `retrying error: failed to pull image "${image}": failed to resolve reference "${image}": ${cause}`;
+const time = (error: string) =>
+  `time query error {"component": "controller-runtime", "controller": "time.SyncController", "server": "time.cloudflare.com", "error": "${error}"}`;
+
+describe("obstacles of an installation", () => {
+  it("has the last error of a pull, without repetitions", () => {
+    const lines = [pull("EOF"), pull(`unexpected status from HEAD request to ${url}: 503 Service Unavailable`)];
+    assert.deepEqual(obstaclesIn(log(...lines), true), [
+      'its last pull has failed: "factory.talos.dev/nocloud-installer/b92fda38...@sha256:21074258...": unexpected status from HEAD request to ' +
+        "https://factory.talos.dev/v2/nocloud-installer/b92fda38.../manifests/sha256:21074258...: 503 Service Unavailable (check the registry)",
+    ]);
+  });
+
+  for (const [cause, advice] of [
+    ["dial tcp: lookup factory.talos.dev on 127.0.0.53:53: server misbehaving", /reach its DNS servers/],
+    ["dial tcp 192.0.2.1:443: i/o timeout", /reach the registry, which needs a route or NAT/],
+    ["tls: failed to verify certificate: x509: certificate has expired or is not yet valid", /check the clock/],
+  ] as const) {
+    it(`says what to check after: ${cause}`, () => {
+      assert.match(obstaclesIn(log(pull(`failed to do request: Head "${url}": ${cause}`)), true).join(), advice);
+    });
+  }
+
+  it("reports a time server only while the node has no time", () => {
+    const lines = log(time("dial tcp 192.0.2.1:4460: i/o timeout"));
+    assert.match(
+      obstaclesIn(lines, false).join(),
+      /^it has no time: dial tcp 192.0.2.1:4460: .*reach its time servers/,
+    );
+    assert.deepEqual(obstaclesIn(lines, true), []);
+  });
+});
