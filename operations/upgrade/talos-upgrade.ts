@@ -9,6 +9,7 @@
 import { messageOf } from "../../facts/message.ts";
 import type { OperationOptions, Tools } from "../clients/cluster-tools.ts";
 import { pullInstaller, writeAndReboot, writeSystem } from "../clients/installer.ts";
+import { stageOf } from "../health/absence.ts";
 import type { Gate } from "../health/gate.ts";
 import { hasExtensionFile, rebootWithExtensionFile } from "./extension-files.ts";
 import { withExtensionSettings } from "./extension-settings.ts";
@@ -82,16 +83,24 @@ export class TalosUpgrade {
     const isWritten = await this.write(upgrade);
     const configuration = await this.options.machineConfiguration(node.name);
     let reason = "";
-    await gate.restart(node.name, "was upgraded", async () => {
+    let hasBegun = false;
+    const restart = gate.restart(node.name, "was upgraded", async () => {
+      hasBegun = true;
       if (!isWritten) reason = await writeAndReboot(talosctl, node, next.installer);
       else if (hasExtensionFile(configuration)) await rebootWithExtensionFile(node, configuration, this.tools);
       else await talosctl.reboot(node);
       this.waiting.delete(node.name);
     });
+    await restart.catch(async (error: unknown) => {
+      if (!hasBegun || (await stageOf(node, talosctl, 0)) !== undefined) throw error;
+      throw new Error(`${messageOf(error)}; ${notBooting(node.name)}`);
+    });
     const after = await versionsOf(node, this.tools);
     if (runsSystem({ ...after, installer: next.installer }, talos, next)) return;
+    const [old, failed] =
+      after.talos === talos ? ["its previous system", "the new one"] : [`Talos ${after.talos}`, talos];
     throw new Error(
-      `${node.name} returned to Talos ${after.talos}, because ${talos} did not start on it${reason ? `: ${reason}` : ""}; ` +
+      `${node.name} returned to ${old}, because ${failed} did not start on it${reason ? `: ${reason}` : ""}; ` +
         `check \`talosctl -n ${node.address} dmesg\` and the console of the machine`,
     );
   }
@@ -124,6 +133,14 @@ export class TalosUpgrade {
     const staged = withExtensionSettings(await talosctl.machineConfiguration(node), next);
     if (staged) await talosctl.applyAtNextBoot(node, await write(`${node.name}-staged.yaml`, staged));
   }
+}
+
+/** The boot loader counts no attempts. Talos itself returns to the previous system, if it gets as far as its disks. */
+function notBooting(node: string): string {
+  return (
+    `if the console shows that the new system does not boot, ${node} does not return to the previous one by itself: ` +
+    "see docs/troubleshooting.md#a-node-does-not-boot-after-an-upgrade"
+  );
 }
 
 async function failuresOf(work: Promise<unknown>[]): Promise<string[]> {
