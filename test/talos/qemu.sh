@@ -76,7 +76,7 @@ remove_network() {
 # Sets `image` to a boot image. The arguments are its platform, schematic and Talos version.
 download_image() {
   local schematic=$2
-  [[ $schematic ]] || schematic=$(fetch --data-binary 'customization: {}' "$factory/schematics" | grep -oE '[0-9a-f]{64}')
+  [[ $schematic ]] || schematic=$(fetch --data-binary $'customization: {}\n' "$factory/schematics" | grep -oE '[0-9a-f]{64}')
   image=$folder/images/${factory#*://}/$schematic-$3-$1.iso
   [[ ! -f $image ]] || return 0
   fetch --create-dirs --output "$image.part" "$factory/image/$schematic/$3/$1-amd64.iso"
@@ -104,7 +104,7 @@ END
   genisoimage -quiet -rock -volid cidata -output "$node/cidata.iso" "$node/cidata"
 }
 
-# The hardware is that of machines/proxmox/vm-arguments.ts, except for the sizes.
+# The hardware is that of machines/proxmox/vm-arguments.ts, except for the sizes and the missing screen.
 start() {
   local mac=$1 addresses=$2 gateways=$3 schematic=$4 talos=$5 extras=${6-} tap=tap${1//:/} image options=()
   if is_running "$node/qemu.pid"; then return; fi
@@ -137,7 +137,7 @@ start() {
   if has_kvm; then options+=(-accel kvm -cpu host); else options+=(-accel tcg -cpu SandyBridge); fi
 
   # The disk does not wait for the host's, so that etcd is fast. It only loses data if the host crashes.
-  qemu-system-x86_64 -name "$name" -uuid "$(<"$node/uuid")" -machine q35 -smp 2 -m 2560 -nodefaults -vga std -display none \
+  qemu-system-x86_64 -name "$name" -uuid "$(<"$node/uuid")" -machine q35 -smp 2 -m 2560 -nodefaults -display none \
     -drive "if=pflash,format=raw,readonly=on,file=$firmware/OVMF_CODE_4M.fd" -drive "if=pflash,format=raw,file=$node/efi.fd" \
     -device virtio-scsi-pci,addr=5 -drive "if=none,id=scsi0,format=raw,cache=unsafe,discard=on,file=$node/disk.raw" \
     -device scsi-hd,drive=scsi0,scsi-id=0,lun=0,rotation_rate=1,bootindex=1 \
