@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
+import { minorNumber } from "../../config/compatibility.ts";
 import type { World } from "../world/world.ts";
 import { hasInstallDisk } from "./boot.ts";
 import { talosVersionOfImage } from "./configuration.ts";
@@ -41,12 +42,17 @@ export function openMachines(world: World, part: TalosPart, etcd: Etcd) {
     return machines
       .all()
       .filter(({ phase, disconnected }) => ["maintenance", "installing", "running"].includes(phase) && !disconnected)
-      .filter((machine) => machine.phase !== "installing" || hasCertificate(machine))
+      .filter((machine) => machine.phase !== "installing" || answersWhileInstalling(machine))
       .find((machine) => addressesOf(machine).includes(address));
   }
 
-  /** A worker gets the certificate of its API from a control plane, through the endpoint of the cluster. */
-  function hasCertificate({ persisted }: Machine): boolean {
+  /**
+   * Before Talos 1.13, the API only starts after the installation. A worker gets the certificate for it from a control
+   * plane, through the endpoint of the cluster.
+   */
+  function answersWhileInstalling(machine: Machine): boolean {
+    const { persisted } = machine;
+    if (minorNumber(talosVersionOf(machine)) < 13) return false;
     const isServed = (cluster: EtcdCluster) =>
       cluster.clusterId === persisted?.clusterId && etcd.health(cluster).quorum;
     return persisted?.role === "controlplane" || Object.values(part.etcd).some(isServed);

@@ -8,6 +8,7 @@ import { valueAt } from "../../config/schema-tree.ts";
 import { messageOf } from "../../facts/message.ts";
 import { Operation, type OperationOptions } from "../clients/cluster-tools.ts";
 import type { GateNode } from "../health/health.ts";
+import { movedProblem } from "../nodes/find-machine.ts";
 import { sameVersions, versionsIn } from "../upgrade/node-versions.ts";
 import { changesBootSettings } from "./boot-settings.ts";
 import { changedPathsOf, mainDocumentOf } from "./configuration-diff.ts";
@@ -54,7 +55,8 @@ export class ConfigurationPreview extends Operation<ConfigurationPreviewOptions>
     if (!node) return undefined;
     if (!this.hasAnswer && this.failures > 1) return "not known, because other nodes did not answer; it can reboot";
     if (node.maintenanceAddress) {
-      return `nothing until \`maintenanceAddress\` is removed from the stack file: the node is installed and now has the address ${node.address}`;
+      const problem = await this.tools.use((tools) => movedProblem(node, tools)).catch(messageOf);
+      return problem ? `nothing, because ${problem}` : `installs Talos on the machine at ${node.maintenanceAddress}`;
     }
     try {
       const changes = await this.compare(node);

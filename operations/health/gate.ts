@@ -11,7 +11,7 @@ import { changesBootSettings, changesOnlyInstaller } from "../configuration/boot
 import { configurationProblem, linkProblem } from "../configuration/configuration-problem.ts";
 import { LockedError } from "../guards/cluster-lock.ts";
 import { uncordonAfter } from "../nodes/drain.ts";
-import { findMachine } from "../nodes/installations.ts";
+import { movedProblem } from "../nodes/find-machine.ts";
 import { WaveDrain } from "../nodes/wave-drain.ts";
 import { sameVersions, versionsIn } from "../upgrade/node-versions.ts";
 import { describeAbsence, owingReboot } from "./absence.ts";
@@ -67,18 +67,18 @@ export class Gate extends Operation<GateOptions> {
   async before(name: string): Promise<void> {
     const node = this.node(name);
     if (node.maintenanceAddress) {
+      const problem = await this.tools.use((tools) => movedProblem(node, tools));
+      if (problem) throw new Error(`${name} was not changed: ${problem}, then run \`up\` again`);
       // Its installation has failed, and the change can be the remedy.
-      const found = await this.tools.use((tools) => findMachine(node, tools));
-      if (found?.status.stage === "maintenance") return this.beforeInstall(name);
-      throw new Error(
-        `${name} was not changed: it is installed and now has the address ${node.address}; ` +
-          "remove its `maintenanceAddress` from the stack file, then run `up` again",
-      );
+      await this.beforeInstall(name);
+      return this.options.isUpgrade ? this.beforeJoin() : undefined;
     }
     await this.tools.use(async (tools) => {
       const { talosctl, write } = tools;
       const etcd = await readEtcdHealth(this.options.cluster.nodes, talosctl);
-      if (!etcd.some(({ healthy }) => healthy) && (await this.tools.notBootstrapped(talosctl))) return;
+      // The control planes of a new cluster can be in the middle of their installation, and not answer.
+      const isEmpty = async () => this.options.cluster.isNew || (await this.tools.notBootstrapped(talosctl));
+      if (!etcd.some(({ healthy }) => healthy) && (await isEmpty())) return;
       await this.options.lock?.hold();
       await this.options.rejoin("configurations");
       const configuration = await this.options.machineConfiguration(name);

@@ -10,6 +10,8 @@ export interface GateNode extends NodeAddress {
   role: "controlplane" | "worker";
   /** Address for its installation, if it differs from the current one. */
   maintenanceAddress?: string;
+  /** MAC addresses by which it is recognized at `maintenanceAddress`. @default none */
+  macAddresses?: string[];
   /** Keys of its `sysctls` in the stack file. @default none */
   sysctlNames?: string[];
 }

@@ -4,7 +4,8 @@ import { Operation, type OperationOptions } from "../clients/cluster-tools.ts";
 import type { Created } from "../health/absence.ts";
 import { controlPlanesOf, type GateNode } from "../health/health.ts";
 import { etcdState, notAvailable } from "./bootstrap.ts";
-import { type Awaited, findMachine, type InstallationOptions, Installations } from "./installations.ts";
+import { findMachine } from "./find-machine.ts";
+import { type Awaited, type InstallationOptions, Installations } from "./installations.ts";
 
 interface ArrivalOptions extends InstallationOptions, Pick<OperationOptions, "cluster"> {
   created: Created;
@@ -20,7 +21,9 @@ export class Arrival extends Operation<ArrivalOptions> {
       const installations = new Installations(this.options, tools);
       // Until there is a cluster, a worker with a configuration has no certificate for its API, and cannot be followed.
       const workers = cluster.nodes.filter(({ name, role }) => role === "worker" && !created.configurations.has(name));
-      await Promise.allSettled(workers.map((node) => installations.follow({ node })));
+      // The provider can be about to send a changed configuration to a `maintenanceAddress`, which the machine would leave.
+      const staying = workers.filter(({ maintenanceAddress }) => maintenanceAddress === undefined);
+      await Promise.allSettled(staying.map((node) => installations.follow({ node })));
       const missing = await installations.wait("waiting for the control planes", async () => {
         const states = await Promise.all(controlPlanesOf(cluster.nodes).map((node) => etcdState(tools.talosctl, node)));
         // A bootstrap whose run was interrupted needs no answer from the others.
@@ -40,13 +43,17 @@ export class Arrival extends Operation<ArrivalOptions> {
    * @throws Error if one of them does not arrive in time
    */
   async afterBootstrap(absent: GateNode[], isNew: (node: string) => boolean): Promise<void> {
-    const { cluster, created, beforeRepair } = this.options;
+    const { cluster, created, beforeRepair, log } = this.options;
     if (absent.length === 0) return;
     await this.tools.use(async (tools) => {
       const earlier = absent.filter(({ name }) => !created.configurations.has(name));
       const found = await Promise.all(earlier.map((node) => findMachine(node, tools)));
-      // A machine that does not answer can be off, and one that is running has left the cluster.
-      const unfinished = earlier.filter((_, index) => (found[index]?.status.stage ?? "running") !== "running");
+      const stageOf = (node: GateNode) => found[earlier.indexOf(node)]?.status.stage;
+      // In an older cluster, a machine that does not answer can be off, and one that is running has left it.
+      const unfinished = earlier.filter((node) => cluster.isNew || (stageOf(node) ?? "running") !== "running");
+      for (const { name, address } of earlier.filter((node) => !unfinished.includes(node) && !stageOf(node))) {
+        log(`${name} has not joined cluster ${cluster.name}, and does not answer at ${address}: check its console`);
+      }
       if (unfinished.length > 0) await beforeRepair?.();
       const awaited = [...absent.filter(({ name }) => isNew(name)), ...unfinished];
       if (awaited.length === 0) return;

@@ -6,10 +6,9 @@
  */
 import { waitUntil } from "../../machines/wait.ts";
 import type { OperationOptions, Tools } from "../clients/cluster-tools.ts";
-import type { MachineStatus, NodeAddress } from "../clients/talosctl.ts";
-import { linkProblem } from "../configuration/configuration-problem.ts";
 import type { GateNode } from "../health/health.ts";
 import { reporting } from "../health/progress.ts";
+import { findMachine, type Machine } from "./find-machine.ts";
 import { obstaclesOf } from "./obstacles.ts";
 
 export interface InstallationOptions
@@ -81,30 +80,9 @@ export class Installations {
       return `its installation has failed, and it is in maintenance mode again: ${cause}`;
     }
     const configuration = await this.options.machineConfiguration(node.name);
-    // Another machine can have the address that this one had.
-    const problem = at.address === node.address ? undefined : await linkProblem(node, "", configuration, talosctl);
-    if (problem) return `the machine at ${at.address} was not configured: ${problem}`;
     await talosctl.configure(at, await write(`${node.name}.yaml`, configuration));
     this.attempts.set(node.name, { configuredIn: status.bootedAt, obstacles });
     this.options.log(`${node.name} is in maintenance mode: it gets its configuration again, and installs Talos`);
     return "it has got its configuration";
   }
-}
-
-interface Machine {
-  at: NodeAddress;
-  status: MachineStatus;
-}
-
-/** Asks a node at its address, or where it waits without a configuration. Returns undefined if it does not answer. */
-export async function findMachine(node: GateNode, { talosctl }: Pick<Tools, "talosctl">): Promise<Machine | undefined> {
-  const ask = (at: NodeAddress): Promise<Machine | undefined> =>
-    talosctl.anyStatus(at).then(
-      (status) => ({ at, status }),
-      () => undefined,
-    );
-  const found = await ask(node);
-  if (found || node.maintenanceAddress === undefined) return found;
-  const empty = await ask({ name: node.name, address: node.maintenanceAddress });
-  return empty?.status.stage === "maintenance" ? empty : undefined;
 }

@@ -141,11 +141,13 @@ function createdIn({ facts, deployed }: NodeOperationsArgs): Created {
 }
 
 export function runningCluster(facts: MachineContext["facts"], talosconfig: pulumi.Output<string>): RunningCluster {
-  const nodes = facts.nodes.map(({ name, role, addresses: [address = "", second], metal, settings }) => {
+  const nodes = facts.nodes.map(({ name, role, addresses: [address = "", second], metal, settings, macAddress }) => {
     const node = { name, role, address, ...(settings.sysctls && { sysctlNames: Object.keys(settings.sysctls) }) };
     const { maintenanceAddress = address } = metal ?? {};
     if (maintenanceAddress === second) return { ...node, leasedAddress: second };
-    return { ...node, ...(maintenanceAddress === address ? {} : { maintenanceAddress }) };
+    if (maintenanceAddress === address) return node;
+    const macAddresses = [macAddress ?? [], metal?.bond?.links ?? []].flat().filter((link) => link.includes(":"));
+    return { ...node, maintenanceAddress, macAddresses };
   });
   return { name: facts.name, talos: facts.release.talos, nodes, talosconfig: () => whenKnown(talosconfig) };
 }

@@ -170,11 +170,12 @@ describe("the effect of a changed machine configuration", () => {
   }
 
   it("is empty if `up` rejects the node's change", async () => {
+    tools.answer("10.0.0.21", "get machinestatus -o json", JSON.stringify({ spec: { stage: "running" } }));
     assert.equal(
       await preview({ maintenanceAddress: "10.9.9.9" }).describe("solwk01"),
-      "nothing until `maintenanceAddress` is removed from the stack file: the node is installed and now has the address 10.0.0.21",
+      "nothing, because it now has the address 10.0.0.21; remove its `maintenanceAddress` from the stack file",
     );
-    assert.equal(tools.record, "");
+    assert.deepEqual(tools.calls(/apply-config/), []);
   });
 
   it("leaves no secrets in files or arguments", async () => {

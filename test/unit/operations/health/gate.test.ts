@@ -577,15 +577,22 @@ describe("gate for changes to running nodes", () => {
     assert.deepEqual(tools.calls(/apply-config|kubectl/), []);
   });
 
-  it("lets a corrected configuration reach bare metal whose installation has failed", async () => {
-    const moved = nodes.map((node) => (node.name === "solwk01" ? { ...node, maintenanceAddress: "10.9.9.9" } : node));
+  it("lets a corrected configuration reach bare metal whose installation has failed, and no other machine", async () => {
+    const change = (macAddresses: string[]) => {
+      const metal = { maintenanceAddress: "10.9.9.9", macAddresses };
+      const moved = nodes.map((node) => (node.name === "solwk01" ? { ...node, ...metal } : node));
+      return gate({ cluster: { ...cluster, nodes: moved } }).before("solwk01");
+    };
+    const link = { metadata: { id: "enp1s0" }, spec: { type: "ether", kind: "", hardwareAddr: "a0:36:9f:00:00:21" } };
     tools.answer("10.0.0.21", "get machinestatus -o json", fails("no route to host"));
     tools.answer(
       "10.9.9.9",
       "get machinestatus -o json --insecure",
       JSON.stringify({ spec: { stage: "maintenance" } }),
     );
-    await gate({ cluster: { ...cluster, nodes: moved } }).before("solwk01");
+    tools.answer("10.9.9.9", "get links -o json --insecure", JSON.stringify(link));
+    await change(["A0:36:9F:00:00:21"]);
+    for (const other of [[], ["a0:36:9f:00:00:22"]]) await assert.rejects(change(other), /set its `macAddress`/);
     assert.deepEqual(tools.calls(/apply-config|kubectl/), []);
   });
 
