@@ -11,6 +11,7 @@ import { generationOf } from "../../machines/config/checks/index.ts";
 import { documentForm, hasDocuments, olderForm } from "../../machines/config/forms/versions.ts";
 import { nodeConfiguration } from "../../machines/config/node-configuration.ts";
 import { clusterPatches, earlierForms } from "../../machines/config/patches.ts";
+import { defaultTimeServer } from "../../machines/config/time-servers.ts";
 import type { MachineContext } from "../../machines/infrastructure.ts";
 import { resolveTexts, type SecretKeys } from "../secrets/secret-references.ts";
 import { appliedConfiguration } from "./applied-configuration.ts";
@@ -38,7 +39,9 @@ type Patches = pulumi.Output<string[]>;
 /** Returns the secret configuration of each node, by name. */
 export function renderConfigurations(args: ConfigurationArgs, cluster: Cluster): Map<string, pulumi.Output<string>> {
   const { image, metalInstallers, vmInstallers, requirements = [], secretKeys = {}, facts, deployed } = args;
-  const forms = [{}, ...earlierForms].map((form) => clusterPatches({ ...args, requirements, ...form }));
+  // Without `deployed`, any node can be one that must keep its time server.
+  const shared = deployed ? args.shared : { ...args.shared, ntpServers: args.shared.ntpServers ?? [defaultTimeServer] };
+  const forms = [{}, ...earlierForms].map((form) => clusterPatches({ ...args, shared, requirements, ...form }));
   const configurations = facts.nodes.map((node) => {
     const installer = pulumi.output(metalInstallers?.[node.name] ?? vmInstallers?.[node.name] ?? image.installer);
     const [current, second, first] = forms.map(

@@ -14,7 +14,8 @@ export function nodeRecords(
   { nodes, addresses, dnsDomain }: ClusterFacts,
   deployed?: Deployed,
 ): Record<string, NodeRecord> {
-  const timeOf = (name: string) => (keepsTimeServer(deployed?.nodes.get(name)) ? {} : { allowsDefaultTime: true });
+  const timeOf = (name: string) =>
+    !deployed || keepsTimeServer(deployed.nodes.get(name)) ? {} : { allowsDefaultTime: true };
   const before = [...(deployed?.nodes ?? [])].map(([name, { image, number, hostName, dnsDomain }]) => [
     name,
     { image, number, ...(hostName ? { hostName } : {}), ...(dnsDomain ? { dnsDomain } : {}), ...timeOf(name) },
