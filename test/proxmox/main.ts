@@ -1,7 +1,7 @@
 /**
  * `npm run test:proxmox [-- <files>] [--grep <part of a title>]` runs the fleet program without `--lab`, with the real
  * provider, on up to three hosts. Talos and Kubernetes are simulated: each VM gets a node of the lab, which follows its
- * power state.
+ * power state. Only cluster.test.ts boots real Talos. It needs a network for the nodes, and only runs if you name it.
  * Needs spare hosts with the token of docs/first-cluster.md, 12 GiB of free memory, and access to the Internet.
  *
  * The test only changes its own boot image and the VM IDs 250000 to 250999, and does not start if one of them is used.
@@ -34,10 +34,13 @@ async function prepare(): Promise<Mocha> {
   const { values, positionals } = parseArgs({ options: { grep: { type: "string" } }, allowPositionals: true });
   const unknown = positionals.find((name) => !all.includes(name));
   if (unknown) throw new Error(`a test file must be one of ${all.join(", ")}, got "${unknown}"`);
+  if (process.env.ORRERY_PROXMOX_SITE && positionals.join() !== "cluster") {
+    throw new Error("ORRERY_PROXMOX_SITE only continues the file cluster; name it, or unset the variable");
+  }
   const { hosts, pool, firstVmId, lastVmId } = await target();
   console.log(`Testing on ${hosts.join(", ")}, in the pool ${pool}, with the VM IDs ${firstVmId} to ${lastVmId}.`);
   const mocha = new Mocha({ timeout: 0, ...values });
-  for (const name of positionals.length > 0 ? positionals : all) {
+  for (const name of positionals.length > 0 ? positionals : all.filter((each) => each !== "cluster")) {
     mocha.addFile(join(import.meta.dirname, `${name}.test.ts`));
   }
   return mocha;

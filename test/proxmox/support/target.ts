@@ -51,7 +51,7 @@ async function discover(env: NodeJS.ProcessEnv): Promise<Target> {
   const resources: Open[] = await api.get("/cluster/resources");
   const [firstVmId, lastVmId] = [id * 1000, id * 1000 + 999];
   const used = resources.filter(({ vmid }) => vmid >= firstVmId && vmid <= lastVmId).map(({ vmid }) => vmid);
-  if (used.length > 0) {
+  if (used.length > 0 && !env.ORRERY_PROXMOX_SITE) {
     throw new Error(
       `the test needs the VM IDs ${used.sort().join(", ")}; set ORRERY_PROXMOX_ID, or delete these guests`,
     );
