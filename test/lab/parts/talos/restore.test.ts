@@ -2,9 +2,11 @@ import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { existsSync, readdirSync, readFileSync, utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { mock } from "node:test";
 import { Backup } from "../../../../operations/backup/backup.ts";
 import { identityOf } from "../../../../operations/backup/identity.ts";
 import { Restore, type RestoreOptions } from "../../../../operations/backup/restore.ts";
+import { type NodeAddress, Talosctl } from "../../../../operations/clients/talosctl.ts";
 import { ClusterLock } from "../../../../operations/guards/cluster-lock.ts";
 import { decryptLikeOpenssl, encryptLikeOpenssl } from "../../../support/openssl-format.ts";
 import { openRig, type Rig } from "./operations-rig.ts";
@@ -127,7 +129,13 @@ describe("backup and restore of etcd", () => {
       if (message.includes("to join etcd"))
         refusal = new ClusterLock({ ...base(), command: "up" }).hold().catch(String);
     };
-    await restore({ log });
+    // The restore must not end, and release its lock, before the other run has asked for it.
+    const { etcdMembers } = Talosctl.prototype;
+    const slow = mock.method(Talosctl.prototype, "etcdMembers", async function (this: Talosctl, node: NodeAddress) {
+      await refusal;
+      return etcdMembers.call(this, node);
+    });
+    await restore({ log }).finally(() => slow.mock.restore());
     assert.match(String(await refusal), /another run is changing the nodes of cluster luna \(restore on /);
   });
 
