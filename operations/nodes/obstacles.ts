@@ -21,7 +21,8 @@ export async function obstaclesOf(node: NodeAddress, talosctl: Talosctl): Promis
 /** @param log output of `talosctl dmesg` */
 export function obstaclesIn(log: string, hasTime: boolean): string[] {
   const last = (pattern: RegExp): string | undefined => [...log.matchAll(pattern)].at(-1)?.[1];
-  const pull = last(/retrying error: (failed to pull .*)/g);
+  // The bootstrap restarts etcd, which cancels its pull.
+  const pull = last(/retrying error: (failed to pull (?!.*context canceled).*)/g);
   const time = hasTime ? undefined : last(/(?:time query error|failed looking up server).*"error": "(.*)"/g);
   const failure = last(/(?:task install \(\d+\/\d+\): failed|failed to run installer): (.*)/g);
   return [

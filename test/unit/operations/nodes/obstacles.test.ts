@@ -32,6 +32,11 @@ describe("obstacles of an installation", () => {
     });
   }
 
+  it("ignores a pull that Talos has canceled itself", () => {
+    const line = 'retrying error: failed to pull image "registry.k8s.io/etcd:3.7.1": context canceled';
+    assert.deepEqual(obstaclesIn(log(line), true), []);
+  });
+
   it("reports a time server only while the node has no time", () => {
     const lines = log(time("dial tcp 192.0.2.1:4460: i/o timeout"));
     assert.match(
