@@ -40,7 +40,7 @@ export async function status(run: StackRun): Promise<void> {
   if (run.stack === sharedStack) {
     const clusters = Object.keys(selection.files.clusters);
     const prune = fleetCommand("images", ["--prune"], request);
-    run.outcome.warnings.push(...(await unusedImageNotices(engine, clusters, outputs, prune)));
+    run.outcome.warnings.push(...(await unusedImageNotices(run, clusters, outputs, prune)));
   }
   // Imported on demand, because it loads the Pulumi SDK.
   if (request.json) await (await import("../summary/read-details.ts")).addDetails(run, stack, outputs);

@@ -24,7 +24,7 @@ export async function addDetails(run: StackRun, stack: EngineStack | undefined, 
   outcome.details = clusterDetails(plan, { summary, ...releases, kubeconfig, talosconfig }, Date.now());
 }
 
-async function connect({ fleet: { engine, selection } }: StackRun): Promise<Get> {
+export async function connect({ fleet: { engine, selection } }: StackRun): Promise<Get> {
   const { proxmox } = selection.files.shared;
   let config: Variables = {};
   if (hasProxmoxKeys(selection.texts[sharedStack] ?? "")) {

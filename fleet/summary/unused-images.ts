@@ -1,8 +1,9 @@
-import type { Engine } from "../engine/engine.ts";
+import { filesInDrivesOf } from "../../machines/proxmox/vm-drive.ts";
+import type { StackRun } from "../run/stack-run.ts";
 
 /** Reports boot images of former releases that no VM has in its drive. */
 export async function unusedImageNotices(
-  engine: Engine,
+  run: StackRun,
   clusters: string[],
   outputs: object,
   prune: string,
@@ -10,13 +11,13 @@ export async function unusedImageNotices(
   const { retiredReleases = {} } = outputs as { retiredReleases?: object };
   const retired = Object.keys(retiredReleases);
   if (retired.length === 0) return [];
-  const stacks = await Promise.all(clusters.map((stack) => engine.open(stack)));
-  const files = stacks.flatMap((stack) =>
-    (stack?.opened.deployment?.resources ?? []).flatMap(({ outputs: vm }) => {
-      const { cdrom } = (vm ?? {}) as { cdrom?: { fileId?: string } };
-      return cdrom?.fileId ?? [];
-    }),
-  );
+  const stacks = await Promise.all(clusters.map((stack) => run.fleet.engine.open(stack)));
+  const resources = stacks.flatMap((stack) => stack?.opened.deployment?.resources ?? []);
+  // Imported on demand, because it loads the Pulumi SDK.
+  const get = await (await import("./read-details.ts")).connect(run).catch(() => undefined);
+  const call = async <T>(_method: string, path: string) => (await get?.(path)) as T;
+  const stored = resources.map((resource) => resource.outputs ?? {});
+  const files = await filesInDrivesOf(stored, get && { call });
   const unused = unusedImages(retired, files);
   if (unused.length === 0) return [];
   return [`no VM uses the boot images ${unused.join(", ")}; to delete them, run ${prune}`];

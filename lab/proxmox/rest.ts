@@ -95,7 +95,7 @@ async function respond(dataCenter: DataCenter, vms: VirtualMachines, request: In
   }
   if (method === "DELETE" && pos !== undefined) return void rules.splice(Number(pos), 1);
   if (method === "GET" && rest === "/config") return { ...optionsOf(vm), ...configFile(vm) };
-  if (method === "GET" && rest === "/status/current") return { status: await vms.status(vmId) };
+  if (method === "GET" && rest === "/status/current") return { status: await vms.status(vmId), ...vms.counters(vmId) };
   if (method === "POST" && rest === "/config") await vms.renewDisk(vmId, new URLSearchParams(await text(request)));
   else if (method === "POST" && rest === "/status/stop") await vms.stop(vmId);
   else if (method === "POST" && rest === "/status/start") await vms.start(vmId);
@@ -106,7 +106,7 @@ async function respond(dataCenter: DataCenter, vms: VirtualMachines, request: In
 
 /** Returns disks, network devices and sizes. Source: pve.proxmox.com/pve-docs/qm.conf.5.html. */
 function configFile({ volumes, config }: VmState) {
-  const { cpu, memory, initialization, bootOrders = [], networkDevices = [] } = config;
+  const { cpu, memory, cdrom, initialization, bootOrders = [], networkDevices = [] } = config;
   const disks = Object.entries(volumes).map(([name, { storage, sizeGiB }]) => {
     const media = initialization && name === (initialization.interface || "ide2") ? ",media=cdrom" : "";
     return [name, `${storage}:0${media},size=${sizeGiB}G`];
@@ -116,6 +116,7 @@ function configFile({ volumes, config }: VmState) {
     `virtio=${macAddress},bridge=${bridge}${vlanId ? `,tag=${vlanId}` : ""}`,
   ]);
   const sizes = { cores: cpu?.cores, sockets: cpu?.sockets, memory: memory && String(memory.dedicated) };
+  if (cdrom) disks.push([cdrom.interface, `${cdrom.fileId},media=cdrom`]);
   return { ...sizes, boot: `order=${bootOrders.join(";")}`, ...Object.fromEntries([...disks, ...networks]) };
 }
 

@@ -44,6 +44,8 @@ export interface VmState {
   running?: { memory?: Properties };
   /** Hardware that it still runs with, as in the configuration file. @default no change is pending */
   applied?: Record<string, string>;
+  /** Bytes that the guest has sent. @default 0 */
+  sent?: number;
   /** Task that blocks others, such as `backup`. @default none */
   lock?: string;
   /** By interface: `scsi0`, `efidisk0`, `ide2`. */

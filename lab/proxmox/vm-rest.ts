@@ -32,7 +32,9 @@ export async function respondVm(
       return preconditionsOf(vms, vm);
     case "PUT /config": {
       const parameters = await body();
-      return dataCenter.call("PUT /nodes/{node}/qemu/{vmid}/config", `vm/${vmId}`, () => setOptions(vm, parameters));
+      return dataCenter.call("PUT /nodes/{node}/qemu/{vmid}/config", `vm/${vmId}`, () =>
+        setOptions(vms, vm, parameters),
+      );
     }
     case "POST /migrate": {
       const { target = "", online } = Object.fromEntries(await body());
@@ -44,6 +46,10 @@ export async function respondVm(
     case "POST /status/shutdown":
       assertUnlocked(vm);
       await vms.shutdown(vmId);
+      return task;
+    case "POST /status/reset":
+      assertUnlocked(vm);
+      await vms.reset(vmId);
       return task;
     case "POST /status/reboot":
       if (vm.status !== "running") throw new ProxmoxError(500, `VM ${vmId} not running`);
@@ -65,11 +71,13 @@ export function optionsOf({ config }: VmState) {
   };
 }
 
-function setOptions(vm: VmState, parameters: URLSearchParams): null {
+function setOptions(vms: VirtualMachines, vm: VmState, parameters: URLSearchParams): null {
   const { tags, onboot, digest, delete: deleted } = Object.fromEntries(parameters);
   assertUnlocked(vm);
   if (digest && digest !== optionsOf(vm).digest)
     throw new ProxmoxError(500, "checksum mismatch (file change by other user?)");
+  const [medium] = parameters.get(vm.config.cdrom?.interface)?.split(",") ?? [];
+  if (medium !== undefined) vms.changeMedium(vm, medium);
   if (tags !== undefined || deleted === "tags") vm.config.tags = tags?.split(";") ?? [];
   if (onboot !== undefined) vm.config.onBoot = onboot === "1";
   return null;

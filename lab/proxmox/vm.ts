@@ -11,7 +11,16 @@ import { interruptsNetwork, isIsolated, mtuProblem } from "./vm-network.ts";
 import { assertCanStart } from "./vm-start.ts";
 
 /** Duration of tasks in seconds. */
-const seconds = { qmstart: 4, qmstop: 2, qmshutdown: 30, qmdestroy: 2, qmconfig: 1, resize: 1, qmigrate: 40 };
+const seconds = {
+  qmstart: 4,
+  qmstop: 2,
+  qmreset: 1,
+  qmshutdown: 30,
+  qmdestroy: 2,
+  qmconfig: 1,
+  resize: 1,
+  qmigrate: 40,
+};
 const createSeconds = { vm: 3, perDisk: 1 };
 
 const path = "/nodes/{node}/qemu";
@@ -26,10 +35,13 @@ export function openVirtualMachines(dataCenter: DataCenter, power: MachinePower)
     locate,
     config,
     status,
+    counters,
     create,
     start,
     stop,
     shutdown,
+    reset,
+    changeMedium,
     configure,
     renewDisk,
     resize,
@@ -54,6 +66,14 @@ export function openVirtualMachines(dataCenter: DataCenter, power: MachinePower)
 
   function status(vmId: number): Promise<VmState["status"]> {
     return dataCenter.call(`GET ${path}/{vmid}/status/current`, `vm/${vmId}`, () => get(vmId).status);
+  }
+
+  /** Returns what a running guest has read, written and sent. A system is always busy. */
+  function counters(vmId: number) {
+    const vm = get(vmId);
+    if (vm.status === "stopped") return { qmpstatus: "stopped" };
+    if (!power.isIdle?.(`vm/${vmId}`)) vm.sent = (vm.sent ?? 0) + 1500;
+    return { qmpstatus: "running", lock: vm.lock, diskread: 0, diskwrite: 0, netout: vm.sent ?? 0 };
   }
 
   async function create(vmId: number, host: string, config: Properties): Promise<void> {
@@ -98,6 +118,27 @@ export function openVirtualMachines(dataCenter: DataCenter, power: MachinePower)
 
   async function shutdown(vmId: number): Promise<void> {
     await act(`POST ${path}/{vmid}/status/shutdown`, vmId, "qmshutdown", (vm) => switchOff(vm, "vm.shutdown"));
+  }
+
+  /** Starts the firmware again. Pending changes stay pending. */
+  async function reset(vmId: number): Promise<void> {
+    const check = ({ status }: VmState) => {
+      if (status !== "running") throw new ProxmoxError(500, `VM ${vmId} not running`);
+    };
+    const restart = (vm: VmState) => {
+      world.record("vm.reset", `vm/${vmId}`, { host: vm.host });
+      power.powerOff(`vm/${vmId}`);
+      power.powerOn(detectedHardware(dataCenter, { ...vm, config: { ...vm.config, ...vm.running } }));
+    };
+    await act(`POST ${path}/{vmid}/status/reset`, vmId, "qmreset", restart, check);
+  }
+
+  /** Changes the file in the CD drive, also while the VM runs. */
+  function changeMedium(vm: VmState, fileId: string): void {
+    const cdrom = { ...vm.config.cdrom, fileId };
+    assertConfig(dataCenter, vm.host, { cdrom });
+    vm.config.cdrom = cdrom;
+    world.record("vm.medium", `vm/${vm.vmId}`, { fileId });
   }
 
   /**

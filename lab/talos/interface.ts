@@ -30,6 +30,8 @@ export interface MachinePower {
   /** Starts a machine. It boots from its disk if Talos is installed, otherwise into maintenance mode. */
   powerOn(hardware: MachineHardware): void;
   powerOff(key: string): void;
+  /** Returns whether a machine runs no system, because its firmware has found none. @default it runs one */
+  isIdle?(key: string): boolean;
   /** Interrupts the network of a machine for some seconds. */
   disconnect(key: string): void;
   /** Deletes a machine and its disks. If it was an etcd member, it is still in the cluster's member list. */

@@ -21,6 +21,7 @@ export function openMachines(world: World, part: TalosPart, etcd: Etcd) {
     at,
     powerOn,
     powerOff,
+    isIdle,
     disconnect,
     destroyed,
     configure,
@@ -81,6 +82,11 @@ export function openMachines(world: World, part: TalosPart, etcd: Etcd) {
     // Until Talos is installed, the configuration is only in memory.
     if (!machine.installed) machine.persisted = undefined;
     enter(machine, "off");
+  }
+
+  function isIdle(key: string): boolean {
+    const machine = part.machines[key];
+    return !machine?.installed && !machine?.hardware.bootImage;
   }
 
   function disconnect(key: string, forMs = durationsMs.disconnect): void {

@@ -6,6 +6,7 @@ import type { NodeImage } from "../../facts/node-image.ts";
 import type { MachineContext } from "../infrastructure.ts";
 import { guestAgent } from "../nodes/extension-services.ts";
 import { releaseExtensions } from "../nodes/node-extensions.ts";
+import { bootDrive } from "./vm-drive.ts";
 
 /** Returns the hardware of all VMs with Talos, including templates. */
 export function hardware(release: Release, storage: string | undefined, image?: NodeImage) {
@@ -71,13 +72,13 @@ export function vmArguments(context: MachineContext, node: NodePlan, vm: VmPlan)
       ...(backup === undefined ? {} : { backup }),
     })),
     // The machine type q35 only has ide0 and ide2.
-    cdrom: { interface: "ide0", fileId: image.fileIds[vm.host] },
+    cdrom: { interface: bootDrive, fileId: image.fileIds[vm.host] },
     initialization: {
       interface: "ide2",
       datastoreId: storage,
       ipConfigs: [ipConfig(context, node)],
     },
-    bootOrders: ["scsi0", "ide0"],
+    bootOrders: ["scsi0", bootDrive],
     networkDevices: [
       {
         bridge: addresses.bridge,

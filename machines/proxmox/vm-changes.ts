@@ -169,6 +169,8 @@ export function migrationProblem(
   }
   const [storage = ""] = ((old?.cdrom as { fileId?: string } | undefined)?.fileId ?? "").split(":");
   if (storages[storage]?.shared !== false) return undefined;
+  if (isEmptied(old ?? {}))
+    return `Proxmox VE cannot migrate it until it has installed Talos again: ${keep} for one \`up\``;
   return (
     "Proxmox VE cannot migrate it, because its CD drive contains an image on a local storage: " +
     `${keep}, or run \`qm set ${old?.vmId} --ide0 none,media=cdrom\` there ` +

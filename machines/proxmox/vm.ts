@@ -28,6 +28,7 @@ export function createVm(node: NodePlan, context: MachineContext, opts: pulumi.C
     );
   }
   const isInstalled = before?.address !== undefined && !before.isEmptied && !isEmptied;
+  const isUnfinished = before?.vmId !== undefined && before.address === undefined;
   if (plan.isImported) {
     const imported = importedArguments(args, before);
     const ignoreChanges = [...new Set([...imported.ignoreChanges, ...held])];
@@ -41,6 +42,8 @@ export function createVm(node: NodePlan, context: MachineContext, opts: pulumi.C
       // The configuration of an installed node overrides these addresses. The provider would restart the VM, which then
       // has its previous configuration: with an old gateway, it could not synchronize its clock, and etcd would not start.
       ...(isInstalled ? ["initialization.ipConfigs"] : []),
+      // The provider would put the boot image back into the drive, which `BootImages` empties after the installation.
+      ...(isUnfinished ? [] : ["cdrom"]),
       ...held,
     ],
   });

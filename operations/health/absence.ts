@@ -23,11 +23,11 @@ interface Timeouts {
 export const noWait: Timeouts = { answer: 0, boot: 0, registration: 0 };
 
 /**
- * Remedy for an absent node: apply its configuration, reboot it, finish its change with a drain and a reboot, or only
- * uncordon it. A cluster without data is restored by the user, who also decides to wipe a node that cannot join because of
+ * Remedy for an absent node: start its boot image, apply its configuration, reboot it, finish its change with a drain and a
+ * reboot, or only uncordon it. A cluster without data is restored by the user, who also decides to wipe a node that cannot join because of
  * its data: in EPHEMERAL, or in the partition of etcd.
  */
-type Remedy = "configure" | "reboot" | "finish" | "uncordon" | "restore" | "wipe" | "wipe-etcd";
+type Remedy = "boot" | "configure" | "reboot" | "finish" | "uncordon" | "restore" | "wipe" | "wipe-etcd";
 
 export interface Absence {
   node: GateNode;
@@ -143,6 +143,8 @@ export function owingReboot(plan: GateNode[], seen: KubernetesNode[]): GateNode[
 
 /** Describes the problem of a node, and what `up` does about it. */
 export function describeAbsence({ node: { name, address }, remedy }: Absence, cluster: string): string {
+  if (remedy === "boot")
+    return `the VM of ${name} runs no system: \`up\` restarts it with the boot image, and installs Talos if its disk is empty`;
   if (remedy === "configure")
     return `${name} has no configuration: \`up\` applies it, and the node joins cluster ${cluster} again`;
   if (remedy === "reboot") return `${name} has left cluster ${cluster}: \`up\` reboots it, and it joins again`;

@@ -7,6 +7,7 @@ import { messageOf, uncheckedNodes } from "../../facts/message.ts";
 import type { MachineContext } from "../../machines/infrastructure.ts";
 import { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { VmControl } from "../../machines/proxmox/vm-control.ts";
+import { VmDrives } from "../../machines/proxmox/vm-drive.ts";
 import { whileAnswering } from "../../machines/tools/patience.ts";
 import type { StoreAccess } from "../backup/store.ts";
 import { ClusterTools } from "../clients/cluster-tools.ts";
@@ -85,7 +86,7 @@ export class NodeHooks {
       AsyncResource.bind(
         async () =>
           new NodeOperations({
-            ...{ ...args, log, report, progress, lock: this.lock, deployed: await args.state },
+            ...{ ...args, log, report, progress, lock: this.lock, proxmox: this.proxmox, deployed: await args.state },
             machineConfiguration: (node) => whenKnown(configurations.get(node) ?? pulumi.output("")),
             snapshot: {
               folder: snapshots.folder,
@@ -138,15 +139,18 @@ export class NodeHooks {
         if (!this.isBootstrapping) return [];
         const isNew = this.newlyConfigured(operations);
         await (await operations.arrival()).afterBootstrap(operations.options.cluster.nodes, isNew);
+        await this.emptyDrives(operations);
         return [];
       }
       if (this.isPreview) {
-        const found = await Promise.all([this.describeAbsent(operations), this.finishVms(operations)]);
+        const steps = [this.describeAbsent(operations), this.finishVms(operations), this.describeDrives(operations)];
+        const found = await Promise.all(steps);
         return [...new Set(found.flat())];
       }
       await this.lock.step(async () => {
         await this.repair(operations);
         await this.finishVms(operations);
+        await this.emptyDrives(operations);
         await this.lock.end();
       });
       return [];
@@ -179,7 +183,7 @@ export class NodeHooks {
   }
 
   private machineHooks(): pulumi.ResourceHookBinding {
-    const { facts, shared, machineOf } = this.args;
+    const { facts, shared, image, machineOf } = this.args;
     return vmHooks(this.name, {
       step: (work) => this.step(work),
       end: () => this.lock.end(),
@@ -187,6 +191,8 @@ export class NodeHooks {
       isImported: (node) => facts.nodes.some((each) => each.name === node && each.vm?.isImported),
       deployedNode: (node) => this.args.deployed?.nodes.get(node),
       site: { stack: this.stack, storages: shared.proxmox.storages },
+      drives: new VmDrives(this.proxmox),
+      bootImageOn: (host) => image.fileIds[host],
       interfacesOf: (host) => this.proxmox.call("GET", `/nodes/${host}/network`),
     });
   }
@@ -288,6 +294,20 @@ export class NodeHooks {
       if (isDue) await restartVm(await gate(), vms, vm.node, vm);
     }
     return pending.flatMap(({ node, isRestarted }) => (isRestarted ? node : []));
+  }
+
+  private async emptyDrives({ bootImages }: NodeOperations): Promise<void> {
+    const vms = await (await bootImages()).findNeedless();
+    if (vms.length > 0) await this.repairs.requireUpdate();
+    await (await bootImages()).eject(vms);
+  }
+
+  /** Reports the drives that `up` empties, and returns their nodes. */
+  private async describeDrives({ bootImages, options }: NodeOperations): Promise<string[]> {
+    const vms = await whileAnswering(async () => (await bootImages()).findNeedless());
+    const names = vms?.map(({ node }) => node) ?? [];
+    if (names.length > 0) options.log(`\`up\` takes the boot image out of ${names.join(", ")}, without a restart`);
+    return names;
   }
 
   private async describeAbsent({ rejoin, options }: NodeOperations): Promise<string[]> {

@@ -2,6 +2,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { Deployed, DeployedNode, NodePlan, UpgradeTimes } from "../../facts/facts.ts";
 import type { MachineContext } from "../../machines/infrastructure.ts";
+import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import type { OperationOptions, RunningCluster } from "../clients/cluster-tools.ts";
 import type { Created } from "../health/absence.ts";
 import type { Gate } from "../health/gate.ts";
@@ -11,9 +12,10 @@ import type { SnapshotOptions } from "../upgrade/snapshot.ts";
 import { rolloutWaves } from "./rollout.ts";
 
 export interface NodeOperationsArgs
-  extends Pick<MachineContext, "facts" | "config" | "emptiedNode">,
+  extends Pick<MachineContext, "facts" | "config" | "image" | "emptiedNode">,
     Pick<OperationOptions, "log" | "progress" | "lock" | "machineConfiguration"> {
   deployed: Deployed;
+  proxmox: ProxmoxApi;
   talosconfig: pulumi.Output<string>;
   snapshot: SnapshotOptions;
   /** Logs what the user should see without a warning. */
@@ -51,7 +53,14 @@ export class NodeOperations {
 
   readonly rejoin = lazily(async () => {
     const { Rejoin } = await import("./rejoin.ts");
-    return new Rejoin({ ...this.options, created: this.created, beforeRepair: this.args.beforeRepair });
+    const { beforeRepair } = this.args;
+    return new Rejoin({ ...this.options, created: this.created, beforeRepair, bootImages: await this.bootImages() });
+  });
+
+  readonly bootImages = lazily(async () => {
+    const { BootImages } = await import("./boot-images.ts");
+    const { proxmox, facts, image } = this.args;
+    return new BootImages({ ...this.options, api: proxmox, nodes: facts.nodes, fileIds: image.fileIds });
   });
 
   readonly arrival = lazily(async () => {

@@ -29,6 +29,7 @@ import { controlPlanesOf, type GateNode, quorumReasons, readEtcdHealth } from ".
 import { nodeReasons } from "../health/node-health.ts";
 import { versionsIn, withRunningKubernetes } from "../upgrade/node-versions.ts";
 import { Arrival } from "./arrival.ts";
+import type { BootImages } from "./boot-images.ts";
 import { Installations } from "./installations.ts";
 import { waitForJoining } from "./joining.ts";
 
@@ -36,9 +37,13 @@ interface RejoinOptions extends Omit<OperationOptions, "drainTimeoutSeconds" | "
   created: Created;
   /** Runs before a node is changed, and can reject that. @default nothing */
   beforeRepair?: () => Promise<void>;
+  /** @default no node is a VM */
+  bootImages?: Pick<BootImages, "findIdle" | "boot">;
 }
 
 const answerSeconds = 30;
+/** Time for which a VM must be idle before it is restarted, and before a preview announces that. */
+const idleSeconds = { update: 60, preview: 5 };
 
 export class Rejoin extends Operation<RejoinOptions> {
   private readonly before = new Map<string, Promise<void>>();
@@ -97,10 +102,15 @@ export class Rejoin extends Operation<RejoinOptions> {
     const { cluster, created } = this.options;
     return new ClusterTools(cluster, signal).use(async (tools) => {
       const membership = await readMembership(cluster.nodes, tools).catch(() => undefined);
-      if (!membership) return cluster.isNew ? [] : this.lostControlPlanes(tools);
+      const idle = async (node: GateNode): Promise<Absence[]> =>
+        (await this.idleVm(node, tools, idleSeconds.preview)) ? [{ node, remedy: "boot" }] : [];
+      if (!membership) {
+        if (cluster.isNew) return [];
+        return (await Promise.all([this.lostControlPlanes(tools), ...cluster.nodes.map(idle)])).flat();
+      }
       const absent = possiblyAbsent(cluster.nodes, membership, created).map(async (node) => {
         const remedy = await remedyFor(node, membership, created, tools, noWait).catch(() => undefined);
-        return remedy ? [{ node, remedy }] : [];
+        return remedy ? [{ node, remedy }] : idle(node);
       });
       const owing = owingReboot(cluster.nodes, membership.nodes).map((node): Absence => ({ node, remedy: "finish" }));
       return [...(await Promise.all(absent)).flat(), ...owing];
@@ -118,7 +128,8 @@ export class Rejoin extends Operation<RejoinOptions> {
     const timeouts = { boot: healthTimeoutSeconds, answer: answerSeconds, registration: 2 * answerSeconds };
     for (const node of possiblyAbsent(cluster.nodes, membership, created)) {
       if (!isWanted(node, membership)) continue;
-      const remedy = await remedyFor(node, membership, created, tools, timeouts);
+      const find = () => remedyFor(node, membership, created, tools, timeouts);
+      const remedy = (await find()) ?? ((await this.bootIfIdle(node, tools)) ? await find() : undefined);
       if (!remedy) continue;
       if (remedy === "wipe" || remedy === "wipe-etcd")
         throw new RunError(describeAbsence({ node, remedy }, cluster.name));
@@ -153,6 +164,7 @@ export class Rejoin extends Operation<RejoinOptions> {
     if (found || cluster.isNew) return found;
     const recreated = cluster.nodes.filter(({ name }) => lostMachine(name, created));
     await Promise.all(recreated.map((node) => stageOf(node, tools.talosctl, healthTimeoutSeconds)));
+    await Promise.all(cluster.nodes.map((node) => this.bootIfIdle(node, tools)));
     const lost = await this.lostControlPlanes(tools);
     if (lost.length === 0) {
       log(`cannot check the nodes of cluster ${cluster.name}: ${reasons.join("; ")}`);
@@ -178,6 +190,32 @@ export class Rejoin extends Operation<RejoinOptions> {
         `configuration and wait for a snapshot: \`${orrery(`restore ${cluster.name} --from <snapshot>`)}\` restores it, ` +
         "and `--from none` starts an empty cluster",
     );
+  }
+
+  /** Returns the VM of a node that runs no system. The machines that this run creates have their boot image. */
+  private async idleVm(node: GateNode, { talosctl }: Tools, seconds: number) {
+    const { bootImages, created } = this.options;
+    if (!bootImages || created.machines.has(node.name) || created.configurations.has(node.name)) return undefined;
+    // In maintenance mode, Talos can be idle too.
+    if (await stageOf(node, talosctl, 0)) return undefined;
+    return bootImages.findIdle(node.name, seconds);
+  }
+
+  /** Starts the boot image in a VM that has lost its system, and waits until it answers. Returns false for other nodes. */
+  private async bootIfIdle(node: GateNode, tools: Tools): Promise<boolean> {
+    const { bootImages, cluster, healthTimeoutSeconds, log } = this.options;
+    const vm = await this.idleVm(node, tools, idleSeconds.update);
+    if (!vm) return false;
+    await this.options.beforeRepair?.();
+    log(describeAbsence({ node, remedy: "boot" }, cluster.name));
+    const failure = (reason: string) =>
+      new RunError(
+        `cannot restore ${node.name} in cluster ${cluster.name}: ${reason}; ` +
+          `check the console of VM ${vm.vmId}, or run \`${orrery(`replace ${cluster.name} ${node.name}`)}\``,
+      );
+    await bootImages?.boot(vm).catch((error: unknown) => Promise.reject(failure(messageOf(error))));
+    if (await stageOf(node, tools.talosctl, healthTimeoutSeconds)) return true;
+    throw failure("it does not answer after a restart with the boot image");
   }
 
   /** Returns control planes without a configuration, or all of them if they have one but no data of etcd. */

@@ -10,11 +10,13 @@ import {
   type HostInterface,
   hardwareDiffers,
   hardwareIsOutdated,
+  isEmptied,
   migrationProblem,
   mtuProblem,
   tpmProblem,
   wasOnlyRead,
 } from "../../machines/proxmox/vm-changes.ts";
+import { isBootImage, noImage, type VmDrives } from "../../machines/proxmox/vm-drive.ts";
 import { obstacleOf } from "../../machines/proxmox/vm-holds.ts";
 import { previewHook, resourceHook } from "../hooks/hooks.ts";
 import type { NodeOperations } from "./node-operations.ts";
@@ -30,6 +32,9 @@ interface VmGates {
   /** Returns a node with the current host of its VM. @default unknown */
   deployedNode?: (node: string) => DeployedNode | undefined;
   site: Parameters<typeof migrationProblem>[2];
+  drives: VmDrives;
+  /** Returns the ID of the cluster's boot image on a host. */
+  bootImageOn: (host: string) => string | undefined;
   /** Returns the network interfaces of a host. */
   interfacesOf: (host: string) => Promise<HostInterface[]>;
 }
@@ -52,6 +57,8 @@ export function vmHooks(name: string, gates: VmGates): pulumi.ResourceHookBindin
     const [old, next] = [currentState(node, oldOutputs, gates), newInputs as Machine];
     const rejection = await rejectionOf(node, old, next, gates);
     if (rejection) throw new Error(`${node} was not changed: ${rejection.reason}`);
+    const drive = await driveFor(node, old, next, gates);
+    if (drive?.needed !== undefined) await gates.drives.insert(drive.vm, drive.needed);
     if (await operations.empty(node)) return;
     const exits: (() => Promise<void>)[] = [];
     entered.set(node, exits);
@@ -101,6 +108,19 @@ function currentState(node: string, outputs: Machine, { deployedNode }: VmGates)
 }
 
 /**
+ * Returns what the drive of a VM contains, which the state does not know, and what an update needs instead: the boot image
+ * for an empty system disk, and none for the migration of an installed node. Undefined if the drive does not matter.
+ */
+async function driveFor(node: string, old: Machine, next: Machine, { drives, bootImageOn, deployedNode }: VmGates) {
+  const vm = { vmId: Number(old?.vmId), host: String(old?.nodeName) };
+  if (isEmptied(old ?? {}) && next?.started !== false) return { vm, needed: bootImageOn(vm.host) };
+  if (old?.nodeName === next?.nodeName) return undefined;
+  const found = await drives.read(vm).catch(() => undefined);
+  const isNeedless = isBootImage(found) && deployedNode?.(node)?.address !== undefined;
+  return { vm, found, needed: isNeedless ? noImage : undefined };
+}
+
+/**
  * Returns the effect of a VM update on its node. The provider restarts VMs with changed hardware if it is allowed to. A
  * guest can crash when it moves to a host with another CPU.
  */
@@ -117,14 +137,17 @@ function effectOf(
 }
 
 /** Returns the part of a VM that cannot change, and why; undefined if the update can succeed. */
-async function rejectionOf(node: string, old: Machine, next: Machine, { site, interfacesOf, deployedNode }: VmGates) {
+async function rejectionOf(node: string, old: Machine, next: Machine, gates: VmGates) {
+  const { site, interfacesOf, deployedNode } = gates;
   const obstacle = obstacleOf(deployedNode?.(node), site.stack);
   if (obstacle) return { part: "VM", reason: obstacle };
   const networks = [old?.networkDevices, next?.networkDevices] as const;
   const interfaces = devicesDiffer(...networks) ? await interfacesOf(String(next?.nodeName)).catch(() => []) : [];
+  const drive = await driveFor(node, old, next, gates);
+  const fileId = drive?.needed ?? drive?.found;
   return [
     { part: "TPM", reason: tpmProblem(old?.tpmState, next?.tpmState) },
-    { part: "host", reason: migrationProblem(old, next, site) },
+    { part: "host", reason: migrationProblem(fileId ? { ...old, cdrom: { fileId } } : old, next, site) },
     { part: "network card", reason: mtuProblem(...networks, interfaces) },
   ].find(({ reason }) => reason);
 }

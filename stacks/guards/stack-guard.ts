@@ -72,7 +72,7 @@ export async function guardedStack(stack: string, files: StackFiles, options: Pr
       if (refused) pulumi.log.warn(refused);
     }
     const kept = await keepUnknownImages(files, proxmox);
-    const usedFiles = kept.retiredImages === "remove" ? await filesInDrives(files.clusters) : [];
+    const usedFiles = kept.retiredImages === "remove" ? await filesInDrives(files.clusters, proxmox) : [];
     outputs = await shared(kept, providers, { folder, urns, builds, destroying, usedFiles }, apiContext);
   } else {
     const clusters = config ? { ...files.clusters, [stack]: { ...config, protect } } : files.clusters;

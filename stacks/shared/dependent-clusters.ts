@@ -6,6 +6,7 @@ import type { ClusterConfig, SharedConfig, StackFiles } from "../../config/index
 import { settingsIn } from "../../facts/api-settings.ts";
 import { types } from "../../facts/resource-types.ts";
 import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
+import { filesInDrivesOf } from "../../machines/proxmox/vm-drive.ts";
 import { type Guest, nodesWithVms, wrongBackendHint } from "../checks/vm-id-conflicts.ts";
 import { sharedStack } from "../names.ts";
 import { isEmpty, type State } from "../read/deployed.ts";
@@ -59,7 +60,7 @@ export async function refuseLostResources(
   const images = resources
     .filter(({ type, outputs }) => fileTypes.includes(type) && !hosts[String(outputs.nodeName)])
     .filter(({ outputs }) => storages[String(outputs.datastoreId)]?.shared === false);
-  const used = images.length > 0 ? await filesInDrives(clusters) : [];
+  const used = images.length > 0 ? await filesInDrives(clusters, proxmox) : [];
   const losses = {
     network: (zone.nodes ?? []).filter((host) => isRenamed || !hosts[host]),
     "boot image": images
@@ -135,9 +136,8 @@ function unknownVmsIn(guests: readonly Guest[], known: readonly string[], { api 
   return ownVmsIn(others, api);
 }
 
-export async function filesInDrives(clusters: Clusters): Promise<string[]> {
+export async function filesInDrives(clusters: Clusters, { api }: Proxmox): Promise<string[]> {
   const states = await Promise.all(Object.keys(clusters).map(readStateOf));
-  return states.flatMap((state) =>
-    Object.values(state).flatMap(({ outputs }) => (outputs.cdrom as { fileId?: string } | undefined)?.fileId ?? []),
-  );
+  const resources = states.flatMap((state) => Object.values(state).map(({ outputs }) => outputs));
+  return filesInDrivesOf(resources, api);
 }

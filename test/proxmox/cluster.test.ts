@@ -51,6 +51,13 @@ describe("a cluster of real Talos VMs", function () {
     for (const name of [controlPlane, worker]) assert.equal((await nodeOf(name)).spec.unschedulable, undefined);
   }
 
+  async function assertEmptyDrives(): Promise<void> {
+    for (const suffix of [11, 21]) {
+      const { config, pending } = await site.hosts.vm(suffix);
+      assert.deepEqual([config.ide0, pending], ["none,media=cdrom", []]);
+    }
+  }
+
   /** Takes a snapshot between two Secrets. Returns its file, and a check that only the first Secret exists. */
   async function backUp() {
     const [before, after] = ["before", "after"].map((name) => `${name}-${Date.now()}`);
@@ -89,7 +96,8 @@ describe("a cluster of real Talos VMs", function () {
     await assertUnchanged();
   });
 
-  it("0b has encrypted disks, and ignores router advertisements", async () => {
+  it("0b has empty CD drives and encrypted disks, and ignores router advertisements", async () => {
+    await assertEmptyDrives();
     const volumes = { [controlPlane]: ["STATE", "EPHEMERAL", "ETCD"], [worker]: ["STATE", "EPHEMERAL", "u-data"] };
     for (const [node, names] of Object.entries(volumes)) {
       for (const name of names) assert.equal((await read(node, "volumestatus", name)).encryptionProvider, "luks2");
@@ -151,11 +159,13 @@ describe("a cluster of real Talos VMs", function () {
       .replace(/,size=\w+/, "");
     await api.change("POST", `${path}/config`, { scsi0: disk, boot: config.boot });
     await api.change("POST", `${path}/status/start`);
-    await site.eventually(() => site.talosctl(controlPlane, "get", "machinestatus", "--insecure"));
-    assert.match(await site.orrery("up luna --only --refresh", "fails"), /has lost its data/);
+    const output = await site.orrery("up luna --only --refresh", "fails");
+    assert.match(output, /the VM of lunacp01 runs no system/);
+    assert.match(output, /has lost its data/);
     await site.orrery(`restore luna --from ${file}`);
     await site.orrery("up luna --only --refresh");
     await assertRestored();
+    await assertEmptyDrives();
   });
 
   it("3b restores a damaged etcd with --wipe, and keeps the other volumes", async () => {
@@ -179,6 +189,7 @@ describe("a cluster of real Talos VMs", function () {
     await assertWorking();
     assert.notEqual((await read(worker, "volumestatus", "EPHEMERAL")).uuid, uuid);
     assert.equal(await site.talosctl(worker, "read", "/var/mnt/data/file"), "kept\n");
+    await assertEmptyDrives();
     await assertUnchanged();
   });
 

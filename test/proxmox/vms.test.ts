@@ -4,7 +4,7 @@ import { siteOfSuite, target } from "./support/suite.ts";
 
 describe("VMs in mode vlan", () => {
   const site = siteOfSuite();
-  const { id, hosts, bridge, pool, imageStorage } = target;
+  const { id, hosts, bridge, pool } = target;
   const worker = 21;
   const assertSettled = async () =>
     assert.deepEqual(changesOf(await site.succeed("preview luna --only --refresh")), []);
@@ -21,15 +21,8 @@ describe("VMs in mode vlan", () => {
     await site.succeed("up luna");
   });
 
-  it("boot from the image that the hosts have downloaded", async () => {
-    for (const suffix of [11, worker]) {
-      const { host, config } = await site.vm(suffix);
-      const files: { volid: string }[] = await target.api.get(`/nodes/${host}/storage/${imageStorage.name}/content`);
-      assert.ok(
-        files.some(({ volid }) => config.ide0.startsWith(`${volid},`)),
-        config.ide0,
-      );
-    }
+  it("have an empty drive once their nodes have booted from the image that the hosts have downloaded", async () => {
+    for (const suffix of [11, worker]) assert.equal((await site.vm(suffix)).config.ide0, "none,media=cdrom");
   });
 
   it("run in the pool and the VLAN, with their addresses", async () => {

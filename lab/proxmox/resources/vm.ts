@@ -38,9 +38,15 @@ export function vmResource(vms: VirtualMachines): [string, ResourceType] {
       if (isImport && !/^.+\/\d+$/.test(id)) throw new Error(`unexpected format of ID (${id}), expected node/id`);
       return read(vms, id, inputs, outputs.disks);
     },
-    async update(id, olds, outputs, news) {
+    async update(id, olds, outputs, news, { ignoreChanges = [] }) {
       const actual = vms.dataCenter.state.vms[Number(id)]?.config ?? {};
-      const known = hardware.filter((name) => !isOutdated(name, outputs, news)).map((name) => [name, actual[name]]);
+      // The provider only sends settings that differ from its state, and the bridge removes the ignored differences.
+      // Source: github.com/pulumi/pulumi-terraform-bridge, pkg/tfshim/sdk-v2/instance_diff.go (`processIgnoreChanges`).
+      const unsent = [
+        ...hardware.filter((name) => !isOutdated(name, outputs, news)),
+        ...ignoreChanges.filter((name) => name in actual),
+      ];
+      const known = unsent.map((name) => [name, actual[name]]);
       try {
         const updated = await update(vms, Number(id), olds, { ...news, ...Object.fromEntries(known) });
         // The provider only compares the old disks with the new ones after it has changed the VM.

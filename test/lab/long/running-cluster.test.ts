@@ -270,23 +270,6 @@ describe("changes to a running cluster in the lab", () => {
     await site.succeed("up luna --only");
   });
 
-  it("does not migrate a node whose CD drive contains an image on a local storage", async () => {
-    const share = (shared: boolean) =>
-      site.edit("shared", ({ proxmox }) => {
-        Object.assign((proxmox as { storages: { resources: object } }).storages.resources, { shared });
-      });
-    const place = (overrides: object) => site.edit("luna", (config) => Object.assign(config, { overrides }));
-    share(false);
-    place({ lunawk01: { host: "pve03" } });
-    const { stacks } = await site.run("up luna --only", undefined, { previewFirst: false });
-    assert.match(
-      JSON.stringify(stacks[0]?.failure),
-      /lunawk01 was not changed: Proxmox VE cannot migrate it, .* run `qm set 102021 --ide0 none,media=cdrom` there and `pulumi refresh -s luna`, then `up`/,
-    );
-    share(true);
-    place({});
-  });
-
   it("migrates a node to another host with all of its protection, without recreating anything", async () => {
     site.edit("luna", (config) => {
       config.overrides = { lunawk01: { host: "pve03" } };

@@ -213,8 +213,9 @@ describe("TalosCluster", () => {
       const deployed = { nodes, clusterNames: ["sol"], hasSecrets: true, urns: [] };
       return named((await mocked({}, { deployed })).of(types.vm), "solwk01").ignoreChanges;
     };
-    assert.deepEqual(await ignored({ address: "fd00:101::21" }), ["disks[0].speed", "initialization.ipConfigs"]);
-    assert.deepEqual(await ignored({ address: "fd00:101::21", isEmptied: true }), ["disks[0].speed"]);
+    const installed = ["disks[0].speed", "initialization.ipConfigs", "cdrom"];
+    assert.deepEqual(await ignored({ address: "fd00:101::21" }), installed);
+    assert.deepEqual(await ignored({ address: "fd00:101::21", isEmptied: true }), ["disks[0].speed", "cdrom"]);
     assert.deepEqual(await ignored({}), ["disks[0].speed"]);
   });
 
@@ -235,7 +236,7 @@ describe("TalosCluster", () => {
     });
     const vm = named(of(types.vm), "solwk01");
     assert.deepEqual(vm.dependsOn, ["network", "sol-secrets"]);
-    assert.deepEqual(vm.ignoreChanges, ["disks[0].speed", "disks[1].speed"]);
+    assert.deepEqual(vm.ignoreChanges, ["disks[0].speed", "disks[1].speed", "cdrom"]);
     assert.deepEqual(vm.updateHooks, ["sol-disks", "sol-disks-changed"]);
     assert.deepEqual(vm.inputs, {
       nodeName: "pve02",

@@ -1,0 +1,88 @@
+/**
+ * The CD drive of a VM. The provider only fills it when it creates the VM. An image on a local storage prevents every
+ * migration, so it is taken out after the installation, and put back when the system disk is empty again.
+ * Source: github.com/proxmox/qemu-server, 9.2.6: src/PVE/QemuServer.pm (`vmconfig_update_disk` changes the medium of a
+ * running VM; `vmstatus`) and src/PVE/QemuMigrate.pm ("local cdrom image").
+ */
+import type { ProxmoxApi } from "./api.ts";
+import type { VmAddress, VmConfig } from "./vm-control.ts";
+import { readInventory } from "./vm-inventory.ts";
+
+export const bootDrive = "ide0";
+export const noImage = "none";
+
+interface Status {
+  qmpstatus?: string;
+  lock?: string;
+  diskread?: number;
+  diskwrite?: number;
+  netout?: number;
+}
+
+/** Returns whether a file has the name that Orrery gives to boot images. Others belong to an administrator. */
+export function isBootImage(fileId = ""): boolean {
+  return /:iso\/talos-v.+-[0-9a-f]{64}-[\w-]+\.iso$/.test(fileId);
+}
+
+export class VmDrives {
+  private readonly api: Pick<ProxmoxApi, "call" | "run">;
+
+  constructor(api: VmDrives["api"]) {
+    this.api = api;
+  }
+
+  /** Returns the ID of the file in the drive, or {@link noImage}; undefined if the VM has no such drive. */
+  read(vm: VmAddress): Promise<string | undefined> {
+    return fileIn(this.api, vm, bootDrive);
+  }
+
+  insert(vm: VmAddress, fileId: string): Promise<void> {
+    return this.api.call("PUT", `${pathOf(vm)}/config`, { [bootDrive]: `${fileId},media=cdrom` });
+  }
+
+  eject(vm: VmAddress): Promise<void> {
+    return this.insert(vm, noImage);
+  }
+
+  /** The firmware only searches for a system once. Unlike a stop, a reset does not involve high availability. */
+  async boot(vm: VmAddress, fileId: string): Promise<void> {
+    await this.insert(vm, fileId);
+    await this.api.run("POST", `${pathOf(vm)}/status/reset`);
+  }
+
+  /**
+   * Returns a number that grows whenever the guest uses a disk or sends a packet; undefined if the VM is off, paused or
+   * locked, or if its counters are unknown.
+   */
+  async activity(vm: VmAddress): Promise<number | undefined> {
+    const status = await this.api.call<Status>("GET", `${pathOf(vm)}/status/current`);
+    const sum = Number(status.diskread) + Number(status.diskwrite) + Number(status.netout);
+    return status.qmpstatus === "running" && !status.lock && !Number.isNaN(sum) ? sum : undefined;
+  }
+}
+
+/**
+ * Returns the files in the drives of VMs. The state only counts for a VM that cannot be read.
+ * @param resources outputs of all resources in the states
+ */
+export async function filesInDrivesOf(resources: readonly object[], api?: Pick<ProxmoxApi, "call">): Promise<string[]> {
+  const stored = resources as { vmId?: number; cdrom?: { fileId?: string; interface?: string } }[];
+  const vms = stored.filter(({ cdrom }) => cdrom);
+  const inventory = api && vms.length > 0 ? await readInventory(api).catch(() => undefined) : undefined;
+  const files = vms.map(async ({ vmId, cdrom = {} }) => {
+    const guest = inventory?.guests.find((each) => each.vmId === vmId);
+    const file = api && guest && (await fileIn(api, guest, cdrom.interface ?? bootDrive).catch(() => undefined));
+    return file ?? cdrom.fileId ?? [];
+  });
+  return (await Promise.all(files)).flat();
+}
+
+async function fileIn(api: Pick<ProxmoxApi, "call">, vm: VmAddress, drive: string): Promise<string | undefined> {
+  const config = await api.call<VmConfig>("GET", `${pathOf(vm)}/config?current=1`);
+  const [file, ...options] = String(config[drive]).split(",");
+  return options.includes("media=cdrom") ? file : undefined;
+}
+
+function pathOf({ host, vmId }: VmAddress): string {
+  return `/nodes/${host}/qemu/${vmId}`;
+}
