@@ -20,6 +20,15 @@ export function blockingResources({ ha, vms }: ProxmoxState, vmId: number, host:
     .filter((id) => id !== own && vms[id.slice("vm:".length)]?.host === host);
 }
 
+/**
+ * A start, stop or shutdown of a managed VM is a request to the manager, which records it in the resource.
+ * Source: src/PVE/HA/Manager.pm (`next_state_started`); github.com/proxmox/qemu-server, src/PVE/API2/Qemu.pm (`vm_start`).
+ */
+export function requestState({ ha }: ProxmoxState, vmId: number, state: "started" | "stopped"): void {
+  const id = `vm:${vmId}`;
+  if (ha?.resources[id] && ha.resources[id].state !== "ignored") ha.resources[id] = { ...ha.resources[id], state };
+}
+
 /** Deletes a resource, also from all rules. */
 export function purgeResource({ ha }: ProxmoxState, id: string): void {
   if (!ha) return;

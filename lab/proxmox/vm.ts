@@ -3,7 +3,7 @@ import type { MachinePower } from "../talos/interface.ts";
 import { migrationProblem, pluggedSizeGiB, unplug } from "./csi-volumes.ts";
 import type { DataCenter } from "./datacenter.ts";
 import { ProxmoxError } from "./errors.ts";
-import { blockingResources, purgeResource } from "./ha.ts";
+import { blockingResources, purgeResource, requestState } from "./ha.ts";
 import { fileKey, type VmState } from "./state.ts";
 import { hasImage, reserve } from "./storage.ts";
 import { detectedHardware, hardwareSettings, volumesOf } from "./vm-config.ts";
@@ -102,6 +102,7 @@ export function openVirtualMachines(dataCenter: DataCenter, power: MachinePower)
 
   async function start(vmId: number): Promise<void> {
     await act(`POST ${path}/{vmid}/status/start`, vmId, "qmstart", (vm) => {
+      requestState(state, vmId, "started");
       if (vm.status === "running") throw new Error(`VM ${vmId} already running`);
       assertCanStart(dataCenter, vm);
       vm.status = "running";
@@ -267,6 +268,7 @@ export function openVirtualMachines(dataCenter: DataCenter, power: MachinePower)
 
   function switchOff(vm: VmState, kind: string): void {
     if (vm.status === "stopped") return;
+    requestState(state, vm.vmId, "stopped");
     vm.status = "stopped";
     delete vm.running;
     delete vm.applied;
