@@ -73,7 +73,8 @@ export function openVirtualMachines(dataCenter: DataCenter, power: MachinePower)
     const vm = get(vmId);
     if (vm.status === "stopped") return { qmpstatus: "stopped" };
     if (!power.isIdle?.(`vm/${vmId}`)) vm.sent = (vm.sent ?? 0) + 1500;
-    return { qmpstatus: "running", lock: vm.lock, diskread: 0, diskwrite: 0, netout: vm.sent ?? 0 };
+    const disks = Object.keys(vm.volumes).length > 0 ? { diskread: 0, diskwrite: 0 } : {};
+    return { qmpstatus: "running", lock: vm.lock, ...disks, netout: vm.sent ?? 0 };
   }
 
   async function create(vmId: number, host: string, config: Properties): Promise<void> {

@@ -52,12 +52,12 @@ export class VmDrives {
 
   /**
    * Returns a number that grows whenever the guest uses a disk or sends a packet; undefined if the VM is off, paused or
-   * locked, or if its counters are unknown.
+   * locked. It is NaN if QEMU has not answered within two seconds.
    */
   async activity(vm: VmAddress): Promise<number | undefined> {
     const status = await this.api.call<Status>("GET", `${pathOf(vm)}/status/current`);
     const sum = Number(status.diskread) + Number(status.diskwrite) + Number(status.netout);
-    return status.qmpstatus === "running" && !status.lock && !Number.isNaN(sum) ? sum : undefined;
+    return status.qmpstatus === "running" && !status.lock ? sum : undefined;
   }
 }
 

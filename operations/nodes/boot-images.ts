@@ -59,11 +59,14 @@ export class BootImages extends Operation<BootImagesOptions> {
     const file = vm && (await this.drives.read(vm).catch(() => undefined));
     // An interrupted run can have inserted the image. Another one is a system that an administrator has started.
     if (!vm || !(file === noImage || isBootImage(file))) return undefined;
-    const activity = () => this.drives.activity(vm).catch(() => undefined);
-    const first = await activity();
-    if (first === undefined) return undefined;
-    const idle = await waitUntil(async () => ((await activity()) === first ? ["idle"] : []), seconds);
-    return idle.length > 0 ? vm : undefined;
+    const samples: (number | undefined)[] = [];
+    const idle = await waitUntil(async () => {
+      const activity = await this.drives.activity(vm).catch(() => undefined);
+      if (!Number.isNaN(activity)) samples.push(activity);
+      return samples.every((each) => each !== undefined && each === samples[0]) ? ["idle"] : [];
+    }, seconds);
+    // Without answers for most of the time, nothing is known. A poll takes at most five seconds.
+    return idle.length > 0 && samples.length >= seconds / 10 ? vm : undefined;
   }
 
   /** Restarts a VM with the boot image. If its system disk has Talos after all, it boots that. */
