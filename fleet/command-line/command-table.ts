@@ -41,6 +41,7 @@ const groups: Record<string, Record<string, Line>> = {
     reboot: ["drain, reboot and uncordon nodes, one at a time", () => import("../commands/reboot.ts")],
     maintain: ["take the nodes of all clusters off a host", () => import("../commands/maintain.ts")],
     resume: ["return the nodes to a host after maintain", () => import("../commands/resume.ts")],
+    "update-hosts": ["update and reboot all hosts, one at a time", () => import("../commands/update-hosts.ts")],
     shutdown: ["stop clusters in order", () => import("../commands/shutdown.ts")],
     "power-on": ["start clusters in order", () => import("../commands/power-on.ts")],
     images: ["show the boot images, or delete unused ones", () => import("../commands/images.ts")],

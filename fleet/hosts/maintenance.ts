@@ -75,11 +75,7 @@ export async function resumeHost(
     const all = clusters.map((cluster) => new Resumption(cluster, host));
     marked = all.flatMap((each) => each.marked(inventory).map(({ node }) => node.name));
     requireOnline(host, inventory);
-    // A cluster that does not recover must not keep the nodes of the others off.
-    for (const each of all) {
-      const running = each.run(terminal.options.stop.run, (node) => void returned.push(node));
-      await running.catch((error: unknown) => errors.push(messageOf(error)));
-    }
+    await Resumption.runAll(all, terminal.options.stop.run, (node) => void returned.push(node));
   }).catch((error: unknown) => {
     if (isBadInput(error)) throw error;
     errors.push(messageOf(error));
@@ -95,15 +91,18 @@ export async function resumeHost(
 }
 
 function describePlan({ host, plan, others }: MaintainOutcome): string[] {
-  const width = Math.max(0, ...plan.map(({ node }) => node.length));
-  const steps = plan.flatMap(({ node, target, reason, budgets = [] }) => [
+  return [
+    ...(plan.length > 0 ? [`plan for host ${host}:`, ...describeSteps(plan)] : []),
+    ...(others.length > 0 ? [`other guests keep running on ${host}: ${describeGuests(others)}`] : []),
+  ];
+}
+
+export function describeSteps(steps: readonly Step[]): string[] {
+  const width = Math.max(0, ...steps.map(({ node }) => node.length));
+  return steps.flatMap(({ node, target, reason, budgets = [] }) => [
     `  ${node.padEnd(width)}  ${target ? `migrate to ${target}` : `drain and shut down: ${reason}`}`,
     ...budgets.map((name) => `  ${"".padEnd(width)}  the disruption budget ${name} allows no eviction now`),
   ]);
-  return [
-    ...(plan.length > 0 ? [`plan for host ${host}:`, ...steps] : []),
-    ...(others.length > 0 ? [`other guests keep running on ${host}: ${describeGuests(others)}`] : []),
-  ];
 }
 
 export function describeGuests(guests: readonly OtherGuest[]): string {

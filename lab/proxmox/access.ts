@@ -18,6 +18,7 @@ export const roles = [{ roleid: "Administrator", privs: all.join(), special: 1 }
 
 export function privilegesOn({ tokenPool, vms }: ProxmoxState, path: string): string[] {
   const [, kind, vmId = ""] = path.split("/");
+  if (tokenPool !== undefined && path === "/") return ["Datastore.Audit", "Sys.Audit", "VM.Audit"];
   const isLimited = tokenPool !== undefined && kind === "vms" && vms[vmId]?.config.poolId !== tokenPool;
   return isLimited ? ["VM.Audit", "VM.Config.Options"] : all;
 }

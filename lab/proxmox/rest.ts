@@ -9,6 +9,7 @@ import { ProxmoxError, rejected, TaskError } from "./errors.ts";
 import { scopeOf } from "./firewall.ts";
 import { respondHa } from "./ha.ts";
 import { inventory } from "./inventory.ts";
+import { respondHosts } from "./rest-hosts.ts";
 import { respondNetwork } from "./rest-network.ts";
 import type { VmState } from "./state.ts";
 import { listFiles } from "./storage.ts";
@@ -51,6 +52,8 @@ async function respond(dataCenter: DataCenter, vms: VirtualMachines, request: In
   const { pathname, searchParams } = new URL(url, "http://lab");
   const [, wrongId] = /^\/api2\/json\/nodes\/[^/]+\/qemu\/([^/\d][^/]*)/.exec(pathname) ?? [];
   if (wrongId) throw rejected({ vmid: `type check ('integer') failed - got '${wrongId}'` });
+  const ofHosts = await respondHosts(vms, request);
+  if (ofHosts !== undefined) return ofHosts;
   const listed = method === "GET" ? inventory(dataCenter.state, pathname, searchParams) : undefined;
   if (listed !== undefined) return listed;
   const [, ha] = pathname.split("/cluster/ha/");

@@ -10,6 +10,31 @@ export interface HostState {
   devices: Record<string, { id: string }>;
 }
 
+export interface HostBoot {
+  /** Real time of the last boot. @default long ago */
+  atMs?: number;
+  /** @default no reboot is in progress */
+  stage?: "requested" | "stopping" | "off" | "starting";
+  /** Requests until the next stage. @default 0 */
+  requests?: number;
+  /** Storages that stay inactive after a boot. @default none */
+  brokenStorages?: string[];
+}
+
+/** Ceph with one monitor and one OSD on each host. */
+export interface CephState {
+  /** Severities of lasting health checks, by name. @default none */
+  checks?: Record<string, "HEALTH_WARN" | "HEALTH_ERR">;
+  /** @default none */
+  muted?: string[];
+  /** @default false */
+  noout?: boolean;
+  /** Services that are not safe to stop: `osd.1`. @default none */
+  needed?: string[];
+  /** Hosts whose OSD is down and marked out, which causes no warning. @default none */
+  lostOsds?: string[];
+}
+
 /** A storage. If it is not shared, each host has its own content. */
 export interface StorageState {
   shared: boolean;
@@ -73,6 +98,10 @@ export interface ProxmoxState {
   hosts: Record<string, HostState>;
   /** @default none */
   offlineHosts?: string[];
+  /** By host. @default no host has rebooted */
+  boots?: Record<string, HostBoot>;
+  /** @default not installed */
+  ceph?: CephState;
   storages: Record<string, StorageState>;
   bridges: string[];
   /** By {@link fileKey}. */

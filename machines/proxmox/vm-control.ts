@@ -40,7 +40,7 @@ const reactionSeconds = 120;
 const migrationSeconds = 7200;
 
 export class VmControl {
-  private readonly api: Pick<ProxmoxApi, "call" | "run">;
+  readonly api: Pick<ProxmoxApi, "call" | "run">;
 
   constructor(api: VmControl["api"]) {
     this.api = api;

@@ -1,5 +1,8 @@
 /** Ends the maintenance of a host for one cluster. A VM keeps its mark until its node is back, so a later run continues. */
+import { messageOf } from "../../facts/message.ts";
 import type { Inventory } from "../../machines/proxmox/vm-inventory.ts";
+import { requireWithin } from "../../machines/wait.ts";
+import { reporting } from "../health/progress.ts";
 import { type HostedCluster, type HostedNode, HostOperation, type PlacedNode, placedNodes } from "./hosted-cluster.ts";
 
 export class Resumption extends HostOperation {
@@ -8,6 +11,13 @@ export class Resumption extends HostOperation {
   constructor(options: HostedCluster, host: string) {
     super(options, "resume");
     this.host = host;
+  }
+
+  /** A cluster that does not recover must not keep the nodes of the others off. @throws Error with a line per failure */
+  static async runAll(all: readonly Resumption[], signal: AbortSignal, done: (node: string) => void): Promise<void> {
+    const errors: string[] = [];
+    for (const each of all) await each.run(signal, done).catch((error: unknown) => errors.push(messageOf(error)));
+    if (errors.length > 0) throw new Error(errors.join("\n"));
   }
 
   /** Returns the nodes that `maintain` has taken off the host. */
@@ -51,6 +61,18 @@ export class Resumption extends HostOperation {
         await this.moveBack(node);
         await finish(node);
       }
+    });
+  }
+
+  /** Waits until a running cluster with nodes on the host passes the health checks again, including those of replicas. */
+  async waitForCluster(): Promise<void> {
+    const { cluster, vms, progress, healthTimeoutSeconds } = this.options;
+    const placed = placedNodes(this.options, await vms.inventory());
+    const { node, vm } = placed.find((each) => each.vm.host === this.host) ?? {};
+    if (!node || !vm || placed.some((each) => each.vm.isShutDown) || !(await vms.isRunning(vm))) return;
+    const check = reporting(`waiting for cluster ${cluster.name}`, progress, () => this.reasonsToKeep(node, [], true));
+    await requireWithin(healthTimeoutSeconds, check).catch(({ message }: Error) => {
+      throw new Error(`cluster ${cluster.name} is not healthy after ${healthTimeoutSeconds} seconds: ${message}`);
     });
   }
 

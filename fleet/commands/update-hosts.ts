@@ -1,0 +1,60 @@
+import { UsageError } from "../command-line/arguments.ts";
+import { commonOptions, defineCommand } from "../command-line/command.ts";
+import type { UpdateRequest } from "../hosts/update-hosts.ts";
+
+export default defineCommand({
+  names: "[hosts...]",
+  details:
+    "Shows a plan, and then takes the named hosts, or all, in turn: empties the host like `maintain`, runs your command,\n" +
+    "waits until the host has rebooted and its storages are healthy, and returns its nodes like `resume`. It stops at the\n" +
+    "first failure, and continues there when you run it again.\n\n" +
+    "Your command runs on this machine, with the variables ORRERY_HOST and ORRERY_HOST_ADDRESS. With --lab, it does not\n" +
+    "run, and the simulated host reboots instead.",
+  options: {
+    run: {
+      type: "string",
+      value: "command",
+      required: true,
+      description: "shell command that updates and reboots a host",
+    },
+    "dry-run": { type: "boolean", description: "only show the plan" },
+    "no-migration": { type: "boolean", description: "shut all VMs down instead of migrating them" },
+    "optional-reboot": { type: "boolean", description: "continue if a host stays up after the command" },
+    "start-over": { type: "boolean", description: "also update the hosts that an unfinished run has updated" },
+    timeout: { type: "string", value: "seconds", description: "limit of each wait for a host (default: 1800)" },
+    yes: { type: "boolean", short: "y", description: "do not ask for confirmation" },
+    ...commonOptions,
+  },
+  check({ options: { timeout, run } }) {
+    if (run.trim() === "") throw new UsageError("--run requires a value");
+    if (timeout !== undefined && !/^[1-9]\d{0,4}$/.test(timeout)) {
+      throw new UsageError(`--timeout must be a number of seconds from 1 to 99999, got "${timeout}"`);
+    }
+  },
+  async run({ names: hosts, options }) {
+    const [{ confirm }, { openStoppable, printResult }, { runHostCommand }, { updateHosts }] = await Promise.all([
+      import("../command-line/terminal.ts"),
+      import("../command-line/result.ts"),
+      import("../hosts/host-command.ts"),
+      import("../hosts/update-hosts.ts"),
+    ]);
+    const { run, json, lab, timeout, "dry-run": dryRun } = options;
+    const terminal = openStoppable(options);
+    const command: UpdateRequest["command"] = async (host, address, { api }) => {
+      if (!lab) return runHostCommand(run, host, address, json);
+      // The lab's hosts have the names of real ones, which the command would reboot with their nodes.
+      terminal.log(`  the lab reboots ${host} instead`);
+      await api.call("POST", `/nodes/${host}/status`, { command: "reboot" });
+      return 0;
+    };
+    const ask = (names: string[]) => confirm(`This empties and reboots ${names.join(", ")}, one at a time.`, "update");
+    const request = {
+      ...{ ...options, hosts, command, dryRun, confirm: options.yes || lab ? undefined : ask },
+      ...{ noMigration: options["no-migration"], optionalReboot: options["optional-reboot"] },
+      ...{ startOver: options["start-over"], timeoutSeconds: timeout === undefined ? undefined : Number(timeout) },
+    };
+    const outcome = await updateHosts(request, terminal);
+    const { updated } = outcome;
+    return printResult(outcome, json, updated.length > 0 ? `updated: ${updated.join(", ")}` : "nothing was changed");
+  },
+});

@@ -1,0 +1,94 @@
+/** The progress of `update-hosts` in `.orrery`. The file exists from the first change until the last host is finished. */
+import { existsSync, readFileSync, rmSync } from "node:fs";
+import { hostname } from "node:os";
+import { join } from "node:path";
+import { z } from "zod";
+import { writeAtomically } from "../../io/write-atomically.ts";
+import type { HostProgress, UpdateJournal } from "../../operations/hosts/host-update.ts";
+
+/** Age after which a round counts as abandoned, and its hosts need another update. */
+const expiryMs = 7 * 86_400_000;
+
+const storedSchema = z.object({
+  startedAt: z.iso.datetime(),
+  hosts: z.array(z.string()),
+  finished: z.array(z.string()),
+  current: z.looseObject({ host: z.string() }).optional(),
+  ownsNoout: z.boolean().optional(),
+  holder: z.object({ machine: z.string(), pid: z.number() }).optional(),
+});
+
+export class UpdateRound implements UpdateJournal {
+  startedAt = new Date().toISOString();
+  finished: string[] = [];
+  current?: HostProgress;
+  ownsNoout?: boolean;
+  /** Hosts of all its runs. */
+  private hosts: string[] = [];
+  private isClaimed = false;
+  private readonly file: string;
+
+  /** Continues the unfinished round, or starts a new one. It writes nothing yet. */
+  constructor(folder: string, startsOver: boolean) {
+    this.file = join(folder, "update-hosts.json");
+    const stored = this.read(startsOver);
+    this.ownsNoout = stored?.ownsNoout;
+    if (!stored || startsOver || Date.now() - Date.parse(stored.startedAt) > expiryMs) return;
+    const { startedAt, hosts, finished, current } = stored;
+    Object.assign(this, { startedAt, hosts, finished, current });
+  }
+
+  /** Adds hosts, and keeps other runs out. */
+  claim(hosts: readonly string[]): void {
+    this.read(true);
+    this.hosts = [...new Set([...this.hosts, ...hosts])];
+    this.isClaimed = true;
+    this.save();
+  }
+
+  finish(host: string): void {
+    this.finished.push(host);
+    this.current = undefined;
+    this.save();
+  }
+
+  /** @param known hosts that still exist */
+  release(known: readonly string[]): void {
+    if (!this.isClaimed) return;
+    this.isClaimed = false;
+    const isComplete = this.hosts.every((host) => this.finished.includes(host) || !known.includes(host));
+    if (isComplete) rmSync(this.file, { force: true });
+    else this.save();
+  }
+
+  save(): void {
+    const { startedAt, hosts, finished, current, ownsNoout } = this;
+    const holder = this.isClaimed ? { machine: hostname(), pid: process.pid } : undefined;
+    writeAtomically(this.file, JSON.stringify({ startedAt, hosts, finished, current, ownsNoout, holder }, null, 2));
+  }
+
+  /** @throws Error if another run has the round */
+  private read(ignoresDamage: boolean): z.infer<typeof storedSchema> | undefined {
+    if (!existsSync(this.file)) return undefined;
+    let stored: z.infer<typeof storedSchema>;
+    try {
+      stored = storedSchema.parse(JSON.parse(readFileSync(this.file, "utf8")));
+    } catch {
+      if (ignoresDamage) return undefined;
+      throw new Error(`${this.file} is damaged; add --start-over`);
+    }
+    const { machine, pid = 0 } = stored.holder ?? {};
+    if (machine === hostname() && pid !== process.pid && isAlive(pid)) {
+      throw new Error(`process ${pid} is updating the hosts; wait until it has ended, or delete ${this.file} if not`);
+    }
+    return stored;
+  }
+}
+
+function isAlive(pid: number): boolean {
+  try {
+    return process.kill(pid, 0);
+  } catch {
+    return false;
+  }
+}
