@@ -17,6 +17,7 @@
  * - `ORRERY_PROXMOX_ADMIN_TOKEN` is the token of an administrator. It enables the tests that CHANGE THE WHOLE DATA
  *   CENTER: firewall, SDN, high availability and users. The other token then needs `SDN.Allocate` and the privileges
  *   for the firewall, see docs/privileges.md.
+ * - `ORRERY_PROXMOX_REBOOT` is a command for `update-hosts --run`. It enables the tests that REBOOT THE HOSTS.
  * - `ORRERY_TEST_LOGS=fleet` shows the progress of the fleet program.
  */
 import { globSync } from "node:fs";

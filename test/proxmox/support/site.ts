@@ -74,9 +74,10 @@ export class RealSite {
   }
 
   /** Runs the fleet program with `--json`, and without `--lab`. `ORRERY_TEST_LOGS=fleet` shows its progress. */
-  async run(line: string, env: NodeJS.ProcessEnv = {}): Promise<Run> {
+  async run(line: string | string[], env: NodeJS.ProcessEnv = {}): Promise<Run> {
     await this.environment.nodes.follow();
-    const args = [...nodeFlags, fleet, ...line.split(" "), "--json", "--folder", this.files.folder];
+    const words = typeof line === "string" ? line.split(" ") : line;
+    const args = [...nodeFlags, fleet, ...words, "--json", "--folder", this.files.folder];
     const child = spawn(process.execPath, args, {
       env: { ...this.environment.env, ...env },
       stdio: ["ignore", "pipe", "pipe"],
