@@ -32,6 +32,7 @@ export const documentedRoles: Record<string, string[]> = {
   OrreryHosts: ["Sys.AccessNetwork", "Sys.Audit"],
   OrreryFirewall: ["Sys.Audit", "Sys.Modify"],
   OrreryHA: ["Sys.Audit", "Sys.Console"],
+  OrreryCeph: ["Sys.Modify"],
   OrreryMappings: ["Mapping.Audit", "Mapping.Modify", "Mapping.Use"],
   OrreryMachines: vmPrivileges.filter((privilege) => !/Cloudinit|HWType/.test(privilege)),
   OrreryScheduler: ["Sys.Audit"],

@@ -26,7 +26,7 @@ describe("fleet/command-line/completion", function () {
   after(() => rmSync(folder, { recursive: true }));
 
   for (const [line, expected] of [
-    ["up", "up upgrade"],
+    ["up", "up upgrade update-hosts"],
     ["up ", "shared sol"],
     ["up sol --lab sh", "shared"],
     ["backup ", "sol"],
