@@ -299,6 +299,8 @@ export interface Deployed {
   nodes: ReadonlyMap<string, DeployedNode>;
   /** Hosts that must get no VMs now, with the reason: "is offline". @default none */
   unavailableHosts?: ReadonlyMap<string, string>;
+  /** @default unknown */
+  offlineHosts?: string[];
   /** Names of the nodes' clusters: one, or none before the first `up`. */
   clusterNames: readonly string[];
   hasSecrets: boolean;

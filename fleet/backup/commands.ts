@@ -33,7 +33,8 @@ export interface Drilled extends DrillResult {
 
 export async function backUp(cluster: string, request: ProjectRequest, terminal: Terminal) {
   for (const warning of keyFileWarnings(projectFolder(request))) terminal.log(`warning: ${warning}`);
-  const snapshot = await withStoredCluster(cluster, request, terminal, (found) => new Backup(found).run());
+  const run = (found: StoredCluster) => new Backup(found).run();
+  const snapshot = await withStoredCluster(cluster, { ...request, action: "backup" }, terminal, run);
   return { cluster, snapshot: snapshot ?? notDeployed(cluster) };
 }
 
@@ -44,7 +45,7 @@ export async function restore(
 ) {
   // The lab changes the working directory.
   const cwd = process.cwd();
-  const restored = await withCluster(cluster, request, terminal, (found) =>
+  const restored = await withCluster(cluster, { ...request, action: "restore" }, terminal, (found) =>
     withPrivateFolder(async (folder) => {
       const names = controlPlanesOf(found.cluster.nodes).map(({ name }) => name);
       const unknown = request.wipe.find((name) => !names.includes(name));

@@ -13,10 +13,12 @@ import { suggestion } from "../../config/suggest.ts";
 import { messageOf } from "../../facts/message.ts";
 import type { BackupOptions } from "../../operations/backup/backup.ts";
 import { type ClusterIdentity, identityIn } from "../../operations/backup/identity.ts";
+import type { Action } from "../../operations/conditions/table.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { readCluster } from "../access/read-cluster.ts";
 import { type ProjectRequest, UsageError } from "../command-line/arguments.ts";
 import type { Terminal } from "../command-line/terminal.ts";
+import { ConditionReader, requireAllowed } from "../conditions/condition-reader.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import { withEngine } from "../engine/with-engine.ts";
 import { projectFolder } from "../project/folders.ts";
@@ -38,6 +40,11 @@ export interface StoredCluster extends BackupOptions {
 
 export interface DeployedCluster extends StoredCluster {
   config: ClusterConfig;
+}
+
+interface ClusterRequest extends ProjectRequest {
+  /** Row in the table of conditions, or a function that chooses it. It needs the control planes. @default allowed */
+  action?: Action | ((stack: EngineStack) => Action);
 }
 
 /** Returns the clusters whose stack file enables scheduled snapshots. If the files have errors, their states decide. */
@@ -64,7 +71,7 @@ export async function clustersWithStore(request: ProjectRequest, { options }: Te
  */
 export async function withCluster<T>(
   name: string,
-  request: ProjectRequest,
+  request: ClusterRequest,
   terminal: Terminal,
   work: (cluster: DeployedCluster) => Promise<T>,
 ): Promise<T | undefined> {
@@ -78,10 +85,11 @@ export async function withCluster<T>(
 /**
  * Runs `work` with a cluster from its stack's outputs.
  * @returns undefined if it is not deployed
+ * @throws RefusedError if its conditions do not allow the action
  */
 export async function withStoredCluster<T>(
   name: string,
-  request: ProjectRequest,
+  request: ClusterRequest,
   { options, log }: Terminal,
   work: (cluster: StoredCluster) => Promise<T>,
 ): Promise<T | undefined> {
@@ -97,6 +105,15 @@ export async function withStoredCluster<T>(
     const found = await readCluster(engine, name).catch((error: unknown) => {
       throw new Error(`cannot read stack ${name}: ${messageOf(error)}`);
     });
+    const { action } = request;
+    // A stack has no outputs during most of its import.
+    const opened = action && (found?.stack ?? (await engine.open(name)));
+    if (action && opened) {
+      const reader = new ConditionReader(engine, request, shared?.proxmox);
+      const conditions = await reader.read(opened, (text) => log(`warning: ${text}`));
+      const controlPlanes = found?.summary.nodes.flatMap(({ name, role }) => (role === "worker" ? [] : name));
+      requireAllowed(typeof action === "string" ? action : action(opened), conditions, controlPlanes);
+    }
     if (!found) return undefined;
     const { stack, summary } = found;
     const { folders } = engine;

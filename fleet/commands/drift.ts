@@ -6,6 +6,7 @@ import { item } from "../review/markdown-text.ts";
 const driftExitCode = 3;
 
 const titles: Record<keyof Drift, string> = {
+  conditions: "Conditions",
   failures: "Not checked",
   drift: "Drift",
   certificates: "Certificates that expire soon",
@@ -15,10 +16,12 @@ const titles: Record<keyof Drift, string> = {
 export function driftText(found: Drift, isMarkdown: boolean): string {
   const title =
     found.drift.length > 0 ? "drift was found" : found.failures.length > 0 ? "the check has failed" : "no drift";
-  const lists = (Object.entries(titles) as [keyof Drift, string][]).filter(([key]) => found[key].length > 0);
+  const lists = (Object.entries(titles) as [keyof Drift, string][])
+    .map(([key, name]) => ({ name, lines: found[key] ?? [] }))
+    .filter(({ lines }) => lines.length > 0);
   const parts = isMarkdown
-    ? [`## Orrery: ${title}`, ...lists.map(([key, name]) => `### ${name}\n\n${found[key].map(item).join("\n")}`)]
-    : [...lists.map(([key, name]) => `${name}:\n${printable(found[key].join("\n")).replace(/^/gm, "  ")}`), title];
+    ? [`## Orrery: ${title}`, ...lists.map(({ name, lines }) => `### ${name}\n\n${lines.map(item).join("\n")}`)]
+    : [...lists.map(({ name, lines }) => `${name}:\n${printable(lines.join("\n")).replace(/^/gm, "  ")}`), title];
   return `${parts.join("\n\n")}\n`;
 }
 

@@ -1,4 +1,6 @@
 import { resourceOf } from "../../facts/urn.ts";
+import { describeCondition } from "../../operations/conditions/conditions.ts";
+import { refusalOf } from "../../operations/conditions/table.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import type { FleetRequest } from "../command-line/arguments.ts";
 import { sorted } from "../review/stack-review.ts";
@@ -20,6 +22,8 @@ export interface Drift {
   /** Certificates that expire within 60 days. */
   certificates: string[];
   newerVersions: string[];
+  /** What is going on with clusters. Nodes that are off on purpose are not checked. Absent if nothing is. */
+  conditions?: string[];
 }
 
 /** `up` renews certificates in their last 30 days, which is this much later than they are reported. */
@@ -37,12 +41,21 @@ export async function findDrift(request: Omit<FleetRequest, "verb">, options: Ru
   };
   const outcome = await runFleet({ ...request, verb: "preview", refresh: true }, options, afterStack);
   for (const each of outcome?.stacks ?? []) {
-    const causes = each.failure?.causes.map(({ resource, message }) =>
+    const { conditions = [] } = each;
+    const named = (texts: string[]) => texts.map((text) => `${each.stack}: ${text}`);
+    if (conditions.length > 0) {
+      found.conditions = [...(found.conditions ?? []), ...named(conditions.map(describeCondition))];
+    }
+    const causes = (each.failure?.causes ?? []).map(({ resource, message }) =>
       resource ? `${resource}: ${message}` : message,
     );
-    const failures = each.skipped ? [`skipped, ${each.skipped}`] : (causes ?? []);
-    found.failures.push(...failures.map((text) => `${each.stack}: ${text}`));
-    if (each.result === "planned") found.drift.push(...differencesOf(each).map((text) => `${each.stack}: ${text}`));
+    // If the comparison itself is allowed, the program has refused a difference.
+    const isCompared = refusalOf("up --refresh", conditions) === undefined;
+    const refused = causes.filter((cause) => isCompared && conditions.some(({ text }) => cause.includes(text)));
+    const failures = each.skipped ? [`skipped, ${each.skipped}`] : causes.filter((cause) => !refused.includes(cause));
+    found.failures.push(...named(failures));
+    found.drift.push(...named(refused.map((cause) => `has a change that \`up\` refuses now: ${cause}`)));
+    if (each.result === "planned") found.drift.push(...named(differencesOf(each)));
   }
   return { ...found, drift: sorted(found.drift), certificates: sorted(found.certificates) };
 }
@@ -69,7 +82,7 @@ async function checkNodes(run: StackRun, found: Drift): Promise<void> {
   const expiring = (nowMs: number) => Object.entries(files).flatMap(([name, path]) => expiryNotice(name, path, nowMs));
   const named = (texts: string[]) => texts.map((text) => `${run.stack}: ${text}`);
   found.certificates.push(...named(expiring(Date.now())));
-  found.drift.push(
-    ...named([...(await machineDrift(state, talos, files.talosconfig)), ...expiring(Date.now() - untilRenewalMs)]),
-  );
+  const stopped = run.outcome.conditions?.flatMap(({ stopped = [] }) => stopped);
+  const manual = await machineDrift(state, talos, files.talosconfig, stopped);
+  found.drift.push(...named([...manual, ...expiring(Date.now() - untilRenewalMs)]));
 }

@@ -8,10 +8,16 @@ import { revealed } from "../state/secrets.ts";
  * Returns the differences between the machine configurations in a state and those that the nodes run.
  * @param state with secrets in plain text
  * @param talosconfig path of the file
+ * @param stopped nodes that are off on purpose. @default none
  */
-export function machineDrift(state: ExportedState, talos: string, talosconfig: string): Promise<string[]> {
+export function machineDrift(
+  state: ExportedState,
+  talos: string,
+  talosconfig: string,
+  stopped: string[] = [],
+): Promise<string[]> {
   const nodes = resourcesOf(state)
-    .filter((each) => each.type === types.configurationApply && !each.delete)
+    .filter((each) => each.type === types.configurationApply && !each.delete && !stopped.includes(nameOf(each.urn)))
     .map(({ urn, inputs = {} }) => ({
       name: nameOf(urn),
       address: String(revealed(inputs.node ?? "")),

@@ -9,10 +9,12 @@ import { podsOnControlPlanes } from "../../facts/scheduling.ts";
 import { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { hasCredentials, stackVariables } from "../../machines/proxmox/credentials.ts";
 import { VmControl } from "../../machines/proxmox/vm-control.ts";
+import type { Condition } from "../../operations/conditions/conditions.ts";
 import type { HostedCluster, HostedNode } from "../../operations/hosts/hosted-cluster.ts";
 import { readClusters } from "../access/read-cluster.ts";
 import { isBadInput, type ProjectRequest, UsageError } from "../command-line/arguments.ts";
 import type { Terminal } from "../command-line/terminal.ts";
+import { readConditions } from "../conditions/condition-reader.ts";
 import { stackConfig } from "../doctor/examine.ts";
 import type { Engine } from "../engine/engine.ts";
 import { withEngine } from "../engine/with-engine.ts";
@@ -33,7 +35,7 @@ export interface ClustersRequest extends ProjectRequest {
 }
 
 /** A deployed cluster. It has no summary if its state was not read. */
-export type FoundCluster = HostedCluster & { summary?: ClusterSummary };
+export type FoundCluster = HostedCluster & { summary?: ClusterSummary; conditions: () => Promise<Condition[]> };
 
 /** @throws UsageError or ConfigError before `work` starts; Error if a stack cannot be read */
 export async function withClusters<T>(
@@ -62,6 +64,7 @@ export async function withClusters<T>(
         ...{ ...config.rollout, summary, vms, log, progress: (message: string) => log(`  ${message}`) },
         cluster: { name, talos, nodes, talosconfig },
         tag: config.name ?? name,
+        conditions: () => readConditions(engine, name, request, vms, log),
         podsOnControlPlanes: podsOnControlPlanes(config.machine.scheduleOnControlPlanes, nodes),
       };
     });

@@ -6,6 +6,7 @@ import { type OtherGuest, planMaintenance, requireOnline } from "../../operation
 import { Resumption } from "../../operations/hosts/resumption.ts";
 import { isBadInput, type ProjectRequest } from "../command-line/arguments.ts";
 import type { Terminal } from "../command-line/terminal.ts";
+import { requireMaintainable } from "../conditions/host-checks.ts";
 import { withClusters } from "./hosted-clusters.ts";
 
 export interface MaintainRequest extends ProjectRequest {
@@ -44,6 +45,7 @@ export async function maintainHost(request: MaintainRequest, terminal: Terminal)
   let hasStarted = false;
   try {
     await withClusters(request, terminal, async (clusters, vms) => {
+      await requireMaintainable("maintain", host, clusters, vms);
       const { steps, others, problems, run } = await planMaintenance(host, clusters, vms, !noMigration);
       Object.assign(outcome, { plan: steps, others });
       for (const line of describePlan(outcome)) terminal.log(line);
@@ -87,7 +89,8 @@ export async function resumeHost(
     remaining: marked.filter((node) => !returned.includes(node)),
   };
   if (outcome.ok) return outcome;
-  return { ...outcome, error: [...errors, `fix the cause, then run \`${orrery(`resume ${host}`)}\` again`].join("\n") };
+  const next = `fix the cause, then run \`${orrery(`resume ${host}`)}\` again; if the host or a node cannot return, add --abandon`;
+  return { ...outcome, error: [...errors, next].join("\n") };
 }
 
 function describePlan({ host, plan, others }: MaintainOutcome): string[] {

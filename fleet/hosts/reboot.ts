@@ -5,6 +5,7 @@ import { type Inventory, vmOfNode } from "../../machines/proxmox/vm-inventory.ts
 import { nodesOf } from "../../operations/hosts/hosted-cluster.ts";
 import { Reboot } from "../../operations/nodes/reboot.ts";
 import { isBadInput, type ProjectRequest, UsageError } from "../command-line/arguments.ts";
+import { requireAllowed } from "../conditions/condition-reader.ts";
 import type { RunOptions } from "../run/run-options.ts";
 import { type FoundCluster, requireKnown, withClusters } from "./hosted-clusters.ts";
 
@@ -41,7 +42,9 @@ export async function rebootNodes(
       const targets = clusters.map((each) => ({ each, names: namesIn(each, request, inventory) }));
       chosen = targets.flatMap(({ names }) => names);
       if (chosen.length === 0) throw new UsageError(`host ${host} has no node of ${cluster ?? "a deployed cluster"}`);
-      for (const { each, names } of targets.filter((target) => target.names.length > 0)) {
+      const affected = targets.filter(({ names }) => names.length > 0);
+      for (const { each, names } of affected) requireAllowed("reboot", await each.conditions(), names);
+      for (const { each, names } of affected) {
         const vmOf = (name: string) => {
           const node = nodesOf(each).find((candidate) => candidate.name === name);
           return node && inventory && vmOfNode(inventory, each.tag, node);

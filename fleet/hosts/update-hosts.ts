@@ -7,6 +7,7 @@ import type { HostedCluster } from "../../operations/hosts/hosted-cluster.ts";
 import type { OtherGuest } from "../../operations/hosts/maintenance.ts";
 import { isBadInput, type ProjectRequest } from "../command-line/arguments.ts";
 import type { Terminal } from "../command-line/terminal.ts";
+import { requireMaintainable } from "../conditions/host-checks.ts";
 import { foldersOf, projectFolder } from "../project/folders.ts";
 import { select } from "../run/stack-selection.ts";
 import { requireKnown, withClusters } from "./hosted-clusters.ts";
@@ -125,6 +126,7 @@ class Updates {
       const isAway = isRebooting || marked.length > 0;
       const plans: HostPlan[] = [];
       for (const host of isAway ? outcome.remaining.slice(0, 1) : outcome.remaining) {
+        if (!isRebooting) await requireMaintainable("update-hosts", host, clusters, vms);
         const notes = ["its command has ended, and does not run again"];
         const plan = isRebooting
           ? { host, steps: [], others: [], notes, problems: [] }
@@ -149,7 +151,10 @@ class Updates {
     const [host = ""] = outcome.remaining;
     terminal.options.stop.run.throwIfAborted();
     terminal.log(`updating ${host}`);
-    const stopped = await withClusters(this.request, terminal, (...found) => this.updateOf(host, ...found).run());
+    const stopped = await withClusters(this.request, terminal, async (clusters, vms) => {
+      if (!this.round.current) await requireMaintainable("update-hosts", host, clusters, vms);
+      return this.updateOf(host, clusters, vms).run();
+    });
     this.round.finish(host);
     outcome.remaining = outcome.remaining.slice(1);
     outcome.updated.push(host);

@@ -94,7 +94,7 @@ function nodeRow(cluster: string, node: NodeView): Html {
   const place = host ? html`<a href="#${idOf("host", host)}">${host}</a>` : vmId === undefined && "bare metal";
   const size = cores && memoryMiB ? `${count(cores, "core")}, ${gib(memoryMiB)} GiB` : "";
   // Kubernetes reports a node as ready for some time after its machine has stopped.
-  const text = node.isDown && !state.startsWith("not ") ? "off" : state;
+  const text = node.absence ?? (node.isDown && !state.startsWith("not ") ? "off" : state);
   return html`<tr id="${idOf("node", cluster, name)}"><th>${name}<td>${badge(levelOf(node), text)}<td>${roleOf(node)}
     <td>${place}<td>${vmId}<td>${size}<td>${addresses.map((address) => html`<code>${address}</code> `)}</tr>`;
 }

@@ -1,4 +1,5 @@
 /** Combines the stacks of `status --json` to clusters and hosts. Pure functions. */
+import { type Condition, plannedAbsence } from "../../operations/conditions/conditions.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import type { FleetOutcome, StackOutcome } from "../run/outcome.ts";
 import type { ClusterDetails } from "../summary/cluster-details.ts";
@@ -17,6 +18,8 @@ export interface NodeView {
   memoryMiB?: number;
   /** Whether the node is known not to work. */
   isDown: boolean;
+  /** Why it is not available on purpose: `in maintenance` or `shut down`. @default it should work */
+  absence?: string;
 }
 
 export interface Note {
@@ -33,6 +36,7 @@ export interface ClusterView {
   details?: ClusterDetails;
   /** Warnings, and the reasons why the stack was not read. */
   notes: Note[];
+  conditions: Condition[];
 }
 
 export interface FleetView {
@@ -89,31 +93,55 @@ function clusterOf(
   guests: Map<number | undefined, GuestStatus>,
   isOff: (guest: { host?: string; isOff?: true }) => boolean,
 ): ClusterView {
-  const { details } = stack;
+  const { details, conditions = [] } = stack;
   const summary = stack.summary?.kind === "cluster" ? stack.summary : undefined;
   const inFile = new Map(details?.planned.nodes.map((node) => [node.name, node]));
   const deployed = (summary?.nodes ?? []).map((node): NodeView => {
     const [guest, plan] = [guests.get(node.vmId), inFile.get(node.name)];
     inFile.delete(node.name);
+    const absence = plannedAbsence(conditions, node.name);
     return {
       ...node,
       host: guest?.host ?? node.host,
       cores: guest?.cores ?? plan?.cores,
       memoryMiB: guest?.memoryMiB ?? plan?.memoryMiB,
       isDown: node.state.startsWith("not ") || isOff(guest ?? node),
+      ...(absence ? { absence } : {}),
     };
   });
   const added = [...inFile.values()].map((node) => ({ ...node, state: planned, isDown: false }));
   const health = healthOf(stack, deployed);
-  return { name: stack.stack, health, nodes: [...deployed, ...added], summary, details, notes: notesOf(stack) };
+  const nodes = [...deployed, ...added];
+  return { name: stack.stack, health, nodes, summary, details, notes: notesOf(stack), conditions };
 }
 
-function healthOf({ result }: StackOutcome, nodes: NodeView[]): Note {
+const conditionTitles: Record<Condition["kind"], string> = {
+  shutdown: "Shut down",
+  maintenance: "In maintenance",
+  import: "Importing",
+  restore: "Restoring",
+  rotation: "Rotating",
+  upgrade: "Half upgraded",
+};
+
+/** Returns the nodes that should work. */
+export function expectedNodes(nodes: NodeView[]): NodeView[] {
+  return nodes.filter((node) => isDeployed(node) && !node.absence);
+}
+
+function healthOf({ result, conditions: [condition] = [] }: StackOutcome, all: NodeView[]): Note {
   if (result === "failed" || result === "skipped") return { level: "bad", text: "Not read" };
-  if (nodes.length === 0) return { level: "none", text: "Not deployed" };
+  const known: Note | undefined = condition && {
+    level: condition.stopped ? "info" : "warn",
+    text: conditionTitles[condition.kind],
+  };
+  if (known && condition?.kind === "shutdown") return known;
+  const nodes = expectedNodes(all);
+  if (nodes.length === 0) return known ?? { level: "none", text: "Not deployed" };
   if (nodes.every(({ state }) => state === "unknown")) return { level: "bad", text: "No answer" };
   const down = nodes.filter(({ isDown }) => isDown).length;
   if (down > 0) return { level: down === nodes.length ? "bad" : "warn", text: `${down} not ready` };
+  if (known) return known;
   const cordoned = nodes.filter(({ state }) => state.includes("cordoned")).length;
   return cordoned > 0 ? { level: "warn", text: `${cordoned} cordoned` } : { level: "ok", text: "Healthy" };
 }
@@ -126,7 +154,8 @@ function notesOf({ failure, skipped, warnings }: StackOutcome): Note[] {
   ];
 }
 
-export function levelOf({ isDown, state }: NodeView): Level {
+export function levelOf({ isDown, state, absence }: NodeView): Level {
+  if (absence) return "none";
   if (isDown) return "bad";
   if (state === "ready") return "ok";
   return state.startsWith("ready") ? "warn" : "none";

@@ -1,5 +1,5 @@
 /** The top of the page: totals, and what needs attention. */
-import { type FleetView, isDeployed, type Note } from "./fleet-view.ts";
+import { expectedNodes, type FleetView, isDeployed, type Note } from "./fleet-view.ts";
 import { impactsOf } from "./host-failure.ts";
 import { badge, count, type Html, html, idOf, message } from "./html.ts";
 
@@ -44,6 +44,8 @@ export function overviewSection(view: FleetView): Html {
 export function findingsOf(view: FleetView): Finding[] {
   const ofHosts = view.hosts.flatMap(({ name, state }): Finding[] => {
     const about = { subject: name, id: idOf("host", name) };
+    const isMaintained = view.clusters.some(({ conditions }) => conditions.some(({ host }) => host === name));
+    if (isMaintained) return [{ ...about, level: "info", text: "is in maintenance" }];
     if (state === "offline") return [{ ...about, level: "bad", text: "is offline" }];
     // A single control plane is a choice of the stack file.
     const atRisk = impactsOf(name, view).filter(({ losesQuorum, etcd }) => losesQuorum && etcd.members > 1);
@@ -51,9 +53,11 @@ export function findingsOf(view: FleetView): Finding[] {
     return atRisk.length > 0 ? [{ ...about, level: "warn", text }] : [];
   });
   const ofClusters = view.clusters.flatMap(({ name, health, nodes, notes, summary }): Finding[] => {
-    const down = nodes.filter(({ isDown }) => isDown).map((node) => node.name);
+    const down = expectedNodes(nodes)
+      .filter(({ isDown }) => isDown)
+      .map((node) => node.name);
     const own: Note[] = [];
-    if (summary && nodes.filter(isDeployed).every(({ state }) => state === "unknown")) {
+    if (summary && health.level === "bad" && expectedNodes(nodes).every(({ state }) => state === "unknown")) {
       own.push({ level: "bad", text: "does not answer" });
     } else if (down.length > 0) {
       own.push({ level: health.level, text: `has ${count(down.length, "node")} down: ${down.join(", ")}` });

@@ -1,5 +1,6 @@
 /** The command `rotate`, without its command line. The Pulumi program does not run, so nothing else is deployed. */
 import { messageOf } from "../../facts/message.ts";
+import type { Action } from "../../operations/conditions/table.ts";
 import { ClusterLock } from "../../operations/guards/cluster-lock.ts";
 import { controlPlanesOf } from "../../operations/health/health.ts";
 import { createAuthority, issueTalosClient, joined, withCredentials } from "../../operations/rotation/certificates.ts";
@@ -11,6 +12,9 @@ import { TalosSteps } from "../../operations/rotation/talos-steps.ts";
 import { type DeployedCluster, notDeployed, withCluster } from "../backup/deployed-cluster.ts";
 import { fleetCommand, type ProjectRequest, UsageError } from "../command-line/arguments.ts";
 import type { Terminal } from "../command-line/terminal.ts";
+import type { EngineStack } from "../engine/engine.ts";
+import { resourcesOf } from "../state/format.ts";
+import { recordIn } from "./state-edits.ts";
 import { StoredRotation } from "./stored-rotation.ts";
 
 export interface RotateRequest extends ProjectRequest {
@@ -26,7 +30,15 @@ type Options = Omit<StepOptions, "change">;
 
 export async function rotate(cluster: string, request: RotateRequest, terminal: Terminal) {
   const { apis, without } = request;
-  const result = await withCluster(cluster, request, terminal, async (found) => {
+  const action = ({ opened }: EngineStack): Action => {
+    const record = recordIn(resourcesOf(opened));
+    if (record && record.apis.join() !== apis.join()) {
+      const command = fleetCommand("rotate", [cluster, ...flagsOf(record.apis)], request);
+      throw new UsageError(`another rotation has not finished; first run ${command}`);
+    }
+    return record ? "rotate, to continue" : "rotate";
+  };
+  const result = await withCluster(cluster, { ...request, action }, terminal, async (found) => {
     const stored = await StoredRotation.open(found.stack);
     try {
       const options = await prepare(cluster, stored, request, found);
@@ -66,17 +78,13 @@ async function prepare(
   } = found;
   const { record, deployed } = stored;
   const { apis, without } = request;
-  if (record && record.apis.join() !== apis.join()) {
-    const command = fleetCommand("rotate", [stack, ...flagsOf(record.apis)], request);
-    throw new UsageError(`another rotation has not finished; first run ${command}`);
-  }
   const all = [...deployed.nodes].flatMap(([name, { address }]) => (address === undefined ? [] : { name, address }));
   // The state has them in the order in which they were created.
   all.sort((a, b) => a.name.localeCompare(b.name));
   const names = all.map(({ name }) => name);
   const unknown = without.find((node) => !names.includes(node));
   if (unknown) throw new UsageError(`--without must be one of ${names.join(", ")}, got "${unknown}"`);
-  if (stored.isBusy || (!record && deployed.upgradingTo)) {
+  if (stored.isBusy) {
     throw new Error(`an \`up\` has not finished; wait for it, or run ${fleetCommand("up", [stack], request)}`);
   }
 

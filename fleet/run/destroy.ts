@@ -1,3 +1,5 @@
+import { join } from "node:path";
+import { abandonRestore, restoreRecordIn } from "../../operations/backup/restore-record.ts";
 import { setLabSecrets } from "../lab/random-secrets.ts";
 import { settle } from "../resume/settle.ts";
 import { resourcesOf } from "../state/format.ts";
@@ -21,4 +23,5 @@ export async function destroy(run: StackRun): Promise<void> {
   await stack.destroy(run.begin("destroying", resources.length));
   run.outcome.result = "destroyed";
   removeClusterFiles(folders, run.stack);
+  abandonRestore(restoreRecordIn(join(folders.root, run.stack)));
 }

@@ -1,3 +1,4 @@
+import type { Condition } from "../../operations/conditions/conditions.ts";
 import type { Verb } from "../command-line/arguments.ts";
 import type { Change } from "../progress/tracker.ts";
 import type { Comparison } from "../review/comparison.ts";
@@ -32,6 +33,8 @@ export interface StackOutcome {
   /** @deprecated Use `leftToGit`. */
   readonly letGo: string[];
   moves: Move[];
+  /** What is going on with a cluster. Absent if nothing is, and in runs of the engine that did not have to ask. */
+  conditions?: Condition[];
   failure?: Failure;
   skipped?: string;
   summary?: ClusterSummary | SharedSummary;

@@ -1,6 +1,7 @@
 import { lostEngine } from "../../facts/message.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { fleetCommand } from "../command-line/arguments.ts";
+import { requireAllowed } from "../conditions/condition-reader.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import { setLabSecrets } from "../lab/random-secrets.ts";
 import { managedByGitIn } from "../resume/git-managed.ts";
@@ -22,6 +23,8 @@ export async function preview(run: StackRun): Promise<void> {
     return;
   }
   const stack = await engine.openOrCreate(run.stack);
+  // The engine refreshes before it runs the program.
+  if (request.refresh) requireAllowed("up --refresh", await run.readConditions(stack));
   if (await isUpToDate(run, stack)) {
     run.outcome.upToDate = true;
     return;

@@ -2,6 +2,7 @@ import { existsSync } from "node:fs";
 import { netbootServers } from "../../config/netboot.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { type FleetRequest, fleetCommand, type Verb } from "../command-line/arguments.ts";
+import { ConditionReader } from "../conditions/condition-reader.ts";
 import { withEngine } from "../engine/with-engine.ts";
 import type { LineResult } from "../progress/display.ts";
 import { type Folders, foldersOf, projectFolder } from "../project/folders.ts";
@@ -45,7 +46,9 @@ export async function runFleet(
     try {
       const state = await engine.backendFolder();
       const settings = { skipUpToDate: true, previewFirst: true, ...options };
-      const stacks = await runStacks(steps, { request, options: settings, selection, engine, display, afterStack });
+      const conditions = new ConditionReader(engine, request, selection.files.shared.proxmox);
+      const fleet = { request, options: settings, selection, engine, display, conditions, afterStack };
+      const stacks = await runStacks(steps, fleet);
       for (const stack of stacks) stack.warnings.push(...warnings);
       stacks.find(({ stack }) => stack === sharedStack)?.warnings.push(...selection.skipped);
       return {

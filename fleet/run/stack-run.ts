@@ -1,7 +1,9 @@
 import { resourceOf } from "../../facts/urn.ts";
+import type { Condition } from "../../operations/conditions/conditions.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import type { FleetRequest } from "../command-line/arguments.ts";
-import type { Engine, OperationOptions } from "../engine/engine.ts";
+import type { ConditionReader } from "../conditions/condition-reader.ts";
+import type { Engine, EngineStack, OperationOptions } from "../engine/engine.ts";
 import type { Display } from "../progress/display.ts";
 import { type Change, Tracker } from "../progress/tracker.ts";
 import type { Settled } from "../resume/settle.ts";
@@ -16,6 +18,7 @@ export interface FleetRun {
   selection: Selection;
   engine: Engine;
   display: Display;
+  conditions: ConditionReader;
   /** Further work on each stack after the command has succeeded for it. @default none */
   afterStack?: (run: StackRun) => Promise<void>;
   /** True after a preview of `shared` with changes. The previews of clusters then use its planned outputs. */
@@ -77,6 +80,13 @@ export class StackRun {
     this.stopped.throwIfAborted();
     display.phase(this.stack, phase, () => tracker.view);
     return { onEvent: (event) => tracker.take(event), signal: options.stop.engine };
+  }
+
+  /** Reads the conditions of the stack, and adds them to the outcome. */
+  async readConditions(stack: EngineStack | undefined, warn?: (text: string) => void): Promise<Condition[]> {
+    const conditions = await this.fleet.conditions.read(stack, warn);
+    this.outcome.conditions = conditions.length > 0 ? conditions : undefined;
+    return conditions;
   }
 
   /** Adds the results of unrecorded creates to the outcome. */

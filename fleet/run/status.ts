@@ -1,5 +1,5 @@
 import { isOfFamily } from "../../facts/resource-types.ts";
-import { unfinishedRotation } from "../../operations/rotation/record.ts";
+import { describeCondition } from "../../operations/conditions/conditions.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { backupStatus, storeOf } from "../backup/backup-status.ts";
 import { fleetCommand } from "../command-line/arguments.ts";
@@ -25,9 +25,10 @@ export async function status(run: StackRun): Promise<void> {
   run.outcome.summary = await summaryOf(folders, run.stack, outputs);
   const { upgradingTo } = stack?.deployed ?? {};
   if (run.outcome.summary?.kind === "cluster" && upgradingTo) run.outcome.summary.upgradingTo = upgradingTo;
-  const rotate = (words: string[]) => fleetCommand("rotate", words, request);
-  const rotation = unfinishedRotation(run.stack, stack?.opened.deployment?.resources ?? [], rotate);
-  if (rotation) run.outcome.warnings.push(rotation);
+  const { summary, warnings } = run.outcome;
+  const isReady = summary?.kind !== "cluster" || summary.nodes.every(({ state }) => state === "ready");
+  const conditions = await run.readConditions(stack, (text) => void (isReady || warnings.push(text)));
+  warnings.push(...conditions.map(describeCondition));
   const store = storeOf(folders, run.stack);
   if (store && run.outcome.summary?.kind === "cluster") {
     run.outcome.summary.backup = await backupStatus(store);
@@ -47,7 +48,7 @@ export async function status(run: StackRun): Promise<void> {
   run.outcome.result = run.outcome.summary ? "shown" : "absent";
   const resources =
     stack?.opened.deployment?.resources?.filter(({ type }) => !isOfFamily(type, "pulumi", "orrery")) ?? [];
-  if (run.outcome.summary || resources.length === 0) return;
+  if (run.outcome.summary || resources.length === 0 || conditions.length > 0) return;
   const retry = fleetCommand("up", [run.stack], request);
   run.outcome.warnings.push(
     `the first \`up\` has not finished (resources so far: ${resources.length}); to continue, run ${retry}`,

@@ -10,6 +10,7 @@ import { vmsOf } from "../../stacks/checks/vm-id-conflicts.ts";
 import { lostVm, sharedStack } from "../../stacks/names.ts";
 import { type ClusterPlan, checkCluster } from "../../stacks/plan/plan.ts";
 import { deployedIn } from "../../stacks/read/deployed.ts";
+import { requireAllowed } from "../conditions/condition-reader.ts";
 import type { EngineStack, OperationOptions, StackOutputs } from "../engine/engine.ts";
 import { setLabSecrets } from "../lab/random-secrets.ts";
 import { leftToGit } from "../resume/git-managed.ts";
@@ -33,12 +34,15 @@ export async function up(run: StackRun): Promise<void> {
   const opening = run.begin("opening");
   await engine.removeTornSidecars(run.stack);
   const stack = await engine.openOrCreate(run.stack);
+  const { replacedNode } = options;
+  // The program checks all other rows, but these begin with a refresh.
+  if (replacedNode !== undefined) requireAllowed("replace", await run.readConditions(stack), [replacedNode]);
+  if (request.refresh) requireAllowed("up --refresh", await run.readConditions(stack));
   if (request.exclusive) await takeOver(stack);
   run.note(await settle(stack, opening, selection.files.shared.proxmox.endpoint));
   if (request.lab && plan) await setLabSecrets(run.stack, folders, plan);
   if (plan) run.outcome.leftToGit = await leftToGit(stack, plan);
 
-  const { replacedNode } = options;
   if (replacedNode !== undefined && plan) {
     await emptyNode(run, stack, replacedNode, plan);
     // From now on, `up` continues the replacement.
@@ -54,10 +58,14 @@ export async function up(run: StackRun): Promise<void> {
     if (plan && run.touched) await reportUnreadyNodes(run, plan, postponed);
     await (postponed.length > 0 ? clearLastUp : recordUp)(run, stack);
     run.begin("reading the result");
+    // A successful `up` has ended all conditions, except those that keep VMs as they are.
+    const held = postponed.length > 0 ? (await run.readConditions(stack)).filter(({ stopped }) => stopped) : [];
+    run.outcome.conditions = held.length > 0 ? held : undefined;
     run.outcome.summary = await summaryOf(folders, run.stack, outputs);
   }
   if (request.exclusive) await handBack(stack);
-  const { summary, warnings } = run.outcome;
+  const { summary, warnings, conditions = [] } = run.outcome;
+  if (conditions.some(({ kind }) => kind === "shutdown")) return;
   warnings.push(...abandonRestore(restoreRecordIn(join(folders.root, run.stack))));
   if (!plan?.downstream || summary?.kind !== "cluster") return;
   // Controllers create downstream clusters after `up`, so their problems are only warnings.

@@ -1,11 +1,14 @@
 import { minorOf } from "../../config/compatibility.ts";
 import { clusterKey, sharedKey, stackFileName } from "../../config/load.ts";
 import type { Release } from "../../config/shared.ts";
+import { refusalOf } from "../../operations/conditions/table.ts";
 import { waitingFor } from "../../stacks/checks/staging.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { type FleetRequest, fleetCommand, type UpgradeRequest, UsageError } from "../command-line/arguments.ts";
 import { withChangedStackFiles } from "../engine/work-copy.ts";
+import { Tracker } from "../progress/tracker.ts";
 import { foldersOf, projectFolder } from "../project/folders.ts";
+import { failureOf } from "./failure.ts";
 import type { FleetOutcome, StackOutcome } from "./outcome.ts";
 import { runFleet } from "./run.ts";
 import type { RunOptions } from "./run-options.ts";
@@ -35,6 +38,15 @@ export async function runUpgrade(
   const status = await runFleet({ ...fleet, verb: "status", stacks }, options);
   const [summary, predecessor] = stacks.map((stack) => status?.stacks.find((each) => each.stack === stack)?.summary);
   if (!status?.ok) return status;
+  // The first step would deploy the stack `shared` before the program of the cluster refuses.
+  const own = status.stacks.find(({ stack }) => stack === request.stack);
+  const refusal = refusalOf("upgrade", own?.conditions ?? []);
+  const command = fleetCommand("upgrade", [request.stack], request);
+  if (own && refusal) {
+    const context = { during: "planning", tracker: new Tracker(), touched: false, command, interrupted: false };
+    const failed = { ...own, result: "failed" as const, warnings: [], failure: failureOf(refusal, context) };
+    return { ...status, verb: "up", ok: false, stacks: [failed] };
+  }
   if (summary?.kind !== "cluster") {
     const up = fleetCommand("up", [request.stack], request);
     throw new UsageError(`cluster "${request.stack}" is not deployed; to deploy it, run \`${up}\``);
@@ -44,7 +56,6 @@ export async function runUpgrade(
   const { release: before, upgradingTo } = summary;
   const { talos, kubernetes, cilium = target.cilium } = before;
   const path = upgradePath({ talos, kubernetes, cilium }, target);
-  const command = fleetCommand("upgrade", [request.stack], request);
   const run = (stackFiles?: string) => runFleet(fleet, { ...options, command, stackFiles });
   for (const [index, step] of path.entries()) {
     // An interrupted step continues, so that all nodes run the same versions.

@@ -12,6 +12,8 @@ export function nextSteps(outcome: FleetOutcome, folder: string): string[] {
     return changed.length > 0 ? [fleetCommand("up", changed, outcome)] : [];
   }
   if (outcome.verb === "destroy") return [];
+  const waysOut = outcome.stacks.flatMap(({ conditions = [] }) => conditions.map(({ next }) => next));
+  if (waysOut.length > 0) return [...new Set(waysOut)];
   const clusters = outcome.stacks.flatMap((stack) => (stack.summary?.kind === "cluster" ? [stack] : []));
   const first = clusters[0];
   if (first?.summary?.kind !== "cluster") return [];

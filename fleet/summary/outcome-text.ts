@@ -1,6 +1,7 @@
 import Table from "cli-table3";
 import { printable } from "../../config/printable.ts";
 import { nameOf, resourceOf, typeOf } from "../../facts/urn.ts";
+import { type Condition, plannedAbsence } from "../../operations/conditions/conditions.ts";
 import { backupText } from "../backup/backup-status.ts";
 import { duration } from "../progress/format.ts";
 import { renderFailure } from "../run/failure.ts";
@@ -26,7 +27,7 @@ function renderStack(outcome: FleetOutcome, stack: StackOutcome, folder: string)
   for (const warning of stack.warnings) lines.push(`  warning: ${warning.replaceAll("\n", "\n    ")}`);
   if (stack.upgrade) lines.push(`  ${stack.upgrade.replaceAll("\n", "\n  ")}`);
   if (stack.result === "planned") lines.push(...changeLines(stack));
-  if (stack.summary?.kind === "cluster") lines.push(renderCluster(stack.summary, folder));
+  if (stack.summary?.kind === "cluster") lines.push(renderCluster(stack.summary, stack.conditions ?? [], folder));
   if (stack.summary?.kind === "shared") lines.push(renderShared(stack.summary));
   if (stack.failure) lines.push(renderFailure(stack.failure));
   return lines.join("\n");
@@ -86,13 +87,15 @@ export function changeLines(stack: StackOutcome): string[] {
   });
 }
 
-function renderCluster(cluster: ClusterSummary, folder: string): string {
+function renderCluster(cluster: ClusterSummary, conditions: Condition[], folder: string): string {
   const table = new Table({
     head: ["node", "role", "host", "VM ID", "addresses", "state"],
     style: { head: [], border: [], compact: true },
   });
   for (const { name, role, host, vmId, addresses, state } of cluster.nodes) {
-    table.push([name, role, host ?? "bare metal", vmId ?? "", addresses.join("\n"), state]);
+    const isMigrated = conditions.some(({ migrated }) => migrated?.includes(name));
+    const place = isMigrated ? `away from ${host}` : (host ?? "bare metal");
+    table.push([name, role, place, vmId ?? "", addresses.join("\n"), plannedAbsence(conditions, name) ?? state]);
   }
   const { release } = cluster;
   const facts: [string, string][] = [

@@ -1,5 +1,4 @@
 /** Decides which VMs `up` leaves as they are, because of their hosts or of other commands. Pure functions. */
-import { orrery } from "../../config/command-name.ts";
 import type { Deployed, DeployedNode } from "../../facts/facts.ts";
 
 /**
@@ -8,7 +7,9 @@ import type { Deployed, DeployedNode } from "../../facts/facts.ts";
  */
 export function heldInputs(node: DeployedNode = {}): string[] {
   const isMoved = node.live !== undefined && node.live.host !== node.host;
-  return isHeld(node) || isMoved ? ["started", "onBoot", "tags"] : [];
+  // With `--refresh`, the program does not see the host that the engine has stored since.
+  if (isHeld(node)) return ["started", "onBoot", "tags", "nodeName"];
+  return isMoved ? ["started", "onBoot", "tags"] : [];
 }
 
 /** Returns whether `maintain` or `shutdown` has stopped or moved a VM. */
@@ -29,12 +30,8 @@ export function reachableHost(node: string, planned: string, deployed?: Deployed
   return isStuck || deployed?.unavailableHosts?.has(planned) ? before.host : planned;
 }
 
-/** Returns why the provider must not or cannot update a VM now; undefined if it can. */
+/** Returns why the provider cannot update a VM now; undefined if it can. */
 export function obstacleOf({ live, host }: DeployedNode = {}, stack: string): string | undefined {
-  if (live?.maintainedHost) {
-    return `host ${live.maintainedHost} is in maintenance; run \`${orrery(`resume ${live.maintainedHost}`)}\` first`;
-  }
-  if (live?.isShutDown) return `it is shut down; run \`${orrery(`power-on ${stack}`)}\` first`;
   if (live?.isOffline) return `its host ${live.host} is offline; start the host first`;
   if (live && live.host !== host) return `it was moved to ${live.host}; run \`pulumi refresh -s ${stack}\` first`;
   return undefined;

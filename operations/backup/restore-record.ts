@@ -11,6 +11,8 @@ export interface Progress {
   /** Of the snapshot; empty without one. */
   checksum: string;
   workers: RunningWorker[];
+  /** Value of `--from` that continues the restore. @default unknown */
+  snapshot?: string;
 }
 
 /** @param files folder with the cluster's credentials */
@@ -31,8 +33,8 @@ export function readProgress(record: string) {
   const isOutdated = startedMs < Date.now() - validMs;
   const found = { startedAt: new Date(startedMs).toISOString().replace(/\.\d+/, ""), isOutdated };
   try {
-    const { checksum, workers = [] }: Progress = JSON.parse(text);
-    return { ...found, checksum, workers };
+    const { checksum, workers = [], snapshot }: Progress = JSON.parse(text);
+    return { ...found, checksum, workers, snapshot };
   } catch {
     // Earlier versions have only saved the checksum.
     return { ...found, checksum: text, workers: [] };

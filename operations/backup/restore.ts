@@ -73,7 +73,8 @@ export class Restore extends Operation<RestoreOptions> {
       try {
         if (working.length === 0 || !begun) {
           const workers = cluster.nodes.filter(({ role }) => role === "worker");
-          begun = { checksum, workers: await readWorkers(workers, tools.talosctl) };
+          const snapshot = this.options.snapshot?.name ?? "none";
+          begun = { checksum, snapshot, workers: await readWorkers(workers, tools.talosctl) };
           await this.wipe(used, password, tools);
           await this.recover(first, file, begun, tools);
         }

@@ -45,10 +45,7 @@ export class Evacuation extends HostOperation {
     const problems: string[] = [];
     for (const each of placed.filter(({ vm }) => vm.host === this.host)) {
       const { node, vm } = each;
-      if (vm.maintainedHost && vm.maintainedHost !== this.host) {
-        const resume = orrery(`resume ${vm.maintainedHost}`);
-        problems.push(`${node.name} is there because ${vm.maintainedHost} is in maintenance; run \`${resume}\` first`);
-      } else if (vm.lock) {
+      if (vm.lock) {
         problems.push(`the VM of ${node.name} is locked (${vm.lock}); wait until that task has ended`);
       } else if (await vms.isRunning(vm)) {
         const peers = placed.filter((other) => other.node.role === node.role);

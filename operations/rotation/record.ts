@@ -1,6 +1,4 @@
 /** The record of an unfinished rotation. It is a resource in the stack's state, which the program does not register. */
-import { orrery } from "../../config/command-name.ts";
-import { types } from "../../facts/resource-types.ts";
 
 export type Api = "talos" | "kubernetes";
 
@@ -29,23 +27,6 @@ export interface RotationRecord {
   rebooted: string[];
   /** The new authority; secret. The old one stays in the cluster's secrets until the end. */
   authority: Authority;
-}
-
-/**
- * Returns what to do about an unfinished rotation; undefined if the resources of a state contain none.
- * @param command returns the command line for the words after `rotate`
- */
-export function unfinishedRotation(
-  stack: string,
-  resources: readonly { type: string; outputs?: Record<string, unknown> }[],
-  command = (words: string[]) => orrery(`rotate ${words.join(" ")}`),
-): string | undefined {
-  const record = resources.find(({ type }) => type === types.rotation)?.outputs as RotationRecord | undefined;
-  return (
-    record &&
-    `the rotation of the ${apiNames[record.api]} certificate authority of ${stack} has not finished; ` +
-      `to finish it, run ${command([stack, ...flagsOf(record.apis)])}`
-  );
 }
 
 export function flagsOf(apis: readonly Api[]): string[] {

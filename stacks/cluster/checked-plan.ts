@@ -62,6 +62,7 @@ export async function checkedPlan(
   // The deployed resources can differ from the stack file.
   const plan = planCluster(stack, files, destroying ? existing : { ...existing, deployed: running });
   await refuseOutdatedState(plan, deployed, guests);
+  await args.conditions.check(plan, deployed);
   const unplaced = destroying || args.importing ? undefined : newVmProblem(plan.facts.nodes, deployed);
   if (unplaced) await rejectUnlessDestroyed(`${stack}-hosts`, unplaced);
   if (!destroying) {

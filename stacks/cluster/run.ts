@@ -2,6 +2,7 @@ import type { ApiContext } from "../../components/network/api-resources.ts";
 import type { Deployed } from "../../facts/facts.ts";
 import type { Leftovers } from "../../machines/proxmox/leftovers.ts";
 import type { DeployedStack } from "../../operations/guards/deployed-stack.ts";
+import type { ConditionGuard } from "../guards/condition-guard.ts";
 import type { ProgramOptions } from "../options.ts";
 import type { ProxmoxProvider } from "../proxmox-provider.ts";
 
@@ -16,5 +17,6 @@ export interface ClusterRun
   apiContext: ApiContext;
   /** State of the stack, for hooks that must detect replacements. */
   deployedStack: DeployedStack;
+  conditions: ConditionGuard;
   providers: ProxmoxProvider;
 }

@@ -8,7 +8,6 @@ import { collectResources, DeletionGuard } from "../../operations/guards/deletio
 import { DeployedStack } from "../../operations/guards/deployed-stack.ts";
 import { whenRegistered } from "../../operations/hooks/hooks.ts";
 import { readOwnState } from "../../operations/hooks/read-state.ts";
-import { unfinishedRotation } from "../../operations/rotation/record.ts";
 import { ignoredSettings } from "../checks/ignored-settings.ts";
 import { cluster } from "../cluster.ts";
 import { sharedStack } from "../names.ts";
@@ -28,7 +27,8 @@ import {
 import { refuseForeignController } from "../shared/foreign-controller.ts";
 import { refusedReleases } from "../shared/refused-releases.ts";
 import { shared } from "../shared.ts";
-import { guardImport } from "./unfinished-import.ts";
+import { ConditionGuard } from "./condition-guard.ts";
+import { keepNodesUnchanged } from "./running-import.ts";
 
 /**
  * Registers all resources of a stack.
@@ -42,17 +42,15 @@ export async function guardedStack(stack: string, files: StackFiles, options: Pr
   const providers = proxmoxProvider(files.shared);
   const proxmox = { provider: providers.proxmoxve, api: new ProxmoxApi(files.shared.proxmox) };
   const state = await readOwnState();
-  // The state has the old authority until the end, and its configurations would bring that back.
-  const rotation = destroying ? undefined : unfinishedRotation(stack, Object.values(state));
-  if (rotation !== undefined) throw new pulumi.RunError(rotation);
-  guardImport(stack, state, importing);
+  const conditions = new ConditionGuard(stack, state, { destroying, importing });
+  if (importing) keepNodesUnchanged(importing.controlPlane);
   const urns = Object.keys(state);
   const builds = scriptsIn(state);
   const config = files.clusters[stack];
   const protect = config?.protect === true && !unprotected;
   const problem = async () => {
     if (stack === sharedStack) return problemOfUsers(files.clusters, proxmox);
-    if (!protect) return undefined;
+    if (!protect) return conditions.destroyProblem;
     return `${stack} is protected and was not destroyed; to destroy it, set \`protect: false\` in ${stackFileName(stack)} first`;
   };
   const refusal = destroying ? await problem() : undefined;
@@ -82,6 +80,7 @@ export async function guardedStack(stack: string, files: StackFiles, options: Pr
       leftovers,
       apiContext,
       deployedStack,
+      conditions,
       destroying,
       afterShared,
       folder,

@@ -16,18 +16,24 @@ export async function withLiveVms(
   api: Pick<ProxmoxApi, "call">,
 ): Promise<Deployed> {
   const read = vmsOf(deployed).length > 0 ? await readInventory(api).catch(() => undefined) : undefined;
-  const inventory = read ?? inventoryOf(guests, hosts);
+  // The provider has asked the host itself, whose answer is more recent.
+  const runs = (id: number) => guests.some(({ vmId, isOff }) => vmId === id && !isOff);
+  return withInventory(deployed, read ?? inventoryOf(guests, hosts), runs);
+}
+
+/** @param runs returns whether the VM with an ID runs */
+export function withInventory(deployed: Deployed, inventory: Inventory, runs: (vmId: number) => boolean): Deployed {
   const nodes = [...deployed.nodes].map(([name, node]): [string, DeployedNode] => {
     const guest = inventory.guests.find(({ vmId }) => vmId === node.vmId);
     if (!guest) return [name, node];
     const { host, maintainedHost } = guest;
     const isOffline = inventory.hosts.some((each) => each.name === host && each.status === "offline");
-    // The provider has asked the host itself, whose answer is more recent.
-    const isRunning = !isOffline && guests.some(({ vmId, isOff }) => vmId === node.vmId && !isOff);
+    const isRunning = !isOffline && runs(guest.vmId);
     const isShutDown = guest.isShutDown === true && !isRunning;
     return [name, { ...node, live: { host, isOffline, isRunning, maintainedHost, isShutDown } }];
   });
-  return { ...deployed, nodes: new Map(nodes), unavailableHosts: unavailableHosts(inventory) };
+  const offlineHosts = inventory.hosts.flatMap(({ name, status }) => (status === "offline" ? name : []));
+  return { ...deployed, nodes: new Map(nodes), unavailableHosts: unavailableHosts(inventory), offlineHosts };
 }
 
 function inventoryOf(guests: readonly Guest[], hosts: readonly string[]): Inventory {

@@ -1,10 +1,11 @@
 /** The running cluster at the start of every day. */
-import { cpSync, existsSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { readStackFiles } from "../../config/load.ts";
 import { ConfigError } from "../../config/problems.ts";
 import { rebootNodes } from "../../fleet/hosts/reboot.ts";
 import type { WorldState } from "../../lab/world/state.ts";
+import type { Condition } from "../../operations/conditions/conditions.ts";
 import { planCluster } from "../../stacks/plan/plan.ts";
 import { withPulumi } from "../lab/support/automation.ts";
 import { importOf } from "../lab/support/import.ts";
@@ -13,6 +14,7 @@ import { type PulumiCommand, runPulumi } from "../lab/support/plain-pulumi.ts";
 import { rotateLuna } from "../lab/support/rotation.ts";
 import { type Mishaps, neverStopped, silent, TestSite } from "../lab/support/site.ts";
 import { hasLostEtcd, restoreSnapshot, type Snapshot, takeSnapshot, writtenSnapshots } from "./backups.ts";
+import { driftOf, runOnHosts } from "./conditions.ts";
 import { ruleOf } from "./meanwhile.ts";
 import { type Command, disasters, type Edit, pulumiState, rulesOf } from "./steps.ts";
 
@@ -78,6 +80,13 @@ export class DaysCluster {
     this.copy(this.beginning, this.site.folder);
     this.snapshot = this.firstSnapshot;
     for (const file of this.newSnapshots) rmSync(file);
+  }
+
+  /** Saves the cluster as it is now, and returns a function that brings that back. */
+  save(): () => void {
+    const folder = mkdtempSync(join(this.beginning, "saved-"));
+    this.copy(this.site.folder, folder);
+    return () => this.copy(folder, this.site.folder);
   }
 
   /** Snapshots that Orrery has written during the day. */
@@ -158,22 +167,30 @@ export class DaysCluster {
   /** Runs a command for the cluster's stack. */
   async run(command: Command, only = true): Promise<Result> {
     const event = command.meanwhile ? [ruleOf(command.meanwhile, this.site)] : [];
-    const mishaps = { faults: [...rulesOf(command), ...event], seed: 1 };
+    const faults = [...rulesOf(command), ...event];
+    // Most faults only affect the deployment.
+    const mishaps = { faults, seed: 1, previewFirst: faults.length === 0 };
     const name = "PULUMI_SKIP_CHECKPOINTS";
     const usual = process.env[name];
     // The engine only needs to save its state after every step if it is killed.
-    if (command.killedAfter !== undefined) process.env[name] = "false";
+    const isKilled = faults.some(({ kind }) => kind === "kill");
+    if (isKilled) process.env[name] = "false";
     try {
       if (command.run === "fleet backup") this.snapshot = await takeSnapshot(this.site, stack, mishaps);
       if (command.run === "fleet restore") await restoreSnapshot(this.site, stack, this.snapshot, mishaps);
-      if (command.run === "fleet import") await this.importState();
+      if (command.run === "fleet import") await this.importState(mishaps);
       if (command.run === "fleet rotate") await rotateLuna(this.site, { apis: ["talos", "kubernetes"] }, mishaps);
       if (command.run === "fleet reboot") await this.reboot(command.node ?? "", mishaps);
       if (command.run === "pulumi refresh --run-program") await this.refreshWithProgram();
-      if (/^fleet (backup|restore|import|rotate|reboot)$|program$/.test(command.run)) return { changes: [] };
+      if (command.run === "fleet upgrade") await this.site.upgrade(stack, mishaps);
+      if (command.run === "fleet drift") await this.drift();
+      if (/ (maintain|update-hosts|resume|shutdown|power-on)$/.test(command.run))
+        await runOnHosts(this.site, command, mishaps);
+      if (command.run === "fleet destroy") return await this.fleet(`destroy ${stack}`, mishaps);
       const options = `${only ? " --only" : ""}${command.refresh ? " --refresh" : ""}`;
-      if (command.run.startsWith("fleet "))
-        return await this.fleetUp({ ...mishaps, replacedNode: command.node }, options);
+      if (command.run === "fleet up" || command.run === "fleet replace")
+        return await this.fleet(`up ${stack}${options}`, { ...mishaps, replacedNode: command.node });
+      if (/^fleet |program$/.test(command.run)) return { changes: [] };
       const verb = command.run.replace("pulumi ", "") as PulumiCommand;
       const { changes, failure } = await runPulumi(this.site.folder, command.stack ?? stack, verb, mishaps);
       return {
@@ -185,7 +202,7 @@ export class DaysCluster {
       return { changes: [], failure: error instanceof Error ? error.message : String(error) };
     } finally {
       process.env[name] = usual;
-      if (command.killedAfter !== undefined) await hooksEnded();
+      if (isKilled) await hooksEnded();
     }
   }
 
@@ -203,13 +220,23 @@ export class DaysCluster {
   }
 
   /** After an import, the hidden state is never found again. */
-  private async importState(): Promise<void> {
-    await importOf(this.site, stack);
+  private async importState({ faults }: Mishaps): Promise<void> {
+    await importOf(this.site, stack, {}, faults);
     rmSync(this.hiddenState, { recursive: true, force: true });
   }
 
-  private async fleetUp(mishaps: object, options: string): Promise<Result> {
-    const { stacks } = await this.site.run(`up ${stack}${options}`, silent, mishaps);
+  private async drift(): Promise<void> {
+    const { failures } = await driftOf(this.site, stack);
+    if (failures.length > 0) throw new Error(failures.join("\n"));
+  }
+
+  /** Returns the conditions that `status` shows. */
+  async conditions(): Promise<Condition[]> {
+    return (await this.site.run(`status ${stack}`)).stacks.flatMap(({ conditions = [] }) => conditions);
+  }
+
+  private async fleet(line: string, mishaps: Mishaps): Promise<Result> {
+    const { stacks } = await this.site.run(line, silent, mishaps);
     const failures = stacks.flatMap(({ failure, skipped }) => [
       ...(failure?.causes ?? []).map(({ resource, message }) => (resource ? `${resource}: ${message}` : message)),
       ...(skipped ? [skipped] : []),

@@ -1,6 +1,7 @@
 import { parse, stringify } from "yaml";
 import { hasLostEtcd, type Snapshot, snapshotProblems } from "./backups.ts";
 import type { DaysCluster, Result } from "./cluster.ts";
+import { adviceIn, commandOf } from "./conditions.ts";
 import { boundClaims, brokenInvariants, unfinished } from "./invariants.ts";
 import { recoverySeconds } from "./meanwhile.ts";
 import { type Command, pulumiState, type Step, textOf } from "./steps.ts";
@@ -60,9 +61,11 @@ class Player {
   async play(step: Step): Promise<void> {
     if ("run" in step) {
       const { failure } = await this.command(step);
+      await this.followAdvice(step, failure);
       // Later in a day, the stack file can differ from the cluster, which an import refuses.
       const isUntouched = this.log.length === 2 && this.log[0] === textOf({ lose: pulumiState });
-      if (step.run === "fleet import" && isUntouched && failure) this.broken.push(`the import fails: ${failure}`);
+      const isFaultless = step.run === "fleet import" && step.fault === undefined;
+      if (isFaultless && isUntouched && failure) this.broken.push(`the import fails: ${failure}`);
       return;
     }
     this.refusal = undefined;
@@ -75,6 +78,29 @@ class Player {
     }
   }
 
+  /** If a condition has refused a command, its advice must work, and the command must then no longer be refused. */
+  private async followAdvice(step: Command, refusal?: string): Promise<void> {
+    const advice = adviceIn(refusal);
+    if (advice.length === 0 || this.isOver) return;
+    await this.leave(advice);
+    if (this.isOver) return;
+    const { failure } = await this.command(step);
+    if (adviceIn(failure).length > 0) this.broken.push(`the advice does not lead out: ${failure}`);
+  }
+
+  /** Runs commands that end conditions. Only `up` can fail, because of the edits of the day. */
+  private async leave(commands: Command[]): Promise<void> {
+    for (const command of commands) {
+      let { failure } = this.isOver ? { failure: undefined } : await this.command(command);
+      if (failure !== undefined && command.run === "fleet up" && adviceIn(failure).length === 0) {
+        this.cluster.files = this.accepted;
+        this.log.push("take back what was refused");
+        ({ failure } = await this.command(command));
+      }
+      if (failure !== undefined) this.broken.push(`${command.run} does not end its condition: ${failure}`);
+    }
+  }
+
   /** After a day, an `up` must succeed, if necessary without rejected edits, and a second one must change nothing. */
   async settle(steps: Step[]): Promise<void> {
     // Plain Pulumi does not adopt the objects of a killed run.
@@ -82,7 +108,12 @@ class Player {
       (step) => "lose" in step || ("run" in step && (step.fault || step.meanwhile || step.killedAfter !== undefined)),
     );
     if (steps.some((step) => "run" in step && step.meanwhile)) await this.cluster.wait(recoverySeconds);
-    if (this.isRotating) {
+    if (steps.some((step) => "run" in step && /maintain|update-hosts|shutdown|import/.test(step.run))) {
+      // The steps below end the other conditions.
+      const held = (await this.cluster.conditions()).filter(({ kind }) => /maintenance|shutdown|import/.test(kind));
+      await this.leave(held.flatMap(({ next }) => commandOf(next) ?? []));
+    }
+    if (this.isRotating && !this.isOver) {
       const { failure } = await this.command({ run: "fleet rotate" });
       if (failure !== undefined) this.broken.push(`the rotation cannot be finished: ${failure}`);
     }
@@ -165,10 +196,11 @@ class Player {
     this.log.push(`${textOf(step)}: ${failure === undefined ? "ok" : `failed: ${failure}`}; ${changes.join(", ")}`);
     const isUp = step.run.endsWith(" up");
     const isDisturbed = [step.fault, step.killedAfter, step.meanwhile].some((each) => each !== undefined);
-    if (step.run === "fleet rotate") this.isRotating = failure !== undefined;
+    const isRefused = adviceIn(failure).length > 0;
+    if (step.run === "fleet rotate" && !isRefused) this.isRotating = failure !== undefined;
     const written = this.cluster.newSnapshots.filter((file) => !this.snapshots.some((each) => each.file === file));
     this.snapshots.push(...written.map((file) => ({ file, claims: boundClaims(before) })));
-    this.refusal = isUp && !isDisturbed && failure !== undefined ? result : undefined;
+    this.refusal = isUp && !isDisturbed && !isRefused && failure !== undefined ? result : undefined;
     if ((isUp || step.run === "fleet replace") && failure === undefined) {
       const { shared = "", ...own } = this.cluster.files;
       // The cluster's `up` does not report undeployed changes of the shared stack.
@@ -183,8 +215,11 @@ class Player {
     if (isRestore) this.isRestoring = failure !== undefined && (this.isRestoring || kinds.has("etcd.restore"));
     // A successful `up` ends an interrupted restore.
     if (step.run === "fleet up" && !step.stack && failure === undefined) this.isRestoring = false;
-    const readOnly = /preview|refresh|backup|restore|import/.test(step.run) && !isRestore;
-    const recovery = { isDown, restored: isRestore ? this.cluster.snapshot.claims : undefined };
+    // Without its preview, `pulumi up` can make allowed changes before a refusal.
+    const isUntouched = isRefused && step.run !== "pulumi up" && !(isUp && isDisturbed);
+    const readOnly = isUntouched || (/preview|refresh|backup|restore|import|drift/.test(step.run) && !isRestore);
+    const switchesPower = /shutdown|power-on/.test(step.run);
+    const recovery = { isDown, switchesPower, restored: isRestore ? this.cluster.snapshot.claims : undefined };
     if (!this.destroyed)
       this.broken.push(
         ...brokenInvariants({ before, after, planned: this.planned, allowDataLoss, readOnly, ...recovery }),

@@ -14,6 +14,8 @@ export interface CommandRun {
   readOnly: boolean;
   /** True if etcd has lost its quorum with its disks before the command. @default false */
   isDown?: boolean;
+  /** True for commands that stop or start the whole cluster. @default false */
+  switchesPower?: boolean;
   /** Bound claims in the snapshot, if the command may restore one. @default it may not */
   restored?: string[];
 }
@@ -31,7 +33,7 @@ export function brokenInvariants(run: CommandRun): string[] {
   const restores = records.filter(({ kind }) => kind === "etcd.restore").length;
   const restored = run.isDown && restores === 1 ? run.restored : undefined;
   return [
-    ...(run.isDown ? [] : [...quorumLosses(own, run.planned), ...apiLosses(own)]),
+    ...(run.isDown || run.switchesPower ? [] : [...quorumLosses(own, run.planned), ...apiLosses(own)]),
     ...bootstraps(records).slice(restored ? 1 : 0),
     ...secretChanges(run),
     ...vmLosses(run, records),

@@ -1,11 +1,12 @@
 import fc from "fast-check";
 import type { DaysCluster } from "./cluster.ts";
 import { type Day, playDay } from "./day.ts";
-import { days, type Step, stormyDays, textOf } from "./steps.ts";
+import { conditionDays, days, type Step, stormyDays, textOf } from "./steps.ts";
 
-/** Returns the day of a run. The same seed and number always give the same day. Odd ones are stormy. */
+/** Returns the day of a run. The same seed and number always give the same day. Odd ones are stormy, and every fifth has conditions. */
 export function dayOf(seed: number, run: number): Step[] {
-  const [day = []] = fc.sample(run % 2 === 1 ? stormyDays : days, { seed: seed * 100_003 + run, numRuns: 1 });
+  const usual = run % 2 === 1 ? stormyDays : days;
+  const [day = []] = fc.sample(run % 5 === 2 ? conditionDays : usual, { seed: seed * 100_003 + run, numRuns: 1 });
   return day;
 }
 

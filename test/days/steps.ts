@@ -1,6 +1,7 @@
 /** Steps of random days: edits, commands, and faults. */
 import fc from "fast-check";
 import type { FaultRule } from "../../lab/world/faults.ts";
+import type { Column } from "../../operations/conditions/table.ts";
 import { type Meanwhile, moments, textOfEvent } from "./meanwhile.ts";
 
 /** One step of a day. */
@@ -35,7 +36,19 @@ export interface Command {
     | "fleet rotate"
     | "fleet backup"
     | "fleet restore"
-    | "fleet import";
+    | "fleet import"
+    | "fleet upgrade"
+    | "fleet destroy"
+    | "fleet drift"
+    | "fleet maintain"
+    | "fleet update-hosts"
+    | "fleet resume"
+    | "fleet shutdown"
+    | "fleet power-on";
+  /** Host of `fleet maintain`, `fleet update-hosts` and `fleet resume`. */
+  host?: string;
+  /** Whether `fleet maintain` migrates VMs. @default false */
+  migrates?: boolean;
   /** Option of `fleet up`. @default false */
   refresh?: boolean;
   /** Node that `fleet replace` creates again, or that `fleet reboot` reboots. */
@@ -44,8 +57,8 @@ export interface Command {
   stack?: "shared";
   /** Kills the engine after this number of changes to the lab. */
   killedAfter?: number;
-  /** Name in {@link faults} or {@link backupFaults}. */
-  fault?: keyof typeof faults | keyof typeof backupFaults;
+  /** Name in {@link faults}, {@link backupFaults} or {@link interruptions}. */
+  fault?: keyof typeof faults | keyof typeof backupFaults | keyof typeof interruptions;
   /** @default nothing */
   meanwhile?: Meanwhile;
 }
@@ -87,10 +100,19 @@ export const backupFaults = {
   "reboots fail": [{ provider: "talosctl", operation: "reboot", kind: "error" }],
 } satisfies Record<string, FaultRule[]>;
 
+/** Faults that leave a command unfinished. */
+const interruptions = {
+  "the third configuration fails": [{ provider: "talosctl", operation: "apply-config", kind: "error", skip: 2 }],
+  "the search for VMs is killed": [{ operation: "read", token: "VmLegacy", kind: "kill", times: 1 }],
+} satisfies Record<string, FaultRule[]>;
+
 /** Returns the lab's rules for the faults of a command. */
 export function rulesOf({ killedAfter, fault }: Command): FaultRule[] {
   const kill: FaultRule = { operation: changing, kind: "kill", skip: killedAfter, times: 1 };
-  return [...(killedAfter === undefined ? [] : [kill]), ...(fault ? { ...faults, ...backupFaults }[fault] : [])];
+  return [
+    ...(killedAfter === undefined ? [] : [kill]),
+    ...(fault ? { ...faults, ...backupFaults, ...interruptions }[fault] : []),
+  ];
 }
 
 /** Keys of a stack file with possible values. */
@@ -256,6 +278,51 @@ export const stormyDays: fc.Arbitrary<Step[]> = fc
   )
   .map((parts) => parts.flat());
 
+/** Steps that lead a cluster into each column of the table of conditions. */
+export const entrances: Record<Column, Step[]> = {
+  shutdown: [{ run: "fleet shutdown" }],
+  drained: [{ run: "fleet maintain", host: "pve01" }],
+  migrated: [{ run: "fleet maintain", host: "pve01", migrates: true }],
+  import: [{ lose: pulumiState }, { run: "fleet import", fault: "the search for VMs is killed" }],
+  restore: [
+    { lose: "all control planes" },
+    { run: "fleet up", refresh: true },
+    { run: "fleet restore", fault: "reboots fail" },
+  ],
+  rotation: [{ run: "fleet rotate", fault: "the third configuration fails" }],
+  upgrade: [
+    { set: "release", to: "candidate" },
+    { run: "fleet up", fault: "drains fail" },
+  ],
+};
+
+const attempt = fc.oneof(
+  fc.tuple(
+    edits(changes),
+    up.map((run): Step => ({ run })),
+  ),
+  fc.constantFrom<Step[]>(
+    [{ run: "fleet up", refresh: true }],
+    [{ run: "fleet replace", node: "lunawk01" }],
+    [{ run: "fleet reboot", node: "lunacp02" }],
+    [{ run: "fleet maintain", host: "pve02" }],
+    [{ run: "fleet update-hosts", host: "pve02" }],
+    [{ run: "fleet rotate" }],
+    [{ run: "fleet backup" }],
+    [{ run: "fleet drift" }],
+    [{ run: "pulumi destroy" }],
+  ),
+);
+
+/** Days on which a command meets one or two conditions. The state and the control planes are only lost at the start. */
+export const conditionDays: fc.Arbitrary<Step[]> = fc
+  .tuple(
+    fc.constantFrom(...Object.values(entrances)),
+    fc.constantFrom([], ...Object.values(entrances).filter((steps) => steps.every((step) => !("lose" in step)))),
+    attempt,
+  )
+  .map((parts) => parts.flat());
+
 /** Formats a step: `set workers.wk.count to 3`. */
 export function textOf(step: Step): string {
   if ("undo" in step) return `take back ${step.undo}`;
@@ -265,6 +332,7 @@ export function textOf(step: Step): string {
     return `${where}${step.to === null ? `remove ${step.set}` : `set ${step.set} to ${JSON.stringify(step.to)}`}`;
   }
   const event = step.meanwhile ? ` while ${textOfEvent(step.meanwhile)}` : "";
+  const place = step.node ?? step.host;
   const killed = step.killedAfter === undefined ? "" : `, killed after ${step.killedAfter} changes`;
-  return `${step.run}${step.refresh ? " --refresh" : ""}${step.node ? ` ${step.node}` : ""}${step.stack ? ` -s ${step.stack}` : ""}${killed}${step.fault ? ` while ${step.fault}` : ""}${event}`;
+  return `${step.run}${step.refresh ? " --refresh" : ""}${place ? ` ${place}` : ""}${step.migrates ? " with migration" : ""}${step.stack ? ` -s ${step.stack}` : ""}${killed}${step.fault ? ` while ${step.fault}` : ""}${event}`;
 }

@@ -2,10 +2,12 @@
 import { writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { addonsPage } from "./addons-page.ts";
+import { conditionsPage } from "./conditions-page.ts";
 import { configurationPage } from "./configuration-page.ts";
 import { stackSchema, stackSchemaFile } from "./stack-schema.ts";
 
 const root = resolve(import.meta.dirname, "../..");
 writeFileSync(join(root, "docs/configuration.md"), configurationPage(root));
 writeFileSync(join(root, "docs/add-ons.md"), addonsPage(root));
+writeFileSync(join(root, "docs/conditions.md"), conditionsPage());
 writeFileSync(join(root, stackSchemaFile), stackSchema(root));

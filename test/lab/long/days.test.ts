@@ -27,7 +27,14 @@ describe("random days of a running cluster in the lab", () => {
   before(() => cluster.prepare());
   after(() => cluster.remove());
 
-  for (const steps of [dayOf(seed, 4), dayOf(seed, 34), stormyDay, ...found.slice(-2)]) {
+  for (const steps of [
+    dayOf(seed, 4),
+    dayOf(seed, 34),
+    dayOf(seed, 2),
+    dayOf(seed, 7),
+    stormyDay,
+    ...found.slice(-2),
+  ]) {
     it(`lose nothing: ${steps.map(textOf).join("; ")}`, async () => {
       const { broken, log } = await playDay(cluster, steps);
       assert.deepEqual(broken, [], log.join("\n"));

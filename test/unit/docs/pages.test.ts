@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { addonsPage } from "../../../tools/docs/addons-page.ts";
+import { conditionsPage } from "../../../tools/docs/conditions-page.ts";
 import { configurationKeys, configurationPage } from "../../../tools/docs/configuration-page.ts";
 
 const root = resolve(import.meta.dirname, "../../..");
@@ -19,6 +20,13 @@ describe("docs/configuration.md", () => {
       [],
       "keys without a comment in config/*.ts",
     );
+  });
+});
+
+describe("docs/conditions.md", () => {
+  it("matches the table of conditions", () => {
+    const written = readFileSync(join(root, "docs/conditions.md"), "utf8");
+    assert.equal(written, conditionsPage(), "run `npm run docs` and commit docs/conditions.md");
   });
 });
 

@@ -34,7 +34,6 @@ describe("the maintenance of a host", () => {
     assert.deepEqual(actions(), ["vm.migrate vm/102021", "node.drain node11", "vm.shutdown vm/102011"]);
     assert.deepEqual(changedVms(), [stopped("node11"), "node21 pve03 running luna orrery-maintenance-pve01"]);
     assert.deepEqual(await maintain(), []);
-    assert.match((await plan(true, "pve03")).problems.join(), /^node21 is there because pve01 is in maintenance/);
     await resume();
     assert.deepEqual(actions().slice(3), ["vm.start vm/102011", "vm.migrate vm/102021"]);
     assert.deepEqual([changedVms(), rig.cordoned()], [[], []]);

@@ -1,0 +1,86 @@
+/** Collects the records of conditions for the commands: the state, the marks of the VMs, and the file of a restore. */
+import { join } from "node:path";
+import type { Deployed } from "../../facts/facts.ts";
+import { messageOf } from "../../facts/message.ts";
+import { VmControl } from "../../machines/proxmox/vm-control.ts";
+import type { Inventory } from "../../machines/proxmox/vm-inventory.ts";
+import { readProgress, restoreRecordIn } from "../../operations/backup/restore-record.ts";
+import { type Condition, conditionsOf } from "../../operations/conditions/conditions.ts";
+import { type Action, refusalOf } from "../../operations/conditions/table.ts";
+import { withInventory } from "../../stacks/read/live-vms.ts";
+import { type ProxmoxServer, proxmoxOf } from "../access/proxmox.ts";
+import { fleetCommand, type ProjectRequest } from "../command-line/arguments.ts";
+import type { Engine, EngineStack } from "../engine/engine.ts";
+import { resourcesOf } from "../state/format.ts";
+
+/** The table of conditions has refused a command, which has changed nothing. */
+export class RefusedError extends Error {}
+
+/** @throws RefusedError with the commands that lead out */
+export function requireAllowed(action: Action, conditions: readonly Condition[], nodes?: readonly string[]): void {
+  const refusal = refusalOf(action, conditions, nodes);
+  if (refusal) throw new RefusedError(refusal);
+}
+
+/** Reads the current conditions of one cluster. @param log receives warnings */
+export async function readConditions(
+  engine: Engine,
+  stack: string,
+  place: ProjectRequest,
+  vms: VmControl,
+  log: (line: string) => void,
+): Promise<Condition[]> {
+  return new ConditionReader(engine, place, vms).read(await engine.open(stack), (text) => log(`warning: ${text}`));
+}
+
+/** Asks Proxmox VE once for all clusters, so a command that changes conditions needs a new reader afterwards. */
+export class ConditionReader {
+  private readonly engine: Engine;
+  private readonly place: ProjectRequest;
+  private readonly server: ProxmoxServer | VmControl;
+  private inventory?: Promise<Inventory>;
+
+  /** @param server or a client for it. @default that of the environment, for an invalid file of the stack `shared` */
+  constructor(
+    engine: Engine,
+    { lab, folder }: ProjectRequest,
+    server: ProxmoxServer | VmControl = { insecure: false },
+  ) {
+    this.engine = engine;
+    this.place = { lab, folder };
+    this.server = server;
+  }
+
+  /**
+   * Continues without Proxmox VE, because commands must also work in an outage.
+   * @param warn is called if maintenances and shutdowns are unknown
+   */
+  async read(stack: EngineStack | undefined, warn: (text: string) => void = () => {}): Promise<Condition[]> {
+    if (!stack) return [];
+    const deployed = await this.withMarks(stack).catch((error: unknown) => {
+      warn(`cannot check whether cluster ${stack.name} is in maintenance or shut down: ${messageOf(error)}`);
+      return stack.deployed;
+    });
+    const progress = readProgress(restoreRecordIn(join(this.engine.folders.root, stack.name)));
+    const restore = progress?.isOutdated ? undefined : progress;
+    const records = { resources: resourcesOf(stack.opened), deployed, restore };
+    return conditionsOf(stack.name, records, (words) => fleetCommand(words, [], this.place));
+  }
+
+  private async withMarks({ name, deployed }: EngineStack): Promise<Deployed> {
+    const vmIds = new Set([...deployed.nodes.values()].flatMap(({ vmId }) => vmId ?? []));
+    if (vmIds.size === 0) return deployed;
+    const { engine, server } = this;
+    const vms = server instanceof VmControl ? server : new VmControl(await proxmoxOf(engine, name, server));
+    this.inventory ??= vms.inventory();
+    const inventory = await this.inventory;
+    const own = inventory.guests.filter(({ vmId }) => vmIds.has(vmId));
+    if (!own.some(({ maintainedHost, isShutDown }) => maintainedHost || isShutDown)) return deployed;
+    // The status in the inventory can be ten seconds old.
+    const isOnline = (host: string) => inventory.hosts.some((each) => each.name === host && each.status !== "offline");
+    const running = await Promise.all(
+      own.map(async (vm) => isOnline(vm.host) && (await vms.isRunning(vm).catch(() => vm.status === "running"))),
+    );
+    return withInventory(deployed, inventory, (vmId) => own.some((vm, index) => vm.vmId === vmId && running[index]));
+  }
+}

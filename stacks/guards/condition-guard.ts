@@ -1,0 +1,118 @@
+/** Applies the table of conditions to a run of the program, whichever tool has started it. */
+import { isDeepStrictEqual } from "node:util";
+import * as pulumi from "@pulumi/pulumi";
+import type { Deployed } from "../../facts/facts.ts";
+import { isOfFamily, types } from "../../facts/resource-types.ts";
+import { isHeld } from "../../machines/proxmox/vm-holds.ts";
+import { type Condition, conditionsOf } from "../../operations/conditions/conditions.ts";
+import { type Action, refusalOf } from "../../operations/conditions/table.ts";
+import { rejectUnlessDestroyed } from "../../operations/guards/rejection.ts";
+import { refusalHook } from "../../operations/hooks/hooks.ts";
+import type { Purpose } from "../options.ts";
+import type { ClusterPlan } from "../plan/plan.ts";
+import { clusterOutputsIn } from "../read/cluster-outputs.ts";
+import { deployedIn, type State } from "../read/deployed.ts";
+
+/** What a run does, and the nodes whose VMs it changes. */
+type Intent = [action: Action, nodes?: string[]];
+
+/** Settings of a release whose change upgrades the nodes. */
+const systemKeys = ["talos", "kubernetes", "extensions", "kernelArguments"] as const;
+
+export class ConditionGuard {
+  private readonly stack: string;
+  private readonly state: State;
+  private readonly purpose: Purpose;
+  private conditions: Condition[] = [];
+
+  /**
+   * Checks the conditions in the state. During a rotation, even the outputs of a run without changes would bring back
+   * the old authority. During an import, running nodes would count as new.
+   * @throws pulumi.RunError if the program must not run
+   */
+  constructor(stack: string, state: State, purpose: Purpose) {
+    this.stack = stack;
+    this.state = state;
+    this.purpose = purpose;
+    this.read(deployedIn(state));
+    this.require([purpose.destroying ? "destroy" : "up"]);
+  }
+
+  /** Plain `pulumi destroy` only shows in the hook of the first deletion, which calls this. */
+  get destroyProblem(): string | undefined {
+    return this.problemOf(["destroy"]);
+  }
+
+  /**
+   * Refuses what the plan shows, and adds hooks for the changes that only the engine finds. They also fail a preview.
+   * @param deployed with the current marks of its VMs
+   */
+  async check(plan: ClusterPlan, deployed: Deployed): Promise<void> {
+    this.read(deployed);
+    if (this.purpose.destroying) return this.require(["destroy"]);
+    const problem = this.intentsOf(plan, deployed)
+      .map((intent) => this.problemOf(intent))
+      .find(Boolean);
+    if (problem && this.destroyProblem) throw new pulumi.RunError(problem);
+    if (problem) await rejectUnlessDestroyed(`${this.stack}-condition`, problem);
+    if (this.conditions.some(({ stopped }) => stopped)) this.guardResources(deployed);
+  }
+
+  private read(deployed: Deployed): void {
+    const resources = Object.values(this.state);
+    this.conditions = this.purpose.importing ? [] : conditionsOf(this.stack, { resources, deployed });
+  }
+
+  private problemOf([action, nodes]: Intent): string | undefined {
+    return refusalOf(action, this.conditions, nodes);
+  }
+
+  private require(intent: Intent): void {
+    const problem = this.problemOf(intent);
+    if (problem) throw new pulumi.RunError(problem);
+  }
+
+  /** No hook can be added to a resource that leaves the plan, and an upgrade counts as begun before any hook. */
+  private intentsOf({ facts, addons }: ClusterPlan, { nodes, release, upgradingTo }: Deployed): Intent[] {
+    // States of earlier versions, and of a first `up` that has failed, only have some of the settings.
+    const differs = (key: (typeof systemKeys)[number]) =>
+      release?.[key] !== undefined && !isDeepStrictEqual(release[key], JSON.parse(JSON.stringify(facts.release[key])));
+    const isUpgrade = upgradingTo !== undefined || systemKeys.some(differs);
+    const removed = [...nodes.keys()].filter((name) => !facts.nodes.some((node) => node.name === name));
+    const added = facts.nodes.filter(({ name }) => !nodes.has(name));
+    const before = (clusterOutputsIn(this.state).addons ?? []) as { name: string }[];
+    const losesAddon = before.some(({ name }) => !addons.some((addon) => addon.name === name));
+    const intents: Intent[] = [];
+    if (isUpgrade) intents.push(["upgrade"]);
+    if (removed.length > 0 || added.some(({ role }) => role !== "worker")) {
+      intents.push(["up that changes nodes", removed]);
+    }
+    if (added.length > 0 || losesAddon) intents.push(["up with changes"]);
+    return intents;
+  }
+
+  private guardResources({ nodes }: Deployed): void {
+    const intentOf = (type: string, name: string): Intent => {
+      const node = nodes.get(name);
+      if (type === types.configurationApply) return ["up that changes nodes"];
+      if (type !== types.vm || !node) return ["up with changes"];
+      const isRepair = !isHeld(node) && (node.isOff || node.live?.isRunning === false);
+      return isRepair ? ["up with changes"] : ["up that changes nodes", [name]];
+    };
+    const hook = (operation: string, intent: (type: string, name: string) => Intent) => {
+      const problemOf = async ({ type, name }: pulumi.ResourceHookArgs) => {
+        const problem = this.problemOf(intent(type, name));
+        return problem && `${name} was not ${operation}: ${problem}`;
+      };
+      return refusalHook(`${this.stack}-may-be-${operation}`, problemOf, "fails");
+    };
+    const [create, update] = [hook("created", () => ["up with changes"]), hook("changed", intentOf)];
+    pulumi.runtime.registerStackTransformation(({ type, props, opts }) => {
+      const isCommand = type === types.localCommand || type === types.remoteCommand;
+      if (!isCommand && !isOfFamily(type, "proxmox", "talos", "kubernetes")) return undefined;
+      const { beforeCreate = [], beforeUpdate = [], ...others } = opts.hooks ?? {};
+      const hooks = { ...others, beforeCreate: [create, ...beforeCreate], beforeUpdate: [update, ...beforeUpdate] };
+      return { props, opts: { ...opts, hooks } };
+    });
+  }
+}
