@@ -4,7 +4,7 @@ export default defineCommand({
   names: "[clusters...]",
   details:
     "Starts the control planes, and then the workers, of the named clusters or of all, and waits until they are healthy.\n" +
-    "It waits for hosts that are still starting. Switch bare-metal machines on yourself.",
+    "Their downstream clusters start too. It waits for hosts that are still starting. Switch bare-metal machines on yourself.",
   options: {
     yes: { type: "boolean", short: "y", hidden: true, description: "has no effect, because the command never asks" },
     ...commonOptions,

@@ -4,8 +4,9 @@ import { commonOptions, defineCommand } from "../command-line/command.ts";
 export default defineCommand({
   names: "[clusters...]",
   details:
-    "Shuts down the workers, and then the control planes, of the named clusters or of all. It drains no node, continues\n" +
-    "after failures, and leaves the hosts running. For a UPS script, add --yes and --force.",
+    "Shuts down the workers, and then the control planes, of the named clusters or of all. Their downstream clusters\n" +
+    "stop too. It drains no node, continues after failures, and leaves the hosts running. For a UPS script, add --yes and\n" +
+    "--force.",
   options: {
     yes: { type: "boolean", short: "y", description: "do not ask for confirmation" },
     force: { type: "boolean", description: "continue although another run is changing nodes" },

@@ -96,7 +96,10 @@ async function checkProxmox(selection: Selection, folder: string): Promise<Proxm
 }
 
 /** Returns the configuration of the first stack that can have credentials, unless the environment has all settings. */
-export async function stackConfig({ texts, files }: Selection, folder: string): Promise<Variables> {
+export async function stackConfig(
+  { texts, files }: { texts: Selection["texts"]; files: { shared: { proxmox: { endpoint?: string } } } },
+  folder: string,
+): Promise<Variables> {
   const [stack] = Object.entries(texts).find(([, text]) => hasProxmoxKeys(text)) ?? [];
   const hasEndpoint = process.env.PROXMOX_VE_ENDPOINT || files.shared.proxmox.endpoint;
   if (stack === undefined || (hasEndpoint && hasCredentials(process.env))) return {};

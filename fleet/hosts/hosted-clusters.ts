@@ -1,27 +1,36 @@
-/** Access to deployed clusters and to Proxmox VE. The Pulumi program does not run, and no state changes. */
+/**
+ * Access to deployed clusters and to Proxmox VE. The Pulumi program does not run, and no state changes. The states and
+ * Proxmox VE tell which nodes exist. The stack files only add settings, so their problems are warnings.
+ */
 import { existsSync, readFileSync } from "node:fs";
-import { setTimeout as sleep } from "node:timers/promises";
+import { join } from "node:path";
+import { clusterSchema } from "../../config/cluster.ts";
 import { orrery } from "../../config/command-name.ts";
-import type { ClusterConfig } from "../../config/index.ts";
+import { stackFileName } from "../../config/load.ts";
+import { ConfigError, describe } from "../../config/problems.ts";
 import { suggestion } from "../../config/suggest.ts";
 import { messageOf } from "../../facts/message.ts";
 import { podsOnControlPlanes } from "../../facts/scheduling.ts";
 import { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { hasCredentials, stackVariables } from "../../machines/proxmox/credentials.ts";
 import { VmControl } from "../../machines/proxmox/vm-control.ts";
+import type { Inventory } from "../../machines/proxmox/vm-inventory.ts";
 import type { Condition } from "../../operations/conditions/conditions.ts";
 import type { HostedCluster, HostedNode } from "../../operations/hosts/hosted-cluster.ts";
-import { readClusters } from "../access/read-cluster.ts";
+import { adoptedNodes, findStrayVms } from "../../operations/hosts/stray-vms.ts";
+import { sharedStack } from "../../stacks/names.ts";
+import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import { isBadInput, type ProjectRequest, UsageError } from "../command-line/arguments.ts";
 import type { Terminal } from "../command-line/terminal.ts";
 import { readConditions } from "../conditions/condition-reader.ts";
 import { stackConfig } from "../doctor/examine.ts";
 import type { Engine } from "../engine/engine.ts";
 import { withEngine } from "../engine/with-engine.ts";
-import { projectFolder } from "../project/folders.ts";
-import { type Selection, select } from "../run/stack-selection.ts";
+import { type Folders, foldersOf, projectFolder } from "../project/folders.ts";
 import { clusterFiles } from "../summary/cluster-files.ts";
 import type { ClusterSummary } from "../summary/stack-summary.ts";
+import { listStacks, readStoredClusters, type StoredCluster, timeLimit } from "./stored-clusters.ts";
+import { type UsableFiles, usableFiles } from "./usable-files.ts";
 
 export interface ClustersRequest extends ProjectRequest {
   /** @default all */
@@ -34,66 +43,132 @@ export interface ClustersRequest extends ProjectRequest {
   stateSeconds?: number;
 }
 
-/** A deployed cluster. It has no summary if its state was not read. */
+/** A deployed cluster. It has no summary if its state was not read, or if no `up` has succeeded. */
 export type FoundCluster = HostedCluster & { summary?: ClusterSummary; conditions: () => Promise<Condition[]> };
 
-/** @throws UsageError or ConfigError before `work` starts; Error if a stack cannot be read */
+/** What Proxmox VE has answered at the start. It has neither field if no host is used. */
+export interface FirstAnswer {
+  inventory?: Inventory;
+  problem?: string;
+}
+
+/** @throws UsageError before `work` starts; Error if a stack cannot be read */
 export async function withClusters<T>(
   request: ClustersRequest,
   { options, log }: Terminal,
-  work: (clusters: FoundCluster[], vms: VmControl) => Promise<T>,
+  work: (clusters: FoundCluster[], vms: VmControl, first: FirstAnswer) => Promise<T>,
 ): Promise<T> {
-  const { lab, host, clusters: named = [] } = request;
-  const project = projectFolder(request);
-  const selection = select(project, { verb: "status", stacks: named, lab });
-  const { files } = selection;
-  if (host !== undefined) requireKnown("host", host, Object.keys(files.shared.proxmox.hosts));
-  for (const name of named) requireKnown("cluster", name, Object.keys(files.clusters));
+  const { lab, host } = request;
+  const folders = foldersOf(projectFolder(request), lab);
+  const files = usableFiles(folders);
+  const { shared, skipped, problems } = files;
+  // The lab builds its data center from this file, and a folder without any is no project.
+  if (!shared && (lab || (files.stacks.length === 0 && !existsSync(folders.work)))) throw new ConfigError(problems);
+  const hosts = Object.keys(shared?.proxmox.hosts ?? {});
+  const isSharedValid = !problems.some(({ file }) => file === stackFileName(sharedStack));
+  if (host !== undefined && isSharedValid) requireKnown("host", host, hosts);
 
-  return withEngine(request, { ...options, files }, async (engine) => {
-    const summaries = await readSummaries(engine, named.length > 0 ? named : Object.keys(files.clusters), request, log);
-    const missing = named.find((name) => !summaries.has(name));
-    if (missing) throw new UsageError(`cluster "${missing}" is not deployed`);
-    const vms = new VmControl(connect(selection, project));
-    const clusters = [...summaries].map(([name, summary]) => {
-      const config = files.clusters[name] as ClusterConfig;
-      const nodes = nodesOf(name, selection, summary);
-      const talos = summary?.release.talos ?? selection.plans[name]?.facts.release.talos ?? "";
-      const talosconfig = async () => readTalosconfig(clusterFiles(engine.folders, name).talosconfig, name);
-      return {
-        ...{ ...config.rollout, summary, vms, log, progress: (message: string) => log(`  ${message}`) },
-        cluster: { name, talos, nodes, talosconfig },
-        tag: config.name ?? name,
-        conditions: () => readConditions(engine, name, request, vms, log),
-        podsOnControlPlanes: podsOnControlPlanes(config.machine.scheduleOnControlPlanes, nodes),
-      };
+  const settings = { ...options, skipped, files: shared && { shared, clusters: files.clusters } };
+  return withEngine(request, settings, async (engine) => {
+    const stored = await readDeployed(engine, request, files, log);
+    const plans = new Map([...stored.keys()].map((stack) => [stack, files.planOf(stack)]));
+    for (const problem of new Set(problems.map(describe))) log(`warning: ${problem}`);
+    const server = shared?.proxmox ?? [...stored.values()].find((each) => each?.proxmox.endpoint)?.proxmox;
+    const vms = new VmControl(connect(server ?? { insecure: false }, [...stored.keys()], files, folders));
+    const hasVms = [...stored.values()].some((each) => each?.nodes.some(({ vmId }) => vmId !== undefined));
+    const first: FirstAnswer = {};
+    if (hasVms || hosts.length > 0 || !shared) {
+      first.inventory = await vms.inventory().catch((error: unknown) => {
+        first.problem = messageOf(error);
+        return undefined;
+      });
+    }
+    const known = shared ? hosts : (first.inventory?.hosts.map(({ name }) => name) ?? []);
+    const found = [...stored].map(([stack, state]) => {
+      const sources = { stack, state, plan: plans.get(stack), hosts: known };
+      const conditions = () => readConditions(engine, stack, request, vms, log);
+      const hosted = { ...clusterOf(sources, files, folders, vms, log), conditions };
+      return { id: state?.id ?? files.configOf(stack)?.id, hosted };
     });
-    return work(clusters, vms);
+    const clusters = found.map(({ hosted }) => hosted);
+    const strays = first.inventory ? await findStrayVms(clusters, first.inventory, vms) : [];
+    for (const { id, hosted } of found) {
+      const adopted = adoptedNodes(strays, hosted.tag, id);
+      hosted.cluster.nodes.push(...adopted.map((node) => ({ ...node, hosts: known, isUnfinished: true })));
+    }
+    return work(clusters, vms, first);
   });
 }
 
-/** With `withoutState`, a stack that cannot be read has no summary. */
-async function readSummaries(
+/** Returns the deployed clusters by their stacks. With `withoutState`, one that cannot be read is undefined. */
+async function readDeployed(
   engine: Engine,
-  stacks: string[],
-  { lab, withoutState, stateSeconds }: ClustersRequest,
+  { lab, clusters: named = [], withoutState, stateSeconds }: ClustersRequest,
+  files: UsableFiles,
   warn: Terminal["log"],
-): Promise<Map<string, ClusterSummary | undefined>> {
+): Promise<Map<string, StoredCluster | undefined>> {
   // The lab must not be closed while a state is read.
-  const limit = lab || stateSeconds === undefined ? undefined : timeLimit(stateSeconds);
-  const summaries = new Map<string, ClusterSummary | undefined>();
-  for (const [stack, { summary, error }] of await readClusters(engine, [...new Set(stacks)], limit)) {
+  const limit = timeLimit(lab ? undefined : stateSeconds);
+  const read = (stacks: string[]) => readStoredClusters(engine, [...new Set(stacks)], limit, warn);
+  const needsList = named.length === 0 || named.some((name) => !files.stacks.includes(name));
+  const [withFiles, listed] = await Promise.all([
+    read(files.stacks.filter((stack) => named.length === 0 || named.includes(stack))),
+    needsList ? listStacks(engine, limit) : ([] as string[]),
+  ]);
+  const others = listed.filter((stack) => !files.stacks.includes(stack));
+  for (const name of named) requireKnown("cluster", name, [...files.stacks, ...others]);
+  const withoutFiles = await read(others.filter((stack) => named.length === 0 || named.includes(stack)));
+  const deployed = new Map<string, StoredCluster | undefined>();
+  for (const [stack, { cluster, error }] of [...withFiles, ...withoutFiles]) {
     if (isBadInput(error)) throw error;
     if (error && !withoutState) throw new Error(`cannot read stack ${stack}: ${messageOf(error)}`);
     if (error) warn(`using the stack file of ${stack}, because its state cannot be read: ${messageOf(error)}`);
-    if (summary || error) summaries.set(stack, summary);
+    if (cluster && withoutFiles.has(stack))
+      warn(`warning: ${stackFileName(stack)} does not exist, but its stack is deployed`);
+    if (cluster || error) deployed.set(stack, cluster);
   }
-  return summaries;
+  const missing = named.find((name) => !deployed.has(name));
+  if (missing) throw new UsageError(`cluster "${missing}" is not deployed`);
+  return deployed;
 }
 
-async function timeLimit(seconds: number): Promise<never> {
-  await sleep(seconds * 1000, undefined, { ref: false });
-  throw new Error(`no answer in ${seconds} seconds`);
+interface Sources {
+  stack: string;
+  state?: StoredCluster;
+  plan?: ClusterPlan;
+  hosts: string[];
+}
+
+function clusterOf(
+  sources: Sources,
+  files: UsableFiles,
+  folders: Folders,
+  vms: VmControl,
+  log: Terminal["log"],
+): Omit<FoundCluster, "conditions"> {
+  const { stack: name, state, plan, hosts: all } = sources;
+  const config = files.configOf(name);
+  const planned = plan?.facts.nodes ?? [];
+  const listed =
+    state?.nodes ?? planned.map(({ name, vm }) => ({ name, vmId: vm?.vmId, address: "", role: undefined }));
+  const nodes = listed.map((node): HostedNode => {
+    const wanted = planned.find((each) => each.name === node.name);
+    const role = node.role ?? wanted?.role ?? "worker";
+    const { hosts = all } = (role === "worker" ? config?.workers[wanted?.pool ?? ""] : config?.controlPlanes) ?? {};
+    return { ...node, role, hosts, address: node.address || (wanted?.addresses[0] ?? "") };
+  });
+  const talos = state?.talos ?? plan?.facts.release.talos ?? "";
+  const talosconfig = async () => readTalosconfig(clusterFiles(folders, name).talosconfig, name);
+  const id = state?.id ?? config?.id;
+  const isManagement = id !== undefined && (state?.hasDownstream ?? config?.downstream !== undefined);
+  return {
+    ...(config?.rollout ?? clusterSchema.shape.rollout.parse(undefined)),
+    ...{ summary: state?.summary, vms, log, progress: (message: string) => log(`  ${message}`) },
+    ...(isManagement ? { management: { id, hosts: config?.downstream?.proxmox?.hosts ?? all } } : {}),
+    cluster: { name, talos, nodes, talosconfig },
+    tag: state?.tag ?? config?.name ?? name,
+    podsOnControlPlanes: podsOnControlPlanes(config?.machine.scheduleOnControlPlanes, nodes),
+  };
 }
 
 function readTalosconfig(file: string, stack: string): string {
@@ -102,24 +177,21 @@ function readTalosconfig(file: string, stack: string): string {
   throw new Error(`${file} does not exist; run \`${command}\` on this machine while the backend is available`);
 }
 
-function nodesOf(stack: string, { files, plans }: Selection, summary?: ClusterSummary): HostedNode[] {
-  const config = files.clusters[stack];
-  const planned = plans[stack]?.facts.nodes ?? [];
-  const nodes = summary?.nodes ?? planned.map((node) => ({ ...node, vmId: node.vm?.vmId }));
-  return nodes.map(({ name, role, vmId, addresses: [address = ""] }) => {
-    const { pool = "" } = planned.find((node) => node.name === name) ?? {};
-    const { hosts = Object.keys(files.shared.proxmox.hosts) } =
-      (role === "worker" ? config?.workers[pool] : config?.controlPlanes) ?? {};
-    return { name, role: role === "worker" ? "worker" : "controlplane", address, vmId, hosts };
-  });
-}
-
 /** Only reads the credentials for the first request, because some commands work without them. */
-function connect(selection: Selection, project: string): Pick<ProxmoxApi, "call" | "run"> {
-  const { proxmox } = selection.files.shared;
+function connect(
+  proxmox: StoredCluster["proxmox"],
+  stacks: string[],
+  { skipped }: UsableFiles,
+  { project, work }: Folders,
+): Pick<ProxmoxApi, "call" | "run"> {
+  const folder = skipped.length > 0 ? work : project;
+  const texts = [sharedStack, ...stacks].flatMap((stack) => {
+    const path = join(folder, stackFileName(stack));
+    return existsSync(path) ? [[stack, readFileSync(path, "utf8")]] : [];
+  });
   let api: Promise<ProxmoxApi> | undefined;
   const open = () => {
-    api ??= stackConfig(selection, project).then((config) => {
+    api ??= stackConfig({ texts: Object.fromEntries(texts), files: { shared: { proxmox } } }, folder).then((config) => {
       const env = { ...process.env, ...stackVariables(process.env, config, proxmox.endpoint) };
       if (!hasCredentials(env)) throw new Error("PROXMOX_VE_API_TOKEN is not set");
       if (!env.PROXMOX_VE_ENDPOINT && !proxmox.endpoint) throw new Error("PROXMOX_VE_ENDPOINT is not set");

@@ -4,6 +4,7 @@ import { messageOf } from "../../facts/message.ts";
 import type { Step } from "../../operations/hosts/evacuation.ts";
 import { type OtherGuest, planMaintenance, requireOnline } from "../../operations/hosts/maintenance.ts";
 import { Resumption } from "../../operations/hosts/resumption.ts";
+import { describeStray, findStrayVms } from "../../operations/hosts/stray-vms.ts";
 import { isBadInput, type ProjectRequest } from "../command-line/arguments.ts";
 import type { Terminal } from "../command-line/terminal.ts";
 import { requireMaintainable } from "../conditions/host-checks.ts";
@@ -77,6 +78,8 @@ export async function resumeHost(
     const all = clusters.map((cluster) => new Resumption(cluster, host));
     marked = all.flatMap((each) => each.marked(inventory).map(({ node }) => node.name));
     requireOnline(host, inventory);
+    const strays = (await findStrayVms(clusters, inventory, vms)).filter(({ vm }) => vm.maintainedHost === host);
+    errors.push(...strays.map((stray) => `${describeStray(stray)}; run the command in the site that has it`));
     await Resumption.runAll(all, terminal.options.stop.run, (node) => void returned.push(node));
   }).catch((error: unknown) => {
     if (isBadInput(error)) throw error;

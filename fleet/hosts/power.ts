@@ -5,9 +5,17 @@ import { type HostedCluster, nodesOf } from "../../operations/hosts/hosted-clust
 import { otherGuests } from "../../operations/hosts/maintenance.ts";
 import { PowerOn } from "../../operations/hosts/power-on.ts";
 import { type NodeFailure, type ShutdownOptions, shutDownClusters } from "../../operations/hosts/shutdown.ts";
+import { describePowerLoss } from "../../operations/hosts/stop-node.ts";
+import {
+  accountedVms,
+  describeStray,
+  findStrayVms,
+  runningStrays,
+  type StrayVm,
+} from "../../operations/hosts/stray-vms.ts";
 import { isBadInput } from "../command-line/arguments.ts";
 import type { Terminal } from "../command-line/terminal.ts";
-import { type ClustersRequest, withClusters } from "./hosted-clusters.ts";
+import { type ClustersRequest, type FirstAnswer, withClusters } from "./hosted-clusters.ts";
 import { describeGuests } from "./maintenance.ts";
 
 type PowerRequest = Pick<ClustersRequest, "clusters" | "lab" | "folder">;
@@ -25,68 +33,103 @@ export interface PowerOutcome {
   /** Nodes that are off after `shutdown`, or healthy after `power-on`. */
   done: string[];
   failed: NodeFailure[];
+  /** Nodes in `done` that have not shut down in time. @default none */
+  lostPower?: string[];
   error?: string;
 }
 
-/** @throws UsageError or ConfigError before anything is changed */
+/** @throws UsageError before anything is changed */
 export function shutDown(request: ShutdownRequest, terminal: Terminal): Promise<PowerOutcome> {
   const { timeoutSeconds = shutdownSeconds, force = false, confirm } = request;
   const { log } = terminal;
   const stateSeconds = Math.min(timeoutSeconds, backendSeconds);
-  return outcomeOf(
-    withClusters({ ...request, withoutState: true, stateSeconds }, terminal, async (clusters, vms) => {
+  const isAll = !request.clusters?.length;
+  const work = withClusters(
+    { ...request, withoutState: true, stateSeconds },
+    terminal,
+    async (clusters, vms, first) => {
       const names = clusters.map(({ cluster }) => cluster.name);
-      if (confirm && names.length > 0 && !(await confirm(names))) throw new Error("the shutdown was not confirmed");
-      const read = hasVms(clusters) ? vms.inventory() : Promise.resolve(undefined);
-      const inventory = await read.catch((error) => void log(`continuing with Talos alone: ${messageOf(error)}`));
-      const failed = await shutDownClusters(clusters, inventory, { timeoutSeconds, force });
-      const others = inventory && !request.clusters?.length ? otherGuests(clusters, inventory) : [];
+      const asks = confirm && names.length > 0;
+      if (asks && !(await confirm(names))) throw new Error("the shutdown was not confirmed");
+      if (first.problem) log(`continuing with Talos alone: ${first.problem}`);
+      const reread = async () => first.inventory && vms.inventory().catch(() => first.inventory);
+      const inventory = asks ? await reread() : first.inventory;
+      const { off, lostPower, failures } = await shutDownClusters(clusters, inventory, { timeoutSeconds, force });
+      const now = await reread();
+      const handled = [...off, ...failures.map(({ node }) => node)];
+      // Cluster API or another run can have created a VM in the meantime.
+      const late = now ? accountedVms(clusters, now).filter(({ node }) => !handled.includes(node.name)) : [];
+      const strays = now && isAll ? await runningStrays(clusters, now, vms) : [];
+      const others = now && isAll ? otherGuests(clusters, now) : [];
       if (others.length > 0) log(`other guests keep running: ${describeGuests(others)}`);
-      return { done: namesWithout(clusters, failed), failed };
-    }),
+      const failed = [
+        ...failures,
+        ...unknownNodes(clusters, first),
+        ...late.map(({ node }) => ({ node: node.name, error: "was created meanwhile; run the command again" })),
+        ...strays.map((stray) => strayFailure(stray, "stop it yourself")),
+      ];
+      return { done: off, failed, ...(lostPower.length > 0 ? { lostPower } : {}) };
+    },
   );
+  return outcomeOf(work, timeoutSeconds);
 }
 
-/** @throws UsageError or ConfigError before anything is changed */
+/** @throws UsageError before anything is changed */
 export function powerOn(request: PowerRequest, terminal: Terminal): Promise<PowerOutcome> {
   return outcomeOf(
-    withClusters({ ...request, withoutState: true }, terminal, async (clusters, vms) => {
+    withClusters({ ...request, withoutState: true }, terminal, async (clusters, vms, first) => {
       // Hosts that still boot get time, but not wrong credentials.
-      const problem = hasVms(clusters) ? await vms.inventory().then(() => "", messageOf) : "";
-      if (/is not set|: 40[13] /.test(problem)) throw new Error(problem);
+      if (hasVms(clusters) && /is not set|: 40[13] /.test(first.problem ?? "")) throw new Error(first.problem);
       const results = await Promise.all(
         clusters.map((each) =>
           new PowerOn(each).run().catch((error: unknown) => ({
+            healthy: [] as string[],
             failures: nodesOf(each).map(({ name }) => ({ node: name, error: messageOf(error) })),
-            skipped: [] as string[],
           })),
         ),
       );
-      const failed = results.flatMap(({ failures }) => failures);
-      const skipped = results.flatMap((result) => result.skipped);
-      return { done: namesWithout(clusters, failed).filter((node) => !skipped.includes(node)), failed };
+      const isAsked = !request.clusters?.length && (first.inventory ?? first.problem) !== undefined;
+      const now = isAsked ? await vms.inventory().catch(() => undefined) : undefined;
+      const strays = now ? await findStrayVms(clusters, now, vms) : [];
+      const failed = [
+        ...results.flatMap(({ failures }) => failures),
+        ...unknownNodes(clusters, first),
+        ...strays.flatMap((stray) =>
+          stray.vm.isShutDown && stray.vm.status !== "running" ? strayFailure(stray, "start it yourself") : [],
+        ),
+      ];
+      return { done: results.flatMap(({ healthy }) => healthy), failed };
     }),
   );
 }
 
-async function outcomeOf(work: Promise<Pick<PowerOutcome, "done" | "failed">>): Promise<PowerOutcome> {
+async function outcomeOf(
+  work: Promise<Pick<PowerOutcome, "done" | "failed" | "lostPower">>,
+  timeoutSeconds = shutdownSeconds,
+): Promise<PowerOutcome> {
   try {
-    const { done, failed } = await work;
-    if (failed.length === 0) return { ok: true, done, failed };
-    const lines = [...Map.groupBy(failed, ({ error }) => error)].map(
+    const result = await work;
+    const losses = (result.lostPower ?? []).map((node) => ({ node, error: describePowerLoss(timeoutSeconds) }));
+    const lines = [...Map.groupBy([...result.failed, ...losses], ({ error }) => error)].map(
       ([error, nodes]) => `${nodes.map(({ node }) => node).join(", ")}: ${error}`,
     );
-    return { ok: false, done, failed, error: lines.join("\n") };
+    return lines.length === 0 ? { ok: true, ...result } : { ok: false, ...result, error: lines.join("\n") };
   } catch (error) {
     if (isBadInput(error)) throw error;
     return { ok: false, done: [], failed: [], error: messageOf(error) };
   }
 }
 
-function hasVms(clusters: readonly HostedCluster[]): boolean {
-  return clusters.flatMap(nodesOf).some(({ vmId }) => vmId !== undefined);
+/** Returns the clusters whose nodes neither a state, a stack file nor Proxmox VE has told. */
+function unknownNodes(clusters: readonly HostedCluster[], { problem }: FirstAnswer): NodeFailure[] {
+  const unknown = problem === undefined ? [] : clusters.filter((each) => nodesOf(each).length === 0);
+  return unknown.map(({ cluster }) => ({ node: `nodes of ${cluster.name}`, error: `cannot be found: ${problem}` }));
 }
 
-function namesWithout(clusters: readonly HostedCluster[], failed: readonly NodeFailure[]): string[] {
-  return clusters.flatMap(nodesOf).flatMap(({ name }) => (failed.some(({ node }) => node === name) ? [] : name));
+function strayFailure(stray: StrayVm, way: string): NodeFailure {
+  return { node: stray.vm.name ?? `VM ${stray.vm.vmId}`, error: `${describeStray(stray)}; ${way}` };
+}
+
+function hasVms(clusters: readonly HostedCluster[]): boolean {
+  return clusters.flatMap(nodesOf).some(({ vmId }) => vmId !== undefined);
 }

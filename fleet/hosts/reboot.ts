@@ -6,7 +6,9 @@ import { nodesOf } from "../../operations/hosts/hosted-cluster.ts";
 import { Reboot } from "../../operations/nodes/reboot.ts";
 import { isBadInput, type ProjectRequest, UsageError } from "../command-line/arguments.ts";
 import { requireAllowed } from "../conditions/condition-reader.ts";
+import { projectFolder } from "../project/folders.ts";
 import type { RunOptions } from "../run/run-options.ts";
+import { select } from "../run/stack-selection.ts";
 import { type FoundCluster, requireKnown, withClusters } from "./hosted-clusters.ts";
 
 export interface RebootRequest extends ProjectRequest {
@@ -36,6 +38,8 @@ export async function rebootNodes(
   const { cluster, host, powerCycle } = request;
   const rebooted: string[] = [];
   let chosen = request.nodes;
+  // Nothing is urgent here, and the gate needs the health checks of the stack files.
+  select(projectFolder(request), { verb: "status", stacks: cluster ? [cluster] : [], lab: request.lab });
   try {
     await withClusters({ ...request, clusters: cluster ? [cluster] : [] }, { options, log }, async (clusters, vms) => {
       const inventory = host === undefined && !powerCycle ? undefined : await locateVms(vms, request, log);

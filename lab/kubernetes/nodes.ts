@@ -3,6 +3,9 @@ import { timestamp } from "../world/clock.ts";
 import type { World } from "../world/world.ts";
 import type { ClusterApi } from "./api.ts";
 
+/** Time after a boot in which Talos removes its own cordon. */
+const uncordonMs = 15_000;
+
 /**
  * Node objects of a cluster. A running kubelet registers its node. If the machine is deleted, the object stays with the
  * status unknown until it is deleted too.
@@ -23,10 +26,17 @@ export function nodesOf(api: ClusterApi, running: RunningNode[], networkRuns: bo
     const shown = node
       ? { ...stored, ...registered(node), metadata: { ...stored.metadata, ...registered(node).metadata } }
       : stored;
-    const unschedulable = state.unschedulable.includes(stored.metadata.name);
+    const cordonedMs = state.cordonedByTalos?.[stored.metadata.name];
+    const isBack =
+      node && node.runningSinceMs > (cordonedMs ?? 0) && api.world.clock.nowMs >= node.runningSinceMs + uncordonMs;
+    if (isBack) delete state.cordonedByTalos?.[stored.metadata.name];
+    const byTalos = cordonedMs !== undefined && !isBack;
+    const annotations = { ...shown.metadata.annotations, "talos.dev/cordoned": "true" };
+    const unschedulable = byTalos || state.unschedulable.includes(stored.metadata.name);
     const { taints } = shown.spec;
     return {
       ...shown,
+      ...(byTalos ? { metadata: { ...shown.metadata, annotations } } : {}),
       spec: {
         ...(unschedulable ? { unschedulable: true } : {}),
         taints: unschedulable ? [...taints, { key: "node.kubernetes.io/unschedulable", effect: "NoSchedule" }] : taints,

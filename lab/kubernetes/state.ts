@@ -129,6 +129,8 @@ export interface ClusterState {
   leaders?: Record<string, Leadership>;
   /** Names of cordoned nodes. */
   unschedulable: string[];
+  /** Time at which Talos has cordoned a node for a shutdown. @default none */
+  cordonedByTalos?: Record<string, number>;
   /** Deletion time of nodes by name. A node is registered again when its kubelet restarts. */
   deletedNodes: Record<string, number>;
   /** Deprecated APIs that clients have requested, and the control plane whose API server has answered. @default none */

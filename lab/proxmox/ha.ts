@@ -4,11 +4,19 @@
  */
 import type { Properties } from "../protocol/properties.ts";
 import { ProxmoxError } from "./errors.ts";
-import type { ProxmoxState } from "./state.ts";
+import type { ProxmoxState, VmState } from "./state.ts";
 
 export function haOf(state: ProxmoxState): NonNullable<ProxmoxState["ha"]> {
   state.ha ??= { resources: {}, rules: {} };
   return state.ha;
+}
+
+/** Returns the state of a VM in the manager; undefined if it is not managed. */
+export function haStateOf({ ha }: ProxmoxState, { vmId, hasHaError }: VmState): string | undefined {
+  const resource = ha?.resources[`vm:${vmId}`];
+  if (!resource) return undefined;
+  if (hasHaError) return "error";
+  return resource.state === "disabled" ? "stopped" : (resource.state ?? "started");
 }
 
 /** Returns the resources on a host that a rule keeps apart from a VM. */
@@ -24,8 +32,12 @@ export function blockingResources({ ha, vms }: ProxmoxState, vmId: number, host:
  * A start, stop or shutdown of a managed VM is a request to the manager, which records it in the resource.
  * Source: src/PVE/HA/Manager.pm (`next_state_started`); github.com/proxmox/qemu-server, src/PVE/API2/Qemu.pm (`vm_start`).
  */
-export function requestState({ ha }: ProxmoxState, vmId: number, state: "started" | "stopped"): void {
+export function requestState({ ha, vms }: ProxmoxState, vmId: number, state: string): void {
   const id = `vm:${vmId}`;
+  if (vms[vmId]?.hasHaError && state !== "disabled") {
+    throw new ProxmoxError(500, `service '${id}' in error state, must be disabled and fixed first`);
+  }
+  delete vms[vmId]?.hasHaError;
   if (ha?.resources[id] && ha.resources[id].state !== "ignored") ha.resources[id] = { ...ha.resources[id], state };
 }
 
@@ -50,7 +62,7 @@ export function assertRule(state: ProxmoxState, { rule, type, resources, nodes =
 }
 
 /** Answers a request below `/cluster/ha/`. */
-export function respondHa(state: ProxmoxState, method: string | undefined, path: string): unknown {
+export function respondHa(state: ProxmoxState, method: string | undefined, path: string, body = ""): unknown {
   const ha = haOf(state);
   if (path === "status/manager_status") {
     const hosts = Object.keys(ha.resources).length > 0 ? Object.keys(state.hosts) : [];
@@ -59,6 +71,8 @@ export function respondHa(state: ProxmoxState, method: string | undefined, path:
   const [list, id = ""] = path.split("/");
   const found = (list === "rules" ? ha.rules : ha.resources)[id];
   if (!found) throw new ProxmoxError(500, `no such ${list === "rules" ? "ha rule" : "resource"} '${id}'`);
+  const [vm, requested] = [state.vms[id.slice("vm:".length)], new URLSearchParams(body).get("state")];
+  if (method === "PUT" && vm && requested) requestState(state, vm.vmId, requested);
   if (method !== "DELETE") return found;
   if (list === "rules") delete ha.rules[id];
   else purgeResource(state, id);

@@ -4,7 +4,8 @@
  */
 import { privilegesOn, roles } from "./access.ts";
 import { ProxmoxError, rejected } from "./errors.ts";
-import type { ProxmoxState } from "./state.ts";
+import { haStateOf } from "./ha.ts";
+import type { ProxmoxState, VmState } from "./state.ts";
 
 /** Returns the data for a GET request; undefined for other paths. */
 export function inventory(state: ProxmoxState, pathname: string, query: URLSearchParams): unknown {
@@ -25,6 +26,11 @@ export function inventory(state: ProxmoxState, pathname: string, query: URLSearc
       );
     case "/nodes/{node}/status":
       return { cpuinfo: { model: state.hosts[pathname.split("/").at(-2) ?? ""]?.cpuModel ?? "Lab CPU" } };
+    case "/nodes/{node}/tasks": {
+      if (query.get("typefilter") !== "qmshutdown") return undefined;
+      const { vmId, host, lastShutdown } = state.vms[query.get("vmid") ?? ""] ?? {};
+      return lastShutdown ? [{ upid: `UPID:${host}:${lastShutdown.number}:0:0:qmshutdown:${vmId}:root@pam:` }] : [];
+    }
     case "/nodes/{node}/storage":
       return Object.entries(state.storages).map(([storage, { shared, content, sizeGiB }]) => {
         return { storage, content: content.join(), shared: +shared, enabled: 1, active: 1, avail: sizeGiB * 1024 ** 3 };
@@ -42,12 +48,15 @@ export function inventory(state: ProxmoxState, pathname: string, query: URLSearc
     case "/cluster/nextid":
       if (!guestsOf(state).some(({ vmid }) => String(vmid) === query.get("vmid"))) return query.get("vmid");
       throw rejected({ vmid: `VM ${query.get("vmid")} already exists` });
-    default:
-      return undefined;
+    default: {
+      const [, vmId] = /\/tasks\/.*:qmshutdown:(\d+):.*\/log$/.exec(decodeURIComponent(pathname)) ?? [];
+      return state.vms[vmId ?? ""]?.lastShutdown?.log.map((t, index) => ({ n: index + 1, t }));
+    }
   }
 }
 
-function guestsOf({ vms, containers = {} }: ProxmoxState) {
+function guestsOf(state: ProxmoxState) {
+  const { vms, containers = {} } = state;
   return [
     ...Object.values(vms).map(({ vmId, host, config, status, lock }) => ({
       type: "qemu",
@@ -56,6 +65,7 @@ function guestsOf({ vms, containers = {} }: ProxmoxState) {
       name: config.name,
       tags: config.tags?.join(";") || undefined,
       lock,
+      hastate: haStateOf(state, vms[vmId] as VmState),
       status,
     })),
     ...Object.entries(containers).map(([id, { host, name }]) => ({ type: "lxc", vmid: Number(id), node: host, name })),

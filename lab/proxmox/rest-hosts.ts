@@ -50,6 +50,7 @@ export async function respondHosts(vms: VirtualMachines, request: IncomingMessag
       requestReboot(vms, host);
       return null;
     case "GET /nodes/{node}/tasks": {
+      if (searchParams.has("typefilter")) return undefined;
       const { stage } = boot();
       const backups = Object.values(state.vms).filter((vm) => vm.host === host && vm.lock === "backup");
       const own = stage === "stopping" ? ["stopall"] : stage === "starting" ? ["startall"] : [];

@@ -57,7 +57,7 @@ async function respond(dataCenter: DataCenter, vms: VirtualMachines, request: In
   const listed = method === "GET" ? inventory(dataCenter.state, pathname, searchParams) : undefined;
   if (listed !== undefined) return listed;
   const [, ha] = pathname.split("/cluster/ha/");
-  if (ha) return respondHa(dataCenter.state, method, ha);
+  if (ha) return respondHa(dataCenter.state, method, ha, await text(request));
   const network = await respondNetwork(dataCenter, request);
   if (network !== undefined) return network;
   if (/^\/api2\/json\/nodes\/[^/]+\/network$/.test(pathname)) {

@@ -73,6 +73,10 @@ export interface VmState {
   sent?: number;
   /** Task that blocks others, such as `backup`. @default none */
   lock?: string;
+  /** Its last task `qmshutdown`. @default none */
+  lastShutdown?: { number: number; log: string[] };
+  /** Whether high availability has given up starting it. @default false */
+  hasHaError?: boolean;
   /** By interface: `scsi0`, `efidisk0`, `ide2`. */
   volumes: Record<string, VolumeState>;
   /** Attached volumes of other VMs, by interface: `rbd-vm:vm-9999-pvc-1` on `scsi1`. @default none */

@@ -43,17 +43,19 @@ export async function respondVm(
       await vms.migrate(vmId, target);
       return task;
     }
-    case "POST /status/shutdown":
-      assertUnlocked(vm);
-      await vms.shutdown(vmId);
-      return task;
     case "POST /status/reset":
       assertUnlocked(vm);
       await vms.reset(vmId);
       return task;
+    case "POST /status/shutdown": {
+      const { timeout = 60, forceStop } = Object.fromEntries(await body());
+      assertUnlocked(vm);
+      await vms.shutdown(vmId, Number(timeout), forceStop === "1");
+      return task;
+    }
     case "POST /status/reboot":
       if (vm.status !== "running") throw new ProxmoxError(500, `VM ${vmId} not running`);
-      await vms.shutdown(vmId);
+      await vms.shutdown(vmId, Number((await body()).get("timeout") ?? 60));
       await vms.start(vmId);
       return task;
     default:

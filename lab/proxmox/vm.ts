@@ -3,7 +3,7 @@ import type { MachinePower } from "../talos/interface.ts";
 import { migrationProblem, pluggedSizeGiB, unplug } from "./csi-volumes.ts";
 import type { DataCenter } from "./datacenter.ts";
 import { ProxmoxError } from "./errors.ts";
-import { blockingResources, purgeResource, requestState } from "./ha.ts";
+import { blockingResources, haStateOf, purgeResource, requestState } from "./ha.ts";
 import { fileKey, type VmState } from "./state.ts";
 import { hasImage, reserve } from "./storage.ts";
 import { detectedHardware, hardwareSettings, volumesOf } from "./vm-config.ts";
@@ -29,6 +29,7 @@ export type VirtualMachines = ReturnType<typeof openVirtualMachines>;
 
 export function openVirtualMachines(dataCenter: DataCenter, power: MachinePower) {
   const { state, world } = dataCenter;
+  power.onHalt = halt;
   return {
     dataCenter,
     nextId,
@@ -118,8 +119,28 @@ export function openVirtualMachines(dataCenter: DataCenter, power: MachinePower)
     await act(`POST ${path}/{vmid}/status/stop`, vmId, "qmstop", (vm) => switchOff(vm, "vm.stop"));
   }
 
-  async function shutdown(vmId: number): Promise<void> {
-    await act(`POST ${path}/{vmid}/status/shutdown`, vmId, "qmshutdown", (vm) => switchOff(vm, "vm.shutdown"));
+  /** Source: github.com/proxmox/qemu-server, 9.2.6: src/PVE/QemuServer.pm (`_do_vm_stop`). */
+  async function shutdown(vmId: number, timeoutSeconds = Number.POSITIVE_INFINITY, forceStop = false): Promise<void> {
+    await act(`POST ${path}/{vmid}/status/shutdown`, vmId, "qmshutdown", (vm) => {
+      requestState(state, vmId, "stopped");
+      if (vm.status === "stopped") return;
+      const isLate = (power.beginShutdown?.(`vm/${vmId}`, vm.config.agent?.enabled === true) ?? 0) > timeoutSeconds;
+      if (isLate && !forceStop) throw new Error("VM quit/powerdown failed - got timeout");
+      const log = isLate ? ["VM still running - terminating now with SIGTERM"] : [];
+      vm.lastShutdown = { number: (vm.lastShutdown?.number ?? 0) + 1, log };
+      switchOff(vm, isLate ? "vm.stop" : "vm.shutdown");
+    });
+  }
+
+  /** Ends a VM whose guest has switched itself off. High availability starts it again. */
+  function halt(key: string): void {
+    const vm = state.vms[key.replace(/^vm\//, "")];
+    if (!vm) return;
+    switchOff(vm, "vm.halt");
+    if (haStateOf(state, vm) !== "started") return;
+    Object.assign(vm, { status: "running", running: { memory: vm.config.memory } });
+    world.record("vm.start", key, { host: vm.host });
+    power.powerOn(detectedHardware(dataCenter, vm));
   }
 
   /** Starts the firmware again. Pending changes stay pending. */
@@ -268,8 +289,8 @@ export function openVirtualMachines(dataCenter: DataCenter, power: MachinePower)
   }
 
   function switchOff(vm: VmState, kind: string): void {
+    if (kind !== "vm.halt") requestState(state, vm.vmId, "stopped");
     if (vm.status === "stopped") return;
-    requestState(state, vm.vmId, "stopped");
     vm.status = "stopped";
     delete vm.running;
     delete vm.applied;

@@ -32,6 +32,13 @@ export interface MachinePower {
   powerOff(key: string): void;
   /** Returns whether a machine runs no system, because its firmware has found none. @default it runs one */
   isIdle?(key: string): boolean;
+  /**
+   * Asks a machine to shut down, through its guest agent if that runs, and otherwise with the power button.
+   * @returns seconds that a blocked drain takes. @default it needs no time
+   */
+  beginShutdown?(key: string, hasAgent: boolean): number;
+  /** Is called when a machine has switched itself off. @default nothing */
+  onHalt?: (key: string) => void;
   /** Interrupts the network of a machine for some seconds. */
   disconnect(key: string): void;
   /** Deletes a machine and its disks. If it was an etcd member, it is still in the cluster's member list. */

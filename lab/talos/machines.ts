@@ -216,6 +216,7 @@ export function openMachines(world: World, part: TalosPart, etcd: Etcd) {
     machine.installed = machine.written ?? machine.installed;
     delete machine.written;
     delete machine.etcdStopped;
+    delete machine.agentStopped;
     machine.active = machine.installed ? machine.persisted : undefined;
     if (!machine.active) {
       enter(machine, "maintenance");

@@ -13,6 +13,7 @@ import { openNetboot } from "./netboot.ts";
 import { openReadiness } from "./node-readiness.ts";
 import { handleOutages } from "./outages.ts";
 import { talosProvider } from "./provider.ts";
+import { openShutdown } from "./shutdown.ts";
 import { emptyTalosPart } from "./state.ts";
 import { kubernetesCas, kubernetesRefusal, lockedOutKubelets } from "./trust.ts";
 
@@ -44,7 +45,7 @@ export function openTalos(world: World, folder: string, kubeconfig?: string) {
   const api = openTalosApi(world, part, machines, etcd, contents, kubeconfig);
   return {
     provider: talosProvider(api),
-    power: machines as MachinePower,
+    power: Object.assign(machines, { beginShutdown: openShutdown(world, machines, () => kubernetes) }) as MachinePower,
     netboot: openNetboot(world, machines, () => kubernetes),
     clusters: clusterMachines(api, apiServers),
     /** API of the machines, for the command-line tools. */

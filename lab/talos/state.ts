@@ -115,6 +115,8 @@ export interface Machine {
   etcd?: { etcdId: string; memberId: string };
   /** Whether the machine has left etcd. It only joins again when etcd starts at the next boot. @default false */
   etcdStopped?: boolean;
+  /** Whether its guest agent is stopped until the next boot. @default false */
+  agentStopped?: boolean;
   /** Static pods of a control plane, by name. */
   staticPods?: Record<string, PodRun>;
   /** Only in labs that were stored without `staticPods`. */

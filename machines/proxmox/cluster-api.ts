@@ -26,6 +26,12 @@ export function vmIdRange(managementId: number, id: number): { start: number; en
   return { start, end: start + vmIdsPerCluster - 1 };
 }
 
+/** Returns the ID of the management cluster whose machines can have a VM ID; undefined if none can. */
+export function managementIdOf(vmId: number): number | undefined {
+  const id = Math.floor((vmId - firstVmNumber) / 1000);
+  return id > 0 && vmId <= (id + 1) * 1000 ? id : undefined;
+}
+
 export function proxmoxObjects(args: DownstreamCluster): ClusterApiObjects {
   const secret = proxmoxCredentials(args.name, args.downstream);
   const cluster = clusterSpec(args, secret.name);

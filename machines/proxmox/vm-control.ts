@@ -3,9 +3,9 @@
  * request to its manager, so each step also waits for the result.
  * Source: github.com/proxmox/qemu-server, 9.2.6: src/PVE/API2/Qemu.pm.
  */
-import { requireWithin, waitUntil } from "../wait.ts";
+import { requireWithin, tryUntil, waitUntil } from "../wait.ts";
 import type { ProxmoxApi } from "./api.ts";
-import { type Inventory, readInventory } from "./vm-inventory.ts";
+import { type Inventory, type ListedGuest, readInventory } from "./vm-inventory.ts";
 import { type Marks, marksIn, tagsIn, withMarks } from "./vm-marks.ts";
 
 export interface VmAddress {
@@ -31,6 +31,9 @@ export interface Preconditions {
 }
 
 export type VmConfig = Record<string, string | number | undefined>;
+
+/** How a VM has stopped. */
+export type Stop = "clean" | "lost power";
 
 /** Time for a guest to shut down, in seconds. */
 export const shutdownSeconds = 180;
@@ -92,20 +95,45 @@ export class VmControl {
 
   async start(vm: VmAddress): Promise<void> {
     if (await this.isRunning(vm)) return;
+    await this.leaveHaError(vm);
     await this.api.run("POST", `${pathOf(vm)}/status/start`);
     // The manager for high availability can start it on another host.
-    await requireWithin(reactionSeconds, async () =>
-      (await this.isRunning(await this.locate(vm))) ? [] : [`VM ${vm.vmId} has not started`],
-    );
+    await requireWithin(reactionSeconds, async () => {
+      const now = await this.locate(vm);
+      if (await this.isRunning(now)) return [];
+      return [`VM ${vm.vmId} has not started${now.haState === "error" ? `, see its tasks on ${now.host}` : ""}`];
+    });
   }
 
-  /** Shuts the guest down, and cuts its power after the timeout. Talos does not drain its node for this request. */
-  async shutdown(vm: VmAddress, timeoutSeconds = shutdownSeconds): Promise<void> {
-    if (!(await this.isRunning(vm))) return;
-    const limit = timeoutSeconds + reactionSeconds;
+  /**
+   * Shuts the guest down, and cuts its power after the timeout. With a guest agent, Talos drains its node for this request.
+   * High availability also gets it for a VM that is off, so that the VM stays off.
+   */
+  async shutdown(vm: VmAddress & Pick<ListedGuest, "haState">, timeoutSeconds = shutdownSeconds): Promise<Stop> {
+    const state = await this.guestState(vm);
+    if (state === "off" && !isManaged(vm)) return "clean";
+    const earlier = await this.lastShutdown(vm).catch(() => undefined);
+    const [startedMs, limit] = [Date.now(), timeoutSeconds + reactionSeconds];
     const parameters = { timeout: String(timeoutSeconds), forceStop: "1" };
     await this.api.run("POST", `${pathOf(vm)}/status/shutdown`, parameters, limit);
-    await requireWithin(limit, async () => ((await this.isRunning(vm)) ? [`VM ${vm.vmId} is still running`] : []));
+    if (!(await this.hasStoppedWithin(vm, limit))) throw new Error(`VM ${vm.vmId} is still running`);
+    const isCut = await this.wasTerminated(vm, earlier).catch(() => Date.now() - startedMs >= timeoutSeconds * 1000);
+    return isCut || state === "paused" ? "lost power" : "clean";
+  }
+
+  async cutPower(vm: VmAddress): Promise<void> {
+    await this.api.run("POST", `${pathOf(vm)}/status/stop`);
+    if (!(await this.hasStoppedWithin(vm, reactionSeconds))) throw new Error(`VM ${vm.vmId} is still running`);
+  }
+
+  async hasStoppedWithin(vm: VmAddress, seconds: number): Promise<boolean> {
+    return (await tryUntil(async () => ((await this.guestState(vm)) === "off" ? [] : ["runs"]), seconds)).length === 0;
+  }
+
+  /** Returns whether a shutdown uses the power button if the guest agent does not run. Before 8.4, it can wait in vain. */
+  async detectsStoppedAgent(): Promise<boolean> {
+    const { release } = await this.api.call<{ release: string }>("GET", "/version");
+    return Number.parseFloat(release) >= 8.4;
   }
 
   /** Shuts the guest down and starts the VM with its pending changes. The host finishes it if this process is killed. */
@@ -116,6 +144,7 @@ export class VmControl {
 
   /** Migrates a VM with its local disks, live if it runs. @throws Error if it is not on the target afterwards */
   async migrate(vm: VmAddress, target: string): Promise<void> {
+    await this.leaveHaError(vm);
     const parameters = { target, online: "1", "with-local-disks": "1" };
     await this.api.run("POST", `${pathOf(vm)}/migrate`, parameters, migrationSeconds);
     const stateOf = async () => {
@@ -135,6 +164,43 @@ export class VmControl {
     return guest;
   }
 
+  /** During a backup, QEMU keeps running after its guest has switched off. */
+  private async guestState(vm: VmAddress): Promise<"off" | "paused" | "running"> {
+    const { status, qmpstatus = "" } = await this.api.call<Record<string, string>>(
+      "GET",
+      `${pathOf(vm)}/status/current`,
+    );
+    if (status === "stopped" || qmpstatus === "shutdown") return "off";
+    return ["paused", "suspended", "prelaunch"].includes(qmpstatus) ? "paused" : "running";
+  }
+
+  /** Returns the ID of the last task that has shut a VM down, also on behalf of high availability. */
+  private async lastShutdown({ host, vmId }: VmAddress): Promise<string | undefined> {
+    const query = `vmid=${vmId}&typefilter=qmshutdown&source=all&limit=1`;
+    return (await this.api.call<{ upid: string }[]>("GET", `/nodes/${host}/tasks?${query}`))[0]?.upid;
+  }
+
+  /** A task that cuts the power succeeds, and only its log tells. Source: src/PVE/QemuServer.pm (`_do_vm_stop`). */
+  private async wasTerminated(vm: VmAddress, earlierTask: string | undefined): Promise<boolean> {
+    const task = await this.lastShutdown(vm);
+    if (task === undefined || task === earlierTask) return false;
+    const log = await this.api.call<{ t: string }[]>("GET", `/nodes/${vm.host}/tasks/${encodeURIComponent(task)}/log`);
+    return log.some(({ t }) => t.includes("terminating now"));
+  }
+
+  /**
+   * After failed starts, the manager for high availability accepts no request for a VM until it is disabled, which would
+   * stop one that runs. The next start enables it. Source: github.com/proxmox/pve-ha-manager: src/PVE/HA/Manager.pm.
+   */
+  private async leaveHaError(vm: VmAddress): Promise<void> {
+    const hasError = async () => (await this.locate(vm)).haState === "error";
+    if (!(await hasError()) || (await this.isRunning(vm))) return;
+    await this.api.call("PUT", `/cluster/ha/resources/vm:${vm.vmId}`, { state: "disabled" });
+    await requireWithin(reactionSeconds, async () =>
+      (await hasError()) ? [`VM ${vm.vmId} is in the state error`] : [],
+    );
+  }
+
   /** The digest makes the request fail if another tool has changed the VM since it was read. */
   private async change(vm: VmAddress, changesOf: (config: VmConfig) => [Marks, Record<string, string>?]) {
     const config = await this.config(vm);
@@ -145,6 +211,11 @@ export class VmControl {
     const parameters = { ...(tags ? { tags } : { delete: "tags" }), ...others, digest: String(config.digest) };
     await this.api.call("PUT", `${pathOf(vm)}/config`, parameters);
   }
+}
+
+/** Returns whether high availability wants a VM to run. */
+export function isManaged({ haState }: Pick<ListedGuest, "haState">): boolean {
+  return haState !== undefined && !["stopped", "disabled", "error"].includes(haState);
 }
 
 /** Returns the names of the settings that wait for the next start. */

@@ -11,6 +11,8 @@ export interface KubernetesNode {
   cordoned: boolean;
   /** True if this program has cordoned it and not uncordoned it yet, for example because it was interrupted. */
   cordonedByRun: boolean;
+  /** True if Talos has cordoned it for a shutdown. Talos undoes that after the next boot. @default false */
+  cordonedByTalos?: boolean;
   /** Boot in which its kubelet last reported. @default unknown */
   bootId?: string;
   /** Changes that this program has prepared during that boot, for the next one. @default nothing */
@@ -77,6 +79,7 @@ export class KubernetesNodes {
         message: condition?.message ?? "",
         cordoned: spec?.unschedulable === true && !isMarked,
         cordonedByRun: isMarked,
+        ...(spec?.unschedulable && metadata.annotations?.["talos.dev/cordoned"] ? { cordonedByTalos: true } : {}),
       };
     });
   }

@@ -127,13 +127,18 @@ export class Gate extends Operation<GateOptions> {
    * @param change description of the work for messages: "was upgraded"
    * @param isSame whether the node starts with the same system and configuration. @default false
    */
-  async restart(name: string, change: string, work: (tools: Tools) => Promise<void>, isSame = false): Promise<void> {
+  async restart(
+    name: string,
+    change: string,
+    work: (tools: Tools, node: GateNode) => Promise<void>,
+    isSame = false,
+  ): Promise<void> {
     const node = this.node(name);
     await this.tools.use(async (tools) => {
       const passage: Passage = { reboot: true, cordoned: false, change, changesLeaders: !isSame };
       await this.enter(node, tools, passage);
       try {
-        await work(tools);
+        await work(tools, node);
       } catch (error) {
         // The node may have rebooted or not. In both cases, it is uncordoned once it is healthy.
         const left = await this.after(name, false).then(() => "", messageOf);

@@ -1,12 +1,14 @@
 /** Takes the nodes of one cluster off a host: it migrates their VMs, or drains the nodes and shuts them down. */
 import { orrery } from "../../config/command-name.ts";
 import { messageOf } from "../../facts/message.ts";
+import { shutdownSeconds } from "../../machines/proxmox/vm-control.ts";
 import type { Inventory } from "../../machines/proxmox/vm-inventory.ts";
 import { controlPlanesOf, readEtcdHealth, waitsForNetwork } from "../health/health.ts";
 import { WaveDrain } from "../nodes/wave-drain.ts";
 import { blockingBudgets } from "./blocking-budgets.ts";
 import { type HostedCluster, type HostedNode, HostOperation, nodesOf, placedNodes } from "./hosted-cluster.ts";
 import type { Destination, MigrationTargets } from "./migration-target.ts";
+import { describePowerLoss, stopVm } from "./stop-node.ts";
 
 /** Step for one node. Without a target, it is drained and shut down. */
 export type Step = Destination & {
@@ -92,7 +94,12 @@ export class Evacuation extends HostOperation {
   }
 
   private async objections(): Promise<string[]> {
-    const { name } = this.options.cluster;
+    const { name, nodes: all } = this.options.cluster;
+    const unfinished = all.flatMap((node: HostedNode) => (node.isUnfinished ? node.name : []));
+    if (unfinished.length > 0) {
+      const ways = `run \`${orrery(`up ${name}`)}\`, or accept an outage with \`${orrery(`shutdown ${name}`)}\``;
+      return [`the \`up\` that has created ${unfinished.join(", ")} in cluster ${name} has not finished; ${ways}`];
+    }
     try {
       const loss = await this.loss();
       if (loss) return [loss];
@@ -157,6 +164,7 @@ export class Evacuation extends HostOperation {
     const { vms, log } = this.options;
     const { stopping, away } = this;
     const running: HostedNode[] = [];
+    const lostPower: string[] = [];
     try {
       for (const node of stopping) {
         signal.throwIfAborted();
@@ -173,9 +181,11 @@ export class Evacuation extends HostOperation {
         log(`shutting down ${node.name}`);
         // From now on, only `resume` can return the node.
         running.shift();
-        await vms.shutdown(await this.vmOf(node));
+        const options = { tools: this.tools, vms, log, timeoutSeconds: shutdownSeconds };
+        if ((await stopVm(node, await this.vmOf(node), options)) === "lost power") lostPower.push(node.name);
         done(this.steps.get(node) as Step);
       }
+      if (lostPower.length > 0) throw new Error(`${lostPower.join(", ")}: ${describePowerLoss(shutdownSeconds)}`);
     } catch (error) {
       // If this fails too, the mark remains for `resume`.
       for (const node of running) await this.release(node).catch(() => {});

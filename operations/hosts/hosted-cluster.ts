@@ -14,6 +14,8 @@ export interface HostedNode extends GateNode {
   vmId?: number;
   /** Hosts that its VM can run on. @default none */
   hosts?: readonly string[];
+  /** Whether no `up` has succeeded since it was created. @default false */
+  isUnfinished?: boolean;
 }
 
 export interface HostedCluster extends Omit<OperationOptions, "machineConfiguration" | "lock"> {
@@ -23,6 +25,8 @@ export interface HostedCluster extends Omit<OperationOptions, "machineConfigurat
   tag: string;
   podsOnControlPlanes: boolean;
   vms: VmControl;
+  /** Its cluster ID and the hosts for its machines, if it has downstream clusters. @default it has none */
+  management?: { id: number; hosts: readonly string[] };
 }
 
 export interface PlacedNode {
@@ -94,7 +98,7 @@ export class HostOperation extends Operation<HostedCluster> {
         if (reasons.length > 0) return reasons;
         const seen = (await api.nodes()).find(({ name }) => name === node.name);
         if (seen?.cordonedByRun) await api.uncordon(node.name);
-        return [];
+        return seen?.cordonedByTalos ? [`Talos has not uncordoned ${node.name} since its shutdown`] : [];
       });
       await requireWithin(healthTimeoutSeconds, settle).catch(({ message }: Error) => {
         throw new Error(`${node.name} is not healthy after ${healthTimeoutSeconds} seconds: ${message}`);

@@ -1,9 +1,11 @@
 /** Empties a host for all clusters. */
 import type { VmControl } from "../../machines/proxmox/vm-control.ts";
 import type { Inventory } from "../../machines/proxmox/vm-inventory.ts";
+import { DownstreamMoves } from "./downstream-machines.ts";
 import { type Control, Evacuation, type Step } from "./evacuation.ts";
-import { type HostedCluster, placedNodes } from "./hosted-cluster.ts";
+import type { HostedCluster } from "./hosted-cluster.ts";
 import { MigrationTargets } from "./migration-target.ts";
+import { accountedVms, describeStray, runningStrays } from "./stray-vms.ts";
 
 export interface OtherGuest {
   vmId: number;
@@ -33,17 +35,24 @@ export async function planMaintenance(
   const evacuations = clusters.map((cluster) => new Evacuation(cluster, host));
   const plans = [];
   for (const evacuation of evacuations) plans.push(await evacuation.plan(inventory, targets));
-  const problems = plans.flatMap((plan) => plan.problems);
+  const moves = clusters.map((cluster) => new DownstreamMoves(cluster, host));
+  for (const move of moves) plans.push(await move.plan(inventory, targets));
+  const strays = await runningStrays(clusters, inventory, vms, host);
+  const problems = [
+    ...plans.flatMap((plan) => plan.problems),
+    ...strays.map((stray) => `${describeStray(stray)}; migrate or stop it yourself`),
+  ];
   return {
     steps: plans.flatMap(({ steps }) => steps),
     others: otherGuests(clusters, inventory).filter((guest) => guest.host === host),
     problems,
     async run(control) {
       if (problems.length > 0) throw new Error(problems.join("; "));
+      for (const move of moves) await move.leave(control);
       for (const evacuation of evacuations) await evacuation.run(control);
       const now = await vms.inventory();
       // Another run or the manager for high availability can have added a VM in the meantime.
-      for (const { node, vm } of clusters.flatMap((cluster) => placedNodes(cluster, now))) {
+      for (const { node, vm } of accountedVms(clusters, now)) {
         if (vm.host === host && (await vms.isRunning(vm))) throw new Error(`${node.name} now runs on ${host}`);
       }
     },
@@ -52,7 +61,7 @@ export async function planMaintenance(
 
 /** Returns the running guests that are not nodes of the clusters. */
 export function otherGuests(clusters: readonly HostedCluster[], inventory: Inventory): OtherGuest[] {
-  const own = new Set(clusters.flatMap((cluster) => placedNodes(cluster, inventory).map(({ vm }) => vm.vmId)));
+  const own = new Set(accountedVms(clusters, inventory).map(({ vm }) => vm.vmId));
   return inventory.guests
     .filter(({ vmId, status }) => !own.has(vmId) && status !== "stopped")
     .map(({ vmId, name = "", host }) => ({ vmId, name, host }));

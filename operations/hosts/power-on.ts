@@ -1,8 +1,12 @@
-/** Starts a cluster: its control planes, and its workers once the Kubernetes API answers. */
+/**
+ * Starts a cluster: its control planes, and its workers once the Kubernetes API answers. Its downstream machines start
+ * first, so that Cluster API does not find them off.
+ */
 import { messageOf } from "../../facts/message.ts";
 import { requireWithin, tryUntil } from "../../machines/wait.ts";
 import { controlPlanesOf } from "../health/health.ts";
 import { reporting } from "../health/progress.ts";
+import { DownstreamStart } from "./downstream-start.ts";
 import { type HostedCluster, type HostedNode, HostOperation, nodesOf } from "./hosted-cluster.ts";
 import type { NodeFailure } from "./shutdown.ts";
 
@@ -19,32 +23,43 @@ export class PowerOn extends HostOperation {
    * Waits until all nodes are healthy. A node that fails does not stop the others.
    * @throws LockedError if another run is changing the cluster
    */
-  run(): Promise<{ failures: NodeFailure[]; skipped: string[] }> {
-    const nodes = nodesOf(this.options);
-    return this.lock.use(async () => {
-      // A majority suffices, so the workers do not wait for a host that stays off.
-      const controlPlanes = controlPlanesOf(nodes).map((node) => this.attempt(node, () => this.start(node)));
-      await this.waitForApi();
-      await this.lock.hold().catch(async (error: unknown) => {
-        await Promise.all(controlPlanes);
-        throw error;
-      });
-      const workers = nodes.filter(({ role }) => role === "worker");
-      await Promise.all([...controlPlanes, ...workers.map((node) => this.attempt(node, () => this.start(node)))]);
-      const absent = [...this.skipped, ...this.failures.map(({ node }) => node)];
-      const started = nodes.filter(({ name }) => !absent.includes(name));
-      await Promise.all(started.map((node) => this.attempt(node, () => this.waitUntilBack(node))));
-      return { failures: this.failures, skipped: this.skipped };
+  async run(): Promise<{ healthy: string[]; failures: NodeFailure[]; skipped: string[] }> {
+    const downstream = new DownstreamStart(this.options, (node, seconds) => this.start(node, seconds));
+    await this.lock.use(async () => {
+      await downstream.begin();
+      await this.startNodes();
     });
+    const { healthy, failures } = await downstream.finish();
+    const absent = [...this.skipped, ...this.failures.map(({ node }) => node)];
+    const own = nodesOf(this.options).flatMap(({ name }) => (absent.includes(name) ? [] : name));
+    return { healthy: [...own, ...healthy], failures: [...this.failures, ...failures], skipped: this.skipped };
+  }
+
+  private async startNodes(): Promise<void> {
+    const nodes = nodesOf(this.options);
+    // A majority suffices, so the workers do not wait for a host that stays off.
+    const controlPlanes = controlPlanesOf(nodes).map((node) => this.attempt(node, () => this.start(node)));
+    await this.waitForApi();
+    await this.lock.hold().catch(async (error: unknown) => {
+      await Promise.all(controlPlanes);
+      throw error;
+    });
+    const workers = nodes.filter(({ role }) => role === "worker");
+    await Promise.all([...controlPlanes, ...workers.map((node) => this.attempt(node, () => this.start(node)))]);
+    const absent = [...this.skipped, ...this.failures.map(({ node }) => node)];
+    const started = nodes.filter(({ name }) => !absent.includes(name));
+    await Promise.all(started.map((node) => this.attempt(node, () => this.waitUntilBack(node))));
   }
 
   /** Tries until the timeout, because hosts and their storages can still be starting. */
-  private async start(node: HostedNode): Promise<void> {
-    const { vms, log, progress, healthTimeoutSeconds } = this.options;
-    if (node.vmId === undefined) return log(`${node.name} is bare metal: power it on if it is off`);
+  private async start(node: HostedNode, seconds = this.options.healthTimeoutSeconds): Promise<void> {
+    const { vms, log, progress } = this.options;
+    const { vmId } = node;
+    if (vmId === undefined) return log(`${node.name} is bare metal: power it on if it is off`);
     log(`starting ${node.name}`);
     const start = reporting(`waiting to start ${node.name}`, progress, async () => {
-      const vm = await this.vmOf(node);
+      // The name of a downstream machine is unknown while its host is silent.
+      const vm = nodesOf(this.options).includes(node) ? await this.vmOf(node) : await vms.locate({ vmId });
       if (vm.maintainedHost === vm.host) {
         await vms.markShutdown(vm, false).catch(() => {});
         log(`${node.name} is not started, because ${vm.host} is in maintenance`);
@@ -56,7 +71,7 @@ export class PowerOn extends HostOperation {
       await vms.start(vm);
       return [];
     });
-    await requireWithin(healthTimeoutSeconds, start);
+    await requireWithin(seconds, start);
   }
 
   /** Workers also start without it, and their health check reports the reason. */

@@ -3,7 +3,9 @@ import { messageOf } from "../../facts/message.ts";
 import type { Inventory } from "../../machines/proxmox/vm-inventory.ts";
 import { requireWithin } from "../../machines/wait.ts";
 import { reporting } from "../health/progress.ts";
+import { DownstreamMoves } from "./downstream-machines.ts";
 import { type HostedCluster, type HostedNode, HostOperation, type PlacedNode, placedNodes } from "./hosted-cluster.ts";
+import { accountedVms } from "./stray-vms.ts";
 
 export class Resumption extends HostOperation {
   private readonly host: string;
@@ -22,7 +24,7 @@ export class Resumption extends HostOperation {
 
   /** Returns the nodes that `maintain` has taken off the host. */
   marked(inventory: Inventory): PlacedNode[] {
-    return placedNodes(this.options, inventory).filter(({ vm }) => vm.maintainedHost === this.host);
+    return accountedVms([this.options], inventory).filter(({ vm }) => vm.maintainedHost === this.host);
   }
 
   /**
@@ -31,9 +33,14 @@ export class Resumption extends HostOperation {
    * @param done receives each node that is back
    */
   async run(signal: AbortSignal, done: (node: string) => void): Promise<void> {
+    await this.returnNodes(signal, done);
+    await new DownstreamMoves(this.options, this.host).return(signal, done);
+  }
+
+  private async returnNodes(signal: AbortSignal, done: (node: string) => void): Promise<void> {
     const { vms } = this.options;
     const inventory = await vms.inventory();
-    const marked = this.marked(inventory);
+    const marked = placedNodes(this.options, inventory).filter(({ vm }) => vm.maintainedHost === this.host);
     if (marked.length === 0) return;
     const running = new Set<HostedNode>();
     for (const { node, vm } of placedNodes(this.options, inventory)) {

@@ -1,17 +1,18 @@
 /**
- * Stops clusters: all workers, then all control planes. No node is drained, because pods have nowhere to go, and a
- * cluster without cordons recovers when its hosts start its VMs. The kubelets still stop their pods in order.
- * Source: github.com/siderolabs/talos, v1.13.9: internal/app/machined/pkg/runtime/v1alpha1/v1alpha1_sequencer.go
- * (`Shutdown`) and v1alpha1_controller.go (the power button skips the drain).
+ * Stops clusters: all workers, then all control planes. No node is drained, because pods have nowhere to go. The kubelets
+ * still stop their pods in order. Downstream clusters follow one step later, so that Cluster API replaces no machine.
  */
 import { messageOf } from "../../facts/message.ts";
+import type { Stop } from "../../machines/proxmox/vm-control.ts";
 import type { Inventory, ListedGuest } from "../../machines/proxmox/vm-inventory.ts";
-import { requireWithin } from "../../machines/wait.ts";
+import { ClusterTools } from "../clients/cluster-tools.ts";
 import { LockedError } from "../guards/cluster-lock.ts";
+import { downstreamMachines, explainRefusal, readCredentials } from "./downstream-machines.ts";
 import { type HostedCluster, type HostedNode, HostOperation, nodesOf, placedNodes } from "./hosted-cluster.ts";
+import { stopVm, stopWithTalos } from "./stop-node.ts";
 
 export interface ShutdownOptions {
-  /** Time for each of the two groups of nodes, after which VMs lose their power. */
+  /** Time for each group of nodes, after which VMs lose their power. */
   timeoutSeconds: number;
   /** Continues although another run is changing nodes. */
   force: boolean;
@@ -20,6 +21,24 @@ export interface ShutdownOptions {
 export interface NodeFailure {
   node: string;
   error: string;
+}
+
+export interface ShutdownResult {
+  /** Nodes that are off, also those that have lost their power. */
+  off: string[];
+  lostPower: string[];
+  /** Nodes that may still run. */
+  failures: NodeFailure[];
+}
+
+interface Target {
+  node: HostedNode;
+  /** Absent for bare metal, and if its host does not answer. */
+  vm?: ListedGuest;
+  step: number;
+  tools: ClusterTools;
+  /** Absent until it has been stopped. */
+  result?: Stop | { error: string };
 }
 
 /**
@@ -31,41 +50,67 @@ export async function shutDownClusters(
   clusters: readonly HostedCluster[],
   inventory: Inventory | undefined,
   { timeoutSeconds, force }: ShutdownOptions,
-): Promise<NodeFailure[]> {
+): Promise<ShutdownResult> {
   const all = clusters.map((cluster) => new Shutdown(cluster, inventory, timeoutSeconds));
-  const failures: NodeFailure[][] = [];
   try {
     const locks = await Promise.allSettled(all.map((each) => each.acquire(force)));
     for (const lock of locks) if (lock.status === "rejected") throw lock.reason;
-    await Promise.all(all.map((each) => each.mark()));
-    failures.push(...(await Promise.all(all.map((each) => each.stop("worker")))));
+    await Promise.all(all.map((each) => each.prepare()));
+    await Promise.all(all.map((each) => each.stop(0)));
   } finally {
     // The locks are in the clusters, and would block the first minute after the next start.
     await Promise.all(all.map((each) => each.release()));
   }
-  failures.push(...(await Promise.all(all.map((each) => each.stop("controlplane")))));
-  return failures.flat();
+  for (const step of [1, 2]) await Promise.all(all.map((each) => each.stop(step)));
+  const targets = all.flatMap((each) => each.targets);
+  const unseen = inventory ? [] : clusters.filter(({ management }) => management);
+  return {
+    off: targets.flatMap(({ node, result }) => (typeof result === "string" ? node.name : [])),
+    lostPower: targets.flatMap(({ node, result }) => (result === "lost power" ? node.name : [])),
+    failures: [
+      ...targets.flatMap(({ node, result }) => (typeof result === "object" ? { node: node.name, ...result } : [])),
+      ...unseen.map(({ cluster }) => ({
+        node: `downstream machines of ${cluster.name}`,
+        error: "they cannot be found without Proxmox VE",
+      })),
+    ],
+  };
 }
 
 class Shutdown extends HostOperation {
-  /** VMs on hosts that answer. */
-  private readonly reachable = new Map<HostedNode, ListedGuest>();
+  readonly targets: Target[];
   private readonly hasInventory: boolean;
   private readonly timeoutSeconds: number;
+  /** Credentials by downstream cluster. */
+  private readonly talosconfigs = new Map<string, Promise<string>>();
+  private readonly runningDownstream: string[];
 
   constructor(options: HostedCluster, inventory: Inventory | undefined, timeoutSeconds: number) {
     super(options, "shutdown");
     this.hasInventory = inventory !== undefined;
     this.timeoutSeconds = timeoutSeconds;
-    for (const { node, vm } of inventory ? placedNodes(options, inventory) : []) {
-      const isOffline = inventory?.hosts.some(({ name, status }) => name === vm.host && status === "offline");
-      if (!isOffline) this.reachable.set(node, vm);
-    }
+    const placed = inventory ? placedNodes(options, inventory) : [];
+    const machines = inventory ? downstreamMachines(options, inventory) : [];
+    const reachable = (vm?: ListedGuest) =>
+      inventory?.hosts.some(({ name, status }) => name === vm?.host && status === "offline") ? undefined : vm;
+    const stepOf = ({ role }: HostedNode) => (role === "worker" ? 0 : 1);
+    this.runningDownstream = machines.filter(({ vm }) => vm.status !== "stopped").map(({ cluster }) => cluster);
+    this.targets = [
+      ...nodesOf(options).map((node) => {
+        const vm = reachable(placed.find((each) => each.node === node)?.vm);
+        return { node, vm, step: stepOf(node), tools: this.tools };
+      }),
+      ...machines.map(({ cluster: name, node, vm }) => {
+        const talosconfig = () => this.talosconfigOf(name);
+        const tools = new ClusterTools({ name, talos: options.cluster.talos, nodes: [node], talosconfig });
+        return { node, vm: reachable(vm), step: stepOf(node) + 1, tools };
+      }),
+    ];
   }
 
   async acquire(force: boolean): Promise<void> {
-    const isOff = (node: HostedNode) => node.role === "worker" || this.reachable.get(node)?.status === "stopped";
-    if (nodesOf(this.options).every(isOff)) return;
+    const isOff = ({ node, vm }: Target) => node.role === "worker" || vm?.status === "stopped";
+    if (this.targets.filter(({ tools }) => tools === this.tools).every(isOff)) return;
     await this.lock.hold().catch((error: unknown) => {
       if (!force || !(error instanceof LockedError)) throw error;
       this.options.log(`continuing although ${error.message.replace(/; wait .*/, "")}`);
@@ -76,49 +121,48 @@ class Shutdown extends HostOperation {
     return this.lock.release();
   }
 
-  /** Proxmox VE refuses this without its quorum, or during a backup. The VM must stop anyway. */
-  async mark(): Promise<void> {
+  /** Marks the VMs, and reads the credentials of downstream clusters while their management cluster runs. */
+  async prepare(): Promise<void> {
     const { vms, log } = this.options;
-    const marks = [...this.reachable].map(([{ name }, vm]) =>
-      vms.markShutdown(vm, true).catch((error) => log(`cannot mark the VM of ${name}: ${messageOf(error)}`)),
+    // Proxmox VE refuses a mark without its quorum, or during a backup. The VM must stop anyway.
+    const marks = this.targets.map(
+      ({ node, vm }) =>
+        vm &&
+        vms
+          .markShutdown(vm, true)
+          .catch((error) => log(`cannot mark the VM of ${node.name}: ${explainRefusal(error)}`)),
     );
-    await Promise.all(marks);
+    await Promise.allSettled([...marks, ...this.runningDownstream.map((name) => this.talosconfigOf(name))]);
   }
 
-  async stop(role: HostedNode["role"]): Promise<NodeFailure[]> {
-    const nodes = nodesOf(this.options).filter((node) => node.role === role);
-    const results = nodes.map((node) =>
-      this.stopNode(node).then(
-        () => [],
-        (error: unknown) => [{ node: node.name, error: messageOf(error) }],
-      ),
-    );
-    return (await Promise.all(results)).flat();
+  async stop(step: number): Promise<void> {
+    const stops = this.targets
+      .filter((target) => target.step === step)
+      .map(async (target) => {
+        target.result = await this.stopNode(target).catch((error: unknown) => ({ error: messageOf(error) }));
+      });
+    await Promise.all(stops);
   }
 
-  /** Prefers Proxmox VE, whose high availability would start a VM again that has stopped itself. */
-  private async stopNode(node: HostedNode): Promise<void> {
+  private async stopNode({ node, vm, tools }: Target): Promise<Stop> {
     const { vms, log } = this.options;
-    const vm = this.reachable.get(node);
+    const options = { tools, vms, log, timeoutSeconds: this.timeoutSeconds };
     log(`shutting down ${node.name}`);
     if (vm) {
-      return vms.shutdown(vm, this.timeoutSeconds).catch(async (error: unknown) => {
-        if (!(await this.stopWithTalos(node))) throw error;
+      return stopVm(node, vm, options).catch(async (error: unknown): Promise<Stop> => {
+        if (await stopWithTalos(node, options).catch(() => false)) return "clean";
+        throw error;
       });
     }
-    if (await this.stopWithTalos(node)) return;
+    if (node.address !== "" && (await stopWithTalos(node, options))) return "clean";
     if (node.vmId !== undefined && !this.hasInventory) throw new Error("neither Proxmox VE nor the node answers");
     log(`${node.name} does not answer, and counts as off`);
+    return "clean";
   }
 
-  /** Returns false if the node does not answer. */
-  private stopWithTalos(node: HostedNode): Promise<boolean> {
-    return this.tools.use(async ({ talosctl }) => {
-      const answers = () => talosctl.machineStatus(node).then(Boolean, () => false);
-      if (!(await answers())) return false;
-      await talosctl.call(node, ["shutdown", "--force", "--wait=false"]);
-      await requireWithin(this.timeoutSeconds, async () => ((await answers()) ? ["it is still running"] : []));
-      return true;
-    });
+  private talosconfigOf(cluster: string): Promise<string> {
+    const reading = this.talosconfigs.get(cluster) ?? readCredentials(this.tools, cluster, "talosconfig");
+    this.talosconfigs.set(cluster, reading);
+    return reading;
   }
 }

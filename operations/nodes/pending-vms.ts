@@ -7,7 +7,10 @@ import type { NodePlan } from "../../facts/facts.ts";
 import { leavesVm } from "../../facts/message.ts";
 import { pendingKeys, type VmAddress, type VmControl } from "../../machines/proxmox/vm-control.ts";
 import { vmOfNode } from "../../machines/proxmox/vm-inventory.ts";
+import type { Tools } from "../clients/cluster-tools.ts";
+import type { NodeAddress } from "../clients/talosctl.ts";
 import type { Gate } from "../health/gate.ts";
+import { preferPowerButton } from "../hosts/stop-node.ts";
 
 export interface PendingVm extends VmAddress {
   node: string;
@@ -50,5 +53,10 @@ export function describePending({ node, keys, isRestarted }: PendingVm, stack: s
 
 /** Drains a node, and restarts its VM with the pending changes. */
 export function restartVm(gate: Gate, vms: VmControl, node: string, vm: Pick<VmAddress, "vmId">): Promise<void> {
-  return gate.restart(node, "was restarted", async () => vms.restart(await vms.locate(vm)), true);
+  const restart = async ({ talosctl }: Tools, address: NodeAddress) => {
+    // A second drain by Talos would wait for pods that tolerate the cordon. A node that does not answer restarts anyway.
+    await preferPowerButton(address, talosctl, vms).catch(() => {});
+    await vms.restart(await vms.locate(vm));
+  };
+  return gate.restart(node, "was restarted", restart, true);
 }

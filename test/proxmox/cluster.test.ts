@@ -24,7 +24,7 @@ import manifest from "../../package.json" with { type: "json" };
 import type { Open } from "./support/client.ts";
 import { configurationOf } from "./support/configuration.ts";
 import { MetalMachine } from "./support/metal.ts";
-import { assertReached, createPods, runIn } from "./support/pods.ts";
+import { assertReached, createPods, runIn, withProtectedPod } from "./support/pods.ts";
 import { resultTable } from "./support/results.ts";
 import { target } from "./support/suite.ts";
 import { TalosSite } from "./support/talos-site.ts";
@@ -190,6 +190,28 @@ describe("a cluster of real Talos VMs", function () {
     assert.notEqual((await read(worker, "volumestatus", "EPHEMERAL")).uuid, uuid);
     assert.equal(await site.talosctl(worker, "read", "/var/mnt/data/file"), "kept\n");
     await assertEmptyDrives();
+    await assertUnchanged();
+  });
+
+  it("4b stops the nodes cleanly although a disruption budget blocks a drain, and starts them again", async () => {
+    const vms = await Promise.all([11, 21].map((suffix) => site.hosts.vm(suffix)));
+    const tasks = async (): Promise<Open[]> => {
+      const lists = vms.map(({ host, status }) => api.get(`/nodes/${host}/tasks?vmid=${status.vmid}&source=all`));
+      return (await Promise.all(lists)).flat();
+    };
+    await withProtectedPod(site, worker, async () => {
+      const earlier = new Set((await tasks()).map(({ upid }) => upid));
+      const output = await site.orrery("shutdown luna --yes");
+      assert.match(output, /^off: lunacp01, lunawk01$/m);
+      assert.doesNotMatch(output, /lost power|may drain/);
+      for (const { path } of vms) assert.equal((await api.get(`${path}/status/current`)).status, "stopped");
+      // Only these tasks cut the power or ask the guest agent.
+      const stops = (await tasks()).filter(({ upid, type }) => !earlier.has(upid) && /^qm(stop|shutdown)$/.test(type));
+      assert.deepEqual(stops, []);
+      assert.match(await site.orrery("power-on luna"), /^healthy: lunacp01, lunawk01$/m);
+      for (const name of [controlPlane, worker]) assert.equal((await nodeOf(name)).spec.unschedulable, undefined);
+    });
+    await assertWorking();
     await assertUnchanged();
   });
 

@@ -73,11 +73,15 @@ export function talosctlTool(world: World, talos: TalosLab): Tool {
       case "reboot":
       case "reset":
         return restart(verb, parsed, session(`error executing ${verb}`));
-      case "shutdown":
+      case "shutdown": {
         // Without the flag, Talos cordons and drains the node.
         if (!parsed.switches.force) throw new ToolFailure("the lab requires the flag --force");
-        api.machines.powerOff(session("error executing shutdown").machine.hardware.key);
+        const { key } = session("error executing shutdown").machine.hardware;
+        talos.power.beginShutdown?.(key, false);
+        talos.power.powerOff(key);
+        talos.power.onHalt?.(key);
         return "";
+      }
       case "image":
         return pull(world, talos, words, session("error pulling image"));
       case "upgrade":
@@ -101,6 +105,13 @@ export function talosctlTool(world: World, talos: TalosLab): Tool {
       return table([
         ["NODE", "RESPONSE"],
         [node, 'Service "kubelet" restarted'],
+      ]);
+    }
+    if (id === "ext-qemu-guest-agent" && action === "stop") {
+      machine.agentStopped = true;
+      return table([
+        ["NODE", "RESPONSE"],
+        [node, `Service "${id}" stopped`],
       ]);
     }
     if ((id !== "etcd" && id !== "kubelet") || action) {

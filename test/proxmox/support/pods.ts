@@ -41,6 +41,39 @@ export function assertReached(site: TalosSite, node = "lunawk01"): Promise<void>
   });
 }
 
+/** Runs `work` while a disruption budget forbids the eviction of a pod on a node. */
+export async function withProtectedPod(site: TalosSite, node: string, work: () => Promise<void>): Promise<void> {
+  const name = "protected";
+  const selector = { matchLabels: { name } };
+  const containers = [{ name, image, command: ["sh", "-c", "trap exit TERM; sleep 1000000 & wait"] }];
+  const template = {
+    metadata: { labels: { name } },
+    spec: { containers, nodeSelector: { "kubernetes.io/hostname": node } },
+  };
+  const objects = [`poddisruptionbudget/${name}`, `deployment/${name}`];
+  const remove = () => site.kubectl("delete", ...objects, "--ignore-not-found", "--wait=false");
+  try {
+    await apply(site, [
+      { apiVersion: "apps/v1", kind: "Deployment", metadata: { name }, spec: { selector, template } },
+      { apiVersion: "policy/v1", kind: "PodDisruptionBudget", metadata: { name }, spec: { selector, minAvailable: 1 } },
+    ]);
+    const status = [
+      "get",
+      "poddisruptionbudget",
+      name,
+      "-o",
+      "jsonpath={.status.currentHealthy} {.status.disruptionsAllowed}",
+    ];
+    await site.eventually(async () => assert.equal(await site.kubectl(...status), "1 0"));
+    await work();
+  } catch (error) {
+    // The cluster can be off, and that must not hide the reason.
+    await remove().catch(() => console.log(`Once the cluster runs, delete ${objects.join(" and ")}.`));
+    throw error;
+  }
+  await site.eventually(remove);
+}
+
 /** Runs a script in a pod that has a folder of its node as the working directory. */
 export async function runIn(site: TalosSite, node: string, path: string, script: string): Promise<void> {
   const metadata = { name: `script-${Date.now()}`, namespace: "kube-system" };

@@ -32,7 +32,7 @@ describe("the update of a host", () => {
     rig.state.vms = {};
     return update({ clusters: [], ...options });
   };
-  const actions = () => rig.events("vm.shutdown", "vm.migrate", "vm.start", "host.reboot");
+  const actions = () => rig.events("vm.halt", "vm.migrate", "vm.start", "host.reboot");
   const problems = async () => (await withoutNodes().plan()).problems.join("\n");
 
   it("returns the nodes only after a late reboot of the endpoint, and sets noout meanwhile", async () => {
@@ -40,7 +40,7 @@ describe("the update of a host", () => {
     rig.state.ceph = { checks: { RECENT_CRASH: "HEALTH_WARN" } };
     const stopped = await update(rebooting(255, () => assert.equal(rig.state.ceph?.noout, true))).run();
     assert.deepEqual(actions(), [
-      ...["vm.migrate vm/102021", "vm.shutdown vm/102011", "host.reboot pve01"],
+      ...["vm.migrate vm/102021", "vm.halt vm/102011", "host.reboot pve01"],
       ...["vm.start vm/102011", "vm.migrate vm/102021"],
     ]);
     assert.deepEqual([commands, stopped, rig.state.ceph.noout], [["pve01 192.0.2.1"], [], false]);

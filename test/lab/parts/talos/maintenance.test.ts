@@ -21,7 +21,7 @@ describe("the maintenance of a host", () => {
   }
   const resume = () => new Resumption(rig.hosted, "pve01").run(signal, () => {});
   const changedVms = () => rig.vmStates().filter((line) => !rig.initial.includes(line));
-  const actions = () => rig.events("node.drain", "vm.shutdown", "vm.migrate", "vm.start");
+  const actions = () => rig.events("node.drain", "node.self-drain", "vm.halt", "vm.migrate", "vm.start");
   const stopped = (node: string) =>
     `${node} pve01 stopped luna orrery-maintenance-pve01 orrery-start-at-boot (no start at boot)`;
 
@@ -31,7 +31,7 @@ describe("the maintenance of a host", () => {
       "node21: pve03",
       "node11: the volume local:vm-9999-pvc-1 is on a local storage",
     ]);
-    assert.deepEqual(actions(), ["vm.migrate vm/102021", "node.drain node11", "vm.shutdown vm/102011"]);
+    assert.deepEqual(actions(), ["vm.migrate vm/102021", "node.drain node11", "vm.halt vm/102011"]);
     assert.deepEqual(changedVms(), [stopped("node11"), "node21 pve03 running luna orrery-maintenance-pve01"]);
     assert.deepEqual(await maintain(), []);
     await resume();
@@ -95,7 +95,7 @@ describe("the maintenance of a host", () => {
       progress: (message) => message === "draining node11" && rig.lab.talos.power.powerOff("vm/102013"),
     };
     await assert.rejects(maintain(false), /cannot lose node|would lose the quorum/);
-    assert.deepEqual([rig.events("vm.shutdown"), changedVms(), rig.cordoned()], [[], [], []]);
+    assert.deepEqual([rig.events("vm.halt"), changedVms(), rig.cordoned()], [[], [], []]);
   });
 
   it("shows exhausted disruption budgets, and keeps all nodes if a budget blocks one", async () => {
@@ -120,7 +120,7 @@ describe("the maintenance of a host", () => {
     const shown = (await plan(false)).steps.map((step) => step.budgets);
     assert.deepEqual(shown, [["default/closed"], undefined]);
     await assert.rejects(maintain(false), /evicting default\/web would violate a disruption budget/);
-    assert.deepEqual([rig.events("vm.shutdown"), changedVms(), rig.cordoned()], [[], [], []]);
+    assert.deepEqual([rig.events("vm.halt"), changedVms(), rig.cordoned()], [[], [], []]);
   });
 
   it("shuts a VM down whose migration fails, unless the cluster needs it", async () => {

@@ -15,16 +15,39 @@ describe("the power of VMs", () => {
   });
 
   const { signal } = new AbortController();
-  const shutDown = async (force = false) =>
+  const stopAll = async (force = false) =>
     shutDownClusters([rig.hosted], await rig.vms.inventory(), { timeoutSeconds: 60, force });
-  const powerOn = () => new PowerOn(rig.hosted).run();
+  const shutDown = async (force = false) => (await stopAll(force)).failures;
+  async function powerOn() {
+    const { failures, skipped } = await new PowerOn(rig.hosted).run();
+    return { failures, skipped };
+  }
+  /** Creates a pod that a disruption budget keeps on its node. */
+  function protectPod(nodeName: string): void {
+    const metadata = { name: "db", namespace: "default", labels: { app: "db" } };
+    const ownerReferences = [{ apiVersion: "apps/v1", kind: "ReplicaSet", name: "db", uid: "1" }];
+    const status = { phase: "Running", conditions: [{ type: "Ready", status: "True" }] };
+    const spec = { nodeName, containers: [{ name: "db", image: "db" }] };
+    rig
+      .kubernetes()
+      .create({ apiVersion: "v1", kind: "Pod", metadata: { ...metadata, ownerReferences }, spec, status });
+    const budget = { minAvailable: 1, selector: { matchLabels: { app: "db" } } };
+    rig.kubernetes().create({ apiVersion: "policy/v1", kind: "PodDisruptionBudget", metadata, spec: budget });
+  }
+  function manage(node: string) {
+    const id = `vm:${rig.vmOf(node).vmId}`;
+    rig.state.ha = { rules: {}, resources: { [id]: { state: "started" } } };
+    return () => rig.state.ha?.resources[id]?.state;
+  }
   /** Returns the order of events by role: 1 for control planes, 2 for workers. */
   const roles = (kind: string) => rig.lab.records(kind).map(({ subject }) => subject.at(-2));
   const running = () => rig.lab.talos.api.machines.all().filter(({ phase }) => phase !== "off");
 
   it("stops workers first and starts them last, without a drain", async () => {
-    assert.deepEqual(await shutDown(), []);
-    assert.deepEqual(roles("vm.shutdown"), ["2", "2", "1", "1", "1"]);
+    protectPod("node21");
+    const off = ["node11", "node12", "node13", "node21", "node22"];
+    assert.deepEqual(await stopAll(), { off, lostPower: [], failures: [] });
+    assert.deepEqual(roles("vm.halt"), ["2", "2", "1", "1", "1"]);
     assert.equal(rig.vmStates()[0], "node11 pve01 stopped luna orrery-shutdown");
     assert.deepEqual(await shutDown(), []);
     assert.deepEqual(await powerOn(), { failures: [], skipped: [] });
@@ -34,7 +57,47 @@ describe("the power of VMs", () => {
       order.slice(0, firstWorker).filter((event) => event.startsWith("node.running")).length >= 5 + 2,
       `${order}`,
     );
-    assert.deepEqual([rig.vmStates(), rig.events("node.cordon", "node.drain")], [rig.initial, []]);
+    assert.deepEqual([rig.vmStates(), rig.events("node.drain", "node.self-drain")], [rig.initial, []]);
+  });
+
+  it("stops a VM with high availability without a drain, so that it stays off", async () => {
+    protectPod("node21");
+    const haState = manage("node21");
+    const { lostPower, failures } = await stopAll();
+    assert.deepEqual([lostPower, failures, running(), haState()], [[], [], [], "stopped"]);
+    assert.deepEqual(rig.events("vm.shutdown", "vm.start", "node.self-drain"), ["vm.shutdown vm/102021"]);
+  });
+
+  it("names the VMs that have lost their power", async () => {
+    const { power } = rig.lab.talos;
+    // Proxmox VE must ask the guest agent of the one, and the other hangs.
+    protectPod("node21");
+    rig.hosted.cluster.nodes = rig.hosted.cluster.nodes.map((node) =>
+      node.name === "node21" ? { ...node, address: "192.0.2.1" } : node,
+    );
+    const { onHalt } = power;
+    power.onHalt = (key) => key === "vm/102022" || onHalt?.(key);
+    const { off, lostPower, failures } = await stopAll();
+    assert.deepEqual([off.length, lostPower, failures], [5, ["node21", "node22"], []]);
+    assert.deepEqual(rig.events("vm.stop").sort(), ["vm.stop vm/102021", "vm.stop vm/102022"]);
+    assert.match(rig.logged.join("\n"), /Proxmox VE shuts node21 down, and Talos may drain it first: talosctl/);
+  });
+
+  it("starts a VM that high availability has given up", async () => {
+    const haState = manage("node21");
+    await shutDown();
+    rig.vmOf("node21").hasHaError = true;
+    assert.deepEqual([(await powerOn()).failures, rig.vmStates(), haState()], [[], rig.initial, "started"]);
+  });
+
+  it("does not take a node for healthy that Talos keeps cordoned", async () => {
+    await shutDown();
+    rig.kubernetes().state.cordonedByTalos = { node22: Number.POSITIVE_INFINITY };
+    const { failures } = await powerOn();
+    assert.match(
+      JSON.stringify(failures),
+      /^\[{"node":"node22","error":"[^"]*Talos has not uncordoned node22[^"]*"}\]$/,
+    );
   });
 
   it("waits for no other run only if it is forced", async () => {
@@ -49,9 +112,8 @@ describe("the power of VMs", () => {
     rig.vmOf("node21").lock = "backup";
     rig.state.offlineHosts = ["pve03"];
     assert.deepEqual([await shutDown(), running()], [[], []]);
-    assert.deepEqual(roles("vm.shutdown"), ["2", "1", "1"]);
-    const [failure] = await shutDownClusters([rig.hosted], undefined, { timeoutSeconds: 60, force: false });
-    assert.deepEqual(failure, { node: "node21", error: "neither Proxmox VE nor the node answers" });
+    const { failures } = await shutDownClusters([rig.hosted], undefined, { timeoutSeconds: 60, force: false });
+    assert.deepEqual(failures[0], { node: "node11", error: "neither Proxmox VE nor the node answers" });
   });
 
   it("starts a cluster although a host stays off", async () => {
@@ -96,7 +158,7 @@ describe("the power of VMs", () => {
     assert.match(withoutAgent ?? "", /\(agent, memory\), and `up` leaves the VM running/);
     const restarts = { vms: rig.vms, vmOf: rig.vmOf };
     await Reboot.onRequest({ ...rig.hosted, endpoint: "", restarts }, ["node22"]);
-    assert.deepEqual(rig.events("node.drain", "vm.shutdown", "vm.start", "node.uncordon"), [
+    assert.deepEqual(rig.events("node.drain", "node.self-drain", "vm.shutdown", "vm.start", "node.uncordon"), [
       ...["node.drain node22", "vm.shutdown vm/102022", "vm.start vm/102022", "node.uncordon node22"],
     ]);
     assert.deepEqual(await found(), [own, foreign]);

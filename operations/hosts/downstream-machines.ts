@@ -1,0 +1,131 @@
+/**
+ * The VMs that a management cluster has created with Cluster API. No state lists them, so they are found by their IDs and
+ * tags. The provider follows a VM that migrates, and never starts one again. Cluster API replaces a worker that stays off.
+ * Source: github.com/ionos-cloud/cluster-api-provider-proxmox, v0.9.0: find.go, power.go and ip.go (the tag with the
+ * address) in internal/service/vmservice.
+ */
+import { orrery } from "../../config/command-name.ts";
+import { messageOf } from "../../facts/message.ts";
+import { managementIdOf } from "../../machines/proxmox/cluster-api.ts";
+import type { Inventory, ListedGuest } from "../../machines/proxmox/vm-inventory.ts";
+import type { ClusterTools } from "../clients/cluster-tools.ts";
+import { readObject } from "../clients/kubectl.ts";
+import type { Control, Step } from "./evacuation.ts";
+import { type HostedCluster, type PlacedNode, placedNodes } from "./hosted-cluster.ts";
+import type { MigrationTargets } from "./migration-target.ts";
+
+export interface DownstreamMachine extends PlacedNode {
+  /** Name of its downstream cluster. */
+  cluster: string;
+}
+
+/** Returns the role of a VM that has the ID and the tags of a downstream machine. */
+export function downstreamRoleOf({ isVm, vmId, tags }: ListedGuest): "controlplane" | "worker" | undefined {
+  // A clone keeps the tags of its template.
+  const isClone = isVm && tags.some((tag) => tag.startsWith("orrery-template"));
+  if (!isClone || managementIdOf(vmId) === undefined) return undefined;
+  if (tags.includes("control-plane")) return "controlplane";
+  return tags.includes("workers") ? "worker" : undefined;
+}
+
+export function downstreamMachines(hosted: HostedCluster, inventory: Inventory): DownstreamMachine[] {
+  const { management } = hosted;
+  if (!management) return [];
+  const own = placedNodes(hosted, inventory).map(({ vm }) => vm.vmId);
+  return inventory.guests.flatMap((vm) => {
+    const role = downstreamRoleOf(vm);
+    if (!role || managementIdOf(vm.vmId) !== management.id || own.includes(vm.vmId)) return [];
+    const { name = `VM ${vm.vmId}`, vmId, tags } = vm;
+    const cluster = tags.filter((tag) => name.startsWith(`${tag}-`)).sort((a, b) => b.length - a.length)[0] ?? "";
+    const address = tags.flatMap((tag) => /^ip_net0_(.+)/.exec(tag)?.[1] ?? [])[0] ?? "";
+    return { cluster, vm, node: { name, role, address, vmId, hosts: management.hosts } };
+  });
+}
+
+/** Reads a file with the credentials of a downstream cluster from its management cluster. */
+export function readCredentials(management: ClusterTools, cluster: string, file: "kubeconfig" | "talosconfig") {
+  return management.use(async ({ kubectl }) => {
+    const place = ["secret", `${cluster}-${file}`, "--namespace", cluster];
+    const secret = await readObject<{ data?: Record<string, string> }>((await kubectl()).kubectl, ...place);
+    const text = secret?.data?.[file === "kubeconfig" ? "value" : file];
+    if (!text) throw new Error(`the downstream cluster ${cluster} has no ${file}`);
+    return Buffer.from(text, "base64").toString();
+  });
+}
+
+/** Returns the error of a request for a downstream machine, with a hint if the token may not change it. */
+export function explainRefusal(error: unknown): string {
+  const hint = "give the API token the role OrreryVMs on the pool of the downstream clusters, see docs/privileges.md";
+  return /: 403 /.test(messageOf(error)) ? `${messageOf(error)}; ${hint}` : messageOf(error);
+}
+
+/** Migrates downstream machines off a host, and back. None is shut down, because Cluster API would replace it. */
+export class DownstreamMoves {
+  private readonly hosted: HostedCluster;
+  private readonly host: string;
+  private readonly steps: (Step & { target: string })[] = [];
+
+  constructor(hosted: HostedCluster, host: string) {
+    this.hosted = hosted;
+    this.host = host;
+  }
+
+  /** Changes nothing. @param targets undefined if no VM may migrate */
+  async plan(inventory: Inventory, targets?: MigrationTargets): Promise<{ steps: Step[]; problems: string[] }> {
+    const { vms, cluster: management } = this.hosted;
+    const all = downstreamMachines(this.hosted, inventory);
+    const problems: string[] = [];
+    for (const each of all.filter(({ vm }) => vm.host === this.host)) {
+      const { cluster, node, vm } = each;
+      if (vm.maintainedHost && vm.maintainedHost !== this.host) {
+        const resume = orrery(`resume ${vm.maintainedHost}`);
+        problems.push(`${node.name} is there because ${vm.maintainedHost} is in maintenance; run \`${resume}\` first`);
+      } else if (vm.lock) {
+        problems.push(`the VM of ${node.name} is locked (${vm.lock}); wait until that task has ended`);
+      } else if (await vms.isRunning(vm)) {
+        const avoided = all
+          .filter((other) => other.cluster === cluster && other.node.role === node.role)
+          .map((other) => this.steps.find(({ vmId }) => vmId === other.vm.vmId)?.target ?? other.vm.host);
+        const chosen = await targets?.choose(each, avoided).catch((error: unknown) => {
+          throw new Error(explainRefusal(error));
+        });
+        if (chosen?.target) this.steps.push({ cluster, node: node.name, vmId: vm.vmId, target: chosen.target });
+        else {
+          const outage = `to accept an outage, run \`${orrery(`shutdown ${management.name}`)}\` first`;
+          const reason = chosen?.reason ?? "migration is disabled";
+          problems.push(`${node.name} of the downstream cluster ${cluster} cannot migrate (${reason}); ${outage}`);
+        }
+      }
+    }
+    return { steps: this.steps, problems };
+  }
+
+  async leave({ signal, done }: Control): Promise<void> {
+    const { vms, log } = this.hosted;
+    for (const step of this.steps) {
+      signal.throwIfAborted();
+      const vm = await vms.locate(step);
+      if (vm.host === this.host) {
+        log(`migrating ${step.node} to ${step.target}`);
+        await vms.markMaintenance(vm, this.host, false);
+        await vms.migrate(vm, step.target);
+      }
+      done(step);
+    }
+  }
+
+  async return(signal: AbortSignal, done: (node: string) => void): Promise<void> {
+    const { vms, log, management } = this.hosted;
+    if (!management) return;
+    const all = downstreamMachines(this.hosted, await vms.inventory());
+    for (const { node, vm } of all.filter((each) => each.vm.maintainedHost === this.host)) {
+      signal.throwIfAborted();
+      if (vm.host !== this.host) {
+        log(`migrating ${node.name} back to ${this.host}`);
+        await vms.migrate(vm, this.host);
+      }
+      await vms.unmarkMaintenance(await vms.locate(vm));
+      done(node.name);
+    }
+  }
+}

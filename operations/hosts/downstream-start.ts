@@ -1,0 +1,83 @@
+/** Starts the downstream machines of a management cluster, and waits until their clusters are healthy. */
+import { requireWithin, tryUntil } from "../../machines/wait.ts";
+import { ClusterTools } from "../clients/cluster-tools.ts";
+import { withKubectl } from "../clients/kubectl.ts";
+import { KubernetesNodes } from "../clients/kubernetes-nodes.ts";
+import { reporting } from "../health/progress.ts";
+import { type DownstreamMachine, downstreamMachines, explainRefusal, readCredentials } from "./downstream-machines.ts";
+import type { HostedCluster, HostedNode } from "./hosted-cluster.ts";
+import type { NodeFailure } from "./shutdown.ts";
+
+/** Time for which a machine that does not start delays its management cluster, in seconds. */
+const headStartSeconds = 120;
+
+type Start = (node: HostedNode, seconds: number) => Promise<void>;
+
+export class DownstreamStart {
+  private readonly hosted: HostedCluster;
+  private readonly start: Start;
+  private readonly started = new Set<number>();
+
+  /** @param start tries to start a VM for some seconds */
+  constructor(hosted: HostedCluster, start: Start) {
+    this.hosted = hosted;
+    this.start = start;
+  }
+
+  /** Never fails, because {@link finish} tries again. */
+  async begin(): Promise<void> {
+    if (!this.hosted.management) return;
+    const machines = await this.find().catch(() => []);
+    await Promise.allSettled(machines.map((machine) => this.startOnce(machine, headStartSeconds)));
+  }
+
+  /** Needs the management cluster, which has the credentials. */
+  async finish(): Promise<{ healthy: string[]; failures: NodeFailure[] }> {
+    const { management, cluster: own, healthTimeoutSeconds } = this.hosted;
+    if (!management) return { healthy: [], failures: [] };
+    const failures: NodeFailure[] = [];
+    const fail = (node: string) => (error: unknown) => void failures.push({ node, error: explainRefusal(error) });
+    const found = (await this.find().catch(fail(`downstream machines of ${own.name}`))) ?? [];
+    await Promise.all(found.map((each) => this.startOnce(each, healthTimeoutSeconds).catch(fail(each.node.name))));
+    const hasStarted = ({ node, vm }: DownstreamMachine) =>
+      vm.maintainedHost !== vm.host && !failures.some((failure) => failure.node === node.name);
+    const waits = [...Map.groupBy(found.filter(hasStarted), ({ cluster }) => cluster)].map(([cluster, machines]) =>
+      this.waitFor(cluster, machines).catch((error: unknown) => machines.map(({ node }) => fail(node.name)(error))),
+    );
+    await Promise.all(waits);
+    return { healthy: found.filter(hasStarted).map(({ node }) => node.name), failures };
+  }
+
+  /** The hosts can still be starting. */
+  private async find(): Promise<DownstreamMachine[]> {
+    let machines: DownstreamMachine[] = [];
+    await requireWithin(this.hosted.healthTimeoutSeconds, async () => {
+      machines = downstreamMachines(this.hosted, await this.hosted.vms.inventory());
+    });
+    return machines;
+  }
+
+  private async startOnce({ node, vm }: DownstreamMachine, seconds: number): Promise<void> {
+    if (this.started.has(vm.vmId)) return;
+    await this.start(node, seconds);
+    this.started.add(vm.vmId);
+  }
+
+  /** Counts the nodes, whose names can differ from those of their VMs. Cluster API can delete a machine meanwhile. */
+  private async waitFor(cluster: string, machines: DownstreamMachine[]): Promise<void> {
+    const { vms, progress, healthTimeoutSeconds } = this.hosted;
+    const management = new ClusterTools(this.hosted.cluster);
+    const check = reporting(`waiting for cluster ${cluster}`, progress, async () => {
+      const { guests } = await vms.inventory();
+      const wanted = machines.filter(({ vm }) => guests.some(({ vmId }) => vmId === vm.vmId)).length;
+      const kubeconfig = await readCredentials(management, cluster, "kubeconfig");
+      const nodes = await withKubectl(kubeconfig, "cannot read its nodes", (kubectl) =>
+        new KubernetesNodes(kubectl).nodes(),
+      );
+      const ready = nodes.filter((node) => node.ready && !node.cordonedByTalos).length;
+      return ready >= wanted ? [] : [`${ready} of ${wanted} nodes are ready`];
+    });
+    const [problem] = await tryUntil(check, healthTimeoutSeconds);
+    if (problem) throw new Error(`cluster ${cluster} is not healthy after ${healthTimeoutSeconds} seconds: ${problem}`);
+  }
+}

@@ -1,0 +1,85 @@
+/**
+ * Stops a node without a drain. Proxmox VE prefers the guest agent for a shutdown, and Talos then drains the node for up to
+ * five minutes before it stops any pod. Only a forced request and the power button skip that. A later request replaces an
+ * earlier one, so a node only gets one.
+ * Source: github.com/siderolabs/talos, v1.13.9: internal/app/poweroff/main.go, and v1alpha1_sequencer.go (`Shutdown`) and
+ * v1alpha1_controller.go in internal/app/machined/pkg/runtime/v1alpha1.
+ */
+import { messageOf } from "../../facts/message.ts";
+import { isManaged, type Stop, type VmControl } from "../../machines/proxmox/vm-control.ts";
+import type { ListedGuest } from "../../machines/proxmox/vm-inventory.ts";
+import { requireWithin } from "../../machines/wait.ts";
+import type { ClusterTools } from "../clients/cluster-tools.ts";
+import type { NodeAddress, Talosctl } from "../clients/talosctl.ts";
+
+export interface StopOptions {
+  tools: Pick<ClusterTools, "use">;
+  vms: VmControl;
+  /** Time after which a VM loses its power. */
+  timeoutSeconds: number;
+  log: (message: string) => void;
+}
+
+const request = { timeoutSeconds: 30 };
+
+/** @throws Error if the VM may still run */
+export async function stopVm(node: NodeAddress, vm: ListedGuest, options: StopOptions): Promise<Stop> {
+  const { vms, timeoutSeconds, log } = options;
+  const ask = (work: (talosctl: Talosctl) => Promise<unknown>) =>
+    withTalos(node, options, work).then(
+      () => true,
+      (error: unknown) => {
+        log(`Proxmox VE shuts ${node.name} down, and Talos may drain it first: ${messageOf(error)}`);
+        return false;
+      },
+    );
+  if (await vms.isRunning(vm)) {
+    // High availability starts a VM again that has stopped itself, but cannot stop one that is locked.
+    if (isManaged(vm) && !vm.lock) await ask((talosctl) => preferPowerButton(node, talosctl, vms));
+    else if (await ask((talosctl) => forceShutdown(node, talosctl))) {
+      if (!(await vms.hasStoppedWithin(vm, timeoutSeconds))) {
+        await vms.cutPower(vm);
+        return "lost power";
+      }
+    }
+  }
+  return vms.shutdown(vm, timeoutSeconds);
+}
+
+/** Stops a machine without Proxmox VE. Returns false if it does not answer. */
+export function stopWithTalos(node: NodeAddress, options: StopOptions): Promise<boolean> {
+  const { timeoutSeconds } = options;
+  return withTalos(node, options, async (talosctl) => {
+    const stage = () =>
+      talosctl.machineStatus(node).then(
+        (status) => status.stage,
+        () => undefined,
+      );
+    if ((await stage()) === undefined) return false;
+    await forceShutdown(node, talosctl);
+    await requireWithin(timeoutSeconds, async () => ((await stage()) ? ["it is still running"] : []));
+    return true;
+  });
+}
+
+/** Stops the guest agent until the next boot, so that Proxmox VE presses the power button instead. */
+export async function preferPowerButton(node: NodeAddress, talosctl: Talosctl, vms: VmControl): Promise<void> {
+  if (!(await vms.detectsStoppedAgent())) return;
+  await talosctl.call(node, ["service", "ext-qemu-guest-agent", "stop"], request).catch((error: unknown) => {
+    if (!/not defined/.test(messageOf(error))) throw error;
+  });
+}
+
+export function describePowerLoss(timeoutSeconds: number): string {
+  return `lost power, because the shutdown did not end within ${timeoutSeconds} seconds`;
+}
+
+/** Without an address, `talosctl` would ask the nodes of its configuration. */
+async function withTalos<T>(node: NodeAddress, { tools }: StopOptions, work: (talosctl: Talosctl) => Promise<T>) {
+  if (node.address === "") throw new Error(`the address of ${node.name} is unknown`);
+  return tools.use(({ talosctl }) => work(talosctl));
+}
+
+function forceShutdown(node: NodeAddress, talosctl: Talosctl): Promise<unknown> {
+  return talosctl.call(node, ["shutdown", "--force", "--wait=false"], request);
+}

@@ -1,0 +1,80 @@
+/** VMs of Orrery that no state lists: after a killed `up`, without a readable state, or of a stack that is unknown here. */
+import { isNodeDescription } from "../../machines/proxmox/vm-arguments.ts";
+import type { VmControl } from "../../machines/proxmox/vm-control.ts";
+import type { Inventory, ListedGuest } from "../../machines/proxmox/vm-inventory.ts";
+import { downstreamMachines, downstreamRoleOf } from "./downstream-machines.ts";
+import { type HostedCluster, type HostedNode, type PlacedNode, placedNodes } from "./hosted-cluster.ts";
+
+export interface StrayVm {
+  vm: ListedGuest;
+  /** Tag of the cluster that its description names. @default unknown */
+  cluster?: string;
+  /** Address of its cloud-init drive. @default unknown */
+  address?: string;
+}
+
+/** Returns the nodes of the clusters that have a VM, and their downstream machines. */
+export function accountedVms(clusters: readonly HostedCluster[], inventory: Inventory): PlacedNode[] {
+  return clusters.flatMap((each) => [...placedNodes(each, inventory), ...downstreamMachines(each, inventory)]);
+}
+
+/** Other tools use the same tags, so the description of a node's VM decides if it can be read. */
+export async function findStrayVms(
+  clusters: readonly HostedCluster[],
+  inventory: Inventory,
+  vms: VmControl,
+): Promise<StrayVm[]> {
+  const accounted = new Set(accountedVms(clusters, inventory).map(({ vm }) => vm.vmId));
+  const isOffline = (host: string) => inventory.hosts.some(({ name, status }) => name === host && status === "offline");
+  const candidates = inventory.guests.filter(
+    ({ vmId, isVm, host }) => isVm && !accounted.has(vmId) && !isOffline(host),
+  );
+  const found = candidates.map(async (vm): Promise<StrayVm[]> => {
+    if (downstreamRoleOf(vm)) return [{ vm }];
+    if (!vm.tags.includes("talos") || !roleOf(vm)) return [];
+    const config = await vms.config(vm).catch(() => undefined);
+    if (!config) return [{ vm }];
+    const description = String(config.description ?? "");
+    if (!isNodeDescription(description)) return [];
+    const [, cluster] = / of cluster ([\w-]+)/.exec(description) ?? [];
+    const [, address] = /\bip6?=([\da-f.:]+)\//.exec(String(config.ipconfig0)) ?? [];
+    return [{ vm, cluster, address }];
+  });
+  return (await Promise.all(found)).flat();
+}
+
+/** A VM whose state is unknown counts as running. @param host @default all */
+export async function runningStrays(
+  clusters: readonly HostedCluster[],
+  inventory: Inventory,
+  vms: VmControl,
+  host?: string,
+): Promise<StrayVm[]> {
+  const strays = (await findStrayVms(clusters, inventory, vms)).filter(({ vm }) => vm.host === (host ?? vm.host));
+  const runs = await Promise.all(strays.map(({ vm }) => vms.isRunning(vm).catch(() => vm.status !== "stopped")));
+  return strays.filter((_, index) => runs[index]);
+}
+
+/**
+ * Returns the stray VMs that are nodes of a cluster.
+ * @param id of the cluster, which tells it from a namesake of another site; undefined if only the VMs tell it
+ */
+export function adoptedNodes(strays: readonly StrayVm[], tag: string, id: number | undefined): HostedNode[] {
+  const named = strays.filter(({ cluster }) => cluster === tag);
+  const idOf = ({ vmId }: ListedGuest) => Math.floor(vmId / 1000);
+  if (id === undefined && new Set(named.map(({ vm }) => idOf(vm))).size > 1) return [];
+  return named.flatMap(({ vm, address = "" }) => {
+    const role = roleOf(vm);
+    if (!role || !vm.name || idOf(vm) !== (id ?? idOf(vm))) return [];
+    return { name: vm.name, role, address, vmId: vm.vmId };
+  });
+}
+
+export function describeStray({ vm, cluster }: StrayVm): string {
+  const origin = cluster ? `a node of cluster ${cluster}` : "a machine of Orrery";
+  return `VM ${vm.vmId} on ${vm.host} is ${origin}, but no stack that can be read here has it`;
+}
+
+function roleOf({ tags }: ListedGuest): HostedNode["role"] | undefined {
+  return (["controlplane", "worker"] as const).find((role) => tags.includes(role));
+}
