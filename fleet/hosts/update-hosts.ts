@@ -1,18 +1,19 @@
 /** `update-hosts`. */
 import { orrery } from "../../config/command-name.ts";
+import { ConfigError } from "../../config/problems.ts";
 import { messageOf } from "../../facts/message.ts";
 import type { VmControl } from "../../machines/proxmox/vm-control.ts";
 import { type HostPlan, HostUpdate, otherMaintenance } from "../../operations/hosts/host-update.ts";
 import type { HostedCluster } from "../../operations/hosts/hosted-cluster.ts";
 import type { OtherGuest } from "../../operations/hosts/maintenance.ts";
-import { isBadInput, type ProjectRequest } from "../command-line/arguments.ts";
+import { isBadInput, type ProjectRequest, UsageError } from "../command-line/arguments.ts";
 import type { Terminal } from "../command-line/terminal.ts";
 import { requireMaintainable } from "../conditions/host-checks.ts";
 import { foldersOf, projectFolder } from "../project/folders.ts";
-import { select } from "../run/stack-selection.ts";
 import { requireKnown, withClusters } from "./hosted-clusters.ts";
 import { describeGuests, describeSteps } from "./maintenance.ts";
 import { UpdateRound } from "./update-round.ts";
+import { usableFiles } from "./usable-files.ts";
 
 export interface UpdateRequest extends ProjectRequest {
   /** In the order of their updates. @default all of the stack files */
@@ -73,12 +74,15 @@ class Updates {
   async run(): Promise<UpdateOutcome> {
     const { request, outcome } = this;
     const { lab, hosts: named = [], dryRun, confirm } = request;
-    const project = projectFolder(request);
-    const known = Object.keys(select(project, { verb: "status", stacks: [], lab }).files.shared.proxmox.hosts);
+    const folders = foldersOf(projectFolder(request), lab);
+    const { shared, problems } = usableFiles(folders);
+    if (!shared) throw new ConfigError(problems);
+    const known = Object.keys(shared.proxmox.hosts);
+    if (known.length === 0) throw new UsageError("Pulumi.shared.yaml has no hosts in proxmox.hosts");
     for (const host of named) requireKnown("host", host, known);
     const hosts = [...new Set(named.length > 0 ? named : known)];
     try {
-      this.round = new UpdateRound(foldersOf(project, lab).root, request.startOver === true);
+      this.round = new UpdateRound(folders.root, request.startOver === true);
       outcome.skipped = hosts.filter((host) => this.round.finished.includes(host));
       outcome.remaining = hosts.filter((host) => !outcome.skipped.includes(host));
       if (outcome.skipped.length > 0) {

@@ -9,6 +9,7 @@ import { type Baseline, HostHealth } from "./host-health.ts";
 import type { HostedCluster } from "./hosted-cluster.ts";
 import { type OtherGuest, otherGuests, planMaintenance } from "./maintenance.ts";
 import { Resumption } from "./resumption.ts";
+import { accountedVms } from "./stray-vms.ts";
 
 /** Progress of a host, from which a later run continues. */
 export interface HostProgress {
@@ -117,12 +118,9 @@ export class HostUpdate {
   private async runCommand(progress: HostProgress): Promise<void> {
     const { journal, signal, log } = this.options;
     const { host, health } = this;
-    const isReady = async () => [...(await health.objections()).problems, ...(await health.taskReasons())];
-    await this.waitFor("cannot reboot", isReady);
-    await (await this.maintenance()).run({ signal, done: () => {} });
-    // Emptying a host can take hours.
-    await this.waitFor("cannot reboot", isReady);
-    await this.requireEmpty();
+    // Emptying a host can take hours. The second pass repeats the checks, and finds what has changed meanwhile.
+    await this.empty();
+    await this.empty();
     if (progress.baseline.ceph && !(await health.ceph.hasNoout()) && (await health.ceph.canSetFlags())) {
       log("setting Ceph's flag noout");
       journal.ownsNoout = true;
@@ -138,13 +136,21 @@ export class HostUpdate {
     this.advance(progress, { phase: "reboot", command: { startedMs, code } });
   }
 
-  /** Another run, or high availability, can have used the time of the last wait. */
-  private async requireEmpty(): Promise<void> {
-    const { clusters, vms } = this.options;
-    const other = (await vms.inventory()).guests.find(({ maintainedHost: host }) => host && host !== this.host);
+  private async empty(): Promise<void> {
+    const { clusters, vms, signal } = this.options;
+    const { host, health } = this;
+    await this.waitFor("cannot reboot", async () => [
+      ...(await health.objections()).problems,
+      ...(await health.taskReasons()),
+    ]);
+    const inventory = await vms.inventory();
+    const other = inventory.guests.find(({ maintainedHost }) => maintainedHost && maintainedHost !== host);
     if (other) throw new Error(otherMaintenance(other.maintainedHost as string));
-    const [step] = (await planMaintenance(this.host, clusters, vms, false)).steps;
-    if (step) throw new Error(`${step.node} now runs on ${this.host}`);
+    await (await this.maintenance()).run({ signal, done: () => {} });
+    // Otherwise each reboot would start a part of a cluster that is shut down.
+    for (const { vm } of accountedVms(clusters, await vms.inventory())) {
+      if (vm.host === host && vm.isShutDown) await vms.markMaintenance(vm, host, true);
+    }
   }
 
   private async waitForReboot(progress: HostProgress): Promise<void> {

@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
-import { cpSync, existsSync, readFileSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { hostname } from "node:os";
 import { join } from "node:path";
 import { maintainHost, resumeHost } from "../../../fleet/hosts/maintenance.ts";
+import { powerOn, shutDown } from "../../../fleet/hosts/power.ts";
 import { type UpdateRequest, updateHosts } from "../../../fleet/hosts/update-hosts.ts";
 import { runCommand } from "../support/command-line.ts";
 import { silent, TestSite } from "../support/site.ts";
@@ -85,6 +86,17 @@ describe("update-hosts in the lab", () => {
     assert.match((await update()).error ?? "", /^process \d+ is updating the hosts/);
     editRound({ holder: undefined, startedAt: new Date(Date.now() - 30 * 86_400_000).toISOString() });
     assert.deepEqual(await skipped(), []);
+  });
+
+  it("leaves a cluster off that is shut down, even if a stack file has a typo", async () => {
+    assert.equal((await shutDown(place, terminal)).ok, true);
+    const [off, mark] = [places(), site.mark()];
+    writeFileSync(join(site.folder, "Pulumi.y.yaml"), "config: { orrery:cluster: { idd: 1 } }");
+    const { error } = await update({ noMigration: true, startOver: true });
+    rmSync(join(site.folder, "Pulumi.y.yaml"));
+    assert.deepEqual([error, commands, places(), site.recordsSince(mark, "vm.start")], [undefined, all, off, []]);
+    assert.equal((await powerOn(place, terminal)).ok, true);
+    assert.deepEqual([places(), vms().filter(({ config }) => !config.onBoot)], [initial, []]);
   });
 
   it("begins with a host that is in maintenance, and runs no command of the user in the lab", async () => {
