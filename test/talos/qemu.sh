@@ -28,7 +28,11 @@ has_link() { ip link show dev "$1" >/dev/null 2>&1; }
 has_kvm() { [[ -w /dev/kvm ]] && grep -qwE 'vmx|svm' /proc/cpuinfo; }
 
 # Checks the process of a PID file. Its arguments contain that file, unless another process has the ID now.
-is_running() { [[ -s $1 ]] && grep -qsF -- "$1" "/proc/$(<"$1")/cmdline"; }
+# A process that ends can delete the file at any time.
+is_running() {
+  local pid
+  pid=$(cat "$1" 2>/dev/null) && [[ -n $pid ]] && grep -qsF -- "$1" "/proc/$pid/cmdline"
+}
 
 terminate() {
   if is_running "$1"; then kill "$(<"$1")"; fi

@@ -24,6 +24,7 @@ const releases = [
   },
   { commit: "87616047", deleted: secondOwner },
   { commit: "009051c7", deleted: secondOwner },
+  { commit: "28cedeac", deleted: [] },
 ];
 
 /** Sets the clock of this process to another time, from which it continues. Returns a function that restores it. */
