@@ -10,7 +10,7 @@ import { documentsOf } from "../configuration/configuration-diff.ts";
 import { controlPlanesOf, type GateNode, queryControlPlanes, waitsForNetwork } from "./health.ts";
 
 /** Timeouts of an `up`, in seconds. */
-interface Timeouts {
+export interface Timeouts {
   /** For a machine to respond. A machine that is off is ignored. */
   answer: number;
   /** The same for a machine that this run has created. */

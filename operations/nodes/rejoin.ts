@@ -24,6 +24,7 @@ import {
   readMembership,
   remedyFor,
   stageOf,
+  type Timeouts,
 } from "../health/absence.ts";
 import { controlPlanesOf, type GateNode, quorumReasons, readEtcdHealth } from "../health/health.ts";
 import { nodeReasons } from "../health/node-health.ts";
@@ -109,7 +110,7 @@ export class Rejoin extends Operation<RejoinOptions> {
         return (await Promise.all([this.lostControlPlanes(tools), ...cluster.nodes.map(idle)])).flat();
       }
       const absent = possiblyAbsent(cluster.nodes, membership, created).map(async (node) => {
-        const remedy = await remedyFor(node, membership, created, tools, noWait).catch(() => undefined);
+        const remedy = await this.remedy(node, membership, tools, noWait).catch(() => undefined);
         return remedy ? [{ node, remedy }] : idle(node);
       });
       const owing = owingReboot(cluster.nodes, membership.nodes).map((node): Absence => ({ node, remedy: "finish" }));
@@ -125,10 +126,12 @@ export class Rejoin extends Operation<RejoinOptions> {
     const { cluster, created, healthTimeoutSeconds, log } = this.options;
     const membership = await this.membership(tools);
     if (!membership) return undefined;
-    const timeouts = { boot: healthTimeoutSeconds, answer: answerSeconds, registration: 2 * answerSeconds };
+    // After a boot, a kubelet on a slow machine registers its node minutes after Talos is running.
+    const registration = cluster.isNew ? 0 : Math.max(2 * answerSeconds, healthTimeoutSeconds / 6);
+    const timeouts = { boot: healthTimeoutSeconds, answer: answerSeconds, registration };
     for (const node of possiblyAbsent(cluster.nodes, membership, created)) {
       if (!isWanted(node, membership)) continue;
-      const find = () => remedyFor(node, membership, created, tools, timeouts);
+      const find = () => this.remedy(node, membership, tools, timeouts);
       const remedy = (await find()) ?? ((await this.bootIfIdle(node, tools)) ? await find() : undefined);
       if (!remedy) continue;
       if (remedy === "wipe" || remedy === "wipe-etcd")
@@ -136,6 +139,8 @@ export class Rejoin extends Operation<RejoinOptions> {
       await this.options.beforeRepair?.();
       // The node can be absent because of another run.
       await this.options.lock?.hold();
+      // The lock can take a minute, in which the node can have arrived.
+      if (remedy === "reboot" && !(await this.remedy(node, membership, tools, noWait))) continue;
       log(describeAbsence({ node, remedy }, cluster.name));
       try {
         if (remedy === "configure") await this.configure(node, membership, tools);
@@ -151,6 +156,13 @@ export class Rejoin extends Operation<RejoinOptions> {
       }
     }
     return membership;
+  }
+
+  /** No node can have left a new cluster. Its kubelets have waited for the API server, and can take minutes to try again. */
+  private async remedy(node: GateNode, membership: Membership, tools: Tools, timeouts: Timeouts) {
+    const { cluster, created } = this.options;
+    const remedy = await remedyFor(node, membership, created, tools, timeouts);
+    return cluster.isNew && remedy === "reboot" ? undefined : remedy;
   }
 
   /** Returns the cluster's members; undefined if it is not available and nothing can be done about it. */

@@ -30,7 +30,7 @@ describe("nodes outside their cluster", () => {
   });
   afterEach(() => tools.close());
 
-  function rejoin(created: Partial<Created> = {}, isNew = false, nodes = [plane, worker]): Rejoin {
+  function rejoin(created: Partial<Created> = {}, isNew = false, nodes = [plane, worker], more = {}): Rejoin {
     const talosconfig = async () => "talosconfig-secret";
     return new Rejoin({
       cluster: { name: "sol", talos: "v1.11.5", nodes, isNew, talosconfig },
@@ -38,6 +38,7 @@ describe("nodes outside their cluster", () => {
       healthTimeoutSeconds: 15,
       created: { machines: new Set(), configurations: new Set(), ...created },
       log: (message) => void logged.push(message),
+      ...more,
     });
   }
 
@@ -93,6 +94,20 @@ describe("nodes outside their cluster", () => {
     empty(worker.address);
     await rejoin({ machines: new Set(["solwk01"]), configurations: new Set(["solwk01"]) }).run();
     assert.deepEqual(tools.calls(changes), []);
+  });
+
+  it("waits for the kubelets of a new cluster instead of rebooting their nodes", async () => {
+    tools.answer("cluster", "get nodes -o json", JSON.stringify({ items: [] }));
+    assert.deepEqual(await rejoin({}, true).preview(), []);
+    await assert.rejects(rejoin({}, true).run(), /solcp01: it has not joined yet\n {2}solwk01: it has not joined yet/);
+    assert.deepEqual(tools.calls(changes), []);
+  });
+
+  it("does not reboot a node that has registered while the run waited for the lock", async () => {
+    tools.answer("cluster", "get nodes -o json", JSON.stringify({ items: [] }));
+    await rejoin({}, false, undefined, { lock: { hold: async () => kubernetes({}) } }).run();
+    assert.deepEqual(tools.calls(changes), []);
+    assert.deepEqual(logged, []);
   });
 
   it("reports errors without a stack trace", async () => {
