@@ -106,6 +106,7 @@ export class TalosCluster extends pulumi.ComponentResource {
       isMachineReplaced: (node) => this.machines.has(node) && !guard.registered.has(node),
     });
     this.createMachines(args, secrets, hooks.machine, guard);
+    const haRules = protectVms(args, this.machines, this);
     this.configureNodes(args, secrets, configurations, hooks);
     const bootstrap = this.bootstrap(args, hooks);
 
@@ -116,7 +117,7 @@ export class TalosCluster extends pulumi.ComponentResource {
     this.isUpgraded = () => hooks.isUpgraded();
     this.upgradeTimes = () => hooks.upgradeTimes;
     // A preview changes no nodes, so it can already ask them while resources are planned.
-    const changing = pulumi.runtime.isDryRun() ? [] : [...this.configured.values(), bootstrap];
+    const changing = pulumi.runtime.isDryRun() ? [] : [...this.configured.values(), bootstrap, ...haRules];
     const changed = Promise.all(changing.map(({ urn }) => whenKnown(urn))).then(() => hooks.endRollout());
     this.settle = async () => {
       try {
@@ -201,7 +202,6 @@ export class TalosCluster extends pulumi.ComponentResource {
       machine.urn.apply(() => guard.registered.add(node.name));
       this.machines.set(node.name, machine);
     }
-    protectVms(args, this.machines, this);
   }
 
   private configureNodes(

@@ -213,6 +213,8 @@ export interface DeployedNode {
   /** Whether the node has left the cluster, and its VM gets an empty system disk before it starts. */
   isEmptied?: boolean;
   hasAgent?: boolean;
+  /** Settings of its resource for high availability, as text. @default it has none */
+  haSettings?: string;
   disks?: VmPlan["disks"];
   /** Interface of a missing disk at which a refresh has read the volume of a pod. @default none */
   takenDisk?: string;

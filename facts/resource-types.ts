@@ -24,6 +24,7 @@ export const types = {
   kubeconfig: "talos:cluster/kubeconfig:Kubeconfig",
   schematic: "talos:imageFactory/schematic:Schematic",
 
+  haResource: "proxmoxve:index/haresource:Haresource",
   vm: "proxmoxve:index/vmLegacy:VmLegacy",
   uploadedFile: "proxmoxve:index/fileLegacy:FileLegacy",
   downloadedFile: "proxmoxve:download/file:File",

@@ -2,7 +2,8 @@
  * Finds the pending changes of other users, which an apply of the SDN commits too. Its reload also replaces
  * `/etc/network/interfaces` of every host with the pending file.
  * Sources: github.com/proxmox/pve-network, 1.3.0: src/PVE/Network/SDN.pm (`commit_config`, `pending_config`) and
- * src/PVE/API2/Network/SDN/Fabrics.pm; pve-manager, 9.2.11: PVE/API2/Network.pm (`index`, `reload_network_config`).
+ * src/PVE/API2/Network/SDN/Fabrics.pm; from later versions, PrefixLists.pm and RouteMaps.pm in that folder; pve-manager,
+ * 9.2.11: PVE/API2/Network.pm (`index`, `reload_network_config`) and www/manager6/sdn/RouteMapPanel.js.
  */
 import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
 
@@ -17,12 +18,13 @@ type Kind = "controller" | "zone" | "vnet" | "subnet";
  * @param own names of the program's zone and controller. All VNets in the zone count as its own
  */
 export async function foreignChanges(api: Api, own: readonly string[]): Promise<string | undefined> {
-  const [objects, fabrics, hosts] = await Promise.all([
+  const [objects, fabrics, filters, hosts] = await Promise.all([
     changedObjects(api, own),
     changedFabrics(api),
+    changedFilters(api),
     changedHosts(api),
   ]);
-  const pending = [...objects, ...fabrics, ...hosts.map((host) => `interfaces of ${host}`)];
+  const pending = [...objects, ...fabrics, ...filters, ...hosts.map((host) => `interfaces of ${host}`)];
   if (pending.length === 0) return undefined;
   const places = [
     ...(pending.length > hosts.length ? ["Datacenter > SDN"] : []),
@@ -53,15 +55,29 @@ async function changedObjects(api: Api, own: readonly string[]): Promise<string[
 
 async function changedFabrics(api: Api): Promise<string[]> {
   type All = Partial<Record<"fabrics" | "nodes", Listed<"id" | "fabric_id">[]>>;
-  const { fabrics = [], nodes = [] } = await api
-    .call<All>("GET", "/cluster/sdn/fabrics/all?pending=1")
-    .catch((error: Error): All => {
-      // Proxmox VE 8 has no fabrics.
-      if (/: 501 /.test(error.message)) return {};
-      throw error;
-    });
+  const { fabrics = [], nodes = [] } = await listIfKnown<All>(api, "fabrics/all", {});
   const changed = [...fabrics, ...nodes].filter(({ state }) => state).map((each) => ({ ...each.pending, ...each }));
   return [...new Set(changed.map(({ id, fabric_id }) => `fabric ${fabric_id ?? id}`))].sort();
+}
+
+async function changedFilters(api: Api): Promise<string[]> {
+  const changed = async <Key extends string>(kind: string, path: string, key: Key) => {
+    const all = await listIfKnown<Listed<Key>[]>(api, path, []);
+    return all.filter(({ state }) => state).map((each) => `${kind} ${each[key] ?? each.pending?.[key]}`);
+  };
+  const names = await Promise.all([
+    changed("prefix list", "prefix-lists", "id"),
+    changed("route map", "route-maps/entries", "route-map-id"),
+  ]);
+  return [...new Set(names.flat())].sort();
+}
+
+/** @param none result if this version of Proxmox VE does not have such objects */
+function listIfKnown<T>(api: Api, path: string, none: T): Promise<T> {
+  return api.call<T>("GET", `/cluster/sdn/${path}?pending=1`).catch((error: Error) => {
+    if (/: 501 /.test(error.message)) return none;
+    throw error;
+  });
 }
 
 /** Skips hosts that do not answer, because the reload does not reach them either. */

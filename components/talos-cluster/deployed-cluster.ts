@@ -3,6 +3,7 @@ import { withoutUndefined } from "../../catalogue/merge.ts";
 import type { ClusterFacts, Deployed, DeployedNode } from "../../facts/facts.ts";
 import { types } from "../../facts/resource-types.ts";
 import { chainOf, nameOf } from "../../facts/urn.ts";
+import { haSettings } from "../../machines/proxmox/ha-state.ts";
 import { hasEmptyEntry, isEmptied, isPodVolume } from "../../machines/proxmox/vm-changes.ts";
 import type { State } from "../../operations/hooks/read-state.ts";
 
@@ -22,6 +23,7 @@ export function nodesIn(own: StoredResource[]): Map<string, DeployedNode> {
   const nodes = new Map<string, DeployedNode>();
   for (const { name, type, outputs } of own) {
     if (type === types.vm) nodes.set(name, { ...nodes.get(name), ...nodeOf(name, outputs) });
+    if (type === types.haResource) nodes.set(name, { ...nodes.get(name), haSettings: haSettings(outputs) });
     if (type !== types.configurationApply) continue;
     const hash = outputs.machineConfigurationHash;
     const applied = typeof hash === "string" ? { configurationHash: hash } : {};

@@ -23,7 +23,7 @@ export function haStateOf({ ha }: ProxmoxState, { vmId, hasHaError }: VmState): 
 export function blockingResources({ ha, vms }: ProxmoxState, vmId: number, host: string): string[] {
   const own = `vm:${vmId}`;
   return Object.values(ha?.rules ?? {})
-    .filter(({ affinity, resources }) => affinity === "negative" && resources.includes(own))
+    .filter(({ affinity, resources, disable }) => affinity === "negative" && !disable && resources.includes(own))
     .flatMap(({ resources }): string[] => resources)
     .filter((id) => id !== own && vms[id.slice("vm:".length)]?.host === host);
 }
@@ -52,11 +52,23 @@ export function purgeResource({ ha }: ProxmoxState, id: string): void {
 }
 
 /** @throws ProxmoxError if the API refuses a rule */
-export function assertRule(state: ProxmoxState, { rule, type, resources, nodes = {} }: Properties): void {
+export function assertRule(state: ProxmoxState, wanted: Properties): void {
+  const { rule, type, resources, nodes = {}, disable } = wanted;
   const unmanaged = resources.filter((id: string) => !state.ha?.resources[id]);
   if (unmanaged.length > 0) throw new ProxmoxError(500, `cannot use unmanaged resource(s) ${unmanaged.join(", ")}.`);
   const unknown = Object.keys(nodes).filter((host) => !state.hosts[host]);
   if (unknown.length > 0) throw new ProxmoxError(500, `cannot use non-existent node(s) ${unknown.join(", ")}.`);
+  if (disable) return;
+  const all = Object.values<Properties>({ ...state.ha?.rules, [rule]: wanted }).filter((each) => !each.disable);
+  // Source: src/PVE/HA/Rules.pm (`check_negative_resource_affinity_node_affinity_consistency`).
+  for (const apart of all.filter(({ affinity }) => affinity === "negative")) {
+    const isMember = (id: string) => apart.resources.includes(id);
+    const paired = all.filter((each) => each.type === "node-affinity" && each.resources.some(isMember));
+    const hosts = new Set(paired.flatMap((each) => Object.keys(each.nodes)));
+    const members = new Set(paired.flatMap((each) => each.resources.filter(isMember)));
+    const isInvolved = [apart, ...paired].includes(wanted);
+    if (isInvolved && hosts.size < members.size) throw new ProxmoxError(400, `Rule '${rule}' is invalid.`);
+  }
   const isInfeasible = resources.length < 2 || resources.length > Object.keys(state.hosts).length;
   if (type === "resource-affinity" && isInfeasible) throw new ProxmoxError(400, `Rule '${rule}' is invalid.`);
 }
@@ -73,8 +85,23 @@ export function respondHa(state: ProxmoxState, method: string | undefined, path:
   if (!found) throw new ProxmoxError(500, `no such ${list === "rules" ? "ha rule" : "resource"} '${id}'`);
   const [vm, requested] = [state.vms[id.slice("vm:".length)], new URLSearchParams(body).get("state")];
   if (method === "PUT" && vm && requested) requestState(state, vm.vmId, requested);
-  if (method !== "DELETE") return found;
+  if (list === "rules" && method === "PUT")
+    return changeRule(state, found, Object.fromEntries(new URLSearchParams(body)));
+  if (method !== "DELETE") return list === "rules" ? listedRule(found) : found;
   if (list === "rules") delete ha.rules[id];
   else purgeResource(state, id);
+  return null;
+}
+
+function listedRule({ resources, disable, ...rule }: Properties): Properties {
+  return { ...rule, resources: resources.join(), ...(disable ? { disable: 1 } : {}) };
+}
+
+/** Only `delete` enables a rule. */
+function changeRule(state: ProxmoxState, found: Properties, parameters: Record<string, string>): null {
+  const { disable, ...rule }: Properties = { ...found, resources: parameters.resources?.split(",") ?? found.resources };
+  if (parameters.disable === "1" || (disable && parameters.delete !== "disable")) rule.disable = true;
+  assertRule(state, rule);
+  haOf(state).rules[rule.rule] = rule;
   return null;
 }

@@ -45,6 +45,10 @@ export function inventory(state: ProxmoxState, pathname: string, query: URLSearc
       return guestsOf(state).map(({ type, vmid, node, ...reported }) => {
         return { type, vmid, node, ...(state.offlineHosts?.includes(node) ? { status: "unknown" } : reported) };
       });
+    case `/nodes/{node}/lxc/${pathname.split("/").at(-2)}/config`: {
+      const { name, net0 } = state.containers?.[pathname.split("/").at(-2) ?? ""] ?? {};
+      return name === undefined ? undefined : { hostname: name, net0 };
+    }
     case "/cluster/nextid":
       if (!guestsOf(state).some(({ vmid }) => String(vmid) === query.get("vmid"))) return query.get("vmid");
       throw rejected({ vmid: `VM ${query.get("vmid")} already exists` });

@@ -37,7 +37,7 @@ export function openProxmox(dataCenter: DataCenter, site: Site, power: MachinePo
     },
     resources: Object.fromEntries([
       vmResource(vms),
-      ...haResources(dataCenter),
+      ...haResources(vms),
       ...fileResources(dataCenter),
       ...sdnResources(dataCenter),
       ...firewallResources(dataCenter),

@@ -38,6 +38,17 @@ export async function respondFirewall(dataCenter: DataCenter, method: string, pa
   return null;
 }
 
+/** Reads the firewall of a guest, a host or a VNet. Returns undefined for other paths, and for the rules of guests. */
+export function readOtherFirewall(dataCenter: DataCenter, path: string): unknown {
+  const [, host, guest, hostPart] =
+    /^\/nodes\/([^/]+)(?:\/(?:qemu|lxc)\/(\d+))?\/firewall\/(options|rules)$/.exec(path) ?? [];
+  const [, vnet, part = hostPart] = /^\/cluster\/sdn\/vnets\/([^/]+)\/firewall\/(options|rules)$/.exec(path) ?? [];
+  if (!part || (guest && part === "rules")) return undefined;
+  if (host) dataCenter.host(host);
+  const scope = guest ? `vm/${guest}` : host ? `host/${host}` : `vnet/${vnet}`;
+  return read(dataCenter.state.firewall[scope] ?? { rules: [], ipsets: {} }, part, "");
+}
+
 function read(scope: FirewallScope, part: string, name: string): unknown {
   if (part === "options") {
     const { enabled, ...others } = scope.options ?? {};

@@ -1,7 +1,7 @@
 import type { IncomingMessage } from "node:http";
 import { text } from "node:stream/consumers";
 import type { DataCenter } from "./datacenter.ts";
-import { respondFirewall } from "./rest-firewall.ts";
+import { readOtherFirewall, respondFirewall } from "./rest-firewall.ts";
 import { readReload, respondSdn } from "./rest-sdn.ts";
 
 /** Answers requests for the SDN and the firewall of the data center. Returns undefined for other paths. */
@@ -9,6 +9,8 @@ export async function respondNetwork(dataCenter: DataCenter, request: IncomingMe
   const { method = "", url = "" } = request;
   const { pathname, searchParams } = new URL(url, "http://lab");
   const path = pathname.replace(/^\/api2\/json/, "");
+  const firewall = method === "GET" ? readOtherFirewall(dataCenter, path) : undefined;
+  if (firewall !== undefined) return firewall;
   const [, part, rest = ""] = /^\/cluster\/(sdn|firewall)(.*)$/.exec(path) ?? [];
   if (!part) return readReload(dataCenter, path, Object.fromEntries(searchParams));
   const parameters = Object.fromEntries([...searchParams, ...new URLSearchParams(await text(request))]);

@@ -36,6 +36,8 @@ export async function respondSdn(dataCenter: DataCenter, method: string, path: s
     return `UPID:${Object.keys(dataCenter.state.hosts)[0]}:00000001:00000001:00000001:reloadnetworkall::orrery@pve:`;
   }
   if (path === "/fabrics/all") return pendingFabrics(dataCenter);
+  if (path === "/prefix-lists") return pendingFilters(dataCenter, "prefix-lists", "id");
+  if (path === "/route-maps/entries") return pendingFilters(dataCenter, "route-maps", "route-map-id");
   const [, plural = "", id, subnets, subnet] = path.split("/");
   const kind = plural.slice(0, -1) as SdnObject["kind"];
   const isPending = parameters.pending === "1";
@@ -92,6 +94,13 @@ function pendingFabrics({ state }: DataCenter): Record<"fabrics" | "nodes", Prop
       node_id ? { state: "changed", fabric_id, node_id, pending: {} } : [],
     ),
   };
+}
+
+/** Source: src/PVE/API2/Network/SDN/{PrefixLists,RouteMaps}.pm of later versions. */
+function pendingFilters({ state: { sdn } }: DataCenter, list: "prefix-lists" | "route-maps", key: string) {
+  return (sdn.pendingFilters?.[list] ?? []).map(([id, state]) =>
+    state === "new" ? { state, pending: { [key]: id } } : { state, [key]: id, pending: {} },
+  );
 }
 
 function listed({ state }: DataCenter, kind: SdnObject["kind"], isPending: boolean): Properties[] {

@@ -2,6 +2,7 @@
 import type { IncomingMessage } from "node:http";
 import { text } from "node:stream/consumers";
 import { messageOf } from "../../facts/message.ts";
+import { speedOptions } from "../../machines/proxmox/vm-kept.ts";
 import { type LoopbackServer, serveHttp } from "../loopback.ts";
 import type { Properties } from "../protocol/properties.ts";
 import type { DataCenter } from "./datacenter.ts";
@@ -112,15 +113,25 @@ function configFile({ volumes, config }: VmState) {
   const { cpu, memory, cdrom, initialization, bootOrders = [], networkDevices = [] } = config;
   const disks = Object.entries(volumes).map(([name, { storage, sizeGiB }]) => {
     const media = initialization && name === (initialization.interface || "ide2") ? ",media=cdrom" : "";
-    return [name, `${storage}:0${media},size=${sizeGiB}G`];
+    const { speed = {} } = config.disks?.find((disk: Properties) => disk.interface === name) ?? {};
+    const limits = Object.entries(speedOptions).flatMap(([key, option]) =>
+      speed[key] ? `,${option}=${speed[key]}` : [],
+    );
+    return [name, `${storage}:0${media}${limits.join("")},size=${sizeGiB}G`];
   });
-  const networks = networkDevices.map(({ macAddress, bridge, vlanId }: Properties, index: number) => [
+  const networks = networkDevices.map(({ macAddress, bridge, vlanId, firewall }: Properties, index: number) => [
     `net${index}`,
-    `virtio=${macAddress},bridge=${bridge}${vlanId ? `,tag=${vlanId}` : ""}`,
+    `virtio=${macAddress},bridge=${bridge}${vlanId ? `,tag=${vlanId}` : ""}${firewall ? ",firewall=1" : ""}`,
   ]);
   const sizes = { cores: cpu?.cores, sockets: cpu?.sockets, memory: memory && String(memory.dedicated) };
   if (cdrom) disks.push([cdrom.interface, `${cdrom.fileId},media=cdrom`]);
-  return { ...sizes, boot: `order=${bootOrders.join(";")}`, ...Object.fromEntries([...disks, ...networks]) };
+  const tuning = {
+    balloon: memory?.floating,
+    numa: cpu?.numa ? 1 : undefined,
+    cpulimit: cpu?.limit,
+    vcpus: cpu?.hotplugged,
+  };
+  return { ...sizes, ...tuning, boot: `order=${bootOrders.join(";")}`, ...Object.fromEntries([...disks, ...networks]) };
 }
 
 /** The lab's tasks have ended when its functions return. */

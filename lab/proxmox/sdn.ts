@@ -86,6 +86,7 @@ export async function applySdn(dataCenter: DataCenter): Promise<void> {
       );
       sdn.applied = structuredClone(sdn.wanted);
       delete sdn.pendingFabrics;
+      delete sdn.pendingFilters;
       delete sdn.pendingInterfaces;
       sdn.skipped = Object.fromEntries(
         (sdn.withoutIpv6Route ?? []).map((host) => [host, needingIpv6Route(sdn.applied)]),

@@ -116,7 +116,7 @@ export interface ProxmoxState {
   /** Volumes of a CSI plugin, which do not belong to an existing VM, by {@link fileKey}. @default none */
   volumes?: Record<string, { sizeGiB: number }>;
   /** Containers by ID; the lab does not create any. @default none */
-  containers?: Record<string, { host: string; name: string }>;
+  containers?: Record<string, { host: string; name: string; net0?: string }>;
   /** Configured and applied objects, by `<kind>/<id>`. */
   sdn: {
     wanted: Record<string, SdnObject>;
@@ -127,10 +127,14 @@ export interface ProxmoxState {
     skipped?: Record<string, Record<string, string>>;
     /** Fabrics (`<fabric>`) and their hosts (`<fabric>_<host>`) with changes that the next apply commits. @default none */
     pendingFabrics?: string[];
+    /** Changes of prefix lists and of the entries of route maps that the next apply commits, by ID. @default none */
+    pendingFilters?: Partial<
+      Record<"prefix-lists" | "route-maps", [id: string, state: "new" | "changed" | "deleted"][]>
+    >;
     /** Differences of `/etc/network/interfaces.new` by host, which the next apply activates too. @default none */
     pendingInterfaces?: Record<string, string>;
   };
-  /** By `cluster`, `vm/<id>`. */
+  /** By `cluster`, `host/<name>`, `vnet/<id>`, and `vm/<id>` for VMs and containers. */
   firewall: Record<string, FirewallScope>;
   securityGroups: Record<string, { comment?: string; rules: Properties[] }>;
   pciMappings: Record<string, Properties>;

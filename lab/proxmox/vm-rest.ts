@@ -65,7 +65,9 @@ export async function respondVm(
 
 /** Returns the settings of the configuration file that commands read. */
 export function optionsOf({ config }: VmState) {
-  const options = { cpu: config.cpu?.type, onboot: Number(config.onBoot === true), tags: config.tags?.join(";") };
+  const { type, flags = [] } = config.cpu ?? {};
+  const cpu = flags.length > 0 ? `${type},flags=${flags.join(";")}` : type;
+  const options = { cpu, onboot: Number(config.onBoot === true), tags: config.tags?.join(";") };
   return {
     ...options,
     description: config.description,

@@ -59,10 +59,12 @@ export const proxmox: { own: OwnMachines; clusterApi: ClusterApiMachines } = {
   },
 };
 
+type Protection = typeof import("./vm-ha.ts").createHighAvailability;
+
 /** Adds the VMs with `ha` to the high availability of Proxmox VE. Other clusters do not load its part of the SDK. */
-export function protectVms(...args: Parameters<typeof import("./vm-ha.ts").createHighAvailability>): void {
-  if (!args[0].facts.nodes.some(({ vm, settings }) => vm && settings.ha)) return;
-  (require("./vm-ha.ts") as typeof import("./vm-ha.ts")).createHighAvailability(...args);
+export function protectVms(...args: Parameters<Protection>): ReturnType<Protection> {
+  if (!args[0].facts.nodes.some(({ vm, settings }) => vm && settings.ha)) return [];
+  return (require("./vm-ha.ts") as typeof import("./vm-ha.ts")).createHighAvailability(...args);
 }
 
 /** A Proxmox cluster is a region, and its hosts are zones, so that replicas are spread over the hosts. */

@@ -9,6 +9,8 @@ import type { NodePlan } from "../../facts/facts.ts";
 import type { MachineContext } from "../infrastructure.ts";
 import { waitUntil } from "../wait.ts";
 import { ProxmoxApi } from "./api.ts";
+import { ApartRule, apartRuleName, idOf, isManaged, keptApart } from "./ha-apart-rule.ts";
+import { currentState, haSettings, requireState } from "./ha-state.ts";
 import { isHeld } from "./vm-holds.ts";
 
 export interface HaRule {
@@ -29,55 +31,80 @@ export function haRules({ facts, config, shared }: Pick<MachineContext, "facts" 
     const all = new Set([...hosts, ...nodes.flatMap(({ vm }) => vm?.host ?? [])]);
     return { name: `orrery-${facts.name}_hosts${pool && `_${pool}`}`, nodes, hosts: [...all].sort() };
   });
-  const byHost = Map.groupBy(pools.get("") ?? [], ({ vm }) => vm?.host);
-  const apart = [...byHost.values()].flatMap((nodes) => nodes.slice(0, 1));
-  return [...ofPools, ...(apart.length > 1 ? [{ name: `orrery-${facts.name}_apart`, nodes: apart }] : [])];
+  const apart = keptApart(facts.nodes);
+  return [...ofPools, ...(apart.length > 0 ? [{ name: apartRuleName(facts.name), nodes: apart }] : [])];
 }
 
-/** @param machines VMs by node name */
+/**
+ * @param machines VMs by node name
+ * @returns the rules
+ */
 export function createHighAvailability(
   context: MachineContext,
   machines: ReadonlyMap<string, pulumi.Resource>,
   parent: pulumi.Resource,
-): void {
+): pulumi.Resource[] {
   const { facts, shared, deployed } = context;
   const comment = `cluster ${facts.name}, managed by Orrery`;
   const api = new ProxmoxApi(shared.proxmox);
   const adopt = new pulumi.ResourceHook(`${facts.name}-ha-leftover`, ({ newInputs = {} }) =>
     deleteLeftover(api, newInputs),
   );
+  const changed = new Set<string>();
+  const keep = new pulumi.ResourceHook(`${facts.name}-ha-state`, ({ name, id, newInputs = {}, oldOutputs = {} }) =>
+    requireState(api, name, id, (changed.has(name) ? newInputs : oldOutputs).state),
+  );
   const resources = new Map<NodePlan, pulumi.Resource>();
   for (const node of facts.nodes.filter(isManaged)) {
     const { maxRestart, maxRelocate } = typeof node.settings.ha === "object" ? node.settings.ha : {};
+    // Only `up` moves a VM back, because it checks the cluster first.
+    const settings = { comment, failback: false, maxRestart, maxRelocate };
     const before = deployed?.nodes.get(node.name);
-    const state = isHeld(before) && !before?.live?.isRunning ? "stopped" : "started";
+    const isSame = before?.haSettings === haSettings(settings);
+    if (!isSame && (!deployed || before?.haSettings)) changed.add(node.name);
+    const vm = machines.get(node.name);
+    const expected = isHeld(before) && !before?.live?.isRunning ? "stopped" : "started";
+    // An update of the VM can start or stop it.
+    const read = () => currentState(api, Number(node.vm?.vmId)).catch(() => expected);
+    const state = isSame || !vm ? expected : vm.urn.apply(read);
     const resource = new Haresource(
       node.name,
-      // Only `up` moves a VM back, because it checks the cluster first.
-      { resourceId: idOf(node), comment, state, failback: false, maxRestart, maxRelocate },
-      // Proxmox VE changes the state whenever the VM is started or shut down.
-      { parent, dependsOn: machines.get(node.name), ignoreChanges: ["state"], hooks: { beforeCreate: [adopt] } },
+      { resourceId: idOf(node), ...settings, state },
+      {
+        ...{ parent, dependsOn: vm, hooks: { beforeCreate: [adopt], beforeUpdate: [keep] } },
+        // Another state alone causes no update. An update needs the current one instead of the stored one.
+        ignoreChanges: changed.has(node.name) ? [] : ["state"],
+      },
     );
     resources.set(node, resource);
   }
-  const wait = new pulumi.ResourceHook(`${facts.name}-ha-manager`, () => waitForManager(api));
+  return createRules(context, resources, { api, comment, adopt, parent });
+}
+
+/** The rule that keeps control planes apart comes last, because it must fit the hosts that they prefer. */
+function createRules(
+  context: MachineContext,
+  resources: ReadonlyMap<NodePlan, pulumi.Resource>,
+  given: { api: ProxmoxApi; comment: string; adopt: pulumi.ResourceHook; parent: pulumi.Resource },
+): pulumi.Resource[] {
+  const { api, comment, adopt, parent } = given;
+  const { name: cluster } = context.facts;
+  const apart = new ApartRule(api, cluster);
+  const wait = new pulumi.ResourceHook(`${cluster}-ha-manager`, () => waitForManager(api));
+  const rules: pulumi.Resource[] = [];
   for (const { name, nodes, hosts } of haRules(context)) {
     // A preference without priorities, so that `up` can move a VM to another host before the rule changes.
     const kind = hosts
       ? { type: "node-affinity", nodes: Object.fromEntries(hosts.map((host) => [host, 1])) }
       : { type: "resource-affinity", affinity: "negative" };
-    const dependsOn = nodes.flatMap((node) => resources.get(node) ?? []);
+    const prepare = () => (hosts ? apart.allowHosts(hosts.length) : apart.resume(nodes));
+    const fit = nodes[0]?.role === "controlplane" ? [new pulumi.ResourceHook(`${name}-fits`, prepare)] : [];
+    const dependsOn = [...nodes.flatMap((node) => resources.get(node) ?? []), ...(hosts ? [] : rules)];
     const args = { rule: name, comment, resources: nodes.map(idOf), ...kind };
-    new Harule(name, args, { parent, dependsOn, hooks: { beforeCreate: [wait, adopt] } });
+    const hooks = { beforeCreate: [wait, adopt, ...fit], beforeUpdate: fit };
+    rules.push(new Harule(name, args, { parent, dependsOn, hooks }));
   }
-}
-
-function isManaged({ vm, settings }: NodePlan): boolean {
-  return vm !== undefined && Boolean(settings.ha);
-}
-
-function idOf({ vm }: NodePlan): string {
-  return `vm:${vm?.vmId}`;
+  return rules;
 }
 
 /** Proxmox VE checks rules against the hosts that its manager knows, and the manager only starts with the first resource. */

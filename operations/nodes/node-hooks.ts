@@ -6,6 +6,7 @@ import type { Deployed, UpgradeTimes, Versions } from "../../facts/facts.ts";
 import { messageOf, uncheckedNodes } from "../../facts/message.ts";
 import type { MachineContext } from "../../machines/infrastructure.ts";
 import { ProxmoxApi } from "../../machines/proxmox/api.ts";
+import { ApartRule, keptApart } from "../../machines/proxmox/ha-apart-rule.ts";
 import { VmControl } from "../../machines/proxmox/vm-control.ts";
 import { VmDrives } from "../../machines/proxmox/vm-drive.ts";
 import { whileAnswering } from "../../machines/tools/patience.ts";
@@ -144,10 +145,11 @@ export class NodeHooks {
       }
       if (this.isPreview) {
         const steps = [this.describeAbsent(operations), this.finishVms(operations), this.describeDrives(operations)];
-        const found = await Promise.all(steps);
+        const found = await Promise.all([...steps, this.finishMoves(operations)]);
         return [...new Set(found.flat())];
       }
       await this.lock.step(async () => {
+        await this.finishMoves(operations);
         await this.repair(operations);
         await this.finishVms(operations);
         await this.emptyDrives(operations);
@@ -192,6 +194,8 @@ export class NodeHooks {
       deployedNode: (node) => this.args.deployed?.nodes.get(node),
       site: { stack: this.stack, storages: shared.proxmox.storages },
       drives: new VmDrives(this.proxmox),
+      apartRule: new ApartRule(this.proxmox, facts.name),
+      configOf: ({ host, vmId }) => this.proxmox.call("GET", `/nodes/${host}/qemu/${vmId}/config`),
       bootImageOn: (host) => image.fileIds[host],
       interfacesOf: (host) => this.proxmox.call("GET", `/nodes/${host}/network`),
     });
@@ -294,6 +298,20 @@ export class NodeHooks {
       if (isDue) await restartVm(await gate(), vms, vm.node, vm);
     }
     return pending.flatMap(({ node, isRestarted }) => (isRestarted ? node : []));
+  }
+
+  /** Enforces the rule that was suspended for a move, and returns its nodes. A preview only reports them. */
+  private async finishMoves({ options }: NodeOperations): Promise<string[]> {
+    const { name, nodes } = this.args.facts;
+    const [rule, members] = [new ApartRule(this.proxmox, name), keptApart(nodes)];
+    if (members.length === 0 || !(await rule.isSuspended())) return [];
+    if (this.isPreview) {
+      options.log("the rule that keeps the control planes on different hosts is disabled: `up` enables it");
+    } else {
+      await this.repairs.requireUpdate();
+      await rule.resume(members);
+    }
+    return members.map((node) => node.name);
   }
 
   private async emptyDrives({ bootImages }: NodeOperations): Promise<void> {

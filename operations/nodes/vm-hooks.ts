@@ -4,6 +4,7 @@
  */
 import * as pulumi from "@pulumi/pulumi";
 import type { DeployedNode } from "../../facts/facts.ts";
+import type { ApartRule } from "../../machines/proxmox/ha-apart-rule.ts";
 import {
   devicesDiffer,
   disksGrow,
@@ -16,8 +17,10 @@ import {
   tpmProblem,
   wasOnlyRead,
 } from "../../machines/proxmox/vm-changes.ts";
+import type { VmAddress, VmConfig } from "../../machines/proxmox/vm-control.ts";
 import { isBootImage, noImage, type VmDrives } from "../../machines/proxmox/vm-drive.ts";
 import { obstacleOf } from "../../machines/proxmox/vm-holds.ts";
+import { revertedSettings } from "../../machines/proxmox/vm-kept.ts";
 import { previewHook, resourceHook } from "../hooks/hooks.ts";
 import type { NodeOperations } from "./node-operations.ts";
 
@@ -33,6 +36,9 @@ interface VmGates {
   deployedNode?: (node: string) => DeployedNode | undefined;
   site: Parameters<typeof migrationProblem>[2];
   drives: VmDrives;
+  apartRule: Pick<ApartRule, "allowMove">;
+  /** Returns the configuration of a VM, with its pending changes. */
+  configOf: (vm: VmAddress) => Promise<VmConfig>;
   /** Returns the ID of the cluster's boot image on a host. */
   bootImageOn: (host: string) => string | undefined;
   /** Returns the network interfaces of a host. */
@@ -59,7 +65,10 @@ export function vmHooks(name: string, gates: VmGates): pulumi.ResourceHookBindin
     if (rejection) throw new Error(`${node} was not changed: ${rejection.reason}`);
     const drive = await driveFor(node, old, next, gates);
     if (drive?.needed !== undefined) await gates.drives.insert(drive.vm, drive.needed);
-    if (await operations.empty(node)) return;
+    const allowMove = async () => {
+      if (old?.nodeName !== next?.nodeName) await gates.apartRule.allowMove(Number(old?.vmId), String(next?.nodeName));
+    };
+    if (await operations.empty(node)) return allowMove();
     const exits: (() => Promise<void>)[] = [];
     entered.set(node, exits);
     try {
@@ -74,6 +83,7 @@ export function vmHooks(name: string, gates: VmGates): pulumi.ResourceHookBindin
         await machines.beforeMachine(node, effect === "restarts");
         exits.push(() => machines.after(node));
       }
+      await allowMove();
     } catch (error) {
       await leave(node);
       throw error;
@@ -107,12 +117,16 @@ function currentState(node: string, outputs: Machine, { deployedNode }: VmGates)
   return live?.isRunning && !isEmptied ? { ...outputs, started: true } : outputs;
 }
 
+function addressOf(outputs: Machine): VmAddress {
+  return { vmId: Number(outputs?.vmId), host: String(outputs?.nodeName) };
+}
+
 /**
  * Returns what the drive of a VM contains, which the state does not know, and what an update needs instead: the boot image
  * for an empty system disk, and none for the migration of an installed node. Undefined if the drive does not matter.
  */
 async function driveFor(node: string, old: Machine, next: Machine, { drives, bootImageOn, deployedNode }: VmGates) {
-  const vm = { vmId: Number(old?.vmId), host: String(old?.nodeName) };
+  const vm = addressOf(old);
   if (isEmptied(old ?? {}) && next?.started !== false) return { vm, needed: bootImageOn(vm.host) };
   if (old?.nodeName === next?.nodeName) return undefined;
   const found = await drives.read(vm).catch(() => undefined);
@@ -145,7 +159,12 @@ async function rejectionOf(node: string, old: Machine, next: Machine, gates: VmG
   const interfaces = devicesDiffer(...networks) ? await interfacesOf(String(next?.nodeName)).catch(() => []) : [];
   const drive = await driveFor(node, old, next, gates);
   const fileId = drive?.needed ?? drive?.found;
+  const read = () => gates.configOf(addressOf(old));
+  // The provider reports a VM that cannot be read.
+  const reverted = await revertedSettings(old, next, gates.isImported?.(node) === true, read).catch(() => []);
+  const outdated = `the provider would revert changes in Proxmox VE (${reverted.join(", ")}); run \`pulumi refresh -s ${site.stack}\` first`;
   return [
+    { part: "hardware", reason: reverted.length > 0 ? outdated : undefined },
     { part: "TPM", reason: tpmProblem(old?.tpmState, next?.tpmState) },
     { part: "host", reason: migrationProblem(fileId ? { ...old, cdrom: { fileId } } : old, next, site) },
     { part: "network card", reason: mtuProblem(...networks, interfaces) },

@@ -10,7 +10,9 @@ import {
   restoringPlan,
   takeOver,
 } from "./firewall/changes.ts";
+import type { DormantRules } from "./firewall/dormant-rules.ts";
 import { formerFirewall, retainFormerResources } from "./firewall/former-resources.ts";
+import { isOn } from "./firewall/options.ts";
 import { FirewallRequests, type HostRule } from "./firewall/requests.ts";
 
 type Settings = FirewallSettings & { isEnabled: boolean };
@@ -48,7 +50,28 @@ export async function planFirewall(
   const plan = wanted?.isEnabled
     ? enablingPlan(requests, firewall, wanted, deployed ?? former)
     : restoringPlan(requests, firewall);
-  return { ...plan, changes: [...changes, ...plan.changes] };
+  const all = { ...plan, changes: [...changes, ...plan.changes] };
+  const isEnabling = wanted?.isEnabled && !isOn(found.options) && plan.refusal === undefined;
+  return isEnabling ? withDormantRules(all, await requests.dormantRules()) : all;
+}
+
+/** The filter of a guest drops all connections by default. The rules of hosts only refuse what they name. */
+function withDormantRules(plan: ChangePlan, { guests, others, unknown }: DormantRules): ChangePlan {
+  const enabling = "enabling the firewall of the data center";
+  if (guests.length > 0) {
+    const refusal =
+      `${enabling} would also filter other guests, whose own firewall is enabled but has no effect yet: ${guests.join(", ")}; ` +
+      "disable it in their Firewall > Options, or check their rules and run " +
+      "`pvesh set /cluster/firewall/options --enable 1 --policy_in ACCEPT` on a host";
+    return { changes: [], refusal };
+  }
+  const warnings = [
+    ...(others.length > 0 ? [`${enabling} also enforces the existing rules of ${others.join(", ")}`] : []),
+    ...(unknown.length > 0
+      ? [`${enabling} can also enforce rules of ${unknown.join(", ")}, which cannot be read`]
+      : []),
+  ];
+  return { ...plan, warnings: [...(plan.warnings ?? []), ...warnings] };
 }
 
 export function firewallSettings(config: SharedConfig): Settings {

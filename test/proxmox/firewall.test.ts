@@ -72,3 +72,23 @@ describeWithAdmin("a data center with a firewall of its own", () => {
     assert.deepEqual([rules, await options()], [["later", "administrator"], policies]);
   });
 });
+
+describeWithAdmin("a disabled firewall, and a guest that has enabled its own", () => {
+  const { api, admin = api, hosts, lastVmId: vmid, bridge } = target;
+  const site = siteOfSuite(["shared"]);
+
+  it("stays disabled", async function () {
+    if ((await admin.get(`${root}/options`)).enable) this.skip();
+    const path = `/nodes/${hosts[0]}/qemu`;
+    await admin.change("POST", path, { vmid, name: "nas", net0: `virtio,bridge=${bridge},firewall=1` });
+    try {
+      await admin.change("PUT", `${path}/${vmid}/firewall/options`, { enable: 1 });
+      await site.untilListed(vmid, "stopped", "nas");
+      site.edit("shared", (config) => Object.assign(config, { firewall: { enabled: true } }));
+      assert.match(await site.fail("up shared"), new RegExp(`would also filter other guests, .*nas \\(${vmid}\\)`));
+      assert.ok(!(await admin.get(`${root}/options`)).enable);
+    } finally {
+      await admin.change("DELETE", `${path}/${vmid}?purge=1`);
+    }
+  });
+});

@@ -6,24 +6,51 @@ import { withSome } from "../../schema/check-inputs.ts";
 import type { DataCenter } from "../datacenter.ts";
 import { ProxmoxError } from "../errors.ts";
 import { assertRule, haOf, purgeResource } from "../ha.ts";
+import type { VirtualMachines } from "../vm.ts";
 import { define } from "./define.ts";
 
-export function haResources(dataCenter: DataCenter): [string, ResourceType][] {
+export function haResources(vms: VirtualMachines): [string, ResourceType][] {
+  const { dataCenter } = vms;
   const { state } = dataCenter;
   const assertVm = ({ resourceId }: Properties) => {
     if (!state.vms[resourceId.slice("vm:".length)])
       throw new ProxmoxError(500, `resource '${resourceId}' does not exist`);
   };
+  const resources = operations(dataCenter, "resources", "resourceId", assertVm);
+  const rules = operations(dataCenter, "rules", "rule", (inputs) => assertRule(state, inputs));
+  /** The manager starts or stops the VM. */
+  const enforce = async ({ resourceId, state: requested = "started" }: Properties) => {
+    const vmId = Number(resourceId.slice("vm:".length));
+    const { status } = state.vms[vmId] ?? {};
+    // It only logs a failure.
+    if (requested === "started" && status === "stopped") await vms.start(vmId).catch(() => {});
+    if (requested === "stopped" && status === "running") await vms.shutdown(vmId).catch(() => {});
+  };
   return [
     define({
       token: "proxmoxve:index/haresource:Haresource",
-      ...operations(dataCenter, "resources", "resourceId", assertVm),
+      ...resources,
+      async create(inputs, context) {
+        const created = await resources.create(inputs, context);
+        await enforce(inputs);
+        return created;
+      },
+      async update(id, olds, outputs, news, context) {
+        // The provider sends all settings, and the bridge takes the ignored ones from the outputs.
+        const stored = (context.ignoreChanges ?? []).map((name) => [name, outputs[name]]);
+        const sent = await resources.update(id, olds, outputs, { ...news, ...Object.fromEntries(stored) }, context);
+        await enforce(sent);
+        return sent;
+      },
     }),
     define({
       token: "proxmoxve:index/harule:Harule",
       type: withSome({ rule: z.string().regex(/^[a-zA-Z][a-zA-Z0-9\-_.]*[a-zA-Z0-9]$/, "a name") }),
       replaces: ["rule", "type"],
-      ...operations(dataCenter, "rules", "rule", (inputs) => assertRule(state, inputs)),
+      ...rules,
+      // Proxmox VE ignores `disable=0`.
+      update: (id, olds, outputs, news, context) =>
+        rules.update(id, olds, outputs, state.ha?.rules[id]?.disable ? { ...news, disable: true } : news, context),
     }),
   ];
 }

@@ -3,6 +3,7 @@
  * Source: github.com/proxmox/pve-firewall, src/PVE/API2/Firewall: Cluster.pm, IPSet.pm and Rules.pm.
  */
 import type { ProxmoxApi } from "../../../machines/proxmox/api.ts";
+import { type DormantRules, findDormantRules } from "./dormant-rules.ts";
 import type { Options } from "./options.ts";
 
 export interface HostRule {
@@ -59,6 +60,10 @@ export class FirewallRequests {
       members: hasMembers ? await this.api.call<Member[]>("GET", `${root}/ipset/management`) : [],
       rules,
     };
+  }
+
+  dormantRules(): Promise<DormantRules> {
+    return findDormantRules(this.api);
   }
 
   setOptions(options: Options): Promise<unknown> {

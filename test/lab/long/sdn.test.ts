@@ -44,18 +44,25 @@ describe("the SDN of a data center with a zone of its own in the lab", () => {
     change(({ applied }) => Object.assign(applied, { "zone/office": zone }));
   });
 
-  it("does not apply pending changes of fabrics, or of the interfaces of a host", async () => {
+  it("does not apply pending changes of fabrics and filters, or of the interfaces of a host", async () => {
     const pending = {
       pendingFabrics: ["core", "edge_pve01"],
+      pendingFilters: {
+        "prefix-lists": [["office", "deleted"]],
+        "route-maps": [
+          ["uplink", "new"],
+          ["uplink", "changed"],
+        ],
+      },
       pendingInterfaces: { pve02: "+iface vmbr7 inet manual" },
     };
     change((sdn) => Object.assign(sdn, pending));
     assert.match(
       await up("shared"),
-      /\(fabric core, fabric edge, interfaces of pve02\); apply or revert them in Datacenter > SDN and in pve02 > System > Network,/,
+      /\(fabric core, fabric edge, prefix list office, route map uplink, interfaces of pve02\); apply or revert them in Datacenter > SDN and in pve02 > System > Network,/,
     );
     assert.deepEqual(sdn().pendingInterfaces, pending.pendingInterfaces);
-    change((sdn) => Object.assign(sdn, { pendingFabrics: [], pendingInterfaces: {} }));
+    change((sdn) => Object.assign(sdn, { pendingFabrics: [], pendingFilters: {}, pendingInterfaces: {} }));
     assert.equal(await up("shared"), "");
     assert.deepEqual(sdn().applied, sdn().wanted);
   });

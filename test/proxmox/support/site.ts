@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
-import { spawn } from "node:child_process";
+import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
+import { promisify } from "node:util";
 import type { FleetOutcome, StackOutcome } from "../../../fleet/run/outcome.ts";
 import { requireWithin } from "../../../machines/wait.ts";
 import { nodeFlags } from "../../../tools/node-flags.js";
@@ -89,6 +90,15 @@ export class RealSite {
     });
     const [stdout, [code]] = await Promise.all([text(child.stdout), once(child, "close")]);
     return { code, output: stdout.startsWith("{") ? JSON.parse(stdout) : {}, stderr };
+  }
+
+  /** Refreshes the resources of one type with the Pulumi CLI. */
+  async refresh(stack: string, type: string): Promise<void> {
+    const args = ["refresh", "--yes", "--skip-preview", "--stack", stack, "--target", `**${type}::**`];
+    await promisify(execFile)("pulumi", args, {
+      env: this.environment.env,
+      cwd: join(this.files.folder, ".orrery/work"),
+    });
   }
 
   /** Runs the fleet program, which must succeed. Returns the result of its last stack, if it has stacks. */

@@ -46,8 +46,54 @@ describe("changes of the data center's firewall", () => {
       ...firewall.rules.map(({ comment, enabled }) => (enabled === false ? "disabled" : comment)),
       ...(firewall.ipsets.management?.cidrs ?? []).map(({ name }: Properties) => name),
     ];
-    return { before, firewall, requests, deploy, entries };
+    return { before, firewall, requests, deploy, entries, state: dataCenter.state };
   }
+
+  it("are refused while they would filter other guests, until an administrator has decided", async () => {
+    const { before, firewall, deploy, state } = await dataCenterWith(undefined);
+    const [host = ""] = Object.keys(state.hosts);
+    const addVm = (vmId: number, name: string, isEnabled: boolean, isUsed: boolean, description = "") => {
+      const config = {
+        name,
+        description,
+        networkDevices: [{ bridge: "vmbr0" }, { bridge: "vmbr0", firewall: isUsed }],
+      };
+      state.vms[vmId] = { vmId, host, status: "running", config, volumes: {} };
+      state.firewall[`vm/${vmId}`] = { options: { enabled: isEnabled }, rules: [], ipsets: {} };
+    };
+    addVm(100, "nas", true, true);
+    addVm(101, "only-the-device", false, true);
+    addVm(102, "only-the-option", true, false);
+    addVm(102_011, "lunacp01", true, true, "control plane of cluster luna");
+    state.containers = { 200: { host, name: "dns", net0: "name=eth0,firewall=1" } };
+    state.firewall["vm/200"] = { options: { enabled: true }, rules: [], ipsets: {} };
+    await assert.rejects(deploy(enabled), /no effect yet: nas \(100\), dns \(200\); disable it in their Firewall/);
+    assert.deepEqual(firewall, before);
+    addVm(100, "nas", false, true);
+    await assert.rejects(deploy(enabled), /no effect yet: dns \(200\); .* --enable 1 --policy_in ACCEPT/);
+    firewall.options = { enabled: true, inputPolicy: "ACCEPT" };
+    assert.deepEqual(await deploy(enabled), []);
+  });
+
+  it("name the other rules that they enforce, and what cannot be read", async () => {
+    const { firewall, deploy, state } = await dataCenterWith(undefined);
+    const drop = { type: "in", action: "DROP", dport: "8006" };
+    firewall.rules.push(drop);
+    state.hosts = Object.fromEntries(
+      ["a", "b", "c", "d"].map((name) => [name, { threads: 1, memoryMiB: 1, devices: {} }]),
+    );
+    state.offlineHosts = ["d"];
+    state.firewall["host/a"] = { rules: [drop], ipsets: {} };
+    state.firewall["host/b"] = { rules: [ssh, { ...drop, enabled: false }], ipsets: {} };
+    state.firewall["host/c"] = { options: { enabled: false }, rules: [drop], ipsets: {} };
+    state.sdn.wanted["vnet/dmz"] = { kind: "vnet", id: "dmz", config: {} };
+    state.firewall["vnet/dmz"] = { options: { enabled: true }, rules: [], ipsets: {} };
+    assert.deepEqual(await deploy(enabled), [
+      "enabling the firewall of the data center also enforces the existing rules of the data center, host a, VNet dmz",
+      "enabling the firewall of the data center can also enforce rules of host d, which cannot be read",
+    ]);
+    assert.deepEqual(await deploy(enabled, enabled), []);
+  });
 
   for (const inputPolicy of ["DROP", "REJECT", undefined]) {
     it(`keep a closed firewall with the input policy ${inputPolicy}, and add no access to it`, async () => {
