@@ -42,6 +42,7 @@ export class Ceph {
     return {
       checks: Object.entries(status.health.checks ?? {})
         .filter(([, { muted }]) => !muted)
+        .sort(([a], [b]) => a.localeCompare(b))
         .map(([name, { severity, summary }]) => ({ name, isError: severity === "HEALTH_ERR", ...summary })),
       upOsds: status.osdmap.num_up_osds,
       inactiveGroups: (status.pgmap.pgs_by_state ?? [])

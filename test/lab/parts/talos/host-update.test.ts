@@ -86,7 +86,7 @@ describe("the update of a host", () => {
 
   it("refuses if Ceph or high availability cannot lose the host", async () => {
     rig.state.ceph = { checks: { PG_DEGRADED: "HEALTH_WARN", OSD_NEARFULL: "HEALTH_WARN", OSD_FULL: "HEALTH_ERR" } };
-    assert.match(await problems(), /^Ceph reports PG_DEGRADED: .*\nCeph reports OSD_FULL: [^\n]*$/);
+    assert.match(await problems(), /^Ceph reports OSD_FULL: .*\nCeph reports PG_DEGRADED: [^\n]*$/);
     rig.state.ceph = { needed: ["mon.pve01", "osd.0", "osd.1"] };
     assert.match(await problems(), /^Ceph would stop without mon.pve01, osd.0 on pve01/);
     Object.assign(rig.state, { ceph: undefined, offlineHosts: ["pve03"] });
