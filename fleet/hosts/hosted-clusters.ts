@@ -155,7 +155,9 @@ function clusterOf(
     const wanted = planned.find((each) => each.name === node.name);
     const role = node.role ?? wanted?.role ?? "worker";
     const { hosts = all } = (role === "worker" ? config?.workers[wanted?.pool ?? ""] : config?.controlPlanes) ?? {};
-    return { ...node, role, hosts, address: node.address || (wanted?.addresses[0] ?? "") };
+    const address = node.address || (wanted?.addresses[0] ?? "");
+    // A program that only uses the components never has the outputs that tell a finished `up`.
+    return { ...node, role, hosts, address, ...(config || state?.summary ? {} : { isUnfinished: false }) };
   });
   const talos = state?.talos ?? plan?.facts.release.talos ?? "";
   const talosconfig = async () => readTalosconfig(clusterFiles(folders, name).talosconfig, name);

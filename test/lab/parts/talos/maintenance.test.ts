@@ -134,6 +134,18 @@ describe("the maintenance of a host", () => {
     assert.deepEqual(changedVms(), [stopped("node11"), stopped("node21")]);
   });
 
+  it("names a VM that has lost its power, and returns one that high availability has given up", async () => {
+    const { power } = rig.lab.talos;
+    const { onHalt } = power;
+    power.onHalt = (key) => key === "vm/102021" || onHalt?.(key);
+    await assert.rejects(maintain(false), /^Error: node21: lost power, because the shutdown did not end within 180/);
+    assert.deepEqual(changedVms(), [stopped("node11"), stopped("node21")]);
+    rig.state.ha = { resources: { "vm:102021": { state: "started" } }, rules: {} };
+    rig.vmOf("node21").hasHaError = true;
+    await resume();
+    assert.deepEqual([changedVms(), rig.cordoned()], [[], []]);
+  });
+
   it("continues after interruptions, and keeps the cordon of a user", async () => {
     const stop = new AbortController();
     await assert.rejects((await plan(false)).run({ signal: stop.signal, done: () => stop.abort() }));
