@@ -1,6 +1,6 @@
 /** `resume --abandon`: the way out of a maintenance whose host or nodes do not return. */
 import { messageOf } from "../../facts/message.ts";
-import { placedNodes } from "../../operations/hosts/hosted-cluster.ts";
+import { accountedVms } from "../../operations/hosts/stray-vms.ts";
 import type { ProjectRequest } from "../command-line/arguments.ts";
 import type { Terminal } from "../command-line/terminal.ts";
 import { withClusters } from "../hosts/hosted-clusters.ts";
@@ -14,7 +14,7 @@ export function abandonMaintenance({ host, ...place }: ProjectRequest & { host: 
   return withClusters({ ...place, withoutState: true }, terminal, async (found, vms) => {
     const inventory = await vms.inventory();
     const marked = found.flatMap((each) =>
-      placedNodes(each, inventory)
+      accountedVms([each], inventory)
         .filter(({ vm }) => vm.maintainedHost?.toLowerCase() === host.toLowerCase())
         .map(({ node, vm }) => ({ cluster: each.cluster.name, node: node.name, vm })),
     );

@@ -43,11 +43,13 @@ export async function rebootNodes(
   try {
     await withClusters({ ...request, clusters: cluster ? [cluster] : [] }, { options, log }, async (clusters, vms) => {
       const inventory = host === undefined && !powerCycle ? undefined : await locateVms(vms, request, log);
+      // The nodes of a cluster are unknown during its import.
+      for (const each of cluster ? clusters : []) requireAllowed("reboot", await each.conditions());
       const targets = clusters.map((each) => ({ each, names: namesIn(each, request, inventory) }));
       chosen = targets.flatMap(({ names }) => names);
       if (chosen.length === 0) throw new UsageError(`host ${host} has no node of ${cluster ?? "a deployed cluster"}`);
       const affected = targets.filter(({ names }) => names.length > 0);
-      for (const { each, names } of affected) requireAllowed("reboot", await each.conditions(), names);
+      for (const { each } of cluster ? [] : affected) requireAllowed("reboot", await each.conditions());
       for (const { each, names } of affected) {
         const vmOf = (name: string) => {
           const node = nodesOf(each).find((candidate) => candidate.name === name);

@@ -41,9 +41,11 @@ export function inventory(state: ProxmoxState, pathname: string, query: URLSearc
       return [{ poolid }];
     }
     case "/cluster/resources":
-      // All other values come from the status that the guest's host sends.
+      // Tags and locks come from the configuration, and all other values from the status that the guest's host sends.
       return guestsOf(state).map(({ type, vmid, node, ...reported }) => {
-        return { type, vmid, node, ...(state.offlineHosts?.includes(node) ? { status: "unknown" } : reported) };
+        const stored = "tags" in reported ? { tags: reported.tags, lock: reported.lock } : {};
+        const values = state.offlineHosts?.includes(node) ? { ...stored, status: "unknown" } : reported;
+        return { type, vmid, node, ...values };
       });
     case `/nodes/{node}/lxc/${pathname.split("/").at(-2)}/config`: {
       const { name, net0 } = state.containers?.[pathname.split("/").at(-2) ?? ""] ?? {};

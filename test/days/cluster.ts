@@ -181,7 +181,8 @@ export class DaysCluster {
       if (command.run === "fleet import") await this.importState(mishaps);
       if (command.run === "fleet rotate") await rotateLuna(this.site, { apis: ["talos", "kubernetes"] }, mishaps);
       if (command.run === "fleet reboot") await this.reboot(command.node ?? "", mishaps);
-      if (command.run === "pulumi refresh --run-program") await this.refreshWithProgram();
+      if (command.run === "pulumi refresh --run-program") await this.withProgram("refresh");
+      if (command.run === "pulumi destroy --run-program") await this.withProgram("destroy");
       if (command.run === "fleet upgrade") await this.site.upgrade(stack, mishaps);
       if (command.run === "fleet drift") await this.drift();
       if (/ (maintain|update-hosts|resume|shutdown|power-on)$/.test(command.run))
@@ -212,10 +213,8 @@ export class DaysCluster {
     if (error) throw new Error(error);
   }
 
-  private async refreshWithProgram(): Promise<void> {
-    const errors = await withPulumi(this.site, stack, (each, options) =>
-      each.refresh({ ...options, runProgram: true }),
-    );
+  private async withProgram(verb: "refresh" | "destroy"): Promise<void> {
+    const errors = await withPulumi(this.site, stack, (each, options) => each[verb]({ ...options, runProgram: true }));
     if (errors.length > 0) throw new Error(errors.join("\n"));
   }
 

@@ -209,7 +209,7 @@ class Player {
     const kinds = new Set(after.records.slice(before.records.length).map(({ kind }) => kind));
     const lasting = lastingChanges.filter(({ kind }) => kinds.has(kind)).flatMap(({ settings }) => settings);
     for (const setting of lasting) this.accepted = withSetting(this.accepted, this.cluster.files, setting);
-    this.destroyed = step.run === "pulumi destroy" && !step.stack && failure === undefined;
+    this.destroyed = step.run.includes("destroy") && !step.stack && failure === undefined;
     const isDown = hasLostEtcd(before);
     const isRestore = step.run === "fleet restore" && (isDown || this.isRestoring);
     if (isRestore) this.isRestoring = failure !== undefined && (this.isRestoring || kinds.has("etcd.restore"));

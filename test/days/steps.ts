@@ -30,6 +30,8 @@ export interface Command {
     | "pulumi refresh"
     | "pulumi refresh --run-program"
     | "pulumi destroy"
+    // Unlike in the one above, the program does not know that it runs for a destroy.
+    | "pulumi destroy --run-program"
     | "fleet up"
     | "fleet replace"
     | "fleet reboot"
@@ -310,7 +312,7 @@ const attempt = fc.oneof(
     [{ run: "fleet rotate" }],
     [{ run: "fleet backup" }],
     [{ run: "fleet drift" }],
-    [{ run: "pulumi destroy" }],
+    [{ run: "pulumi destroy --run-program" }],
   ),
 );
 

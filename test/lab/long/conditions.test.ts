@@ -34,7 +34,10 @@ const examples: Record<Action, { steps: Step[]; needs?: Partial<Record<Column, "
   ],
   "up --refresh": [{ steps: [{ run: "fleet drift" }] }],
   upgrade: [{ steps: [release, { run: "fleet upgrade" }] }, { steps: [release, preview] }],
-  destroy: [{ steps: [{ run: "fleet destroy" }] }, { steps: [{ run: "pulumi destroy" }], needs: { rotation: "no" } }],
+  destroy: [
+    { steps: [{ run: "fleet destroy" }] },
+    { steps: [{ run: "pulumi destroy --run-program" }], needs: { rotation: "no" } },
+  ],
   replace: [{ steps: [{ run: "fleet replace", node: "lunawk01" }], needs: { migrated: "no" } }],
   reboot: [{ steps: [{ run: "fleet reboot", node: "lunawk02" }] }],
   maintain: [{ steps: [{ run: "fleet maintain", host: "pve02" }], needs: { migrated: "no" } }],
@@ -168,6 +171,7 @@ describe("conditions of a cluster in the lab", () => {
       });
       cluster.edit({ file: "shared", set: "proxmox.hosts.pve03", to: null });
       cluster.edit({ file: "shared", set: "proxmox.pciMappings", to: null });
+      cluster.edit({ file: "shared", set: "sdn.exitNodes", to: ["pve01", "pve02"] });
       assert.deepEqual(await abandon(), { host: "pve03", abandoned: ["lunacp03"], clusters: ["luna"] });
       assert.equal((await cluster.run({ run: "fleet up", refresh: true }, false)).failure, undefined);
       await succeed({ run: "fleet reboot", node: "lunacp02" });
