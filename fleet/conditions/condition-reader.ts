@@ -7,7 +7,7 @@ import type { Inventory } from "../../machines/proxmox/vm-inventory.ts";
 import { readProgress, restoreRecordIn } from "../../operations/backup/restore-record.ts";
 import { type Condition, conditionsOf } from "../../operations/conditions/conditions.ts";
 import { type Action, refusalOf } from "../../operations/conditions/table.ts";
-import { withInventory } from "../../stacks/read/live-vms.ts";
+import { withCurrentMarks } from "../../stacks/read/live-vms.ts";
 import { type ProxmoxServer, proxmoxOf } from "../access/proxmox.ts";
 import { fleetCommand, type ProjectRequest } from "../command-line/arguments.ts";
 import type { Engine, EngineStack } from "../engine/engine.ts";
@@ -68,19 +68,10 @@ export class ConditionReader {
   }
 
   private async withMarks({ name, deployed }: EngineStack): Promise<Deployed> {
-    const vmIds = new Set([...deployed.nodes.values()].flatMap(({ vmId }) => vmId ?? []));
-    if (vmIds.size === 0) return deployed;
+    if (![...deployed.nodes.values()].some(({ vmId }) => vmId !== undefined)) return deployed;
     const { engine, server } = this;
     const vms = server instanceof VmControl ? server : new VmControl(await proxmoxOf(engine, name, server));
     this.inventory ??= vms.inventory();
-    const inventory = await this.inventory;
-    const own = inventory.guests.filter(({ vmId }) => vmIds.has(vmId));
-    if (!own.some(({ maintainedHost, isShutDown }) => maintainedHost || isShutDown)) return deployed;
-    // The status in the inventory can be ten seconds old.
-    const isOnline = (host: string) => inventory.hosts.some((each) => each.name === host && each.status !== "offline");
-    const running = await Promise.all(
-      own.map(async (vm) => isOnline(vm.host) && (await vms.isRunning(vm).catch(() => vm.status === "running"))),
-    );
-    return withInventory(deployed, inventory, (vmId) => own.some((vm, index) => vm.vmId === vmId && running[index]));
+    return withCurrentMarks(deployed, vms, await this.inventory);
   }
 }

@@ -122,7 +122,7 @@ function withoutOrigin(message: string): string {
     .trim()
     .replace(/^(error serializing property "[^"]*": )+/, "")
     .replace(/^1 error occurred:\s*\* /, "")
-    .replace(/^(?:before|after) hook "[^"]+" failed: /, "")
+    .replace(/^(?:Preview failed: )?(?:before|after) hook "[^"]+" failed: /, "")
     .replace(/^\S+\.go:\d+: (?:sdk\.\w+: )?([\s\S]*): provider=[\w-]+@[\w.+-]+$/, "$1");
 }
 

@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from "node:util";
 import * as pulumi from "@pulumi/pulumi";
 import type { Deployed } from "../../facts/facts.ts";
 import { isOfFamily, types } from "../../facts/resource-types.ts";
+import type { VmControl } from "../../machines/proxmox/vm-control.ts";
 import { isHeld } from "../../machines/proxmox/vm-holds.ts";
 import { type Condition, conditionsOf } from "../../operations/conditions/conditions.ts";
 import { type Action, refusalOf } from "../../operations/conditions/table.ts";
@@ -12,6 +13,7 @@ import type { Purpose } from "../options.ts";
 import type { ClusterPlan } from "../plan/plan.ts";
 import { clusterOutputsIn } from "../read/cluster-outputs.ts";
 import { deployedIn, type State } from "../read/deployed.ts";
+import { withCurrentMarks } from "../read/live-vms.ts";
 
 /** What a run does, and the nodes whose VMs it changes. */
 type Intent = [action: Action, nodes?: string[]];
@@ -25,17 +27,26 @@ export class ConditionGuard {
   private readonly purpose: Purpose;
   private conditions: Condition[] = [];
 
+  constructor(stack: string, state: State, purpose: Purpose) {
+    this.stack = stack;
+    this.state = state;
+    this.purpose = purpose;
+  }
+
   /**
    * Checks the conditions in the state. During a rotation, even the outputs of a run without changes would bring back
    * the old authority. During an import, running nodes would count as new.
    * @throws pulumi.RunError if the program must not run
    */
-  constructor(stack: string, state: State, purpose: Purpose) {
-    this.stack = stack;
-    this.state = state;
-    this.purpose = purpose;
-    this.read(deployedIn(state));
-    this.require([purpose.destroying ? "destroy" : "up"]);
+  async checkState(vms: VmControl): Promise<void> {
+    const intent: Intent = [this.purpose.destroying ? "destroy" : "up"];
+    const deployed = deployedIn(this.state);
+    this.read(deployed);
+    if (!this.problemOf(intent)) return;
+    // The refusal must also name a shutdown or a maintenance that prevents its way out.
+    const marked = vms.inventory().then((inventory) => withCurrentMarks(deployed, vms, inventory));
+    this.read(await marked.catch(() => deployed));
+    this.require(intent);
   }
 
   /** Plain `pulumi destroy` only shows in the hook of the first deletion, which calls this. */

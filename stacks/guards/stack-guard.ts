@@ -4,6 +4,7 @@ import { clusterStacksIn, type StackFiles, stackFileName } from "../../config/lo
 import { describe } from "../../config/problems.ts";
 import { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { Leftovers } from "../../machines/proxmox/leftovers.ts";
+import { VmControl } from "../../machines/proxmox/vm-control.ts";
 import { collectResources, DeletionGuard } from "../../operations/guards/deletion-guard.ts";
 import { DeployedStack } from "../../operations/guards/deployed-stack.ts";
 import { whenRegistered } from "../../operations/hooks/hooks.ts";
@@ -43,6 +44,7 @@ export async function guardedStack(stack: string, files: StackFiles, options: Pr
   const proxmox = { provider: providers.proxmoxve, api: new ProxmoxApi(files.shared.proxmox) };
   const state = await readOwnState();
   const conditions = new ConditionGuard(stack, state, { destroying, importing });
+  await conditions.checkState(new VmControl(proxmox.api));
   if (importing) keepNodesUnchanged(importing.controlPlane);
   const urns = Object.keys(state);
   const builds = scriptsIn(state);

@@ -1,6 +1,7 @@
 /** Adds what Proxmox VE reports now to what the state says about the VMs of a cluster. */
 import type { Deployed, DeployedNode } from "../../facts/facts.ts";
 import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
+import type { VmControl } from "../../machines/proxmox/vm-control.ts";
 import { type Inventory, readInventory, unavailableHosts } from "../../machines/proxmox/vm-inventory.ts";
 import { marksIn } from "../../machines/proxmox/vm-marks.ts";
 import { type Guest, vmsOf } from "../checks/vm-id-conflicts.ts";
@@ -21,8 +22,20 @@ export async function withLiveVms(
   return withInventory(deployed, read ?? inventoryOf(guests, hosts), runs);
 }
 
+/** Needs no provider. Asks the hosts which VMs run, because the status in an inventory can be ten seconds old. */
+export async function withCurrentMarks(deployed: Deployed, vms: VmControl, inventory: Inventory): Promise<Deployed> {
+  const vmIds = new Set(vmsOf(deployed).map(({ vmId }) => vmId));
+  const own = inventory.guests.filter(({ vmId }) => vmIds.has(vmId));
+  if (!own.some(({ maintainedHost, isShutDown }) => maintainedHost || isShutDown)) return deployed;
+  const isOnline = (host: string) => inventory.hosts.some((each) => each.name === host && each.status !== "offline");
+  const running = await Promise.all(
+    own.map(async (vm) => isOnline(vm.host) && (await vms.isRunning(vm).catch(() => vm.status === "running"))),
+  );
+  return withInventory(deployed, inventory, (vmId) => own.some((vm, index) => vm.vmId === vmId && running[index]));
+}
+
 /** @param runs returns whether the VM with an ID runs */
-export function withInventory(deployed: Deployed, inventory: Inventory, runs: (vmId: number) => boolean): Deployed {
+function withInventory(deployed: Deployed, inventory: Inventory, runs: (vmId: number) => boolean): Deployed {
   const nodes = [...deployed.nodes].map(([name, node]): [string, DeployedNode] => {
     const guest = inventory.guests.find(({ vmId }) => vmId === node.vmId);
     if (!guest) return [name, node];

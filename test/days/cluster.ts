@@ -11,6 +11,7 @@ import { withPulumi } from "../lab/support/automation.ts";
 import { importOf } from "../lab/support/import.ts";
 import { hooksEnded } from "../lab/support/kill-engine.ts";
 import { type PulumiCommand, runPulumi } from "../lab/support/plain-pulumi.ts";
+import { withPlainStack } from "../lab/support/plain-stack.ts";
 import { rotateLuna } from "../lab/support/rotation.ts";
 import { type Mishaps, neverStopped, silent, TestSite } from "../lab/support/site.ts";
 import { hasLostEtcd, restoreSnapshot, type Snapshot, takeSnapshot, writtenSnapshots } from "./backups.ts";
@@ -86,7 +87,11 @@ export class DaysCluster {
   save(): () => void {
     const folder = mkdtempSync(join(this.beginning, "saved-"));
     this.copy(this.site.folder, folder);
-    return () => this.copy(folder, this.site.folder);
+    const { snapshot } = this;
+    return () => {
+      this.copy(folder, this.site.folder);
+      this.snapshot = snapshot;
+    };
   }
 
   /** Snapshots that Orrery has written during the day. */
@@ -214,6 +219,10 @@ export class DaysCluster {
   }
 
   private async withProgram(verb: "refresh" | "destroy"): Promise<void> {
+    // Pulumi requires this after a killed run.
+    await withPlainStack(this.site.folder, stack, {}, async (each) => {
+      if ((await each.locks()).length > 0) await each.cancel();
+    });
     const errors = await withPulumi(this.site, stack, (each, options) => each[verb]({ ...options, runProgram: true }));
     if (errors.length > 0) throw new Error(errors.join("\n"));
   }

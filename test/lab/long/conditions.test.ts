@@ -138,6 +138,7 @@ describe("conditions of a cluster in the lab", () => {
       assert.deepEqual(adviceIn((await play({ run: "fleet rotate" })).failure), [waysOut.shutdown]);
       const advice = adviceIn((await play({ run: "fleet up", refresh: true })).failure);
       assert.deepEqual(advice, [waysOut.shutdown, waysOut.rotation]);
+      assert.deepEqual(adviceIn((await play(preview)).failure), advice);
       for (const command of advice) await succeed(command);
       assert.deepEqual(await kinds(), []);
     });
