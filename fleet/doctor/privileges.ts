@@ -3,6 +3,7 @@ import type { Guest } from "../../stacks/checks/vm-id-conflicts.ts";
 import { error, type Get, type Planned, plannedVms } from "./findings.ts";
 import { type Need, Permissions } from "./needs.ts";
 import { vmPrivileges } from "./roles.ts";
+import { placeOf } from "./tokens.ts";
 
 /**
  * @param account `user@realm`, or `user@realm!token`
@@ -18,7 +19,12 @@ export async function checkPrivileges(planned: Planned, get: Get, account: strin
       ),
     ];
   }
-  const needs = [...vmNeeds(planned, version), ...hostNeeds(planned), ...networkNeeds(planned)];
+  const needs = [
+    ...vmNeeds(planned, version),
+    ...downstreamNeeds(planned),
+    ...hostNeeds(planned),
+    ...networkNeeds(planned),
+  ];
   const existing = plannedVms(planned)
     .filter(({ vmId, node, isImported }) =>
       guests.some((guest) => guest.vmId === vmId && (isImported || guest.name === node.name)),
@@ -55,6 +61,17 @@ function vmNeeds(planned: Planned, [major = 0, minor = 0]: number[]): Need[] {
       ),
     ];
   });
+}
+
+function downstreamNeeds({ plans }: Planned): Need[] {
+  return Object.values(plans)
+    .filter(({ config }) => config.downstream?.proxmox)
+    .map((plan) => {
+      const { pool } = placeOf(plan);
+      const path = pool === undefined ? "/vms" : `/pool/${pool}`;
+      const need = on(path, ["VM.Migrate", "VM.PowerMgmt"], "migrate, stop and start downstream machines", "OrreryVMs");
+      return { ...need, paths: [path, "/vms"], isLater: true };
+    });
 }
 
 function hostNeeds({ files: { shared } }: Planned): Need[] {
