@@ -80,21 +80,35 @@ export function respondHa(state: ProxmoxState, method: string | undefined, path:
     const hosts = Object.keys(ha.resources).length > 0 ? Object.keys(state.hosts) : [];
     return { manager_status: { node_status: Object.fromEntries(hosts.map((host) => [host, "online"])) } };
   }
+  const parameters = Object.fromEntries(new URLSearchParams(body));
+  if (path === "rules") return method === "POST" ? addRule(state, parameters) : Object.values(ha.rules).map(listedRule);
   const [list, id = ""] = path.split("/");
   const found = (list === "rules" ? ha.rules : ha.resources)[id];
   if (!found) throw new ProxmoxError(500, `no such ${list === "rules" ? "ha rule" : "resource"} '${id}'`);
-  const [vm, requested] = [state.vms[id.slice("vm:".length)], new URLSearchParams(body).get("state")];
+  const [vm, requested] = [state.vms[id.slice("vm:".length)], parameters.state];
   if (method === "PUT" && vm && requested) requestState(state, vm.vmId, requested);
-  if (list === "rules" && method === "PUT")
-    return changeRule(state, found, Object.fromEntries(new URLSearchParams(body)));
+  if (method === "PUT" && vm && parameters.failback) {
+    ha.resources[id] = { ...ha.resources[id], failback: parameters.failback === "1" };
+  }
+  if (list === "rules" && method === "PUT") return changeRule(state, found, parameters);
   if (method !== "DELETE") return list === "rules" ? listedRule(found) : found;
   if (list === "rules") delete ha.rules[id];
   else purgeResource(state, id);
   return null;
 }
 
-function listedRule({ resources, disable, ...rule }: Properties): Properties {
-  return { ...rule, resources: resources.join(), ...(disable ? { disable: 1 } : {}) };
+function listedRule({ resources, nodes, disable, strict, ...rule }: Properties): Properties {
+  const hosts = nodes && Object.entries(nodes).map(([host, priority]) => `${host}:${priority}`);
+  const flags = { ...(disable ? { disable: 1 } : {}), ...(strict ? { strict: 1 } : {}) };
+  return { ...rule, resources: resources.join(), nodes: hosts?.join(), ...flags };
+}
+
+function addRule(state: ProxmoxState, { nodes, ...parameters }: Record<string, string>): null {
+  const { rule = "", strict } = parameters;
+  if (haOf(state).rules[rule]) throw new ProxmoxError(500, `HA rule '${rule}' already defined`);
+  const pairs = nodes?.split(",").map((each) => each.split(":"));
+  const hosts = pairs && { nodes: Object.fromEntries(pairs.map(([host, priority]) => [host, Number(priority)])) };
+  return changeRule(state, { ...parameters, ...hosts, ...(strict ? { strict: true } : {}) }, parameters);
 }
 
 /** Only `delete` enables a rule. */

@@ -7,6 +7,7 @@ import { messageOf, uncheckedNodes } from "../../facts/message.ts";
 import type { MachineContext } from "../../machines/infrastructure.ts";
 import { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { ApartRule, keptApart } from "../../machines/proxmox/ha-apart-rule.ts";
+import { HaMembership } from "../../machines/proxmox/ha-membership.ts";
 import { VmControl } from "../../machines/proxmox/vm-control.ts";
 import { VmDrives } from "../../machines/proxmox/vm-drive.ts";
 import { whileAnswering } from "../../machines/tools/patience.ts";
@@ -195,6 +196,7 @@ export class NodeHooks {
       site: { stack: this.stack, storages: shared.proxmox.storages },
       drives: new VmDrives(this.proxmox),
       apartRule: new ApartRule(this.proxmox, facts.name),
+      haMembership: new HaMembership(this.proxmox),
       configOf: ({ host, vmId }) => this.proxmox.call("GET", `/nodes/${host}/qemu/${vmId}/config`),
       bootImageOn: (host) => image.fileIds[host],
       interfacesOf: (host) => this.proxmox.call("GET", `/nodes/${host}/network`),

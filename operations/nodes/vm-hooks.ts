@@ -5,6 +5,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { DeployedNode } from "../../facts/facts.ts";
 import type { ApartRule } from "../../machines/proxmox/ha-apart-rule.ts";
+import type { HaMembership } from "../../machines/proxmox/ha-membership.ts";
 import {
   devicesDiffer,
   disksGrow,
@@ -37,6 +38,7 @@ interface VmGates {
   site: Parameters<typeof migrationProblem>[2];
   drives: VmDrives;
   apartRule: Pick<ApartRule, "allowMove">;
+  haMembership: Pick<HaMembership, "keep">;
   /** Returns the configuration of a VM, with its pending changes. */
   configOf: (vm: VmAddress) => Promise<VmConfig>;
   /** Returns the ID of the cluster's boot image on a host. */
@@ -54,7 +56,9 @@ export function vmHooks(name: string, gates: VmGates): pulumi.ResourceHookBindin
   const leave = async (node: string) => {
     const exits = entered.get(node) ?? [];
     entered.delete(node);
-    for (const exit of exits.reverse()) await exit();
+    const errors: unknown[] = [];
+    for (const exit of exits.reverse()) await exit().catch((error: unknown) => errors.push(error));
+    if (errors.length > 0) throw errors[0];
   };
   const enter = async (
     { name: node, newInputs, oldInputs, oldOutputs }: pulumi.ResourceHookArgs,
@@ -65,12 +69,14 @@ export function vmHooks(name: string, gates: VmGates): pulumi.ResourceHookBindin
     if (rejection) throw new Error(`${node} was not changed: ${rejection.reason}`);
     const drive = await driveFor(node, old, next, gates);
     if (drive?.needed !== undefined) await gates.drives.insert(drive.vm, drive.needed);
-    const allowMove = async () => {
-      if (old?.nodeName !== next?.nodeName) await gates.apartRule.allowMove(Number(old?.vmId), String(next?.nodeName));
-    };
-    if (await operations.empty(node)) return allowMove();
     const exits: (() => Promise<void>)[] = [];
     entered.set(node, exits);
+    const allowMove = async () => {
+      if (old?.nodeName === next?.nodeName) return;
+      await gates.apartRule.allowMove(Number(old?.vmId), String(next?.nodeName));
+      exits.push(await gates.haMembership.keep(Number(old?.vmId)));
+    };
+    if (await operations.empty(node)) return allowMove();
     try {
       if (devicesDiffer(old?.disks, next?.disks)) {
         const disks = await operations.diskGate();

@@ -4,6 +4,7 @@ import { type CallContext, PartialFailure, type ResourceState, type ResourceType
 import { privilegesOn } from "../access.ts";
 import { pluggedDisks } from "../csi-volumes.ts";
 import { ProxmoxError } from "../errors.ts";
+import { haOf, purgeResource } from "../ha.ts";
 import type { VmState } from "../state.ts";
 import type { VirtualMachines } from "../vm.ts";
 import { changedInputs, define, hasValue } from "./define.ts";
@@ -175,11 +176,24 @@ async function read(
   return { id: String(vmId), inputs: current, outputs: outputsOf(vm, current) };
 }
 
+/** The provider takes a VM that is off out of high availability, and adds it again. Source: `migrateStoppedHAVM`. */
+async function move(vms: VirtualMachines, { vmId, status }: VmState, target: string): Promise<void> {
+  const { state } = vms.dataCenter;
+  const id = `vm:${vmId}`;
+  const resource = status === "stopped" ? state.ha?.resources[id] : undefined;
+  if (resource) purgeResource(state, id);
+  try {
+    await vms.migrate(vmId, target);
+  } finally {
+    if (resource) haOf(state).resources[id] = { ...resource, failback: true };
+  }
+}
+
 async function update(vms: VirtualMachines, vmId: number, olds: Properties, inputs: Properties): Promise<Properties> {
   const vm = await assertOnHost(vms, vmId, olds.nodeName);
   const own = Object.entries(vm.config).filter(([name]) => kept.includes(name) && !hasValue(inputs[name]));
   const news = { ...inputs, ...Object.fromEntries(own) };
-  if (vm.host !== news.nodeName) await vms.migrate(vmId, String(news.nodeName));
+  if (vm.host !== news.nodeName) await move(vms, vm, String(news.nodeName));
   assertPossible(vm, olds, news);
   const config = configOf(vmId, news, vm);
   const changed = changedInputs(vm.config, config);

@@ -89,6 +89,24 @@ describe("a cluster with high availability in the lab", () => {
     assert.equal(placement(), "pve2,pve1,pve3 11,12,13");
   });
 
+  it("keeps the rule of a VM that moves while it is off", async () => {
+    const settings = () => {
+      const { rules = {}, resources = {} } = proxmox().ha ?? {};
+      const ofRules = Object.values(rules).map(({ rule, resources, nodes }) => [rule, resources.toSorted(), nodes]);
+      return [ofRules.sort(), Object.values(resources).map(({ failback }) => failback)];
+    };
+    const before = settings();
+    site.changeWorld(({ parts }) => {
+      Object.assign(parts.proxmox?.vms[50_021] ?? assert.fail(), { status: "stopped" });
+      Object.assign(parts.talos?.machines["vm/50021"] ?? assert.fail(), { phase: "off", ready: false });
+    });
+    await site.refresh("x");
+    const host = proxmox().vms[50_021]?.host === "pve1" ? "pve2" : "pve1";
+    site.edit("x", ({ overrides }) => Object.assign(overrides, { xwk01: { host } }));
+    await up();
+    assert.deepEqual([proxmox().vms[50_021]?.host, settings()], [host, before]);
+  });
+
   it("asks for a refresh before a larger disk would lose a speed limit", async () => {
     site.changeWorld(({ parts }) =>
       Object.assign(parts.proxmox?.vms[50_021]?.config.disks[0], { speed: { read: 50 } }),
