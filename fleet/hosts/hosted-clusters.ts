@@ -17,7 +17,7 @@ import { VmControl } from "../../machines/proxmox/vm-control.ts";
 import type { Inventory } from "../../machines/proxmox/vm-inventory.ts";
 import type { Condition } from "../../operations/conditions/conditions.ts";
 import type { HostedCluster, HostedNode } from "../../operations/hosts/hosted-cluster.ts";
-import { adoptedNodes, findStrayVms } from "../../operations/hosts/stray-vms.ts";
+import { adoptedNodes, findStrayVms, withoutCopies } from "../../operations/hosts/stray-vms.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import { isBadInput, type ProjectRequest, UsageError } from "../command-line/arguments.ts";
@@ -88,12 +88,13 @@ export async function withClusters<T>(
       const sources = { stack, state, plan: plans.get(stack), hosts: known };
       const conditions = () => readConditions(engine, stack, request, vms, log);
       const hosted = { ...clusterOf(sources, files, folders, vms, log), conditions };
-      return { id: state?.id ?? files.configOf(stack)?.id, hosted };
+      return { id: state?.id ?? files.configOf(stack)?.id, hosted, state };
     });
     const clusters = found.map(({ hosted }) => hosted);
     const strays = first.inventory ? await findStrayVms(clusters, first.inventory, vms) : [];
-    for (const { id, hosted } of found) {
-      const adopted = adoptedNodes(strays, hosted.tag, id);
+    for (const { id, hosted, state } of found) {
+      const candidates = state ? await withoutCopies(strays, hosted, vms) : strays;
+      const adopted = adoptedNodes(candidates, hosted.tag, id);
       hosted.cluster.nodes.push(...adopted.map((node) => ({ ...node, hosts: known, isUnfinished: true })));
     }
     return work(clusters, vms, first);

@@ -47,11 +47,12 @@ export async function maintainHost(request: MaintainRequest, terminal: Terminal)
   try {
     await withClusters(request, terminal, async (clusters, vms) => {
       await requireMaintainable("maintain", host, clusters, vms);
-      const { steps, others, problems, run } = await planMaintenance(host, clusters, vms, !noMigration);
+      const { steps, others, problems, strays, run } = await planMaintenance(host, clusters, vms, !noMigration);
       Object.assign(outcome, { plan: steps, others });
       for (const line of describePlan(outcome)) terminal.log(line);
-      if (problems.length > 0) throw new Error(problems.join("\n"));
-      if (dryRun || steps.length === 0) return;
+      const isDone = dryRun || steps.length === 0;
+      if (problems.length > 0 || (isDone && strays.length > 0)) throw new Error([...problems, ...strays].join("\n"));
+      if (isDone) return;
       if (confirm && !(await confirm())) throw new Error("the plan was not confirmed");
       hasStarted = true;
       await run({ signal: terminal.options.stop.run, done: (step) => void outcome.done.push(step) });

@@ -33,7 +33,7 @@ export interface PowerOutcome {
   /** Nodes that are off after `shutdown`, or healthy after `power-on`. */
   done: string[];
   failed: NodeFailure[];
-  /** Nodes in `done` that have not shut down in time. @default none */
+  /** Nodes in `done` that have not shut down in time. They are no failure, because a script can stop the hosts. @default none */
   lostPower?: string[];
   error?: string;
 }
@@ -55,6 +55,7 @@ export function shutDown(request: ShutdownRequest, terminal: Terminal): Promise<
       const reread = async () => first.inventory && vms.inventory().catch(() => first.inventory);
       const inventory = asks ? await reread() : first.inventory;
       const { off, lostPower, failures } = await shutDownClusters(clusters, inventory, { timeoutSeconds, force });
+      if (lostPower.length > 0) log(describePowerLoss(lostPower, timeoutSeconds));
       const now = await reread();
       const handled = [...off, ...failures.map(({ node }) => node)];
       // Cluster API or another run can have created a VM in the meantime.
@@ -71,7 +72,7 @@ export function shutDown(request: ShutdownRequest, terminal: Terminal): Promise<
       return { done: off, failed, ...(lostPower.length > 0 ? { lostPower } : {}) };
     },
   );
-  return outcomeOf(work, timeoutSeconds);
+  return outcomeOf(work);
 }
 
 /** @throws UsageError before anything is changed */
@@ -103,14 +104,10 @@ export function powerOn(request: PowerRequest, terminal: Terminal): Promise<Powe
   );
 }
 
-async function outcomeOf(
-  work: Promise<Pick<PowerOutcome, "done" | "failed" | "lostPower">>,
-  timeoutSeconds = shutdownSeconds,
-): Promise<PowerOutcome> {
+async function outcomeOf(work: Promise<Pick<PowerOutcome, "done" | "failed" | "lostPower">>): Promise<PowerOutcome> {
   try {
     const result = await work;
-    const losses = (result.lostPower ?? []).map((node) => ({ node, error: describePowerLoss(timeoutSeconds) }));
-    const lines = [...Map.groupBy([...result.failed, ...losses], ({ error }) => error)].map(
+    const lines = [...Map.groupBy(result.failed, ({ error }) => error)].map(
       ([error, nodes]) => `${nodes.map(({ node }) => node).join(", ")}: ${error}`,
     );
     return lines.length === 0 ? { ok: true, ...result } : { ok: false, ...result, error: lines.join("\n") };
@@ -122,8 +119,12 @@ async function outcomeOf(
 
 /** Returns the clusters whose nodes neither a state, a stack file nor Proxmox VE has told. */
 function unknownNodes(clusters: readonly HostedCluster[], { problem }: FirstAnswer): NodeFailure[] {
-  const unknown = problem === undefined ? [] : clusters.filter((each) => nodesOf(each).length === 0);
-  return unknown.map(({ cluster }) => ({ node: `nodes of ${cluster.name}`, error: `cannot be found: ${problem}` }));
+  if (problem === undefined) return [];
+  const error = `cannot be found: ${problem}`;
+  // Another backend can have the stacks.
+  if (clusters.length === 0) return [{ node: "nodes without a state", error }];
+  const unknown = clusters.filter((each) => nodesOf(each).length === 0);
+  return unknown.map(({ cluster }) => ({ node: `nodes of ${cluster.name}`, error }));
 }
 
 function strayFailure(stray: StrayVm, way: string): NodeFailure {

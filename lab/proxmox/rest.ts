@@ -5,6 +5,7 @@ import { messageOf } from "../../facts/message.ts";
 import { speedOptions } from "../../machines/proxmox/vm-kept.ts";
 import { type LoopbackServer, serveHttp } from "../loopback.ts";
 import type { Properties } from "../protocol/properties.ts";
+import { privilegesOn } from "./access.ts";
 import type { DataCenter } from "./datacenter.ts";
 import { ProxmoxError, rejected, TaskError } from "./errors.ts";
 import { scopeOf } from "./firewall.ts";
@@ -70,8 +71,8 @@ async function respond(dataCenter: DataCenter, vms: VirtualMachines, request: In
   if (/\/tasks\/[^/]+\/status$/.test(pathname)) return { status: "stopped", exitstatus: "OK" };
   const [, place] = /^\/api2\/json\/nodes\/([^/]+)\/qemu$/.exec(pathname) ?? [];
   if (method === "POST" && place) {
-    const { vmid, name } = Object.fromEntries(new URLSearchParams(await text(request)));
-    await vms.create(Number(vmid), place, { name });
+    const { vmid, name, pool: poolId } = Object.fromEntries(new URLSearchParams(await text(request)));
+    await vms.create(Number(vmid), place, { name, ...(poolId ? { poolId } : {}) });
     return upidOf(place, Number(vmid));
   }
   const vmId = Number(id);
@@ -79,6 +80,11 @@ async function respond(dataCenter: DataCenter, vms: VirtualMachines, request: In
     throw new ProxmoxError(500, `Configuration file 'nodes/${host}/qemu-server/${id}.conf' does not exist`);
   }
   const vm = dataCenter.state.vms[vmId] as VmState;
+  const needed =
+    rest === "/migrate" ? "VM.Migrate" : method === "POST" && rest.startsWith("/status/") && "VM.PowerMgmt";
+  if (needed && !privilegesOn(dataCenter.state, `/vms/${vmId}`).includes(needed)) {
+    throw new ProxmoxError(403, `Permission check failed (/vms/${vmId}, ${needed})`);
+  }
   const answer = await respondVm(vms, vm, `${method} ${rest}`, async () => new URLSearchParams(await text(request)));
   if (answer !== undefined) return answer === task ? upidOf(host, vmId) : answer;
   const [, pos] = /^\/firewall\/rules\/(\d+)$/.exec(rest) ?? [];

@@ -77,6 +77,8 @@ export interface VmState {
   lastShutdown?: { number: number; log: string[] };
   /** Whether high availability has given up starting it. @default false */
   hasHaError?: boolean;
+  /** Whether its guest ignores the requests of Proxmox VE to shut down. @default false */
+  isHung?: boolean;
   /** By interface: `scsi0`, `efidisk0`, `ide2`. */
   volumes: Record<string, VolumeState>;
   /** Attached volumes of other VMs, by interface: `rbd-vm:vm-9999-pvc-1` on `scsi1`. @default none */

@@ -124,7 +124,8 @@ export function openVirtualMachines(dataCenter: DataCenter, power: MachinePower)
     await act(`POST ${path}/{vmid}/status/shutdown`, vmId, "qmshutdown", (vm) => {
       requestState(state, vmId, "stopped");
       if (vm.status === "stopped") return;
-      const isLate = (power.beginShutdown?.(`vm/${vmId}`, vm.config.agent?.enabled === true) ?? 0) > timeoutSeconds;
+      const hasAgent = vm.config.agent?.enabled === true;
+      const isLate = vm.isHung || (power.beginShutdown?.(`vm/${vmId}`, hasAgent) ?? 0) > timeoutSeconds;
       if (isLate && !forceStop) throw new Error("VM quit/powerdown failed - got timeout");
       const log = isLate ? ["VM still running - terminating now with SIGTERM"] : [];
       vm.lastShutdown = { number: (vm.lastShutdown?.number ?? 0) + 1, log };

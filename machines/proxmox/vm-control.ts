@@ -62,6 +62,15 @@ export class VmControl {
     return (await this.api.call<{ status: string }>("GET", `${pathOf(vm)}/status/current`)).status !== "stopped";
   }
 
+  /** Returns false if the credentials are known to lack the privilege for starting a VM. */
+  async mayStart({ vmId }: Pick<VmAddress, "vmId">): Promise<boolean> {
+    const path = `/vms/${vmId}`;
+    return this.api.call<Record<string, object>>("GET", `/access/permissions?${new URLSearchParams({ path })}`).then(
+      (answer) => "VM.PowerMgmt" in (answer[path] ?? {}),
+      () => true,
+    );
+  }
+
   /** Returns all settings. Unlike `config`, which the provider reads, it tells pending values from applied ones. */
   settings(vm: VmAddress): Promise<Setting[]> {
     return this.api.call("GET", `${pathOf(vm)}/pending`);

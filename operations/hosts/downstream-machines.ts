@@ -53,10 +53,12 @@ export function readCredentials(management: ClusterTools, cluster: string, file:
   });
 }
 
+export const roleHint =
+  "give the API token the role OrreryVMs on the pool of the downstream clusters, see docs/privileges.md";
+
 /** Returns the error of a request for a downstream machine, with a hint if the token may not change it. */
 export function explainRefusal(error: unknown): string {
-  const hint = "give the API token the role OrreryVMs on the pool of the downstream clusters, see docs/privileges.md";
-  return /: 403 /.test(messageOf(error)) ? `${messageOf(error)}; ${hint}` : messageOf(error);
+  return /: 403 /.test(messageOf(error)) ? `${messageOf(error)}; ${roleHint}` : messageOf(error);
 }
 
 /** Migrates downstream machines off a host, and back. None is shut down, because Cluster API would replace it. */

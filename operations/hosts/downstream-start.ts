@@ -4,7 +4,13 @@ import { ClusterTools } from "../clients/cluster-tools.ts";
 import { withKubectl } from "../clients/kubectl.ts";
 import { KubernetesNodes } from "../clients/kubernetes-nodes.ts";
 import { reporting } from "../health/progress.ts";
-import { type DownstreamMachine, downstreamMachines, explainRefusal, readCredentials } from "./downstream-machines.ts";
+import {
+  type DownstreamMachine,
+  downstreamMachines,
+  explainRefusal,
+  readCredentials,
+  roleHint,
+} from "./downstream-machines.ts";
 import type { HostedCluster, HostedNode } from "./hosted-cluster.ts";
 import type { NodeFailure } from "./shutdown.ts";
 
@@ -59,6 +65,9 @@ export class DownstreamStart {
 
   private async startOnce({ node, vm }: DownstreamMachine, seconds: number): Promise<void> {
     if (this.started.has(vm.vmId)) return;
+    const { vms } = this.hosted;
+    // Unlike a host that still boots, this does not pass with time.
+    if (!(await vms.mayStart(vm)) && !(await vms.isRunning(vm))) throw new Error(`cannot be started; ${roleHint}`);
     await this.start(node, seconds);
     this.started.add(vm.vmId);
   }

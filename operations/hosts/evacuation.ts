@@ -164,7 +164,6 @@ export class Evacuation extends HostOperation {
     const { vms, log } = this.options;
     const { stopping, away } = this;
     const running: HostedNode[] = [];
-    const lostPower: string[] = [];
     try {
       for (const node of stopping) {
         signal.throwIfAborted();
@@ -182,10 +181,10 @@ export class Evacuation extends HostOperation {
         // From now on, only `resume` can return the node.
         running.shift();
         const options = { tools: this.tools, vms, log, timeoutSeconds: shutdownSeconds };
-        if ((await stopVm(node, await this.vmOf(node), options)) === "lost power") lostPower.push(node.name);
+        const stop = await stopVm(node, await this.vmOf(node), options);
+        if (stop === "lost power") log(describePowerLoss([node.name], shutdownSeconds));
         done(this.steps.get(node) as Step);
       }
-      if (lostPower.length > 0) throw new Error(`${lostPower.join(", ")}: ${describePowerLoss(shutdownSeconds)}`);
     } catch (error) {
       // If this fails too, the mark remains for `resume`.
       for (const node of running) await this.release(node).catch(() => {});

@@ -74,9 +74,9 @@ export class HostUpdate {
 
   /** Changes nothing. The plan also holds after the update of other hosts, because their nodes return. */
   async plan(): Promise<HostPlan> {
-    const { steps, others, problems } = await this.maintenance();
+    const { steps, others, problems, strays } = await this.maintenance();
     const own = await this.health.objections();
-    return { host: this.host, steps, others, notes: own.notes, problems: [...problems, ...own.problems] };
+    return { host: this.host, steps, others, notes: own.notes, problems: [...problems, ...strays, ...own.problems] };
   }
 
   /** Starts the update, or continues that of the journal. Returns the other guests that no longer run. */

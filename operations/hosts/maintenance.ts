@@ -19,6 +19,8 @@ export interface MaintenancePlan {
   others: OtherGuest[];
   /** Why the plan must not run. */
   problems: string[];
+  /** Running VMs of Orrery that these clusters lack. The plan runs and then fails, so that two sites can take turns. */
+  strays: string[];
   run: (control: Control) => Promise<void>;
 }
 
@@ -37,15 +39,15 @@ export async function planMaintenance(
   for (const evacuation of evacuations) plans.push(await evacuation.plan(inventory, targets));
   const moves = clusters.map((cluster) => new DownstreamMoves(cluster, host));
   for (const move of moves) plans.push(await move.plan(inventory, targets));
-  const strays = await runningStrays(clusters, inventory, vms, host);
-  const problems = [
-    ...plans.flatMap((plan) => plan.problems),
-    ...strays.map((stray) => `${describeStray(stray)}; migrate or stop it yourself`),
-  ];
+  const ways = "run `maintain` in its site, or migrate or stop it yourself";
+  const straysIn = async (seen: Inventory) =>
+    (await runningStrays(clusters, seen, vms, host)).map((stray) => `${describeStray(stray)}; ${ways}`);
+  const problems = plans.flatMap((plan) => plan.problems);
   return {
     steps: plans.flatMap(({ steps }) => steps),
     others: otherGuests(clusters, inventory).filter((guest) => guest.host === host),
     problems,
+    strays: await straysIn(inventory),
     async run(control) {
       if (problems.length > 0) throw new Error(problems.join("; "));
       for (const move of moves) await move.leave(control);
@@ -55,6 +57,8 @@ export async function planMaintenance(
       for (const { node, vm } of accountedVms(clusters, now)) {
         if (vm.host === host && (await vms.isRunning(vm))) throw new Error(`${node.name} now runs on ${host}`);
       }
+      const strays = await straysIn(now);
+      if (strays.length > 0) throw new Error(strays.join("\n"));
     },
   };
 }

@@ -3,7 +3,9 @@
  * Source: github.com/proxmox/qemu-server, 9.2.6: src/PVE/API2/Qemu.pm (`migrate_vm_precondition`) and
  * src/PVE/QemuMigrate.pm (`prepare`, `scan_local_volumes`).
  */
-import type { Preconditions, VmControl } from "../../machines/proxmox/vm-control.ts";
+import { orrery } from "../../config/command-name.ts";
+import type { Preconditions, VmConfig, VmControl } from "../../machines/proxmox/vm-control.ts";
+import { bootDrive, isBootImage } from "../../machines/proxmox/vm-drive.ts";
 import { type Inventory, unavailableHosts } from "../../machines/proxmox/vm-inventory.ts";
 import type { PlacedNode } from "./hosted-cluster.ts";
 
@@ -24,7 +26,7 @@ export class MigrationTargets {
   /** @param avoided hosts of the nodes that should not fail together with this one, once for each node */
   async choose({ node, vm }: PlacedNode, avoided: readonly string[]): Promise<Destination> {
     const [config, preconditions] = await Promise.all([this.vms.config(vm), this.vms.preconditions(vm)]);
-    const tie = tieOf(vm.vmId, preconditions);
+    const tie = tieOf(vm.vmId, config, preconditions);
     if (tie) return { reason: tie };
     const memoryMiB = Number(/\d+/.exec(String(config.memory ?? 512))?.[0]);
     const free = (host: string) => this.freeMiB.get(host) ?? 0;
@@ -55,11 +57,16 @@ export class MigrationTargets {
 }
 
 /** Returns what keeps a running VM from migrating to any host. */
-function tieOf(vmId: number, preconditions: Preconditions): string | undefined {
+function tieOf(vmId: number, config: VmConfig, preconditions: Preconditions): string | undefined {
   const { local_resources: local = [], "mapped-resources": mapped = [], local_disks: disks = [] } = preconditions;
   if (local.length + mapped.length > 0) return "it uses devices of its host";
   const foreign = disks.filter(({ volid }) => !volid.includes(`vm-${vmId}-`));
-  if (foreign.some(({ cdrom }) => cdrom)) return "its CD drive contains an image on a local storage";
+  const images = foreign.filter(({ cdrom }) => cdrom);
+  // Version 1.0 has left the image in the drive. The machines of Cluster API keep theirs in another one.
+  if (images.some(({ volid }) => isBootImage(volid) && String(config[bootDrive]).startsWith(volid))) {
+    return `its CD drive still contains the boot image, which \`${orrery("up")}\` takes out without a restart`;
+  }
+  if (images.length > 0) return "its CD drive contains an image on a local storage";
   return foreign.length > 0 ? `the volume ${foreign[0]?.volid} is on a local storage` : undefined;
 }
 

@@ -7,14 +7,14 @@ import type { Stop } from "../../machines/proxmox/vm-control.ts";
 import type { Inventory, ListedGuest } from "../../machines/proxmox/vm-inventory.ts";
 import { ClusterTools } from "../clients/cluster-tools.ts";
 import { LockedError } from "../guards/cluster-lock.ts";
-import { downstreamMachines, explainRefusal, readCredentials } from "./downstream-machines.ts";
+import { downstreamMachines, explainRefusal, readCredentials, roleHint } from "./downstream-machines.ts";
 import { type HostedCluster, type HostedNode, HostOperation, nodesOf, placedNodes } from "./hosted-cluster.ts";
 import { stopVm, stopWithTalos } from "./stop-node.ts";
 
 export interface ShutdownOptions {
   /** Time for each group of nodes, after which VMs lose their power. */
   timeoutSeconds: number;
-  /** Continues although another run is changing nodes. */
+  /** Continues although another run is changing nodes, and also stops machines that `power-on` cannot start. */
   force: boolean;
 }
 
@@ -55,6 +55,7 @@ export async function shutDownClusters(
   try {
     const locks = await Promise.allSettled(all.map((each) => each.acquire(force)));
     for (const lock of locks) if (lock.status === "rejected") throw lock.reason;
+    await Promise.all(all.map((each) => each.checkPrivileges(force)));
     await Promise.all(all.map((each) => each.prepare()));
     await Promise.all(all.map((each) => each.stop(0)));
   } finally {
@@ -121,13 +122,26 @@ class Shutdown extends HostOperation {
     return this.lock.release();
   }
 
+  /** Talos stops a downstream machine without any privilege. If it then stays off, Cluster API replaces it. */
+  async checkPrivileges(force: boolean): Promise<void> {
+    const { vms, log } = this.options;
+    const checks = this.targets.map(async (target) => {
+      const { node, vm, tools } = target;
+      if (!vm || tools === this.tools || vm.status === "stopped" || (await vms.mayStart(vm))) return;
+      if (force) log(`warning: \`power-on\` cannot start ${node.name}; ${roleHint}`);
+      else target.result = { error: `keeps running, because \`power-on\` could not start it; ${roleHint}` };
+    });
+    await Promise.all(checks);
+  }
+
   /** Marks the VMs, and reads the credentials of downstream clusters while their management cluster runs. */
   async prepare(): Promise<void> {
     const { vms, log } = this.options;
     // Proxmox VE refuses a mark without its quorum, or during a backup. The VM must stop anyway.
     const marks = this.targets.map(
-      ({ node, vm }) =>
+      ({ node, vm, result }) =>
         vm &&
+        !result &&
         vms
           .markShutdown(vm, true)
           .catch((error) => log(`cannot mark the VM of ${node.name}: ${explainRefusal(error)}`)),
@@ -137,7 +151,7 @@ class Shutdown extends HostOperation {
 
   async stop(step: number): Promise<void> {
     const stops = this.targets
-      .filter((target) => target.step === step)
+      .filter((target) => target.step === step && !target.result)
       .map(async (target) => {
         target.result = await this.stopNode(target).catch((error: unknown) => ({ error: messageOf(error) }));
       });

@@ -70,8 +70,8 @@ export async function preferPowerButton(node: NodeAddress, talosctl: Talosctl, v
   });
 }
 
-export function describePowerLoss(timeoutSeconds: number): string {
-  return `lost power, because the shutdown did not end within ${timeoutSeconds} seconds`;
+export function describePowerLoss(nodes: readonly string[], timeoutSeconds: number): string {
+  return `warning: ${nodes.join(", ")} lost power, because the shutdown did not end within ${timeoutSeconds} seconds`;
 }
 
 /** Without an address, `talosctl` would ask the nodes of its configuration. */

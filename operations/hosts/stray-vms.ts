@@ -3,7 +3,7 @@ import { isNodeDescription } from "../../machines/proxmox/vm-arguments.ts";
 import type { VmControl } from "../../machines/proxmox/vm-control.ts";
 import type { Inventory, ListedGuest } from "../../machines/proxmox/vm-inventory.ts";
 import { downstreamMachines, downstreamRoleOf } from "./downstream-machines.ts";
-import { type HostedCluster, type HostedNode, type PlacedNode, placedNodes } from "./hosted-cluster.ts";
+import { type HostedCluster, type HostedNode, nodesOf, type PlacedNode, placedNodes } from "./hosted-cluster.ts";
 
 export interface StrayVm {
   vm: ListedGuest;
@@ -53,6 +53,19 @@ export async function runningStrays(
   const strays = (await findStrayVms(clusters, inventory, vms)).filter(({ vm }) => vm.host === (host ?? vm.host));
   const runs = await Promise.all(strays.map(({ vm }) => vms.isRunning(vm).catch(() => vm.status !== "stopped")));
   return strays.filter((_, index) => runs[index]);
+}
+
+/**
+ * Leaves out what can be a clone or a restored backup of a node, which must never start with the same address: a VM with
+ * the name of another one, or one that is off although no command has stopped it.
+ */
+export async function withoutCopies(strays: readonly StrayVm[], hosted: HostedCluster, vms: VmControl) {
+  const isNode = strays.map(async ({ vm }) => {
+    if (nodesOf(hosted).some(({ name, vmId }) => name === vm.name && vmId !== undefined)) return false;
+    return vm.isShutDown || vm.maintainedHost !== undefined || vms.isRunning(vm).catch(() => true);
+  });
+  const answers = await Promise.all(isNode);
+  return strays.filter((_, index) => answers[index]);
 }
 
 /**

@@ -32,6 +32,8 @@ describe("`shutdown` with a backend that does not answer", () => {
       rmSync(join(site.folder, ".orrery"), { recursive: true });
       for (const stack of ["shared", "luna"]) writeFileSync(join(site.folder, `Pulumi.${stack}.yaml`), "config: [\n");
       assert.match((await run()).error ?? "", /^nodes of luna: cannot be found: Proxmox VE: GET .* 503/);
+      rmSync(join(site.folder, "Pulumi.luna.yaml"));
+      assert.match((await run()).error ?? "", /^nodes without a state: cannot be found: Proxmox VE: GET .* 503/);
     } finally {
       process.env = variables;
       for (const server of [backend, proxmox]) server.close();

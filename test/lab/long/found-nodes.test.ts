@@ -31,11 +31,11 @@ describe("the nodes that the commands for hosts find in the lab", function () {
     assert.deepEqual([await powerOn({ ...place, clusters }, terminal), running()], [outcome, nodes]);
   }
   /** Adds a VM like that of a worker. */
-  function addVm(vmId: number, config: object): void {
+  function addVm(vmId: number, config: object, status = "running"): void {
     site.changeWorld(({ parts: { proxmox } }) => {
       const model = proxmox?.vms[50_021] as VmState;
       const own = { ...model.config, initialization: undefined, networkDevices: [], ...config };
-      Object.assign(proxmox?.vms ?? {}, { [vmId]: { ...model, vmId, host: "pve3", status: "running", config: own } });
+      Object.assign(proxmox?.vms ?? {}, { [vmId]: { ...model, vmId, host: "pve3", status, config: own } });
     });
   }
 
@@ -97,6 +97,18 @@ describe("the nodes that the commands for hosts find in the lab", function () {
     assert.ok(lines.includes("warning: Pulumi.x.yaml does not exist, but its stack is deployed"), `${lines}`);
   });
 
+  it("exclude copies of their VMs, and one that loses its power does not fail the shutdown", async () => {
+    addVm(50_900, { name: "Copy-of-VM-xwk01" }, "stopped");
+    addVm(50_901, { tags: ["orrery-shutdown", "talos", "worker", "x"] }, "stopped");
+    await cycle(all, ["x"]);
+    addVm(50_901, { name: "xwk09" });
+    site.changeWorld(({ parts }) => Object.assign(parts.proxmox?.vms[50_901] ?? {}, { isHung: true }));
+    const { ok, lostPower } = await shutDown({ ...place, timeoutSeconds: 5 }, terminal);
+    assert.deepEqual([ok, lostPower], [true, ["xwk09"]]);
+    assert.match(lines.join("\n"), /^warning: xwk09 lost power/m);
+    site.changeWorld(({ parts }) => [50_900, 50_901].map((vmId) => delete parts.proxmox?.vms[vmId]));
+  });
+
   it("include a VM that the state lacks, and other VMs of Orrery prevent a success", async () => {
     addVm(50_023, { name: "xwk03" });
     addVm(60_021, { name: "ywk01", description: "worker of pool wk of cluster y" });
@@ -107,7 +119,7 @@ describe("the nodes that the commands for hosts find in the lab", function () {
     assert.deepEqual([done, failed], [[...all, "xwk03"], [{ node: "ywk01", error: `${stray}; stop it yourself` }]]);
     assert.deepEqual(running(), ["own", "capi", "ywk01"]);
     const { error } = await maintainHost({ ...place, host: "pve3" }, terminal);
-    assert.equal(error, `${stray}; migrate or stop it yourself\nnothing was changed`);
+    assert.equal(error, `${stray}; run \`maintain\` in its site, or migrate or stop it yourself\nnothing was changed`);
     site.changeWorld(({ parts }) => Object.assign(parts.proxmox?.vms[60_021] ?? {}, { status: "stopped" }));
     assert.equal((await maintainHost({ ...place, host: "pve3" }, terminal)).ok, true);
   });

@@ -55,6 +55,8 @@ describe("the maintenance of a host", () => {
     assert.equal(await first(), "node11: pve03 has too little free memory");
     config.cdrom = { fileId: "local:iso/talos.iso" };
     assert.equal(await first(), "node11: its CD drive contains an image on a local storage");
+    config.cdrom = { interface: "ide0", fileId: `local:iso/talos-v1.13.9-${"a".repeat(64)}-nocloud.iso` };
+    assert.match((await first()) ?? "", /still contains the boot image, which `.* up` takes out/);
     config.usbs = [{ mapping: "zigbee" }];
     assert.equal(await first(), "node11: it uses devices of its host");
     // Another machine has taken the ID.
@@ -138,12 +140,27 @@ describe("the maintenance of a host", () => {
     const { power } = rig.lab.talos;
     const { onHalt } = power;
     power.onHalt = (key) => key === "vm/102021" || onHalt?.(key);
-    await assert.rejects(maintain(false), /^Error: node21: lost power, because the shutdown did not end within 180/);
+    assert.equal((await maintain(false)).length, 2);
+    assert.match(rig.logged.join("\n"), /^warning: node21 lost power, because the shutdown did not end within 180/m);
     assert.deepEqual(changedVms(), [stopped("node11"), stopped("node21")]);
     rig.state.ha = { resources: { "vm:102021": { state: "started" } }, rules: {} };
     rig.vmOf("node21").hasHaError = true;
     await resume();
     assert.deepEqual([changedVms(), rig.cordoned()], [[], []]);
+  });
+
+  it("lets two sites take turns, and only succeeds for the last one", async () => {
+    for (const [name, role] of Object.entries({ node11: "controlplane", node21: "worker" })) {
+      const { config } = rig.vmOf(name);
+      Object.assign(config, { tags: ["luna", "talos", role], description: "control plane of cluster luna" });
+    }
+    const foreign = rig.vmOf("node21");
+    const { nodes } = rig.hosted.cluster;
+    rig.hosted.cluster.nodes = nodes.filter(({ name }) => name !== "node21");
+    await assert.rejects(maintain(), /VM 102021 on pve01 is a node of cluster luna, .* run `maintain` in its site/);
+    assert.deepEqual([rig.vmOf("node11").host === "pve01", foreign.host], [false, "pve01"]);
+    rig.hosted.cluster.nodes = nodes;
+    assert.match((await maintain()).join(), /^node21: pve0[23]$/);
   });
 
   it("continues after interruptions, and keeps the cordon of a user", async () => {

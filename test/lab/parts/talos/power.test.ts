@@ -1,4 +1,7 @@
 import assert from "node:assert/strict";
+import { haOf, purgeResource } from "../../../../lab/proxmox/ha.ts";
+import type { VmState } from "../../../../lab/proxmox/state.ts";
+import { HaMembership } from "../../../../machines/proxmox/ha-membership.ts";
 import { ClusterLock } from "../../../../operations/guards/cluster-lock.ts";
 import { planMaintenance } from "../../../../operations/hosts/maintenance.ts";
 import { PowerOn } from "../../../../operations/hosts/power-on.ts";
@@ -88,6 +91,41 @@ describe("the power of VMs", () => {
     await shutDown();
     rig.vmOf("node21").hasHaError = true;
     assert.deepEqual([(await powerOn()).failures, rig.vmStates(), haState()], [[], rig.initial, "started"]);
+  });
+
+  it("only stops a downstream machine that the token cannot start if it is forced", async () => {
+    for (const { config } of Object.values(rig.state.vms)) config.poolId = "orrery";
+    const config = { name: "media-workers-a", tags: ["media", "orrery-template", "talos", "workers"] };
+    const machine: VmState = { vmId: 102_501, host: "pve03", status: "running", config, volumes: {} };
+    Object.assign(rig.state, { tokenPool: "orrery", vms: { ...rig.state.vms, 102501: machine } });
+    rig.hosted.management = { id: 102, hosts: [] };
+    const errors = (failures: { node: string; error: string }[]) => failures.map((each) => Object.values(each)).join();
+    assert.match(errors(await shutDown()), /^media-workers-a,keeps running, .* the role OrreryVMs [^,]*, [^,]*$/);
+    assert.deepEqual([running(), machine.status, config.tags.length], [[], "running", 4]);
+    await shutDown(true);
+    assert.match(rig.logged.join("\n"), /^warning: `power-on` cannot start media-workers-a; give the API token/m);
+    machine.status = "stopped";
+    assert.match(errors((await powerOn()).failures), /^media-workers-a,cannot be started; give [^,]*, [^,]*$/);
+  });
+
+  it("returns VMs to their rules that the provider moves at the same time while they are off", async () => {
+    await shutDown();
+    const ids = ["vm:102011", "vm:102012"];
+    const rule = { rule: "apart", type: "resource-affinity", affinity: "negative", resources: ids };
+    const resources = Object.fromEntries(ids.map((id) => [id, { state: "stopped", failback: false }]));
+    const ha = { resources, rules: { apart: rule } };
+    rig.state.ha = structuredClone(ha);
+    const membership = new HaMembership(rig.vms.api);
+    const moves = ids.map(async (id) => {
+      const restore = await membership.keep(Number(id.slice("vm:".length)));
+      purgeResource(rig.state, id);
+      await rig.vms.inventory();
+      haOf(rig.state).resources[id] = { state: "stopped", failback: true };
+      await restore();
+    });
+    await Promise.all(moves);
+    rig.state.ha.rules.apart?.resources.sort();
+    assert.deepEqual(rig.state.ha, ha);
   });
 
   it("does not take a node for healthy that Talos keeps cordoned", async () => {
