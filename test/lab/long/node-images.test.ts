@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { after, describe, it } from "mocha";
 import { parse } from "yaml";
 import type { FaultRule } from "../../../lab/world/faults.ts";
+import { withPulumi } from "../support/automation.ts";
 import { TestSite } from "../support/site.ts";
 
 describe("nodes with their own images and identifiers in the lab", () => {
@@ -56,7 +57,12 @@ describe("nodes with their own images and identifiers in the lab", () => {
     const { vms = {} } = site.world().parts.proxmox ?? {};
     const { name, networkDevices, cdrom } = vms[800]?.config ?? {};
     assert.deepEqual([name, networkDevices[0].macAddress], ["ctrl-00", "BC:24:11:00:00:01"]);
-    assert.match(cdrom.fileId, /-nocloud-amd64-secureboot\.iso$/);
+    assert.equal(cdrom.fileId, "none");
+    await withPulumi(site, "luna", async (stack) => {
+      const { resources } = (await stack.exportStack()).deployment;
+      const { inputs } = resources.find((resource: { inputs?: { vmId?: number } }) => resource.inputs?.vmId === 800);
+      assert.match(inputs.cdrom.fileId, /-nocloud-amd64-secureboot\.iso$/);
+    });
     const disks: { datastoreId: string }[] = vms[102_031]?.config.disks;
     assert.deepEqual(
       disks.map(({ datastoreId }) => datastoreId),
