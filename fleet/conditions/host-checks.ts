@@ -5,7 +5,7 @@ import type { FoundCluster } from "../hosts/hosted-clusters.ts";
 import { requireAllowed } from "./condition-reader.ts";
 
 /**
- * Checks the clusters with a running node on a host. A maintenance of the same host continues.
+ * Checks the clusters with a running or migrated node on a host. A maintenance of the same host continues.
  * @throws RefusedError with the commands that lead out
  */
 export async function requireMaintainable(
@@ -17,7 +17,8 @@ export async function requireMaintainable(
   const inventory = await vms.inventory();
   for (const cluster of clusters) {
     const placed = placedNodes(cluster, inventory).filter(({ vm }) => vm.host === host);
-    if (placed.every(({ vm }) => vm.status === "stopped")) continue;
+    // A VM can only have the mark of one maintenance.
+    if (placed.every(({ vm }) => vm.status === "stopped" && (vm.maintainedHost ?? host) === host)) continue;
     const others = (await cluster.conditions()).filter((condition) => condition.host !== host);
     const nodes = placed.map(({ node }) => node.name);
     requireAllowed(action, others, nodes);

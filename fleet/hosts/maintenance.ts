@@ -50,10 +50,10 @@ export async function maintainHost(request: MaintainRequest, terminal: Terminal)
       const { steps, others, problems, strays, run } = await planMaintenance(host, clusters, vms, !noMigration);
       Object.assign(outcome, { plan: steps, others });
       for (const line of describePlan(outcome)) terminal.log(line);
-      const isDone = dryRun || steps.length === 0;
-      if (problems.length > 0 || (isDone && strays.length > 0)) throw new Error([...problems, ...strays].join("\n"));
-      if (isDone) return;
-      if (confirm && !(await confirm())) throw new Error("the plan was not confirmed");
+      const isIdle = dryRun || steps.length === 0;
+      if (problems.length > 0 || (isIdle && strays.length > 0)) throw new Error([...problems, ...strays].join("\n"));
+      if (dryRun) return;
+      if (confirm && !isIdle && !(await confirm())) throw new Error("the plan was not confirmed");
       hasStarted = true;
       await run({ signal: terminal.options.stop.run, done: (step) => void outcome.done.push(step) });
     });

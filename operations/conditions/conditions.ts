@@ -44,7 +44,10 @@ export function conditionsOf(stack: string, records: Records, command: CommandLi
   const { resources, deployed, restore } = records;
   const nodes = [...deployed.nodes].flatMap(([name, { live }]) => (live ? [{ name, ...live }] : []));
   nodes.sort((a, b) => a.name.localeCompare(b.name));
-  const found = [...shutdownOf(stack, nodes, command), ...maintenancesOf(nodes, deployed, command)];
+  const [shutdown, maintenances] = [shutdownOf(stack, nodes, command), maintenancesOf(nodes, deployed, command)];
+  const controlPlanes = nodes.filter(({ name }) => deployed.nodes.get(name)?.role !== "worker");
+  const isHeld = hostsWithQuorum(controlPlanes).length > 0;
+  const found = isHeld ? [...maintenances, ...shutdown] : [...shutdown, ...maintenances];
   if (resources.some(({ type }) => type === types.unfinishedImport)) {
     const text = `the import of stack ${stack} was interrupted, so its state is incomplete`;
     found.push({ kind: "import", text, next: command(`import ${stack}`) });
@@ -65,6 +68,14 @@ export function conditionsOf(stack: string, records: Records, command: CommandLi
     found.push({ kind: "upgrade", text, next: command(`up ${stack}`) });
   }
   return found;
+}
+
+/** Returns the hosts in maintenance if etcd has no quorum without the control planes that `power-on` leaves off there. */
+export function hostsWithQuorum(controlPlanes: readonly Partial<LiveNode>[]): string[] {
+  const held = controlPlanes.flatMap(({ host, maintainedHost, isRunning }) =>
+    host && host === maintainedHost && !isRunning ? host : [],
+  );
+  return 2 * held.length >= controlPlanes.length ? [...new Set(held)].sort() : [];
 }
 
 /** Once a node runs, only those count that `power-on` can start. A host that does not return is an outage. */

@@ -90,7 +90,10 @@ export const wayOut: Record<Condition["kind"], Action> = {
 export function obstaclesTo(action: Action, conditions: readonly Condition[], nodes: readonly string[] = []) {
   const found: Condition[] = [];
   for (const condition of conditions.toReversed()) {
-    const isFirst = found.some(({ kind }) => refuses(condition, wayOut[kind], condition.stopped ?? []));
+    // A maintenance only precedes a shutdown if the cluster cannot start without its host.
+    const isFirst = found.some(
+      ({ kind }) => kind === "shutdown" || refuses(condition, wayOut[kind], condition.stopped ?? []),
+    );
     if (isFirst || refuses(condition, action, nodes)) found.unshift(condition);
   }
   return found;

@@ -9,7 +9,6 @@ import { type Baseline, HostHealth } from "./host-health.ts";
 import type { HostedCluster } from "./hosted-cluster.ts";
 import { type OtherGuest, otherGuests, planMaintenance } from "./maintenance.ts";
 import { Resumption } from "./resumption.ts";
-import { accountedVms } from "./stray-vms.ts";
 
 /** Progress of a host, from which a later run continues. */
 export interface HostProgress {
@@ -132,12 +131,14 @@ export class HostUpdate {
     log(`running the command for ${host}`);
     const startedMs = Date.now();
     const code = await this.options.command(host, members.find(({ name }) => name === host)?.address ?? host);
+    // A terminal also interrupts the command, and ssh then exits as it does for a reboot.
+    if (code !== 0) signal.throwIfAborted();
     if (code !== 0 && code !== disconnected) throw new Error(`the command for ${host} has exited with ${code}`);
     this.advance(progress, { phase: "reboot", command: { startedMs, code } });
   }
 
   private async empty(): Promise<void> {
-    const { clusters, vms, signal } = this.options;
+    const { vms, signal } = this.options;
     const { host, health } = this;
     await this.waitFor("cannot reboot", async () => [
       ...(await health.objections()).problems,
@@ -147,10 +148,6 @@ export class HostUpdate {
     const other = inventory.guests.find(({ maintainedHost }) => maintainedHost && maintainedHost !== host);
     if (other) throw new Error(otherMaintenance(other.maintainedHost as string));
     await (await this.maintenance()).run({ signal, done: () => {} });
-    // Otherwise each reboot would start a part of a cluster that is shut down.
-    for (const { vm } of accountedVms(clusters, await vms.inventory())) {
-      if (vm.host === host && vm.isShutDown) await vms.markMaintenance(vm, host, true);
-    }
   }
 
   private async waitForReboot(progress: HostProgress): Promise<void> {

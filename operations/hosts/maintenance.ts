@@ -55,7 +55,10 @@ export async function planMaintenance(
       const now = await vms.inventory();
       // Another run or the manager for high availability can have added a VM in the meantime.
       for (const { node, vm } of accountedVms(clusters, now)) {
-        if (vm.host === host && (await vms.isRunning(vm))) throw new Error(`${node.name} now runs on ${host}`);
+        if (vm.host !== host) continue;
+        if (await vms.isRunning(vm)) throw new Error(`${node.name} now runs on ${host}`);
+        // Otherwise a reboot of the host would start it, and so would `power-on`.
+        if (vm.isShutDown && !vm.maintainedHost) await vms.markMaintenance(vm, host, true);
       }
       const strays = await straysIn(now);
       if (strays.length > 0) throw new Error(strays.join("\n"));

@@ -2,8 +2,11 @@
  * Starts a cluster: its control planes, and its workers once the Kubernetes API answers. Its downstream machines start
  * first, so that Cluster API does not find them off.
  */
+import { orrery } from "../../config/command-name.ts";
 import { messageOf } from "../../facts/message.ts";
+import { vmOfNode } from "../../machines/proxmox/vm-inventory.ts";
 import { requireWithin, tryUntil } from "../../machines/wait.ts";
+import { hostsWithQuorum } from "../conditions/conditions.ts";
 import { controlPlanesOf } from "../health/health.ts";
 import { reporting } from "../health/progress.ts";
 import { DownstreamStart } from "./downstream-start.ts";
@@ -21,9 +24,10 @@ export class PowerOn extends HostOperation {
 
   /**
    * Waits until all nodes are healthy. A node that fails does not stop the others.
-   * @throws LockedError if another run is changing the cluster
+   * @throws LockedError if another run is changing the cluster; Error if a maintenance keeps etcd from its quorum
    */
   async run(): Promise<{ healthy: string[]; failures: NodeFailure[]; skipped: string[] }> {
+    await this.requireQuorum();
     const downstream = new DownstreamStart(this.options, (node, seconds) => this.start(node, seconds));
     await this.lock.use(async () => {
       await downstream.begin();
@@ -33,6 +37,18 @@ export class PowerOn extends HostOperation {
     const absent = [...this.skipped, ...this.failures.map(({ node }) => node)];
     const own = nodesOf(this.options).flatMap(({ name }) => (absent.includes(name) ? [] : name));
     return { healthy: [...own, ...healthy], failures: [...this.failures, ...failures], skipped: this.skipped };
+  }
+
+  /** Passes if Proxmox VE does not answer yet. */
+  private async requireQuorum(): Promise<void> {
+    const { cluster, tag, vms } = this.options;
+    const inventory = await vms.inventory().catch(() => undefined);
+    const found = controlPlanesOf(nodesOf(this.options)).map((node) => inventory && vmOfNode(inventory, tag, node));
+    const hosts = hostsWithQuorum(found.map((vm) => ({ ...vm, isRunning: vm?.status === "running" })));
+    if (hosts.length === 0) return;
+    const commands = hosts.map((host) => `\`${orrery(`resume ${host}`)}\``).join(" and then ");
+    const cause = `cluster ${cluster.name} has no quorum during the maintenance of ${hosts.join(", ")}`;
+    throw new Error(`${cause}; run ${commands} first`);
   }
 
   private async startNodes(): Promise<void> {

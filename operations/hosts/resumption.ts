@@ -76,7 +76,9 @@ export class Resumption extends HostOperation {
     const { cluster, vms, progress, healthTimeoutSeconds } = this.options;
     const placed = placedNodes(this.options, await vms.inventory());
     const { node, vm } = placed.find((each) => each.vm.host === this.host) ?? {};
-    if (!node || !vm || placed.some((each) => each.vm.isShutDown) || !(await vms.isRunning(vm))) return;
+    if (!node || !vm || !(await vms.isRunning(vm))) return;
+    // A VM that its host has started still has the mark of the shutdown.
+    for (const each of placed) if (each.vm.isShutDown && !(await vms.isRunning(each.vm))) return;
     const check = reporting(`waiting for cluster ${cluster.name}`, progress, () => this.reasonsToKeep(node, [], true));
     await requireWithin(healthTimeoutSeconds, check).catch(({ message }: Error) => {
       throw new Error(`cluster ${cluster.name} is not healthy after ${healthTimeoutSeconds} seconds: ${message}`);

@@ -2,7 +2,11 @@ import { type Action, type Cell, type Column, columns, rowsOf, table } from "../
 
 const conditions: Record<Column, [name: string, meaning: string, wayOut: string]> = {
   shutdown: ["shut down", "`shutdown` has stopped nodes, and they are still off", "power-on <cluster>"],
-  drained: ["maintenance, drained", "`maintain` has drained nodes and shut them down", "resume <host>"],
+  drained: [
+    "maintenance, drained",
+    "`maintain` has drained nodes and shut them down, or has found them shut down",
+    "resume <host>",
+  ],
   migrated: ["maintenance, migrated", "`maintain` has moved nodes to other hosts", "resume <host>"],
   import: ["importing", "an `import` was interrupted", "import <cluster>"],
   restore: ["restoring", "a `restore` was interrupted in the last six hours", "restore <cluster> --from <snapshot>"],
@@ -60,7 +64,8 @@ ${markdown(["command", ...columns.map((column) => conditions[column][0])], rows)
 
 These commands are allowed in every condition: ${rowsWith("always")}.
 
-- \`maintain\` and \`update-hosts\` only check the clusters with a running node on their hosts, and continue the maintenance of such a host.
+- \`maintain\` and \`update-hosts\` only check the clusters with a running or migrated node on their hosts, and continue the maintenance of such a host.
+- \`power-on\` leaves the nodes on a host in maintenance off. If etcd has no quorum without them, it names \`resume\` and starts nothing.
 - A successful \`orrery up\` also ends an interrupted restore.
 - Maintenances and shutdowns are [tags of the VMs](hosts.md), so a cluster without VMs has neither. A restore is recorded in the folder in which it has run.
   The other conditions are in the state.
@@ -80,6 +85,7 @@ These commands are allowed in every condition: ${rowsWith("always")}.
 | --- | --- |
 | A host or a node does not return from a maintenance | [\`resume <host> --abandon\`](hosts.md#if-a-host-or-a-node-does-not-return) |
 | A host does not return after a shutdown | Run \`power-on\`, which starts the other nodes, and see [A host is lost](recovery.md#a-host-is-lost) |
+| An import fails each time | Delete the incomplete state with \`pulumi stack rm <cluster> --force --preserve-config\`. The cluster keeps running |
 | A node is lost during a rotation | [A rotation has stopped](recovery.md#a-rotation-has-stopped) |
 | An upgrade fails each time | Set the previous release again, and run \`up\`: [upgrade.md](upgrade.md) |
 `;

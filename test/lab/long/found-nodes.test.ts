@@ -48,6 +48,8 @@ describe("the nodes that the commands for hosts find in the lab", function () {
     assert.deepEqual((await shutDown(place, terminal)).done, ["xcp01", "xwk01"]);
     assert.deepEqual([running(), site.recordsSince(mark, "vm.halt").length], [[], 2]);
     assert.equal((await maintainHost({ ...place, host: "pve1" }, terminal)).ok, true);
+    assert.match((await powerOn(place, terminal)).error ?? "", /maintenance of pve1; run `.* resume pve1.*` first$/);
+    assert.deepEqual([(await resumeHost({ ...place, host: "pve1" }, terminal)).ok, running()], [true, []]);
     assert.deepEqual((await powerOn(place, terminal)).failed, []);
   });
 

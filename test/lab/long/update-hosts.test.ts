@@ -99,6 +99,14 @@ describe("update-hosts in the lab", () => {
     assert.deepEqual([places(), vms().filter(({ config }) => !config.onBoot)], [initial, []]);
   });
 
+  it("empties no host with a node of another maintenance, even if that node is shut down", async () => {
+    const [{ target: host = "" } = {}] = (await maintainHost({ ...place, host: "pve3" }, terminal)).done;
+    await shutDown(place, terminal);
+    assert.match((await maintainHost({ ...place, host }, terminal)).error ?? "", /^host pve3 is in maintenance; run/);
+    await resumeHost({ ...place, host: "pve3" }, terminal);
+    assert.deepEqual([(await powerOn(place, terminal)).ok, places()], [true, initial]);
+  });
+
   it("begins with a host that is in maintenance, and runs no command of the user in the lab", async () => {
     await maintainHost({ ...place, host: "pve3" }, terminal);
     const trace = join(site.folder, "trace");

@@ -66,6 +66,25 @@ describe("the update of a host", () => {
     assert.equal(commands.length, 4);
   });
 
+  it("repeats a command that the user has interrupted", async () => {
+    const stop = new AbortController();
+    const command = async () => {
+      stop.abort(new Error("interrupted"));
+      return 255;
+    };
+    await assert.rejects(withoutNodes({ command, signal: stop.signal }).run(), /interrupted$/);
+    await withoutNodes().run();
+    assert.equal(commands.length, 1);
+  });
+
+  it("waits for a cluster that its hosts have started after a shutdown", async () => {
+    for (const vm of Object.values(rig.state.vms)) vm.config.tags.push("orrery-shutdown");
+    const { hosted, lab } = rig;
+    const log = (line: string) => line === "migrating node21 back to pve01" && lab.talos.power.powerOff("vm/102013");
+    const impatient = { ...hosted, healthTimeoutSeconds: 30, log };
+    await assert.rejects(update({ clusters: [impatient] }).run(), /cluster luna is not healthy after 30 seconds/);
+  });
+
   it("waits for an optional reboot that has begun", async () => {
     await withoutNodes({ isRebootOptional: true }).run();
     assert.deepEqual([actions(), rig.state.boots?.pve01?.stage], [["host.reboot pve01"], undefined]);

@@ -177,6 +177,21 @@ describe("the power of VMs", () => {
     );
   });
 
+  it("keeps a cluster that is shut down off the hosts in maintenance", async () => {
+    const maintain = async (host: string) =>
+      (await planMaintenance(host, [rig.hosted], rig.vms)).run({ signal, done: () => {} });
+    const resume = (host: string) => new Resumption(rig.hosted, host).run(signal, () => {});
+    await shutDown();
+    for (const host of ["pve01", "pve02"]) await maintain(host);
+    assert.match(rig.vmStates()[0] ?? "", /orrery-maintenance-pve01 .*\(no start at boot\)$/);
+    await assert.rejects(powerOn(), /no quorum .*; run `.* resume pve01.*` and then `.* resume pve02.*` first$/);
+    await resume("pve02");
+    assert.deepEqual(running(), []);
+    assert.deepEqual([(await powerOn()).skipped.sort(), running().length], [["node11", "node21"], 3]);
+    await resume("pve01");
+    assert.deepEqual(rig.vmStates(), rig.initial);
+  });
+
   it("leaves pending changes of an administrator, or without a guest agent, to `reboot --power-cycle`", async () => {
     const nodes = ["node11", "node21", "node22"].map((name) => ({
       name,

@@ -93,6 +93,13 @@ describe("the table of conditions", () => {
     }
   });
 
+  it("names a maintenance before a shutdown if the cluster cannot start without its host", () => {
+    const held = { ...shutDown, maintainedHost: "pve1" };
+    const advice = (cp2: Live) => refusalOf("up with changes", read({ cp1: held, cp2, cp3: shutDown }));
+    assert.match(advice(held) ?? "", /; run `resume pve1` and then `power-on luna` first$/);
+    assert.match(advice(shutDown) ?? "", /; run `power-on luna` first$/);
+  });
+
   it("keeps the ways for an emergency open", () => {
     for (const command of ["shutdown", "power-on", "resume"]) assert.deepEqual(rowsOf[command], ["always"]);
     for (const conditions of combinations) assert.equal(refusalOf("always", conditions, nodes), undefined);
