@@ -56,6 +56,8 @@ export async function waitForLeaders(
 export class Leaders {
   private readonly leaving?: string;
   private readonly handovers = new Map<string, number>();
+  /** Holder at the first check, by component. It can be a process from before a reboot. */
+  private readonly first = new Map<string, LeaseSpec["holderIdentity"]>();
   /** Last leader on another node than the leaving one, by component. */
   private readonly seen = new Map<string, string>();
   /** Node whose process has lost the leadership by itself, by component. */
@@ -102,7 +104,9 @@ export class Leaders {
   private async read(component: string, leases: Leases): Promise<LeaseSpec> {
     const { spec = {} } = (await leases.read(component)) ?? {};
     const [last, holder] = [this.seen.get(component), spec.holderIdentity];
-    if (last !== undefined && last !== holder) this.stopped.set(component, nodeOf(last));
+    if (!this.first.has(component)) this.first.set(component, holder);
+    const hasStopped = last !== undefined && last !== holder && last !== this.first.get(component);
+    if (hasStopped) this.stopped.set(component, nodeOf(last));
     if (holder && holder !== nobody && nodeOf(holder) !== this.leaving) this.seen.set(component, holder);
     return spec;
   }
