@@ -46,9 +46,13 @@ export async function findDrift(request: Omit<FleetRequest, "verb">, options: Ru
     if (conditions.length > 0) {
       found.conditions = [...(found.conditions ?? []), ...named(conditions.map(describeCondition))];
     }
-    const causes = (each.failure?.causes ?? []).map(({ resource, message }) =>
-      resource ? `${resource}: ${message}` : message,
-    );
+    const away = conditions.find(({ isHostOffline }) => isHostOffline)?.host;
+    const texts = (each.failure?.causes ?? []).map(({ resource, message }) => {
+      // Proxmox VE answers with this status for a host that it cannot reach.
+      if (away && message.includes("HTTP 595")) return `cannot be compared while ${away} is off for its maintenance`;
+      return resource ? `${resource}: ${message}` : message;
+    });
+    const causes = [...new Set(texts)];
     // If the comparison itself is allowed, the program has refused a difference.
     const isCompared = refusalOf("up --refresh", conditions) === undefined;
     const refused = causes.filter((cause) => isCompared && conditions.some(({ text }) => cause.includes(text)));
