@@ -7,12 +7,13 @@ import { rmSync } from "node:fs";
 import { orrery } from "../../config/command-name.ts";
 import { messageOf } from "../../facts/message.ts";
 import { etcdPartition } from "../../machines/nodes/system-partitions.ts";
-import { requireWithin, tryUntil } from "../../machines/wait.ts";
+import { requireWithin, waitUntil } from "../../machines/wait.ts";
 import { Operation, type Tools } from "../clients/cluster-tools.ts";
 import type { NodeAddress } from "../clients/talosctl.ts";
 import { documentsOf } from "../configuration/configuration-diff.ts";
 import { ClusterLock } from "../guards/cluster-lock.ts";
 import { controlPlanesOf } from "../health/health.ts";
+import { reporting } from "../health/progress.ts";
 import { waitForKubernetes, waitForVoters } from "../nodes/bootstrap.ts";
 import { keepSnapshot } from "../upgrade/snapshot.ts";
 import { type BackupOptions, fileTime } from "./backup.ts";
@@ -107,7 +108,7 @@ export class Restore extends Operation<RestoreOptions> {
 
   /** @throws Error if one does not answer, because it can belong to a quorum, and would return with its old data */
   private async controlPlanes({ talosctl }: Tools): Promise<ControlPlane[]> {
-    const { cluster, healthTimeoutSeconds } = this.options;
+    const { cluster, healthTimeoutSeconds, log } = this.options;
     const found: ControlPlane[] = [];
     const read = async (node: NodeAddress): Promise<ControlPlane["state"]> => {
       if ((await talosctl.stage(node)) === "maintenance") return "unconfigured";
@@ -118,14 +119,16 @@ export class Restore extends Operation<RestoreOptions> {
       return "empty";
     };
     const reasons = await Promise.all(
-      controlPlanesOf(cluster.nodes).map((node, index) =>
-        tryUntil(async () => {
+      controlPlanesOf(cluster.nodes).map((node, index) => {
+        const ask = reporting(`waiting for ${node.name}`, log, async () => {
           const state = await read(node);
           const configuration = state === "has-data" ? await talosctl.machineConfiguration(node) : "";
           const partition = etcdPartition(documentsOf(configuration));
           found[index] = { name: node.name, address: node.address, state, partition };
-        }, healthTimeoutSeconds),
-      ),
+          return [];
+        });
+        return waitUntil(ask, healthTimeoutSeconds);
+      }),
     );
     if (reasons.flat().length === 0) return found;
     throw new Error(
@@ -180,6 +183,7 @@ export class Restore extends Operation<RestoreOptions> {
       await talosctl.wipe(node, [node.partition]);
     }
     for (const node of nodes) {
+      log(`waiting for ${node.name} to boot`);
       await requireWithin(healthTimeoutSeconds, async () => {
         const isEmpty = (await talosctl.etcdService(node)) === "Preparing" && !(await talosctl.hasEtcdData(node));
         return isEmpty ? [] : [`${node.name} has not started with an empty etcd`];

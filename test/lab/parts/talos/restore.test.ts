@@ -104,7 +104,13 @@ describe("backup and restore of etcd", () => {
         "to allow this, add --wipe node11",
     });
     rig.lab.talos.api.machines.powerOff(rig.machineOf("node13").hardware.key);
-    await assert.rejects(restore({ wipe, healthTimeoutSeconds: 5 }), /not all control planes are available: .*node13/);
+    const messages = [];
+    const log = (message) => messages.push(message);
+    await assert.rejects(
+      restore({ wipe, log, healthTimeoutSeconds: 60 }),
+      /not all control planes are available: .*node13/,
+    );
+    assert.match(messages.join("\n"), /waiting for node13/);
     assert.deepEqual(changesSince(), []);
   });
 
