@@ -119,18 +119,27 @@ export function openVirtualMachines(dataCenter: DataCenter, power: MachinePower)
     await act(`POST ${path}/{vmid}/status/stop`, vmId, "qmstop", (vm) => switchOff(vm, "vm.stop"));
   }
 
-  /** Source: github.com/proxmox/qemu-server, 9.2.6: src/PVE/QemuServer.pm (`_do_vm_stop`). */
-  async function shutdown(vmId: number, timeoutSeconds = Number.POSITIVE_INFINITY, forceStop = false): Promise<void> {
+  /**
+   * Returns whether the guest needed longer than the timeout.
+   * Source: github.com/proxmox/qemu-server, 9.2.6: src/PVE/QemuServer.pm (`_do_vm_stop`).
+   */
+  async function shutdown(
+    vmId: number,
+    timeoutSeconds = Number.POSITIVE_INFINITY,
+    forceStop = false,
+  ): Promise<boolean> {
+    let isLate = false;
     await act(`POST ${path}/{vmid}/status/shutdown`, vmId, "qmshutdown", (vm) => {
       requestState(state, vmId, "stopped");
       if (vm.status === "stopped") return;
       const hasAgent = vm.config.agent?.enabled === true;
-      const isLate = vm.isHung || (power.beginShutdown?.(`vm/${vmId}`, hasAgent) ?? 0) > timeoutSeconds;
+      isLate = vm.isHung || (power.beginShutdown?.(`vm/${vmId}`, hasAgent) ?? 0) > timeoutSeconds;
       if (isLate && !forceStop) throw new Error("VM quit/powerdown failed - got timeout");
       const log = isLate ? ["VM still running - terminating now with SIGTERM"] : [];
       vm.lastShutdown = { number: (vm.lastShutdown?.number ?? 0) + 1, log };
       switchOff(vm, isLate ? "vm.stop" : "vm.shutdown");
     });
+    return isLate;
   }
 
   /** Ends a VM whose guest has switched itself off. High availability starts it again. */

@@ -12,6 +12,8 @@ import type { Machines } from "./machines.ts";
 
 /** Time after which Talos gives up a drain, and continues. */
 const drainSeconds = 300;
+/** Time that Talos waits in vain for the cordon of a node that was deleted, and then needs to stop. */
+const cordonSeconds = 70;
 
 export function openShutdown(world: World, machines: Machines, kubernetes: () => Clusters | undefined) {
   return function beginShutdown(key: string, hasAgent: boolean): number {
@@ -24,6 +26,7 @@ export function openShutdown(world: World, machines: Machines, kubernetes: () =>
       state.cordonedByTalos = { ...state.cordonedByTalos, [nodeName]: world.clock.nowMs };
     }
     if (!hasAgent || machine.agentStopped) return 0;
+    if (nodeName in state.deletedNodes) return cordonSeconds;
     world.record("node.self-drain", nodeName);
     const list = (resource: string) => clusters.list(clusterId, resource);
     const { evicted } = evictable(list("pods") ?? [], nodeName, { "delete-emptydir-data": true });

@@ -68,9 +68,7 @@ export function mtuOf(name: unknown, interfaces: readonly HostInterface[]): numb
   return type === "eth" || type === "bond" ? 1500 : Number.POSITIVE_INFINITY;
 }
 
-/**
- * Settings of a VM whose system disk is replaced before it starts again. The shutdown of a broken guest is cut short.
- */
+/** Settings of a VM whose system disk is replaced before it starts again. */
 export const emptied = { bootOrders: ["ide0"], started: false, timeoutShutdownVm: 60 };
 
 /**

@@ -111,14 +111,18 @@ export class NodeOperations {
 
   readonly removal = lazily(() => this.removalFrom(this.options.cluster.nodes));
 
-  /** Removes a node from the cluster before its VM loses its system disk. Returns false for a node that is not emptied. */
-  async empty(node: string): Promise<boolean> {
+  /**
+   * Removes a node from the cluster and stops it, before its VM loses its system disk.
+   * @returns false for a node that is not emptied
+   */
+  async empty(node: string, vmId: number): Promise<boolean> {
     const { nodes } = this.options.cluster;
     const leaving = nodes.find((each) => each.name === node);
     if (!leaving || node !== this.args.emptiedNode) return false;
     await (await import("../guards/system-disk.ts")).refuseLostVolumes(node, this.args.facts.nodes, this.options);
     const removal = await this.removalFrom(nodes.filter((each) => each !== leaving));
     await removal.leave({ ...leaving, keepsRunning: false, isReplaced: true });
+    await (await import("./stop-emptied.ts")).stopEmptied(leaving, vmId, this.args.proxmox, this.options);
     return true;
   }
 

@@ -76,7 +76,7 @@ export function vmHooks(name: string, gates: VmGates): pulumi.ResourceHookBindin
       await gates.apartRule.allowMove(Number(old?.vmId), String(next?.nodeName));
       exits.push(await gates.haMembership.keep(Number(old?.vmId)));
     };
-    if (await operations.empty(node)) return allowMove();
+    if (await operations.empty(node, Number(old?.vmId))) return allowMove();
     try {
       if (devicesDiffer(old?.disks, next?.disks)) {
         const disks = await operations.diskGate();

@@ -51,4 +51,23 @@ describe("the replacement of a node in the lab", () => {
     assert.deepEqual(asked, []);
     assert.equal(site.world().parts.proxmox?.vms[102021]?.status, "running");
   });
+
+  it("stops the node without the wait for a cordon, and cuts the power of one that hangs", async () => {
+    site.changeWorld(({ parts }) => {
+      const [cluster] = Object.values(parts.kubernetes?.clusters ?? {});
+      delete cluster?.objects["PersistentVolumeClaim./shop/data"];
+      delete cluster?.objects["PersistentVolume.//local"];
+    });
+    const stops = async () => {
+      const mark = site.mark();
+      assert.equal((await replace(true, []))?.stacks[0]?.failure, undefined);
+      return site.recordsSince(mark).flatMap(({ kind }) => (/^vm\.(halt|stop|shutdown)$/.test(kind) ? kind : []));
+    };
+    assert.deepEqual(await stops(), ["vm.halt"]);
+    site.changeWorld(({ parts }) => {
+      Object.assign(parts.proxmox?.vms[102021] ?? assert.fail(), { isHung: true });
+      Object.assign(parts.talos?.machines["vm/102021"] ?? assert.fail(), { disconnected: true });
+    });
+    assert.deepEqual(await stops(), ["vm.stop"]);
+  });
 });

@@ -292,13 +292,19 @@ async function settlePower(
     if (status === "stopped") return vms.start(vmId);
     if (news.rebootAfterUpdate === true && needsRestart(changed)) {
       // Without an agent the provider does not wait for the guest: day-two changes must not rely on it.
-      if (news.agent?.enabled === true) await vms.shutdown(vmId);
+      if (news.agent?.enabled === true) await shutDown(vms, vmId, news);
       else await vms.stop(vmId);
       await vms.start(vmId);
     }
   } else if (olds.started === true && status === "running") {
-    await vms.shutdown(vmId);
+    await shutDown(vms, vmId, news);
   }
+}
+
+/** The provider waits exactly as long as Proxmox VE does before it cuts the power. Source: `vmShutdown` in the same file. */
+async function shutDown(vms: VirtualMachines, vmId: number, { timeoutShutdownVm }: Properties): Promise<void> {
+  if (!(await vms.shutdown(vmId, timeoutShutdownVm, true))) return;
+  throw new Error(`VM shutdown: timeout while waiting for task "qmshutdown:${vmId}" to complete`);
 }
 
 async function remove(vms: VirtualMachines, vmId: number, { nodeName, stopOnDestroy }: Properties): Promise<void> {

@@ -1,0 +1,24 @@
+/**
+ * Stops the VM of a node that is replaced. The provider cannot do that: it stops waiting at the moment when Proxmox VE cuts
+ * the power of a slow guest, and fails. The guest is always slow, because Talos waits a minute to cordon its deleted node.
+ * Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: proxmoxtf/resource/vm/vm.go (`vmShutdown`);
+ * siderolabs/talos, v1.14.1: internal/app/machined/pkg/runtime/v1alpha1/v1alpha1_sequencer_tasks.go (`waitForNodeCordoned`).
+ */
+import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
+import { shutdownSeconds, VmControl } from "../../machines/proxmox/vm-control.ts";
+import { ClusterTools, type OperationOptions } from "../clients/cluster-tools.ts";
+import type { NodeAddress } from "../clients/talosctl.ts";
+import { stopVm } from "../hosts/stop-node.ts";
+
+export async function stopEmptied(
+  node: NodeAddress,
+  vmId: number,
+  api: ProxmoxApi,
+  { cluster, log }: Pick<OperationOptions, "cluster" | "log">,
+): Promise<void> {
+  const vms = new VmControl(api);
+  // A node that is replaced often does not answer, and has nothing left to drain.
+  const options = { tools: new ClusterTools(cluster), vms, timeoutSeconds: shutdownSeconds, log: () => {} };
+  if ((await stopVm(node, await vms.locate({ vmId }), options)) === "clean") return;
+  log(`${node.name} lost power, because it did not shut down within ${shutdownSeconds} seconds`);
+}
