@@ -8,7 +8,7 @@ import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { shutdownSeconds, VmControl } from "../../machines/proxmox/vm-control.ts";
 import { ClusterTools, type OperationOptions } from "../clients/cluster-tools.ts";
 import type { NodeAddress } from "../clients/talosctl.ts";
-import { stopVm } from "../hosts/stop-node.ts";
+import { describePowerLoss, stopVm } from "../hosts/stop-node.ts";
 
 export async function stopEmptied(
   node: NodeAddress,
@@ -20,5 +20,5 @@ export async function stopEmptied(
   // A node that is replaced often does not answer, and has nothing left to drain.
   const options = { tools: new ClusterTools(cluster), vms, timeoutSeconds: shutdownSeconds, log: () => {} };
   if ((await stopVm(node, await vms.locate({ vmId }), options)) === "clean") return;
-  log(`${node.name} lost power, because it did not shut down within ${shutdownSeconds} seconds`);
+  log(describePowerLoss([node.name], shutdownSeconds));
 }
