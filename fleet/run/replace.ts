@@ -7,7 +7,7 @@ import { select } from "./stack-selection.ts";
 
 /**
  * Creates a broken node again, with the same name, addresses and data disks. The node leaves its cluster first. After
- * an interruption, `up` continues.
+ * an interruption, the same command continues; once the system disk is empty, `up` does too.
  * @returns undefined if the user did not confirm it
  */
 export async function runReplace(request: ReplaceRequest, options: RunOptions): Promise<FleetOutcome | undefined> {

@@ -37,3 +37,8 @@ export function isMissing(error: unknown): boolean {
     error instanceof ProxmoxError && (error.status === 404 || /does not exist|no such|not found/i.test(error.reason))
   );
 }
+
+/** @throws ProxmoxError if a task, such as a backup, has locked the VM */
+export function assertUnlocked({ lock }: { lock?: string }): void {
+  if (lock) throw new ProxmoxError(500, `VM is locked (${lock})`);
+}

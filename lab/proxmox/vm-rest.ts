@@ -4,7 +4,7 @@
  */
 import { createHash } from "node:crypto";
 import type { Properties } from "../protocol/properties.ts";
-import { ProxmoxError } from "./errors.ts";
+import { assertUnlocked, ProxmoxError } from "./errors.ts";
 import { blockingResources } from "./ha.ts";
 import type { VmState } from "./state.ts";
 import type { VirtualMachines } from "./vm.ts";
@@ -112,8 +112,4 @@ function preconditionsOf({ dataCenter: { state } }: VirtualMachines, vm: VmState
     local_resources: [],
     "mapped-resources": Object.keys(hardwareSettings(config)).filter((key) => /^(hostpci|usb)\d/.test(key)),
   };
-}
-
-function assertUnlocked({ lock }: VmState): void {
-  if (lock) throw new ProxmoxError(500, `VM is locked (${lock})`);
 }

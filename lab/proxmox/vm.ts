@@ -2,7 +2,7 @@ import type { Properties } from "../protocol/properties.ts";
 import type { MachinePower } from "../talos/interface.ts";
 import { migrationProblem, pluggedSizeGiB, unplug } from "./csi-volumes.ts";
 import type { DataCenter } from "./datacenter.ts";
-import { ProxmoxError } from "./errors.ts";
+import { assertUnlocked, ProxmoxError } from "./errors.ts";
 import { blockingResources, haStateOf, purgeResource, requestState } from "./ha.ts";
 import { fileKey, type VmState } from "./state.ts";
 import { hasImage, reserve } from "./storage.ts";
@@ -180,7 +180,10 @@ export function openVirtualMachines(dataCenter: DataCenter, power: MachinePower)
    * kept
    */
   async function configure(vmId: number, config: Properties, unplugged: readonly string[] = []): Promise<void> {
-    const check = ({ host }: VmState) => assertConfig(dataCenter, host, config);
+    const check = (vm: VmState) => {
+      assertUnlocked(vm);
+      assertConfig(dataCenter, vm.host, config);
+    };
     await act(`POST ${path}/{vmid}/config`, vmId, "qmconfig", (vm) => change(vm, config, unplugged), check);
   }
 

@@ -166,6 +166,17 @@ export class VmControl {
     if ((await stateOf()) !== "moved") throw new Error(`Proxmox VE has not migrated VM ${vm.vmId} to ${target}`);
   }
 
+  /**
+   * After failed starts, the manager for high availability accepts no request for a VM until it is disabled, which stops
+   * one that runs. The next start enables it. Source: github.com/proxmox/pve-ha-manager: src/PVE/HA/Manager.pm.
+   */
+  async disableAfterHaError({ vmId }: Pick<VmAddress, "vmId">): Promise<void> {
+    const hasError = async () => (await this.locate({ vmId })).haState === "error";
+    if (!(await hasError())) return;
+    await this.api.call("PUT", `/cluster/ha/resources/vm:${vmId}`, { state: "disabled" });
+    await requireWithin(reactionSeconds, async () => ((await hasError()) ? [`VM ${vmId} is in the state error`] : []));
+  }
+
   /** @throws Error if the VM no longer exists */
   async locate({ vmId }: Pick<VmAddress, "vmId">) {
     const guest = (await this.inventory()).guests.find((each) => each.vmId === vmId);
@@ -197,17 +208,9 @@ export class VmControl {
     return log.some(({ t }) => t.includes("terminating now"));
   }
 
-  /**
-   * After failed starts, the manager for high availability accepts no request for a VM until it is disabled, which would
-   * stop one that runs. The next start enables it. Source: github.com/proxmox/pve-ha-manager: src/PVE/HA/Manager.pm.
-   */
+  /** Leaves a running VM alone, which would be stopped. */
   private async leaveHaError(vm: VmAddress): Promise<void> {
-    const hasError = async () => (await this.locate(vm)).haState === "error";
-    if (!(await hasError()) || (await this.isRunning(vm))) return;
-    await this.api.call("PUT", `/cluster/ha/resources/vm:${vm.vmId}`, { state: "disabled" });
-    await requireWithin(reactionSeconds, async () =>
-      (await hasError()) ? [`VM ${vm.vmId} is in the state error`] : [],
-    );
+    if (!(await this.isRunning(vm))) await this.disableAfterHaError(vm);
   }
 
   /** The digest makes the request fail if another tool has changed the VM since it was read. */

@@ -120,9 +120,11 @@ export class NodeOperations {
     const leaving = nodes.find((each) => each.name === node);
     if (!leaving || node !== this.args.emptiedNode) return false;
     await (await import("../guards/system-disk.ts")).refuseLostVolumes(node, this.args.facts.nodes, this.options);
+    const { refuseLocked, stopEmptied } = await import("./stop-emptied.ts");
+    await refuseLocked(node, vmId, this.args.proxmox);
     const removal = await this.removalFrom(nodes.filter((each) => each !== leaving));
     await removal.leave({ ...leaving, keepsRunning: false, isReplaced: true });
-    await (await import("./stop-emptied.ts")).stopEmptied(leaving, vmId, this.args.proxmox, this.options);
+    await stopEmptied(leaving, vmId, this.args.proxmox, this.options);
     return true;
   }
 

@@ -27,6 +27,9 @@ describe("the replacement of a node in the lab", () => {
   });
   after(() => site.remove());
 
+  const editVm = (change: object) =>
+    site.changeWorld(({ parts }) => Object.assign(parts.proxmox?.vms[102021] ?? assert.fail(), change));
+
   function replace(yes: boolean, asked: string[]) {
     const { signal } = new AbortController();
     const request = { stack: "luna", node: "lunawk01", lab: true, json: false, parallel: 1, folder: site.folder };
@@ -52,12 +55,22 @@ describe("the replacement of a node in the lab", () => {
     assert.equal(site.world().parts.proxmox?.vms[102021]?.status, "running");
   });
 
-  it("stops the node without the wait for a cordon, and cuts the power of one that hangs", async () => {
+  it("keeps the node in its cluster while its VM is locked", async () => {
     site.changeWorld(({ parts }) => {
       const [cluster] = Object.values(parts.kubernetes?.clusters ?? {});
       delete cluster?.objects["PersistentVolumeClaim./shop/data"];
       delete cluster?.objects["PersistentVolume.//local"];
     });
+    editVm({ lock: "backup" });
+    const mark = site.mark();
+    const outcome = await replace(true, []);
+    editVm({ lock: undefined });
+    assert.match(outcome?.stacks[0]?.failure?.causes[0]?.message ?? "", /not replaced, .* is locked \(backup\); wait/);
+    assert.deepEqual(site.recordsSince(mark, "node.delete"), []);
+    assert.equal(site.world().parts.proxmox?.vms[102021]?.status, "running");
+  });
+
+  it("stops the node without the wait for a cordon, and cuts the power of one that hangs", async () => {
     const stops = async () => {
       const mark = site.mark();
       assert.equal((await replace(true, []))?.stacks[0]?.failure, undefined);
@@ -69,5 +82,16 @@ describe("the replacement of a node in the lab", () => {
       Object.assign(parts.talos?.machines["vm/102021"] ?? assert.fail(), { disconnected: true });
     });
     assert.deepEqual(await stops(), ["vm.stop"]);
+  });
+
+  it("starts the VM again although high availability had given up on it", async () => {
+    site.changeWorld(({ parts }) => {
+      const ha = { resources: { "vm:102021": { state: "started" } }, rules: {} };
+      Object.assign(parts.proxmox ?? assert.fail(), { ha });
+    });
+    editVm({ hasHaError: true, isHung: false });
+    assert.equal((await replace(true, []))?.stacks[0]?.failure, undefined);
+    const { vms, ha } = site.world().parts.proxmox ?? assert.fail();
+    assert.deepEqual([vms[102021]?.status, ha?.resources["vm:102021"]?.state], ["running", "started"]);
   });
 });
