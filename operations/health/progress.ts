@@ -1,4 +1,5 @@
 import { messageOf } from "../../facts/message.ts";
+import { stopSignal } from "../../machines/tools/run-tool.ts";
 
 /** Time after which an unchanged message is repeated, in milliseconds. Displays drop old messages. */
 const repeatMs = 30_000;
@@ -15,6 +16,8 @@ export function reporting(
   let last = { message: "", atMs: 0 };
   return async () => {
     const reasons = await poll().catch((error: unknown) => [messageOf(error)]);
+    // Pulumi prints a message for an engine that has ended as an error of its own.
+    if (stopSignal()?.aborted) return reasons;
     const message = `${goal}: ${reasons.join("; ")}`;
     if (reasons.length > 0 && (message !== last.message || Date.now() - last.atMs >= repeatMs)) {
       last = { message, atMs: Date.now() };
