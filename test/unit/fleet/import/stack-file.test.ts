@@ -37,10 +37,15 @@ function nodeOf(
   };
   const { text, error } = generate(generation, patches);
   assert.ok(text && !error, error);
+  // The default installer depends on the version of `talosctl`, which can be a later one.
+  const configuration = text.replace(
+    /factory\.talos\.dev\/metal-installer\/\S+/,
+    `ghcr.io/siderolabs/installer:${talos}`,
+  );
   const [address, linkName] = [`192.168.1.${number}`, links.at(-1).id];
   const routes = [{ dst: "", gateway: "192.168.1.1", table: "main", outLinkName: linkName, priority: 1024 }];
   return {
-    ...{ name: `node-${number}`, address, role, configuration: text, talos, kubernetes, internalAddresses: [address] },
+    ...{ name: `node-${number}`, address, role, configuration, talos, kubernetes, internalAddresses: [address] },
     network: { links, addresses: [{ address: `${address}/24`, linkName }], routes, operators: [] },
     image: { extensions: [], secureBoot: false, platform: "metal" },
     systemDisk: "/dev/nvme0n1",
