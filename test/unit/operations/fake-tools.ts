@@ -16,7 +16,7 @@ export const noResponse = () => "";
  */
 export class FakeTools {
   readonly folder = mkdtempSync(join(tmpdir(), "orrery-fake-"));
-  private readonly path = process.env.PATH;
+  private readonly environment = { ...process.env };
   private readonly responses = new Map<string, Response[]>();
   private readonly recorded: string[] = [];
   private readonly restore: () => void;
@@ -24,7 +24,7 @@ export class FakeTools {
   constructor() {
     for (const tool of ["talosctl", "kubectl"]) writeFileSync(join(this.folder, tool), "", { mode: 0o755 });
     mkdirSync(join(this.folder, "tmp"));
-    process.env.PATH = `${this.folder}${delimiter}${this.path}`;
+    process.env.PATH = `${this.folder}${delimiter}${this.environment.PATH}`;
     // Without installed tools, those on the PATH are used.
     process.env.ORRERY_TOOLS = join(this.folder, "tools");
     process.env.ORRERY_POLL_INTERVAL_MS = "1";
@@ -49,8 +49,10 @@ export class FakeTools {
 
   close(): void {
     this.restore();
-    process.env.PATH = this.path;
-    for (const name of ["ORRERY_POLL_INTERVAL_MS", "ORRERY_TOOLS", "TMPDIR"]) delete process.env[name];
+    for (const name of ["PATH", "ORRERY_POLL_INTERVAL_MS", "ORRERY_TOOLS", "TMPDIR"]) {
+      if (name in this.environment) process.env[name] = this.environment[name];
+      else delete process.env[name];
+    }
     rmSync(this.folder, { recursive: true, force: true });
   }
 

@@ -13,7 +13,7 @@ describe("the secrets in a machine configuration", () => {
   before(() => {
     const talosctl = (line: string) => execFileSync(talosctlPath("v1.13.9"), line.split(" "), { cwd, stdio: "pipe" });
     talosctl("gen secrets --talos-version v1.6");
-    talosctl("gen config home https://10.0.0.1:6443 --with-secrets secrets.yaml");
+    talosctl("gen config home https://10.0.0.1:6443 --with-secrets secrets.yaml --talos-version v1.13");
   });
   after(() => rmSync(cwd, { recursive: true }));
 
