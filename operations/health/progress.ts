@@ -16,7 +16,7 @@ export function reporting(
   let last = { message: "", atMs: 0 };
   return async () => {
     const reasons = await poll().catch((error: unknown) => [messageOf(error)]);
-    // Pulumi prints a message for an engine that has ended as an error of its own.
+    // If the engine has ended, Pulumi cannot deliver the message, and prints an error instead.
     if (stopSignal()?.aborted) return reasons;
     const message = `${goal}: ${reasons.join("; ")}`;
     if (reasons.length > 0 && (message !== last.message || Date.now() - last.atMs >= repeatMs)) {
