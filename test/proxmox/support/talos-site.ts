@@ -34,7 +34,7 @@ function clusterSettings(encryption: string) {
   const etcd = {
     ...{ apiVersion: "v1alpha1", kind: "VolumeConfig", name: "ETCD" },
     provisioning: { minSize: "2GiB", maxSize: "2GiB" },
-    encryption: { provider: "luks2", keys: [{ slot: 0, [encryption]: {} }] },
+    ...(encryption !== "none" && { encryption: { provider: "luks2", keys: [{ slot: 0, [encryption]: {} }] } }),
   };
   const userVolumes = [{ name: "data", diskMatch: "!system_disk && disk.transport != 'ata'", minSizeGiB: 1 }];
   return {
