@@ -28,6 +28,7 @@ import { NoUpdate } from "../operations/nodes/repairs.ts";
 import { controlPlanePredecessors, rolloutPredecessors, rolloutWaves } from "../operations/nodes/rollout.ts";
 import { type ConfigurationArgs, renderConfigurations } from "./talos-cluster/configurations.ts";
 import { readDeployed } from "./talos-cluster/deployed-cluster.ts";
+import { metalEndpoint } from "./talos-cluster/metal-endpoint.ts";
 import { nodeRecords } from "./talos-cluster/node-records.ts";
 import { type NodeSummary, summaryOf } from "./talos-cluster/node-summary.ts";
 
@@ -241,7 +242,7 @@ export class TalosCluster extends pulumi.ComponentResource {
         node.name,
         {
           node: addressOf(node),
-          ...(node.metal ? { endpoint: node.metal.maintenanceAddress } : {}),
+          ...(node.metal ? { endpoint: metalEndpoint(node, state, configurations.get(node.name)) } : {}),
           // Maintenance mode only supports this mode. For a running node, the gate has already checked whether it can
           // reboot.
           applyMode: "auto",

@@ -230,6 +230,8 @@ export interface DeployedNode {
   pciMappings?: string[];
   /** MAC address of the VM's first network device, in lower case. */
   macAddress?: string;
+  /** Address to which its last configuration was sent. @default its own */
+  configuredAt?: string;
   /** MAC address of a machine that Tinkerbell boots, since the last `up` that has started. */
   netbootMac?: string;
   /** Host name with a domain, since the last `up` that has started. @default none */

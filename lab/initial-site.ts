@@ -111,7 +111,7 @@ function metalOf(stack: string, config: ClusterConfig, shared: SharedConfig): Ma
   return planNodes(config, shared, plan).nodes.flatMap((node): MachineHardware[] => {
     const { metal, macAddress, suffix } = node;
     if (!metal) return [];
-    const mac = macAddress ?? generatedMac(config.id, suffix);
+    const mac = macAddress ?? metal.bond?.links.find((link) => link.includes(":")) ?? generatedMac(config.id, suffix);
     const disk = typeof metal.installDisk === "string" ? metal.installDisk.replace(/^\/dev\//, "") : "nvme0n1";
     const schematic = schematicId(schematicOf(release, metal));
     return [

@@ -27,7 +27,9 @@ export function nodesIn(own: StoredResource[]): Map<string, DeployedNode> {
     if (type !== types.configurationApply) continue;
     const hash = outputs.machineConfigurationHash;
     const applied = typeof hash === "string" ? { configurationHash: hash } : {};
-    nodes.set(name, { ...nodes.get(name), address: String(outputs.node), ...applied });
+    const sent =
+      outputs.endpoint && outputs.endpoint !== outputs.node ? { configuredAt: String(outputs.endpoint) } : {};
+    nodes.set(name, { ...nodes.get(name), address: String(outputs.node), ...applied, ...sent });
   }
   return nodes;
 }

@@ -4,7 +4,7 @@ import { checkEngineOptions, engineOptions, engineRequest, perform } from "../co
 export default defineCommand({
   names: "<cluster> <node>",
   details: `Removes a node from its cluster, and creates it again with the same name, addresses and data disks. Everything on its
-system disk is deleted.`,
+system disk is deleted. For bare metal, first set the macAddress and maintenanceAddress of the machine to install.`,
   options: { yes: { type: "boolean", short: "y", description: "do not ask for confirmation" }, ...engineOptions },
   check: checkEngineOptions,
   async run({ names: [stack = "", node = ""], options }) {

@@ -98,7 +98,7 @@ export async function readStoredClusters(
 }
 
 /** Returns the state with its secrets. */
-async function saveCredentials(stack: EngineStack): Promise<ExportedState> {
+export async function saveCredentials(stack: EngineStack): Promise<ExportedState> {
   const state = revealed<ExportedState>(await stack.state.read({ showSecrets: true }));
   const outputs = { talosconfig: talosconfigIn(state, stack.name), ...outputsIn(state) };
   writeClusterFiles(stack.engine.folders, stack.name, await withValidCredentials(stack, outputs));

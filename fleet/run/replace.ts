@@ -14,9 +14,9 @@ export async function runReplace(request: ReplaceRequest, options: RunOptions): 
   const { stack, node, ...rest } = request;
   const up: FleetRequest = { ...rest, verb: "up", stacks: [stack], only: true };
   if (options.confirmReplace && !request.yes) {
-    // The run reports a name that is not a VM.
-    const isVm = select(projectFolder(up), up).plans[stack]?.facts.nodes.some(({ name, vm }) => vm && name === node);
-    if (isVm && !(await options.confirmReplace(node))) return undefined;
+    // The run reports a name that is not a node.
+    const isNode = select(projectFolder(up), up).plans[stack]?.facts.nodes.some(({ name }) => name === node);
+    if (isNode && !(await options.confirmReplace(node))) return undefined;
   }
   return runFleet(up, { ...options, replacedNode: node, command: fleetCommand("replace", [stack, node], request) });
 }

@@ -76,14 +76,17 @@ export async function up(run: StackRun): Promise<void> {
 }
 
 /** Empties a node, so that the next operation creates it again. A VM that no longer exists only has to leave the state. */
-async function emptyNode(run: StackRun, stack: EngineStack, node: string, { facts }: ClusterPlan): Promise<void> {
+async function emptyNode(run: StackRun, stack: EngineStack, node: string, plan: ClusterPlan): Promise<void> {
+  const { facts } = plan;
   if (!stack.deployed.hasSecrets) throw new Error(`cannot replace ${node}: cluster ${facts.name} is not deployed`);
-  const machines = facts.nodes.filter(({ vm }) => vm).map(({ name }) => name);
-  if (!machines.includes(node)) {
+  const planned = facts.nodes.find(({ name }) => name === node);
+  if (!planned) {
+    const names = facts.nodes.map(({ name }) => name);
     throw new Error(
-      `cannot replace ${node}: it is not a VM of cluster ${facts.name}; available: ${machines.join(", ")}`,
+      `cannot replace ${node}: it is not a node of cluster ${facts.name}; available: ${names.join(", ")}`,
     );
   }
+  if (planned.metal) return (await import("./empty-metal.ts")).emptyMetal(run, stack, planned, plan);
   const machine = machinesIn(stack).find((urn) => fullTypeOf(urn) === types.vm && nameOf(urn) === node);
   if (!machine) return;
   await clearLastUp(run, stack);

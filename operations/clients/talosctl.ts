@@ -188,15 +188,24 @@ export class Talosctl {
     await this.call(leased(node), ["apply-config", "--insecure", "--file", file]);
   }
 
-  /** Deletes configuration and data of a node, and reboots it into maintenance mode. Talos and user volumes stay. */
-  async reset(node: NodeAddress): Promise<void> {
-    await this.wipe(node, ["STATE", "EPHEMERAL", ...ownPartitions(documentsOf(await this.machineConfiguration(node)))]);
+  /** Returns the name that the machine at an address has in Kubernetes. */
+  async nodeName(node: NodeAddress): Promise<string> {
+    return String((await this.get(node, ["nodename"], quick)).spec.nodename);
   }
 
-  /** Deletes the data in partitions of a node, and reboots it. */
-  async wipe(node: NodeAddress, labels: string[]): Promise<void> {
+  /**
+   * Deletes configuration and data of a node. Talos and user volumes stay.
+   * @param reboots whether it boots into maintenance mode instead of powering off. @default true
+   */
+  async reset(node: NodeAddress, reboots = true): Promise<void> {
+    const own = ownPartitions(documentsOf(await this.machineConfiguration(node)));
+    await this.wipe(node, ["STATE", "EPHEMERAL", ...own], reboots);
+  }
+
+  /** Deletes the data in partitions of a node, and reboots it or powers it off. */
+  async wipe(node: NodeAddress, labels: string[], reboots = true): Promise<void> {
     const flags = labels.flatMap((label) => ["--system-labels-to-wipe", label]);
-    await this.call(node, ["reset", "--graceful=false", "--reboot", "--wait=false", ...flags]);
+    await this.call(node, ["reset", "--graceful=false", ...(reboots ? ["--reboot"] : []), "--wait=false", ...flags]);
   }
 
   async reboot(node: NodeAddress): Promise<void> {

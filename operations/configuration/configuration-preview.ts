@@ -8,7 +8,7 @@ import { valueAt } from "../../config/schema-tree.ts";
 import { messageOf } from "../../facts/message.ts";
 import { Operation, type OperationOptions } from "../clients/cluster-tools.ts";
 import type { GateNode } from "../health/health.ts";
-import { movedProblem } from "../nodes/find-machine.ts";
+import { findMachine, movedProblem, secondMachineProblem, unknownMachineProblem } from "../nodes/find-machine.ts";
 import { sameVersions, versionsIn } from "../upgrade/node-versions.ts";
 import { changesBootSettings } from "./boot-settings.ts";
 import { changedPathsOf, mainDocumentOf } from "./configuration-diff.ts";
@@ -54,10 +54,8 @@ export class ConfigurationPreview extends Operation<ConfigurationPreviewOptions>
     const node = this.options.cluster.nodes.find((candidate) => candidate.name === name);
     if (!node) return undefined;
     if (!this.hasAnswer && this.failures > 1) return "not known, because other nodes did not answer; it can reboot";
-    if (node.maintenanceAddress) {
-      const problem = await this.tools.use((tools) => movedProblem(node, tools)).catch(messageOf);
-      return problem ? `nothing, because ${problem}` : `installs Talos on the machine at ${node.maintenanceAddress}`;
-    }
+    const installation = await this.describeInstallation(node).catch(() => undefined);
+    if (installation) return installation;
     try {
       const changes = await this.compare(node);
       this.hasAnswer = true;
@@ -66,6 +64,19 @@ export class ConfigurationPreview extends Operation<ConfigurationPreviewOptions>
       this.failures += 1;
       return `not known, because ${messageOf(error)}; it can reboot`;
     }
+  }
+
+  /** Returns undefined if the configuration is for an installed machine. */
+  private async describeInstallation(node: GateNode): Promise<string | undefined> {
+    if (!node.maintenanceAddress) return undefined;
+    return this.tools.use(async (tools) => {
+      const problem = this.options.cluster.isNew
+        ? await movedProblem(node, tools)
+        : ((await secondMachineProblem(node, tools)) ?? (await unknownMachineProblem(node, tools)));
+      if (problem) return `nothing, because ${problem}`;
+      const found = await findMachine(node, tools);
+      return found?.status.stage === "maintenance" ? `installs Talos on the machine at ${found.at.address}` : undefined;
+    });
   }
 
   private compare(node: GateNode): Promise<string> {

@@ -146,7 +146,7 @@ export async function linkProblem(
   const known = portsIn(running, before).map(({ port }) => port);
   const added = portsIn(next, after).filter(({ port }) => !isSame || !known.includes(port));
   if (isSame && added.length === 0) return undefined;
-  const links = await talosctl.links({ name: "", address: maintenanceAddress, leasedAddress });
+  const links = await talosctl.links({ name: "", address: running ? address : maintenanceAddress, leasedAddress });
   const own = links.filter((link) => link.includes(wanted)).flat();
   const taken = added.find(({ port }) => own.includes(port));
   if (taken) {

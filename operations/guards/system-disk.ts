@@ -40,7 +40,7 @@ type Disk = "system" | "data" | "unknown";
  * belong to a driver, such as one for LVM or ZFS, which needs its own disk.
  */
 export function diskOf({ path }: LocalVolume, { vm, settings }: Pick<NodePlan, "vm" | "settings">): Disk {
-  if ((vm?.disks.length ?? 0) < 2) return "system";
+  if (vm && vm.disks.length < 2) return "system";
   if (path === undefined) return "unknown";
   const volume = settings.userVolumes?.find(({ name }) => `${path}/`.startsWith(`/var/mnt/${name}/`));
   // A patch can define further user volumes.

@@ -7,6 +7,7 @@ import type { Tools } from "../clients/cluster-tools.ts";
 import type { KubernetesNode } from "../clients/kubernetes-nodes.ts";
 import type { EtcdMember, Talosctl } from "../clients/talosctl.ts";
 import { documentsOf } from "../configuration/configuration-diff.ts";
+import { findMachine } from "../nodes/find-machine.ts";
 import { controlPlanesOf, type GateNode, queryControlPlanes, waitsForNetwork } from "./health.ts";
 
 /** Timeouts of an `up`, in seconds. */
@@ -32,6 +33,8 @@ type Remedy = "boot" | "configure" | "reboot" | "finish" | "uncordon" | "restore
 export interface Absence {
   node: GateNode;
   remedy: Remedy;
+  /** Why `up` refuses the remedy. @default it does not */
+  problem?: string;
 }
 
 /** Resources that this run has created, by node name. */
@@ -58,12 +61,13 @@ export function readMembership(nodes: GateNode[], { talosctl, kubectl }: Tools):
 
 /** Returns planned nodes that can be outside their cluster, according to the cluster itself. */
 export function possiblyAbsent(plan: GateNode[], { members, nodes }: Membership, created: Created): GateNode[] {
-  return plan.filter(({ name, role }) => {
+  return plan.filter(({ name, role, maintenanceAddress }) => {
     const seen = nodes.find((node) => node.name === name);
     const isMember = role === "worker" || members.some(({ hostname }) => hostname === shortName(name));
     const isReady = seen !== undefined && (seen.ready || waitsForNetwork(seen));
     // Kubernetes reports a node as ready for some time after its machine was deleted.
-    return !isMember || !isReady || seen.cordonedByRun || lostMachine(name, created);
+    const mayBeLost = lostMachine(name, created) || maintenanceAddress !== undefined;
+    return !isMember || !isReady || seen.cordonedByRun || mayBeLost;
   });
 }
 
@@ -92,7 +96,7 @@ export async function remedyFor(
   if (stage === undefined && lostMachine(node.name, created)) stage = await stageOf(node, talosctl, timeouts.boot);
   // A new machine in maintenance mode has just received its configuration.
   if (stage === "maintenance") return isNew ? undefined : "configure";
-  if (stage === undefined) return undefined;
+  if (stage === undefined || stage === "installing") return undefined;
   const isMember = membership.members.some(({ hostname }) => hostname === shortName(node.name));
   if (node.role === "controlplane" && !isMember) return remedyOutsideEtcd(node, membership.witness, talosctl);
   if (stage !== "running") return undefined;
@@ -121,7 +125,7 @@ async function remedyOutsideEtcd(node: GateNode, witness: GateNode, talosctl: Ta
 export async function stageOf(node: GateNode, talosctl: Talosctl, timeoutSeconds: number): Promise<string | undefined> {
   let stage: string | undefined;
   await waitUntil(async () => {
-    stage = await talosctl.stage(node).catch(() => undefined);
+    stage = (await findMachine(node, { talosctl }))?.status.stage;
     return stage === undefined ? [`${node.name} does not answer`] : [];
   }, timeoutSeconds);
   return stage;
@@ -142,7 +146,8 @@ export function owingReboot(plan: GateNode[], seen: KubernetesNode[]): GateNode[
 }
 
 /** Describes the problem of a node, and what `up` does about it. */
-export function describeAbsence({ node: { name, address }, remedy }: Absence, cluster: string): string {
+export function describeAbsence({ node: { name, address }, remedy, problem }: Absence, cluster: string): string {
+  if (problem) return `\`up\` cannot install ${name}: ${problem}`;
   if (remedy === "boot")
     return `the VM of ${name} runs no system: \`up\` restarts it with the boot image, and installs Talos if its disk is empty`;
   if (remedy === "configure")

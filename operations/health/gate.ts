@@ -11,7 +11,13 @@ import { changesBootSettings, changesOnlyInstaller } from "../configuration/boot
 import { configurationProblem, linkProblem } from "../configuration/configuration-problem.ts";
 import { LockedError } from "../guards/cluster-lock.ts";
 import { uncordonAfter } from "../nodes/drain.ts";
-import { movedProblem } from "../nodes/find-machine.ts";
+import {
+  describeSilence,
+  findMachine,
+  movedProblem,
+  secondMachineProblem,
+  unknownMachineProblem,
+} from "../nodes/find-machine.ts";
 import { WaveDrain } from "../nodes/wave-drain.ts";
 import { sameVersions, versionsIn } from "../upgrade/node-versions.ts";
 import { describeAbsence, owingReboot } from "./absence.ts";
@@ -63,10 +69,14 @@ export class Gate extends Operation<GateOptions> {
   private readonly tolerance = new Tolerance(this.options);
   private readonly drains = new WaveDrain(this.options, this.passing);
 
-  /** Runs before a node gets a changed configuration. @throws Error if the cluster does not tolerate its absence */
-  async before(name: string): Promise<void> {
+  /**
+   * Runs before a node gets a changed configuration.
+   * @param endpoint to which the provider sends it. @default its `maintenanceAddress`, or else its address
+   * @throws Error if the cluster does not tolerate its absence
+   */
+  async before(name: string, endpoint = this.node(name).maintenanceAddress): Promise<void> {
     const node = this.node(name);
-    if (node.maintenanceAddress) {
+    if (node.maintenanceAddress && endpoint === node.maintenanceAddress) {
       const problem = await this.tools.use((tools) => movedProblem(node, tools));
       if (problem) throw new Error(`${name} was not changed: ${problem}, then run \`up\` again`);
       // Its installation has failed, and the change can be the remedy.
@@ -75,6 +85,8 @@ export class Gate extends Operation<GateOptions> {
     }
     await this.tools.use(async (tools) => {
       const { talosctl, write } = tools;
+      const conflict = (await secondMachineProblem(node, tools)) ?? (await unknownMachineProblem(node, tools));
+      if (conflict) throw new Error(`${name} was not changed: ${conflict}`);
       const etcd = await readEtcdHealth(this.options.cluster.nodes, talosctl);
       // The control planes of a new cluster can be in the middle of their installation, and not answer.
       const isEmpty = async () => this.options.cluster.isNew || (await this.tools.notBootstrapped(talosctl));
@@ -82,7 +94,9 @@ export class Gate extends Operation<GateOptions> {
       await this.options.lock?.hold();
       await this.options.rejoin("configurations");
       const configuration = await this.options.machineConfiguration(name);
-      const running = await talosctl.machineConfiguration(node).catch((error: unknown) => {
+      const running = await talosctl.machineConfiguration(node).catch(async (error: unknown) => {
+        if (node.macAddresses && !(await findMachine(node, tools)))
+          throw new Error(`${describeSilence(node)}, then run \`up\` again (${messageOf(error)})`);
         throw this.refusal(name, error);
       });
       const problem = await configurationProblem(node, running, configuration, this.options.cluster, talosctl);

@@ -10,7 +10,7 @@ export interface GateNode extends NodeAddress {
   role: "controlplane" | "worker";
   /** Address for its installation, if it differs from the current one. */
   maintenanceAddress?: string;
-  /** MAC addresses by which it is recognized at `maintenanceAddress`. @default none */
+  /** MAC addresses by which a bare-metal machine is recognized. @default it is a VM */
   macAddresses?: string[];
   /** Keys of its `sysctls` in the stack file. @default none */
   sysctlNames?: string[];

@@ -1,4 +1,5 @@
 /** Finds the machine of a node. Without a configuration, bare metal can have another address. */
+import { orrery } from "../../config/command-name.ts";
 import type { Tools } from "../clients/cluster-tools.ts";
 import type { MachineStatus, NodeAddress } from "../clients/talosctl.ts";
 import type { GateNode } from "../health/health.ts";
@@ -8,25 +9,78 @@ export interface Machine {
   status: MachineStatus;
 }
 
+type Asking = Pick<Tools, "talosctl">;
+
 /** Asks a node at its address, or where it waits without a configuration. Returns undefined if it does not answer. */
-export async function findMachine(node: GateNode, { talosctl }: Pick<Tools, "talosctl">): Promise<Machine | undefined> {
-  const { name, maintenanceAddress, macAddresses = [] } = node;
-  const status = await talosctl.anyStatus(node).catch(() => undefined);
-  if (status) return { at: node, status };
-  if (maintenanceAddress === undefined || macAddresses.length === 0) return undefined;
-  const at = { name, address: maintenanceAddress };
-  const waiting = await talosctl.anyStatus(at).catch(() => undefined);
-  if (waiting?.stage !== "maintenance") return undefined;
+export async function findMachine(node: GateNode, tools: Asking): Promise<Machine | undefined> {
+  return (await machineAt(node, tools)) ?? findWaiting(node, tools);
+}
+
+/** Returns the machine at `maintenanceAddress`, if it has no configuration and a MAC address of the node. */
+export async function findWaiting(node: GateNode, tools: Asking): Promise<Machine | undefined> {
+  const waiting = node.macAddresses?.length ? await anyWaiting(node, tools) : undefined;
   // Another machine can have got the address since, and an installation would erase its disk.
-  const links = (await talosctl.links(at).catch(() => [])).flat();
-  return macAddresses.some((address) => links.includes(address.toLowerCase())) ? { at, status: waiting } : undefined;
+  return waiting && hasMacOf(node, await tools.talosctl.links(waiting.at).catch(() => [])) ? waiting : undefined;
+}
+
+export function hasMacOf({ macAddresses = [] }: GateNode, links: string[][]): boolean {
+  return macAddresses.some((address) => links.flat().includes(address.toLowerCase()));
+}
+
+async function machineAt(at: NodeAddress, { talosctl }: Asking): Promise<Machine | undefined> {
+  const status = await talosctl.anyStatus(at).catch(() => undefined);
+  return status && { at, status };
+}
+
+async function anyWaiting(
+  { name, maintenanceAddress: address }: GateNode,
+  tools: Asking,
+): Promise<Machine | undefined> {
+  const found = address === undefined ? undefined : await machineAt({ name, address }, tools);
+  return found?.status.stage === "maintenance" ? found : undefined;
+}
+
+/** Returns why the empty machine at an address of a bare-metal node must not be installed; undefined if there is none. */
+export async function unknownMachineProblem(node: GateNode, tools: Asking): Promise<string | undefined> {
+  if (!node.macAddresses) return undefined;
+  const own = await machineAt(node, tools);
+  // Without a MAC address, only the node's own address identifies its machine.
+  if (own && (own.status.stage !== "maintenance" || node.macAddresses.length === 0)) return undefined;
+  const { at } = own ?? (await anyWaiting(node, tools)) ?? {};
+  if (!at) return undefined;
+  const links = await tools.talosctl.links(at);
+  if (hasMacOf(node, links)) return undefined;
+  return (
+    `the machine in maintenance mode at ${at.leasedAddress ?? at.address} is not known as ${node.name}; ` +
+    `to erase and install it, set \`macAddress\` to that of its port (${links.map((link) => link.slice(0, 2).join(" ")).join(", ")}); ` +
+    `otherwise ${own ? "power it off or give it another address" : "correct or remove `maintenanceAddress`"}`
+  );
+}
+
+/** Describes a bare-metal node whose machine was not found, and the steps that replace it. */
+export function describeSilence({ name, address, maintenanceAddress }: GateNode): string {
+  const second = maintenanceAddress ? `, and does not wait in maintenance mode at ${maintenanceAddress}` : "";
+  return (
+    `${name} does not answer at ${address}${second}; power it on, or boot an empty machine from the Talos image ` +
+    "and set `macAddress` and `maintenanceAddress` to what its console shows"
+  );
+}
+
+/** Returns why a node cannot get the configuration of a new machine: its old one still runs. */
+export async function secondMachineProblem(node: GateNode, tools: Asking): Promise<string | undefined> {
+  const old = (await findWaiting(node, tools)) && (await machineAt(node, tools));
+  if (!old || old.status.stage === "maintenance") return undefined;
+  return (
+    `its new machine waits at ${node.maintenanceAddress}, but the old one still runs at ${node.address}; ` +
+    `\`${orrery(`replace <cluster> ${node.name}`)}\` drains and erases the old one, and installs the new one`
+  );
 }
 
 /**
  * Returns why a configured node with `maintenanceAddress` cannot get another configuration, which the provider would send to
  * that address. Returns undefined if its installation has failed, so that it waits there again.
  */
-export async function movedProblem(node: GateNode, tools: Pick<Tools, "talosctl">): Promise<string | undefined> {
+export async function movedProblem(node: GateNode, tools: Asking): Promise<string | undefined> {
   const found = await findMachine(node, tools);
   if (found && found.at.address === node.maintenanceAddress) return undefined;
   const stage = found?.status.stage;

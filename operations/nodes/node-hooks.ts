@@ -208,10 +208,10 @@ export class NodeHooks {
     const { facts, deployed, resourceOf } = this.args;
     const metal = new Set(facts.nodes.filter((node) => node.metal).map((node) => node.name));
     const beforeChanges = lazily(this.args.beforeChanges);
-    const before = resourceHook(`${name}-gate`, ({ name: node }) =>
+    const before = resourceHook(`${name}-gate`, ({ name: node, newInputs }) =>
       this.step(async ({ gate }) => {
         await beforeChanges();
-        await (await gate()).before(node);
+        await (await gate()).before(node, newInputs?.endpoint);
       }),
     );
     const join = resourceHook(`${name}-join`, ({ name: node }) =>

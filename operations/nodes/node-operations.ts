@@ -156,15 +156,19 @@ function createdIn({ facts, deployed }: NodeOperationsArgs): Created {
 }
 
 export function runningCluster(facts: MachineContext["facts"], talosconfig: pulumi.Output<string>): RunningCluster {
-  const nodes = facts.nodes.map(({ name, role, addresses: [address = "", second], metal, settings, macAddress }) => {
-    const node = { name, role, address, ...(settings.sysctls && { sysctlNames: Object.keys(settings.sysctls) }) };
-    const { maintenanceAddress = address } = metal ?? {};
-    if (maintenanceAddress === second) return { ...node, leasedAddress: second };
-    if (maintenanceAddress === address) return node;
-    const macAddresses = [macAddress ?? [], metal?.bond?.links ?? []].flat().filter((link) => link.includes(":"));
-    return { ...node, maintenanceAddress, macAddresses };
-  });
+  const nodes = gateNodesOf(facts);
   return { name: facts.name, talos: facts.release.talos, nodes, talosconfig: () => whenKnown(talosconfig) };
+}
+
+export function gateNodesOf(facts: MachineContext["facts"]): GateNode[] {
+  return facts.nodes.map(({ name, role, addresses: [address = "", second], metal, settings, macAddress }) => {
+    const node = { name, role, address, ...(settings.sysctls && { sysctlNames: Object.keys(settings.sysctls) }) };
+    if (!metal) return node;
+    const { maintenanceAddress } = metal;
+    const macAddresses = [macAddress ?? [], metal.bond?.links ?? []].flat().filter((link) => link.includes(":"));
+    if (maintenanceAddress === second) return { ...node, macAddresses, leasedAddress: second };
+    return { ...node, macAddresses, ...(maintenanceAddress === address ? {} : { maintenanceAddress }) };
+  });
 }
 
 export function lazily<T>(make: () => Promise<T>): () => Promise<T> {

@@ -12,6 +12,7 @@ import { shortName } from "../../facts/node-names.ts";
 import { requireTools } from "../../machines/tools/required-tools.ts";
 import { requireWithin, tryUntil } from "../../machines/wait.ts";
 import { ClusterTools, Operation, type OperationOptions, type Tools } from "../clients/cluster-tools.ts";
+import { linkProblem } from "../configuration/configuration-problem.ts";
 import {
   type Absence,
   type Created,
@@ -31,6 +32,7 @@ import { nodeReasons } from "../health/node-health.ts";
 import { versionsIn, withRunningKubernetes } from "../upgrade/node-versions.ts";
 import { Arrival } from "./arrival.ts";
 import type { BootImages } from "./boot-images.ts";
+import { describeSilence, findMachine, findWaiting, unknownMachineProblem } from "./find-machine.ts";
 import { Installations } from "./installations.ts";
 import { waitForJoining } from "./joining.ts";
 
@@ -109,8 +111,11 @@ export class Rejoin extends Operation<RejoinOptions> {
         if (cluster.isNew) return [];
         return (await Promise.all([this.lostControlPlanes(tools), ...cluster.nodes.map(idle)])).flat();
       }
-      const absent = possiblyAbsent(cluster.nodes, membership, created).map(async (node) => {
+      const absent = possiblyAbsent(cluster.nodes, membership, created).map(async (node): Promise<Absence[]> => {
+        const problem = await this.machineProblem(node, tools).catch(() => undefined);
+        if (problem) return [{ node, remedy: "configure", problem }];
         const remedy = await this.remedy(node, membership, tools, noWait).catch(() => undefined);
+        if (!remedy) await this.reportSilence(node, tools);
         return remedy ? [{ node, remedy }] : idle(node);
       });
       const owing = owingReboot(cluster.nodes, membership.nodes).map((node): Absence => ({ node, remedy: "finish" }));
@@ -133,7 +138,11 @@ export class Rejoin extends Operation<RejoinOptions> {
       if (!isWanted(node, membership)) continue;
       const find = () => this.remedy(node, membership, tools, timeouts);
       const remedy = (await find()) ?? ((await this.bootIfIdle(node, tools)) ? await find() : undefined);
-      if (!remedy) continue;
+      if (!remedy || remedy === "configure") await this.checkMachine(node, tools);
+      if (!remedy) {
+        await this.reportSilence(node, tools);
+        continue;
+      }
       if (remedy === "wipe" || remedy === "wipe-etcd")
         throw new RunError(describeAbsence({ node, remedy }, cluster.name));
       await this.options.beforeRepair?.();
@@ -158,6 +167,33 @@ export class Rejoin extends Operation<RejoinOptions> {
     return membership;
   }
 
+  /** Returns whether a node is bare metal that an earlier run has configured. The provider installs all others. */
+  private isRecordedMetal({ name, macAddresses }: GateNode): boolean {
+    return macAddresses !== undefined && !this.options.created.configurations.has(name);
+  }
+
+  private async machineProblem(node: GateNode, tools: Tools): Promise<string | undefined> {
+    return this.isRecordedMetal(node) ? unknownMachineProblem(node, tools) : undefined;
+  }
+
+  /** @throws RunError if an empty machine is not that of the node, or could not be reached after its installation */
+  private async checkMachine(node: GateNode, tools: Tools): Promise<void> {
+    if (!this.isRecordedMetal(node)) return;
+    const { cluster, machineConfiguration } = this.options;
+    let problem = await unknownMachineProblem(node, tools);
+    const found = problem ? undefined : await findMachine(node, tools);
+    if (found?.status.stage === "maintenance") {
+      const waiting = { ...node, maintenanceAddress: found.at.address };
+      problem = await linkProblem(waiting, "", await machineConfiguration(node.name), tools.talosctl);
+    }
+    if (problem) throw new RunError(describeAbsence({ node, remedy: "configure", problem }, cluster.name));
+  }
+
+  private async reportSilence(node: GateNode, tools: Tools): Promise<void> {
+    if (this.options.cluster.isNew || !this.isRecordedMetal(node)) return;
+    if (!(await findMachine(node, tools))) this.options.log(describeSilence(node));
+  }
+
   /** No node can have left a new cluster. Its kubelets have waited for the API server, and can take minutes to try again. */
   private async remedy(node: GateNode, membership: Membership, tools: Tools, timeouts: Timeouts) {
     const { cluster, created } = this.options;
@@ -177,6 +213,7 @@ export class Rejoin extends Operation<RejoinOptions> {
     const recreated = cluster.nodes.filter(({ name }) => lostMachine(name, created));
     await Promise.all(recreated.map((node) => stageOf(node, tools.talosctl, healthTimeoutSeconds)));
     await Promise.all(cluster.nodes.map((node) => this.bootIfIdle(node, tools)));
+    await Promise.all(cluster.nodes.map((node) => this.checkMachine(node, tools)));
     const lost = await this.lostControlPlanes(tools);
     if (lost.length === 0) {
       log(`cannot check the nodes of cluster ${cluster.name}: ${reasons.join("; ")}`);
@@ -233,7 +270,9 @@ export class Rejoin extends Operation<RejoinOptions> {
   /** Returns control planes without a configuration, or all of them if they have one but no data of etcd. */
   private async lostControlPlanes({ talosctl }: Tools): Promise<Absence[]> {
     const controlPlanes = controlPlanesOf(this.options.cluster.nodes);
-    const stages = await Promise.all(controlPlanes.map((node) => talosctl.stage(node).catch(() => undefined)));
+    const stages = await Promise.all(
+      controlPlanes.map(async (node) => (await findMachine(node, { talosctl }))?.status.stage),
+    );
     const empty = controlPlanes.filter((_, index) => stages[index] === "maintenance");
     if (empty.length > 0) return empty.map((node) => ({ node, remedy: "configure" }));
     return (await this.tools.notBootstrapped(talosctl))
@@ -265,7 +304,7 @@ export class Rejoin extends Operation<RejoinOptions> {
 
   private async apply(node: GateNode, { talosctl, write }: Tools): Promise<void> {
     await talosctl.configure(
-      node,
+      (await findWaiting(node, { talosctl }))?.at ?? node,
       await write(`${node.name}.yaml`, await this.options.machineConfiguration(node.name)),
     );
   }

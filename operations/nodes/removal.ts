@@ -91,7 +91,7 @@ export class Removal extends Operation<RemovalOptions> {
     } catch (error) {
       throw new Error(
         `${node.name} was not removed, because cluster ${this.options.cluster.name} cannot lose it now: ${messageOf(error)}; ` +
-          "fix the cause, then run `up` again, or add the node to the stack file again",
+          `fix the cause, then run ${node.isReplaced ? "`replace` again" : "`up` again, or add the node to the stack file again"}`,
       );
     }
   }

@@ -165,12 +165,13 @@ export function talosctlTool(world: World, talos: TalosLab): Tool {
   /** Reboots a node, or resets it and reboots it into maintenance mode. */
   async function restart(verb: "reboot" | "reset", parsed: Parsed, { machine }: Session): Promise<string> {
     const { graceful = true, reboot = false, wait = true } = parsed.switches;
-    if (verb === "reset" && !reboot) throw new ToolFailure("the lab requires the flag --reboot");
+    if (verb === "reset" && !reboot && wait) throw new ToolFailure("the lab requires the flag --reboot");
     const { boots } = machine;
     const labels = parsed.values["system-labels-to-wipe"];
     const keepsState = labels?.includes("STATE") === false;
     if (verb === "reboot") api.machines.reboot(machine, "talosctl reboot");
     else explain("error executing reset", () => api.reset(machine, graceful, labels));
+    if (verb === "reset" && !reboot) api.machines.powerOff(machine.hardware.key);
     const phase = verb === "reboot" || keepsState ? "running" : "maintenance";
     const isOver = () => machine.boots > boots && machine.phase === phase;
     if (!wait || (await world.clock.until(isOver, restartMs))) return "";

@@ -69,10 +69,11 @@ describe("the effect of a changed machine configuration", () => {
     tools.answer(address, "get machineconfig v1alpha1 -o json", JSON.stringify(resource));
   }
 
-  function preview(moved: object = {}, configuration = next): ConfigurationPreview {
+  function preview(moved: object = {}, configuration = next, isNew = false): ConfigurationPreview {
     return new ConfigurationPreview({
       cluster: {
         name: "sol",
+        isNew,
         talos: "v1.11.5",
         nodes: nodes.map((node) => ({ ...node, ...moved })),
         talosconfig: async () => "talosconfig-secret",
@@ -172,7 +173,7 @@ describe("the effect of a changed machine configuration", () => {
   it("is empty if `up` rejects the node's change", async () => {
     tools.answer("10.0.0.21", "get machinestatus -o json", JSON.stringify({ spec: { stage: "running" } }));
     assert.equal(
-      await preview({ maintenanceAddress: "10.9.9.9" }).describe("solwk01"),
+      await preview({ maintenanceAddress: "10.9.9.9" }, next, true).describe("solwk01"),
       "nothing, because it now has the address 10.0.0.21; remove its `maintenanceAddress` from the stack file",
     );
     assert.deepEqual(tools.calls(/apply-config/), []);

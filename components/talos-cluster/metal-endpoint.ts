@@ -1,0 +1,25 @@
+import * as pulumi from "@pulumi/pulumi";
+import type { Deployed, NodePlan } from "../../facts/facts.ts";
+import { sha256 } from "../../io/checksums.ts";
+
+/**
+ * Returns the address to which the provider sends the configuration of a bare-metal node. It would erase any machine at
+ * `maintenanceAddress`, so a known node of a running cluster gets changes at its own address, and `Rejoin` installs its
+ * replacement. The address of the installation stays in the state until the configuration changes.
+ */
+export function metalEndpoint(
+  { name, metal, addresses }: NodePlan,
+  state: Promise<Deployed>,
+  configuration: pulumi.Output<string> | undefined,
+): pulumi.Input<string> {
+  const [address = ""] = addresses;
+  const first = metal?.maintenanceAddress ?? address;
+  if (addresses.includes(first)) return first;
+  const endpoint = state.then(({ nodes, isBootstrapped }) => {
+    const before = nodes.get(name);
+    if (!isBootstrapped || before?.address === undefined) return first;
+    if (before.configuredAt !== first || !configuration) return address;
+    return configuration.apply((text) => (sha256(text) === before.configurationHash ? first : address));
+  });
+  return pulumi.unsecret(pulumi.output(endpoint));
+}

@@ -1,0 +1,50 @@
+import { readFile } from "node:fs/promises";
+import type { NodePlan } from "../../facts/facts.ts";
+import { stoppedBy } from "../../machines/tools/run-tool.ts";
+import { MetalReplacement } from "../../operations/nodes/metal-replacement.ts";
+import { gateNodesOf } from "../../operations/nodes/node-operations.ts";
+import { machineOf } from "../../stacks/plan/images/variants.ts";
+import type { ClusterPlan } from "../../stacks/plan/plan.ts";
+import type { EngineStack } from "../engine/engine.ts";
+import { saveCredentials } from "../hosts/stored-clusters.ts";
+import { clusterFiles } from "../summary/cluster-files.ts";
+import { clearLastUp } from "./last-up.ts";
+import { previewStack } from "./preview.ts";
+import type { StackRun } from "./stack-run.ts";
+
+/** Takes the machine of a bare-metal node out of its cluster, so that the next `up` installs the node again. */
+export async function emptyMetal(
+  run: StackRun,
+  stack: EngineStack,
+  node: NodePlan,
+  { facts, config }: ClusterPlan,
+): Promise<void> {
+  const { name, metal, macAddress, addresses } = node;
+  const before = stack.deployed.nodes.get(name);
+  if (before?.address === undefined) return;
+  if (before.address !== addresses[0]) {
+    throw new Error(
+      `cannot replace ${name}: it is deployed at ${before.address}, but the stack file sets ${addresses[0]}; restore its address first`,
+    );
+  }
+  // Only the program checks the whole plan against the state. An `up` that it refuses would leave the node empty.
+  await previewStack(run, stack, false, false);
+  run.begin(`checking the machine of ${name}`);
+  await saveCredentials(stack);
+  await clearLastUp(run, stack);
+  const talosconfig = () => readFile(clusterFiles(run.fleet.engine.folders, run.stack).talosconfig, "utf8");
+  const isNew = !stack.deployed.isBootstrapped;
+  const replacement = new MetalReplacement({
+    ...config.rollout,
+    cluster: { name: facts.name, talos: facts.release.talos, nodes: gateNodesOf(facts), isNew, talosconfig },
+    plan: node,
+    hasBootAddress: Boolean(machineOf(config, node)?.machine.maintenanceAddress || metal?.dhcp || metal?.netboot),
+    isBootedLater: metal?.netboot !== undefined && before.netbootMac !== macAddress,
+    log: (message) => void run.outcome.warnings.push(message),
+    beforeStep(step) {
+      run.touched = true;
+      run.begin(step);
+    },
+  });
+  await stoppedBy(run.fleet.options.stop.engine, () => replacement.empty());
+}

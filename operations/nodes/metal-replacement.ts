@@ -1,0 +1,120 @@
+/**
+ * Empties a bare-metal node for `replace`; `Rejoin` installs it afterwards. Each step follows from what the machines report,
+ * so the same command continues after an interruption.
+ * Source: github.com/siderolabs/talos, v1.14.1: cmd/talosctl/cmd/talos/reset.go (without `--reboot`, a machine shuts down).
+ */
+import type { NodePlan } from "../../facts/facts.ts";
+import { waitUntil } from "../../machines/wait.ts";
+import { Operation, type Tools } from "../clients/cluster-tools.ts";
+import { localClaims } from "../clients/persistent-volumes.ts";
+import { ClusterLock } from "../guards/cluster-lock.ts";
+import { refuseLostVolumes } from "../guards/system-disk.ts";
+import { controlPlanesOf, type GateNode } from "../health/health.ts";
+import { describeSilence, findMachine, findWaiting, hasMacOf, unknownMachineProblem } from "./find-machine.ts";
+import { Removal, type RemovalOptions } from "./removal.ts";
+
+interface MetalReplacementOptions extends Omit<RemovalOptions, "lock"> {
+  plan: NodePlan;
+  /** Whether the stack file sets the address that the machine has without a configuration. */
+  hasBootAddress: boolean;
+  /** Whether Tinkerbell only learns of the new machine in the next `up`. */
+  isBootedLater: boolean;
+  /** Receives the description of each step after the checks, and can reject it. */
+  beforeStep: (step: string) => void;
+}
+
+export class MetalReplacement extends Operation<MetalReplacementOptions> {
+  /** @throws Error unless an empty machine waits for the node afterwards, or is being installed */
+  empty(): Promise<void> {
+    const { cluster, plan, isBootedLater } = this.options;
+    const node = cluster.nodes.find(({ name }) => name === plan.name) as GateNode;
+    const lock = new ClusterLock({ cluster, command: "replace" });
+    return this.tools.use(async (tools) => {
+      this.refuse(await unknownMachineProblem(node, tools));
+      const stage = (await findMachine(node, tools))?.status.stage;
+      if (stage === undefined) return this.refuse(isBootedLater ? undefined : describeSilence(node));
+      if (stage === "installing") return;
+      await lock.use(async () => {
+        if (stage === "maintenance") return this.forget(node, tools);
+        if (stage !== "resetting") await this.reset(node, lock, tools);
+        await this.waitUntilEmpty(node, tools);
+      });
+    });
+  }
+
+  /** Kubernetes can still report the lost machine as ready, and `up` would skip it. `up` also reports a missing API. */
+  private async forget({ name }: GateNode, { kubectl }: Tools): Promise<void> {
+    const api = await kubectl().catch(() => undefined);
+    const nodes = await api?.nodes().catch(() => []);
+    if (nodes?.some((node) => node.name === name && node.ready)) await api?.deleteNode(name);
+  }
+
+  private async reset(node: GateNode, lock: ClusterLock, tools: Tools): Promise<void> {
+    const { cluster, plan, beforeStep } = this.options;
+    const others = cluster.nodes.filter((each) => each !== node);
+    if (controlPlanesOf(others).length === 0 && !cluster.isNew) {
+      this.refuse(
+        "it is the only control plane; add two more first, or restore a snapshot on an empty machine: docs/recovery.md",
+      );
+    }
+    const isSame = !node.macAddresses?.length || hasMacOf(node, await tools.talosctl.links(node));
+    const check = async () => {
+      this.refuse(await nameProblem(node, tools));
+      this.refuse(isSame ? this.returnProblem(node) : await successorProblem(node, tools));
+    };
+    await check();
+    if (isSame) await refuseLostVolumes(node.name, [plan], this.options);
+    beforeStep(`removing ${node.name} from its cluster`);
+    const removal = new Removal({ ...this.options, lock, cluster: { ...cluster, nodes: others } });
+    await removal.leave({ ...node, keepsRunning: false, isReplaced: true });
+    // The drain can take minutes.
+    await check();
+    beforeStep(`resetting the machine of ${node.name}`);
+    // In maintenance mode, a retired machine could get the node's address from DHCP.
+    await tools.talosctl.reset(node, isSame);
+  }
+
+  /** Returns why the machine could not be found after its reset. */
+  private returnProblem({ address, maintenanceAddress, macAddresses = [] }: GateNode): string | undefined {
+    if (!this.options.hasBootAddress) {
+      return `a reset deletes its static address; set \`maintenanceAddress\` to the address that it gets from DHCP, even if that is ${address}`;
+    }
+    if (maintenanceAddress === undefined || macAddresses.length > 0) return undefined;
+    return `set \`macAddress\`, by which its machine is recognized at ${maintenanceAddress}`;
+  }
+
+  private async waitUntilEmpty(node: GateNode, tools: Tools): Promise<void> {
+    const { beforeStep, healthTimeoutSeconds } = this.options;
+    const goal = `in maintenance mode at ${node.maintenanceAddress ?? node.leasedAddress ?? node.address}`;
+    beforeStep(`waiting for ${node.name} ${goal}`);
+    const poll = async () => ((await findMachine(node, tools))?.status.stage === "maintenance" ? [] : [goal]);
+    if ((await waitUntil(poll, healthTimeoutSeconds)).length === 0) return;
+    throw new Error(
+      `${node.name} was reset, but is not ${goal} after ${healthTimeoutSeconds} seconds; ` +
+        "set `macAddress` and `maintenanceAddress` to what its console shows, then run `replace` again",
+    );
+  }
+
+  private refuse(problem: string | undefined): void {
+    if (problem) throw new Error(`cannot replace ${this.options.plan.name}: ${problem}`);
+  }
+}
+
+async function nameProblem(node: GateNode, { talosctl }: Tools): Promise<string | undefined> {
+  const name = await talosctl.nodeName(node);
+  if (name === node.name) return undefined;
+  return `the machine at ${node.address} is the node ${name}; give that node its own address first`;
+}
+
+/** Returns why another machine cannot take the place of the running one, which keeps all its disks. */
+async function successorProblem(node: GateNode, tools: Tools): Promise<string | undefined> {
+  if (!(await findWaiting(node, tools))) {
+    return (
+      `the machine at ${node.address} does not have the MAC address ${node.macAddresses?.join(" or ")}, and no machine with it waits at \`maintenanceAddress\`; ` +
+      "boot the new machine from the Talos image and set that key, or power the old one off if the new one needs its address"
+    );
+  }
+  const claims = await localClaims((await tools.kubectl()).kubectl, node.name);
+  if (claims.length === 0) return undefined;
+  return `its old machine has the only copy of the volumes of ${claims.join(", ")}: back up the data, then delete these claims`;
+}

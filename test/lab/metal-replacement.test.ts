@@ -1,0 +1,113 @@
+import assert from "node:assert/strict";
+import type { Machine } from "../../lab/talos/state.ts";
+import { TestSite } from "./support/site.ts";
+
+const mac = (end: number) => `02:00:00:00:00:${end}`;
+
+describe("the replacement of bare-metal machines", () => {
+  const site = new TestSite(["shared", "home"], "home");
+  const names = ["one", "two", "three", "worker"];
+  after(() => site.remove());
+
+  before(async () => {
+    site.edit("home", (config) => {
+      config.addons = {};
+      config.rollout = { healthTimeoutSeconds: 240 };
+      config.metal = names.map((name, index) => ({
+        ...{ name, suffix: 11 + index, macAddress: mac(11 + index), installDisk: "/dev/sda", releaseExtensions: false },
+        ...(name === "worker" ? { role: "worker", maintenanceAddress: "10.0.60.114" } : { role: "controlplane" }),
+      }));
+    });
+    await site.succeed("up home");
+  });
+
+  const set = (name: string, keys: object) =>
+    site.edit("home", ({ metal }) => Object.assign((metal as object[])[names.indexOf(name)] ?? assert.fail(), keys));
+  const change = (end: number, edit: (machine: Machine) => void) =>
+    site.changeWorld(({ parts }) => edit(parts.talos?.machines[`metal/${mac(end)}`] ?? assert.fail()));
+  const newDisk = (end: number, address: string) =>
+    change(end, (machine) => {
+      for (const key of ["installed", "persisted", "active", "etcd"] as const) delete machine[key];
+      Object.assign(machine, { phase: "maintenance", hardware: { ...machine.hardware, addresses: [address] } });
+    });
+  const members = () =>
+    Object.values(site.world().parts.talos?.etcd ?? {}).flatMap((etcd) =>
+      etcd.members.map(({ machine }) => Number(machine.slice(-2))),
+    );
+  const up = () => site.succeed("up home --only");
+  const replace = (name: string) => () => site.replace("home", name);
+
+  async function effectsOf(run: () => Promise<unknown>): Promise<string[]> {
+    const mark = site.mark();
+    await run();
+    const effects = site.recordsSince(mark).filter(({ kind }) => /^node\.(install|reset|reboot)$/.test(kind));
+    return effects.map(({ kind, subject }) => `${kind} ${subject}`);
+  }
+
+  async function refuses(run: () => Promise<unknown>, message: RegExp): Promise<void> {
+    const before = members();
+    assert.deepEqual(await effectsOf(() => assert.rejects(run(), message)), []);
+    assert.deepEqual(members(), before);
+  }
+
+  it("installs a new machine for a dead control plane with `up`, and then shows no changes", async () => {
+    change(13, (machine) => Object.assign(machine, { phase: "off" }));
+    await refuses(replace("three"), /three does not answer at 10.0.60.13; power it on, or boot an empty machine/);
+    set("two", { maintenanceAddress: "10.0.60.12" });
+    await refuses(replace("two"), /needs 2 healthy ones \(unhealthy: three\); fix the cause, then run `replace` again/);
+    set("three", { macAddress: mac(99), maintenanceAddress: "10.0.60.113" });
+    assert.deepEqual(await effectsOf(up), ["node.install three"]);
+    assert.deepEqual(members().sort(), [11, 12, 99]);
+    assert.deepEqual((await site.succeed("preview home --only")).home?.changes, []);
+  });
+
+  it("only installs a machine with a new disk once the stack file has its MAC address", async () => {
+    newDisk(14, "10.0.60.114");
+    set("worker", { macAddress: undefined });
+    await refuses(up, /at 10.0.60.114 is not known as worker; .* set `macAddress` .*02:00:00:00:00:14/);
+    set("worker", { macAddress: mac(14) });
+    assert.deepEqual(await effectsOf(replace("worker")), ["node.install worker"]);
+  });
+
+  it("resets nothing if the plan or the running node contradicts the state", async () => {
+    set("two", { suffix: 11, maintenanceAddress: undefined });
+    set("one", { suffix: 12 });
+    await refuses(replace("two"), /it is deployed at 10.0.60.12, but the stack file sets 10.0.60.11/);
+    set("one", { suffix: 11 });
+    set("two", { suffix: 12, maintenanceAddress: "10.0.60.12" });
+    set("worker", { role: "controlplane" });
+    await refuses(replace("two"), /cannot change its role/);
+    set("worker", { role: "worker" });
+    const rename = (nodeName: string) => change(12, ({ active }) => Object.assign(active ?? {}, { nodeName }));
+    rename("one");
+    await refuses(replace("two"), /the machine at 10.0.60.12 is the node one/);
+    rename("two");
+  });
+
+  it("resets a running machine, and continues once it has the address on the console", async () => {
+    await refuses(replace("one"), /a reset deletes its static address; set `maintenanceAddress`/);
+    change(11, ({ hardware }) => Object.assign(hardware, { addresses: ["10.0.60.151"] }));
+    set("one", { maintenanceAddress: "10.0.60.111" });
+    await assert.rejects(replace("one"), /one was reset, but is not in maintenance mode at 10.0.60.111/);
+    set("one", { maintenanceAddress: "10.0.60.151" });
+    assert.deepEqual(await effectsOf(replace("one")), []);
+    assert.deepEqual(members().sort(), [11, 12, 99]);
+  });
+
+  it("only retires a running machine with `replace`", async () => {
+    set("two", { macAddress: mac(98), maintenanceAddress: "10.0.60.112" });
+    await site.pass(60);
+    await refuses(up, /the old one still runs at 10.0.60.12; `.*replace <cluster> two`/);
+    assert.deepEqual(await effectsOf(replace("two")), ["node.reset two", "node.install two"]);
+    assert.deepEqual(members().sort(), [11, 98, 99]);
+    const { phase, persisted } = site.world().parts.talos?.machines[`metal/${mac(12)}`] ?? assert.fail();
+    assert.deepEqual([phase, persisted], ["off", undefined]);
+  });
+
+  it("prepares the machines for a restore if the quorum is lost", async () => {
+    newDisk(98, "10.0.60.112");
+    newDisk(99, "10.0.60.113");
+    const effects = await effectsOf(() => assert.rejects(up(), /has lost its data/));
+    assert.deepEqual(effects, ["node.install two", "node.install three"]);
+  });
+});
