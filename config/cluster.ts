@@ -273,6 +273,20 @@ export const clusterSchema = z.strictObject({
       /** Time for draining a node, in seconds. @default 300 */
       drainTimeoutSeconds: z.number().int().min(10).max(86_400).default(300),
       /**
+       * Disruption budgets whose pods a drain deletes if it cannot evict them, as `<namespace>/<name>`; `*` matches any
+       * text: [upgrade.md](upgrade.md#disruption-budgets). @default none
+       */
+      overrideBudgets: z
+        .array(
+          z
+            .string()
+            .regex(
+              /^[a-z0-9*-]+\/[\w.:*-]+$/,
+              "<namespace>/<name> of a PodDisruptionBudget, such as shop/db or shop/*",
+            ),
+        )
+        .optional(),
+      /**
        * Objects that must be healthy before a node reboots or loses its network:
        * `[{ resource: clusters.postgresql.cnpg.io, condition: Ready }]`.
        */

@@ -106,9 +106,12 @@ function describePlan({ host, plan, others }: MaintainOutcome): string[] {
 
 export function describeSteps(steps: readonly Step[]): string[] {
   const width = Math.max(0, ...steps.map(({ node }) => node.length));
-  return steps.flatMap(({ node, target, reason, budgets = [] }) => [
+  return steps.flatMap(({ node, target, reason, budgets = [], overridden = [] }) => [
     `  ${node.padEnd(width)}  ${target ? `migrate to ${target}` : `drain and shut down: ${reason}`}`,
-    ...budgets.map((name) => `  ${"".padEnd(width)}  the disruption budget ${name} allows no eviction now`),
+    ...budgets.map(
+      (name) =>
+        `  ${"".padEnd(width)}  the disruption budget ${name} allows no eviction now${overridden.includes(name) ? ", so its pods are deleted" : ""}`,
+    ),
   ]);
 }
 

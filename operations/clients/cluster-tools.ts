@@ -25,6 +25,8 @@ export interface OperationOptions extends RecoveryOptions {
   machineConfiguration: (node: string) => Promise<string>;
   healthTimeoutSeconds: number;
   drainTimeoutSeconds: number;
+  /** Disruption budgets whose pods a drain can delete. @default none */
+  overrideBudgets?: readonly string[];
   /** Only changes a node while all others are ready, and only removes one that can be drained. */
   requireReady: boolean;
   log: (message: string) => void;

@@ -122,23 +122,22 @@ export class KubernetesNodes {
     await this.run("annotate", "node", node, ...marks.map((mark) => `${mark}-`));
   }
 
-  /**
-   * Drains a node, and respects disruption budgets.
-   * @throws ToolError if pods cannot be evicted. kubectl's last line only contains the timeout, and not its cause.
-   */
+  /** Drains a node, and respects all disruption budgets. Operations use `evictPods`. */
   async drain(node: string, timeoutSeconds: number): Promise<void> {
-    const options = ["--ignore-daemonsets", "--delete-emptydir-data", `--timeout=${timeoutSeconds}s`];
-    try {
-      await this.run("drain", node, ...options);
-    } catch (error) {
-      const blocked = error instanceof ToolError ? blockedPods(error.answer?.stderr ?? "") : [];
-      if (blocked.length === 0) throw error;
-      throw new ToolError(
-        `kubectl drain ${node} failed after ${timeoutSeconds} seconds, because evicting ${blocked.join(", ")} would violate ` +
-          "a disruption budget; make sure that all other pods of the workload are ready, or add replicas",
-        (error as ToolError).answer,
-      );
-    }
+    await this.run("drain", node, "--ignore-daemonsets", "--delete-emptydir-data", `--timeout=${timeoutSeconds}s`);
+  }
+
+  /** Deletes a pod with its grace period, and waits until it has ended. @param pod `<namespace>/<name>` */
+  async deletePod(pod: string, timeoutSeconds: number): Promise<void> {
+    const [namespace = "", name = ""] = pod.split("/");
+    await this.run(
+      "delete",
+      `pod/${name}`,
+      "--namespace",
+      namespace,
+      "--ignore-not-found",
+      `--timeout=${timeoutSeconds}s`,
+    );
   }
 
   async deleteNode(node: string): Promise<void> {
@@ -180,16 +179,6 @@ export class KubernetesNodes {
       throw new ToolError(`kubectl ${args.slice(0, 2).join(" ")} failed: ${reason}`, error.answer);
     }
   }
-}
-
-/**
- * Returns the pods whose disruption budgets stopped a drain: `<namespace>/<name>`.
- * Source: github.com/kubernetes/kubectl, pkg/drain/drain.go.
- */
-function blockedPods(stderr: string): string[] {
-  const refused = new Set(stderr.match(/pods\/"[^"]+" -n "[^"]+"(?= \(will retry .* disruption budget)/g));
-  const timedOut = [...refused].filter((pod) => stderr.includes(`${pod}: global timeout reached`));
-  return timedOut.map((pod) => pod.replace(/pods\/"(.+)" -n "(.+)"/, "$2/$1"));
 }
 
 interface NodeObject {

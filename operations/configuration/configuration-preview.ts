@@ -17,6 +17,8 @@ import { configurationProblem } from "./configuration-problem.ts";
 export interface ConfigurationPreviewOptions extends Pick<OperationOptions, "cluster" | "machineConfiguration"> {
   /** Reports the upgrade to the versions of the new configurations, once in a preview. */
   describeUpgrade: () => Promise<void>;
+  /** Receives a node that `up` drains. @default not reported */
+  describeDrains?: (nodes: string[]) => Promise<void>;
 }
 
 const named = 4;
@@ -95,6 +97,7 @@ export class ConfigurationPreview extends Operation<ConfigurationPreviewOptions>
       }
       const dryRun = await talosctl.dryRun(node, await write(`${node.name}.yaml`, next));
       const reboot = dryRun.reboot || changesBootSettings(running, next);
+      if (reboot) await this.options.describeDrains?.([node.name]);
       const valueIn = (text: string, setting: string) => valueAt(mainDocumentOf(text), setting.split("."));
       const isChanged = (setting: string) => !isDeepStrictEqual(valueIn(running, setting), valueIn(next, setting));
       const later = usedLater.flatMap(([setting, reason, evenAfterReboot = false]) =>

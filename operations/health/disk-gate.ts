@@ -15,6 +15,7 @@ import { requireWithin, tryUntil } from "../../machines/wait.ts";
 import { Operation, type OperationOptions } from "../clients/cluster-tools.ts";
 import type { KubernetesNodes } from "../clients/kubernetes-nodes.ts";
 import { cordonFor, waitUntilDetached } from "../nodes/drain.ts";
+import { evictPods } from "../nodes/evict-pods.ts";
 import { Lock } from "./lock.ts";
 
 const driver = "csi.proxmox.sinextra.dev";
@@ -107,7 +108,7 @@ export class DiskGate extends Operation<DiskGateOptions> {
       (await api.attachedVolumes({ node: name, driver })).length === 0
     )
       return;
-    await api.drain(name, this.options.drainTimeoutSeconds);
+    await evictPods(name, api, this.options);
     await waitUntilDetached(name, api, this.options.drainTimeoutSeconds, driver);
   }
 }

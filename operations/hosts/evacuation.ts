@@ -4,8 +4,8 @@ import { messageOf } from "../../facts/message.ts";
 import { shutdownSeconds } from "../../machines/proxmox/vm-control.ts";
 import type { Inventory } from "../../machines/proxmox/vm-inventory.ts";
 import { controlPlanesOf, readEtcdHealth, waitsForNetwork } from "../health/health.ts";
+import { blockingBudgets, isOverridden } from "../nodes/blocking-budgets.ts";
 import { WaveDrain } from "../nodes/wave-drain.ts";
-import { blockingBudgets } from "./blocking-budgets.ts";
 import { type HostedCluster, type HostedNode, HostOperation, nodesOf, placedNodes } from "./hosted-cluster.ts";
 import type { Destination, MigrationTargets } from "./migration-target.ts";
 import { describePowerLoss, stopVm } from "./stop-node.ts";
@@ -17,6 +17,8 @@ export type Step = Destination & {
   vmId: number;
   /** Disruption budgets that its drain would wait for. @default none */
   budgets?: string[];
+  /** Those of them whose pods it then deletes. @default none */
+  overridden?: string[];
 };
 
 export interface Control {
@@ -88,8 +90,10 @@ export class Evacuation extends HostOperation {
     for (const [{ name }, step] of this.steps) {
       if (step.target !== undefined) continue;
       const found = this.tools.use(async ({ kubectl }) => blockingBudgets((await kubectl()).kubectl, name));
-      const budgets = await found.catch(() => []);
+      const budgets = (await found.catch(() => [])).map((budget) => budget.name);
+      const overridden = budgets.filter((budget) => isOverridden(budget, this.options.overrideBudgets));
       if (budgets.length > 0) step.budgets = budgets;
+      if (overridden.length > 0) step.overridden = overridden;
     }
   }
 

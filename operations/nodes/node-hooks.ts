@@ -191,6 +191,7 @@ export class NodeHooks {
       step: (work) => this.step(work),
       end: () => this.lock.end(),
       machineOf,
+      describeDrain: async (node) => (await this.operations()).describeDrains([node]),
       isImported: (node) => facts.nodes.some((each) => each.name === node && each.vm?.isImported),
       deployedNode: (node) => this.args.deployed?.nodes.get(node),
       site: { stack: this.stack, storages: shared.proxmox.storages },
@@ -288,7 +289,7 @@ export class NodeHooks {
   }
 
   /** Restarts VMs with pending changes, and returns their nodes. A preview only reports them. */
-  private async finishVms({ gate, options }: NodeOperations): Promise<string[]> {
+  private async finishVms({ gate, options, describeDrains }: NodeOperations): Promise<string[]> {
     const vms = new VmControl(this.proxmox);
     const { facts, deployed } = this.args;
     const existing = facts.nodes.filter(({ name }) => deployed?.nodes.get(name)?.live);
@@ -298,6 +299,7 @@ export class NodeHooks {
       if (isDue) await this.repairs.requireUpdate();
       options.log(describePending(vm, this.stack));
       if (isDue) await restartVm(await gate(), vms, vm.node, vm);
+      else if (vm.isRestarted) await describeDrains([vm.node]);
     }
     return pending.flatMap(({ node, isRestarted }) => (isRestarted ? node : []));
   }
@@ -349,6 +351,7 @@ export class NodeHooks {
   private async describeLoss(node: string): Promise<string | undefined> {
     if (this.args.deployedStack.isDestroyed) return undefined;
     const removal = await (await this.operations()).removal();
-    return whileAnswering(() => removal.preview(node));
+    const drains = (await this.operations()).describeDrains([node]);
+    return whileAnswering(() => removal.preview(node)).finally(() => drains);
   }
 }

@@ -90,6 +90,7 @@ export class NodeOperations {
       removeNodes: () => this.removeNodes(),
       isNew: (node) => this.created.configurations.has(node) || this.isMissing(node),
       gate: this.gate,
+      describeDrains: this.describeDrains,
       waves: rolloutWaves(facts.nodes, config.rollout.workersAtOnce).map((wave) => wave.map((node) => node.name)),
       times: deployed.upgradeTimes,
       // A continued upgrade takes less time.
@@ -106,7 +107,21 @@ export class NodeOperations {
 
   readonly configurationPreview = lazily(async () => {
     const { ConfigurationPreview } = await import("../configuration/configuration-preview.ts");
-    return new ConfigurationPreview({ ...this.options, describeUpgrade: this.describeUpgrade });
+    return new ConfigurationPreview({
+      ...this.options,
+      describeUpgrade: this.describeUpgrade,
+      describeDrains: this.describeDrains,
+    });
+  });
+
+  /** Reports in a preview the disruption budgets that would block the drains of these nodes. */
+  readonly describeDrains = async (nodes: string[]): Promise<void> => {
+    await (await this.budgetPreview()).warn(nodes);
+  };
+
+  private readonly budgetPreview = lazily(async () => {
+    const { BudgetPreview } = await import("./budget-preview.ts");
+    return new BudgetPreview(this.options);
   });
 
   readonly removal = lazily(() => this.removalFrom(this.options.cluster.nodes));

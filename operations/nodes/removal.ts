@@ -17,6 +17,7 @@ import { waitForLeaders } from "../health/leaders.ts";
 import { Lock } from "../health/lock.ts";
 import { bootstrapState } from "./bootstrap.ts";
 import { uncordonAfter, waitUntilDetached } from "./drain.ts";
+import { evictPods } from "./evict-pods.ts";
 import { EtcdDepartures } from "./leave-etcd.ts";
 
 /** The cluster contains only planned nodes. */
@@ -182,7 +183,7 @@ export class Removal extends Operation<RemovalOptions> {
         return cordonedBy;
       }
       try {
-        await api.drain(name, drainTimeoutSeconds);
+        await evictPods(name, api, this.options);
         // Pods can only use their volumes on another node after these are detached.
         await waitUntilDetached(name, api, drainTimeoutSeconds);
       } catch (error) {

@@ -31,6 +31,8 @@ interface VmGates {
   /** Must be called after a failure of the provider. */
   end: () => Promise<void>;
   machineOf: (node: string) => pulumi.Resource | undefined;
+  /** Reports in a preview what would block the drain of a node. @default not reported */
+  describeDrain?: (node: string) => Promise<void>;
   /** Returns whether a VM keeps the hardware that another tool has given it. @default none does */
   isImported?: (node: string) => boolean;
   /** Returns a node with the current host of its VM. @default unknown */
@@ -187,6 +189,7 @@ function describeChanges(name: string, gates: VmGates): pulumi.ResourceHook {
       const rejection = await rejectionOf(node, old, next, gates);
       if (rejection) return `${rejection.part}, which \`up\` rejects: ${rejection.reason}`;
       const effect = effectOf(oldInputs, old, next);
+      if (effect === "restarts") await gates.describeDrain?.(node);
       if (effect === "restarts") return "hardware, with a drain and a restart";
       if (effect === "moves") return `host ${old?.nodeName} -> ${next?.nodeName}, with a live migration`;
       if (effect) return "network card, with a few seconds without network";

@@ -5,6 +5,7 @@ import { waitsForNetwork } from "../health/health.ts";
 import { Lock } from "../health/lock.ts";
 import { reporting } from "../health/progress.ts";
 import { cordonFor } from "./drain.ts";
+import { evictPods } from "./evict-pods.ts";
 
 /**
  * Drains the nodes of a rollout. Disruption budgets can allow fewer absent nodes than the rollout: a node that cannot be
@@ -24,12 +25,12 @@ export class WaveDrain {
 
   /** Returns whether this function has cordoned the node, and not a user before. */
   async drain(node: KubernetesNode, kubectl: KubernetesNodes): Promise<boolean> {
-    const { drainTimeoutSeconds, healthTimeoutSeconds, log, progress } = this.options;
+    const { healthTimeoutSeconds, log, progress } = this.options;
     const { name } = node;
     const drain = () =>
       cordonFor(node, kubectl, this.options, async () => {
         progress?.(`draining ${name}`);
-        if (node.ready || waitsForNetwork(node)) await kubectl.drain(name, drainTimeoutSeconds);
+        if (node.ready || waitsForNetwork(node)) await evictPods(name, kubectl, this.options);
         else log(`${name} is not ready, so Kubernetes must move its pods`);
       });
     const hadOthers = this.changing.size > 1;

@@ -17,6 +17,8 @@ export interface UpgradePreviewOptions extends SurveyOptions {
   before?: ClusterVersions;
   /** Durations of the last upgrade. @default unknown */
   times?: UpgradeTimes;
+  /** Receives the nodes that the upgrade drains. @default not reported */
+  describeDrains?: (nodes: string[]) => Promise<void>;
 }
 
 /** Returns an empty text if there is nothing to do. */
@@ -24,6 +26,7 @@ export async function describeUpgrade(options: UpgradePreviewOptions, tools: Too
   const { cluster, release, times = {} } = options;
   const found = await survey(options, tools, 0);
   const { nodes, problems, waves, otherKubernetes: kubernetes } = found;
+  await options.describeDrains?.(waves.flat().map(({ node }) => node.name));
   const talos = [...new Set(waves.flat().map(({ running }) => running.talos))].sort();
   const reboots = describeReboots(waves.map((wave) => wave.map(({ node }) => node.name)));
   const lines: Record<UpgradeStep, string[]> = {

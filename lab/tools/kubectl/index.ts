@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 import { parse, stringify } from "yaml";
 import { downstreamFor } from "../../kubernetes/cluster-api/credentials.ts";
 import type { Clusters } from "../../kubernetes/clusters.ts";
-import { violatesBudget } from "../../kubernetes/disruption-budget.ts";
+import { budgetsOf, violatesBudget, withBudgetStatus } from "../../kubernetes/disruption-budget.ts";
 import { ApiError, notFound } from "../../kubernetes/errors.ts";
 import { runJob } from "../../kubernetes/jobs.ts";
 import { conditionOf } from "../../kubernetes/wait-for.ts";
@@ -107,7 +107,7 @@ function reach(world: World, talos: TalosLab, call: ToolCall, parsed: Parsed): C
 
 /**
  * Source: github.com/kubernetes/kubectl, pkg/drain/drain.go, pkg/cmd/drain/drain.go. An eviction that violates a
- * disruption budget is retried until the timeout, whose error does not contain the reason.
+ * disruption budget is retried until the timeout, whose error does not contain the reason. It does not delay others.
  */
 async function drain(command: Command, nodes: string[]): Promise<ToolResult> {
   const { world, kubernetes, clusterId, parsed } = command;
@@ -124,29 +124,38 @@ async function drain(command: Command, nodes: string[]): Promise<ToolResult> {
       return { stdout, stderr: `error: unable to drain node "${node}" due to error: ${reasons}\n`, code: 1 };
     }
     if (ignored.length > 0) stderr += `Warning: ignoring DaemonSet-managed Pods: ${ignored.join(", ")}\n`;
-    for (const pod of evicted) {
+    const list = (resource: string) => kubernetes.list(clusterId, resource);
+    const failures: string[] = [];
+    const queue = [...evicted];
+    for (const pod of queue) {
       const { name, namespace } = pod.metadata;
       const what = `error when evicting pods/"${name}" -n "${namespace}"`;
-      const list = (resource: string) => kubernetes.list(clusterId, resource);
-      for (let isBlocked = true; isBlocked; ) {
-        stdout += `evicting pod ${namespace}/${name}\n`;
-        const now = list("pods")?.find(({ metadata }) => metadata.name === name && metadata.namespace === namespace);
-        isBlocked = violatesBudget(now ?? pod, list);
-        if (isBlocked) {
-          stderr += `${what} (will retry after 5s): Cannot evict pod as it would violate the pod's disruption budget.\n`;
-        }
-        await world.clock.sleep(evictionMs);
-        if (world.clock.nowMs - startedMs <= within) continue;
-        const reason = `${what}: global timeout reached: ${goDuration(within)}`;
-        stderr += `There are pending pods in node "${node}" when an error occurred: ${reason}\npod/${name}\n`;
-        stderr += `error: unable to drain node "${node}" due to error: ${reason}, continuing command...\n`;
-        return { stdout, stderr: `${stderr}error: ${reason}\n`, code: 1 };
+      stdout += `evicting pod ${namespace}/${name}\n`;
+      const now =
+        list("pods")?.find(({ metadata }) => metadata.name === name && metadata.namespace === namespace) ?? pod;
+      if (budgetsOf(now, list).length > 1) {
+        failures.push(
+          `${what}: This pod has more than one PodDisruptionBudget, which the eviction subresource does not support.`,
+        );
+        continue;
+      }
+      const isBlocked = violatesBudget(now, list);
+      await world.clock.sleep(evictionMs);
+      if (isBlocked) {
+        stderr += `${what} (will retry after 5s): Cannot evict pod as it would violate the pod's disruption budget.\n`;
+        if (world.clock.nowMs - startedMs <= within) queue.push(pod);
+        else failures.push(`${what}: global timeout reached: ${goDuration(within)}`);
+        continue;
       }
       // Pods of workloads and kubelets are not stored.
-      if (pod.metadata.uid !== undefined) {
-        kubernetes.deleteObject(clusterId, pod);
-      }
-      stdout += `pod/${pod.metadata.name} evicted\n`;
+      if (pod.metadata.uid !== undefined) kubernetes.deleteObject(clusterId, pod);
+      stdout += `pod/${name} evicted\n`;
+    }
+    if (failures.length > 0) {
+      const reason = failures.length > 1 ? `[${failures.join(", ")}]` : failures[0];
+      stderr += `There are pending pods in node "${node}" when an error occurred: ${reason}\n`;
+      stderr += `error: unable to drain node "${node}" due to error: ${reason}, continuing command...\n`;
+      return { stdout, stderr: `${stderr}error: ${reason}\n`, code: 1 };
     }
     stdout += `node/${node} drained\n`;
     world.record("node.drain", node, { evicted: evicted.length });
@@ -175,7 +184,10 @@ function getType(command: Command, words: string[]): ToolResult | string {
     throw new ToolFailure("Error from server (NotFound): the server could not find the requested resource");
   }
   const { type, names } = targetsOf(words);
-  const found = selected(command, type);
+  const list = (resource: string) => command.kubernetes.list(command.clusterId, resource);
+  const found = selected(command, type).map((each) =>
+    each.kind === "PodDisruptionBudget" ? withBudgetStatus(each, list) : each,
+  );
   const lenient = parsed.switches["ignore-not-found"] ?? false;
   const present = lenient ? names.filter((name) => found.some(({ metadata }) => metadata.name === name)) : names;
   if (names.length > 0 && present.length === 0) return "";
@@ -260,7 +272,10 @@ async function remove(command: Command, words: string[]): Promise<string> {
     const within = parseDuration(lastOf(parsed, "timeout") ?? "0") ?? 0;
     const gone = () =>
       !(kubernetes.list(clusterId, type) ?? []).some(
-        (other) => other.metadata.name === name && other.metadata.namespace === metadata.namespace,
+        (other) =>
+          other.metadata.name === name &&
+          other.metadata.namespace === metadata.namespace &&
+          other.metadata.uid === metadata.uid,
       );
     if (within === 0 || (await world.clock.until(gone, within))) continue;
     throw new ToolFailure(`error: timed out waiting for the condition on ${type}/${name}`);

@@ -1,0 +1,95 @@
+/**
+ * Finds the disruption budgets that a drain would wait for.
+ * Source: github.com/kubernetes/kubernetes, pkg/registry/core/pod/storage/eviction.go.
+ */
+import type { Kubectl } from "../clients/kubectl.ts";
+
+interface Selector {
+  matchLabels?: Record<string, string>;
+  matchExpressions?: { key: string; operator: string; values?: string[] }[];
+}
+
+interface Listed {
+  metadata: {
+    name: string;
+    namespace: string;
+    labels?: Record<string, string>;
+    ownerReferences?: { kind: string }[];
+    deletionTimestamp?: string;
+  };
+  spec?: { selector?: Selector; nodeName?: string };
+  status?: { disruptionsAllowed?: number; currentHealthy?: number; expectedPods?: number; phase?: string };
+}
+
+export interface Budget {
+  /** `<namespace>/<name>`. */
+  name: string;
+  /** Pods that it keeps from being evicted, in the same format. */
+  pods: string[];
+  /** Nodes of these pods. */
+  nodes: string[];
+  /** True if all its pods are healthy, so that waiting for them does not help. */
+  isStrict: boolean;
+}
+
+/**
+ * Returns the budgets that keep a pod from being evicted now: they are exhausted, or the pod has several. This does not
+ * predict a failure, because operators such as Longhorn and CloudNativePG release their budgets when a node is cordoned.
+ * @param node @default all nodes
+ */
+export async function blockingBudgets(kubectl: Kubectl, node?: string): Promise<Budget[]> {
+  const list = async (...type: string[]): Promise<Listed[]> =>
+    JSON.parse(await kubectl("get", ...type, "--all-namespaces", "-o", "json")).items ?? [];
+  const budgets = await list("poddisruptionbudgets");
+  if (budgets.length === 0) return [];
+  const pods = await list("pods", ...(node ? ["--field-selector", `spec.nodeName=${node}`] : []));
+  const covered = pods.filter(needsBudget).map((pod) => ({ pod, own: budgets.filter((each) => covers(each, pod)) }));
+  return budgets.flatMap((budget) => {
+    const { disruptionsAllowed, currentHealthy = 0, expectedPods = 0 } = budget.status ?? {};
+    const held = covered.filter(({ own }) => own.includes(budget) && (disruptionsAllowed === 0 || own.length > 1));
+    if (held.length === 0) return [];
+    return {
+      name: nameOf(budget),
+      pods: held.map(({ pod }) => nameOf(pod)),
+      nodes: [...new Set(held.flatMap(({ pod }) => pod.spec?.nodeName ?? []))].sort(),
+      isStrict: currentHealthy >= expectedPods,
+    };
+  });
+}
+
+/** @param patterns of `rollout.overrideBudgets` */
+export function isOverridden(budget: string, patterns: readonly string[] = []): boolean {
+  return patterns.some((each) => new RegExp(`^${each.replaceAll(".", "\\.").replace(/\*+/g, ".*")}$`).test(budget));
+}
+
+export function overrideHint(budgets: readonly Budget[]): string {
+  const names = budgets.map(({ name }) => name).join(", ");
+  return `to delete the pods instead, add ${names} to \`rollout.overrideBudgets\``;
+}
+
+/** A drain skips static pods and those of DaemonSets, and the API ignores budgets for pods that do not run. */
+function needsBudget({ metadata: { ownerReferences = [], deletionTimestamp }, status }: Listed): boolean {
+  const isSkipped = ownerReferences.some(({ kind }) => kind === "DaemonSet" || kind === "Node");
+  return status?.phase === "Running" && !deletionTimestamp && !isSkipped;
+}
+
+function covers(budget: Listed, { metadata }: Listed): boolean {
+  return budget.metadata.namespace === metadata.namespace && selects(budget.spec?.selector, metadata.labels);
+}
+
+function nameOf({ metadata }: Listed): string {
+  return `${metadata.namespace}/${metadata.name}`;
+}
+
+/** An empty selector matches all pods, and a missing one none. */
+function selects(selector: Selector | undefined, labels: Record<string, string> = {}): boolean {
+  if (!selector) return false;
+  const { matchLabels = {}, matchExpressions = [] } = selector;
+  return (
+    Object.entries(matchLabels).every(([key, value]) => labels[key] === value) &&
+    matchExpressions.every(({ key, operator, values }) => {
+      const isFound = key in labels && (!values?.length || values.includes(labels[key] ?? ""));
+      return isFound === (operator === "In" || operator === "Exists");
+    })
+  );
+}

@@ -1,0 +1,33 @@
+import { whileAnswering } from "../../machines/tools/patience.ts";
+import { Operation, type OperationOptions } from "../clients/cluster-tools.ts";
+import { type Budget, blockingBudgets, isOverridden, overrideHint } from "./blocking-budgets.ts";
+
+/** Names in a preview the disruption budgets that drains would wait for, each one once. */
+export class BudgetPreview extends Operation<Pick<OperationOptions, "cluster" | "overrideBudgets" | "log">> {
+  private budgets?: Promise<Budget[] | undefined>;
+  private readonly named = new Set<Budget>();
+
+  /** @param drained names of nodes that `up` drains */
+  async warn(drained: readonly string[]): Promise<void> {
+    if (drained.length === 0) return;
+    const { overrideBudgets, log } = this.options;
+    // Previews often run without access to the cluster.
+    this.budgets ??= whileAnswering(() =>
+      this.tools.use(async ({ kubectl }) => blockingBudgets((await kubectl()).kubectl)),
+    ).catch(() => []);
+    const found = ((await this.budgets) ?? []).filter(
+      (budget) => !this.named.has(budget) && budget.nodes.some((node) => drained.includes(node)),
+    );
+    for (const budget of found) this.named.add(budget);
+    const listed = found.filter(({ name }) => isOverridden(name, overrideBudgets));
+    const kept = found.filter((budget) => !listed.includes(budget));
+    if (listed.length > 0) log(`${describe(listed)}; \`up\` deletes the pods, as \`rollout.overrideBudgets\` allows`);
+    if (kept.length > 0)
+      log(`${describe(kept)}; \`up\` stops unless that changes during the drain; ${overrideHint(kept)}`);
+  }
+}
+
+function describe(budgets: Budget[]): string {
+  const names = budgets.map(({ name, nodes }) => `${name} (on ${nodes.join(", ")})`).join(", ");
+  return `the disruption ${budgets.length > 1 ? `budgets ${names} allow` : `budget ${names} allows`} no eviction now`;
+}
