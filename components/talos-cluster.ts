@@ -31,6 +31,7 @@ import { readDeployed } from "./talos-cluster/deployed-cluster.ts";
 import { metalEndpoint } from "./talos-cluster/metal-endpoint.ts";
 import { nodeRecords } from "./talos-cluster/node-records.ts";
 import { type NodeSummary, summaryOf } from "./talos-cluster/node-summary.ts";
+import { PublicRecords } from "./talos-cluster/public-records.ts";
 
 export type { NodeSummary };
 
@@ -94,6 +95,7 @@ export class TalosCluster extends pulumi.ComponentResource {
     const configurations = renderConfigurations(args, { secrets, state: this.state, parent: this });
     this.snapshotPassword = pulumi.secret(secrets.machineSecrets.apply(snapshotPassword));
     const guard = machineGuard(name, args.facts.nodes, args.config.protect, args.deployedStack);
+    const publicRecords = new PublicRecords({ ...args, requirements: args.requirements ?? [] });
     const hooks = new NodeHooks(this, name, {
       ...args,
       state: this.state,
@@ -102,6 +104,7 @@ export class TalosCluster extends pulumi.ComponentResource {
       configurations,
       deployedStack: args.deployedStack ?? new DeployedStack([], args.destroying),
       beforeChanges: args.beforeChanges ?? (async () => {}),
+      publicValues: (node) => publicRecords.compared(node),
       resourceOf: (resource) => this.configured.get(resource) ?? this.ready,
       machineOf: (node) => this.machines.get(node),
       isMachineReplaced: (node) => this.machines.has(node) && !guard.registered.has(node),
@@ -138,7 +141,9 @@ export class TalosCluster extends pulumi.ComponentResource {
       release: pulumi
         .output(hooks.revert ? bootstrap.urn : this.state.then(() => ""))
         .apply(() => ({ ...release, ...hooks.revertedUpgrade })),
-      nodes: nodeRecords(args.facts, args.deployed),
+      nodes: nodeRecords(args.facts, args.deployed, (node) =>
+        pulumi.runtime.isDryRun() ? args.deployed?.nodes.get(node.name)?.publicValues : publicRecords.planned(node),
+      ),
       ...(args.cilium ? { isCiliumFirst: true } : {}),
     });
   }

@@ -248,6 +248,8 @@ export interface DeployedNode {
   bootGateway?: string;
   /** Whether it gets Talos' own time server if the stack file names none. @default only if it has no configuration yet */
   allowsDefaultTime?: true;
+  /** Digests of the values that its patches had in plain text in the last `up`. @default none are known */
+  publicValues?: string;
   /** SHA-256 of the machine configuration that was last applied. */
   configurationHash?: string;
   /** Address for Talos API requests; absent until the node has been configured. */

@@ -1,6 +1,9 @@
 /** Prefix of messages that describe the effect of a change; the fleet program shows the rest next to the change. */
 export const effectPrefix = "changes ";
 
+/** Prefix of messages with one line for each changed setting of a resource. */
+export const valuesPrefix = "old and new values:\n";
+
 /** Prefix of the message with the steps of an upgrade; the fleet program shows it above the changes. */
 export const upgradePrefix = "upgrade to release ";
 

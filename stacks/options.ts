@@ -23,6 +23,8 @@ export interface Purpose {
    * false
    */
   afterShared?: boolean;
+  /** Whether a preview begins with a refresh, which the state does not contain. @default false */
+  afterRefresh?: boolean;
   /** Whether a protected cluster can be destroyed anyway. @default false */
   unprotected?: boolean;
   /**

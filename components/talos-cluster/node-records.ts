@@ -1,9 +1,9 @@
-import type { ClusterFacts, Deployed, DeployedNode } from "../../facts/facts.ts";
+import type { ClusterFacts, Deployed, DeployedNode, NodePlan } from "../../facts/facts.ts";
 import { keepsTimeServer } from "../../machines/config/time-servers.ts";
 
 type NodeRecord = Pick<
   DeployedNode,
-  "image" | "number" | "netbootMac" | "hostName" | "dnsDomain" | "allowsDefaultTime"
+  "image" | "number" | "netbootMac" | "hostName" | "dnsDomain" | "allowsDefaultTime" | "publicValues"
 >;
 
 /**
@@ -13,6 +13,7 @@ type NodeRecord = Pick<
 export function nodeRecords(
   { nodes, addresses, dnsDomain }: ClusterFacts,
   deployed?: Deployed,
+  publicValuesOf?: (node: NodePlan) => string | undefined,
 ): Record<string, NodeRecord> {
   const timeOf = (name: string) =>
     !deployed || keepsTimeServer(deployed.nodes.get(name)) ? {} : { allowsDefaultTime: true };
@@ -21,9 +22,11 @@ export function nodeRecords(
     { image, number, ...(hostName ? { hostName } : {}), ...(dnsDomain ? { dnsDomain } : {}), ...timeOf(name) },
   ]);
   const { clusterId } = addresses;
-  const planned = nodes.map(({ name, image, suffix, metal, macAddress, hostName }) => [
+  const values = nodes.map((node) => publicValuesOf?.(node));
+  const planned = nodes.map(({ name, image, suffix, metal, macAddress, hostName }, index) => [
     name,
     {
+      ...(values[index] ? { publicValues: values[index] } : {}),
       image,
       number: { clusterId, suffix },
       ...(metal?.netboot ? { netbootMac: macAddress } : {}),

@@ -196,6 +196,7 @@ export class EngineStack {
   /** @param refresh whether the engine reads all resources from their providers first */
   async preview(options: OperationOptions, afterShared = false, refresh = false): Promise<void> {
     this.purpose.afterShared = afterShared;
+    this.purpose.afterRefresh = refresh;
     const stack = await this.stack();
     // By default, the engine compares one resource at a time, and a VM takes 40 ms. Updates keep this default.
     // Do not use PULUMI_ENABLE_LEGACY_DIFF instead: it would hide differences after a refresh.
@@ -203,6 +204,7 @@ export class EngineStack {
     try {
       await stack.preview({ ...options, ...common, refresh });
     } finally {
+      delete this.purpose.afterRefresh;
       delete stack.workspace.envVars.PULUMI_PARALLEL_DIFF;
     }
   }

@@ -1,4 +1,4 @@
-import { effectPrefix, refusalPrefix, uncheckedNodes, upgradePrefix } from "../../facts/message.ts";
+import { effectPrefix, refusalPrefix, uncheckedNodes, upgradePrefix, valuesPrefix } from "../../facts/message.ts";
 import { isOfFamily, types } from "../../facts/resource-types.ts";
 import { fullTypeOf, nameOf, typeOf } from "../../facts/urn.ts";
 import type { EngineEvent } from "../engine/engine.ts";
@@ -25,6 +25,8 @@ export interface Change {
   properties: string[];
   /** Effect of the change, if it is more than changed properties; only in a preview. Contains no secrets. */
   effect?: string;
+  /** Changed settings of a node or a VM: `memoryMiB: 4096 -> 8192`; only in a preview. Contains no secrets. */
+  values?: string[];
 }
 
 const progressVerbs: Record<string, string> = {
@@ -73,6 +75,7 @@ export class Tracker {
   private readonly recentMessages = new Map<string, { text: string; atMs: number }>();
   /** Effects that components reported before a change. */
   private readonly effects = new Map<string, string>();
+  private readonly values = new Map<string, string[]>();
   private outputsDiffer = false;
 
   /** @param expected number of resources, from a preview */
@@ -113,7 +116,8 @@ export class Tracker {
   get changes(): Change[] {
     return [...this.changed.values()].map((change) => {
       const effect = this.effects.get(change.urn);
-      return effect === undefined ? change : { ...change, effect };
+      const values = this.values.get(change.urn);
+      return { ...change, ...(effect === undefined ? {} : { effect }), ...(values && { values }) };
     });
   }
 
@@ -177,6 +181,7 @@ export class Tracker {
       else if (isComponent(event.urn) || isWaitingBootstrap(event.urn, text))
         this.recentMessages.set(event.urn, { text, atMs: performance.now() });
       else if (text.startsWith(effectPrefix)) this.effects.set(event.urn, text.slice(effectPrefix.length));
+      else if (text.startsWith(valuesPrefix)) this.values.set(event.urn, text.split("\n").slice(1));
     }
     if (event.ephemeral || (event.severity !== "error" && event.severity !== "warning")) return;
     const message = { urn: event.urn || undefined, text };

@@ -1,6 +1,7 @@
-/** Formats a preview for a pull request. The text has no times, paths or values, so the same plan gives the same text. */
+/** Formats a preview for a pull request. The text has no times or paths, so the same plan gives the same text. */
 import { ConfigError, describe } from "../../config/problems.ts";
 import { messageOf } from "../../facts/message.ts";
+import { withNodeNames } from "../progress/format.ts";
 import { describeChanges, type FleetOutcome, type StackOutcome } from "../run/outcome.ts";
 import { changeLines } from "../summary/outcome-text.ts";
 import { durationOf } from "./duration.ts";
@@ -47,7 +48,7 @@ export function previewMarkdown({ stacks, ok }: FleetOutcome): { text: string; o
     ({ outcome, review }) => /planned|failed/.test(outcome.result) || review.warnings.length > 0,
   );
   const sections = [...refused, ...detailed.filter((each) => !refused.includes(each))];
-  return { text: fitted(head, sections), ok: ok && refused.length === 0 };
+  return { text: withNodeNames(fitted(head, sections)), ok: ok && refused.length === 0 };
 }
 
 /** Formats a problem that has stopped the preview before any stack. */
@@ -93,11 +94,16 @@ function sectionOf({ outcome, review }: Reviewed): string {
   for (const [key, title] of lists) {
     if (review[key].length > 0) parts.push(`**${title}**`, review[key].map(item).join("\n"));
     if (key === "versions" && review.reboots.length > 0)
-      parts.push("**Nodes that reboot**", item(review.reboots.join(", ")));
+      parts.push("**Nodes that reboot**", item(counted(review.reboots)));
   }
   if (outcome.upgrade)
     parts.push("**Steps of the upgrade**", codeBlock(outcome.upgrade.replace(/^.*\n/, "").replace(/^ {2}/gm, "")));
   return parts.join("\n\n");
+}
+
+function counted(names: string[]): string {
+  const times = (name: string) => names.filter((each) => each === name).length;
+  return [...new Set(names)].map((name) => (times(name) > 1 ? `${name} (${times(name)} times)` : name)).join(", ");
 }
 
 function resourcesOf(outcome: StackOutcome): string[] {

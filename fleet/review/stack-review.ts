@@ -4,13 +4,14 @@ import { types } from "../../facts/resource-types.ts";
 import { fullTypeOf, isPartOf, nameOf, resourceOf } from "../../facts/urn.ts";
 import type { StackOutcome } from "../run/outcome.ts";
 import { type Comparison, type StackView, type Versions, viewOf } from "./comparison.ts";
+import { rebootsOf } from "./reboots.ts";
 
 export interface StackReview {
   /** Reasons why the preview has failed, or why `up` will. */
   refusals: string[];
   versions: string[];
   newNodes: string[];
-  /** Names of the nodes that reboot. */
+  /** Names of the nodes that reboot, once for each reboot. */
   reboots: string[];
   /** Effects on the nodes that stay, each with the nodes' names. */
   nodeChanges: string[];
@@ -32,6 +33,7 @@ export function reviewOf(outcome: StackOutcome): StackReview {
     (text) => !refusals.some((refusal) => text.endsWith(refusal)),
   );
   const roles: Record<string, string> = { controlplane: "control plane" };
+  const hasNewTalos = before.release?.talos !== after.release?.talos;
   const newClusters = after.downstream.clusters.filter((name) => !before.downstream.clusters.includes(name));
   return {
     refusals,
@@ -39,7 +41,9 @@ export function reviewOf(outcome: StackOutcome): StackReview {
     newNodes: missingIn(before.nodes, after.nodes).map(
       ({ name, role, host }) => `${name}: ${roles[role] ?? role} on ${host ?? "bare metal"}`,
     ),
-    reboots: rebootsOf(outcome, comparison),
+    reboots: after.nodes.flatMap(({ name }) =>
+      rebootsOf(name, outcome, hasNewTalos && before.nodes.some((node) => node.name === name)),
+    ),
     nodeChanges: nodeChangesOf(outcome, after),
     deletions: [...deletedNodes(outcome, comparison), ...warnings.filter(isDeletion)],
     addons: addonsOf(outcome, comparison),
@@ -75,25 +79,16 @@ function versionChanges(old: Versions | undefined, next: Versions): string[] {
     .map(([part, name]) => `${name} ${old?.[part] ? `${old[part]} -> ` : ""}${next[part]}`);
 }
 
-function rebootsOf({ changes, upgrade = "" }: StackOutcome, { before, after }: Comparison): string[] {
-  const restarted = changes.filter(({ effect = "" }) => /with a reboot|with a drain and a restart/.test(effect));
-  // A node also reboots for other extensions, with the same version.
-  const upgraded = /^ +Talos .*/m.exec(upgrade)?.[0].split(/[ ,]/);
-  const hasNewTalos = before.release?.talos !== after.release?.talos;
-  return after.nodes
-    .map(({ name }) => name)
-    .filter((name) => before.nodes.some((node) => node.name === name))
-    .filter(
-      (name) => (upgraded ? upgraded.includes(name) : hasNewTalos) || restarted.some(({ urn }) => nameOf(urn) === name),
-    );
-}
-
 function nodeChangesOf({ changes }: StackOutcome, { nodes }: StackView): string[] {
   const byEffect = new Map<string, string[]>();
   for (const { name } of nodes) {
-    const effects = changes.flatMap(({ urn, effect }) => (nameOf(urn) === name && effect ? effect : []));
+    const effects = changes.flatMap(({ urn, effect, values = [] }) =>
+      nameOf(urn) === name && (effect || values.length > 0)
+        ? [effect ?? "settings of the VM", ...values].join("\n")
+        : [],
+    );
     // The versions and the refusals have their own lists.
-    for (const effect of sorted(effects).filter((text) => !/after the upgrade$|`up` rejects/.test(text))) {
+    for (const effect of sorted(effects).filter((text) => !/, after the upgrade$|`up` rejects/m.test(text))) {
       byEffect.set(effect, [...(byEffect.get(effect) ?? []), name]);
     }
   }

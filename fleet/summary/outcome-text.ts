@@ -1,9 +1,10 @@
 import Table from "cli-table3";
 import { printable } from "../../config/printable.ts";
-import { nameOf, resourceOf, typeOf } from "../../facts/urn.ts";
+import { types } from "../../facts/resource-types.ts";
+import { fullTypeOf, nameOf, resourceOf, typeOf } from "../../facts/urn.ts";
 import { type Condition, plannedAbsence } from "../../operations/conditions/conditions.ts";
 import { backupText } from "../backup/backup-status.ts";
-import { duration } from "../progress/format.ts";
+import { duration, withNodeNames } from "../progress/format.ts";
 import { renderFailure } from "../run/failure.ts";
 import { countChanges, describeChanges, type FleetOutcome, type StackOutcome } from "../run/outcome.ts";
 import { renderMoves } from "./moves.ts";
@@ -30,7 +31,7 @@ function renderStack(outcome: FleetOutcome, stack: StackOutcome, folder: string)
   if (stack.summary?.kind === "cluster") lines.push(renderCluster(stack.summary, stack.conditions ?? [], folder));
   if (stack.summary?.kind === "shared") lines.push(renderShared(stack.summary));
   if (stack.failure) lines.push(renderFailure(stack.failure));
-  return lines.join("\n");
+  return withNodeNames(lines.join("\n"));
 }
 
 function headline(outcome: FleetOutcome, stack: StackOutcome): string {
@@ -70,9 +71,7 @@ function renderLeftToGit({ verb }: FleetOutcome, urns: string[]): string {
 
 const marks = { create: "+", update: "~", replace: "±", delete: "-" };
 
-/**
- * Formats one line per change, with the names of properties but no values. Sorted, because the engine's order varies.
- */
+/** Formats each change, with its known values below it. Sorted, because the engine's order varies. */
 export function changeLines(stack: StackOutcome): string[] {
   const order = Object.keys(marks);
   const sorted = stack.changes.toSorted(
@@ -81,8 +80,10 @@ export function changeLines(stack: StackOutcome): string[] {
       typeOf(a.urn).localeCompare(typeOf(b.urn)) ||
       nameOf(a.urn).localeCompare(nameOf(b.urn), "en", { numeric: true }),
   );
-  return sorted.map(({ urn, operation, properties, effect = properties.join(", ") }) => {
-    const what = effect === "" ? "" : `: ${effect.replaceAll("\n", "\n      ")}`;
+  return sorted.map(({ urn, operation, properties, effect, values = [] }) => {
+    const isRemoved = operation === "delete" && fullTypeOf(urn) === types.configurationApply;
+    const summary = effect ?? (isRemoved ? "leaves the cluster, with a drain" : properties.join(", "));
+    const what = [summary && `: ${summary}`, ...values].join("\n").replaceAll("\n", "\n      ");
     return `  ${marks[operation]} ${operation.padEnd(7)} ${resourceOf(urn)}${what}`;
   });
 }

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { minorNumber } from "../../config/compatibility.ts";
+import { shortName } from "../../facts/node-names.ts";
 import type { World } from "../world/world.ts";
 import { hasInstallDisk } from "./boot.ts";
 import { talosVersionOfImage } from "./configuration.ts";
@@ -244,6 +245,9 @@ export function openMachines(world: World, part: TalosPart, etcd: Etcd) {
       return;
     }
     machine.bootFinished = false;
+    // A member publishes its name when it starts. Source: github.com/etcd-io/etcd, server/etcdserver/server.go (`publishV3`).
+    const member = etcd.at(machine)?.members.find(({ id }) => id === machine.etcd?.memberId);
+    if (member) member.name = shortName(nodeName);
     enter(machine, "running");
     world.record("node.running", nodeName, { cluster: clusterName, talos: machine.installed?.talosVersion });
     etcd.considerJoins(clusterId);

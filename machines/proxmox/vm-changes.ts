@@ -138,6 +138,25 @@ function withoutDefaults(value: unknown): unknown {
   return JSON.parse(JSON.stringify([value], (key, inner) => (key === "__defaults" ? undefined : inner || undefined)));
 }
 
+/**
+ * Returns why the cloud-init drive of a VM cannot move to another storage: the provider must stop the VM for that.
+ * Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: proxmoxtf/resource/vm/vm.go ("move the Cloud-Init drive").
+ */
+export function driveMoveProblem(
+  node: string,
+  old: Device | undefined,
+  next: Device | undefined,
+  stack: string,
+): string | undefined {
+  const [from, to] = [old, next].map((vm) => (vm?.initialization as Device | undefined)?.datastoreId);
+  if (!from || !to || from === to || old?.started === false || next?.rebootAfterUpdate === true) return undefined;
+  return (
+    `its cloud-init drive only moves to ${to} while the VM is off, and the VM has no guest agent; for one node at a time, ` +
+    `drain and stop it with \`talosctl -n <address of ${node}> shutdown\`, then run \`pulumi refresh -s ${stack}\` and ` +
+    `\`pulumi up -s ${stack} --target '**VmLegacy::${node}'\``
+  );
+}
+
 /** Returns why an update cannot add or remove a TPM; undefined if it does neither. */
 export function tpmProblem(state: unknown, desired: unknown): string | undefined {
   if (Boolean(state) === Boolean(desired)) return undefined;

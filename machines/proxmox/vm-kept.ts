@@ -73,6 +73,6 @@ function speedSettings(config: VmConfig, { disks = [] }: Vm): Setting[] {
 }
 
 /** @param first name of the option that can lack its name */
-function optionsIn(text: string, first: string): Record<string, string | undefined> {
+export function optionsIn(text: string, first: string): Record<string, string | undefined> {
   return Object.fromEntries(text.split(",").map((part) => (part.includes("=") ? part.split("=") : [first, part])));
 }

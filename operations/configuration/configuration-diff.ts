@@ -55,9 +55,26 @@ export function mainDocumentOf(text: string): { machine?: object; cluster?: obje
  * @throws Error if one of them is not valid YAML
  */
 export function changedPathsOf(before: string, after: string): string[] {
+  return changesOf(before, after).map(({ name }) => name);
+}
+
+interface Difference {
+  path: readonly PropertyKey[];
+  before: unknown;
+  after: unknown;
+}
+
+/** Like {@link changedPathsOf}, with the documents and values. They can be secret. */
+export function changesOf(
+  before: string,
+  after: string,
+): (Difference & { name: string; document: Documents[number] })[] {
   const [old, next] = [documentsByName(before), documentsByName(after)];
-  return [...new Set([...old.keys(), ...next.keys()])].flatMap((name) =>
-    changedPaths(old.get(name), next.get(name)).map((path) => (name === "" ? path : joinPath(name, path))),
+  return [...new Map([...old, ...next])].flatMap(([id, document]) =>
+    differences(old.get(id), next.get(id), []).map((each) => {
+      const path = pathOf(each.path);
+      return { ...each, document, name: id === "" ? path : joinPath(id, path) };
+    }),
   );
 }
 
@@ -66,13 +83,17 @@ export function changedPathsOf(before: string, after: string): string[] {
  * length.
  */
 export function changedPaths(before: unknown, after: unknown, path: readonly PropertyKey[] = []): string[] {
+  return differences(before, after, path).map((each) => pathOf(each.path));
+}
+
+function differences(before: unknown, after: unknown, path: readonly PropertyKey[]): Difference[] {
   if (isDeepStrictEqual(before, after)) return [];
   if (Array.isArray(before) && Array.isArray(after) && before.length === after.length) {
-    return before.flatMap((item, index) => changedPaths(item, after[index], [...path, index]));
+    return before.flatMap((item, index) => differences(item, after[index], [...path, index]));
   }
-  if (!isObject(before) || !isObject(after)) return [pathOf(path)];
+  if (!isObject(before) || !isObject(after)) return [{ path, before, after }];
   const keys = new Set([...Object.keys(before), ...Object.keys(after)]);
-  return [...keys].flatMap((key) => changedPaths(before[key], after[key], [...path, key]));
+  return [...keys].flatMap((key) => differences(before[key], after[key], [...path, key]));
 }
 
 function documentsByName(text: string): Map<string, Record<string, unknown>> {

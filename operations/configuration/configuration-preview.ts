@@ -10,15 +10,19 @@ import { Operation, type OperationOptions } from "../clients/cluster-tools.ts";
 import type { GateNode } from "../health/health.ts";
 import { findMachine, movedProblem, secondMachineProblem, unknownMachineProblem } from "../nodes/find-machine.ts";
 import { sameVersions, versionsIn } from "../upgrade/node-versions.ts";
-import { changesBootSettings } from "./boot-settings.ts";
+import { changesBootSettings, rebootsOn } from "./boot-settings.ts";
+import { changedValues } from "./changed-values.ts";
 import { changedPathsOf, mainDocumentOf } from "./configuration-diff.ts";
 import { configurationProblem } from "./configuration-problem.ts";
+import type { PublicValues } from "./public-values.ts";
 
 export interface ConfigurationPreviewOptions extends Pick<OperationOptions, "cluster" | "machineConfiguration"> {
   /** Reports the upgrade to the versions of the new configurations, once in a preview. */
   describeUpgrade: () => Promise<void>;
   /** Receives a node that `up` drains. @default not reported */
   describeDrains?: (nodes: string[]) => Promise<void>;
+  /** Selects and receives the changed values of a node. @default they are not reported */
+  values?: { publicOf: (node: string) => PublicValues; report: (node: string, lines: string[]) => void };
 }
 
 const named = 4;
@@ -88,12 +92,16 @@ export class ConfigurationPreview extends Operation<ConfigurationPreviewOptions>
       const running = await talosctl.machineConfiguration(node, { timeoutSeconds: 10 });
       const paths = changedPathsOf(running, next);
       if (paths.length === 0) return "only its format";
+      const { values, cluster } = this.options;
+      values?.report(node.name, changedValues(running, next, values.publicOf(node.name)));
       const problem = await configurationProblem(node, running, next, this.options.cluster, talosctl);
       if (problem) return `${listed(paths)}, which \`up\` rejects: ${problem}`;
       if (!sameVersions(versionsIn(running), versionsIn(next))) {
         await this.options.describeUpgrade();
         // The node's current Talos version may not support the new configuration.
-        return `${listed(paths)}, after the upgrade`;
+        const reboot = rebootsOn(cluster.talos, running, next);
+        if (reboot) await this.options.describeDrains?.([node.name]);
+        return `${listed(paths)}, ${reboot ? "with a reboot " : ""}after the upgrade`;
       }
       const dryRun = await talosctl.dryRun(node, await write(`${node.name}.yaml`, next));
       const reboot = dryRun.reboot || changesBootSettings(running, next);

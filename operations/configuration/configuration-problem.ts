@@ -6,6 +6,7 @@ import type { Talosctl } from "../clients/talosctl.ts";
 import { controlPlanesOf, type GateNode } from "../health/health.ts";
 import { advertisementProblem } from "./advertisement-problem.ts";
 import { documentsOf, mainDocumentOf } from "./configuration-diff.ts";
+import { hostNameProblem } from "./host-name.ts";
 
 /** Returns why a running node cannot get a configuration; undefined if it can. */
 export async function configurationProblem(
@@ -17,6 +18,7 @@ export async function configurationProblem(
 ): Promise<string | undefined> {
   const own =
     encryptionProblem(running, next) ??
+    hostNameProblem(node.name, running, next) ??
     userVolumeProblem(running, next) ??
     systemDiskProblem(running, next) ??
     partitionProblem(running, next) ??

@@ -62,6 +62,15 @@ export class DiskGate extends Operation<DiskGateOptions> {
     }
   }
 
+  /** Returns whether {@link before} can drain a node. Earlier drains can move pods with volumes to it. */
+  mayDrain(name: string): Promise<boolean> {
+    return this.tools.use(async ({ kubectl }) => {
+      const api = await kubectl();
+      if ((await api.attachedVolumes({ driver })).length > 0) return true;
+      return (await api.hasCsiDriver(driver)) && (await api.podsWithClaims(name)).length > 0;
+    });
+  }
+
   private uncordon(name: string): Promise<string[]> {
     return this.tools.use(({ kubectl }) =>
       tryUntil(async () => (await kubectl()).uncordon(name), this.options.healthTimeoutSeconds),

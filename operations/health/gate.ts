@@ -55,6 +55,8 @@ interface Passage {
   leaders?: Leaders;
   /** Change of the node, for messages. @default "applied its new configuration" */
   change?: string;
+  /** Name of the node in Kubernetes before the change. @default its planned name */
+  formerName?: string;
   /** Starts the next change of a machine. */
   done?: () => void;
 }
@@ -146,10 +148,11 @@ export class Gate extends Operation<GateOptions> {
     change: string,
     work: (tools: Tools, node: GateNode) => Promise<void>,
     isSame = false,
+    formerName = name,
   ): Promise<void> {
     const node = this.node(name);
     await this.tools.use(async (tools) => {
-      const passage: Passage = { reboot: true, cordoned: false, change, changesLeaders: !isSame };
+      const passage: Passage = { reboot: true, cordoned: false, change, changesLeaders: !isSame, formerName };
       await this.enter(node, tools, passage);
       try {
         await work(tools, node);
@@ -201,7 +204,7 @@ export class Gate extends Operation<GateOptions> {
       const seen = await this.waitForOthers(node, passage.reboot, tools, etcd);
       const isLeading = passage.changesLeaders && node.role === "controlplane" && this.options.requireReady;
       if (isLeading) {
-        await waitForLeaders(this.options, tools, node.name);
+        await waitForLeaders(this.options, tools, passage.formerName ?? node.name);
         // No other control plane may run yet.
         passage.leaders = new Leaders();
       }
@@ -356,7 +359,8 @@ export class Gate extends Operation<GateOptions> {
 
   /** Drains a node, and checks the others again. Uncordons it if the cluster no longer tolerates its absence. */
   private async drain(node: GateNode, passage: Passage, { nodes }: Verdict, tools: Tools): Promise<void> {
-    const seen = (nodes ?? (await (await tools.kubectl()).nodes())).find(({ name }) => name === node.name);
+    const { formerName = node.name } = passage;
+    const seen = (nodes ?? (await (await tools.kubectl()).nodes())).find(({ name }) => name === formerName);
     if (!seen) return;
     const api = await tools.kubectl();
     passage.cordoned = await this.drains.drain(seen, api);
@@ -366,7 +370,7 @@ export class Gate extends Operation<GateOptions> {
       if (passage.before && pods) passage.before.containers = pods.map(({ container }) => container);
       if (passage.owesReboot) await api.markPending(seen, "configuration", "applied");
     } catch (error) {
-      throw passage.cordoned ? await uncordonAfter(error, node.name, api) : error;
+      throw passage.cordoned ? await uncordonAfter(error, formerName, api) : error;
     }
   }
 

@@ -1,7 +1,7 @@
 /** Common parts of resource hooks: log messages, previews and waiting for values. */
 import { AsyncResource } from "node:async_hooks";
 import * as pulumi from "@pulumi/pulumi";
-import { effectPrefix, messageOf, refusalPrefix } from "../../facts/message.ts";
+import { effectPrefix, messageOf, refusalPrefix, valuesPrefix } from "../../facts/message.ts";
 import { endsWithEngine } from "./ends-with-engine.ts";
 
 /** Logs a message for the user. @param about another resource that the message is about */
@@ -24,6 +24,16 @@ export function refusalLog(): HookLog {
     void pulumi.log.warn(message);
     void pulumi.log.debug(`${refusalPrefix}${message}`);
   });
+}
+
+/** Creates a log function for the old and new values of a resource in a preview. They must not contain secrets. */
+export function valuesLog(
+  resourceOf: (name: string) => pulumi.Resource | undefined,
+): (name: string, lines: string[]) => void {
+  const report = hookLog("info");
+  return (name, lines) => {
+    if (lines.length > 0) report(valuesPrefix + lines.join("\n"), resourceOf(name));
+  };
 }
 
 /** Returns the value of an output. In an update, every output gets a value; in a preview, some do not. */

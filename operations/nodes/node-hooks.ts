@@ -1,7 +1,6 @@
 import { AsyncResource } from "node:async_hooks";
 import { setTimeout as sleep } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
-import { minorNumber } from "../../config/compatibility.ts";
 import type { Deployed, UpgradeTimes, Versions } from "../../facts/facts.ts";
 import { messageOf, uncheckedNodes } from "../../facts/message.ts";
 import type { MachineContext } from "../../machines/infrastructure.ts";
@@ -13,12 +12,13 @@ import { VmDrives } from "../../machines/proxmox/vm-drive.ts";
 import { whileAnswering } from "../../machines/tools/patience.ts";
 import type { StoreAccess } from "../backup/store.ts";
 import { ClusterTools } from "../clients/cluster-tools.ts";
+import type { PublicValues } from "../configuration/public-values.ts";
 import type { DeployedStack } from "../guards/deployed-stack.ts";
 import { replacedMachine } from "../guards/replacement-hooks.ts";
 import { type Absence, describeAbsence } from "../health/absence.ts";
 import { vipHolder } from "../health/vip.ts";
 import { endsWithEngine } from "../hooks/ends-with-engine.ts";
-import { hookLog, previewHook, refusalHook, resourceHook, whenKnown } from "../hooks/hooks.ts";
+import { hookLog, previewHook, refusalHook, resourceHook, valuesLog, whenKnown } from "../hooks/hooks.ts";
 import { revertedUpgrade } from "../upgrade/upgrade-order.ts";
 import { lazily, NodeOperations, runningCluster } from "./node-operations.ts";
 import { describePending, findPendingVms, restartVm } from "./pending-vms.ts";
@@ -42,6 +42,8 @@ interface NodeHooksArgs
   deployedStack: DeployedStack;
   /** Runs once before the first node gets another configuration, and can reject all changes. */
   beforeChanges: () => Promise<void>;
+  /** Returns the values of a node that a preview can print. */
+  publicValues: (node: string) => PublicValues;
   resourceOf: (node: string) => pulumi.Resource | undefined;
   machineOf: (node: string) => pulumi.Resource | undefined;
   /** Returns whether the engine deletes a node's configuration because it is about to replace its VM. */
@@ -84,12 +86,14 @@ export class NodeHooks {
     this.lock = new RolloutLock({ cluster: runningCluster(facts, talosconfig), command: "up", progress });
     this.repairs = new Repairs(component, name, deployed?.lastRepair);
     this.upgradeTimes = deployed?.upgradeTimes;
+    const values = { publicOf: args.publicValues, report: valuesLog(args.resourceOf) };
     this.operations = lazily(
       AsyncResource.bind(
         async () =>
           new NodeOperations({
             ...{ ...args, log, report, progress, lock: this.lock, proxmox: this.proxmox, deployed: await args.state },
             machineConfiguration: (node) => whenKnown(configurations.get(node) ?? pulumi.output("")),
+            values,
             snapshot: {
               folder: snapshots.folder,
               password: () => whenKnown(snapshots.password),
@@ -190,6 +194,10 @@ export class NodeHooks {
     return vmHooks(this.name, {
       step: (work) => this.step(work),
       end: () => this.lock.end(),
+      drainsForDisks: async (node) => {
+        const disks = await (await this.operations()).diskGate();
+        return whileAnswering(() => disks.mayDrain(node).catch(() => undefined));
+      },
       machineOf,
       describeDrain: async (node) => (await this.operations()).describeDrains([node]),
       isImported: (node) => facts.nodes.some((each) => each.name === node && each.vm?.isImported),
@@ -221,6 +229,10 @@ export class NodeHooks {
         if (isUpgrade) await (await gate()).beforeJoin();
       }),
     );
+    const renaming = async (node: string) => (await this.operations()).renaming(node);
+    const rename = isPreview
+      ? previewHook(`${name}-what-is-renamed`, async (args) => (await renaming(args.name))?.describe(), resourceOf)
+      : resourceHook(`${name}-rename`, (args) => this.step(async () => (await renaming(args.name))?.run()));
     const after = resourceHook(`${name}-healthy`, ({ name: node }) =>
       this.step(async ({ gate }) => (await gate()).after(node)),
     );
@@ -231,7 +243,7 @@ export class NodeHooks {
     });
     const mayUpgrade = (deployed?.release?.kubernetes ?? facts.release.kubernetes) !== facts.release.kubernetes;
     return {
-      beforeCreate: mayUpgrade || !deployed || metal.size > 0 ? [join] : [],
+      beforeCreate: [...(metal.size > 0 ? [rename] : []), ...(mayUpgrade || !deployed || metal.size > 0 ? [join] : [])],
       beforeUpdate: [
         isPreview ? previewHook(`${name}-what-changes`, (args) => this.describeChange(args.name), resourceOf) : before,
       ],
@@ -284,7 +296,6 @@ export class NodeHooks {
   private async repair(operations: NodeOperations): Promise<void> {
     const { rejoin, gate } = operations;
     await (await rejoin()).run(this.newlyConfigured(operations));
-    if (minorNumber(this.args.facts.release.talos) < 14) return;
     await (await gate()).finishReboots(() => this.repairs.requireUpdate());
   }
 

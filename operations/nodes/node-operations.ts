@@ -4,11 +4,13 @@ import type { Deployed, DeployedNode, NodePlan, UpgradeTimes } from "../../facts
 import type { MachineContext } from "../../machines/infrastructure.ts";
 import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import type { OperationOptions, RunningCluster } from "../clients/cluster-tools.ts";
+import type { ConfigurationPreviewOptions } from "../configuration/configuration-preview.ts";
 import type { Created } from "../health/absence.ts";
 import type { Gate } from "../health/gate.ts";
 import type { GateNode } from "../health/health.ts";
 import { whenKnown } from "../hooks/hooks.ts";
 import type { SnapshotOptions } from "../upgrade/snapshot.ts";
+import type { Renaming } from "./renaming.ts";
 import { rolloutWaves } from "./rollout.ts";
 
 export interface NodeOperationsArgs
@@ -18,6 +20,7 @@ export interface NodeOperationsArgs
   proxmox: ProxmoxApi;
   talosconfig: pulumi.Output<string>;
   snapshot: SnapshotOptions;
+  values?: ConfigurationPreviewOptions["values"];
   /** Logs what the user should see without a warning. */
   report: (message: string) => void;
   /** Runs before an absent node is changed, and can reject that. */
@@ -110,6 +113,7 @@ export class NodeOperations {
     return new ConfigurationPreview({
       ...this.options,
       describeUpgrade: this.describeUpgrade,
+      values: this.args.values,
       describeDrains: this.describeDrains,
     });
   });
@@ -141,6 +145,17 @@ export class NodeOperations {
     await removal.leave({ ...leaving, keepsRunning: false, isReplaced: true });
     await stopEmptied(leaving, vmId, this.args.proxmox, this.options);
     return true;
+  }
+
+  /** Returns undefined unless a new node has the address of a bare-metal node that has left the stack file. */
+  async renaming(name: string): Promise<Renaming | undefined> {
+    const { nodes, isNew } = this.options.cluster;
+    const node = nodes.find((each) => each.name === name);
+    const leaving = [...this.args.deployed.nodes].filter(([old]) => !nodes.some((each) => each.name === old));
+    const [former] = leaving.find(([, { address, vmId }]) => vmId === undefined && address === node?.address) ?? [];
+    if (!node || former === undefined || isNew) return undefined;
+    const { Renaming } = await import("./renaming.ts");
+    return new Renaming({ ...this.options, node, former, gate: await this.gate(), removal: await this.removal() });
   }
 
   private readonly rejoinBefore = async (change: "machines" | "configurations"): Promise<void> =>

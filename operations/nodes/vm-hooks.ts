@@ -9,6 +9,7 @@ import type { HaMembership } from "../../machines/proxmox/ha-membership.ts";
 import {
   devicesDiffer,
   disksGrow,
+  driveMoveProblem,
   type HostInterface,
   hardwareDiffers,
   hardwareIsOutdated,
@@ -22,7 +23,8 @@ import type { VmAddress, VmConfig } from "../../machines/proxmox/vm-control.ts";
 import { isBootImage, noImage, type VmDrives } from "../../machines/proxmox/vm-drive.ts";
 import { obstacleOf } from "../../machines/proxmox/vm-holds.ts";
 import { revertedSettings } from "../../machines/proxmox/vm-kept.ts";
-import { previewHook, resourceHook } from "../hooks/hooks.ts";
+import { changedVmValues } from "../../machines/proxmox/vm-values.ts";
+import { previewHook, resourceHook, valuesLog } from "../hooks/hooks.ts";
 import type { NodeOperations } from "./node-operations.ts";
 
 interface VmGates {
@@ -30,6 +32,8 @@ interface VmGates {
   step: (work: (operations: NodeOperations) => Promise<void>) => Promise<void>;
   /** Must be called after a failure of the provider. */
   end: () => Promise<void>;
+  /** Returns whether a change of its disks can drain a node; undefined if that is unknown. */
+  drainsForDisks: (node: string) => Promise<boolean | undefined>;
   machineOf: (node: string) => pulumi.Resource | undefined;
   /** Reports in a preview what would block the drain of a node. @default not reported */
   describeDrain?: (node: string) => Promise<void>;
@@ -174,34 +178,47 @@ async function rejectionOf(node: string, old: Machine, next: Machine, gates: VmG
   return [
     { part: "hardware", reason: reverted.length > 0 ? outdated : undefined },
     { part: "TPM", reason: tpmProblem(old?.tpmState, next?.tpmState) },
+    { part: "storage", reason: gates.isImported?.(node) ? undefined : driveMoveProblem(node, old, next, site.stack) },
     { part: "host", reason: migrationProblem(fileId ? { ...old, cdrom: { fileId } } : old, next, site) },
     { part: "network card", reason: mtuProblem(...networks, interfaces) },
   ].find(({ reason }) => reason);
 }
 
 function describeChanges(name: string, gates: VmGates): pulumi.ResourceHook {
+  const reportValues = valuesLog(gates.machineOf);
   return previewHook(
     `${name}-machine-changes`,
     async ({ name: node, newInputs, oldInputs: stored, oldOutputs }) => {
       const [old, next] = [currentState(node, oldOutputs, gates), newInputs as Machine];
-      // The inputs of an import lack the provider's defaults, which would look like other hardware.
-      const oldInputs = gates.isImported?.(node) ? newInputs : stored;
+      reportValues(node, changedVmValues(old, next, stored));
       const rejection = await rejectionOf(node, old, next, gates);
       if (rejection) return `${rejection.part}, which \`up\` rejects: ${rejection.reason}`;
-      const effect = effectOf(oldInputs, old, next);
-      if (effect === "restarts") await gates.describeDrain?.(node);
-      if (effect === "restarts") return "hardware, with a drain and a restart";
-      if (effect === "moves") return `host ${old?.nodeName} -> ${next?.nodeName}, with a live migration`;
-      if (effect) return "network card, with a few seconds without network";
-      // A VM that is off starts with its new hardware.
-      if (old?.started !== false && (hardwareDiffers(oldInputs, next) || hardwareIsOutdated(old, next))) {
-        const reason = gates.isImported?.(node) ? "is imported" : "has no guest agent that could shut it down";
-        return `hardware, from the next power cycle on, because the VM ${reason}`;
+      const isImported = gates.isImported?.(node) === true;
+      // The inputs of an import lack the provider's defaults, which would look like other hardware.
+      const oldInputs = isImported ? newInputs : stored;
+      if (effectOf(oldInputs, old, next) === "restarts") {
+        await gates.describeDrain?.(node);
+        return "hardware, with a drain and a restart";
       }
-      // Source: github.com/siderolabs/talos, internal/app/machined/pkg/controllers/block/volume_manager.go: partitions
-      // that are in use do not grow.
-      return disksGrow(old?.disks, next?.disks) ? "a larger disk, which Talos uses after its next reboot" : undefined;
+      const effect = describeWithoutRestart(oldInputs, old, next, isImported);
+      const mayDrain = devicesDiffer(old?.disks, next?.disks) && (await gates.drainsForDisks(node)) !== false;
+      if (mayDrain) await gates.describeDrain?.(node);
+      return mayDrain ? `${effect ?? "disks"}, with a drain if its pods have volumes` : effect;
     },
     gates.machineOf,
   );
+}
+
+function describeWithoutRestart(inputs: unknown, old: Machine, next: Machine, isImported: boolean): string | undefined {
+  const effect = effectOf(inputs, old, next);
+  if (effect === "moves") return `host ${old?.nodeName} -> ${next?.nodeName}, with a live migration`;
+  if (effect) return "network card, with a few seconds without network";
+  // A VM that is off starts with its new hardware.
+  if (old?.started !== false && (hardwareDiffers(inputs, next) || hardwareIsOutdated(old, next))) {
+    const reason = isImported ? "is imported" : "has no guest agent that could shut it down";
+    return `hardware, from the next power cycle on, because the VM ${reason}`;
+  }
+  // Source: github.com/siderolabs/talos, internal/app/machined/pkg/controllers/block/volume_manager.go: partitions
+  // that are in use do not grow.
+  return disksGrow(old?.disks, next?.disks) ? "a larger disk, which Talos uses after its next reboot" : undefined;
 }

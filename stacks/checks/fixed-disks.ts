@@ -37,11 +37,27 @@ export function fixedDiskProblems({ nodes: before }: Deployed, config: ClusterCo
         value: disk.storage,
         message: `cannot move the disk ${disk.interface} of ${node.name} to another storage while the VM runs`,
         allowed: present.storage,
-        hint: "move the disk in Proxmox VE (Hardware > Disk Action > Move Storage), run pulumi refresh, then change this setting",
+        hint: moveHint(before, config, nodes),
       };
     }),
   );
   return uniqueByPath([...problems, ...nodes.flatMap((node) => removedDiskProblems(before, config, node))]);
+}
+
+/** Names the disks of all nodes, because each setting is only reported once. The small volumes follow the system disk. */
+function moveHint(before: Deployed["nodes"], config: ClusterConfig, nodes: NodePlan[]): string {
+  const moved = nodes.flatMap(({ name, vm }) => {
+    const disks = (vm?.disks ?? []).filter((disk) =>
+      before.get(name)?.disks?.some((old) => old.interface === disk.interface && old.storage !== disk.storage),
+    );
+    const text = `${disks.map((disk) => disk.interface).join(" and ")} of ${name}`;
+    return disks.length > 0 ? [{ text, hasSystemDisk: disks[0] === vm?.disks[0] }] : [];
+  });
+  const tpm = config.machine.diskEncryption === "tpm" ? ", TPM state" : "";
+  const restart = moved.some(({ hasSystemDisk }) => hasSystemDisk)
+    ? `, which drains and restarts each VM to move its EFI disk${tpm} and cloud-init drive`
+    : "";
+  return `move ${moved.map(({ text }) => text).join(", ")} in Proxmox VE (Hardware > Disk Action > Move Storage), run pulumi refresh, then run \`up\`${restart}`;
 }
 
 /** All nodes of a pool would lose their disks at the same time, and with them all replicas of a volume. */

@@ -5,6 +5,7 @@ import { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { type Guest, hasVms, vmsOf } from "../checks/vm-id-conflicts.ts";
 import { hiddenVms, listGuests } from "../read/guests.ts";
 import { withLiveVms } from "../read/live-vms.ts";
+import { withRefreshedVms } from "../read/refreshed-vms.ts";
 import { readShared } from "../read/shared-facts.ts";
 import { publishedImages } from "../shared.ts";
 import type { ClusterRun } from "./run.ts";
@@ -20,7 +21,12 @@ export interface Surroundings {
 export async function readSurroundings(
   stack: string,
   files: StackFiles,
-  { deployed, providers, afterShared }: Pick<ClusterRun, "deployed" | "providers" | "afterShared">,
+  {
+    deployed,
+    providers,
+    afterShared,
+    afterRefresh,
+  }: Pick<ClusterRun, "deployed" | "providers" | "afterShared" | "afterRefresh">,
 ): Promise<Surroundings> {
   const usesHosts = hasVms(files.clusters[stack], stack) || vmsOf(deployed).length > 0;
   const [outputs, listed] = await Promise.all([
@@ -40,5 +46,5 @@ export async function readSurroundings(
         ...(sdn ? { sdn: { ...sdn, mtu: files.shared.sdn?.mtu ?? sdn.mtu } } : {}),
       }
     : outputs;
-  return { available, guests, deployed: live };
+  return { available, guests, deployed: afterRefresh ? await withRefreshedVms(live, api) : live };
 }

@@ -85,6 +85,7 @@ export async function guardedStack(stack: string, files: StackFiles, options: Pr
       conditions,
       destroying,
       afterShared,
+      afterRefresh: options.afterRefresh,
       folder,
       providers,
       emptiedNode,

@@ -134,7 +134,10 @@ describe("volumes of pods on Proxmox disks in the lab", () => {
       config.overrides = { lunawk01: { diskGiB: 120 } };
     });
     const planned = (await site.succeed("preview luna --only")).luna;
-    assert.equal(planned?.changes[0]?.effect, "a larger disk, which Talos uses after its next reboot");
+    assert.equal(
+      planned?.changes[0]?.effect,
+      "a larger disk, which Talos uses after its next reboot, with a drain if its pods have volumes",
+    );
     const outcome = await site.run("up luna --only", undefined, { previewFirst: false });
     const luna = outcome.stacks.find(({ stack }) => stack === "luna");
     assert.match(

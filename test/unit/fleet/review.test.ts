@@ -58,6 +58,16 @@ describe("fleet/review", () => {
     );
   });
 
+  it("counts each reboot of a node", () => {
+    const changes = [update("lunawk01", "machine.files, with a reboot after the upgrade")];
+    const upgrade = "upgrade to release stable\n  Talos        v1.13.9 -> v1.14.1   1 node reboots: lunawk01";
+    const warnings = ["the VM of lunacp01 has pending changes (cores): `up` drains and restarts it"];
+    assert.match(
+      markdown(planned({ changes, upgrade, warnings })).text,
+      /\| 3 \|.*- lunacp01, lunawk01 \(2 times\)\n/s,
+    );
+  });
+
   for (const refused of [
     { changes: [update("lunawk01", "machine.install, which `up` rejects: the disk is in use")] },
     { upgrade: "upgrade to release stable\n  Blocked by   lunawk01 is not ready" },

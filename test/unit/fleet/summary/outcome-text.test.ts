@@ -251,10 +251,7 @@ describe("fleet/summary", () => {
     const changes = [{ urn, operation: "update" as const, properties: ["machineConfigurationHash"], effect }];
     const stack: StackOutcome = { ...emptyOutcome("luna"), result: "planned", changes };
     const [, line] = renderOutcome(outcomeOf(stack, { verb: "preview" }), "/p").split("\n");
-    assert.equal(
-      line,
-      '  ~ update  ConfigurationApply lunawk01: machine.sysctls["vm.max_map_count"], without a reboot',
-    );
+    assert.equal(line, '  ~ update  node lunawk01: machine.sysctls["vm.max_map_count"], without a reboot');
   });
 
   const failure = { during: "deploying", interrupted: false, causes: [], state: "", next: "" };

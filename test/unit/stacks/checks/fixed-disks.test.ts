@@ -57,7 +57,7 @@ describe("disks of a deployed cluster", () => {
     [
       { nodes: { storage: "fast" } },
       [
-        'nodes.storage: cannot move the disk scsi0 of lunawk01 to another storage while the VM runs (found "fast", expected disks; move the disk in Proxmox VE (Hardware > Disk Action > Move Storage), run pulumi refresh, then change this setting)',
+        'nodes.storage: cannot move the disk scsi0 of lunawk01 to another storage while the VM runs (found "fast", expected disks; move scsi0 and scsi1 of lunawk01, scsi0 and scsi1 of lunawk02 in Proxmox VE (Hardware > Disk Action > Move Storage), run pulumi refresh, then run `up`, which drains and restarts each VM to move its EFI disk and cloud-init drive)',
       ],
     ],
   ];

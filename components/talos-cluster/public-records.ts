@@ -1,0 +1,43 @@
+/** Finds the values of each node that a preview can print. It gets no secret, so it cannot declare one as public. */
+import type { NodePlan } from "../../facts/facts.ts";
+import { generationOf } from "../../machines/config/checks/index.ts";
+import { finalPatches, placedClusterPatches } from "../../machines/config/patches.ts";
+import type { Plain } from "../../machines/config/stack-patches.ts";
+import { generate, inForm } from "../../machines/config/talosctl-generate.ts";
+import type { PatchContext } from "../../machines/config/types.ts";
+import { parseDocuments } from "../../operations/configuration/configuration-diff.ts";
+import { type PublicValues, publicRecord } from "../../operations/configuration/public-values.ts";
+
+export class PublicRecords {
+  private readonly context: PatchContext;
+  private readonly placedPatches: ReturnType<typeof placedClusterPatches>;
+
+  constructor(context: PatchContext) {
+    this.context = context;
+    this.placedPatches = placedClusterPatches(context);
+  }
+
+  /** Returns the record for the state. */
+  planned(node: NodePlan): string {
+    const generation = generationOf(this.context.facts, node);
+    const endpoint = { cluster: { controlPlane: { endpoint: generation.endpoint } } };
+    return publicRecord(inForm(generation, [endpoint, ...this.patchesOf(node)]));
+  }
+
+  /** Adds Talos' defaults and its own spelling of values, from configurations with keys that no cluster uses. */
+  compared(name: string): PublicValues {
+    const { facts, deployed } = this.context;
+    const node = facts.nodes.find((each) => each.name === name);
+    if (!node) return { before: "", after: "" };
+    const generated = (patches: Plain[]) =>
+      publicRecord(parseDocuments(generate(generationOf(facts, node), patches).text ?? ""));
+    return {
+      before: `${deployed?.nodes.get(name)?.publicValues ?? ""} ${generated([])}`,
+      after: `${this.planned(node)} ${generated(this.patchesOf(node))}`,
+    };
+  }
+
+  private patchesOf(node: NodePlan): Plain[] {
+    return finalPatches(this.placedPatches(node, "installer"), this.context, node).map(({ content }) => content);
+  }
+}

@@ -1,0 +1,64 @@
+/**
+ * Renames a running bare-metal control plane. For the engine it is a new node, whose configuration would not pass the gate.
+ * The machine gets its new name with a reboot, so that the kubelet and etcd change together.
+ */
+
+import { messageOf } from "../../facts/message.ts";
+import { Operation, type OperationOptions, type Tools } from "../clients/cluster-tools.ts";
+import { configurationProblem } from "../configuration/configuration-problem.ts";
+import { nodeNameIn } from "../configuration/host-name.ts";
+import type { Gate } from "../health/gate.ts";
+import type { GateNode } from "../health/health.ts";
+import { sameVersions, versionsIn } from "../upgrade/node-versions.ts";
+import type { Removal } from "./removal.ts";
+
+interface RenamingOptions extends OperationOptions {
+  node: GateNode;
+  /** Name of the deployed node with the same address. */
+  former: string;
+  gate: Pick<Gate, "restart">;
+  removal: Pick<Removal, "preview">;
+}
+
+export class Renaming extends Operation<RenamingOptions> {
+  /** Returns the effect for a preview; undefined if no running machine gets another name. */
+  async describe(): Promise<string | undefined> {
+    const found = await this.tools.use((tools) => this.inspect(tools)).catch(messageOf);
+    const change = `name ${this.options.former} -> ${this.options.node.name}`;
+    // Previews often run without access to the nodes.
+    if (typeof found === "string") return `${change}, with a reboot; not checked, because ${found}`;
+    return found && `${change}, ${found.problem ? `which \`up\` rejects: ${found.problem}` : "with a reboot"}`;
+  }
+
+  async run(): Promise<void> {
+    const { node, former, gate } = this.options;
+    const found = await this.tools.use((tools) => this.inspect(tools));
+    if (!found) return;
+    if (found.problem) throw new Error(`${former} was not renamed to ${node.name}: ${found.problem}`);
+    const rename = async ({ talosctl, write }: Tools) => {
+      await talosctl.applyAtNextBoot(node, await write(`${node.name}.yaml`, found.next));
+      await talosctl.reboot(node);
+    };
+    await gate.restart(node.name, "was renamed", rename, false, former);
+  }
+
+  /** Returns undefined if the machine already has its name, or if an empty one takes the place of the former node. */
+  private async inspect({ talosctl }: Tools): Promise<{ next: string; problem?: string } | undefined> {
+    const { node, former, cluster, removal } = this.options;
+    const stage = await talosctl.stage(node).catch(() => undefined);
+    if (stage === "maintenance" || (stage === undefined && node.maintenanceAddress)) return undefined;
+    const next = await this.options.machineConfiguration(node.name);
+    if (stage === undefined)
+      throw new Error(`no machine answers at ${node.address}, the address of ${former}; start it, then run \`up\``);
+    const running = await talosctl.machineConfiguration(node);
+    if (nodeNameIn(running) === node.name) return undefined;
+    if (nodeNameIn(next) !== node.name) {
+      return { next, problem: "its configuration does not set this host name; remove it from `kept`" };
+    }
+    if (!sameVersions(versionsIn(running), versionsIn(next))) {
+      return { next, problem: `it also needs an upgrade; run \`up\` with the name ${former} first` };
+    }
+    const problem = await configurationProblem(node, running, next, cluster, talosctl);
+    return { next, problem: problem ?? (await removal.preview(former)) };
+  }
+}
