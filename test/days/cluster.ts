@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { readStackFiles } from "../../config/load.ts";
 import { ConfigError } from "../../config/problems.ts";
 import { rebootNodes } from "../../fleet/hosts/reboot.ts";
+import type { StackOutcome } from "../../fleet/run/outcome.ts";
 import type { WorldState } from "../../lab/world/state.ts";
 import type { Condition } from "../../operations/conditions/conditions.ts";
 import { planCluster } from "../../stacks/plan/plan.ts";
@@ -210,6 +211,15 @@ export class DaysCluster {
       process.env[name] = usual;
       if (isKilled) await hooksEnded();
     }
+  }
+
+  /** Returns the preview of an `up`; undefined if it is skipped, or if the stack files are rejected. */
+  async preview({ run, refresh }: Command, only: boolean): Promise<StackOutcome | undefined> {
+    const options = `${only || run === "pulumi up" ? " --only" : ""}${refresh ? " --refresh" : ""}`;
+    const outcome = await this.site.run(`preview ${stack}${options}`).catch((error: unknown) => {
+      if (!(error instanceof ConfigError)) throw error;
+    });
+    return outcome?.stacks.find((each) => each.stack === stack && !each.skipped);
   }
 
   private async reboot(node: string, mishaps: Mishaps): Promise<void> {

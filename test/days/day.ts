@@ -4,6 +4,7 @@ import type { DaysCluster, Result } from "./cluster.ts";
 import { adviceIn, commandOf } from "./conditions.ts";
 import { boundClaims, brokenInvariants, unfinished } from "./invariants.ts";
 import { recoverySeconds } from "./meanwhile.ts";
+import { previewErrors } from "./previews.ts";
 import { type Command, pulumiState, type Step, textOf } from "./steps.ts";
 
 /** Result of a day. */
@@ -189,12 +190,15 @@ class Player {
       return { failure: problems, changes: [] };
     }
     this.planned = nodes;
+    const isUp = step.run.endsWith(" up");
+    // An outage during the command reboots nodes too.
+    const preview = isUp && !step.stack && !step.meanwhile ? await this.cluster.preview(step, only) : undefined;
     const before = this.cluster.world;
     const result = await this.cluster.run(step, only);
     const after = this.cluster.world;
     const { failure, changes } = result;
     this.log.push(`${textOf(step)}: ${failure === undefined ? "ok" : `failed: ${failure}`}; ${changes.join(", ")}`);
-    const isUp = step.run.endsWith(" up");
+    if (preview) this.broken.push(...previewErrors(preview, before, after, failure === undefined));
     const isDisturbed = [step.fault, step.killedAfter, step.meanwhile].some((each) => each !== undefined);
     const isRefused = adviceIn(failure).length > 0;
     if (step.run === "fleet rotate" && !isRefused) this.isRotating = failure !== undefined;

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { parse } from "yaml";
 import { startForeignMetal } from "../support/foreign-metal.ts";
 import { changesOf, events, importOf } from "../support/import.ts";
+import { previewedUp } from "../support/previewed-up.ts";
 import { TestSite } from "../support/site.ts";
 
 describe("import of bare metal with a bond, a VLAN, a lease and extensions", () => {
@@ -72,7 +73,7 @@ describe("import of bare metal with a bond, a VLAN, a lease and extensions", () 
     assert.deepEqual(changesOf((await site.succeed("preview home --only --refresh")).home), []);
 
     site.edit("home", (config) => delete config.kept);
-    await site.succeed("up home --only");
+    await previewedUp(site, "home");
     for (const { name } of metal) assert.ok(reboots(mark).includes(`node.running ${name}`), name);
   });
 });

@@ -1,0 +1,100 @@
+import assert from "node:assert/strict";
+import { cpSync } from "node:fs";
+import { referenceTo } from "../../config/secret-text.ts";
+import { previewMarkdown } from "../../fleet/review/markdown.ts";
+import { renderOutcome } from "../../fleet/summary/outcome-text.ts";
+import { caseFolder } from "../unit/stacks/plan/cases.ts";
+import { withPulumi } from "./support/automation.ts";
+import { previewedUp } from "./support/previewed-up.ts";
+import { TestSite } from "./support/site.ts";
+
+describe("previews of changes to running nodes", function () {
+  this.timeout(900_000);
+  let site: TestSite;
+  beforeEach(() => {
+    site = new TestSite([]);
+    cpSync(caseFolder("storage-moved-preview"), site.folder, { recursive: true });
+  });
+  afterEach(() => site.remove());
+
+  const set = (settings: object) => site.edit("x", (config) => Object.assign(config, settings));
+  const moveDisks = () =>
+    site.changeWorld(({ parts }) => {
+      for (const { config, volumes } of Object.values(parts.proxmox?.vms ?? {})) {
+        config.disks[0].datastoreId = "tank";
+        Object.assign(volumes.scsi0 ?? {}, { storage: "tank" });
+      }
+    });
+
+  it("show the restarts after disks were moved to another storage", async () => {
+    await site.succeed("up x");
+    set({ nodes: { storage: "tank" } });
+    await assert.rejects(
+      site.succeed("preview x --only --refresh"),
+      /move scsi0 of xcp01, scsi0 of xwk01 in .* EFI disk and cloud-init drive/,
+    );
+    moveDisks();
+    const { changes } = await previewedUp(site, "x", "--only --refresh");
+    const values = ["efidisk0", "cloud-init"].map((disk) => `${disk}.storage: "local-lvm" -> "tank"`);
+    assert.deepEqual(
+      changes.map((each) => [each.effect, each.values]),
+      Array(2).fill(["hardware, with a drain and a restart", values]),
+    );
+  });
+
+  it("name the steps that move a VM without a guest agent", async () => {
+    site.edit("shared", (config) => Object.assign(config.releases.stable, { extensions: [] }));
+    await site.succeed("up x");
+    set({ nodes: { storage: "tank" } });
+    moveDisks();
+    const { x } = await site.succeed("preview x --only --refresh");
+    const effect = x?.changes.find(({ urn }) => urn.endsWith("xwk01"))?.effect ?? "";
+    const target = /which `up` rejects: .*--target '(.*)'/.exec(effect)?.slice(1) ?? assert.fail(effect);
+    site.changeWorld(({ parts }) => {
+      Object.assign(parts.proxmox?.vms[50021] ?? {}, { status: "stopped" });
+      Object.assign(parts.talos?.machines["vm/50021"] ?? {}, { phase: "off" });
+    });
+    await site.refresh("x");
+    assert.deepEqual(await withPulumi(site, "x", (stack, options) => stack.up({ ...options, target })), []);
+    const vm = site.world().parts.proxmox?.vms[50021];
+    assert.deepEqual([vm?.status, vm?.volumes.ide2?.storage], ["running", "tank"]);
+  });
+
+  it("show old and new values, but no secret that has left the stack file, also after a failed up", async () => {
+    const patches = (sysctls: object) => ({ machine: { patches: [{ machine: { sysctls } }] } });
+    set({ workers: {}, ...patches({ "vm.swappiness": "60", "kernel.domainname": referenceTo("word") }) });
+    await site.succeed("up x");
+    set(patches({ "vm.swappiness": "10" }));
+    const outcome = await site.run("preview x --only");
+    const secret = /domainname"\]: \[hidden\] -> nothing/;
+    for (const text of [renderOutcome(outcome, site.folder), previewMarkdown(outcome).text]) {
+      assert.match(text, /update +node xcp01: .*swappiness"\]: "60" -> "10"/s);
+      assert.match(text, secret);
+    }
+    const faults = [{ provider: "talos", operation: "update", kind: "error" } as const];
+    assert.equal((await site.run("up x --only", undefined, { faults })).ok, false);
+    assert.match(renderOutcome(await site.run("preview x --only"), site.folder), secret);
+  });
+
+  for (const count of [0, 2]) {
+    it(`show the reboot of a renamed bare-metal control plane next to ${count} others`, async () => {
+      const named = (name: string) => ({
+        metal: [{ name, role: "controlplane", suffix: 50, installDisk: "/dev/sda", interface: "eth0" }],
+      });
+      set({ controlPlanes: { count }, workers: {}, ...named("one") });
+      await site.succeed("up x");
+      set(named("two"));
+      const mark = site.mark();
+      const { changes } = await previewedUp(site, "x");
+      assert.ok(changes.some(({ effect }) => effect === "name one -> two, with a reboot"));
+      const events = site
+        .recordsSince(mark)
+        .filter(({ kind }) => /^node\.(drain|reboot|register|reset)|etcd\.leave/.test(kind));
+      assert.deepEqual(
+        events.map(({ kind, subject }) => `${kind} ${subject}`),
+        ["node.drain one", "node.reboot one", "node.register two"],
+      );
+      assert.equal((await site.succeed("preview x --only")).x?.result, "unchanged");
+    });
+  }
+});
