@@ -4,6 +4,7 @@ import { getConfigurationOutput as getClientConfiguration } from "@pulumiverse/t
 import { Kubeconfig } from "@pulumiverse/talos/cluster/kubeconfig.js";
 import { ConfigurationApply } from "@pulumiverse/talos/machine/configurationApply.js";
 import { Secrets } from "@pulumiverse/talos/machine/secrets.js";
+import { withEndpoint } from "../facts/endpoint.ts";
 import type { Deployed, NodePlan, UpgradeTimes } from "../facts/facts.ts";
 import { messageOf } from "../facts/message.ts";
 import { types } from "../facts/resource-types.ts";
@@ -144,6 +145,7 @@ export class TalosCluster extends pulumi.ComponentResource {
       nodes: nodeRecords(args.facts, args.deployed, (node) =>
         pulumi.runtime.isDryRun() ? args.deployed?.nodes.get(node.name)?.publicValues : publicRecords.planned(node),
       ),
+      ...(args.facts.tokenIssuer ? { tokenIssuer: args.facts.tokenIssuer } : {}),
       ...(args.cilium ? { isCiliumFirst: true } : {}),
     });
   }
@@ -312,7 +314,8 @@ export class TalosCluster extends pulumi.ComponentResource {
         additionalSecretOutputs: ["clientConfiguration", "kubernetesClientConfiguration"],
       },
     );
-    return knownCredentials(kubeconfig.kubeconfigRaw, deployed?.kubeconfig);
+    const known = knownCredentials(kubeconfig.kubeconfigRaw, deployed?.kubeconfig);
+    return facts.tokenIssuer ? known.apply((text) => withEndpoint(text, facts.addresses.endpoint)) : known;
   }
 }
 

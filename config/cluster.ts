@@ -111,7 +111,7 @@ const externalNetwork = z.strictObject({
   vip: ipAddress.optional(),
   /**
    * URL of the Kubernetes API, if it has a name or your own load balancer: `https://k8s.example.net:6443`. With it, `vip`
-   * is optional. It cannot change while the cluster is deployed. @default port 6443 of `vip`
+   * is optional. @default port 6443 of `vip`
    */
   endpoint: z
     .string()

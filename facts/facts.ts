@@ -182,6 +182,8 @@ export interface ClusterFacts {
   podsOnControlPlanes?: true;
   /** OpenID Connect issuer that the API server accepts. @default none */
   oidcIssuer?: string;
+  /** Issuer of service account tokens, if the endpoint has ever changed. @default the endpoint */
+  tokenIssuer?: string;
 }
 
 /** A node in the stack's state. */
@@ -246,6 +248,14 @@ export interface DeployedNode {
   network?: Pick<AddressPlan, "bridge" | "vlanId">;
   /** IPv4 gateway of the VM's cloud-init drive. */
   bootGateway?: string;
+  /** Addresses of the VM's cloud-init drive. @default unknown */
+  bootAddresses?: string[];
+  /** Whether a bare-metal machine outside the planned subnets no longer runs at its address. @default false */
+  isReset?: true;
+  /** Address that the last `up` has started to give it. @default none */
+  nextAddress?: string;
+  /** Whether it runs at `nextAddress`, although the state still has the old one. @default false */
+  hasMoved?: true;
   /** Whether it gets Talos' own time server if the stack file names none. @default only if it has no configuration yet */
   allowsDefaultTime?: true;
   /** Digests of the values that its patches had in plain text in the last `up`. @default none are known */
@@ -323,6 +333,8 @@ export interface Deployed {
   release?: DeployedRelease;
   /** URL of the Kubernetes API since the last successful `up`. @default unknown */
   endpoint?: string;
+  /** First endpoint, since an `up` has started to change it. @default `endpoint` */
+  tokenIssuer?: string;
   /** Downstream clusters that Pulumi applies, by name. @default none */
   downstream?: ReadonlyMap<string, DeployedDownstream>;
   /** Defaults that the downstream clusters on Proxmox VE were created without, with any delivery. @default none */

@@ -61,7 +61,10 @@ export async function readDeployed(name: string, facts: ClusterFacts, given: Dep
 
 function nodeOf(name: string, outputs: Record<string, unknown>): DeployedNode {
   const { vmId, nodeName, agent, started, disks, hostpcis, networkDevices, scsiHardware } = outputs;
-  const { ipConfigs } = (outputs.initialization ?? {}) as { ipConfigs?: { ipv4?: { gateway?: string } }[] };
+  const { ipConfigs } = (outputs.initialization ?? {}) as {
+    ipConfigs?: Record<string, { address?: string; gateway?: string } | null>[];
+  };
+  const bootAddresses = Object.values(ipConfigs?.[0] ?? {}).flatMap((each) => each?.address?.match(/^.+(?=\/)/) ?? []);
   const [device] = Array.isArray(networkDevices) ? networkDevices : [];
   const gaps = [
     ...(hasEmptyEntry(disks, "interface") ? ["disks" as const] : []),
@@ -97,6 +100,7 @@ function nodeOf(name: string, outputs: Record<string, unknown>): DeployedNode {
       typeof device?.bridge === "string"
         ? { bridge: device.bridge, vlanId: Number(device.vlanId) || undefined }
         : undefined,
+    bootAddresses: bootAddresses.length > 0 ? bootAddresses : undefined,
     bootGateway: ipConfigs?.[0]?.ipv4?.gateway || undefined,
   });
 }

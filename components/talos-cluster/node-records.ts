@@ -3,7 +3,7 @@ import { keepsTimeServer } from "../../machines/config/time-servers.ts";
 
 type NodeRecord = Pick<
   DeployedNode,
-  "image" | "number" | "netbootMac" | "hostName" | "dnsDomain" | "allowsDefaultTime" | "publicValues"
+  "image" | "number" | "netbootMac" | "hostName" | "dnsDomain" | "allowsDefaultTime" | "publicValues" | "nextAddress"
 >;
 
 /**
@@ -23,12 +23,13 @@ export function nodeRecords(
   ]);
   const { clusterId } = addresses;
   const values = nodes.map((node) => publicValuesOf?.(node));
-  const planned = nodes.map(({ name, image, suffix, metal, macAddress, hostName }, index) => [
+  const planned = nodes.map(({ name, image, suffix, metal, macAddress, hostName, addresses: [address] }, index) => [
     name,
     {
       ...(values[index] ? { publicValues: values[index] } : {}),
       image,
       number: { clusterId, suffix },
+      ...((deployed?.nodes.get(name)?.address ?? address) === address ? {} : { nextAddress: address }),
       ...(metal?.netboot ? { netbootMac: macAddress } : {}),
       ...(hostName ? { hostName } : {}),
       ...(dnsDomain ? { dnsDomain } : {}),

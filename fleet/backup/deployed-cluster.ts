@@ -14,6 +14,7 @@ import { messageOf } from "../../facts/message.ts";
 import type { BackupOptions } from "../../operations/backup/backup.ts";
 import { type ClusterIdentity, identityIn } from "../../operations/backup/identity.ts";
 import type { Action } from "../../operations/conditions/table.ts";
+import { runsAt } from "../../operations/nodes/address-moves.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { readCluster } from "../access/read-cluster.ts";
 import { type ProjectRequest, UsageError } from "../command-line/arguments.ts";
@@ -123,6 +124,12 @@ export async function withStoredCluster<T>(
       address,
     }));
     const talosconfig = async () => readFileSync(summary.talosconfig, "utf8");
+    // The outputs only get new addresses with a successful `up`, which can need a restore first.
+    for (const node of nodes) {
+      const { address = node.address, nextAddress = address } = stack.deployed.nodes.get(node.name) ?? {};
+      const isBehind = nextAddress !== address && (await runsAt(address, summary.release.talos, await talosconfig()));
+      node.address = isBehind ? address : nextAddress;
+    }
     return work({
       stack,
       cluster: { name, talos: summary.release.talos, nodes, talosconfig },

@@ -6,15 +6,17 @@ import { printedConfiguration } from "../../machines/config/printed-configuratio
 import { parseDocuments } from "../../operations/configuration/configuration-diff.ts";
 import { UsageError } from "../command-line/arguments.ts";
 import { commonOptions, defineCommand, exitCodes } from "../command-line/command.ts";
-import { projectFolder } from "../project/folders.ts";
+import { foldersOf, projectFolder } from "../project/folders.ts";
 import { planFromFiles } from "../project/planned-cluster.ts";
+import { readTokenIssuer } from "../summary/cluster-files.ts";
 
 export default defineCommand({
   names: "<cluster> <node>",
   details: `Generates the configuration from the stack files, with all patches, and does not connect to the cluster.
 The keys of the cluster are replaced by "[secret]", and references to secret keys stay as they are.
 The installer has no digest, and a cluster that was created with an earlier Talos keeps the format of that version.
-A node that Orrery 1.0 has created also keeps the time server time.cloudflare.com.`,
+A node that Orrery 1.0 has created also keeps the time server time.cloudflare.com.
+After a change of the endpoint, the issuer of tokens is the one that up or status has last read on this machine.`,
   tools: "lab",
   options: commonOptions,
   async run({ names: [stack = "", name = ""], options }) {
@@ -24,7 +26,8 @@ A node that Orrery 1.0 has created also keeps the time server time.cloudflare.co
     if (!node) {
       throw new UsageError(`cluster ${stack} has no node "${name}"; use ${either(nodes.map((each) => each.name))}`);
     }
-    const context = { ...plan, requirements: machineRequirements(plan.addons) };
+    const tokenIssuer = readTokenIssuer(foldersOf(projectFolder(options), options.lab), stack);
+    const context = { ...plan, facts: { ...plan.facts, tokenIssuer }, requirements: machineRequirements(plan.addons) };
     const text = printedConfiguration(context, node, installerOf(plan.facts.release, node));
     for (const warning of plan.patchWarnings ?? []) process.stderr.write(`warning: ${warning}\n`);
     process.stdout.write(options.json ? `${JSON.stringify(parseDocuments(text), undefined, 2)}\n` : text);

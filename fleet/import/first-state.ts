@@ -3,6 +3,8 @@ import { createRequire } from "node:module";
 import { types } from "../../facts/resource-types.ts";
 import { providerReference, type StackName, urnOf } from "../../facts/urn.ts";
 import { sha256 } from "../../io/checksums.ts";
+import { keptIssuerIn } from "../../machines/config/token-issuer.ts";
+import { parseDocuments } from "../../operations/configuration/configuration-diff.ts";
 import type { Survey } from "../../operations/import/survey.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import type { DeploymentResource } from "../state/format.ts";
@@ -21,12 +23,17 @@ export function markedStack(name: StackName): DeploymentResource[] {
  * @param talosVersion whose format the machine configurations have
  */
 export function runningCluster(name: StackName, { facts }: ClusterPlan, survey: Survey, talosVersion: string) {
+  const documents = survey.nodes.flatMap(({ configuration }) => parseDocuments(configuration));
+  const tokenIssuer = keptIssuerIn(documents, facts.addresses.endpoint);
   const cluster = {
     urn: urnOf(name, [types.talosCluster], facts.name),
     type: types.talosCluster,
     custom: false,
     parent: rootOf(name),
-    outputs: { nodes: Object.fromEntries(survey.nodes.map((node) => [node.name, timeRecordOf(node.configuration)])) },
+    outputs: {
+      ...(tokenIssuer ? { tokenIssuer } : {}),
+      nodes: Object.fromEntries(survey.nodes.map((node) => [node.name, timeRecordOf(node.configuration)])),
+    },
   };
   const plugin = createRequire(import.meta.url)("@pulumiverse/talos/package.json").pulumi;
   const talos = defaultProvider(name, types.talosProvider, plugin);

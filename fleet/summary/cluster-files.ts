@@ -1,4 +1,4 @@
-import { mkdirSync, rmSync, statSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, rmSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { writeAtomically } from "../../io/write-atomically.ts";
 import { writeStoreFile } from "../backup/backup-status.ts";
@@ -26,10 +26,23 @@ export function writeClusterFiles(folders: Folders, stack: string, outputs: Stac
     mkdirSync(dirname(files[name]), { recursive: true, mode: 0o700 });
     writeAtomically(files[name], text, 0o600);
   }
+  if (typeof outputs.tokenIssuer === "string") writeAtomically(issuerFile(folders, stack), outputs.tokenIssuer, 0o600);
+  else rmSync(issuerFile(folders, stack), { force: true });
   writeStoreFile(folders, stack, outputs.backupStore);
 }
 
 export function removeClusterFiles(folders: Folders, stack: string): void {
-  for (const file of Object.values(clusterFiles(folders, stack))) rmSync(file, { force: true });
+  for (const file of [...Object.values(clusterFiles(folders, stack)), issuerFile(folders, stack)])
+    rmSync(file, { force: true });
   writeStoreFile(folders, stack, undefined);
+}
+
+/** Returns the output `tokenIssuer` as this machine has last read it, without access to the state. */
+export function readTokenIssuer(folders: Folders, stack: string): string | undefined {
+  const file = issuerFile(folders, stack);
+  return existsSync(file) ? readFileSync(file, "utf8") : undefined;
+}
+
+function issuerFile(folders: Folders, stack: string): string {
+  return join(folders.root, stack, "token-issuer");
 }

@@ -2,7 +2,7 @@
 import { distance } from "fastest-levenshtein";
 import { minorNumber } from "../../config/compatibility.ts";
 import { sha256 } from "../../io/checksums.ts";
-import { mainDocumentOf } from "../../operations/configuration/configuration-diff.ts";
+import { documentsOf, mainDocumentOf } from "../../operations/configuration/configuration-diff.ts";
 import type { Yaml } from "./interface.ts";
 import type { ComponentFacts } from "./state.ts";
 
@@ -22,6 +22,7 @@ export function componentsOf(text: string): Record<StaticPod | "kubelet", Compon
   const lacksGracePeriod = Object.keys(evictionSoft).some((signal) => !(signal in evictionSoftGracePeriod));
   // Source: kubernetes/kubernetes, staging/src/k8s.io/apiserver/pkg/apis/apiserver/validation: "URL scheme must be https".
   const hasPlainIssuer = /^http:/.test(cluster?.apiServer?.extraArgs?.["oidc-issuer-url"] ?? "");
+  const { accepted } = documentsOf(text).find(({ kind }) => kind === "KubeServiceAccountConfig") ?? {};
   // All of them restart when the certificate authorities change.
   const authorities = cluster?.acceptedCAs ? JSON.stringify([cluster.ca?.crt, cluster.acceptedCAs]) : "";
   const factsOf = (section: Yaml = {}, isInvalid = false): ComponentFacts => ({
@@ -30,7 +31,7 @@ export function componentsOf(text: string): Record<StaticPod | "kubelet", Compon
   });
   return {
     kubelet: factsOf(machine?.kubelet, lacksGracePeriod),
-    "kube-apiserver": factsOf(cluster?.apiServer, hasPlainIssuer),
+    "kube-apiserver": factsOf(accepted ? { ...cluster?.apiServer, accepted } : cluster?.apiServer, hasPlainIssuer),
     "kube-controller-manager": {
       ...factsOf(cluster?.controllerManager),
       ...(hasBothMasks(cluster?.controllerManager?.extraArgs ?? {}) ? { exitsAsLeader: true } : {}),

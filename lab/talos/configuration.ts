@@ -26,6 +26,7 @@ export function factsOf(text: string, fallbackName: string, keep: (certificate: 
     clusterId: cluster.id ?? "",
     clusterName: cluster.clusterName ?? "",
     endpoint: cluster.controlPlane?.endpoint ?? "",
+    vip: (machine.network?.interfaces ?? []).flatMap(withVlans).find(({ vip }: Yaml) => vip)?.vip.ip,
     addresses: addressesOf(machine, documents),
     ...((machine.network?.interfaces ?? []).flatMap(withVlans).some(({ dhcp }: Yaml) => dhcp === true)
       ? { usesDhcp: true }

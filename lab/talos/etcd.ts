@@ -138,6 +138,7 @@ export function openEtcd(world: World, part: TalosPart) {
         const [next] = runningVoters(cluster);
         if (next) lead(cluster, next);
       }
+      if (quorum) for (const member of runningVoters(cluster)) advertise(member);
       cluster.vip = vipOf(cluster);
       const seen = `${running}/${members}`;
       if (seen === cluster.recorded) continue;
@@ -145,6 +146,12 @@ export function openEtcd(world: World, part: TalosPart) {
       world.record("etcd.quorum", cluster.clusterName, { etcd: cluster.id, running, members, quorum });
     }
     world.touch();
+  }
+
+  /** Source: github.com/siderolabs/talos, v1.14.1: internal/app/machined/pkg/controllers/etcd/advertised_peer.go. */
+  function advertise(member: EtcdMember): void {
+    const machine = part.machines[member.machine];
+    if (machine?.active) member.address = advertisedAddress(machine.active, machine);
   }
 
   /** Returns whether a control plane runs without etcd data, and its cluster exists. */

@@ -1,3 +1,4 @@
+import { hostOfEndpoint } from "../../facts/endpoint.ts";
 import type { Clusters } from "../kubernetes/clusters.ts";
 import type { World } from "../world/world.ts";
 import { openTalosApi, type TalosApi } from "./api.ts";
@@ -100,7 +101,9 @@ function clusterMachines(api: TalosApi, apiServers: ApiServers): ClusterMachines
     clusterAt(server, clientCertificatePem) {
       for (const machine of running()) {
         const facts = machine.active;
-        if (facts?.role !== "controlplane" || facts.endpoint !== server) continue;
+        if (facts?.role !== "controlplane") continue;
+        if (facts.endpoint !== server && ![facts.vip, ...addressesOf(machine)].includes(hostOfEndpoint(server)))
+          continue;
         const isIssuer = (key: string) => issuedBy(clientCertificatePem, api.part.authorities[key] ?? "");
         if (kubernetesCas(facts).some(isIssuer)) return facts.clusterId;
       }

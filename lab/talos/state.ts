@@ -11,6 +11,8 @@ export interface ConfigurationFacts extends Pick<RunningNode, "role" | "kubeletV
   clusterName: string;
   /** `https://[fd00:102::10]:6443` */
   endpoint: string;
+  /** @default the host of the endpoint */
+  vip?: string;
   /** Without prefix lengths; empty if the configuration contains none. */
   addresses: string[];
   /** Whether the machine keeps the IPv4 address that it had in maintenance mode. @default false */

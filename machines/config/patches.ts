@@ -22,6 +22,7 @@ import { advertisementsPatch, withoutAutomaticAddresses } from "./router-adverti
 import { isWritten, type PlacedPatch, type Plain, stackPatches, volumePath } from "./stack-patches.ts";
 import { featuresPatch, installPatch, selectedDiskPatch, sysctlsPatch, watchdogPatch } from "./system.ts";
 import { timeServersOf } from "./time-servers.ts";
+import { tokenIssuerPatches } from "./token-issuer.ts";
 import type { Patch, PatchContext, PatchForm } from "./types.ts";
 
 /** The patches of earlier versions of Orrery, the newest first. Installed nodes keep them until they change. */
@@ -53,10 +54,12 @@ export function placedClusterPatches(context: PatchContext): (node: NodePlan, in
     byTimeServers.set(servers?.join(), worker);
     return node.role === "worker" ? worker : [...worker, ...ofControlPlanes];
   };
-  const ownPatches = (node: NodePlan, installer: string): Patch[] =>
-    node.isKept
+  const ownPatches = (node: NodePlan, installer: string): Patch[] => [
+    ...(node.isKept
       ? keptNodePatches(context, node, installer)
-      : [...common(node), ...nodePatches(context, node, installer)];
+      : [...common(node), ...nodePatches(context, node, installer)]),
+    ...tokenIssuerPatches(context, node),
+  ];
   return (node, installer) => [
     ...[...ownPatches(node, installer), ...requiredPatches(requirements, node)].map((patch): PlacedPatch => {
       const content = patch as Plain;

@@ -5,7 +5,8 @@
  */
 import type { ClusterConfig } from "../../config/index.ts";
 import { type Problem, problemIf } from "../../config/problems.ts";
-import type { Deployed, DeployedNode } from "../../facts/facts.ts";
+import { removalSteps } from "../../facts/adding-again.ts";
+import type { Deployed, DeployedNode, NodePlan } from "../../facts/facts.ts";
 import { shortName } from "../../facts/node-names.ts";
 import { settingAt, stackPatches } from "../config/stack-patches.ts";
 import type { NodeIdentity } from "./node-settings.ts";
@@ -60,7 +61,7 @@ export function etcdNameProblems(members: readonly Named[], deployed: Deployed["
 /** Warns of domains in the stack file that deployed nodes do not get. */
 export function ignoredDomainWarnings(
   config: ClusterConfig,
-  nodes: readonly Pick<Named, "name" | "hostName">[],
+  nodes: readonly Pick<NodePlan, "name" | "hostName" | "role">[],
 ): string[] {
   const written = [...Object.values(config.overrides), ...config.metal].flatMap(({ name }) => name ?? []);
   return written
@@ -68,6 +69,6 @@ export function ignoredDomainWarnings(
     .map(
       (full) =>
         `${shortName(full)} was deployed without a domain, and does not get the host name ${full}; ` +
-        "remove the domain, or remove the node, deploy the cluster, then add it again",
+        `remove the domain, or ${removalSteps(nodes.find(({ name }) => name === shortName(full))?.role)}, then add it again`,
     );
 }

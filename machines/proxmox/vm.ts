@@ -3,6 +3,7 @@ import { RulesLegacy } from "@muhlba91/pulumi-proxmoxve/firewall/rulesLegacy.js"
 import { VmLegacy } from "@muhlba91/pulumi-proxmoxve/vmLegacy.js";
 import type * as pulumi from "@pulumi/pulumi";
 import { RunError } from "@pulumi/pulumi";
+import { removalSteps } from "../../facts/adding-again.ts";
 import type { NodePlan } from "../../facts/facts.ts";
 import type { MachineContext } from "../infrastructure.ts";
 import { importedArguments } from "./imported-vm.ts";
@@ -24,7 +25,7 @@ export function createVm(node: NodePlan, context: MachineContext, opts: pulumi.C
   const isEmptied = context.emptiedNode === node.name;
   if (isEmptied && plan.isImported) {
     throw new RunError(
-      `cannot replace ${node.name}, because an imported VM has no boot image; remove the node from the stack file, run \`up\`, then add it again without \`imported\``,
+      `cannot replace ${node.name}, because an imported VM has no boot image; ${removalSteps(node.role)}, then add it again without \`imported\``,
     );
   }
   const isInstalled = before?.address !== undefined && !before.isEmptied && !isEmptied;

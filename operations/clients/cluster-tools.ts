@@ -17,6 +17,8 @@ export interface RunningCluster {
   isNew?: boolean;
   /** Whether its network plugin and kube-proxy can change. @default false */
   allowsPluginChange?: boolean;
+  /** Whether this run changes the endpoint. @default false */
+  hasNewEndpoint?: boolean;
   talosconfig: () => Promise<string>;
 }
 

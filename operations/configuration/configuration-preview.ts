@@ -104,7 +104,7 @@ export class ConfigurationPreview extends Operation<ConfigurationPreviewOptions>
         return `${listed(paths)}, ${reboot ? "with a reboot " : ""}after the upgrade`;
       }
       const dryRun = await talosctl.dryRun(node, await write(`${node.name}.yaml`, next));
-      const reboot = dryRun.reboot || changesBootSettings(running, next);
+      const reboot = dryRun.reboot || node.nextAddress !== undefined || changesBootSettings(running, next);
       if (reboot) await this.options.describeDrains?.([node.name]);
       const valueIn = (text: string, setting: string) => valueAt(mainDocumentOf(text), setting.split("."));
       const isChanged = (setting: string) => !isDeepStrictEqual(valueIn(running, setting), valueIn(next, setting));

@@ -135,12 +135,12 @@ interface Link {
  * @param running configuration; empty for a new machine
  */
 export async function linkProblem(
-  { address, leasedAddress, maintenanceAddress = address }: GateNode,
+  { address, nextAddress = address, leasedAddress, maintenanceAddress = address }: GateNode,
   running: string,
   next: string,
   talosctl: Pick<Talosctl, "links">,
 ): Promise<string | undefined> {
-  const [before, after] = [running, next].map((text) => linkWith(address, text));
+  const [before, after] = [linkWith(address, running), linkWith(nextAddress, next)];
   const wanted = selectedBy(after);
   const isNew = after?.bond ?? after?.bridge ?? documentsOf(next).find(({ name }) => name === wanted);
   if (wanted === undefined || isNew) return undefined;

@@ -3,6 +3,7 @@
  * provider version. The checks before the first resource find most causes earlier and explain them better.
  */
 import type * as pulumi from "@pulumi/pulumi";
+import { orrery } from "../../config/command-name.ts";
 import type { Deployed, NodePlan } from "../../facts/facts.ts";
 import { refusalHook } from "../hooks/hooks.ts";
 import type { DeployedStack } from "./deployed-stack.ts";
@@ -20,7 +21,7 @@ export function keepSecrets(cluster: string, state: Promise<Deployed>): pulumi.R
 }
 
 export function replacedMachine(name: string): string {
-  return `${name} cannot be replaced in place, because the cluster still needs its data; to replace it, remove the node from the stack file, run \`up\`, then add it again`;
+  return `${name} cannot be replaced in place, because the cluster still needs its data; to replace it, run \`${orrery(`replace <cluster> ${name}`)}\``;
 }
 
 /**

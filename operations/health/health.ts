@@ -8,6 +8,8 @@ import type { EtcdMember, NodeAddress, Talosctl } from "../clients/talosctl.ts";
 
 export interface GateNode extends NodeAddress {
   role: "controlplane" | "worker";
+  /** Planned address, until the node has moved to it. @default `address` */
+  nextAddress?: string;
   /** Address for its installation, if it differs from the current one. */
   maintenanceAddress?: string;
   /** MAC addresses by which a bare-metal machine is recognized. @default it is a VM */

@@ -71,7 +71,9 @@ export class Tolerance {
     const joined = controlPlanesOf(others).filter(({ name }) => nodes.some((each) => each.name === name));
     const stopped = pods ? joined.flatMap(({ name }) => staticPodReasons(name, pods)) : [];
     const crashing = (await kubelets).filter(({ name }) => nodes.some((each) => each.name === name && each.ready));
-    const unready = readinessReasons(cluster.nodes, nodes, changing);
+    // Without the discovery service, workers only know the endpoint, and lose the API until they get the new one.
+    const expected = cluster.hasNewEndpoint && !interrupts ? controlPlanes : cluster.nodes;
+    const unready = readinessReasons(expected, nodes, changing);
     // Replicas on a node that is down cannot recover before it is repaired.
     const recovering = nodes.some(({ name, ready }) => name === node.name && ready) ? await recovery : [];
     const reasons = [await quorum, unready, stopped, crashing.map(({ reason }) => reason), recovering];

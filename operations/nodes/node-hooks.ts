@@ -20,6 +20,7 @@ import { vipHolder } from "../health/vip.ts";
 import { endsWithEngine } from "../hooks/ends-with-engine.ts";
 import { hookLog, previewHook, refusalHook, resourceHook, valuesLog, whenKnown } from "../hooks/hooks.ts";
 import { revertedUpgrade } from "../upgrade/upgrade-order.ts";
+import { locateNodes } from "./address-moves.ts";
 import { lazily, NodeOperations, runningCluster } from "./node-operations.ts";
 import { describePending, findPendingVms, restartVm } from "./pending-vms.ts";
 import { Repairs } from "./repairs.ts";
@@ -83,7 +84,8 @@ export class NodeHooks {
     const [log, report] = [hookLog("warn", component), hookLog("info", component)];
     // A status, which the engine does not repeat at the end. As with `hookLog`, it must come from the program itself.
     const progress = AsyncResource.bind((text: string) => void pulumi.log.info(text, component, undefined, true));
-    this.lock = new RolloutLock({ cluster: runningCluster(facts, talosconfig), command: "up", progress });
+    const cluster = runningCluster(facts, talosconfig);
+    this.lock = new RolloutLock({ cluster, command: "up", progress });
     this.repairs = new Repairs(component, name, deployed?.lastRepair);
     this.upgradeTimes = deployed?.upgradeTimes;
     const values = { publicOf: args.publicValues, report: valuesLog(args.resourceOf) };
@@ -92,6 +94,7 @@ export class NodeHooks {
         async () =>
           new NodeOperations({
             ...{ ...args, log, report, progress, lock: this.lock, proxmox: this.proxmox, deployed: await args.state },
+            cluster: await locateNodes(cluster, await args.state),
             machineConfiguration: (node) => whenKnown(configurations.get(node) ?? pulumi.output("")),
             values,
             snapshot: {
@@ -156,6 +159,7 @@ export class NodeHooks {
       await this.lock.step(async () => {
         await this.finishMoves(operations);
         await this.repair(operations);
+        await (await operations.newEndpoint())?.after();
         await this.finishVms(operations);
         await this.emptyDrives(operations);
         await this.lock.end();
@@ -167,14 +171,14 @@ export class NodeHooks {
 
   /** Returns the control plane that holds the VIP; undefined in a preview, or if it is unknown. */
   async vipHolder(): Promise<string | undefined> {
-    const { talosconfig, isBootstrapped } = await this.args.state;
+    const { talosconfig, isBootstrapped, endpoint = this.args.facts.addresses.endpoint } = await this.args.state;
     if (this.isPreview || !talosconfig || !isBootstrapped) return undefined;
     const { options, created } = await this.operations();
     const running = options.cluster.nodes.filter(
       (node) => node.role === "controlplane" && !created.configurations.has(node.name),
     );
     return new ClusterTools({ ...options.cluster, talosconfig: async () => talosconfig() })
-      .use(({ talosctl }) => vipHolder(running, this.args.facts.addresses.endpoint, talosctl))
+      .use(({ talosctl }) => vipHolder(running, endpoint, talosctl))
       .catch(() => undefined);
   }
 
@@ -218,8 +222,10 @@ export class NodeHooks {
     const metal = new Set(facts.nodes.filter((node) => node.metal).map((node) => node.name));
     const beforeChanges = lazily(this.args.beforeChanges);
     const before = resourceHook(`${name}-gate`, ({ name: node, newInputs }) =>
-      this.step(async ({ gate }) => {
+      this.step(async ({ gate, moves, newEndpoint }) => {
         await beforeChanges();
+        await (await newEndpoint())?.before(node);
+        await (await moves()).move(node);
         await (await gate()).before(node, newInputs?.endpoint);
       }),
     );

@@ -10,6 +10,7 @@ import type { Gate } from "../health/gate.ts";
 import type { GateNode } from "../health/health.ts";
 import { whenKnown } from "../hooks/hooks.ts";
 import type { SnapshotOptions } from "../upgrade/snapshot.ts";
+import { AddressMoves } from "./address-moves.ts";
 import type { Renaming } from "./renaming.ts";
 import { rolloutWaves } from "./rollout.ts";
 
@@ -18,7 +19,7 @@ export interface NodeOperationsArgs
     Pick<OperationOptions, "log" | "progress" | "lock" | "machineConfiguration"> {
   deployed: Deployed;
   proxmox: ProxmoxApi;
-  talosconfig: pulumi.Output<string>;
+  cluster: RunningCluster;
   snapshot: SnapshotOptions;
   values?: ConfigurationPreviewOptions["values"];
   /** Logs what the user should see without a warning. */
@@ -37,10 +38,11 @@ export class NodeOperations {
   private readonly args: NodeOperationsArgs;
 
   constructor(args: NodeOperationsArgs) {
-    const { facts, config, deployed, talosconfig, machineConfiguration, log, progress, lock } = args;
+    const { facts, config, deployed, machineConfiguration, log, progress, lock } = args;
     this.args = args;
     const cluster = {
-      ...runningCluster(facts, talosconfig),
+      ...args.cluster,
+      hasNewEndpoint: (deployed.endpoint ?? facts.addresses.endpoint) !== facts.addresses.endpoint,
       isNew: !deployed.isBootstrapped,
       allowsPluginChange: config.allowNetworkPluginChange,
     };
@@ -75,6 +77,19 @@ export class NodeOperations {
     const { Gate } = await import("../health/gate.ts");
     const upgrade = async () => (await this.upgrade()).run();
     return new Gate({ ...this.options, rejoin: this.rejoinBefore, upgrade, isUpgrade: this.isUpgrade });
+  });
+
+  readonly moves = lazily(
+    async () =>
+      new AddressMoves({ ...this.options, deployed: this.args.deployed, gate: this.gate, rejoin: this.rejoinBefore }),
+  );
+
+  /** Undefined if the endpoint stays. */
+  readonly newEndpoint = lazily(async () => {
+    if (!this.options.cluster.hasNewEndpoint) return undefined;
+    const { NewEndpoint } = await import("./new-endpoint.ts");
+    const { endpoint, vip } = this.args.facts.addresses;
+    return new NewEndpoint({ ...this.options, endpoint, vip, beforeRepair: this.args.beforeRepair });
   });
 
   readonly diskGate = lazily(async () => {

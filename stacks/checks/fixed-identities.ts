@@ -1,11 +1,10 @@
 /** Names, VM IDs and MAC addresses that deployed VMs keep. Pure functions. */
 import type { ClusterConfig, Problem } from "../../config/index.ts";
+import { addAgainHint, removalSteps } from "../../facts/adding-again.ts";
 import { vmId } from "../../facts/addressing.ts";
 import type { Deployed, DeployedNode, NodePlan } from "../../facts/facts.ts";
 import { overrideOf } from "../../machines/nodes/node-identities.ts";
 import { overrideKey } from "../../machines/nodes/node-settings.ts";
-
-const hint = "to change it anyway, remove the node, deploy the cluster, then add it again";
 
 /** Returns the cluster ID and suffix of a deployed node. Before they were recorded, all VM IDs were derived from them. */
 export function numberOf({ number, vmId: id }: DeployedNode): DeployedNode["number"] {
@@ -32,6 +31,7 @@ function changeProblem(node: NodePlan, before: DeployedNode, config: ClusterConf
   const { name, vm, macAddress, suffix } = node;
   const at = `overrides.${overrideKey(node)}`;
   const number = numberOf(before);
+  const hint = addAgainHint(node.role);
   if (before.vmId === undefined || !number) return undefined;
   // Without a record, an own VM ID says nothing about the suffix.
   if (number.suffix !== suffix && (before.number || before.vmId !== vm?.vmId)) {
@@ -68,6 +68,6 @@ function renameProblem(node: NodePlan, leaving: [string, DeployedNode][], config
         : `${at}.name`,
     value: name,
     message: `${name} would take the place of ${old}, but a deployed node cannot be renamed: its VM would be deleted`,
-    hint: `keep it with ${at}: { name: ${old}${ownId} }, or remove ${old}, deploy the cluster, then add ${name}`,
+    hint: `keep it with ${at}: { name: ${old}${ownId} }, or ${removalSteps(before.role ?? node.role, old)}, then add ${name}`,
   };
 }

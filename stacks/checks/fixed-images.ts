@@ -1,6 +1,7 @@
 /** Changes of its image that an installed node cannot make, or not in one step. Pure functions. */
 
 import { type Problem, problemIf, sharedKey, stackFileName } from "../../config/index.ts";
+import { addAgainHint, removalSteps } from "../../facts/adding-again.ts";
 import { httpFactoryOf } from "../../facts/factory-mirror.ts";
 import type { Deployed, DeployedNode, NodePlan } from "../../facts/facts.ts";
 import { guestAgent, needsOf } from "../../machines/nodes/extension-services.ts";
@@ -67,7 +68,7 @@ function secureBootProblems(change: Change): Problem[] {
     ...(own ? { path: `${own.path}.secureBoot` } : inRelease(change, "image.secureBoot")),
     message: `${node.name} was installed ${was ? "with" : "without"} Secure Boot, which an upgrade cannot change`,
     hint: own
-      ? `set secureBoot: ${was}, or remove the machine, deploy the cluster, boot the other image, then add it again`
+      ? `set secureBoot: ${was}, or ${removalSteps(node.role, "the machine")}, boot the other image, then add it again`
       : `keep this cluster on a release ${was ? "with" : "without"} Secure Boot, and add another release for new clusters`,
   });
 }
@@ -78,7 +79,7 @@ function overlayProblems({ node, before, config }: Change): Problem[] {
   return problemIf(was !== undefined && node.metal && !node.image?.installer && was !== node.image?.overlay?.image, {
     path: `${machineOf(config, node)?.path}.overlay`,
     message: `${node.name} was installed with an overlay of ${was}, and would not boot without it`,
-    hint: "restore it; for another board, remove the machine, deploy the cluster, then add the new one",
+    hint: `restore it; for another board, ${removalSteps(node.role, "the machine")}, then add the new one`,
   });
 }
 
@@ -105,7 +106,7 @@ function linkNameProblems({ node, before, release, config, facts }: Change): Pro
   return problemIf(isByName && was !== hasKernelLinkNames(platform, next ?? facts.release.kernelArguments), {
     path: settingsPath(config, node, "kernelArguments"),
     message: `would rename the network interfaces of ${node.name}, which would lose its connection`,
-    hint: "restore net.ifnames; to change it anyway, remove the node, deploy the cluster, then add it again",
+    hint: `restore net.ifnames; ${addAgainHint(node.role)}`,
   });
 }
 

@@ -1,8 +1,8 @@
 /** Settings that a deployed cluster keeps: changing them would replace or delete its machines. Pure functions. */
 
-import { isIP } from "node:net";
 import { downstreamData } from "../../catalogue/lost-volumes.ts";
 import { type ClusterConfig, type Problem, problemIf, uniqueByPath } from "../../config/index.ts";
+import { addAgainHint, removalSteps } from "../../facts/adding-again.ts";
 import type { AddressPlan, Deployed, DeployedNode, NodePlan } from "../../facts/facts.ts";
 import { familyOf } from "../../facts/ranges.ts";
 import { types } from "../../facts/resource-types.ts";
@@ -53,9 +53,8 @@ export function fixedSettingProblems(
   const identities = fixedIdentityProblems(deployed, config, nodes);
   const problems = [
     ...networkProblems(deployed, addresses),
-    ...endpointProblems(deployed, addresses, config),
     ...identities.values(),
-    ...moved.filter(({ node }) => !identities.has(node.name)).map((each) => movedProblem(each, config)),
+    ...moved.filter(({ node }) => !identities.has(node.name)).flatMap((each) => movedProblem(each) ?? []),
     ...takenAddressProblems(
       deployed,
       members,
@@ -85,24 +84,7 @@ function networkProblems(deployed: Deployed, { bridge, vlanId, mode }: AddressPl
     message:
       "the nodes cannot move to another bridge or VLAN while the cluster is deployed, because they would lose their connections",
     allowed: before && networkName(before),
-    hint: "if both are the same network, change the network devices of all VMs in Proxmox VE, run `pulumi refresh`, then change this setting",
-  });
-}
-
-/** The kubeconfig in the state would keep the old address, so add-ons could no longer change. */
-function endpointProblems(
-  { endpoint }: Deployed,
-  { vip, ...plan }: AddressPlan,
-  { network }: ClusterConfig,
-): Problem[] {
-  const before = endpoint ?? plan.endpoint;
-  const address = new URL(before).hostname.replace(/^\[|\]$/g, "");
-  const isUrl = network.mode === "external" && (network.endpoint || !isIP(address) || !before.endsWith(":6443"));
-  return problemIf(before !== plan.endpoint, {
-    ...(isUrl ? { path: "network.endpoint", value: plan.endpoint } : { path: "network.vip", value: vip }),
-    message:
-      "cannot change while the cluster is deployed, because nodes and add-ons use the address to reach the Kubernetes API",
-    allowed: isUrl ? before : address,
+    hint: "if both are the same network, change the network devices of all VMs in Proxmox VE, run `pulumi refresh`, then change this setting; otherwise see docs/addresses.md, Another subnet",
   });
 }
 
@@ -146,7 +128,7 @@ function takenAddressProblems({ nodes }: Deployed, members: ReadonlyMap<string, 
       path: members.get(name)?.path ?? "",
       value: addresses[0],
       message: `${name} would get the address of ${owner}, which still runs`,
-      hint: `remove ${owner}, deploy the cluster, then add ${name}`,
+      hint: `${removalSteps(nodes.get(owner ?? "")?.role, owner)}, then add ${name}`,
     });
   });
 }
@@ -159,9 +141,10 @@ function idOf(node: DeployedNode, { network }: ClusterConfig): number | undefine
   return derived ? Number(derived[1]) : undefined;
 }
 
-function movedProblem({ node, member, before }: MovedNode, config: ClusterConfig): Problem {
-  const { name, role, vm, suffix, addresses } = node;
-  const hint = "to change it anyway, remove the node, deploy the cluster, then add it again";
+/** Returns undefined if only the address differs. */
+function movedProblem({ node, member, before }: MovedNode): Problem | undefined {
+  const { name, role, vm, suffix } = node;
+  const hint = addAgainHint(before.role ?? role);
   // A control plane would stop its etcd without leaving the other members.
   if (before.role !== undefined && before.role !== role) {
     const message = `${name} is deployed as a ${before.role} and cannot change its role in one step`;
@@ -186,13 +169,7 @@ function movedProblem({ node, member, before }: MovedNode, config: ClusterConfig
       hint: "to use other suffixes, add a pool with another name, deploy it, then remove this one",
     };
   }
-  return {
-    path: config.network.mode === "external" && vm ? "network.nodeSubnets" : member.path,
-    value: addresses[0],
-    message: `the address of ${name} cannot change while the node is deployed`,
-    allowed: before.address,
-    hint,
-  };
+  return undefined;
 }
 
 export function removedClusterProblems({ urns }: Deployed, config: ClusterConfig): Problem[] {

@@ -16,6 +16,7 @@ import { provideCharts } from "../plan/charts.ts";
 import { type ClusterPlan, checkCluster, planCluster } from "../plan/plan.ts";
 import { expectedSecrets } from "../plan/secrets.ts";
 import { deployedIn } from "../read/deployed.ts";
+import { withLocatedMachines } from "../read/located-machines.ts";
 import { readSecrets } from "../read/read-secrets.ts";
 import { readStateOf } from "../read/read-state.ts";
 import type { ClusterRun } from "./run.ts";
@@ -34,12 +35,13 @@ export interface CheckedPlan extends ClusterPlan, ClusterRun {
 export async function checkedPlan(
   stack: string,
   files: StackFiles,
-  { available, guests, deployed }: Surroundings,
+  { available, guests, deployed: stored }: Surroundings,
   args: ClusterRun,
 ): Promise<CheckedPlan> {
   const { leftovers, folder } = args;
   let { destroying } = args;
   const own = files.clusters[stack];
+  const deployed = await withLocatedMachines(stored, stack, files);
   const reused = reusedIdProblems(deployed, own?.name ?? stack, guests);
   if (reused.length > 0) throw new ConfigError(locate(reused, stackFileName(stack), clusterKey));
 

@@ -29,6 +29,7 @@ export function clusterOutputs(plan: CheckedPlan, { image, network, talos, platf
     owner: facts.owner,
     contacts: facts.contacts,
     endpoint: facts.addresses.endpoint,
+    ...(facts.tokenIssuer ? { tokenIssuer: facts.tokenIssuer } : {}),
     nodes: facts.nodes.map(({ name, role, vm, addresses }) => ({
       name,
       role,

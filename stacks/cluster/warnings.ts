@@ -1,6 +1,7 @@
 import type { Deployed, SharedFacts } from "../../facts/facts.ts";
 import { ignoredDomainWarnings } from "../../machines/nodes/node-names.ts";
 import type { UnfinishedVm } from "../../machines/proxmox/leftovers.ts";
+import { addressChangeWarnings } from "../checks/address-changes.ts";
 import { removedRouterWarnings, schedulingWarnings } from "../checks/fixed-settings.ts";
 import { networkPluginWarnings } from "../checks/network-plugin.ts";
 import { postponedWarnings } from "../checks/unavailable-hosts.ts";
@@ -35,6 +36,7 @@ export function clusterWarnings(stack: string, plan: ClusterPlan, found: Found):
     ...lostVmWarnings(facts.nodes, guests, deployed, stack),
     ...movedVmWarnings(facts.nodes, guests, deployed, stack),
     ...postponedWarnings(facts.nodes, deployed, stack),
+    ...addressChangeWarnings(deployed, facts),
     ...removedRouterWarnings(deployed, config, facts.name),
     ...schedulingWarnings(deployed, config, facts.nodes),
     ...networkPluginWarnings(deployed, config),

@@ -22,7 +22,9 @@ import { podsOnControlPlanes } from "../../facts/scheduling.ts";
 import { checkConfigurations } from "../../machines/config/checks/index.ts";
 import { formOf } from "../../machines/config/forms/versions.ts";
 import { repeatedSettings } from "../../machines/config/repeated-settings.ts";
+import { keptIssuer } from "../../machines/config/token-issuer.ts";
 import { planNodes } from "../../machines/nodes/node-plan.ts";
+import { addressChangeProblems } from "../checks/address-changes.ts";
 import { fixedDiskProblems, takenDiskProblems } from "../checks/fixed-disks.ts";
 import { fixedSettingProblems, removedClusterProblems } from "../checks/fixed-settings.ts";
 import { importedDeviceProblems } from "../checks/imported-devices.ts";
@@ -214,8 +216,12 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
     hosts: Object.keys(shared.proxmox.hosts),
     ...(podsOnControlPlanes(machine.scheduleOnControlPlanes, nodes) ? { podsOnControlPlanes: true as const } : {}),
     ...(machine.oidc ? { oidcIssuer: machine.oidc.issuerUrl } : {}),
+    ...keptIssuer(deployed, addresses.plan.endpoint),
     ...(minorOf(form) === minorOf(formOf(release.talos)) ? {} : { configurationVersion: form }),
   };
+  // Another ID or suffix, or an invalid network, also changes addresses.
+  if (deployed && [...fixed, ...addresses.problems].length === 0)
+    problems.push(...addressChangeProblems(deployed, config, facts));
   const { addons: planned, problems: addonProblems } = planAddons(config, facts, undefined, target);
   problems.push(...addonProblems, ...referenceProblems(config, planned));
   if (deployed) problems.push(...dataProblems(deployed, planned));

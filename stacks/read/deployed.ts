@@ -2,6 +2,7 @@ import { deployedNamespaces } from "../../catalogue/addon-namespaces.ts";
 import { releaseIn } from "../../catalogue/delivery/release-inputs.ts";
 import { deployedDownstream } from "../../components/downstream-clusters/deployed.ts";
 import { isOfCluster, nodesIn, resourcesIn } from "../../components/talos-cluster/deployed-cluster.ts";
+import { endpointIn, withEndpoint } from "../../facts/endpoint.ts";
 import type { Deployed, DeployedNode, KubernetesObject, NodePlan } from "../../facts/facts.ts";
 import { isOfFamily, types } from "../../facts/resource-types.ts";
 import { isPartOf, nameOf } from "../../facts/urn.ts";
@@ -66,6 +67,8 @@ export function deployedIn(state: State): Deployed {
   const platform = all.filter(({ urn }) => isPartOf(urn, types.platformAddons)).map(({ outputs }) => outputs);
   const charts = platform.map(releaseIn);
   const reverts = Number(variable(revertsKey) ?? 0);
+  // Pods can have tokens although the first `up` has failed.
+  const endpoint = typeof stack.endpoint === "string" ? stack.endpoint : endpointIn(String(access?.kubeconfigRaw));
   const optional: Partial<Deployed> = {
     firstTalos: keys?.talosVersion as string | undefined,
     isBootstrapped: bootstrap && true,
@@ -77,7 +80,8 @@ export function deployedIn(state: State): Deployed {
     reverts: reverts || undefined,
     lastRepair: variable(repairedKey),
     release,
-    endpoint: typeof stack.endpoint === "string" ? stack.endpoint : undefined,
+    endpoint,
+    tokenIssuer: cluster?.tokenIssuer as string | undefined,
     downstream: downstream.size > 0 ? downstream : undefined,
     downstreamAccess: deployedAccess(all.map(({ outputs }) => outputs)),
     upgradingTo:
@@ -88,7 +92,8 @@ export function deployedIn(state: State): Deployed {
     chartOf: charts.length > 0 ? (addon) => charts.find((each) => each.name === addon && each.values) : undefined,
     namespaceOf: platform.length > 0 ? (addon) => deployedNamespaces(platform).get(addon) : undefined,
     talosconfig: typeof talosconfig === "string" ? () => talosconfig : undefined,
-    kubeconfig: access && (() => String(access.kubeconfigRaw)),
+    kubeconfig:
+      access && (() => withEndpoint(String(access.kubeconfigRaw), cluster?.tokenIssuer ? endpoint : undefined)),
   };
   const clusterNames = [...new Set(ofType(types.talosCluster).map(({ name }) => name))];
   const known = Object.entries(optional).filter(([, value]) => value !== undefined);

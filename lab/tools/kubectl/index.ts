@@ -22,7 +22,7 @@ import { contextOf, serverOf } from "./server.ts";
 
 const flags: FlagSet = {
   values: `kubeconfig namespace output selector field-selector timeout request-timeout raw filename type patch-file for
-    cascade field-manager server context`,
+    cascade field-manager server tls-server-name context`,
   switches: `all-namespaces ignore-daemonsets delete-emptydir-data force wait ignore-not-found show-managed-fields
     overwrite`,
   short: { n: "namespace", o: "output", l: "selector", A: "all-namespaces", f: "filename" },
@@ -87,11 +87,19 @@ function reach(world: World, talos: TalosLab, call: ToolCall, parsed: Parsed): C
   if (kubernetes && downstream && kubernetes.list(downstream, "nodes")?.length) {
     return { world, parsed, files: call.files, kubernetes, clusterId: downstream, server: "" };
   }
-  const target = lastOf(parsed, "server");
+  const server = lastOf(parsed, "server");
+  const { hostname } = new URL(server ?? host);
+  if (hostname.endsWith(".invalid")) {
+    throw new ToolFailure(`Unable to connect to the server: dial tcp: lookup ${hostname}: no such host`);
+  }
+  // The lab has no DNS and no load balancers: a server that the certificate does not name forwards to the VIP.
+  const target = lastOf(parsed, "tls-server-name") ? undefined : server;
   const refusal = talos.clusters.refusalAt?.(host, client, target && new URL(target).hostname.replace(/[[\]]/g, ""));
   if (refusal === "Unauthorized") throw new ToolFailure("error: You must be logged in to the server (Unauthorized)");
   if (refusal) throw new ToolFailure(`Unable to connect to the server: ${refusal}`);
-  const clusterId = talos.clusters.clusterAt?.(host, decode(client.clientCertificate));
+  const clusterId = [host, server ?? host]
+    .map((url) => talos.clusters.clusterAt?.(url, decode(client.clientCertificate)))
+    .find(Boolean);
   if (!kubernetes || clusterId === undefined) {
     throw new ToolFailure(`Unable to connect to the server: dial tcp ${new URL(host).host}: connect: no route to host`);
   }

@@ -38,9 +38,9 @@ export function machineStatusOf(api: TalosApi, machine: Machine) {
   return { stage, status: { ready: bootFinished && unmetConditions.length === 0, unmetConditions } };
 }
 
-/** Returns the address of the cluster's endpoint if the machine holds it. */
+/** Returns the cluster's VIP if the machine holds it. */
 export function heldVip({ etcd }: TalosApi, machine: Machine): string | undefined {
   const cluster = etcd.at(machine);
   if (!cluster || !machine.active || etcd.vipOf(cluster) !== machine.hardware.key) return undefined;
-  return new URL(machine.active.endpoint).hostname.replace(/^\[|\]$/g, "");
+  return machine.active.vip ?? new URL(machine.active.endpoint).hostname.replace(/^\[|\]$/g, "");
 }

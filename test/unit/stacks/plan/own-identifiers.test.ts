@@ -9,7 +9,8 @@ import { check, clusterWith, deploy, machine, sharedWith } from "./images/site.t
 const own = { name: "ctrl-00", vmId: 800, macAddress: "bc:24:11:00:00:01" };
 const first = (settings: object, more: object = {}) => ({ overrides: { xcp01: settings }, ...more });
 const worker = { workers: { wk: { count: 1 } } };
-const again = "to change it anyway, remove the node, deploy the cluster, then add it again";
+const exchange =
+  "to change it anyway, exchange the node for another control plane (docs/addresses.md, Exchange a control plane), then add it again";
 
 describe("own names, VM IDs and MAC addresses", () => {
   it("replace the derived ones, and the node keeps its other overrides", () => {
@@ -144,10 +145,10 @@ describe("identifiers of a deployed VM", () => {
 
   it("name the value to restore", () => {
     assert.deepEqual(problemsAfter(first(own), first({ ...own, vmId: undefined })), [
-      `overrides.xcp01.vmId: cannot change while ctrl-00 is deployed, because its VM would be replaced (found 50011, expected 800; ${again})`,
+      `overrides.xcp01.vmId: cannot change while ctrl-00 is deployed, because its VM would be replaced (found 50011, expected 800; ${exchange})`,
     ]);
     assert.deepEqual(problemsAfter(first(own), first({ ...own, macAddress: undefined })), [
-      `overrides.xcp01.macAddress: cannot change while ctrl-00 is deployed, because Talos selects its network interface by it (found "bc:24:11:05:00:11", expected bc:24:11:00:00:01; ${again})`,
+      `overrides.xcp01.macAddress: cannot change while ctrl-00 is deployed, because Talos selects its network interface by it (found "bc:24:11:05:00:11", expected bc:24:11:00:00:01; ${exchange})`,
     ]);
   });
 

@@ -172,30 +172,10 @@ describe("fixed settings of a deployed cluster", () => {
     const inVlan = (network: object) => problems({ network: { mode: "vlan", ...network } }, deployedIn(state));
     assert.deepEqual(inVlan({}), []);
     const message = (found: string) =>
-      `.network: the nodes cannot move to another bridge or VLAN while the cluster is deployed, because they would lose their connections (found "${found}", expected vmbr0 with VLAN 102; if both are the same network, change the network devices of all VMs in Proxmox VE, run \`pulumi refresh\`, then change this setting)`;
+      `.network: the nodes cannot move to another bridge or VLAN while the cluster is deployed, because they would lose their connections (found "${found}", expected vmbr0 with VLAN 102; if both are the same network, change the network devices of all VMs in Proxmox VE, run \`pulumi refresh\`, then change this setting; otherwise see docs/addresses.md, Another subnet)`;
     assert.deepEqual(inVlan({ vlanId: 7 }), [message("vlan: vmbr0 with VLAN 7")]);
     assert.deepEqual(inVlan({ bridge: "vmbr1" }), [message("vlan: vmbr1 with VLAN 102")]);
     assert.deepEqual(problems({ network: { mode: "sdn" } }, deployedIn(state)), [message("sdn: vnet102")]);
-  });
-
-  it("include the addresses of an external network", () => {
-    assert.deepEqual(problems({ network: externalNetwork }, deployed), [
-      '.network.nodeSubnets: the address of lunacp01 cannot change while the node is deployed (found "192.168.1.11", expected fd00:102::11; to change it anyway, remove the node, deploy the cluster, then add it again)',
-    ]);
-  });
-
-  it("include the address of the Kubernetes API", () => {
-    const at = (address: string) => {
-      const endpoint = `https://${address}:6443`;
-      const stack = { type: "pulumi:pulumi:Stack", outputs: { release, endpoint } };
-      const node = { type: "talos:machine/configurationApply:ConfigurationApply", outputs: { node: "192.168.1.11" } };
-      const urn = `${component}$talos:machine/configurationApply:ConfigurationApply::lunacp01`;
-      return deployedIn({ ...stateOf({}), [`${prefix}pulumi:pulumi:Stack::orrery-luna`]: stack, [urn]: node });
-    };
-    assert.deepEqual(problems({ network: externalNetwork }, at("192.168.1.10")), []);
-    assert.deepEqual(problems({ network: externalNetwork }, at("192.168.1.9")), [
-      '.network.vip: cannot change while the cluster is deployed, because nodes and add-ons use the address to reach the Kubernetes API (found "192.168.1.10", expected 192.168.1.9)',
-    ]);
   });
 
   it("include the role of a bare-metal machine", () => {
@@ -226,7 +206,7 @@ describe("fixed settings of a deployed cluster", () => {
     };
     assert.deepEqual(problems({}, listed({ vmId: 102_011 })), [], "a lost VM is created again");
     assert.deepEqual(problems({}, listed({})), [
-      ".controlPlanes.count: lunacp01 is deployed as a bare-metal machine and cannot become a VM in one step (to change it anyway, remove the node, deploy the cluster, then add it again)",
+      ".controlPlanes.count: lunacp01 is deployed as a bare-metal machine and cannot become a VM in one step (to change it anyway, exchange the node for another control plane (docs/addresses.md, Exchange a control plane), then add it again)",
     ]);
   });
 

@@ -1,0 +1,15 @@
+const server = /^( +server: )(.*)$/m;
+
+/** Returns the name or the address in the URL of a Kubernetes API, without the brackets of IPv6. */
+export function hostOfEndpoint(endpoint: string): string {
+  return new URL(endpoint).hostname.replace(/^\[|\]$/g, "");
+}
+
+export function endpointIn(kubeconfig: string): string | undefined {
+  return kubeconfig.match(server)?.[2];
+}
+
+/** Returns a kubeconfig of Talos with another endpoint. The provider only fetches a new one when the certificate expires. */
+export function withEndpoint(kubeconfig: string, endpoint: string | undefined): string {
+  return endpoint ? kubeconfig.replace(server, `$1${endpoint}`) : kubeconfig;
+}

@@ -1,0 +1,46 @@
+/**
+ * Talos uses the endpoint as the issuer and the audience of service account tokens. A cluster with another endpoint keeps
+ * its first issuer: before Talos 1.13, the flag has only one value, and during a rollout, API servers that have not changed
+ * yet would reject tokens of a new one. A token is valid if it shares one audience with the server, so there can be two.
+ * Source: github.com/siderolabs/talos, internal/app/machined/pkg/controllers/k8s: control_plane_static_pod.go in v1.11.6 to
+ * v1.13.0, and control_plane_final.go in v1.14.1.
+ */
+import type { ClusterFacts, Deployed, NodePlan } from "../../facts/facts.ts";
+import { hasDocuments } from "./forms/versions.ts";
+import { listAt, type Plain, settingAt, stackPatches } from "./stack-patches.ts";
+import type { Patch, PatchContext } from "./types.ts";
+
+const kind = "KubeServiceAccountConfig";
+
+/** Returns the first endpoint of a cluster whose endpoint changes now, or has ever changed. */
+export function keptIssuer(deployed: Deployed | undefined, endpoint: string): Pick<ClusterFacts, "tokenIssuer"> {
+  const tokenIssuer = deployed?.tokenIssuer ?? (deployed?.endpoint === endpoint ? undefined : deployed?.endpoint);
+  return tokenIssuer === undefined ? {} : { tokenIssuer };
+}
+
+export function tokenIssuerPatches({ facts, config }: PatchContext, node: NodePlan): Patch[] {
+  const { endpoint } = facts.addresses;
+  const { tokenIssuer = endpoint, configurationVersion = facts.release.talos } = facts;
+  if (node.role === "worker" || tokenIssuer === endpoint) return [];
+  const audiences = [tokenIssuer, endpoint];
+  if (!hasDocuments(configurationVersion)) {
+    const extraArgs = { "api-audiences": audiences.join(), "service-account-issuer": tokenIssuer };
+    return [{ cluster: { apiServer: { extraArgs } } }];
+  }
+  // In the document, the audience follows the issuer, so neither depends on the endpoint.
+  const hasOwn = stackPatches(config, node).some(
+    ({ content }) => content.kind === kind && settingAt(content, "issuer.issuerURL") !== undefined,
+  );
+  return hasOwn ? [] : [{ apiVersion: "v1alpha1", kind, issuer: { issuerURL: tokenIssuer }, accepted: { audiences } }];
+}
+
+/** Reads the issuer that {@link tokenIssuerPatches} has set from the documents of a running node. */
+export function keptIssuerIn(documents: readonly Plain[], endpoint: string): string | undefined {
+  for (const document of documents) {
+    const flag = (name: string) => settingAt(document, `cluster.apiServer.extraArgs.${name}`);
+    const issuer = flag("service-account-issuer") ?? settingAt(document, "issuer.issuerURL");
+    const audiences = flag("api-audiences") ?? listAt(document, "accepted.audiences").slice(0, 2).join();
+    if (audiences === `${issuer},${endpoint}`) return String(issuer);
+  }
+  return undefined;
+}

@@ -1,0 +1,104 @@
+/**
+ * Gives running nodes their new addresses. The provider only connects to the new one, so the node first boots with its
+ * new configuration. Talos then updates the peer URL of its member, for which etcd needs its quorum.
+ * Source: github.com/siderolabs/talos, v1.14.1: internal/app/machined/pkg/controllers/etcd/advertised_peer.go.
+ */
+import type { Deployed } from "../../facts/facts.ts";
+import { messageOf } from "../../facts/message.ts";
+import { shortName } from "../../facts/node-names.ts";
+import { requireWithin } from "../../machines/wait.ts";
+import {
+  ClusterTools,
+  Operation,
+  type OperationOptions,
+  type RunningCluster,
+  type Tools,
+} from "../clients/cluster-tools.ts";
+import { configurationProblem } from "../configuration/configuration-problem.ts";
+import { stageOf } from "../health/absence.ts";
+import type { Gate } from "../health/gate.ts";
+import type { GateNode } from "../health/health.ts";
+import { secondMachineProblem } from "./find-machine.ts";
+
+/**
+ * Sets the address of each node that has not moved yet to its old one. All operations of a run share these objects, so they
+ * reach the node before and after its move.
+ */
+export async function locateNodes(cluster: RunningCluster, { nodes, talosconfig }: Deployed): Promise<RunningCluster> {
+  const locate = async (node: GateNode) => {
+    const { address = node.address } = nodes.get(node.name) ?? {};
+    if (address === node.address || !talosconfig) return;
+    const isBehind = await runsAt(address, cluster.talos, talosconfig());
+    if (isBehind) Object.assign(node, { address, nextAddress: node.address });
+  };
+  await Promise.all(cluster.nodes.map(locate));
+  return cluster;
+}
+
+/** Returns whether a machine at an address accepts the credentials of the cluster. */
+export function runsAt(address: string, talos: string, talosconfig: string): Promise<boolean> {
+  return new ClusterTools({ name: "", talos, nodes: [], talosconfig: async () => talosconfig })
+    .use(({ talosctl }) => talosctl.machineStatus({ name: address, address }))
+    .then(
+      () => true,
+      () => false,
+    );
+}
+
+interface MoveOptions extends OperationOptions {
+  deployed: Deployed;
+  gate: () => Promise<Gate>;
+  /** Restores absent nodes first. */
+  rejoin: (change: "configurations") => Promise<void>;
+}
+
+export class AddressMoves extends Operation<MoveOptions> {
+  /** Runs before a node gets another configuration, and does nothing if the state has its planned address. */
+  async move(name: string): Promise<void> {
+    const { cluster, deployed, healthTimeoutSeconds } = this.options;
+    const node = cluster.nodes.find((each) => each.name === name);
+    const address = node?.nextAddress ?? node?.address;
+    const before = deployed.nodes.get(name)?.address ?? address;
+    if (!node || !address || address === before) return;
+    const configuration = await this.options.machineConfiguration(name);
+    const restart = async ({ talosctl, write }: Tools) => {
+      await talosctl.applyAtNextBoot(node, await write(`${name}.yaml`, configuration));
+      await talosctl.reboot(node);
+      Object.assign(node, { address, nextAddress: undefined });
+    };
+    await this.tools.use(async (tools) => {
+      const isBehind = node.nextAddress !== undefined;
+      const problem = isBehind && (await this.problemOf(node, address, configuration, tools));
+      if (problem) throw new Error(`${name} was not changed: ${problem}`);
+      if (cluster.isNew) return isBehind ? restart(tools) : undefined;
+      await this.options.lock?.hold();
+      // The machine at the new address can be empty, as all of them are in another subnet.
+      await this.options.rejoin("configurations");
+      const gate = await this.options.gate();
+      if (isBehind) await gate.restart(name, `was moved from ${before} to ${address}`, restart);
+      else if (!(await stageOf(node, tools.talosctl, healthTimeoutSeconds))) {
+        throw new Error(
+          `${name} answers neither at ${before} nor at ${address}; check its console, then run \`up\` again`,
+        );
+      }
+      if (node.role === "worker") return;
+      await requireWithin(healthTimeoutSeconds, () => peerReasons(node, tools));
+    });
+  }
+
+  private async problemOf(node: GateNode, address: string, next: string, { talosctl }: Tools) {
+    const second = await secondMachineProblem(node, { talosctl });
+    if (second) return second;
+    const answer = await talosctl.machineStatus({ name: node.name, address }).then(() => "", messageOf);
+    if (/tls:|connection refused/.test(answer)) return `another machine answers at ${address}; choose a free address`;
+    return configurationProblem(node, await talosctl.machineConfiguration(node), next, this.options.cluster, talosctl);
+  }
+}
+
+/** A member is healthy as soon as it reaches the others. They must also reach it before the next one moves. */
+async function peerReasons(node: GateNode, { talosctl }: Tools): Promise<string[]> {
+  const [members, own] = await Promise.all([talosctl.etcdMembers(node), talosctl.addresses(node)]);
+  return members
+    .filter(({ hostname, address }) => hostname === shortName(node.name) && !own.includes(address))
+    .map(({ address }) => `etcd still has ${node.name} at ${address}; check \`talosctl -n ${node.address} logs etcd\``);
+}

@@ -1,0 +1,26 @@
+import type { StackFiles } from "../../config/index.ts";
+import type { Deployed } from "../../facts/facts.ts";
+import { runsAt } from "../../operations/nodes/address-moves.ts";
+import { subnetWith } from "../checks/address-changes.ts";
+import { planAddresses } from "../plan/network/addresses.ts";
+
+/** Asks bare-metal machines where they run, if they are outside the planned subnets or their move was interrupted. */
+export async function withLocatedMachines(deployed: Deployed, stack: string, files: StackFiles): Promise<Deployed> {
+  const config = files.clusters[stack];
+  const { release, talosconfig } = deployed;
+  const machines = [...deployed.nodes].filter(([, { vmId }]) => vmId === undefined);
+  if (!config || !release || !talosconfig || machines.length === 0) return deployed;
+  const { plan } = planAddresses(config, files.shared, stack);
+  const nodes = new Map(deployed.nodes);
+  await Promise.all(
+    machines.map(async ([name, node]) => {
+      const { address, nextAddress = address } = node;
+      if (!address || !nextAddress) return;
+      const isAt = (wanted: string) => runsAt(wanted, release.talos, talosconfig());
+      if (!subnetWith(plan, address)) {
+        if (!(await isAt(address))) nodes.set(name, { ...node, isReset: true });
+      } else if (nextAddress !== address && (await isAt(nextAddress))) nodes.set(name, { ...node, hasMoved: true });
+    }),
+  );
+  return { ...deployed, nodes };
+}
