@@ -1,5 +1,6 @@
-import { createPrivateKey, createPublicKey, X509Certificate } from "node:crypto";
+import { createPublicKey, X509Certificate } from "node:crypto";
 import { sha256 } from "../../io/checksums.ts";
+import { privateKeyOf } from "../../operations/access/client-certificate.ts";
 import { TalosError } from "./errors.ts";
 
 /** Credentials of a caller of the Talos API; all PEM, base64 encoded. */
@@ -79,11 +80,6 @@ export function expiresSoon(certificate: string | undefined): boolean {
 
 export function isExpired(certificate: string): boolean {
   return new X509Certificate(decode(certificate)).validToDate.getTime() < Date.now();
-}
-
-/** Parses a key that Talos has written. Talos uses its own label for Ed25519 keys. */
-export function privateKeyOf(pem: string) {
-  return createPrivateKey(pem.replaceAll("ED25519 PRIVATE KEY", "PRIVATE KEY"));
 }
 
 export function decode(base64: string): string {

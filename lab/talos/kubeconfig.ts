@@ -1,12 +1,13 @@
+import { issueCertificate } from "../../operations/access/client-certificate.ts";
 import { documentsOf, mainDocumentOf } from "../../operations/configuration/configuration-diff.ts";
-import { issueAdminCertificate } from "./certificate.ts";
 import { type ClientCredentials, decode, encode } from "./client-credentials.ts";
 import type { Yaml } from "./interface.ts";
 
 /** Returns a kubeconfig for the administrator of a cluster, from a control plane's machine configuration. */
 export function kubeconfigOf(machineConfiguration: string): string {
   const { cluster }: Yaml = mainDocumentOf(machineConfiguration);
-  const user = issueAdminCertificate(decode(cluster.ca.key));
+  const [fromMs, untilMs] = [Date.now() - 10_000, Date.now() + 365 * 86_400_000];
+  const user = issueCertificate(cluster.ca, { user: "admin", group: "system:masters", fromMs, untilMs });
   const accepted: { crt: string }[] = [...(cluster.acceptedCAs ?? []), cluster.ca];
   const name: string = cluster.clusterName;
   return `apiVersion: v1
@@ -19,8 +20,8 @@ clusters:
 users:
 - name: admin@${name}
   user:
-    client-certificate-data: ${encode(user.certificate)}
-    client-key-data: ${encode(user.key)}
+    client-certificate-data: ${user.crt}
+    client-key-data: ${user.key}
 contexts:
 - context:
     cluster: ${name}

@@ -119,6 +119,8 @@ export interface Machine {
   etcdStopped?: boolean;
   /** Whether its guest agent is stopped until the next boot. @default false */
   agentStopped?: boolean;
+  /** Logs of its services, which only tests write. @default empty */
+  logs?: Record<string, string>;
   /** Static pods of a control plane, by name. */
   staticPods?: Record<string, PodRun>;
   /** Only in labs that were stored without `staticPods`. */

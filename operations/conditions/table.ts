@@ -31,6 +31,7 @@ export const table = {
   "rotate, to continue":   [no,      no,     no,      no,    yes,    yes,     yes],
   "backup":                [all,     all,    yes,     no,    yes,    yes,     yes],
   "restore":               [any,     any,    yes,     no,    yes,    yes,     yes],
+  "credentials":           [all,     all,    yes,     no,    no,     no,      yes],
   "always":                [yes,     yes,    yes,     yes,   yes,    yes,     yes],
 } as const satisfies Record<string, readonly [Cell, Cell, Cell, Cell, Cell, Cell, Cell]>;
 
@@ -53,6 +54,7 @@ export const rowsOf: Record<string, readonly Action[]> = {
   rotate: ["rotate", "rotate, to continue"],
   backup: ["backup"],
   restore: ["restore"],
+  credentials: ["credentials"],
   shutdown: ["always"],
   "power-on": ["always"],
   resume: ["always"],
@@ -60,6 +62,7 @@ export const rowsOf: Record<string, readonly Action[]> = {
   status: ["always"],
   report: ["always"],
   kubeconfig: ["always"],
+  support: ["always"],
   drill: ["always"],
   doctor: ["always"],
   images: ["always"],

@@ -29,6 +29,7 @@ const titles: Record<Action, string> = {
   "rotate, to continue": "`rotate` that continues a rotation",
   backup: "`backup`",
   restore: "`restore`",
+  credentials: "`credentials`",
   always: "`shutdown`, `power-on`, `resume` and all others",
 };
 

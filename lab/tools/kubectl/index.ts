@@ -16,6 +16,7 @@ import type { World } from "../../world/world.ts";
 import { type FlagSet, lastOf, type Parsed, parseFlags } from "../flags.ts";
 import { goDuration } from "../table.ts";
 import { type Tool, type ToolCall, ToolFailure, type ToolResult } from "../tool.ts";
+import { authorize } from "./authorization.ts";
 import { evictable } from "./drain.ts";
 import { printTable } from "./print.ts";
 import { contextOf, serverOf } from "./server.ts";
@@ -103,6 +104,7 @@ function reach(world: World, talos: TalosLab, call: ToolCall, parsed: Parsed): C
   if (!kubernetes || clusterId === undefined) {
     throw new ToolFailure(`Unable to connect to the server: dial tcp ${new URL(host).host}: connect: no route to host`);
   }
+  authorize(() => kubernetes.api(clusterId), decode(client.clientCertificate), parsed.words);
   return {
     world,
     parsed,

@@ -4,6 +4,7 @@ import { TalosError } from "../../talos/errors.ts";
 import type { Machine } from "../../talos/state.ts";
 import { lastOf, listOf, type Parsed } from "../flags.ts";
 import { type ToolCall, ToolFailure } from "../tool.ts";
+import { requireRole } from "./roles.ts";
 
 /** Connection to the node of a command, with the address in the command. */
 export interface Session {
@@ -37,7 +38,9 @@ export function connect(api: TalosApi, call: ToolCall, parsed: Parsed): Session 
   if (insecure) return { node, machine: api.connectInsecure(node) };
   if (endpoint === "") throw new ToolFailure("error constructing client: failed to determine endpoints");
   const { ca = "", crt = "", key = "" } = context;
-  return { node, machine: api.connect(endpoint, node, { caCertificate: ca, clientCertificate: crt, clientKey: key }) };
+  const machine = api.connect(endpoint, node, { caCertificate: ca, clientCertificate: crt, clientKey: key });
+  requireRole(crt, parsed.words);
+  return { node, machine };
 }
 
 function contextOf(call: ToolCall, parsed: Parsed): Context {

@@ -52,6 +52,8 @@ export function talosctlTool(world: World, talos: TalosLab): Tool {
         return listFolder(session("error fetching logs"), words[0]);
       case "dmesg":
         return kernelLog(api, session("error getting dmesg"));
+      case "logs":
+        return session("error fetching logs").machine.logs?.[words[0] ?? ""] ?? "";
       case "containers":
         return listContainers(api, session("error getting container list"));
       case "copy":

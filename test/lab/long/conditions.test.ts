@@ -47,6 +47,8 @@ const examples: Record<Action, { steps: Step[]; needs?: Partial<Record<Column, "
   "rotate, to continue": [],
   backup: [{ steps: [{ run: "fleet backup" }], needs: { shutdown: "no", drained: "yes" } }],
   restore: [{ steps: [{ run: "fleet restore" }], needs: { shutdown: "no", drained: "no" } }],
+  // colleagues.test.ts has this row.
+  credentials: [],
   always: [{ steps: [{ run: "fleet shutdown" }, { run: "fleet power-on" }] }],
 };
 

@@ -3,8 +3,7 @@ import { resolve } from "node:path";
 import { runCli } from "../../../fleet/engine/cli.ts";
 import { authorityIn, withClient } from "../../../fleet/rotation/state-edits.ts";
 import type { DeploymentResource } from "../../../fleet/state/format.ts";
-import { issueAdminCertificate } from "../../../lab/talos/certificate.ts";
-import { decode, encode } from "../../../lab/talos/client-credentials.ts";
+import { issueCertificate } from "../../../operations/access/client-certificate.ts";
 import type { TestSite } from "./site.ts";
 
 /** Gives a state the client certificates that it would have after 13 months. Certificates use real time. */
@@ -12,8 +11,9 @@ export async function ageCertificates(stack: string, work: string, env: Record<s
   const state = JSON.parse(await runCli(["stack", "export", "--show-secrets", "--stack", stack], work, env));
   for (const api of ["talos", "kubernetes"] as const) {
     const { crt: ca, key } = authorityIn(state.deployment.resources, api);
-    const old = issueAdminCertificate(decode(key), Date.now() - 395 * 86_400_000);
-    const credentials = { ca, crt: encode(old.certificate), key: encode(old.key) };
+    const group = api === "talos" ? "os:admin" : "system:masters";
+    const [fromMs, untilMs] = [Date.now() - 395 * 86_400_000, Date.now() - 30 * 86_400_000];
+    const credentials = { ca, ...issueCertificate({ crt: ca, key }, { user: "admin", group, fromMs, untilMs }) };
     const aged = (resource: DeploymentResource) => withClient(resource, ca, credentials);
     state.deployment.resources = state.deployment.resources.map(aged);
   }

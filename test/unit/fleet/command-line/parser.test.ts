@@ -46,6 +46,8 @@ const released = [
   "resume h --lab --json --folder f",
   "shutdown a b -y --force --timeout 5 --lab --json --folder f",
   "power-on a b -y --lab --json --folder f",
+  "credentials a alice --role admin --hours 2 --lab --json --folder f",
+  "support a --to new-bundle.txt --lab --json --folder f",
   "backup a --lab --json --folder f",
   "restore a --from s --key k --wipe n --lab --json --folder f",
   "drill a --from s --key k --lab --json --folder f",

@@ -3,10 +3,10 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { differences, expiryNotice } from "../../../../fleet/summary/differences.ts";
-import { issueAdminCertificate } from "../../../../lab/talos/certificate.ts";
+import { issueCertificate } from "../../../../operations/access/client-certificate.ts";
 import { planCluster } from "../../../../stacks/plan/plan.ts";
 import { testCluster, testShared } from "../../../support/site.ts";
-import { key } from "../../machines/proxmox/test-certificate.ts";
+import { certificate, key } from "../../machines/proxmox/test-certificate.ts";
 
 describe("differences between a cluster and its stack file", () => {
   const luna = testCluster({ id: 102, controlPlanes: { count: 1 }, workers: { wk: { count: 2, cores: 6 } } }, "luna");
@@ -38,8 +38,8 @@ describe("differences between a cluster and its stack file", () => {
     try {
       const path = join(folder, "kubeconfig");
       assert.deepEqual(expiryNotice("kubeconfig", path, 0), []);
-      // It is valid for a year, of which 90 days are left.
-      const data = btoa(issueAdminCertificate(key, Date.now() - 275 * 86_400_000).certificate);
+      const client = { user: "admin", group: "system:masters", fromMs: 0, untilMs: Date.now() + 90 * 86_400_000 };
+      const data = issueCertificate({ crt: btoa(certificate), key: btoa(key) }, client).crt;
       writeFileSync(path, JSON.stringify({ users: [{ user: { "client-certificate-data": data } }] }));
       assert.deepEqual(expiryNotice("kubeconfig", path, Date.now()), []);
       const later = Date.now() + 40 * 86_400_000;

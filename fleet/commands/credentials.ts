@@ -1,0 +1,49 @@
+import { roles, userLabel } from "../../operations/access/roles.ts";
+import { UsageError } from "../command-line/arguments.ts";
+import { commonOptions, defineCommand } from "../command-line/command.ts";
+
+const defaultHours = "8";
+const mostHours = 365 * 24;
+
+/** It is part of a file name, a label and a common name, which has at most 64 characters. */
+const personName = /^[a-z0-9]([a-z0-9._-]{0,38}[a-z0-9])?$/;
+
+export default defineCommand({
+  names: "<cluster> <name>",
+  details: `Writes <name>.kubeconfig and <name>.talosconfig to .orrery/<cluster>, for you to hand to that person.
+A reader can read most objects and all logs, but no Secrets. An operator can also reboot nodes and take snapshots of etcd.
+Talos cannot revoke a certificate, so choose a short lifetime. docs/fleet.md has the limits of each role.`,
+  options: {
+    role: { type: "string", value: "role", choices: roles, description: "what the person can do (default: reader)" },
+    hours: { type: "string", value: "number", description: `lifetime of both files (default: ${defaultHours})` },
+    ...commonOptions,
+  },
+  check({ names: [, name = ""], options: { hours = defaultHours } }) {
+    if (!personName.test(name)) {
+      const allowed = `up to 40 lowercase letters and digits, with ".", "_" or "-" between them`;
+      throw new UsageError(`the name must have ${allowed}, got ${JSON.stringify(name)}`);
+    }
+    if (!/^[1-9]\d*$/.test(hours) || Number(hours) > mostHours) {
+      throw new UsageError(`--hours must be a whole number from 1 to ${mostHours}, got ${JSON.stringify(hours)}`);
+    }
+  },
+  async run({ names: [cluster = "", name = ""], options }) {
+    const [{ openTerminal }, { interruptible, report }, { writeCredentials }] = await Promise.all([
+      import("../command-line/terminal.ts"),
+      import("../command-line/result.ts"),
+      import("../access/personal-files.ts"),
+    ]);
+    const { role = "reader", hours = defaultHours } = options;
+    const person = { name, role, untilMs: Date.now() + Number(hours) * 3_600_000 };
+    const written = writeCredentials(cluster, person, options, interruptible(openTerminal({ ...options, json: true })));
+    return report(options.json, written, ({ expires, kubeconfig, talosconfig }) =>
+      [
+        `${name} has the role ${role} in ${cluster} until ${expires}`,
+        `  ${kubeconfig}`,
+        `  ${talosconfig}`,
+        "The talosconfig cannot be revoked, and can read the token with which nodes join: only hand it to people you trust.",
+        `To revoke the kubeconfig: kubectl delete clusterrolebindings -l ${userLabel}=${name}`,
+      ].join("\n"),
+    );
+  },
+});

@@ -1,0 +1,109 @@
+/** Collects a support bundle. A part that cannot be read has the reason instead, because bundles are for broken sites. */
+import { readFileSync } from "node:fs";
+import { release } from "node:os";
+import { join } from "node:path";
+import { readPatchFile } from "../../config/check-file.ts";
+import { checkStackFiles, clusterStacksIn, stackFileName, stackFilesIn } from "../../config/load.ts";
+import { ConfigError, type Problem } from "../../config/problems.ts";
+import { readYaml } from "../../config/yaml-text.ts";
+import { messageOf } from "../../facts/message.ts";
+import { run } from "../../machines/tools/run-tool.ts";
+import { sharedStack } from "../../stacks/names.ts";
+import { projectFolder as packageFolder } from "../../tools/setup/places.js";
+import { requireCluster } from "../backup/deployed-cluster.ts";
+import type { FleetRequest } from "../command-line/arguments.ts";
+import type { Terminal } from "../command-line/terminal.ts";
+import { examine } from "../doctor/examine.ts";
+import { renderResults } from "../doctor/findings.ts";
+import { withEngine } from "../engine/with-engine.ts";
+import { projectFolder } from "../project/folders.ts";
+import { runFleet } from "../run/run.ts";
+import { resourcesOf } from "../state/format.ts";
+import { renderOutcome } from "../summary/outcome-text.ts";
+import { clusterLogs } from "./cluster-logs.ts";
+import { secretsIn, secretsInConfig, secretsInEnvironment, secretsInState } from "./known-secrets.ts";
+import { redactor } from "./redaction.ts";
+import { shareableText } from "./stack-text.ts";
+
+type Section = [title: string, text: string];
+
+export interface Bundle {
+  text: string;
+  /** Parts that could not be read. */
+  missing: string[];
+}
+
+export async function collectBundle(
+  request: Pick<FleetRequest, "stacks" | "lab" | "folder">,
+  { options, log }: Terminal,
+): Promise<Bundle> {
+  const project = projectFolder(request);
+  for (const name of request.stacks) requireCluster(project, name);
+  const stacks = [sharedStack, ...new Set(request.stacks.length > 0 ? request.stacks : clusterStacksIn(project))];
+  const { shared, clusters, problems } = checkStackFiles(project);
+  const invalid = [...new Set(problems.flatMap(({ file }) => file ?? []))];
+  const secrets = [...secretsInEnvironment(process.env), ...secretsIn(clusters)];
+  const sections: Section[] = [];
+  const missing: string[] = [];
+  const add = async (title: string, read: () => Promise<string | Section[]>): Promise<void> => {
+    log(`reading ${title}`);
+    const found = await read().catch((error: unknown) => {
+      missing.push(title);
+      return `cannot be read: ${error instanceof ConfigError ? placesOf(error.problems) : messageOf(error)}`;
+    });
+    sections.push(...(typeof found === "string" ? [[title, found] satisfies Section] : found));
+  };
+
+  await add("versions", () => versions(request.lab));
+  for (const file of stackFilesIn(project).filter((file) => stacks.map(stackFileName).includes(file))) {
+    await add(file, async () => {
+      const { content } = readYaml(readPatchFile(join(project, file)).text ?? "");
+      if (content === undefined) throw new ConfigError(problems.filter((problem) => problem.file === file));
+      return shareableText(content, !invalid.includes(file));
+    });
+  }
+  await add("doctor", async () => renderResults(await examine(request)));
+  await add("status", async () => {
+    const outcome = await runFleet({ ...request, verb: "status", json: false, parallel: 4 }, options);
+    return outcome ? renderOutcome(outcome, project) : "";
+  });
+  for (const name of stacks) {
+    await add(`stack ${name}`, () =>
+      withEngine(request, { ...options, files: shared && { shared, clusters }, skipped: invalid }, async (engine) => {
+        const stack = await engine.open(name);
+        if (!stack) return "is not deployed";
+        // Logs are only read if all secrets of their stack are known.
+        const resources = resourcesOf(await stack.state.read({ showSecrets: true }));
+        secrets.push(...secretsInState(resources));
+        secrets.push(...(await secretsInConfig(stack)));
+        return (await clusterLogs(stack, resources)).map(([title, text]): Section => [`${name}/${title}`, text]);
+      }),
+    );
+  }
+
+  const redact = redactor(secrets);
+  return { text: sections.map(([title, text]) => `==> ${title} <==\n${redact(text).trim()}\n`).join("\n"), missing };
+}
+
+/** The messages of problems quote values, which can be misplaced secrets. */
+function placesOf(problems: readonly Problem[]): string {
+  return ["the configuration has problems at", ...problems.map(({ file = "", path }) => `  ${file} ${path}`)].join(
+    "\n",
+  );
+}
+
+async function versions(lab: boolean): Promise<string> {
+  const { version, dependencies } = JSON.parse(readFileSync(join(packageFolder, "package.json"), "utf8"));
+  const versionOf = (program: string, ...flags: string[]): Promise<string> =>
+    run(program, ["version", ...flags]).then(({ stdout }) => stdout.split("\n")[0] ?? "", messageOf);
+  return [
+    ["Orrery", lab ? `${version}, in the lab` : version],
+    ["Node.js", process.version],
+    ["system", `${process.platform} ${release()} ${process.arch}`],
+    ["Pulumi CLI", await versionOf("pulumi")],
+    ...(lab ? [] : [["kubectl", await versionOf("kubectl", "--client")]]),
+    ...Object.entries(dependencies).filter(([name]) => name.includes("pulumi")),
+  ]
+    .map((line) => line.join(": "))
+    .join("\n");
+}

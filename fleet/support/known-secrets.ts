@@ -1,0 +1,70 @@
+/** Lists the secrets of a site, so that a support bundle can be searched for each of them. */
+import { readFileSync, statSync } from "node:fs";
+import { parseAllDocuments } from "yaml";
+import { isObject } from "../../config/is-object.ts";
+import { leavesOf } from "../../config/leaves.ts";
+import { isSecret } from "../../operations/import/setting-secrets.ts";
+import type { EngineStack } from "../engine/engine.ts";
+import { machineSecretsIn } from "../rotation/state-edits.ts";
+import type { DeploymentResource } from "../state/format.ts";
+import { isPlainSecret, revealed } from "../state/secrets.ts";
+
+/** Values that only look secret by their place are often words such as `true`, which all logs contain. */
+const shortestGuess = 8;
+
+export function secretsInEnvironment(env: NodeJS.ProcessEnv): string[] {
+  const values = Object.entries(env).flatMap(([name, value = ""]) =>
+    /(TOKEN|PASSWORD|PASSPHRASE|SECRET|_KEY(_ID)?)$/i.test(name) ? value : [],
+  );
+  const file = env.PULUMI_CONFIG_PASSPHRASE_FILE;
+  if (file && statSync(file, { throwIfNoEntry: false })?.isFile()) values.push(readFileSync(file, "utf8"));
+  return values.filter(({ length }) => length >= 4);
+}
+
+/** Returns the secret keys of a stack file and its environments. @throws Error if they cannot be decrypted */
+export async function secretsInConfig(stack: EngineStack): Promise<string[]> {
+  const config: Record<string, { value?: string; secret?: boolean }> = JSON.parse(
+    await stack.run(["config", "--show-secrets", "--json"]),
+  );
+  return Object.values(config).flatMap(({ secret, value = "" }) => (secret ? [value, ...secretsIn(value)] : []));
+}
+
+/**
+ * Returns the keys of a cluster, and the credentials in its deployed configurations, which can differ from those in
+ * the stack file.
+ * @param resources with secrets in plain text
+ */
+export function secretsInState(resources: DeploymentResource[]): string[] {
+  const keys = leavesOf(machineSecretsIn(resources)).flatMap(({ leaf }) => (typeof leaf === "string" ? leaf : []));
+  const encrypted = (value: unknown, key = ""): string[] => {
+    if (isPlainSecret(value)) return secretsIn({ [key]: revealed(value) });
+    if (typeof value !== "object" || value === null) return [];
+    return Object.entries(value).flatMap(([name, inner]) => encrypted(inner, name));
+  };
+  return [...keys, ...encrypted(resources)];
+}
+
+/** Returns the texts in a value that are secret by their place or form. It also looks into texts that are YAML. */
+export function secretsIn(value: unknown): string[] {
+  const kind = isObject(value) && typeof value.kind === "string" ? [value.kind] : [];
+  return leavesOf(value, kind).flatMap(({ leaf, path }) => {
+    if (typeof leaf !== "string" || leaf.length < shortestGuess) return [];
+    const documents = documentsIn(leaf);
+    if (documents.length > 0) return documents.flatMap(secretsIn);
+    const keys = path.filter((key) => typeof key === "string");
+    return /^(data|stringData)$/.test(keys.at(-2) ?? "") || isSecret(keys, leaf) ? leaf : [];
+  });
+}
+
+function documentsIn(text: string): unknown[] {
+  if (!/\n|^\{/.test(text)) return [];
+  const documents = parseAllDocuments(text, { logLevel: "silent" });
+  try {
+    return documents.some(({ errors }) => errors.length > 0)
+      ? []
+      : documents.map((each) => each.toJS()).filter(isObject);
+  } catch {
+    // A value that begins with `*` is an alias without an anchor.
+    return [];
+  }
+}

@@ -1,0 +1,68 @@
+/** Removes secrets from texts that other programs have written. */
+import { redacted } from "../../config/secret-text.ts";
+
+const mark = "[secret]";
+
+/** Shorter lines of a secret, such as `kind: Secret`, also occur in other texts. */
+const shortestPart = 16;
+
+/** Forms of secrets that Orrery does not know. */
+const forms = [
+  /-----BEGIN [A-Z0-9 ]*PRIVATE KEY-----[\s\S]*?(-----END [A-Z0-9 ]*-----|$)/g,
+  // PEM in base64, JSON web tokens, and the tokens with which nodes join.
+  /LS0tLS1CRUdJTi[\w+/=]+|\beyJ[\w-]{8,}\.[\w.-]+|\b[a-z0-9]{6}\.[a-z0-9]{16}\b/g,
+  /(?<=\b(Bearer|Basic) )[\w.~+/=-]{8,}/g,
+  /(?<=(password|passwd|passphrase|token|secret|key|signature|credential)=)(\\?"[^"\n]*"|[^\s&"]+)/gi,
+  /(?<=(password|passwd|passphrase|token|secret|(api|auth|access|private)[-_]?key)\\?": ?\\?")[^"\n]+/gi,
+];
+
+/** Returns a function that replaces these secrets, their encodings, and all text that looks like a secret. */
+export function redactor(secrets: Iterable<string>): (text: string) => string {
+  const known = new Set([...new Set(secrets)].flatMap(partsOf).flatMap(encodingsOf));
+  return (text) =>
+    forms
+      .reduce((rest, form) => rest.replace(form, mark), without(text, known))
+      .split("\n")
+      .map(redacted)
+      .join("\n");
+}
+
+/** Finds all places first, because secrets can overlap. */
+function without(text: string, known: ReadonlySet<string>): string {
+  const places: [number, number][] = [];
+  for (const secret of known) {
+    for (let at = text.indexOf(secret); at >= 0; at = text.indexOf(secret, at + 1)) {
+      places.push([at, at + secret.length]);
+    }
+  }
+  let [result, done] = ["", 0];
+  for (const [start, end] of places.sort(([a], [b]) => a - b)) {
+    if (start >= done) result += text.slice(done, start) + mark;
+    done = Math.max(done, end);
+  }
+  return result + text.slice(done);
+}
+
+/** Returns a secret, the text that it encodes, their lines, and the values that these lines assign. */
+function partsOf(secret: string): string[] {
+  const decoded = Buffer.from(secret, "base64").toString();
+  const texts = /^[ -~\r\n]{8,}$/.test(decoded) ? [secret, decoded] : [secret];
+  // The first line of a PEM block must stay, so that unknown keys are recognized.
+  const lines = texts.flatMap((text) => text.split("\n")).filter((line) => !line.includes("-----"));
+  const parts = lines.flatMap((line) => [line.trim(), line.replace(/^.*?(=|: )["']?|["']?,?\s*$/g, "")]);
+  return [...texts.map((text) => text.trim()), ...parts.filter(({ length }) => length >= shortestPart)].filter(Boolean);
+}
+
+function encodingsOf(text: string): string[] {
+  const bytes = Buffer.from(text);
+  // Inside a longer text, base64 has three alignments. The characters at both ends also depend on the neighbors.
+  const base64 = [0, 1, 2].map((shift) =>
+    Buffer.concat([Buffer.alloc(shift), bytes])
+      .toString("base64")
+      .slice(Math.ceil((shift * 4) / 3), Math.floor(((shift + bytes.length) * 4) / 3)),
+  );
+  const json = JSON.stringify(text).slice(1, -1);
+  const jsonOfGo = json.replace(/[<>&]/g, (each) => `\\u00${each.charCodeAt(0).toString(16)}`);
+  const binary = [...base64, bytes.toString("hex")].filter(({ length }) => length >= 6);
+  return [text, json, jsonOfGo, encodeURIComponent(text.toWellFormed()), ...binary];
+}

@@ -1,0 +1,19 @@
+/** Source: github.com/siderolabs/talos, v1.14.1: internal/app/machined/pkg/system/services/machined.go (`rules`). */
+import { X509Certificate } from "node:crypto";
+import { decode } from "../../talos/client-credentials.ts";
+import { TalosError } from "../../talos/errors.ts";
+
+const reads = /^(version|get (?!machineconfig|mc\b)|service \S+$|etcd (members|status)|list|dmesg|logs|containers)/;
+
+const allowed: Record<string, RegExp[]> = {
+  "os:admin": [/^/],
+  "os:operator": [reads, /^(reboot|shutdown|service|etcd snapshot|image pull)/],
+  "os:reader": [reads],
+};
+
+/** @throws TalosError if the role in a client certificate does not allow a command */
+export function requireRole(certificate: string, words: string[]): void {
+  const role = /^O=(.*)$/m.exec(new X509Certificate(decode(certificate)).subject)?.[1] ?? "";
+  if (allowed[role]?.some((commands) => commands.test(words.join(" ")))) return;
+  throw new TalosError("PermissionDenied", "not authorized");
+}

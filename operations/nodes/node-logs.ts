@@ -1,0 +1,33 @@
+/** What a node reports about itself, for a bug report. The logs of workloads are not part of it. */
+import { messageOf } from "../../facts/message.ts";
+import { withPrivateFolder } from "../../machines/tools/private-folder.ts";
+import type { RunningCluster } from "../clients/cluster-tools.ts";
+import { Talosctl } from "../clients/talosctl.ts";
+import type { GateNode } from "../health/health.ts";
+
+const lines = 500;
+const timeoutSeconds = 20;
+const services = ["machined", "controller-runtime", "cri", "kubelet"];
+
+/** Returns titles and texts. The text of a request that has failed is its error. */
+export function readNodeLogs({ talos, nodes, talosconfig }: RunningCluster): Promise<[string, string][]> {
+  return withPrivateFolder(async ({ write }) => {
+    const talosctl = new Talosctl(talos, await write("talosconfig", await talosconfig()));
+    return (await Promise.all(nodes.map((node) => logsOf(node, talosctl)))).flat();
+  });
+}
+
+async function logsOf(node: GateNode, talosctl: Talosctl): Promise<[string, string][]> {
+  const found: [string, string][] = [];
+  try {
+    found.push([`${node.name}: status`, JSON.stringify(await talosctl.anyStatus(node))]);
+  } catch (error) {
+    return [[`${node.name}: status`, messageOf(error)]];
+  }
+  const logs = (node.role === "worker" ? services : [...services, "etcd"]).map((service) => ["logs", service]);
+  for (const args of [["version"], ["dmesg"], ...logs]) {
+    const text = await talosctl.call(node, args, { timeoutSeconds }).then(({ stdout }) => stdout, messageOf);
+    found.push([`${node.name}: ${args.join(" ")}`, text.split("\n").slice(-lines).join("\n")]);
+  }
+  return found;
+}

@@ -1,0 +1,71 @@
+import assert from "node:assert/strict";
+import fc from "fast-check";
+import { parse } from "yaml";
+import { secretsIn, secretsInEnvironment } from "../../../../fleet/support/known-secrets.ts";
+import { redactor } from "../../../../fleet/support/redaction.ts";
+import { shareableText } from "../../../../fleet/support/stack-text.ts";
+
+describe("secrets in a support bundle", () => {
+  it("are removed in each encoding, wherever they begin", () => {
+    const secrets = fc.stringMatching(/^[!-~]{12,40}$/);
+    const property = fc.property(secrets, fc.stringMatching(/^[a-z]{0,5}$/), (secret, user) => {
+      const redact = redactor([secret]);
+      for (const text of [secret, encodeURIComponent(secret), JSON.stringify(secret).slice(1, -1)]) {
+        assert.equal(redact(`before ${text} after`), "before [secret] after");
+      }
+      assert.match(redact(btoa(`${user}:${secret}\n`)), /^.{0,9}\[secret\].{0,5}$/);
+    });
+    fc.assert(property, { seed: 1, numRuns: 200 });
+  });
+
+  it("are removed if they overlap, or if only a part occurs", () => {
+    assert.equal(redactor(["abcdefgh", "efghijkl"])("abcdefghijkl."), "[secret].");
+    const uuid = "5a1e2b3c-0000-4000-8000-123456789abc";
+    assert.equal(redactor([`orrery@pve!ci=${uuid}`])(`got ${uuid}`), "got [secret]");
+    assert.equal(redactor([btoa("first\nthe-second-long-line\n")])("n1: the-second-long-line"), "n1: [secret]");
+  });
+
+  it("are recognized by their form", () => {
+    for (const text of [
+      "n1: -----BEGIN ED25519 PRIVATE KEY-----\nn1: hunter2\nn1: -----END ED25519 PRIVATE KEY-----",
+      "siderolink.api=https://omni.example.net?jointoken=hunter2 pti=on",
+      '{"msg":"{\\"password\\":\\"hunter2\\"}"}',
+      "Authorization: Bearer hunter2hunter2",
+      "proxy http://me:hunter2@proxy.example.net",
+      "abcdef.hunter2hunter2hu",
+    ]) {
+      assert.doesNotMatch(redactor([])(text), /hunter2/);
+    }
+    const plain = 'service[etcd](Running): pulled etcd:v3.6.4@sha256:0123 {"member":"8e9e05c52164694d"}';
+    assert.equal(redactor([])(plain), plain);
+  });
+
+  it("are found in nested YAML and in the environment", () => {
+    const configuration = `machine:
+  network: { hostname: lunacp01-long }
+  registries: { config: { example.net: { auth: { password: first-secret } } } }
+cluster:
+  inlineManifests:
+    - contents: |
+        kind: Secret
+        stringData: { anything: second-secret }
+`;
+    assert.deepEqual(secretsIn({ configuration }), ["first-secret", "second-secret"]);
+    assert.deepEqual(secretsInEnvironment({ PROXMOX_VE_API_TOKEN: "third", HOME: "/home/me" }), ["third"]);
+  });
+
+  it("have no place in a stack file", () => {
+    const content = parse(`encryptionsalt: hunter2
+config:
+  orrery:token: { secure: hunter2 }
+  other:key: hunter2
+  orrery:cluster:
+    id: 102 # hunter2
+    machine: { patches: ["hunter2", { machine: { env: { A: hunter2 } } }] }
+    addons: { app: { values: { pin: 424242, password:hunter2 } } }
+`);
+    assert.doesNotMatch(shareableText(content, true), /hunter2|424242/);
+    assert.match(shareableText(content, true), /id: 102/);
+    assert.doesNotMatch(shareableText(content, false), /102/);
+  });
+});
