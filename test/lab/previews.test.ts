@@ -79,7 +79,7 @@ describe("previews of changes to running nodes", function () {
   for (const count of [0, 2]) {
     it(`show the reboot of a renamed bare-metal control plane next to ${count} others`, async () => {
       const named = (name: string) => ({
-        metal: [{ name, role: "controlplane", suffix: 50, installDisk: "/dev/sda", interface: "eth0" }],
+        metal: [{ name, role: "controlplane", suffix: 15, installDisk: "/dev/sda", interface: "eth0" }],
       });
       set({ controlPlanes: { count }, workers: {}, ...named("one") });
       await site.succeed("up x");
