@@ -69,6 +69,11 @@ export interface Addon<Settings extends z.ZodType = z.ZodType> {
   name: string;
   /** One sentence without full stop. */
   description: string;
+  /**
+   * How far it has been tested: it has run as `pods`, its main program has run as a `process` outside a pod, or only its
+   * `objects` were checked, which marks it as experimental. Required in Orrery's own catalogue. @default unknown
+   */
+  tested?: "pods" | "process" | "objects";
   /** References for the facts in the entry, with versions. */
   sources: readonly string[];
   /**

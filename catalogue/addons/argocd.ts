@@ -63,6 +63,7 @@ const namespace = "argocd";
 
 export default defineAddon({
   description: "continuous delivery from a Git repository with Argo CD",
+  tested: "process",
   sources: [
     "https://github.com/argoproj/argo-helm, argo-cd-9.3.7 (3.2) and argo-cd-10.1.1 (3.4): charts/argo-cd/values.yaml",
     "https://argo-cd.readthedocs.io/en/release-3.4/operator-manual/tested-kubernetes-versions/: 3.2 with 1.31 to 1.34, 3.4 with 1.32 to 1.35",

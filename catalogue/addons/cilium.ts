@@ -15,6 +15,7 @@ const settings = announcementSettings.extend({
 
 export default defineAddon({
   description: "network, kube-proxy replacement, load balancer, Gateway API and Hubble",
+  tested: "pods",
   sources: [
     "https://github.com/cilium/charts, cilium-1.18.4.tgz: values.yaml, values.schema.json, templates/; github.com/cilium/cilium, v1.19.5: install/kubernetes/cilium/values.yaml",
     "https://github.com/cilium/cilium, Documentation/network/bgp-control-plane/bgp-control-plane-v2.rst, 1.18",

@@ -33,6 +33,7 @@ const namespace = "cloudflared";
 
 export default defineAddon({
   description: "Cloudflare Tunnel, which makes services available on the Internet without an open port",
+  tested: "objects",
   sources: [
     "https://github.com/cloudflare/helm-charts, cloudflare-tunnel-0.3.2 (2024.8.3): charts/cloudflare-tunnel/values.yaml, templates/; no Kubernetes version is named",
     "https://github.com/cloudflare/cloudflared, 2026.8.2: README.md: versions of the last year are supported; ingress/origin_service.go: server name",

@@ -29,6 +29,7 @@ function ipv4First(addresses: readonly string[]): string[] {
 
 export default defineAddon({
   description: "cluster DNS, replaces the one that Talos deploys",
+  tested: "pods",
   sources: [
     "https://github.com/coredns/helm, coredns-1.46.2: values.yaml, templates/service.yaml, templates/deployment.yaml",
     "https://github.com/siderolabs/talos, v1.11.5: cluster.coreDNS; internal/app/machined/pkg/controllers/k8s/internal/k8stemplates/coredns.go: its Deployment coredns and Service kube-dns, IPv4 first",

@@ -34,6 +34,7 @@ const provider = {
 export default defineAddon({
   ...externalDnsEntry(name, provider),
   description: "DNS records at Cloudflare for services and routes",
+  tested: "objects",
   sources: [
     ...externalDnsSources,
     "https://github.com/kubernetes-sigs/external-dns, v0.21.0: docs/tutorials/cloudflare.md: token with Zone Read and DNS Edit",

@@ -27,6 +27,7 @@ const provider = {
 export default defineAddon({
   ...externalDnsEntry(name, provider),
   description: "DNS records in Pi-hole for services and routes",
+  tested: "objects",
   sources: [
     ...externalDnsSources,
     "https://github.com/kubernetes-sigs/external-dns, v0.21.0: docs/tutorials/pihole.md: API version 6, no registry",

@@ -3,6 +3,7 @@ import { gatewayApiVersion, gatewayApiWarnings } from "../gateway-api-version.ts
 
 export default defineAddon({
   description: "custom resource definitions of the Gateway API, standard channel",
+  tested: "process",
   sources: [
     "https://github.com/kubernetes-sigs/gateway-api, v1.3.0, v1.4.1, v1.5.1 and v1.6.1: hack/build-install-yaml.sh, config/crd/standard/",
     "https://docs.cilium.io/en/v1.18/network/servicemesh/gateway-api/gateway-api/: Gateway API v1.3.0; v1.19: v1.4.1",

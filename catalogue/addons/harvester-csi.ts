@@ -19,6 +19,7 @@ const controllers = {
 
 export default defineAddon({
   description: "persistent volumes on the Harvester cluster that runs the nodes",
+  tested: "objects",
   sources: [
     "https://github.com/harvester/charts, release: charts/harvester-csi-driver 0.1.31: values.yaml, templates/",
   ],

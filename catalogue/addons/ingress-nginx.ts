@@ -14,6 +14,7 @@ const settings = replicaSettings.extend({
  */
 export default defineAddon({
   description: "Ingress with NGINX; retired in March 2026, see traffic.md to migrate to the Gateway API",
+  tested: "objects",
   retired: "the project was retired in March 2026 and gets no security fixes; use the Gateway API, see docs/traffic.md",
   sources: [
     "https://github.com/kubernetes/ingress-nginx, helm-chart-4.15.1: charts/ingress-nginx/values.yaml, templates/_helpers.tpl",

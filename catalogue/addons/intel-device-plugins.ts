@@ -19,6 +19,7 @@ const gpuLabel = "intel.feature.node.kubernetes.io/gpu";
 
 export default defineAddon({
   description: "makes Intel GPUs of the nodes available to pods",
+  tested: "objects",
   sources: [
     "https://github.com/intel/helm-charts, intel-device-plugins-operator-0.36.0: charts/device-plugin-operator/values.yaml, crds/, README.md: needs cert-manager",
     "https://github.com/intel/helm-charts, intel-device-plugins-gpu-0.36.0: charts/gpu-device-plugin/templates/gpu.yaml: fields of GpuDevicePlugin",

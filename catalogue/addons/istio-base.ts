@@ -4,6 +4,7 @@ import { istioEntry, istioValidation } from "../istio.ts";
 export default defineAddon({
   ...istioEntry({ name: "base", folder: "base" }),
   description: "custom resource definitions of the service mesh Istio",
+  tested: "objects",
   settings: noSettings,
   values: () => ({
     profile: "ambient",

@@ -72,6 +72,7 @@ const reportSecret = "metrics-receiver";
 
 export default defineAddon({
   description: "Prometheus, Alertmanager and Grafana, or an agent that sends metrics to another cluster",
+  tested: "objects",
   sources: [
     "https://github.com/prometheus-community/helm-charts, kube-prometheus-stack-88.5.3: charts/kube-prometheus-stack/values.yaml, templates/, charts/crds/crds/",
     "https://github.com/prometheus-community/helm-charts, kube-prometheus-stack-88.5.3: Chart.yaml: Kubernetes 1.25 and newer",

@@ -15,6 +15,7 @@ const namespaceLabel = "k8s:io.kubernetes.pod.namespace";
 
 export default defineAddon({
   description: "denies traffic of pods outside the platform's namespaces, unless a policy allows it",
+  tested: "objects",
   sources: [
     "https://github.com/cilium/cilium, v1.18.4: Documentation/security/policy/language.rst, Documentation/network/kubernetes/policy.rst: CiliumClusterwideNetworkPolicy, enableDefaultDeny, entities",
     "https://github.com/cilium/cilium, Documentation/network/servicemesh/default-deny-ingress-policy.rst: gateways",

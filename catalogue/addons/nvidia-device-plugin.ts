@@ -28,6 +28,7 @@ const gpuLabel = "nvidia.com/gpu.present";
 
 export default defineAddon({
   description: "makes NVIDIA GPUs of the nodes available to pods",
+  tested: "objects",
   sources: [
     "https://github.com/NVIDIA/k8s-device-plugin, v0.20.0: deployments/helm/nvidia-device-plugin/values.yaml, README.md: Kubernetes 1.10 and newer",
     "https://github.com/siderolabs/docs, public/talos/v1.11/configure-your-talos-cluster/hardware-and-drivers/nvidia-gpu.mdx: extensions, kernel modules, runtime class",

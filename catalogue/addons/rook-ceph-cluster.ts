@@ -53,6 +53,7 @@ const namespace = "rook-ceph";
 
 export default defineAddon({
   description: "Ceph cluster on chosen disks, with pools, storage classes and a file system",
+  tested: "objects",
   sources: [
     "https://github.com/rook/rook, v1.19.10: deploy/charts/rook-ceph-cluster/values.yaml, templates/",
     "https://github.com/rook/rook, v1.19.10: Documentation/CRDs/Cluster/ceph-cluster-crd.md: storage selection, network settings",

@@ -3,6 +3,7 @@ import { replicasOf, tolerationsOf } from "../placement.ts";
 
 export default defineAddon({
   description: "operator for Ceph storage; rook-ceph-cluster creates the cluster on the nodes' disks",
+  tested: "objects",
   sources: [
     "https://github.com/rook/rook, v1.19.10: deploy/charts/rook-ceph/values.yaml, deploy/examples/crds.yaml",
     "https://github.com/rook/rook, v1.19.10: Documentation/Getting-Started/Prerequisites/prerequisites.md: Kubernetes 1.30 to 1.35",

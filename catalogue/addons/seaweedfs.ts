@@ -37,6 +37,7 @@ const name = "seaweedfs";
 
 export default defineAddon({
   description: "object storage with the S3 API, on one volume",
+  tested: "process",
   sources: ["https://github.com/seaweedfs/seaweedfs, 4.18: `weed server -h`, `weed shell`, and a running server"],
   namespace: { name, podSecurity: "restricted" },
   movable: true,

@@ -9,6 +9,7 @@ const settings = z.strictObject({
 
 export default defineAddon({
   description: "allows nodes to fetch images from each other instead of a registry",
+  tested: "objects",
   sources: [
     "https://github.com/spegel-org/spegel, v0.7.4: charts/spegel/values.yaml, templates/daemonset.yaml",
     "https://spegel.dev/docs/getting-started/: chart in oci://ghcr.io/spegel-org/helm-charts",

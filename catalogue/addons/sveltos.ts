@@ -11,6 +11,7 @@ const settings = z.strictObject({
 
 export default defineAddon({
   description: "deploys add-ons to this cluster and its managed clusters, selected by labels",
+  tested: "process",
   sources: [
     "https://github.com/projectsveltos/helm-charts, projectsveltos 1.13.0: values.yaml, templates/, crds/",
     "https://github.com/projectsveltos/register-mgmt-cluster, main.go: SveltosCluster mgmt in the namespace mgmt",

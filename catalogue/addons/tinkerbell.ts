@@ -21,6 +21,7 @@ const artifactsFolder = "/var/lib/hookos";
 
 export default defineAddon({
   description: "installs bare-metal machines over the network, for Cluster API and your own workflows",
+  tested: "process",
   sources: [
     "https://github.com/tinkerbell/tinkerbell, v0.25.0: helm/tinkerbell/README.md, values.yaml, templates/, crd/bases/",
     "https://github.com/cilium/cilium, v1.18.4: Documentation/network/l2-announcements.rst: not with externalTrafficPolicy Local",

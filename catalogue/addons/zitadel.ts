@@ -35,6 +35,7 @@ const authority = "/database-authority";
 
 export default defineAddon({
   description: "identity provider for users and applications with OpenID Connect and SAML, with its own database",
+  tested: "objects",
   sources: [
     "https://github.com/zitadel/zitadel-charts, zitadel-9.34.0 (v4.13.0): charts/zitadel/values.yaml, templates/, Chart.yaml: Kubernetes 1.30 and newer",
     "https://github.com/zitadel/zitadel-charts, zitadel-9.34.0: examples/cloudnativepg, examples/3-referenced-secrets",

@@ -3,6 +3,7 @@ import { z } from "zod";
 import { catalogue } from "../../catalogue/addons/index.ts";
 import { clusterKey, clusterSchema, sharedKey, sharedSchema } from "../../config/index.ts";
 import { type Commented, readComments, readSettingComments } from "./comments.ts";
+import { testLevelOf } from "./test-levels.ts";
 
 /** Path of the JSON schema in the repository and in the package. */
 export const stackSchemaFile = "config/stack.schema.json";
@@ -39,7 +40,7 @@ function addCatalogue(addons: JsonSchema, root: string): void {
   const keys = (addons.additionalProperties as JsonSchema).anyOf?.find(({ properties }) => properties)?.properties;
   const place = `#/properties/config/properties/${clusterKey}/properties/addons/additionalProperties/anyOf/1/properties`;
   const common = Object.keys(keys ?? {}).filter((key) => !/^(chart|manifests|namespace|podSecurity|after)$/.test(key));
-  const entries = catalogue().map(({ name, description, settings, movable }) => {
+  const entries = catalogue().map(({ name, description, settings, movable, tested }) => {
     const source = readSettingComments(join(root, "catalogue/addons", `${name}.ts`));
     const properties = {
       ...Object.fromEntries(common.map((key) => [key, { $ref: `${place}/${key}` }])),
@@ -47,7 +48,9 @@ function addCatalogue(addons: JsonSchema, root: string): void {
       settings: described(settings, source),
     };
     const anyOf = [{ type: "boolean" }, { type: "object", properties, additionalProperties: false }];
-    return [name, { description: `The add-on ${description}.`, anyOf }];
+    const { meaning, isExperimental } = testLevelOf({ name, tested });
+    const mark = isExperimental ? `Experimental: ${meaning}. ` : "";
+    return [name, { description: `${mark}The add-on ${description}.`, anyOf }];
   });
   addons.properties = Object.fromEntries(entries);
 }

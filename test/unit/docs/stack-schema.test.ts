@@ -3,6 +3,7 @@ import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { Ajv, type ValidateFunction } from "ajv";
 import { parse } from "yaml";
+import { catalogue } from "../../../catalogue/addons/index.ts";
 import { stackSchema, stackSchemaFile } from "../../../tools/docs/stack-schema.ts";
 import { projectFolder } from "../../../tools/setup/places.js";
 
@@ -32,6 +33,16 @@ describe("JSON schema of stack files", function () {
     const addons = [{ reloader: { settings: { al: true } } }, { reloader: { delivery: "post" } }];
     for (const wrong of [{ id: 300 }, { worker: {} }, ...addons.map((each) => ({ addons: each }))]) {
       assert.equal(validate(cluster(wrong)), false, JSON.stringify(wrong));
+    }
+  });
+
+  it("marks the add-ons that have not run as experimental, like the catalogue's page", () => {
+    const { addons } = JSON.parse(read(stackSchemaFile)).properties.config.properties["orrery:cluster"].properties;
+    const rows = read("docs/add-ons.md").split("\n");
+    for (const { name, tested } of catalogue()) {
+      const row = rows.find((line) => line.includes(`](#${name})`));
+      assert.equal(addons.properties[name].description.startsWith("Experimental: "), tested === "objects", name);
+      assert.equal(row?.includes("| experimental |"), tested === "objects", name);
     }
   });
 
