@@ -1,3 +1,4 @@
+import { nthSubnet, parseRange } from "../../facts/ranges.ts";
 import type { KubernetesObject, RunningNode } from "../talos/interface.ts";
 import { timestamp } from "../world/clock.ts";
 import type { World } from "../world/world.ts";
@@ -17,7 +18,8 @@ export function nodesOf(api: ClusterApi, running: RunningNode[], networkRuns: bo
     // A kubelet registers its node when it starts, and not again if the node is deleted.
     if (node.runningSinceMs <= (state.deletedNodes[node.name] ?? -1)) continue;
     delete state.deletedNodes[node.name];
-    api.apply(registered(node));
+    const object = registered(node);
+    api.apply({ ...object, spec: { ...object.spec, podCIDRs: freePodRanges(api, running) } });
     api.world.record("node.register", node.name);
   }
   const byName = new Map(running.map((node) => [node.name, node]));
@@ -38,11 +40,27 @@ export function nodesOf(api: ClusterApi, running: RunningNode[], networkRuns: bo
       ...shown,
       ...(byTalos ? { metadata: { ...shown.metadata, annotations } } : {}),
       spec: {
+        ...(stored.spec?.podCIDRs?.length ? { podCIDRs: stored.spec.podCIDRs } : {}),
         ...(unschedulable ? { unschedulable: true } : {}),
         taints: unschedulable ? [...taints, { key: "node.kubernetes.io/unschedulable", effect: "NoSchedule" }] : taints,
       },
       status: { ...shown.status, conditions: [readyCondition(api.world, node, networkRuns)] },
     };
+  });
+}
+
+/**
+ * Returns a part of each pod range, with the default size. A node keeps them, and gets no others.
+ * Source: github.com/kubernetes/kubernetes, pkg/controller/nodeipam/ipam/range_allocator.go (`AllocateOrOccupyCIDR`).
+ */
+function freePodRanges(api: ClusterApi, running: RunningNode[]): string[] {
+  const taken = new Set(api.all("nodes").flatMap(({ spec }) => spec?.podCIDRs ?? []));
+  const { podSubnets = [] } = running.find(({ role }) => role === "controlplane") ?? {};
+  return podSubnets.map(parseRange).flatMap((range) => {
+    for (let index = 0; ; index++) {
+      const part = nthSubnet(range, range.family === "ipv4" ? 24 : 64, index);
+      if (!taken.has(part)) return part ?? [];
+    }
   });
 }
 

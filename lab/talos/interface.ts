@@ -65,6 +65,8 @@ export interface RunningNode {
   labels: Record<string, string>;
   /** Taints in the machine configuration: key to `value:effect`. */
   taints: Record<string, string>;
+  /** Pod ranges of the cluster in the machine configuration. @default unknown */
+  podSubnets?: string[];
   /** Kubernetes version of its kubelet, such as `v1.31.4`. */
   kubeletVersion: string;
   /** Talos version that it runs, such as `v1.11.5`. */

@@ -3,7 +3,8 @@ import type { MachineHardware, RunningNode } from "./interface.ts";
 export type MachinePhase = "off" | "booting" | "maintenance" | "installing" | "rebooting" | "running";
 
 /** Facts of a machine configuration. They must not include secrets, because the state file stores them. */
-export interface ConfigurationFacts extends Pick<RunningNode, "role" | "kubeletVersion" | "labels" | "taints"> {
+export interface ConfigurationFacts
+  extends Pick<RunningNode, "role" | "kubeletVersion" | "labels" | "taints" | "podSubnets"> {
   /** SHA-256 of the configuration's text, which is the name of its file. */
   hash: string;
   nodeName: string;
