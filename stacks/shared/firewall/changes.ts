@@ -73,6 +73,10 @@ export function enablingPlan(
     const refusal = `the data center has the input policy ${policy} in a disabled firewall, and enforcing it could lock you out; set \`firewall.inputPolicy\``;
     return { changes: [], refusal };
   }
+  if (!isOn(now) && found.otherPolicies.length > 0) {
+    const refusal = `enabling the firewall of the data center would also enforce its ${found.otherPolicies.join(" and ")}, which can cut the hosts off; in Datacenter > Firewall > Options, change that to ACCEPT, or check the rules and enable the firewall yourself`;
+    return { changes: [], refusal };
+  }
   const isInherited = saved?.before.policy_in === "unknown" && isSame(options, saved.own);
   // Entries would allow more than the administrator's policy does.
   const isForeign = isClosed(options) && wanted.inputPolicy !== options.policy_in && !isInherited;
@@ -88,9 +92,6 @@ export function enablingPlan(
     isClosed(now) &&
       added.length > 0 &&
       "the firewall of the data center gets entries that allow more access to the hosts",
-    !isOn(now) &&
-      found.otherPolicies.length > 0 &&
-      `enabling the firewall of the data center also enforces its ${found.otherPolicies.join(" and ")}`,
   ].filter((warning) => warning !== false);
   const changes = [...record, ...added, ...setOptions(requests, now, options), ...removals(requests, found, entries)];
   return { changes, warnings };

@@ -75,6 +75,13 @@ describe("changes of the data center's firewall", () => {
     assert.deepEqual(await deploy(enabled), []);
   });
 
+  it("do not enforce a closed output policy, unless the administrator enables the firewall", async () => {
+    const { firewall, deploy } = await dataCenterWith({ enabled: false, outputPolicy: "DROP" });
+    await assert.rejects(deploy(enabled), /would also enforce its policy_out: DROP/);
+    firewall.options = { enabled: true, outputPolicy: "DROP" };
+    await deploy(enabled);
+  });
+
   it("name the other rules that they enforce, and what cannot be read", async () => {
     const { firewall, deploy, state } = await dataCenterWith(undefined);
     const drop = { type: "in", action: "DROP", dport: "8006" };
