@@ -3,6 +3,7 @@ import { type ClusterConfig, either, type Problem, pathOf, suggestion } from "..
 import { problemsOf } from "../config/issues.ts";
 import { valueAt } from "../config/schema-tree.ts";
 import type { Addon, Delivery, Values } from "./addon.ts";
+import { exampleKey } from "./backup-store.ts";
 import { labelTypos } from "./label-typos.ts";
 
 /** An enabled add-on with its configuration from the stack file. */
@@ -102,6 +103,7 @@ export function isChosen(addon: Addon, config: Pick<ClusterConfig, "addons" | "l
 function exampleFor({ example }: Addon, { path, message }: Problem): string | undefined {
   const value = valueAt(example, path.split("."));
   if (value === undefined || !["is missing", "must be keys and values"].includes(message)) return undefined;
+  if (value === exampleKey) return "create one with `age-keygen -o ~/backup-key.txt`";
   return `for example ${stringify(value, { collectionStyle: "flow", lineWidth: 0 }).trim()}`;
 }
 

@@ -7,6 +7,13 @@ export const backupAddon = "talos-backup";
 export const backupSecretKey = "backupSecretKey";
 export const storeSecretName = "backup-store";
 
+/** Public key of examples, which earlier versions of the manual showed. */
+export const exampleKey = "age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p";
+export const exampleKeyProblem = {
+  message: "is the key of an example, so you cannot decrypt the snapshots in the bucket",
+  hint: "run `age-keygen -o ~/backup-key.txt`, set the public key that it prints, then run `up` and `backup`",
+};
+
 const expectedKey = 'a public key from age-keygen, which starts with "age1"';
 
 export const backupSettings = z.strictObject({

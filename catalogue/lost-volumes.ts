@@ -3,6 +3,7 @@
  * Volumes with the reclaim policy `Retain` count like all others.
  */
 import { type ClusterConfig, either, type Problem, problemIf, suggestion } from "../config/index.ts";
+import { valueAt } from "../config/schema-tree.ts";
 import { groupOf } from "../facts/facts.ts";
 import type { Volume } from "../operations/clients/persistent-volumes.ts";
 import { type Addon, type AddonPlan, chartKinds } from "./addon.ts";
@@ -163,10 +164,11 @@ function remedyFor(removed: readonly Addon[]): string {
 
 /** Add-ons in the stack file must not be listed, because a later mistake would then delete their data. */
 export function allowDataLossProblems(
-  { allowDataLoss, downstream }: Pick<ClusterConfig, "allowDataLoss" | "downstream">,
+  config: Pick<ClusterConfig, "allowDataLoss" | "downstream">,
   enabled: readonly Addon[],
   catalogue: readonly Addon[],
 ): Problem[] {
+  const { allowDataLoss, downstream } = config;
   const known = catalogue.map((addon) => addon.name);
   const clusters = Object.keys(downstream?.clusters ?? {}).map(downstreamData);
   return allowDataLoss.flatMap((name, index): Problem[] => {
@@ -174,6 +176,10 @@ export function allowDataLossProblems(
     if (clusters.includes(name)) {
       const message = "is a downstream cluster of this cluster, which must not be deleted";
       return [{ ...at, message, hint: "remove it from the list, or remove the cluster below downstream.clusters" }];
+    }
+    if (name === "network.router" || name === "downstream.network.router") {
+      const message = "is still set, so its configuration must not be deleted";
+      return problemIf(valueAt(config, name.split(".")), { ...at, message, hint: "remove it from the list" });
     }
     if (name.startsWith(downstreamData(""))) return [];
     if (!known.includes(name)) {

@@ -7,7 +7,7 @@ import type { Addon } from "./addon.ts";
 export type OwnConfig = Pick<ClusterConfig, "addons" | "provided" | "delivery">;
 
 /** Charts of network plugins. */
-const knownCharts = ["antrea", "cilium", "flannel", "kube-ovn", "tigera-operator"];
+export const knownCharts = ["antrea", "cilium", "flannel", "kube-ovn", "tigera-operator"];
 
 /**
  * Returns the own add-on that provides the network. If `provided` contains cni, a known chart needs no mark, unless the stack

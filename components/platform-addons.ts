@@ -7,6 +7,7 @@ import type { AddonPlan, Chart, ExpectedSecret, KubernetesObject } from "../cata
 import { archivePath } from "../catalogue/charts/archive.ts";
 import { type DeliveryHooks, type DeliveryHooksArgs, deliveryHooks } from "../catalogue/delivery/delivery-hooks.ts";
 import { type EngineObjects, engineObjectsOf } from "../catalogue/delivery/engine-objects.ts";
+import { objectResourceName } from "../catalogue/delivery/object-names.ts";
 import { namespacesOf } from "../catalogue/namespaces.ts";
 import { valueAt } from "../config/schema-tree.ts";
 import { annotated } from "../facts/annotated.ts";
@@ -229,11 +230,11 @@ export class PlatformAddons extends pulumi.ComponentResource {
   private createObject(addon: AddonPlan, object: KubernetesObject, dependsOn: pulumi.Resource[]): KubernetesResource {
     const { kind, metadata } = object;
     const { name, namespace = addon.namespace.name } = metadata;
-    const place = namespace === addon.namespace.name ? name : `${namespace}-${name}`;
-    const made = new KubernetesResource(`${this.name}-${addon.name}-${kind.toLowerCase()}-${place}`, object, {
+    const resource = objectResourceName(this.name, addon, object);
+    const made = new KubernetesResource(resource, object, {
       ...this.opts,
-      hooks: kind === "Namespace" ? this.hooks.namespaces : this.hooks.objects,
-      dependsOn: place === name ? dependsOn : [...dependsOn, ...this.inNamespace(namespace)],
+      hooks: kind === "Namespace" ? this.hooks.namespaces : this.hooks.objects(resource),
+      dependsOn: namespace === addon.namespace.name ? dependsOn : [...dependsOn, ...this.inNamespace(namespace)],
     });
     // Later objects of the add-on can be in this namespace.
     if (kind === "Namespace") this.namespaces.set(name, made);

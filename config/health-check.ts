@@ -19,10 +19,7 @@ export const healthCheck = z.strictObject({
   /** Label selector, as for `kubectl get --selector`: `app=shop,tier!=cache`. @default all objects */
   selector: z.string().min(1).optional(),
   /** Condition in `status.conditions` that must be `True`. @default `Ready`, unless `fields` is set */
-  condition: z
-    .string()
-    .regex(/^[^=\s]+$/, "only the type of a condition, such as Available")
-    .optional(),
+  condition: z.string().min(1).optional(),
   /** Required values of fields by their paths, or lists of allowed values: `{ status.readyReplicas: 3 }`. @default none */
   fields: z
     .record(

@@ -111,7 +111,7 @@ const hostSchema = z.strictObject({
   addresses: z.array(ipAddress).default([]),
   /** Memory for the VMs of all clusters together, in MiB. @default not checked */
   memoryMiB: z.number().int().min(1024).optional(),
-  /** CPU threads of the host. The program warns about VMs with more cores. @default not checked */
+  /** CPU threads of the host. The program refuses to give a VM more cores. @default not checked */
   threads: z.number().int().positive().optional(),
 });
 

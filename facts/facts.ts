@@ -338,7 +338,7 @@ export interface Deployed {
   /** Downstream clusters that Pulumi applies, by name. @default none */
   downstream?: ReadonlyMap<string, DeployedDownstream>;
   /** Defaults that the downstream clusters on Proxmox VE were created without, with any delivery. @default none */
-  downstreamAccess?: { withoutPool?: boolean; unverified?: boolean };
+  downstreamAccess?: { withoutPool?: boolean; unverified?: boolean; hasMachineNames?: boolean };
   /** Versions and schematic of the upgrade that the last `up` has started and not finished. @default none */
   upgradingTo?: Versions & { schematic?: string };
   /** Whether the nodes depend on Cilium in the state, and not Cilium on the nodes. @default false */
@@ -359,6 +359,8 @@ export interface Deployed {
   upgradeTimes?: UpgradeTimes;
   /** Returns the chart of a deployed add-on. A function, because its values can contain secrets. @default unknown */
   chartOf?: (addon: string) => { delivery: string; values?: Record<string, unknown> } | undefined;
+  /** Returns all resources of the state. A function, because their outputs contain secrets. @default unknown */
+  resources?: () => readonly { urn: string; name: string; type: string; outputs: Record<string, unknown> }[];
   /** Returns the namespace of a deployed add-on with a chart. */
   namespaceOf?: (addon: string) => string | undefined;
   /** Returns the administrator's access to Talos. A function, so that the secret cannot appear in outputs or logs. */

@@ -2,6 +2,7 @@ import { type ClusterFacts, defineAddon, type KubernetesObject, type Values } fr
 import {
   type BackupSettings,
   backupSettings,
+  exampleKey,
   maxAgeHours,
   backupAddon as name,
   snapshotPrefix,
@@ -25,7 +26,7 @@ export default defineAddon({
     endpoint: "https://s3.example.net",
     bucket: "backups",
     accessKeyId: "orrery",
-    publicKey: "age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p",
+    publicKey: exampleKey,
   },
   check: (_, { databases }) => {
     if (!databases || (databases.restoreFrom ?? 0) < databases.generation) return [];

@@ -38,6 +38,7 @@ import { keepHook } from "./deletion-hook.ts";
 import { fluxNamespaceName } from "./flux.ts";
 import { waitForDefinition } from "./late-definitions.ts";
 import { gitHooks } from "./left-in-git.ts";
+import { keepNetworkHook, networkResources } from "./network-hook.ts";
 import { releaseIn } from "./release-inputs.ts";
 import { fixedClaimsHook, quorumHook } from "./stateful-sets.ts";
 import { removeChangedClasses, usedPoolsHook } from "./storage-classes.ts";
@@ -50,10 +51,9 @@ const keepsRecords: readonly Delivery[] = ["flux", "sveltos"];
  * Hooks for an add-on's resources: by delivery for its chart, and by type for all others; `values` is for the ConfigMap
  * with the values of a ClusterProfile.
  */
-export type DeliveryHooks = Record<
-  Delivery | "namespaces" | "objects" | "secrets" | "values",
-  pulumi.ResourceHookBinding
->;
+export type DeliveryHooks = Record<Delivery | "namespaces" | "secrets" | "values", pulumi.ResourceHookBinding> & {
+  objects: (resource: string) => pulumi.ResourceHookBinding;
+};
 
 export interface DeliveryHooksArgs {
   facts: ClusterFacts;
@@ -62,6 +62,8 @@ export interface DeliveryHooksArgs {
   kubeconfig: pulumi.Output<string>;
   /** Names of removed add-ons whose volumes can be deleted. */
   allowDataLoss: readonly string[];
+  /** Allows replacing the objects of an own network plugin. @default false */
+  allowNetworkPluginChange?: boolean;
   deployed: DeployedStack;
   /** Returns the namespace in which an add-on is deployed. @default that of the catalogue */
   namespaceOf?: (addon: string) => string | undefined;
@@ -202,6 +204,9 @@ export function deliveryHooks(name: string, args: DeliveryHooksArgs): DeliveryHo
     return `cannot replace the ${object}: Pulumi would delete the old one after the update, together with everything that belongs to it; ${ifLost}`;
   });
 
+  const network = networkResources(name, args.allowNetworkPluginChange ? [] : addons);
+  const keepNetwork = keepNetworkHook(`${name}-keep-network`, network, deployed);
+
   return {
     direct: {
       beforeCreate: [git.bring, live.inside, takeOver],
@@ -222,7 +227,10 @@ export function deliveryHooks(name: string, args: DeliveryHooksArgs): DeliveryHo
       beforeDelete: [keep, git.remove, leaveFlux],
     },
     namespaces: { beforeCreate: [whole, live.namespace], beforeDelete: [keep, git.remove] },
-    objects: { beforeCreate: [live.inside, defined], beforeDelete: [keep, git.remove] },
+    objects: (resource) => {
+      const first = network.has(resource) ? [keepNetwork] : [];
+      return { beforeCreate: [...first, live.inside, defined], beforeDelete: [...first, keep, git.remove] };
+    },
     secrets: {
       beforeCreate: [live.inside, fixedSecrets],
       beforeUpdate: [fixedSecrets],

@@ -24,7 +24,10 @@ export interface Inputs {
 export function replacedMachines(before: Inputs, after: Inputs, tenants: readonly KubernetesObject[]): string[] {
   // All objects of a cluster are in a namespace with its name.
   const own = sentence(before.metadata?.namespace, replacedBy(before, after));
-  return [own ?? [], newMachinesOfTenants(before, after, tenants)].flat();
+  return [
+    own ?? [],
+    replacedOfTenants(before, after, tenants).flatMap((each) => sentence(each.name, each) ?? []),
+  ].flat();
 }
 
 function sentence(cluster: string | undefined, { controlPlanes, workers, upgrade }: Machines): string | undefined {
@@ -34,10 +37,14 @@ function sentence(cluster: string | undefined, { controlPlanes, workers, upgrade
   return `the cluster ${cluster} replaces machines, one at a time: ${parts.join(", ")}${reason}`;
 }
 
-function newMachinesOfTenants(before: Inputs, after: Inputs, tenants: readonly KubernetesObject[]): string[] {
+export function replacedOfTenants(
+  before: Inputs,
+  after: Inputs,
+  tenants: readonly KubernetesObject[],
+): (Machines & { name: string })[] {
   if (before.kind !== "Composition") return [];
   const [old, next] = [templateOf(before), templateOf(after)];
-  return tenants.flatMap(({ metadata, spec }) => {
+  return tenants.map(({ metadata, spec }) => {
     const { infrastructure, release, id } = spec as { infrastructure: string; release: string; id: number };
     const section = (name: string) => old.sections.get(`${infrastructure} ${name}`);
     const differs = (name: string) =>
@@ -49,13 +56,12 @@ function newMachinesOfTenants(before: Inputs, after: Inputs, tenants: readonly K
     const planes = all || moved("vip") || differs("controlPlane") || differs("taloscontrolplane");
     const workers = all || ["worker", "bootstrap", "machinedeployment"].some(differs);
     const machines = machinesOf(spec as Record<string, unknown>);
-    return (
-      sentence(metadata.name, {
-        ...(planes ? { controlPlanes: machines.controlPlanes } : {}),
-        ...(workers ? { workers: machines.workers } : {}),
-        ...upgradeOf("Kubernetes", valueAt(was, ["kubernetes"]), valueAt(is, ["kubernetes"])),
-      }) ?? []
-    );
+    return {
+      name: metadata.name,
+      ...(planes ? { controlPlanes: machines.controlPlanes } : {}),
+      ...(workers ? { workers: machines.workers } : {}),
+      ...upgradeOf("Kubernetes", valueAt(was, ["kubernetes"]), valueAt(is, ["kubernetes"])),
+    };
   });
 }
 
@@ -95,7 +101,7 @@ function counted(count: string | number | undefined, what: string): string[] {
   return [`${count} ${what}${count === 1 ? "" : "s"}`];
 }
 
-function replacedBy(before: Inputs, after: Inputs): Machines {
+export function replacedBy(before: Inputs, after: Inputs): Machines {
   const differ = (...path: string[]) => !isDeepStrictEqual(valueAt(before.spec, path), valueAt(after.spec, path));
   const any = (...keys: string[]) => keys.some((key) => differ(key));
   if (before.kind === "TalosControlPlane") {

@@ -1,5 +1,7 @@
 /** The commands `backup`, `restore` and `drill`, without their command lines. */
 import { resolve } from "node:path";
+import { exampleKey, exampleKeyProblem } from "../../catalogue/backup-store.ts";
+import { describe } from "../../config/problems.ts";
 import { type PrivateFolder, withPrivateFolder } from "../../machines/tools/private-folder.ts";
 import { Backup } from "../../operations/backup/backup.ts";
 import { countObjects, type DrillResult } from "../../operations/backup/drill.ts";
@@ -33,7 +35,12 @@ export interface Drilled extends DrillResult {
 
 export async function backUp(cluster: string, request: ProjectRequest, terminal: Terminal) {
   for (const warning of keyFileWarnings(projectFolder(request))) terminal.log(`warning: ${warning}`);
-  const run = (found: StoredCluster) => new Backup(found).run();
+  const run = (found: StoredCluster) => {
+    if (found.store?.access.publicKey === exampleKey) {
+      terminal.log(`warning: ${describe({ path: "publicKey", ...exampleKeyProblem })}`);
+    }
+    return new Backup(found).run();
+  };
   const snapshot = await withStoredCluster(cluster, { ...request, action: "backup" }, terminal, run);
   return { cluster, snapshot: snapshot ?? notDeployed(cluster) };
 }

@@ -185,7 +185,7 @@ export function filesToKeep(leaving: Files, downstream: Downstream | undefined, 
 /** Objects by the text of their file, because most files do not change, and several checks read each one. */
 const parsed = new Map<string, readonly KubernetesObject[]>();
 
-function objectsIn(text: string): readonly KubernetesObject[] {
+export function objectsIn(text: string): readonly KubernetesObject[] {
   const known = parsed.get(text);
   if (known) return known;
   const objects = parseAllDocuments(text)

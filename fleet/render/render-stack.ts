@@ -8,6 +8,7 @@ import { renderedAccess } from "../../machines/proxmox/cluster-api-access.ts";
 import { planCluster } from "../../stacks/plan/plan.ts";
 import type { RenderRequest } from "../command-line/arguments.ts";
 import { repositoryPart } from "./git-repository.ts";
+import { rejectHarmfulCommit } from "./harmful-commits.ts";
 import {
   filesToKeep,
   rejectLosses,
@@ -62,6 +63,7 @@ export function renderStack({ stack, to, takenBack = false }: RenderRequest, pro
   rejectMovedAddons(again, addons);
   rejectVersions(again, part.files);
   rejectLostDigests(again, part.files);
+  rejectHarmfulCommit(stack, { config, addons, downstream }, { ...before, ...manifestsOf(again, part) }, part.files);
   const kept = filesToKeep(before, downstream, takenBack);
   const written = writePart(folder, { ...part, files: { ...part.files, ...kept } });
   const rendered = addons.filter(({ delivery }) => delivery !== "direct");

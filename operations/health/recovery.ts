@@ -110,8 +110,10 @@ async function ownReasons(check: HealthCheck, path: string, kubectl: Kubectl): P
       if (value !== undefined && allowed.includes(String(value))) return [];
       return [`has ${field} ${JSON.stringify(value) ?? "unset"} instead of ${allowed.join(" or ")}`];
     });
-    const seen = object.status?.conditions?.find(({ type }) => type === condition);
-    if (condition !== undefined && seen?.status !== "True") {
+    // Stack files of deployed clusters can have the form of `kubectl wait`.
+    const [wanted, status = "True"] = condition?.split("=") ?? [];
+    const seen = object.status?.conditions?.find(({ type }) => type === wanted);
+    if (condition !== undefined && seen?.status?.toLowerCase() !== status.toLowerCase()) {
       problems.push(
         seen ? `is not ${condition}${seen.message ? `: ${seen.message}` : ""}` : `has no condition ${condition}`,
       );

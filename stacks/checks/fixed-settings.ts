@@ -185,8 +185,12 @@ export function removedClusterProblems({ urns }: Deployed, config: ClusterConfig
     }));
 }
 
-/** Warns if running machines can lose their gateway. Another router can have taken over, so this is allowed. */
-export function removedRouterWarnings({ urns }: Deployed, { network, downstream }: ClusterConfig, name: string) {
+/** Refuses to take the gateway from running machines, unless the stack file confirms that another router has taken over. */
+export function removedRouterProblems(
+  { urns }: Deployed,
+  { network, downstream, allowDataLoss }: ClusterConfig,
+  name: string,
+): Problem[] {
   const isDeployed = (router: string) =>
     urns.some((urn) => fullTypeOf(urn) === types.remoteCommand && nameOf(urn) === `${name}-${router}`);
   const hasDownstream = Object.keys(downstream?.clusters ?? {}).length > 0;
@@ -196,9 +200,13 @@ export function removedRouterWarnings({ urns }: Deployed, { network, downstream 
       ? ["downstream.network.router"]
       : []),
   ];
-  return removed.map(
-    (path) =>
-      `${path} was removed, so \`up\` deletes its configuration from the router; running machines lose their connections unless another router has taken over`,
+  return removed.flatMap((path) =>
+    problemIf(!allowDataLoss.includes(path), {
+      path,
+      message:
+        "was removed, so `up` would delete its configuration from the router, and running machines would lose their connections",
+      hint: `add it again, or set \`allowDataLoss: [${path}]\` if another router has taken over`,
+    }),
   );
 }
 

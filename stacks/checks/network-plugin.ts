@@ -1,10 +1,17 @@
 /** Keeps the network plugin of a running cluster. Pure functions. */
+
+import type { AddonPlan, KubernetesObject } from "../../catalogue/addon.ts";
+import { objectResourceName } from "../../catalogue/delivery/object-names.ts";
+import { isNetworkObject, isPlannedChart, networkCharts } from "../../catalogue/network-installers.ts";
 import { type ClusterConfig, type Problem, problemIf } from "../../config/index.ts";
 import { hasOtherCni, ownNetworkPlugin } from "../../config/network-plugin.ts";
 import type { Deployed, NodePlan } from "../../facts/facts.ts";
+import { types } from "../../facts/resource-types.ts";
+import { isPartOf } from "../../facts/urn.ts";
 import { withOlderKeys } from "../../machines/config/forms/fold.ts";
 import { settingAt, stackPatches } from "../../machines/config/stack-patches.ts";
 
+const isRunning = "is the network plugin of the running cluster, whose pods would lose their network without it";
 const changeHint = "to change the plugin, set allowNetworkPluginChange: true";
 const handOverPatch = "{ cluster: { network: { cni: { name: none } }, proxy: { disabled: true } } }";
 
@@ -16,8 +23,13 @@ export function networkPluginProblems(deployed: Deployed, config: ClusterConfig,
   if (config.allowNetworkPluginChange || !deployed.isBootstrapped) return [];
   const own = ownNetworkPlugin(config);
   if (deployed.cniAddon !== undefined && deployed.cniAddon !== own) {
-    const message = "is the network plugin of the running cluster, whose pods would lose their network without it";
-    return [{ path: `addons.${deployed.cniAddon}`, message, hint: `restore it with provides: [cni]; ${changeHint}` }];
+    return [
+      {
+        path: `addons.${deployed.cniAddon}`,
+        message: isRunning,
+        hint: `restore it with provides: [cni]; ${changeHint}`,
+      },
+    ];
   }
   if (own !== undefined) {
     return problemIf(hasCilium(deployed), {
@@ -41,6 +53,59 @@ export function networkPluginProblems(deployed: Deployed, config: ClusterConfig,
     message: "would make Talos start its own network plugin or kube-proxy, although the cluster runs Cilium",
     hint: `to hand Cilium over to another tool, add ${handOverPatch} to machine.patches; ${changeHint}`,
   });
+}
+
+/** Returns the charts and workloads of an own network plugin that the run would delete. */
+export function uninstalledPluginProblems(
+  deployed: Deployed,
+  config: ClusterConfig,
+  addons: readonly AddonPlan[],
+): Problem[] {
+  const {
+    cniAddon,
+    clusterNames: [cluster = ""],
+  } = deployed;
+  const isReported = cniAddon !== undefined && cniAddon !== ownNetworkPlugin(config);
+  if (isReported || config.allowNetworkPluginChange || hasCilium(deployed)) return [];
+  const platform = (deployed.resources?.() ?? []).filter(({ urn }) => isPartOf(urn, types.platformAddons));
+  const planned = new Map(
+    addons.flatMap((addon) =>
+      addon.objects.map((object) => [objectResourceName(cluster, addon, object), object] as const),
+    ),
+  );
+  const objects = platform.flatMap(({ name, outputs }) => {
+    const { kind, metadata } = outputs as Partial<KubernetesObject>;
+    if (!isNetworkObject(outputs, name.startsWith(`${cluster}-${cniAddon}-${kind?.toLowerCase()}-`))) return [];
+    const next = planned.get(name)?.metadata;
+    return problemIf(!next || (metadata?.namespace && metadata.namespace !== next.namespace), {
+      path: "addons",
+      message: `the ${kind} ${[metadata?.namespace, metadata?.name].filter(Boolean).join("/")} ${isRunning}`,
+      hint: `restore its manifest, and the name and namespace of its add-on; ${changeHint}`,
+    });
+  });
+  return [
+    ...uninstalledChartProblems(
+      platform.map(({ outputs }) => outputs),
+      addons,
+      cniAddon,
+    ),
+    ...objects,
+  ];
+}
+
+/** @param before outputs in the state, or the objects in Git */
+export function uninstalledChartProblems(
+  before: readonly object[],
+  addons: readonly AddonPlan[],
+  marked?: string,
+): Problem[] {
+  return networkCharts(before, marked)
+    .filter((chart) => !isPlannedChart(chart, addons))
+    .map(({ addon, chart, namespace }) => ({
+      path: `addons.${addon}`,
+      message: isRunning,
+      hint: `keep it enabled with this name, the chart ${chart} and the namespace ${namespace}; ${changeHint}`,
+    }));
 }
 
 export function networkPluginWarnings(deployed: Deployed, config: ClusterConfig): string[] {

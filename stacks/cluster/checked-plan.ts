@@ -7,6 +7,7 @@ import type { UnfinishedVm } from "../../machines/proxmox/leftovers.ts";
 import { exposedWarnings } from "../../operations/backup/exposed-snapshots.ts";
 import { rejectUnlessDestroyed } from "../../operations/guards/rejection.ts";
 import { withRunningVersions } from "../../operations/nodes/deployed-nodes.ts";
+import { checkLiveHazards } from "../checks/live-hazards.ts";
 import { refuseOutdatedState } from "../checks/outdated-state.ts";
 import { checkRunningNodes } from "../checks/running-nodes.ts";
 import { holdRelease } from "../checks/staging.ts";
@@ -68,6 +69,8 @@ export async function checkedPlan(
   const unplaced = destroying || args.importing ? undefined : newVmProblem(plan.facts.nodes, deployed);
   if (unplaced) await rejectUnlessDestroyed(`${stack}-hosts`, unplaced);
   if (!destroying) {
+    const hazards = args.importing ? [] : await checkLiveHazards(stack, plan, deployed, isPreview);
+    for (const warning of hazards) pulumi.log.warn(warning);
     const start = isPreview ? undefined : (vm: UnfinishedVm) => leftovers.start(vm);
     leftovers.vms = await checkRunningNodes(stack, plan, deployed, guests, start);
     const found = { published, guests, deployed, unfinished: leftovers.vms, heldBecause: held?.reason };

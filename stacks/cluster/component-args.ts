@@ -101,6 +101,7 @@ export function platformArgs(plan: CheckedPlan, talos: TalosCluster): PlatformAd
     kubeconfig: talos.kubeconfig,
     secrets,
     allowDataLoss: config.allowDataLoss,
+    allowNetworkPluginChange: config.allowNetworkPluginChange,
     deployed: deployedStack,
     namespaceOf: plan.deployed.namespaceOf,
     ciliumObjects: plan.deployed.ciliumObjects,

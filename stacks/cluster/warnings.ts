@@ -1,13 +1,13 @@
+import { describe } from "../../config/problems.ts";
 import type { Deployed, SharedFacts } from "../../facts/facts.ts";
 import { ignoredDomainWarnings } from "../../machines/nodes/node-names.ts";
 import type { UnfinishedVm } from "../../machines/proxmox/leftovers.ts";
 import { addressChangeWarnings } from "../checks/address-changes.ts";
-import { removedRouterWarnings, schedulingWarnings } from "../checks/fixed-settings.ts";
+import { schedulingWarnings } from "../checks/fixed-settings.ts";
 import { networkPluginWarnings } from "../checks/network-plugin.ts";
 import { postponedWarnings } from "../checks/unavailable-hosts.ts";
 import { addonWarnings, releaseWarnings } from "../checks/version-changes.ts";
 import { type Guest, lostVmWarnings, movedVmWarnings, templateWarnings } from "../checks/vm-id-conflicts.ts";
-import { threadWarnings } from "../plan/host-capacity.ts";
 import { networkWarnings } from "../plan/network/warnings.ts";
 import type { ClusterPlan } from "../plan/plan.ts";
 
@@ -25,7 +25,7 @@ export function clusterWarnings(stack: string, plan: ClusterPlan, found: Found):
   const { facts, addons, downstream, config, shared } = plan;
   const { published, guests, deployed, unfinished, heldBecause } = found;
   return [
-    ...threadWarnings(facts.nodes, shared),
+    ...(plan.tolerated ?? []).map(describe),
     ...(heldBecause ? [heldBecause] : releaseWarnings(config, shared, published)),
     ...networkWarnings(config, facts.nodes),
     ...ignoredDomainWarnings(config, facts.nodes),
@@ -37,7 +37,6 @@ export function clusterWarnings(stack: string, plan: ClusterPlan, found: Found):
     ...movedVmWarnings(facts.nodes, guests, deployed, stack),
     ...postponedWarnings(facts.nodes, deployed, stack),
     ...addressChangeWarnings(deployed, facts),
-    ...removedRouterWarnings(deployed, config, facts.name),
     ...schedulingWarnings(deployed, config, facts.nodes),
     ...networkPluginWarnings(deployed, config),
     ...templateWarnings(downstream?.templates ?? [], guests, deployed),

@@ -1,6 +1,6 @@
 /** Checks whether the hosts have enough capacity for the VMs of all stack files. Pure functions. */
 
-import { type Problem, pathOf, problemIf, type SharedConfig, sharedKey, stackFileName } from "../../config/index.ts";
+import { type Problem, pathOf, problemIf, sharedKey, stackFileName } from "../../config/index.ts";
 import type { NodePlan } from "../../facts/facts.ts";
 import { placeNode } from "../../machines/nodes/node-placement.ts";
 import { planNodes } from "../../machines/nodes/node-plan.ts";
@@ -32,16 +32,6 @@ export function memoryProblems(stack: string, site: Site, nodes: readonly NodePl
       allowed: `${total} or more`,
       hint: "or move nodes to other hosts (workers.<pool>.hosts, overrides.<node>.host), or give them less memory",
     });
-  });
-}
-
-/** Returns warnings for VMs that have more cores than their host has threads, if that number is configured. */
-export function threadWarnings(nodes: NodePlan[], shared: SharedConfig): string[] {
-  return nodes.flatMap(({ name, vm }) => {
-    if (!vm) return [];
-    const { threads } = shared.proxmox.hosts[vm.host] ?? {};
-    if (threads === undefined || vm.cores <= threads) return [];
-    return [`${name} has ${vm.cores} cores, and its host ${vm.host} has ${threads} threads`];
   });
 }
 

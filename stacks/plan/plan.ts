@@ -25,10 +25,12 @@ import { repeatedSettings } from "../../machines/config/repeated-settings.ts";
 import { keptIssuer } from "../../machines/config/token-issuer.ts";
 import { planNodes } from "../../machines/nodes/node-plan.ts";
 import { addressChangeProblems } from "../checks/address-changes.ts";
+import { downstreamMachineProblems } from "../checks/downstream-machines.ts";
 import { fixedDiskProblems, takenDiskProblems } from "../checks/fixed-disks.ts";
-import { fixedSettingProblems, removedClusterProblems } from "../checks/fixed-settings.ts";
+import { fixedSettingProblems, removedClusterProblems, removedRouterProblems } from "../checks/fixed-settings.ts";
+import { hazardsOf, splitHazards } from "../checks/hazards.ts";
 import { importedDeviceProblems } from "../checks/imported-devices.ts";
-import { networkPluginProblems } from "../checks/network-plugin.ts";
+import { networkPluginProblems, uninstalledPluginProblems } from "../checks/network-plugin.ts";
 import { interfaceProblems, replacementProblems, versionProblems } from "../checks/version-changes.ts";
 import { type Guest, takenVmProblems } from "../checks/vm-id-conflicts.ts";
 import { addonStorageProblems } from "./addon-storages.ts";
@@ -58,6 +60,8 @@ export interface ClusterPlan {
   imageWarnings?: string[];
   /** Warnings about names that cannot be resolved. For a cluster that is known to be new, they are problems. @default none */
   nameWarnings?: string[];
+  /** Harmful settings that the cluster already has, or whose state is unknown. @default none */
+  tolerated?: Problem[];
 }
 
 /** Facts that a plan is compared with, in addition to the stack files. Missing ones are not compared. */
@@ -178,7 +182,6 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
       : []),
     ...addresses.problems,
     ...routerProblems(config, site.shared, addresses.plan),
-    ...routerAsnProblems(stack, site),
     ...collisionProblems(stack, { ...site, guests, ...(keepsItsId ? { deployedStacks: [stack] } : {}) }),
     ...addonStorageProblems(config, site.shared, deployed),
     ...nodeProblems,
@@ -187,6 +190,7 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
     ...(deployed ? takenDiskProblems(stack, deployed, config, nodes) : []),
     ...(deployed ? importedDeviceProblems(stack, deployed, config, nodes) : []),
     ...(deployed ? removedClusterProblems(deployed, config) : []),
+    ...(deployed ? removedRouterProblems(deployed, config, addresses.plan.clusterName) : []),
     ...(deployed ? networkPluginProblems(deployed, config, nodes) : []),
     // If another stack has the same ID, all VM IDs conflict too.
     ...(hasOwnId && guests ? takenVmProblems(nodes, config, addresses.plan.clusterName, guests, deployed) : []),
@@ -225,6 +229,8 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
   const { addons: planned, problems: addonProblems } = planAddons(config, facts, undefined, target);
   problems.push(...addonProblems, ...referenceProblems(config, planned));
   if (deployed) problems.push(...dataProblems(deployed, planned));
+  // The plan lacks invalid add-ons.
+  if (deployed && addonProblems.length === 0) problems.push(...uninstalledPluginProblems(deployed, config, planned));
   const context = { facts, config, shared, requirements: machineRequirements(planned), deployed };
   // Add-ons can load the kernel modules that extensions need.
   const images = planNodeImages(context, deployed);
@@ -265,7 +271,12 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
   const isNew = deployed?.nodes.size === 0 && !config.kept;
   if (isNew) problems.push(...unresolved);
   const names = isNew || unresolved.length === 0 ? {} : { nameWarnings: unresolved.map(describe) };
-  return { plan: { ...plan, ...names }, problems: locate(problems, file, clusterKey) };
+  const { refused, tolerated } = splitHazards(hazardsOf(plan, deployed, routerAsnProblems(stack, site)));
+  problems.push(...refused, ...(deployed ? downstreamMachineProblems(deployed, plan) : []));
+  return {
+    plan: { ...plan, ...names, ...(tolerated.length > 0 ? { tolerated } : {}) },
+    problems: locate(problems, file, clusterKey),
+  };
 }
 
 /**

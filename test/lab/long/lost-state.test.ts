@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import talosBackup from "../../../catalogue/addons/talos-backup.ts";
 import type { FaultRule } from "../../../lab/world/faults.ts";
+import { ownBackupSettings } from "../../support/backup-settings.ts";
 import { changesOf, events, importOf } from "../support/import.ts";
 import { hooksEnded, keepCheckpoints } from "../support/kill-engine.ts";
 import { TestSite } from "../support/site.ts";
@@ -28,7 +28,7 @@ describe("import of a cluster whose state is lost", () => {
       const addons = {
         minio: true,
         openebs: { settings: { defaultClass: true } },
-        "talos-backup": { settings: talosBackup.example },
+        "talos-backup": { settings: ownBackupSettings },
       };
       Object.assign(config, {
         network: { mode: "sdn" },

@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { hostname } from "node:os";
 import { join } from "node:path";
-import talosBackup from "../../../catalogue/addons/talos-backup.ts";
 import { runCli } from "../../../fleet/engine/cli.ts";
 import type { FaultRule } from "../../../lab/world/faults.ts";
 import { credentialsIn } from "../../../operations/rotation/certificates.ts";
+import { ownBackupSettings } from "../../support/backup-settings.ts";
 import { runCommand } from "../support/certificates.ts";
 import { changesOf, importOf } from "../support/import.ts";
 import { credentialsOf, errorsOf, rotateLuna } from "../support/rotation.ts";
@@ -146,7 +146,7 @@ describe("rotation with three control planes", () => {
 });
 
 describe("rotation with one control plane", () => {
-  const addons = { cilium: true, "talos-backup": { settings: talosBackup.example } };
+  const addons = { cilium: true, "talos-backup": { settings: ownBackupSettings } };
   const site = deployed({ controlPlanes: { count: 1 }, addons });
   const addresses = ["fd00:102::11", "fd00:102::21"];
 

@@ -94,5 +94,22 @@ for (const { commit, deleted, edit } of releases) {
       const stacks = await site.succeed("preview sol");
       assert.deepEqual(namesOf(stacks, "create", "update", "replace", "delete"), []);
     });
+
+    if (commit !== "009051c7") return;
+    it("get no downstream control planes with the old names", async () => {
+      site.edit("sol", ({ downstream }) =>
+        Object.assign((downstream as { clusters: { media: object } }).clusters.media, { controlPlanes: 3 }),
+      );
+      await assert.rejects(
+        site.succeed("up sol --only"),
+        /media: would get a new control plane without the name of its VM/,
+      );
+      assert.deepEqual(interrupted(), []);
+      site.edit("sol", ({ downstream }) =>
+        Object.assign((downstream as { proxmox: object }).proxmox, { controlPlaneNames: "vm" }),
+      );
+      const { sol } = await site.succeed("preview sol --only");
+      assert.match(sol?.warnings.join() ?? "", /the cluster media replaces machines/);
+    });
   });
 }

@@ -1,4 +1,5 @@
 import { catalogue } from "../../../catalogue/addons/index.ts";
+import { ownBackupSettings } from "../../support/backup-settings.ts";
 import type { TestSite } from "./site.ts";
 
 /**
@@ -10,6 +11,7 @@ const additions: Record<string, Record<string, unknown>> = {
   "envoy-gateway": { gateway: { issuer: "acme" } },
   longhorn: { defaultClass: false },
   "rook-ceph-cluster": { blockPools: [{ name: "ceph-block" }] },
+  "talos-backup": ownBackupSettings,
   tinkerbell: { address: "10.102.27.10", artifactsAddress: "10.102.27.11" },
 };
 

@@ -3,6 +3,7 @@ import { globSync, readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { parseAllDocuments } from "yaml";
 import { catalogue } from "../../../catalogue/addons/index.ts";
+import { exampleKey } from "../../../catalogue/backup-store.ts";
 import { clusterSchema } from "../../../config/cluster.ts";
 import { withPatchesRead } from "../../../config/patch-sources.ts";
 import { sharedSchema } from "../../../config/shared.ts";
@@ -14,7 +15,7 @@ type Fields = Record<string, unknown>;
 
 /** Returns the YAML examples of a page without indentation, with their first lines. */
 function examplesOf(page: string): { line: number; text: string }[] {
-  const text = readFileSync(join(root, page), "utf8");
+  const text = readFileSync(join(root, page), "utf8").replaceAll("<your public key>", exampleKey);
   return [...text.matchAll(/^( *)```yaml\n([\s\S]*?)^\1```/gm)].map((match) => {
     const [, indent = "", block = ""] = match;
     const line = text.slice(0, match.index).split("\n").length;

@@ -83,6 +83,7 @@ describe("reboots of nodes with replicas", () => {
       gate({ healthTimeoutSeconds: 0, healthChecks: [healthCheck.parse({ resource, ...check })] }).admit(["node21"]);
     for (const [check, reason] of [
       [{}, `${resource} data/main is not Ready: a replica is behind`],
+      [{ condition: "Ready=True" }, `${resource} data/main is not Ready=True: a replica is behind`],
       [{ condition: "Raedy" }, `${resource} data/main has no condition Raedy`],
       [
         { fields: { "status.readyInstances": [3, 4] } },

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { ClusterConfig } from "../../../../config/index.ts";
 import { describe as sentence } from "../../../../config/problems.ts";
-import { removedClusterProblems, removedRouterWarnings } from "../../../../stacks/checks/fixed-settings.ts";
+import { removedClusterProblems, removedRouterProblems } from "../../../../stacks/checks/fixed-settings.ts";
 import { deployedIn } from "../../../../stacks/read/deployed.ts";
 
 const component = "urn:pulumi:sol::orrery::orrery:index:DownstreamClusters";
@@ -35,18 +35,25 @@ describe("routers that were removed from the stack file", () => {
   const command = "urn:pulumi:sol::orrery::orrery:index:Network$command:remote:Command";
   const outputs = { type: "command:remote:Command", outputs: {} };
   const state = deployedIn({ [`${command}::sol-router`]: outputs, [`${command}::sol-downstream-router`]: outputs });
-  const warned = (own: string | undefined, downstream: string | undefined, clusters: object = { media: {} }) => {
+  const refused = (
+    own: string | undefined,
+    downstream: string | undefined,
+    clusters: object = { media: {} },
+    allowDataLoss: string[] = [],
+  ) => {
     const config = {
+      allowDataLoss,
       network: { mode: "vlan", router: own },
       downstream: { clusters, network: { router: downstream } },
     } as unknown as ClusterConfig;
-    return removedRouterWarnings(state, config, "sol").map((text) => text.split(" ")[0]);
+    return removedRouterProblems(state, config, "sol").map(({ path }) => path);
   };
 
   it("are reported while machines use them", () => {
-    assert.deepEqual(warned("vyos01", "vyos01"), []);
-    assert.deepEqual(warned(undefined, "vyos01"), ["network.router"]);
-    assert.deepEqual(warned("vyos01", undefined), ["downstream.network.router"]);
-    assert.deepEqual(warned("vyos01", undefined, {}), []);
+    assert.deepEqual(refused("vyos01", "vyos01"), []);
+    assert.deepEqual(refused(undefined, "vyos01"), ["network.router"]);
+    assert.deepEqual(refused("vyos01", undefined), ["downstream.network.router"]);
+    assert.deepEqual(refused("vyos01", undefined, {}), []);
+    assert.deepEqual(refused(undefined, undefined, undefined, ["network.router"]), ["downstream.network.router"]);
   });
 });

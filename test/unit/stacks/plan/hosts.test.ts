@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { type Guest, hasVms, vmsOf } from "../../../../stacks/checks/vm-id-conflicts.ts";
-import { threadWarnings } from "../../../../stacks/plan/host-capacity.ts";
 import { checkCluster, planCluster } from "../../../../stacks/plan/plan.ts";
+import { deployedIn } from "../../../../stacks/read/deployed.ts";
 import { problemLines } from "../../../support/problem-lines.ts";
 import { sharedValue, testCluster, testShared } from "../../../support/site.ts";
 
@@ -96,12 +96,12 @@ describe("capacity of the hosts", () => {
     assert.equal(complaintsOf(files, "luna").length, 1);
   });
 
-  it("causes a warning for VMs with too many cores", () => {
+  it("refuses new VMs with too many cores", () => {
     const files = siteOf({ luna: { id: 102, nodes: { cores: 8 } } }, { pve01: { threads: 8 }, pve02: { threads: 4 } });
-    const { facts } = planCluster("luna", files);
-    assert.deepEqual(threadWarnings(facts.nodes, files.shared), [
-      "lunacp02 has 8 cores, and its host pve02 has 4 threads",
-      "lunawk02 has 8 cores, and its host pve02 has 4 threads",
-    ]);
+    assert.equal(planCluster("luna", files).tolerated?.length, 2);
+    assert.throws(
+      () => planCluster("luna", files, { deployed: deployedIn({}) }),
+      /2 problems.*lunacp02 has 8 cores, and its host pve02 has 4 threads.*lunawk02/s,
+    );
   });
 });

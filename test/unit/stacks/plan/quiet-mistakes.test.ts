@@ -23,12 +23,6 @@ describe("mistakes that a schema alone accepts", () => {
     assert.deepEqual(problems({ addons: { labels: { manifests } } }, state()), []);
   });
 
-  it("refuses a condition with a status, which no object would ever have", () => {
-    const rollout = (condition) => ({ rollout: { healthChecks: [{ resource: "deployments", condition }] } });
-    assert.match(problems(rollout("Available=True")).join(), /only the type of a condition, such as Available/);
-    assert.deepEqual(problems(rollout("example.net/Available")), []);
-  });
-
   it("refuses a MAC address in the bonds of two machines", () => {
     const machine = (suffix, ...ends) => ({
       ...{ name: `rack${suffix}`, role: "worker", suffix, installDisk: "/dev/sda" },

@@ -66,7 +66,7 @@ function problems(config: Record<string, unknown>, deployed: Deployed, guests: G
 
 describe("deployedIn", () => {
   it("returns nodes, secrets, release and credentials of the cluster, without VMs of other components", () => {
-    const { urns, talosconfig, ...facts } = deployedIn(stateOf({ lunacp01: 102_011 }));
+    const { resources: _resources, urns, talosconfig, ...facts } = deployedIn(stateOf({ lunacp01: 102_011 }));
     assert.deepEqual(facts, {
       nodes: new Map([["lunacp01", { vmId: 102_011, address: "fd00:102::11" }]]),
       clusterNames: ["luna"],

@@ -4,6 +4,7 @@ import { describe as sentence } from "../../../../../config/problems.ts";
 import { routerAsnProblems, routerAsnWarnings } from "../../../../../stacks/plan/network/router-asn.ts";
 import { networkWarnings } from "../../../../../stacks/plan/network/warnings.ts";
 import { checkCluster, planCluster } from "../../../../../stacks/plan/plan.ts";
+import { deployedIn } from "../../../../../stacks/read/deployed.ts";
 import { testCluster, testShared } from "../../../../support/site.ts";
 
 const hostKey = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIGMHW9oBS79XcLTkepDmKBBrVU8TDAxqOTda+Ddvo5v0";
@@ -21,12 +22,24 @@ function management(network: object, downstreamNetwork: object) {
 
 describe("the ASN of a router that peers with the Proxmox hosts", () => {
   it("cannot be the default for downstream clusters", () => {
-    const { problems } = checkCluster("sol", site({ sol: management(sdn, { router: "edge" }) }));
+    const { problems } = checkCluster("sol", site({ sol: management(sdn, { router: "edge" }) }), {
+      deployed: deployedIn({}),
+    });
     assert.deepEqual(
       problems.map(sentence).filter((line) => line.includes("ASN")),
       [
         "Pulumi.sol.yaml: orrery:cluster.downstream.network.routerAsn: is also the ASN of the Proxmox hosts, which peer with edge for stack sol (found 4200001000, expected another ASN for the router, such as 65000)",
       ],
+    );
+  });
+
+  it("only causes a warning in a deployed cluster", () => {
+    const deployed = { ...deployedIn({}), nodes: new Map([["solcp01", {}]]) };
+    const { problems, plan } = checkCluster("sol", site({ sol: management(sdn, { router: "edge" }) }), { deployed });
+    assert.doesNotMatch(problems.map(sentence).join(), /ASN/);
+    assert.deepEqual(
+      plan?.tolerated?.map(({ path }) => path),
+      ["downstream.network.routerAsn"],
     );
   });
 

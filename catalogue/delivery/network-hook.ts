@@ -1,0 +1,27 @@
+import type * as pulumi from "@pulumi/pulumi";
+import { type DeployedStack, ifLost } from "../../operations/guards/deployed-stack.ts";
+import { refusalHook } from "../../operations/hooks/hooks.ts";
+import type { AddonPlan } from "../addon.ts";
+import { isNetworkObject } from "../network-installers.ts";
+import { objectResourceName } from "./object-names.ts";
+
+/** Returns the names of the resources for the manifests of an own network plugin. A Job can only change by a replacement. */
+export function networkResources(cluster: string, addons: readonly AddonPlan[]): Set<string> {
+  if (addons.some(({ name }) => name === "cilium")) return new Set();
+  const plugins = addons.filter(
+    ({ provides, objects }) => provides.includes("cni") || objects.some((object) => isNetworkObject(object, false)),
+  );
+  return new Set(
+    plugins.flatMap((addon) =>
+      addon.objects.filter(({ kind }) => kind !== "Job").map((object) => objectResourceName(cluster, addon, object)),
+    ),
+  );
+}
+
+/** Creates a hook that rejects the replacement of these resources, which can begin with the creation or the deletion. */
+export function keepNetworkHook(name: string, kept: ReadonlySet<string>, deployed: DeployedStack): pulumi.ResourceHook {
+  return refusalHook(name, async ({ name: resource }) => {
+    if (!kept.has(resource) || !deployed.isReplaced() || !deployed.has(resource)) return undefined;
+    return `cannot replace ${resource}: Pulumi would delete a part of the running network plugin; to do it anyway, set allowNetworkPluginChange: true; ${ifLost}`;
+  });
+}

@@ -1,0 +1,8 @@
+import type { AddonPlan, KubernetesObject } from "../addon.ts";
+
+/** Returns the name of the resource for an object of an add-on. */
+export function objectResourceName(cluster: string, addon: AddonPlan, { kind, metadata }: KubernetesObject): string {
+  const { name, namespace = addon.namespace.name } = metadata;
+  const place = namespace === addon.namespace.name ? name : `${namespace}-${name}`;
+  return `${cluster}-${addon.name}-${kind.toLowerCase()}-${place}`;
+}

@@ -1,0 +1,36 @@
+import { backupAddon, exampleKey, exampleKeyProblem } from "../../catalogue/backup-store.ts";
+import { misnamedProblems } from "../../components/downstream-clusters/misnamed-control-planes.ts";
+import { ConfigError, clusterKey, locate, problemIf, stackFileName } from "../../config/index.ts";
+import { hasOtherCni } from "../../config/network-plugin.ts";
+import { uninstalledChartProblems } from "../../stacks/checks/network-plugin.ts";
+import type { ClusterPlan } from "../../stacks/plan/plan.ts";
+import { objectsIn } from "./removed-files.ts";
+
+type Files = Readonly<Record<string, string>>;
+
+/** Rejects changes that `up` would refuse, but that an engine applies without it. @throws ConfigError */
+export function rejectHarmfulCommit(
+  stack: string,
+  { config, addons, downstream }: Pick<ClusterPlan, "config" | "addons" | "downstream">,
+  before: Files,
+  after: Files,
+): void {
+  const objects = (isDownstream: boolean) =>
+    Object.entries(before).flatMap(([path, text]) =>
+      path.includes("/downstream/") === isDownstream ? objectsIn(text) : [],
+    );
+  const hasExampleKey = (files: Files) => Object.values(files).some((text) => text.includes(exampleKey));
+  // Without earlier files, Git takes over clusters that run.
+  const clusters = downstream?.delivery === "git" ? objects(true) : [];
+  const problems = [
+    ...(hasOtherCni(config) && !config.allowNetworkPluginChange
+      ? uninstalledChartProblems(objects(false), addons)
+      : []),
+    ...(downstream && clusters.length > 0 ? misnamedProblems(clusters, downstream) : []),
+    ...problemIf(hasExampleKey(after) && !hasExampleKey(before), {
+      path: `addons.${backupAddon}.settings.publicKey`,
+      ...exampleKeyProblem,
+    }),
+  ];
+  if (problems.length > 0) throw new ConfigError(locate(problems, stackFileName(stack), clusterKey));
+}

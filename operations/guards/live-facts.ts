@@ -1,0 +1,71 @@
+/** Reads what only the running cluster knows, before the program registers resources. */
+import type { Deployed } from "../../facts/facts.ts";
+import { messageOf } from "../../facts/message.ts";
+import { listAt } from "../../machines/config/stack-patches.ts";
+import { ClusterTools, type Tools } from "../clients/cluster-tools.ts";
+import { listObjects, listType } from "../clients/kubectl.ts";
+import { localClaims } from "../clients/persistent-volumes.ts";
+import { mainDocumentOf } from "../configuration/configuration-diff.ts";
+import { resourceTypes } from "../downstream/machines.ts";
+
+/** Each function returns an error if the cluster does not answer. */
+export interface LiveFacts {
+  /** Pod ranges of each registered node. */
+  podRanges: () => Promise<Record<string, string[]> | Error>;
+  /** Pod ranges in the configuration of a control plane. */
+  podSubnets: () => Promise<string[] | Error>;
+  /** Claims whose volumes only exist on a control plane. */
+  claimsOnControlPlanes: () => Promise<string[] | Error>;
+  /** Downstream control planes that Cluster API knows by another name than etcd does. */
+  misnamedMachines: () => Promise<string[] | Error>;
+}
+
+interface NodeObject {
+  metadata: { name: string };
+  spec?: { podCIDRs?: string[] };
+}
+
+interface MachineObject {
+  metadata: { name: string; labels?: Record<string, string> };
+  spec: { infrastructureRef?: { kind: string } };
+  status?: { nodeRef?: { name: string }; addresses?: { type: string; address: string }[] };
+}
+
+export function liveFacts(name: string, deployed: Deployed, timeoutSeconds: number): LiveFacts {
+  const nodes = [...deployed.nodes].flatMap(([node, { address, role = "controlplane" }]) =>
+    address === undefined || role === "worker" ? [] : { name: node, address, role },
+  );
+  const talosconfig = async () => deployed.talosconfig?.() ?? "";
+  const cluster = { name, talos: deployed.release?.talos ?? "", nodes, talosconfig };
+  const reader =
+    <T>(read: (tools: Tools) => Promise<T>) =>
+    () =>
+      new ClusterTools(cluster, AbortSignal.timeout(timeoutSeconds * 1000))
+        .use(read)
+        .catch((error: unknown) => new Error(messageOf(error)));
+  return {
+    podRanges: reader(async ({ kubectl }) => {
+      const found = await listObjects<NodeObject>((await kubectl()).kubectl, "nodes");
+      return Object.fromEntries(found.map(({ metadata, spec }) => [metadata.name, spec?.podCIDRs ?? []]));
+    }),
+    podSubnets: reader(async ({ talosctl }) => {
+      const text = await Promise.any(nodes.map((node) => talosctl.machineConfiguration(node, { timeoutSeconds: 10 })));
+      return listAt<string>(mainDocumentOf(text), "cluster.network.podSubnets");
+    }),
+    claimsOnControlPlanes: reader(async ({ kubectl }) => {
+      const api = await kubectl();
+      return (await Promise.all(nodes.map((node) => localClaims(api.kubectl, node.name)))).flat();
+    }),
+    misnamedMachines: reader(async ({ kubectl }) => {
+      const machines = await listType<MachineObject>((await kubectl()).kubectl, resourceTypes.machine);
+      return machines.filter(isMisnamedMachine).map(({ metadata }) => metadata.name);
+    }),
+  };
+}
+
+export function isMisnamedMachine({ metadata, spec, status }: MachineObject): boolean {
+  const isControlPlane = "cluster.x-k8s.io/control-plane" in (metadata.labels ?? {});
+  if (!isControlPlane || spec.infrastructureRef?.kind !== "ProxmoxMachine" || !status?.nodeRef) return false;
+  const hostname = status.addresses?.find(({ type }) => type === "Hostname");
+  return hostname !== undefined && hostname.address !== status.nodeRef.name;
+}

@@ -1,0 +1,43 @@
+/** Refuses new machines of downstream clusters that would not work. Pure functions. */
+
+import type { DownstreamObjects } from "../../components/downstream-clusters/cluster-plan.ts";
+import {
+  misnamedProblems,
+  misnamedReplacementProblems,
+} from "../../components/downstream-clusters/misnamed-control-planes.ts";
+import type { ClusterConfig, SharedConfig } from "../../config/index.ts";
+import { type Problem, pathOf, problemIf } from "../../config/problems.ts";
+import { valueAt } from "../../config/schema-tree.ts";
+import type { Deployed } from "../../facts/facts.ts";
+import { waitingExtensions } from "../plan/downstream/extensions.ts";
+
+interface Planned {
+  config: ClusterConfig;
+  shared: SharedConfig;
+  downstream?: DownstreamObjects;
+}
+
+export function downstreamMachineProblems(deployed: Deployed, plan: Planned): Problem[] {
+  const { downstream } = plan;
+  if (!downstream) return [];
+  const before = (deployed.resources?.() ?? []).map(({ outputs }) => outputs);
+  const requests = before.map((each) => valueAt(each, ["environment", "ORRERY_REPLACE"])).join();
+  const replaced = misnamedReplacementProblems(requests, downstream);
+  // With Git, `up` creates no machines, and the state does not show which exist.
+  if (downstream.delivery === "git") return replaced;
+  return [...replaced, ...misnamedProblems(before, downstream), ...extensionProblems(before, plan)];
+}
+
+/** Clusters that exist only get a warning, because the state does not list their extensions. */
+function extensionProblems(before: readonly object[], { config, shared }: Planned): Problem[] {
+  return Object.entries(config.downstream?.clusters ?? {}).flatMap(([name, { release = config.release, patches }]) => {
+    const found = shared.releases[release];
+    const waiting = found ? waitingExtensions(found, patches) : [];
+    return problemIf(waiting.length > 0 && !before.some((each) => valueAt(each, ["metadata", "namespace"]) === name), {
+      path: pathOf(["downstream", "clusters", name, "release"]),
+      value: release,
+      message: `has ${waiting.join(" and ")}, which the machines cannot start, so they would reboot every 70 minutes`,
+      allowed: "a release without it",
+    });
+  });
+}

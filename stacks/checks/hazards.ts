@@ -1,0 +1,81 @@
+/** Settings that do harm. A run that would introduce one is refused, and a cluster that already has it gets a warning. */
+
+import type { AddonPlan, ClusterFacts } from "../../catalogue/addon.ts";
+import { backupAddon, exampleKey, exampleKeyProblem } from "../../catalogue/backup-store.ts";
+import type { ClusterConfig, SharedConfig } from "../../config/index.ts";
+import { type Problem, pathOf } from "../../config/problems.ts";
+import { valueAt } from "../../config/schema-tree.ts";
+import type { Deployed } from "../../facts/facts.ts";
+import { types } from "../../facts/resource-types.ts";
+
+interface Planned {
+  facts: ClusterFacts;
+  addons: readonly AddonPlan[];
+  config: ClusterConfig;
+  shared: SharedConfig;
+}
+
+export interface Hazard {
+  /** Its path is relative to `orrery:cluster`. */
+  problem: Problem;
+  /** Whether this run would cause the harm. False if the state is unknown. */
+  isNew: boolean;
+}
+
+export function splitHazards(hazards: readonly Hazard[]): { refused: Problem[]; tolerated: Problem[] } {
+  return {
+    refused: hazards.flatMap(({ problem, isNew }) => (isNew ? problem : [])),
+    tolerated: hazards.flatMap(({ problem, isNew }) => (isNew ? [] : problem)),
+  };
+}
+
+/** @param ofNewCluster problems that only a new cluster is refused for */
+export function hazardsOf(plan: Planned, deployed: Deployed | undefined, ofNewCluster: Problem[]): Hazard[] {
+  const isNew = deployed?.nodes.size === 0;
+  return [
+    ...[...ofNewCluster, ...conditionProblems(plan)].map((problem) => ({ problem, isNew })),
+    ...backupKeyHazards(plan, deployed),
+    ...threadHazards(plan, deployed),
+  ];
+}
+
+function conditionProblems({ config }: Planned): Problem[] {
+  return config.rollout.healthChecks.flatMap(({ condition = "" }, index) => {
+    if (!/[=\s]/.test(condition)) return [];
+    const path = `rollout.healthChecks[${index}].condition`;
+    const allowed = "only the type of a condition, such as Available";
+    return { path, value: condition, message: "is not the type of a condition", allowed };
+  });
+}
+
+function backupKeyHazards({ addons, config }: Planned, deployed?: Deployed): Hazard[] {
+  const path = ["addons", backupAddon, "settings", "publicKey"];
+  if (valueAt(config, path) !== exampleKey || !addons.some(({ name }) => name === backupAddon)) return [];
+  const isNew = deployed !== undefined && !canHaveExampleKey(deployed);
+  return [{ problem: { path: pathOf(path), ...exampleKeyProblem }, isNew }];
+}
+
+/** If Git applies the job, the state only has its namespace. */
+function canHaveExampleKey({ resources }: Deployed): boolean {
+  const objects = (resources?.() ?? []).map(({ outputs }) => outputs);
+  const find = (kind: string) =>
+    objects.find((object) => object.kind === kind && valueAt(object, ["metadata", "name"]) === backupAddon);
+  const job = find("CronJob");
+  return job ? JSON.stringify(job.spec).includes(exampleKey) : find("Namespace") !== undefined;
+}
+
+/** A VM that already has its cores shows that the number of threads in the stack file can be wrong. */
+function threadHazards({ facts, shared }: Planned, deployed?: Deployed): Hazard[] {
+  return facts.nodes.flatMap(({ name, vm }) => {
+    const { threads } = shared.proxmox.hosts[vm?.host ?? ""] ?? {};
+    if (!vm || threads === undefined || vm.cores <= threads) return [];
+    const { outputs } = deployed?.resources?.().find((each) => each.type === types.vm && each.name === name) ?? {};
+    const hasThem = outputs?.nodeName === vm.host && Number(valueAt(outputs, ["cpu", "cores"])) >= vm.cores;
+    const problem = {
+      path: "",
+      message: `${name} has ${vm.cores} cores, and its host ${vm.host} has ${threads} threads, so Proxmox VE cannot start it`,
+      hint: `lower its cores, or correct proxmox.hosts.${vm.host}.threads in orrery:shared`,
+    };
+    return { problem, isNew: deployed !== undefined && !hasThem };
+  });
+}

@@ -1,0 +1,61 @@
+/** Changes whose harm depends on the running cluster. Each check only queries it if the plan can cause that harm. */
+import { renameHint } from "../../components/downstream-clusters/misnamed-control-planes.ts";
+import { ConfigError, clusterKey, describe, locate, stackFileName } from "../../config/index.ts";
+import type { Deployed } from "../../facts/facts.ts";
+import { type LiveFacts, liveFacts } from "../../operations/guards/live-facts.ts";
+import type { ClusterPlan } from "../plan/plan.ts";
+import { schedulingWarnings } from "./fixed-settings.ts";
+import { type Hazard, splitHazards } from "./hazards.ts";
+import { podFamilyHazards } from "./pod-families.ts";
+
+type Check = (plan: ClusterPlan, deployed: Deployed, live: LiveFacts) => Promise<Hazard[] | Error>;
+
+const firstWorkerHazards: Check = async ({ config, facts }, deployed, live) => {
+  if (facts.podsOnControlPlanes || schedulingWarnings(deployed, config, facts.nodes).length === 0) return [];
+  const claims = await live.claimsOnControlPlanes();
+  if (claims instanceof Error) return claims;
+  const problem = {
+    path: "machine.scheduleOnControlPlanes",
+    message: `becomes false with the first workers, so the pods of ${claims.join(", ")} could not start again: their volumes are on control planes`,
+    hint: "set it to true, or to false to confirm the change",
+  };
+  return claims.length > 0 ? [{ problem, isNew: true }] : [];
+};
+
+const renameHazards: Check = async ({ config }, { downstreamAccess }, live) => {
+  if (!downstreamAccess?.hasMachineNames || config.downstream?.proxmox?.controlPlaneNames !== "vm") return [];
+  const machines = await live.misnamedMachines();
+  if (machines instanceof Error) return machines;
+  const message = `would make Cluster API remove ${machines.join(", ")} from etcd too early, because the provider reports other names`;
+  const problem = { path: "downstream.proxmox.controlPlaneNames", message, hint: renameHint };
+  return machines.length > 0 ? [{ problem, isNew: true }] : [];
+};
+
+const checks: Record<string, Check> = {
+  "the pod ranges of the nodes before Cilium gets another address family": podFamilyHazards,
+  "the volumes on control planes before the first workers join": firstWorkerHazards,
+  "the names of downstream control planes before they are replaced": renameHazards,
+};
+
+/**
+ * Returns warnings. A preview can run without access to the cluster.
+ * @throws ConfigError if the run would do harm, or if an `up` cannot check that
+ */
+export async function checkLiveHazards(
+  stack: string,
+  plan: ClusterPlan,
+  deployed: Deployed,
+  isPreview: boolean,
+  live: LiveFacts = liveFacts(plan.facts.name, deployed, isPreview ? 15 : 60),
+): Promise<string[]> {
+  if (!deployed.isBootstrapped) return [];
+  const found = Object.entries(checks).map(async ([subject, check]): Promise<Hazard[]> => {
+    const result = await check(plan, deployed, live);
+    if (!(result instanceof Error)) return result;
+    const hint = "make this change while the cluster is available";
+    return [{ problem: { path: "", message: `cannot check ${subject}: ${result.message}`, hint }, isNew: !isPreview }];
+  });
+  const { refused, tolerated } = splitHazards((await Promise.all(found)).flat());
+  if (refused.length > 0) throw new ConfigError(locate(refused, stackFileName(stack), clusterKey));
+  return tolerated.map(describe);
+}

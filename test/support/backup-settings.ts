@@ -1,0 +1,8 @@
+import { generateIdentity, identityToRecipient } from "age-encryption";
+import talosBackup from "../../catalogue/addons/talos-backup.ts";
+
+/** Settings of talos-backup that `up` accepts. */
+export const ownBackupSettings = {
+  ...(talosBackup.example as object),
+  publicKey: await identityToRecipient(await generateIdentity()),
+};

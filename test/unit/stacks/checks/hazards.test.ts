@@ -1,0 +1,138 @@
+import assert from "node:assert/strict";
+import talosBackup from "../../../../catalogue/addons/talos-backup.ts";
+import type { Deployed } from "../../../../facts/facts.ts";
+import { isMisnamedMachine, type LiveFacts } from "../../../../operations/guards/live-facts.ts";
+import { checkLiveHazards } from "../../../../stacks/checks/live-hazards.ts";
+import { deployedIn } from "../../../../stacks/read/deployed.ts";
+import { ownBackupSettings } from "../../../support/backup-settings.ts";
+import { check, deploy } from "../plan/images/site.ts";
+
+type Values = Record<string, unknown>;
+
+function running(changes: Values): Deployed {
+  const { addons } = check(changes).plan;
+  const resources = addons.flatMap(({ objects }) =>
+    objects.map((outputs) => ({ urn: "", name: "", type: "", outputs })),
+  );
+  return {
+    ...deploy(changes),
+    resources: () => resources,
+    chartOf: (addon) => addons.find(({ name }) => name === addon),
+  };
+}
+
+describe("harmful settings", () => {
+  const verdict = (changes: Values, deployed: Deployed) => {
+    const { problems, plan } = check(changes, {}, deployed);
+    return [
+      ...problems.map((text) => `refuses ${text.split(":")[0]}`),
+      ...(plan.tolerated ?? []).map(() => "warns"),
+    ].join();
+  };
+  const backup = (settings: unknown) => ({ addons: { "talos-backup": { settings } } });
+
+  it("include the example key, unless the cluster already uses it", () => {
+    const [example, own] = [backup(talosBackup.example), backup(ownBackupSettings)];
+    for (const before of [deployedIn({}), running({}), running(own)]) {
+      assert.equal(verdict(example, before), "refuses addons.talos-backup.settings.publicKey");
+    }
+    assert.equal(verdict(example, running(example)), "warns");
+    assert.equal(verdict(own, running(example)), "");
+  });
+
+  it("are not suggested for a missing key", () => {
+    const text = check(backup({})).problems.join();
+    assert.match(text, /create one with `age-keygen/);
+    assert.doesNotMatch(text, /age1\w/);
+  });
+
+  it("include a condition with a status, unless the cluster is deployed", () => {
+    const rollout = (condition: string) => ({ rollout: { healthChecks: [{ resource: "deployments", condition }] } });
+    assert.equal(verdict(rollout("Available=True"), deployedIn({})), "refuses rollout.healthChecks[0].condition");
+    assert.equal(verdict(rollout("Available=True"), running({})), "warns");
+    assert.equal(verdict(rollout("example.net/Available"), deployedIn({})), "");
+  });
+});
+
+describe("changes that depend on the running cluster", () => {
+  const up = (before: Values, next: Values, live: Partial<LiveFacts>, isPreview = false) =>
+    checkLiveHazards("x", check(next).plan, running(before), isPreview, live as LiveFacts);
+  const lists = {
+    ipv4: ["192.168.7.0/24", "192.168.7.1", "10.244.0.0/16", "10.96.0.0/16"],
+    ipv6: ["fd00:7::/64", "fd00:7::1", "fd00:244::/56", "fd00:96::/112"],
+  } as const;
+  const withFamilies = (...families: (keyof typeof lists)[]) => {
+    const [nodeSubnets, gateways, podSubnets, serviceSubnets] = [0, 1, 2, 3].map((index) =>
+      families.map((family) => lists[family][index]),
+    );
+    return {
+      network: { mode: "external", primaryFamily: families[0], nodeSubnets, gateways, podSubnets, serviceSubnets },
+    };
+  };
+
+  for (const [first, second] of [
+    ["ipv4", "ipv6"],
+    ["ipv6", "ipv4"],
+  ] as const) {
+    const [single, dual] = [withFamilies(first), withFamilies(first, second)];
+    const held = { ...dual, addons: { cilium: { values: { [second]: { enabled: false } } } } };
+    const old = { podRanges: async () => ({ xcp01: [lists[first][2]] }) };
+
+    it(`give Cilium ${second} only when all nodes have a range`, async () => {
+      for (const before of [single, held])
+        await assert.rejects(up(before, dual, old), new RegExp(`values.${second}.enabled to false`));
+      assert.deepEqual(await up(single, held, old), []);
+      assert.deepEqual(
+        await up(held, dual, { podRanges: async () => ({ xcp01: [lists[first][2], lists[second][2]] }) }),
+        [],
+      );
+    });
+
+    it(`warn if Cilium has got ${second} too early, and allow the repair`, async () => {
+      assert.match((await up(dual, dual, old)).join(), /Cilium cannot start on xcp01/);
+      assert.deepEqual(await up(dual, held, old), []);
+    });
+
+    it(`need the cluster only in the \`up\` that adds ${second}`, async () => {
+      const down = { podRanges: async () => new Error("no route") };
+      await assert.rejects(up(single, dual, down), /cannot check the pod ranges.*no route/);
+      assert.match((await up(single, dual, down, true)).join(), /cannot check/);
+      assert.deepEqual(await up(dual, dual, down), []);
+    });
+
+    it(`need a confirmation to give another plugin ${second}`, async () => {
+      const other = { provided: ["cni"], addons: { cilium: false } };
+      const live = { podSubnets: async () => [lists[first][2]] };
+      const add = (more = {}) => up({ ...single, ...other }, { ...dual, ...other, ...more }, live);
+      await assert.rejects(add(), /set allowNetworkPluginChange/);
+      assert.deepEqual(await add({ allowNetworkPluginChange: true }), []);
+    });
+  }
+
+  it("do not strand the volumes of control planes when the first workers join", async () => {
+    const single = withFamilies("ipv4");
+    const add = (claims: string[], machine = {}) =>
+      up(single, { ...single, workers: { wk: { count: 1 } }, machine }, { claimsOnControlPlanes: async () => claims });
+    await assert.rejects(add(["shop/data"]), /the pods of shop\/data could not start again/);
+    assert.deepEqual(await add([]), []);
+    for (const scheduleOnControlPlanes of [true, false])
+      assert.deepEqual(await add(["shop/data"], { scheduleOnControlPlanes }), []);
+  });
+
+  it("rename downstream control planes only after the provider knows their names", async () => {
+    const single = withFamilies("ipv4");
+    const downstream = { proxmox: { url: "https://pve.example.net:8006", controlPlaneNames: "vm" }, clusters: {} };
+    const deployed = { ...running(single), downstreamAccess: { hasMachineNames: true } };
+    const rename = (address: string) => {
+      const isMisnamed = isMisnamedMachine({
+        metadata: { name: "one", labels: { "cluster.x-k8s.io/control-plane": "" } },
+        spec: { infrastructureRef: { kind: "ProxmoxMachine" } },
+        status: { nodeRef: { name: "one" }, addresses: [{ type: "Hostname", address }] },
+      });
+      const live = { misnamedMachines: async () => (isMisnamed ? ["one"] : []) } as LiveFacts;
+      return checkLiveHazards("x", check({ ...single, downstream }).plan, deployed, false, live);
+    };
+    await assert.rejects(rename("vm"), /remove one from etcd too early/);
+    assert.deepEqual(await rename("one"), []);
+  });
+});
