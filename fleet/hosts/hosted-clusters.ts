@@ -11,6 +11,7 @@ import { ConfigError, describe } from "../../config/problems.ts";
 import { suggestion } from "../../config/suggest.ts";
 import { messageOf } from "../../facts/message.ts";
 import { podsOnControlPlanes } from "../../facts/scheduling.ts";
+import { withPatchedScheduling } from "../../machines/config/patched-scheduling.ts";
 import { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { hasCredentials, stackVariables } from "../../machines/proxmox/credentials.ts";
 import { VmControl } from "../../machines/proxmox/vm-control.ts";
@@ -170,7 +171,10 @@ function clusterOf(
     ...(isManagement ? { management: { id, hosts: config?.downstream?.proxmox?.hosts ?? all } } : {}),
     cluster: { name, talos, nodes, talosconfig },
     tag: state?.tag ?? config?.name ?? name,
-    podsOnControlPlanes: podsOnControlPlanes(config?.machine.scheduleOnControlPlanes, nodes),
+    podsOnControlPlanes: podsOnControlPlanes(
+      config && withPatchedScheduling(config, name).machine.scheduleOnControlPlanes,
+      nodes,
+    ),
   };
 }
 

@@ -21,6 +21,7 @@ import { contains, parseRange } from "../../facts/ranges.ts";
 import { podsOnControlPlanes } from "../../facts/scheduling.ts";
 import { checkConfigurations } from "../../machines/config/checks/index.ts";
 import { formOf } from "../../machines/config/forms/versions.ts";
+import { withPatchedScheduling } from "../../machines/config/patched-scheduling.ts";
 import { repeatedSettings } from "../../machines/config/repeated-settings.ts";
 import { keptIssuer } from "../../machines/config/token-issuer.ts";
 import { planNodes } from "../../machines/nodes/node-plan.ts";
@@ -163,7 +164,8 @@ export function checkCluster(stack: string, site: Site, existing: Existing = {})
 
 function tryCluster(stack: string, site: Site, existing: Existing): Checked {
   const { published, installers, isHeld = false, guests, deployed, target } = existing;
-  const config = site.clusters[stack];
+  const written = site.clusters[stack];
+  const config = written && withPatchedScheduling(written, stack);
   const file = stackFileName(stack);
   if (!config) {
     const problems = unknownName("", stack, "cluster", Object.keys(site.clusters));

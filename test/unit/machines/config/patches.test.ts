@@ -146,10 +146,6 @@ describe("patches that override settings of the program", () => {
       ".cluster.proxy: is kube-proxy, which Cilium replaces (remove it from the patch)",
     ],
     [
-      { cluster: { allowSchedulingOnControlPlanes: true } },
-      ".cluster.allowSchedulingOnControlPlanes: is a setting that add-ons depend on (remove it from the patch and set machine.scheduleOnControlPlanes)",
-    ],
-    [
       { cluster: { apiServer: { image: "registry.k8s.io/kube-apiserver:v1.30.0" } } },
       ".cluster.apiServer.image: is the Kubernetes version of the release (remove it from the patch and set releases in orrery:shared)",
     ],

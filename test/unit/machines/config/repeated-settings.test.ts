@@ -4,7 +4,7 @@ import { parseAllDocuments } from "yaml";
 import { machineRequirements } from "../../../../catalogue/addon-plan.ts";
 import { printedConfiguration } from "../../../../machines/config/printed-configuration.ts";
 import { planCase } from "../../stacks/plan/cases.ts";
-import { document, findings, generated } from "./planned.ts";
+import { document, findings, generated, planned } from "./planned.ts";
 
 const pathsOf = (lines: string[]) => lines.map((line) => line.split(":")[0]);
 
@@ -42,13 +42,16 @@ describe("a patch that repeats Orrery's values", () => {
       { cluster: { allowSchedulingOnControlPlanes: true } },
       document("HostnameConfig", { hostname: "solcp01" }),
     ];
-    assert.deepEqual(pathsOf(findings(patches, { workers: { wk: { count: 1 } } })), [
-      "[0].machine.network.hostname",
-      "[0].machine.features.kubePrism",
-      "[1].machine.kubelet.nodeIP",
-      "[2].cluster.allowSchedulingOnControlPlanes",
-      "[3].kind",
-    ]);
+    assert.deepEqual(
+      pathsOf(findings(patches, { workers: { wk: { count: 1 } }, machine: { scheduleOnControlPlanes: false } })),
+      [
+        "[0].machine.network.hostname",
+        "[0].machine.features.kubePrism",
+        "[1].machine.kubelet.nodeIP",
+        "[2].cluster.allowSchedulingOnControlPlanes",
+        "[3].kind",
+      ],
+    );
   });
 });
 
@@ -61,5 +64,23 @@ describe("settings that only Cilium needs", () => {
     const other = { provided: ["cni"], addons: { cilium: false, "gateway-api": false } };
     assert.equal(generated({ ...other, machine: { patches } }).machine.features.kubePrism.enabled, false);
     assert.equal(findings(patches).length, 2);
+  });
+
+  it("can allow scheduling on all control planes, in both forms, unless the key forbids it", () => {
+    const taints = { "node-role.kubernetes.io/control-plane": { $patch: "delete" } };
+    const cluster = { release: "next", controlPlanes: { count: 3 }, workers: { wk: { count: 1 } } };
+    const withKey = generated({ ...cluster, machine: { scheduleOnControlPlanes: true } });
+    for (const patch of [
+      { cluster: { allowSchedulingOnControlPlanes: true } },
+      document("KubeNodeConfig", { taints }),
+    ]) {
+      const machine = { controlPlanePatches: [patch] };
+      assert.deepEqual(generated({ ...cluster, machine }), withKey);
+      assert.equal(planned({ ...cluster, machine }).plan?.facts.podsOnControlPlanes, true);
+      const forbidden = { machine: { ...machine, scheduleOnControlPlanes: false } };
+      for (const refused of [forbidden, { overrides: { solcp01: { patches: [patch] } } }]) {
+        assert.match(planned({ ...cluster, ...refused }).problems.join(), /set machine\.scheduleOnControlPlanes/);
+      }
+    }
   });
 });
