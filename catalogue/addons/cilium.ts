@@ -81,15 +81,17 @@ function values(facts: ClusterFacts, chosen: z.output<typeof settings>): Values 
   // Operators also run on control planes, at most one per node.
   const operators = Math.min(2, nodes.length);
   const podRange = (v6: boolean) => addresses.podSubnets.find((cidr) => cidr.includes(":") === v6);
+  // A direct route needs the other node on the same link, with an address of the route's family.
+  const needsTunnels =
+    addresses.otherSubnets !== undefined || addresses.podSubnets.length > addresses.nodeSubnets.length;
   return {
     cluster: { name: addresses.clusterName, id: addresses.clusterId },
     // Talos' controller manager assigns pod ranges to the nodes.
     ipam: { mode: "kubernetes" },
     ipv4: { enabled: podRange(false) !== undefined },
     ipv6: { enabled: podRange(true) !== undefined },
-    // Pods only need tunnels if a router is between the nodes.
-    routingMode: addresses.otherSubnets ? "tunnel" : "native",
-    autoDirectNodeRoutes: !addresses.otherSubnets,
+    routingMode: needsTunnels ? "tunnel" : "native",
+    autoDirectNodeRoutes: !needsTunnels,
     ...(addresses.otherSubnets && !podRange(false) ? { underlayProtocol: "ipv6" } : {}),
     ipv4NativeRoutingCIDR: podRange(false),
     ipv6NativeRoutingCIDR: podRange(true),

@@ -30,7 +30,7 @@ export const asMetal = "or add --metal, so that Orrery manages the nodes but not
 
 /** Returns the nodes with their links and VMs. @throws Error if a stack file cannot describe one of them */
 export function locateNodes({ nodes, peers }: DiscoveredCluster, vms: ExistingVm[]): FoundNode[] {
-  return nodes.map((node) => {
+  const found = nodes.map((node) => {
     const documents = writtenDocuments(node.configuration);
     const main = documents.find(({ kind }) => kind === undefined) ?? {};
     const families = rangesIn(main).serviceSubnets.map(familyOf);
@@ -56,6 +56,9 @@ export function locateNodes({ nodes, peers }: DiscoveredCluster, vms: ExistingVm
     }
     return { ...node, schematic: node.image.schematic, documents, main, link, vm };
   });
+  // A family that the link of any node lacks is only one of pods and services.
+  const count = Math.min(...found.map(({ link }) => link.addresses.length));
+  return found.map((node) => ({ ...node, link: { ...node.link, addresses: node.link.addresses.slice(0, count) } }));
 }
 
 /** @param nodes with a control plane first @throws Error if they are not in one network */

@@ -1,5 +1,6 @@
 /** Derives the entries of `overrides` and `metal` from running nodes. Pure functions. */
 import { isObject } from "../../config/is-object.ts";
+import { familyOf } from "../../facts/ranges.ts";
 import { type Plain, settingAt } from "../../machines/config/stack-patches.ts";
 import type { FoundNode } from "./describe-network.ts";
 
@@ -19,9 +20,14 @@ export function describeNode(node: FoundNode, hasOwnLinks: boolean): Plain {
 }
 
 /** Returns what the user must know before the first `up`. */
-export function nodeWarnings({ name, vm, link }: FoundNode): string[] {
+export function nodeWarnings({ name, vm, link, internalAddresses }: FoundNode): string[] {
   const address = link.addresses.find((each) => !each.address.includes(":"))?.address;
+  const other = internalAddresses.find(
+    (each) => !link.addresses.some((own) => familyOf(own.address) === familyOf(each)),
+  );
   return [
+    other &&
+      `${name} only has ${other} in Kubernetes while it is in \`kept\`, because the node subnets lack this family; check whether the network plugin needs it`,
     link.settings.dhcp && `${name} has ${address} from DHCP and must keep it: reserve it in the DHCP server`,
     vm && vm.name !== name && `the first \`up\` renames VM ${vm.vmId} from ${vm.name} to ${name}, the name of its node`,
   ].filter((text) => typeof text === "string");

@@ -153,7 +153,7 @@ function settingsProblems(
 ): Problem[] {
   const free = {
     hasOtherCni: hasOtherCni(config),
-    isIpv4Only: plan.nodeSubnets.every(({ family }) => family === "ipv4"),
+    isIpv4Only: plan.podSubnets.every((cidr) => !cidr.includes(":")),
   };
   const places = settingsPlaces(config, members);
   const patches = [

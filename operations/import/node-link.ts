@@ -31,7 +31,7 @@ export interface NetworkStatus {
 }
 
 export interface NodeLink {
-  /** One for each family, in the order of the cluster's families. A private link has no gateway. */
+  /** At most one for each family, in the order of the cluster's families. A private link has no gateway. */
   addresses: { address: string; subnet: string; gateway?: string }[];
   mtu: number;
   /** Names of the link, and of the port or bond of a VLAN. */
@@ -54,7 +54,7 @@ const portKinds = ["", "veth"];
 /**
  * @param internal addresses of the node in Kubernetes
  * @param ranges from which the kubelet chooses them
- * @throws Error if the link lacks an address of the node
+ * @throws Error if the node has no address of the first family
  */
 export function nodeLinkOf(
   node: string,
@@ -68,9 +68,9 @@ export function nodeLinkOf(
   const { linkName: name } = own.find(({ address }) => familyOf(address) === families[0]) ?? {};
   const link = status.links.find(({ id }) => id === name);
   if (!link) throw new Error(`${node} has no ${families[0]} address in Kubernetes, but its services use this family`);
-  const addresses = families.map((family) => {
+  const addresses = families.flatMap((family) => {
     const found = own.find(({ address, linkName }) => linkName === name && familyOf(address) === family);
-    if (!found) throw new Error(`${node} has no ${family} address in Kubernetes on its link ${name}`);
+    if (!found) return [];
     const [route] = status.routes
       .filter(({ dst, table, outLinkName }) => dst === "" && table === "main" && outLinkName === name)
       .filter(({ gateway }) => gateway !== "" && familyOf(gateway) === family)
@@ -97,7 +97,7 @@ export function nodeLinkOf(
         ? { interface: base.id, bond: { links, mode: base.bondMaster?.mode ?? "active-backup" } }
         : { macAddress: base.hardwareAddr }),
       ...(link.kind === "vlan" ? { vlanId: link.vlan?.vlanID } : {}),
-      ...(isLeased && families.includes("ipv4") ? { dhcp: true } : {}),
+      ...(isLeased && addresses.some(({ address }) => familyOf(address) === "ipv4") ? { dhcp: true } : {}),
     },
   };
 }

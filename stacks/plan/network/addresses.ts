@@ -1,9 +1,18 @@
 /** Plans the addresses of a cluster: derived from its ID, or configured in the stack file for mode `external`. */
 import type { ClusterConfig, NetworkConfig, SharedConfig } from "../../../config/index.ts";
+import { hasOtherCni } from "../../../config/network-plugin.ts";
 import { type Problem, problemIf } from "../../../config/problems.ts";
 import { addressInRange } from "../../../facts/addressing.ts";
 import type { AddressPlan, Family, Subnet } from "../../../facts/facts.ts";
-import { canonicalAddress, contains, nthAddress, nthSubnet, parseRange, primaryFirst } from "../../../facts/ranges.ts";
+import {
+  canonicalAddress,
+  contains,
+  familyOf,
+  nthAddress,
+  nthSubnet,
+  parseRange,
+  primaryFirst,
+} from "../../../facts/ranges.ts";
 import { defaultShares, type NodeShares, nodeShares } from "../../../machines/config/node-masks.ts";
 import { planNodeAddresses } from "../../../machines/nodes/node-addresses.ts";
 import { overrideOf } from "../../../machines/nodes/node-identities.ts";
@@ -42,7 +51,7 @@ export function planAddresses(
     globalSubnets: globals.subnets,
   };
   const problems = [
-    ...(network.mode === "external" ? externalProblems(network, shares) : []),
+    ...(network.mode === "external" ? externalProblems(network, shares, hasOtherCni(config)) : []),
     ...otherSubnetProblems(config, plan),
     ...problemIf(network.mode === "external" && !vip && !endpoint && controlPlanesOf(config, stack).length > 1, {
       path: "network.vip",
@@ -85,8 +94,9 @@ function derivedRanges(id: number, primary: Family = "ipv6") {
 }
 
 function givenRanges(network: Extract<NetworkConfig, { mode: "external" }>, config: ClusterConfig, stack: string) {
-  const canonical = (cidrs: string[]) =>
-    primaryFirst(cidrs, String, network.primaryFamily).map((cidr) => parseRange(cidr).cidr);
+  // Pods and services can have more families than the nodes, whose family must be the first.
+  const [primary] = primaryFirst(network.nodeSubnets, String, network.primaryFamily).map(familyOf);
+  const canonical = (cidrs: string[]) => primaryFirst(cidrs, String, primary).map((cidr) => parseRange(cidr).cidr);
   const subnets = canonical(network.nodeSubnets).flatMap((cidr): Subnet[] => {
     const range = parseRange(cidr);
     // Returns the gateway of the same family. An invalid one is reported with its own path.

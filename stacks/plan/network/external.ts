@@ -14,9 +14,9 @@ interface Named {
 const familyNames: Record<Family, string> = { ipv6: "IPv6", ipv4: "IPv4" };
 
 /** Paths of problems are relative to `orrery:cluster`. */
-export function externalProblems(network: ExternalNetwork, shares: NodeShares): Problem[] {
+export function externalProblems(network: ExternalNetwork, shares: NodeShares, hasOtherCni: boolean): Problem[] {
   return [
-    ...familyProblems(network),
+    ...familyProblems(network, hasOtherCni),
     ...specialProblems(network),
     ...gatewayProblems(network),
     ...balancerProblems(network),
@@ -54,7 +54,13 @@ function named(
   return network[list].map((cidr, index) => ({ path: pathOf(["network", list, index]), range: parseRange(cidr) }));
 }
 
-function familyProblems(network: ExternalNetwork): Problem[] {
+/**
+ * Pods and services can have a second family that the nodes lack: the API server only compares its address with the first range
+ * of the services, and Talos needs one address for the kubelet. Cilium only starts with IPv4 if its node has such an address.
+ * Sources: `validatePublicIPServiceClusterIPRangeIPFamilies` of kube-apiserver; github.com/siderolabs/talos, v1.14.1:
+ * internal/app/machined/pkg/controllers/k8s/nodeip.go; github.com/cilium/cilium/pull/40143 and /issues/21538.
+ */
+function familyProblems(network: ExternalNetwork, hasOtherCni: boolean): Problem[] {
   const families = [...new Set(network.nodeSubnets.map(familyOf))];
   const wanted = families.map((family) => familyNames[family]).join(" and ");
   const lists = ["nodeSubnets", "gateways", "podSubnets", "serviceSubnets", "loadBalancerRanges"] as const;
@@ -66,6 +72,18 @@ function familyProblems(network: ExternalNetwork): Problem[] {
     const twice = found.some((family, index) => found.indexOf(family) !== index);
     if (twice && list !== "loadBalancerRanges")
       return [{ path, value: values, message: "has two entries of the same address family", allowed }];
+    if (/^(pod|service)/.test(list) && found.length > families.length && (hasOtherCni || families.includes("ipv4"))) {
+      const other = list === "podSubnets" ? "serviceSubnets" : "podSubnets";
+      if (network[other].length === found.length) return [];
+      return [
+        {
+          path,
+          value: values,
+          message: `has an address family that network.${other} lacks`,
+          allowed: "the same families in both",
+        },
+      ];
+    }
     const strange = found.find((family) => !families.includes(family));
     if (strange) return [{ path, value: values, message: `has an ${familyNames[strange]} entry`, allowed }];
     const missing = families.find((family) => !found.includes(family));
