@@ -2,6 +2,7 @@
 import { clusterSchema } from "../../config/cluster.ts";
 import { type ClusterConfig, type Problem, type StackFiles, stackFileName } from "../../config/index.ts";
 import { clusterName } from "../../config/values.ts";
+import { dnsService } from "../../machines/config/checks/components.ts";
 import { foldedPatch } from "../../machines/config/forms/fold.ts";
 import { type Plain, settingAt } from "../../machines/config/stack-patches.ts";
 import { rangeOf } from "../../machines/nodes/node-members.ts";
@@ -84,7 +85,7 @@ export function describeKeys(
     workers: counts.worker > 0 ? { wk: { count: counts.worker } } : {},
     overrides: counts.controlplane + counts.worker > 0 ? overrides : undefined,
     metal: metal.length > 0 ? metal : undefined,
-    provided: ["cni"],
+    provided: ["cni", ...(settingAt(first.main, "cluster.coreDNS.disabled") ? [dnsService] : [])],
     addons: { cilium: false, "gateway-api": false },
     machine,
   };

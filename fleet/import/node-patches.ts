@@ -13,8 +13,8 @@ import { withoutSecrets } from "../../operations/import/setting-secrets.ts";
 import { baseline, closestFormat } from "./baseline.ts";
 import type { Description } from "./describe-cluster.ts";
 import type { FoundNode } from "./describe-network.ts";
-import { type GivenFile, placeFiles, type UsedFile } from "./given-files.ts";
-import { placeOf } from "./patch-places.ts";
+import { type GivenFiles, placeFiles, type UsedFile } from "./given-files.ts";
+import { isManaged, placeOf } from "./patch-places.ts";
 
 /**
  * Adds the patches to a description, in place: the user's files, and after them what these lack.
@@ -23,7 +23,7 @@ import { placeOf } from "./patch-places.ts";
 export function addPatches(
   description: Description,
   nodes: readonly FoundNode[],
-  given: readonly GivenFile[],
+  given: GivenFiles,
   secrets: Map<string, string>,
 ): void {
   const { settings, entries } = description;
@@ -35,9 +35,9 @@ export function addPatches(
     const differences = differencesOf(node.documents, baseline(description, node, format, patches));
     const all = withoutSecrets(withInstallDisk(settingsFor(differences), node), secrets);
     const places = Object.groupBy(all, (setting) => {
-      const place = placeOf([setting], node, entries[index]?.ownLinks === true);
+      const place = placeOf(setting, node, entries[index]?.ownLinks === true);
       // A shared patch would precede the file that it adds to.
-      return place === "shared" && used.some(({ names }) => names.includes(nameOf(setting))) ? "node" : place;
+      return place === "shared" && isInFile(setting, used, "node") ? "node" : place;
     });
     return { node, used, kept: places.kept ?? [], own: places.node ?? [], shared: places.shared ?? [] };
   });
@@ -47,18 +47,46 @@ export function addPatches(
     return patches.length > 0 ? { [key]: patches } : {};
   };
   // Without workers, only the settings that every node of a cluster needs also apply to the first one.
-  const isForAll = ofRole("worker").length > 0 ? undefined : isForEveryNode;
+  const hasWorkers = ofRole("worker").length > 0;
+  const isForAll = (setting: Setting) =>
+    (hasWorkers || isForEveryNode(setting)) && !isInFile(setting, files, "controlplane", "worker");
+  // That worker does not get the files of the control planes, so it needs a copy of such settings.
+  const forFirstWorker = takeCommon(
+    hasWorkers || !files.some(({ place }) => place === "controlplane")
+      ? []
+      : nodes.map((node) => {
+          const shared = files.flatMap(({ place, documents }) => (place === "all" ? documents : []));
+          const lacking = settingsFor(differencesOf(node.documents, baseline(description, node, format, shared)));
+          return withoutSecrets(
+            lacking.filter((each) => isForEveryNode(each) && isInFile(each, files, "controlplane")),
+            secrets,
+          );
+        }),
+  );
   Object.assign(
     settings.machine,
     listOf("patches", "all", takeCommon([...ofRole("controlplane"), ...ofRole("worker")], isForAll)),
     listOf("controlPlanePatches", "controlplane", takeCommon(ofRole("controlplane"))),
-    listOf("workerPatches", "worker", takeCommon(ofRole("worker"))),
+    listOf("workerPatches", "worker", hasWorkers ? takeCommon(ofRole("worker")) : forFirstWorker),
   );
   for (const [index, { own, shared, used }] of found.entries()) {
     Object.assign(entries[index] as Plain, listOf("patches", "node", [...own, ...shared], used));
   }
   const kept = found.map(({ node, kept, used }) => [node.name, listOf("patches", "kept", kept, used)]);
   settings.kept = { format, nodes: Object.fromEntries(kept) };
+  const onlyKept = [
+    ...found.flatMap((each) => each.kept),
+    ...files.flatMap((file) => (file.place === "kept" ? file.settings : [])),
+  ];
+  for (const name of new Set(onlyKept.filter((setting) => !isManaged(setting)).map(nameOf))) {
+    description.warnings.push(
+      `only the nodes in \`kept\` get ${name}, because Orrery refuses this value for other nodes`,
+    );
+  }
+}
+
+function isInFile(setting: Setting, files: readonly UsedFile[], ...places: UsedFile["place"][]): boolean {
+  return files.some(({ place, settings }) => places.includes(place) && settings.map(nameOf).includes(nameOf(setting)));
 }
 
 /**

@@ -43,7 +43,8 @@ export async function describeCluster(request: Request, found: FoundNode[]): Pro
   );
   const { settings, warnings } = description;
   const secrets = new Map<string, string>();
-  addPatches(description, nodes, given, secrets);
+  const unpatched = given.length > 0 ? check(request, stackText(settings), () => ({})).plan : undefined;
+  addPatches(description, nodes, { files: given, plan: unpatched }, secrets);
   const files = patchFolder ? extractLargePatches(description, patchFolder) : new Map<string, string>();
   const read: PatchReader = (name) => ({ text: files.get(name) ?? patchFiles.get(name) });
   const first = check(request, stackText(settings), read);

@@ -52,6 +52,14 @@ export function repeatedSettings(context: PatchContext): Set<string> {
   return new Set(uses.map(({ path }) => path).filter((path) => !different.has(path)));
 }
 
+/** Returns the paths of such settings in patches that the stack file does not have yet. */
+export function repeatedIn(context: PatchContext, node: NodePlan, patches: readonly PlacedPatch[]): string[] {
+  const values = { ...clusterValues(context), ...nodeValues(context, node, withOlderKeys(patches)) };
+  return patches
+    .flatMap(({ path = "", content }) => compare(path, content, values))
+    .flatMap(({ path, isSame }) => (isSame ? path : []));
+}
+
 function compare(place: string, content: Plain, values: Plain): { path: string; isSame: boolean }[] {
   if (content.kind === "HostnameConfig") {
     const { apiVersion: _, ...document } = content;

@@ -91,13 +91,16 @@ const cloudProvider = {
   providedBy: /cloud-controller/,
 };
 
+/** Entry of `provided` for the cluster DNS of another tool. */
+export const dnsService = "service:kube-system/kube-dns";
+
 const dependencies: Dependency[] = [
   {
     key: "cluster.coreDNS.disabled",
     role: "controlplane",
     message: "leaves the cluster without DNS",
-    hint: "set coredns: true in addons, or remove it from the patch",
-    providedBy: /coredns/,
+    hint: `set coredns: true in addons, or remove it from the patch; if another tool installs it, add ${dnsService} to provided`,
+    providedBy: /coredns|kube-dns/,
   },
   { key: "machine.kubelet.extraArgs.rotate-server-certificates", ...approver },
   { key: "machine.kubelet.extraConfig.serverTLSBootstrap", ...approver },
@@ -112,7 +115,7 @@ const dependencies: Dependency[] = [
 
 /**
  * Warns about settings that need something that no add-on provides. Another tool can install it.
- * @param manifests of the control planes, as text
+ * @param manifests of the control planes, and the entries of `provided`, as text
  */
 export function missingDependencies(subject: Subject, manifests: string): Finding[] {
   return dependencies.flatMap((dependency) => {

@@ -13,6 +13,7 @@ import type { Generation } from "../talosctl-generate.ts";
 import type { PatchContext } from "../types.ts";
 import {
   componentFlags,
+  dnsService,
   manifestsOf,
   maskFlags,
   missingDependencies,
@@ -51,7 +52,7 @@ export interface Candidate extends Omit<Subject, "documents" | "main"> {
  * @param reported problems of the plan. Their patches are left out, because Talos would report them again
  */
 export function checkConfigurations(context: PatchContext, reported: readonly Problem[] = []): CheckedConfigurations {
-  const { facts } = context;
+  const { facts, config } = context;
   const { nodes, addresses, release } = facts;
   const patchesOf = placedClusterPatches(context);
   const ofRelease = [...release.extensions, ...release.customExtensions].map(({ name }) => name);
@@ -63,7 +64,9 @@ export function checkConfigurations(context: PatchContext, reported: readonly Pr
     generation: generationOf(facts, node),
     extensions: node.image?.extensions ?? ofRelease,
   }));
-  return checkCandidates(candidates, (patches, role) => mergedPatches(patches, context, role));
+  // An imported cluster had its DNS before it had a stack file.
+  const provided = [...config.provided, ...(config.kept ? [dnsService] : [])];
+  return checkCandidates(candidates, (patches, role) => mergedPatches(patches, context, role), provided);
 }
 
 export function generationOf(facts: ClusterFacts, { role }: NodePlan): Generation {
@@ -76,6 +79,7 @@ export function generationOf(facts: ClusterFacts, { role }: NodePlan): Generatio
 export function checkCandidates(
   candidates: readonly Candidate[],
   merge: (patches: readonly PlacedPatch[], role: Subject["role"]) => readonly PlacedPatch[],
+  provided: readonly string[] = [],
 ): CheckedConfigurations {
   const findings: Finding[] = [];
   const generated = new Map<string, Plain[] | undefined>();
@@ -94,7 +98,10 @@ export function checkCandidates(
     const documents = generated.get(shape);
     return documents ? [{ ...candidate, documents, main: documents.find(({ kind }) => !kind) ?? {} }] : [];
   });
-  const manifests = subjects.flatMap((subject) => (subject.role === "worker" ? [] : manifestsOf(subject))).join("\n");
+  const manifests = subjects
+    .flatMap((subject) => (subject.role === "worker" ? [] : manifestsOf(subject)))
+    .concat(provided)
+    .join("\n");
   for (const subject of subjects) {
     findings.push(...checks.flatMap((check) => check(subject)));
     findings.push(...missingDependencies(subject, manifests), ...missingModules(subject, subject.extensions));

@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
+import { stringify } from "yaml";
 import { readPatchFiles } from "../../../../fleet/import/new-stack.ts";
+import { mainDocumentOf } from "../../../../operations/configuration/configuration-diff.ts";
 import { projectFolder } from "../../../../tools/setup/places.js";
-import { importForeign, sharedWith } from "../../../support/foreign.ts";
+import { importForeign, type Open, sharedWith } from "../../../support/foreign.ts";
 
 describe("the patch files of an import", () => {
   const texts = {
@@ -33,14 +35,9 @@ describe("the patch files of an import", () => {
     const { machine, metal, kept } = config;
     assert.deepEqual(
       [machine.patches[0], machine.dnsServers, machine.controlPlanePatches, kept.nodes.one.patches, metal[1].patches],
-      [
-        "@all.yaml",
-        undefined,
-        ["@etcd.yaml"],
-        ["@subnet.yaml"],
-        ["@rack.yaml", { machine: { certSANs: ["b.example.net"] } }],
-      ],
+      ["@all.yaml", undefined, ["@etcd.yaml"], ["@subnet.yaml"], ["@rack.yaml"]],
     );
+    assert.deepEqual(machine.patches[1].machine.certSANs, ["b.example.net"]);
     assert.doesNotMatch(text, /abc-1|a\.example\.net|election-timeout/);
     assert.deepEqual(
       warnings.filter((each) => each.includes("does not use")),
@@ -59,5 +56,70 @@ describe("the patch files of an import", () => {
       /--patch: \.\.\/a\.yaml is not a valid file name; allowed: a relative path in the folder/,
     );
     assert.throws(read("LICENSE"), /--patch: LICENSE /);
+  });
+
+  /** Imports a single node that runs `a.yaml`. */
+  async function importWith(patch: object, others: Record<string, string> = {}, later: object[] = []) {
+    const nodes = [{ name: "one", address: "192.168.7.11/24", dhcp: true }];
+    const spec = { endpoint: "https://192.168.7.11:6443", format: "v1.11.0", patches: [patch, ...later], nodes };
+    const patchFiles = new Map(Object.entries({ "a.yaml": stringify(patch), ...others }));
+    const result = await importForeign(spec, sharedWith(), { patchFiles });
+    assert.deepEqual([result.error?.message, result.changes], [undefined, []]);
+    return {
+      ...result,
+      reasons: result.warnings.flatMap((each) => /does not use .*?, because (.*)/.exec(each)?.[1] ?? []),
+    };
+  }
+
+  const disabled = { proxy: { disabled: true }, coreDNS: { disabled: true } };
+  const filter = (cidr: string) => ({ kubelet: { nodeIP: { validSubnets: [cidr] } } });
+  const mixed: [what: string, machine: object, reason: RegExp, later?: object[]][] = [
+    ["Orrery's value", filter("192.168.7.0/24"), /^$/],
+    [
+      "another value",
+      { install: { extraKernelArgs: ["quiet"] } },
+      /^machine\.install\.extraKernelArgs is .* copied its settings$/,
+    ],
+    ["an installer", { install: { image: "ghcr.io/siderolabs/installer:v1.13.9" } }, /^machine\.install\.image is /],
+    [
+      "a host name",
+      { network: { hostname: "one" } },
+      /^it only fits single nodes, but new nodes also need its cluster\./,
+    ],
+    ["a link", { network: { interfaces: [{ interface: "eno1", dhcp: true }] } }, /^it has links/],
+    [
+      "a list that another patch extends",
+      filter("192.168.7.0/24"),
+      /^one has another /,
+      [{ machine: filter("!192.168.7.9/32") }],
+    ],
+  ];
+  for (const [what, machine, reason, later] of mixed) {
+    it(`reach a reinstalled node if they also have a managed setting: ${what}`, async () => {
+      const { planned, plan, reasons } = await importWith({ machine, cluster: disabled }, {}, later);
+      const { cluster }: Open = mainDocumentOf(planned("one", { kept: undefined }));
+      assert.deepEqual([cluster.proxy.disabled, cluster.coreDNS.disabled], [true, true]);
+      assert.match(reasons.join(), reason);
+      for (const edits of [{ kept: undefined }, { provided: ["cni"] }]) {
+        assert.doesNotMatch(String(plan(edits).patchWarnings), /without DNS/);
+      }
+    });
+  }
+
+  it("give the first worker the settings that every node needs", async () => {
+    const machine = { registries: { mirrors: { "docker.io": { endpoints: ["https://mirror.example.net"] } } } };
+    const { config } = await importWith({ machine, cluster: { etcd: { advertisedSubnets: ["192.168.7.0/24"] } } });
+    assert.deepEqual([config.machine.controlPlanePatches, config.machine.workerPatches], [["@a.yaml"], [{ machine }]]);
+  });
+
+  it("can repeat the cluster's ranges, and are named as encrypted or as JSON patches", async () => {
+    const { config, reasons } = await importWith(
+      { cluster: { network: { cni: { name: "none" }, podSubnets: ["10.244.0.0/16"] } } },
+      {
+        "encrypted.yaml": `${texts["login.yaml"].replace("abc-1", '"ENC[AES256_GCM,data:AAAA]"')}sops: { version: 3.13.1 }`,
+        "json.yaml": "- { op: remove, path: /cluster/apiServer/admissionControl }",
+      },
+    );
+    assert.deepEqual([config.machine.patches, reasons], [["@a.yaml"], ["it is encrypted", "it is a JSON patch"]]);
   });
 });

@@ -115,7 +115,7 @@ describe("patches that need something else", () => {
     [
       noDns,
       [
-        "warning: [0].cluster.coreDNS.disabled: leaves the cluster without DNS (set coredns: true in addons, or remove it from the patch)",
+        "warning: [0].cluster.coreDNS.disabled: leaves the cluster without DNS (set coredns: true in addons, or remove it from the patch; if another tool installs it, add service:kube-system/kube-dns to provided)",
       ],
     ],
     [noDns, [], { addons: { coredns: true } }],
