@@ -3,7 +3,7 @@ import { schematicId } from "../../components/talos-image/schematic.ts";
 import { type Problem, problemIf, type Release } from "../../config/index.ts";
 import type { Plain } from "../../machines/config/stack-patches.ts";
 import { releaseExtensions } from "../../machines/nodes/node-extensions.ts";
-import { ownInstallerOf } from "../../operations/import/installed-image.ts";
+import { hasSignedInstaller, ownInstallerOf } from "../../operations/import/installed-image.ts";
 import { isSecret } from "../../operations/import/setting-secrets.ts";
 import type { FoundNode } from "./describe-network.ts";
 
@@ -11,10 +11,11 @@ import type { FoundNode } from "./describe-network.ts";
 export function describeImage(node: FoundNode, release: Release): Plain {
   const { vm, image } = node;
   const installer = ownInstallerOf(node);
-  // Without a tag, the installer follows the release.
-  if (installer) return { installer: installer.replace(/(:[\w.-]+)?(@sha256:\w+)?$/, "") };
-  const kernelArguments = argumentsOf(node).filter((argument) => !isSecretArgument(argument));
   const secureBoot = image.secureBoot === hasSecureBoot(release) ? undefined : image.secureBoot;
+  // Without a tag, the installer follows the release.
+  if (installer)
+    return { installer: installer.replace(/(:[\w.-]+)?(@sha256:\w+)?$/, ""), ...(vm ? {} : { secureBoot }) };
+  const kernelArguments = argumentsOf(node).filter((argument) => !isSecretArgument(argument));
   return {
     // With a further extension, such as the guest agent, a node might not finish its boot.
     ...exactly(image.extensions, releaseExtensions(release), "extensions", "releaseExtensions"),
@@ -46,6 +47,11 @@ export function imageProblems(node: FoundNode, release: Release, path: string): 
       value: installer,
       message: `is neither Talos' own installer nor that of an Image Factory, so Orrery does not know what ${name} runs`,
       hint: "keep `installer` if you build this image for each Talos version",
+    }),
+    ...problemIf(image.secureBoot && !image.schematic && !installer && !hasSignedInstaller(node), {
+      path: `${path}.installer`,
+      message: `is missing: ${name} uses Secure Boot with a system that no Image Factory has built, so its firmware can refuse Orrery's installer`,
+      hint: "set it to the installer that you sign with your keys",
     }),
     ...problemIf(unknown.length > 0, {
       path: `${path}.extensions`,

@@ -1,11 +1,15 @@
 /** The resources that an import writes before the engine runs, because no provider can read them. */
 import { createRequire } from "node:module";
+import { ConfigError, clusterKey, locate, stackFileName } from "../../config/index.ts";
+import type { DeployedNode } from "../../facts/facts.ts";
 import { types } from "../../facts/resource-types.ts";
 import { providerReference, type StackName, urnOf } from "../../facts/urn.ts";
 import { sha256 } from "../../io/checksums.ts";
 import { keptIssuerIn } from "../../machines/config/token-issuer.ts";
 import { parseDocuments } from "../../operations/configuration/configuration-diff.ts";
+import { recordedImage } from "../../operations/import/installed-image.ts";
 import type { Survey } from "../../operations/import/survey.ts";
+import { fixedImageProblems } from "../../stacks/checks/fixed-images.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import type { DeploymentResource } from "../state/format.ts";
 import { defaultProvider, withSchemaVersion } from "../state/private-fields.ts";
@@ -32,7 +36,7 @@ export function runningCluster(name: StackName, { facts }: ClusterPlan, survey: 
     parent: rootOf(name),
     outputs: {
       ...(tokenIssuer ? { tokenIssuer } : {}),
-      nodes: Object.fromEntries(survey.nodes.map((node) => [node.name, timeRecordOf(node.configuration)])),
+      nodes: Object.fromEntries(nodeRecordsOf(facts, survey)),
     },
   };
   const plugin = createRequire(import.meta.url)("@pulumiverse/talos/package.json").pulumi;
@@ -61,6 +65,25 @@ export function runningCluster(name: StackName, { facts }: ClusterPlan, survey: 
     return { ...child(types.configurationApply, node), id, inputs, outputs: withSchemaVersion(outputs, 1) };
   });
   return [cluster, talos, secrets, ...configurations] satisfies DeploymentResource[];
+}
+
+/** @throws ConfigError if the stack file gives a node an image that it could not boot */
+export function requireBootableImages(stack: string, plan: ClusterPlan, survey: Survey): void {
+  const records = nodeRecordsOf(plan.facts, survey);
+  const nodes = new Map(survey.nodes.map(({ name, address }) => [name, { address, ...records.get(name) }]));
+  const deployed = { nodes, clusterNames: [], hasSecrets: true, urns: [] };
+  const problems = fixedImageProblems(deployed, { ...plan, requirements: [] }, plan.facts.nodes);
+  if (problems.length > 0) throw new ConfigError(locate(problems, stackFileName(stack), clusterKey));
+}
+
+/** A node that does not answer counts as installed with its planned image. */
+function nodeRecordsOf({ nodes }: ClusterPlan["facts"], survey: Survey): Map<string, DeployedNode> {
+  const planned = (name: string) => nodes.find((node) => node.name === name)?.image;
+  const records = new Map<string, DeployedNode>(survey.silent.map(({ name }) => [name, { image: planned(name) }]));
+  for (const node of survey.nodes) {
+    records.set(node.name, { image: recordedImage(node, planned(node.name)), ...timeRecordOf(node.configuration) });
+  }
+  return records;
 }
 
 function rootOf(name: StackName): string {

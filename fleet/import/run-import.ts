@@ -21,6 +21,7 @@ import { clusterFiles, writeClusterFiles } from "../summary/cluster-files.ts";
 import { buildState, type Import, isComplete } from "./build-state.ts";
 import { listedGuests } from "./existing-vms.ts";
 import { firstChanges } from "./first-changes.ts";
+import { requireBootableImages } from "./first-state.ts";
 import { describeNewStack, type ImportRequest, readPatchFiles, saveNewStack } from "./new-stack.ts";
 import { readTalosconfig } from "./talos-access.ts";
 import { requireVmAccess } from "./vm-access.ts";
@@ -108,6 +109,7 @@ async function importStacks(run: ImportRun): Promise<ImportResult> {
   const planned = plan.facts.nodes.map(({ name, role, addresses: [address = ""] }) => ({ name, role, address }));
   const survey = await surveyCluster({ ...access, talos: plan.facts.release.talos }, planned, stackFileName(name));
   requireSecrets(survey.nodes);
+  requireBootableImages(name, plan, survey);
   if (!isNew) warn(...firstChanges(plan, survey.nodes));
   if (request.dryRun) return { ...result, text: readFileSync(join(folders.project, stackFileName(name)), "utf8") };
   for (const each of isComplete(shared) ? [name] : [sharedStack, name]) {

@@ -15,6 +15,11 @@ export function schematicOfInstaller(image: string): string | undefined {
   return image.match(factoryInstaller)?.groups?.schematic;
 }
 
+/** In the lab, the firmware of a machine with a signed system enforces Secure Boot. */
+export function isSigned(system?: Installation): boolean {
+  return /-secureboot\//.test(system?.image ?? "");
+}
+
 /**
  * Pulls an installer and returns the system that it writes.
  * @throws TalosError if the registry does not have it

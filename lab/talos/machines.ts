@@ -5,6 +5,7 @@ import type { World } from "../world/world.ts";
 import { hasInstallDisk } from "./boot.ts";
 import { talosVersionOfImage } from "./configuration.ts";
 import type { Etcd } from "./etcd.ts";
+import { isSigned } from "./installers.ts";
 import type { MachineHardware } from "./interface.ts";
 import type { ConfigurationFacts, EtcdCluster, Installation, Machine, MachinePhase, TalosPart } from "./state.ts";
 import { partitionWith } from "./volumes.ts";
@@ -213,6 +214,8 @@ export function openMachines(world: World, part: TalosPart, etcd: Etcd) {
 
   function finishBoot(machine: Machine): void {
     if (!machine.installed && !machine.hardware.bootImage) return;
+    // A firmware with Secure Boot does not start an unsigned system.
+    if (machine.written && isSigned(machine.installed) && !isSigned(machine.written)) return;
     machine.boots += 1;
     machine.installed = machine.written ?? machine.installed;
     delete machine.written;

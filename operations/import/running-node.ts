@@ -15,6 +15,7 @@ export interface RunningNode extends NodeAddress {
   /** Of the installed system. @default none: no Image Factory has built it */
   schematic?: string;
   kubernetes: string;
+  image: InstalledImage;
 }
 
 /** The system that an installer has written. */
@@ -36,7 +37,6 @@ export interface NodeDetails extends RunningNode {
   /** Addresses of the node in Kubernetes. */
   internalAddresses: string[];
   network: NetworkStatus;
-  image: InstalledImage;
   /** Undefined in a container. */
   systemDisk?: string;
 }
@@ -46,9 +46,9 @@ const quick = { timeoutSeconds: 20 };
 /** @throws ToolError if the node does not answer, or does not accept the credentials */
 export async function readNode(talosctl: Talosctl, at: NodeAddress): Promise<RunningNode> {
   const configuration = await talosctl.machineConfiguration(at, quick);
-  const [talos, schematic, [name]] = await Promise.all([
+  const [talos, image, [name]] = await Promise.all([
     talosctl.version(at),
-    talosctl.schematic(at),
+    readImage(talosctl, at),
     specsOf(talosctl, at, "nodename"),
   ]);
   return {
@@ -57,7 +57,8 @@ export async function readNode(talosctl: Talosctl, at: NodeAddress): Promise<Run
     role: settingAt(mainDocumentOf(configuration), "machine.type") === "worker" ? "worker" : "controlplane",
     configuration,
     talos,
-    schematic,
+    schematic: image.schematic,
+    image,
     kubernetes: versionsIn(configuration).kubernetes,
   };
 }
@@ -71,23 +72,28 @@ export async function readDetails(talosctl: Talosctl, node: RunningNode, interna
     read("routes"),
     read("operatorspecs"),
   ]);
-  const [[disk], [security], [{ platform = "metal" } = {}], extensions] = await Promise.all([
-    read("systemdisk"),
-    read("securitystate"),
-    read("platformmetadata"),
-    read("extensions"),
-  ]);
+  const [disk] = await read("systemdisk");
   return {
     ...node,
     internalAddresses,
     network: { links, addresses, routes, operators },
-    image: {
-      ...imageOf(extensions.map(({ metadata }) => metadata)),
-      secureBoot: security?.secureBoot === true,
-      platform,
-    },
     systemDisk: disk?.devPath,
   } satisfies NodeDetails;
+}
+
+async function readImage(talosctl: Talosctl, node: NodeAddress): Promise<InstalledImage> {
+  const [secureBoot, [{ platform = "metal" } = {}], extensions] = await Promise.all([
+    bootsSecurely(talosctl, node),
+    specsOf(talosctl, node, "platformmetadata"),
+    specsOf(talosctl, node, "extensions"),
+  ]);
+  return { ...imageOf(extensions.map(({ metadata }) => metadata)), secureBoot, platform };
+}
+
+/** Returns whether the firmware of a node enforces Secure Boot. */
+export async function bootsSecurely(talosctl: Talosctl, node: NodeAddress): Promise<boolean> {
+  const [security] = await specsOf(talosctl, node, "securitystate");
+  return security?.secureBoot === true;
 }
 
 /**

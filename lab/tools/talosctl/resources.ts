@@ -2,7 +2,7 @@ import { parse } from "yaml";
 import type { TalosApi } from "../../talos/api.ts";
 import { staticPods } from "../../talos/components.ts";
 import { configVersion } from "../../talos/configuration.ts";
-import { schematicOfInstaller } from "../../talos/installers.ts";
+import { isSigned, schematicOfInstaller } from "../../talos/installers.ts";
 import { addressesOf, hasUplink } from "../../talos/machines.ts";
 import type { Machine } from "../../talos/state.ts";
 import { timestamp } from "../../world/clock.ts";
@@ -84,7 +84,7 @@ const kinds: Record<string, Kind> = {
   securitystate: {
     type: "SecurityStates.talos.dev",
     namespace: "runtime",
-    items: (_api, { installed }) => ({ securitystate: { secureBoot: /-secureboot\//.test(installed?.image ?? "") } }),
+    items: (_api, { installed }) => ({ securitystate: { secureBoot: isSigned(installed) } }),
   },
   staticpods: {
     type: "StaticPods.kubernetes.talos.dev",

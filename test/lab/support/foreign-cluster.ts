@@ -57,7 +57,7 @@ const patches = {
  * The stack `shared` must be deployed, for its boot image.
  * @returns path of the talosconfig
  */
-export async function startForeignCluster(site: TestSite): Promise<string> {
+export async function startForeignCluster(site: TestSite, vmPatches: object[] = []): Promise<string> {
   const files = readStackFiles(site.folder);
   const { talos = "", kubernetes = "" } = files.shared.releases.stable ?? {};
   const cwd = join(site.folder, "talos");
@@ -68,6 +68,7 @@ export async function startForeignCluster(site: TestSite): Promise<string> {
     writeFileSync(join(cwd, `patch${role}.yaml`), documents.map((each) => stringify(each)).join("---\n"));
     return `--config-patch${role} @patch${role}.yaml`;
   });
+  flags.push(...vmPatches.map((patch) => `--config-patch-control-plane ${JSON.stringify(patch)}`));
   // Later versions have an RSA key, which takes seconds.
   await run(talosctlPath(talos), "gen secrets --talos-version v1.6");
   await run(

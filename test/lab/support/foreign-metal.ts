@@ -16,6 +16,10 @@ export interface ForeignMachine {
   address: string;
   /** Of its installer. @default Talos' default installer */
   schematic?: object;
+  /** Whether that installer is signed. @default false */
+  secureBoot?: boolean;
+  /** Another installer, without its tag. */
+  installer?: string;
   patches: object[];
 }
 
@@ -28,19 +32,22 @@ export async function startForeignMetal(site: TestSite, machines: ForeignMachine
   const run = (program: string, line: string, env = {}) =>
     promisify(execFile)(program, line.split(" "), { cwd, env: { ...process.env, ...env } });
   const first = machines[0]?.address;
-  const generate = `gen config home https://${first}:6443 --with-secrets secrets.yaml --kubernetes-version ${kubernetes}`;
+  const generate = `gen config home https://${first}:6443 --with-secrets secrets.yaml --talos-version ${talos} --kubernetes-version ${kubernetes}`;
   // Later versions have an RSA key, which takes seconds.
   await run(talosctlPath(talos), "gen secrets --talos-version v1.6");
   await run(talosctlPath(talos), `${generate} -t talosconfig -o talosconfig`);
   const schematics: Record<string, string> = { [emptySchematic]: "customization: {}\n" };
-  for (const { role, address, schematic, patches } of machines) {
+  for (const { role, address, schematic, secureBoot, installer, patches } of machines) {
     const flags = patches.map((patch, index) => {
       writeFileSync(join(cwd, `${address}-${index}.yaml`), stringify(patch));
       return `--config-patch @${address}-${index}.yaml`;
     });
+    if (installer) flags.push(`--install-image ${installer}:${talos}`);
     if (schematic) {
       schematics[sha256(stringify(schematic))] = stringify(schematic);
-      flags.push(`--install-image factory.talos.dev/metal-installer/${sha256(stringify(schematic))}:${talos}`);
+      flags.push(
+        `--install-image factory.talos.dev/metal-installer${secureBoot ? "-secureboot" : ""}/${sha256(stringify(schematic))}:${talos}`,
+      );
     }
     await run(talosctlPath(talos), [generate, `-t ${role} -o ${address}.yaml`, ...flags].join(" "));
   }

@@ -131,4 +131,14 @@ describe("the import of clusters from public repositories", () => {
     assert.doesNotMatch(files.get("patches/x/charts.yaml") ?? "aGlkZGVu", /aGlkZGVu/);
     assert.match((await importForeign(spec)).warnings.join("\n"), /only `orrery` can deploy the stack/);
   });
+
+  it("keeps no unsigned installer for a node with Secure Boot, and asks for one with the user's own keys", async () => {
+    const { planned } = await imported("nvidia");
+    assert.match(String(at(planned("one"), "machine.install.image")), /installer-secureboot/);
+    const { error } = await importForeign({ ...specOf("talos-1-14"), defaults: { secureBoot: true } });
+    assert.match(
+      error?.message ?? "",
+      /installer: is missing: one uses Secure Boot with a system that no Image Factory/,
+    );
+  });
 });
