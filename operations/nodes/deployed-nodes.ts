@@ -41,7 +41,7 @@ export async function withRunningVersions(deployed: Deployed, next?: Versions, i
 }
 
 /** @param otherwise result of a preview without talosctl */
-function withTalosctl<T>(
+export function withTalosctl<T>(
   talos: string,
   { talosconfig }: Deployed,
   work: (talosctl: Talosctl) => Promise<T>,

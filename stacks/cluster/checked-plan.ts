@@ -7,9 +7,11 @@ import type { UnfinishedVm } from "../../machines/proxmox/leftovers.ts";
 import { exposedWarnings } from "../../operations/backup/exposed-snapshots.ts";
 import { rejectUnlessDestroyed } from "../../operations/guards/rejection.ts";
 import { withRunningVersions } from "../../operations/nodes/deployed-nodes.ts";
+import { checkJoiningControlPlanes } from "../checks/joining-control-planes.ts";
 import { checkLiveHazards } from "../checks/live-hazards.ts";
 import { refuseOutdatedState } from "../checks/outdated-state.ts";
 import { checkRunningNodes } from "../checks/running-nodes.ts";
+import { refuseUnsignedUpgrade, withConfirmedSecureBoot } from "../checks/secure-boot.ts";
 import { holdRelease } from "../checks/staging.ts";
 import { newVmProblem } from "../checks/unavailable-hosts.ts";
 import { reusedIdProblems } from "../checks/vm-id-conflicts.ts";
@@ -63,11 +65,16 @@ export async function checkedPlan(
   }
 
   // The deployed resources can differ from the stack file.
-  const plan = planCluster(stack, files, destroying ? existing : { ...existing, deployed: running });
+  const confirmed = destroying ? running : await withConfirmedSecureBoot(running, own, next);
+  const plan = planCluster(stack, files, destroying ? existing : { ...existing, deployed: confirmed });
   await refuseOutdatedState(plan, deployed, guests);
   await args.conditions.check(plan, deployed);
   const unplaced = destroying || args.importing ? undefined : newVmProblem(plan.facts.nodes, deployed);
   if (unplaced) await rejectUnlessDestroyed(`${stack}-hosts`, unplaced);
+  if (!destroying && !args.importing) {
+    await refuseUnsignedUpgrade(stack, plan, confirmed);
+    await checkJoiningControlPlanes(stack, plan, deployed, args.emptiedNode);
+  }
   if (!destroying) {
     const hazards = args.importing ? [] : await checkLiveHazards(stack, plan, deployed, isPreview);
     for (const warning of hazards) pulumi.log.warn(warning);

@@ -4,6 +4,7 @@ import { ignoredDomainWarnings } from "../../machines/nodes/node-names.ts";
 import type { UnfinishedVm } from "../../machines/proxmox/leftovers.ts";
 import { addressChangeWarnings } from "../checks/address-changes.ts";
 import { schedulingWarnings } from "../checks/fixed-settings.ts";
+import { onlyKeptWarnings } from "../checks/joining-control-planes.ts";
 import { networkPluginWarnings } from "../checks/network-plugin.ts";
 import { postponedWarnings } from "../checks/unavailable-hosts.ts";
 import { addonWarnings, releaseWarnings } from "../checks/version-changes.ts";
@@ -30,6 +31,7 @@ export function clusterWarnings(stack: string, plan: ClusterPlan, found: Found):
     ...networkWarnings(config, facts.nodes),
     ...ignoredDomainWarnings(config, facts.nodes),
     ...(plan.patchWarnings ?? []),
+    ...onlyKeptWarnings(plan),
     ...(plan.imageWarnings ?? []),
     ...(plan.nameWarnings ?? []),
     ...addonWarnings(addons, facts.release.kubernetes),

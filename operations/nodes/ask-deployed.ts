@@ -1,0 +1,22 @@
+import type { Deployed } from "../../facts/facts.ts";
+import { whileAnswering } from "../../machines/tools/patience.ts";
+import type { NodeAddress, Talosctl } from "../clients/talosctl.ts";
+import { withTalosctl } from "./deployed-nodes.ts";
+
+/** Asks nodes at their addresses in the state, and returns the answers by name. Nodes that give none are left out. */
+export async function askDeployed<T>(
+  talos: string,
+  deployed: Deployed,
+  names: readonly string[],
+  ask: (talosctl: Talosctl, node: NodeAddress) => Promise<T>,
+): Promise<Map<string, T>> {
+  const answers = new Map<string, T>();
+  const nodes = [...deployed.nodes].flatMap(([name, { address }]) =>
+    address && names.includes(name) ? { name, address } : [],
+  );
+  if (nodes.length === 0) return answers;
+  const work = (talosctl: Talosctl) =>
+    Promise.allSettled(nodes.map(async (node) => answers.set(node.name, await ask(talosctl, node))));
+  await whileAnswering(() => withTalosctl(talos, deployed, work, []));
+  return answers;
+}

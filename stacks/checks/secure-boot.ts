@@ -1,0 +1,61 @@
+/** Asks bare-metal machines whether they use Secure Boot. The state of an imported cluster can deny it although they do. */
+import { isDeepStrictEqual } from "node:util";
+import {
+  type ClusterConfig,
+  ConfigError,
+  clusterKey,
+  locate,
+  type Release,
+  stackFileName,
+} from "../../config/index.ts";
+import type { Deployed } from "../../facts/facts.ts";
+import { bootsSecurely } from "../../operations/import/running-node.ts";
+import { askDeployed } from "../../operations/nodes/ask-deployed.ts";
+import { variantOf } from "../plan/images/variants.ts";
+import type { ClusterPlan } from "../plan/plan.ts";
+import { fixedImageProblems } from "./fixed-images.ts";
+
+/** Corrects the records of the machines for which the stack file enables Secure Boot. */
+export async function withConfirmedSecureBoot(
+  deployed: Deployed,
+  config?: ClusterConfig,
+  release?: Release,
+): Promise<Deployed> {
+  if (!config || !release) return deployed;
+  const signed = config.metal.filter((machine) => variantOf(release, machine).secureBoot);
+  const names = [...deployed.nodes].flatMap(([name, { number }]) =>
+    signed.some(({ suffix }) => suffix === number?.suffix) ? name : [],
+  );
+  return corrected(deployed, names, release);
+}
+
+/** @throws ConfigError if a machine with Secure Boot would be upgraded to an unsigned system */
+export async function refuseUnsignedUpgrade(stack: string, plan: ClusterPlan, deployed: Deployed): Promise<void> {
+  const { nodes, release } = plan.facts;
+  const isNewRelease = (["talos", "kernelArguments"] as const).some(
+    (key) => !isDeepStrictEqual(deployed.release?.[key] ?? release[key], release[key]),
+  );
+  const upgraded = nodes.filter(
+    ({ name, metal, image }) =>
+      metal && !image?.installer && (isNewRelease || !isDeepStrictEqual(image, deployed.nodes.get(name)?.image)),
+  );
+  const found = await corrected(
+    deployed,
+    upgraded.map(({ name }) => name),
+    release,
+  );
+  const problems = fixedImageProblems(found, { ...plan, requirements: [] }, upgraded);
+  if (problems.length > 0) throw new ConfigError(locate(problems, stackFileName(stack), clusterKey));
+}
+
+async function corrected(deployed: Deployed, names: readonly string[], { talos }: Release): Promise<Deployed> {
+  const unsigned = [...deployed.nodes].flatMap(([name, { image }]) =>
+    image && !image.secureBoot && names.includes(name) ? name : [],
+  );
+  const answers = await askDeployed(talos, deployed, unsigned, bootsSecurely);
+  const nodes = new Map(deployed.nodes);
+  for (const [name, node] of nodes) {
+    if (node.image && answers.get(name)) nodes.set(name, { ...node, image: { ...node.image, secureBoot: true } });
+  }
+  return { ...deployed, nodes };
+}
