@@ -1,3 +1,4 @@
+import { stackedVlanProblem } from "../../machines/config/checks/link-selectors.ts";
 import { isEphemeralUnlimited, volumesOnSystemDisk } from "../../machines/config/checks/volumes.ts";
 import { documentId, listAt, settingAt } from "../../machines/config/stack-patches.ts";
 import { movableVolumes, ownPartitions } from "../../machines/nodes/system-partitions.ts";
@@ -22,6 +23,7 @@ export async function configurationProblem(
     userVolumeProblem(running, next) ??
     systemDiskProblem(running, next) ??
     partitionProblem(running, next) ??
+    stackedVlanProblem(documentsOf(running), documentsOf(next)) ??
     (node.role === "worker" || isNew || allowsPluginChange ? undefined : networkPluginProblem(running, next)) ??
     (await linkProblem(node, running, next, talosctl)) ??
     (await advertisementProblem(node, running, next, talosctl));

@@ -23,6 +23,7 @@ import {
 import { missingFiles, unwritableMounts } from "./files.ts";
 import { closedPorts } from "./firewall.ts";
 import { evictionThresholds, kubeletConflicts, kubeletKeys } from "./kubelet.ts";
+import { vlanSelectors } from "./link-selectors.ts";
 import { nodeLink } from "./links.ts";
 import { otherDns, overridingFlags, taintsOfWorkers, unreachableEtcd, unusedServices } from "./overrides.ts";
 import { proxiedCluster } from "./proxy.ts";
@@ -32,7 +33,7 @@ import { partitionedDisks, systemDiskVolumes, unencryptedPartitions } from "./vo
 const checks: Check[] = [
   ...[missingFiles, unwritableMounts, kubeletKeys, evictionThresholds, kubeletConflicts, componentFlags],
   ...[unregisteredNodes, closedPorts, systemDiskVolumes, partitionedDisks, unencryptedPartitions, nodeLink],
-  ...[overridingFlags, otherDns, taintsOfWorkers, unreachableEtcd, proxiedCluster, maskFlags],
+  ...[overridingFlags, otherDns, taintsOfWorkers, unreachableEtcd, proxiedCluster, maskFlags, vlanSelectors],
 ];
 
 export interface CheckedConfigurations {

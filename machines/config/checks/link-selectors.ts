@@ -1,0 +1,48 @@
+/**
+ * Selectors that also match VLANs, which have the MAC address of their port. Talos applies an entry to every link that it
+ * matches, including the links that the entry has created. A `LinkAliasConfig` only matches physical links.
+ * Source: github.com/siderolabs/talos, v1.14.1: device_config.go and link_alias_config.go in
+ * internal/app/machined/pkg/controllers/network.
+ */
+import { isDeepStrictEqual } from "node:util";
+import { isDeletion, isWritten, listAt, type Plain } from "../stack-patches.ts";
+import { type Check, entriesAt, type Finding } from "./subject.ts";
+
+const interfaces = "machine.network.interfaces";
+const stacks = "also matches the VLANs that it adds, so Talos would stack more VLANs on them";
+const hint = "set `physical: true` in the selector, or name the link with `interface`";
+
+/** Only warns, because running nodes can have such an entry. {@link stackedVlanProblem} refuses new ones. */
+export const vlanSelectors: Check = ({ patches, documents, main }) => {
+  const hasAnyVlan = listAt(main, interfaces).some(hasVlans) || documents.some(({ kind }) => kind === "VLANConfig");
+  if (!hasAnyVlan) return [];
+  return patches.filter(isWritten).flatMap(({ path, content }) =>
+    listAt(content, interfaces).flatMap((link, index): Finding[] => {
+      if (isDeletion(link) || !matchesVlans(link)) return [];
+      const message = hasVlans(link) ? stacks : "also matches any VLAN of its port, which would get the same settings";
+      return [{ path: `${path}.${interfaces}[${index}].deviceSelector`, message, hint, isWarning: true }];
+    }),
+  );
+};
+
+/** Rejects an entry that stacks VLANs, unless the running configuration already has its selector. */
+export function stackedVlanProblem(running: readonly Plain[], next: readonly Plain[]): string | undefined {
+  const known = stackingSelectors(running);
+  const added = stackingSelectors(next).find((selector) => !known.some((each) => isDeepStrictEqual(each, selector)));
+  return added ? `the deviceSelector ${JSON.stringify(added)} of a patch ${stacks}; ${hint}` : undefined;
+}
+
+function stackingSelectors(documents: readonly Plain[]): unknown[] {
+  const links = documents.flatMap((document) => listAt(document, interfaces));
+  return links.filter((link) => hasVlans(link) && matchesVlans(link)).map(({ deviceSelector }) => deviceSelector);
+}
+
+function hasVlans(link: Plain): boolean {
+  return listAt(link, "vlans").length > 0;
+}
+
+/** A VLAN does not share the permanent address, the driver or the bus of its port. */
+function matchesVlans(link: Plain): boolean {
+  const terms = entriesAt(link, "deviceSelector").filter(([, value]) => value !== "" && value !== null);
+  return terms.length > 0 && terms.every(([key, value]) => key === "hardwareAddr" || value === false || value === "*");
+}
