@@ -13,9 +13,10 @@ import {
   writeFileSync,
 } from "node:fs";
 import { dirname, join } from "node:path";
-import { parse, stringify } from "yaml";
 import { chartsFolder } from "../../catalogue/charts/archive.ts";
 import { chartFoldersIn, patchFilesIn, stackFileName, stackFilesIn } from "../../config/load.ts";
+import { parseStackYaml, stackYaml } from "../../config/stack-yaml.ts";
+import { readYaml } from "../../config/yaml-text.ts";
 import { imagesFolder } from "../../io/checksums.ts";
 import { writeAtomically } from "../../io/write-atomically.ts";
 import { isCompiled } from "../../tools/setup/places.js";
@@ -46,7 +47,7 @@ export function copyStackFiles(folders: Folders, lab: boolean, source = folders.
     const own = readFileSync(join(source, name), "utf8");
     const text = lab ? withoutSecrets(own) : own;
     const merged = existsSync(target) ? mergeStackFile(text, readFileSync(target, "utf8"), lab) : text;
-    writeAtomically(target, merged, 0o600);
+    writeAtomically(target, merged === own ? forEngine(own) : merged, 0o600);
   }
   const program = join(import.meta.dirname, "../..");
   const [projectFile = ""] = [folders.project, program].map((folder) => join(folder, "Pulumi.yaml")).filter(existsSync);
@@ -68,6 +69,12 @@ export function copyStackFiles(folders: Folders, lab: boolean, source = folders.
     for (const folder of [dirname(path), target]) mkdirSync(folder, { recursive: true });
     link(path, target);
   }
+}
+
+/** Returns a text whose values stay the same when the engine rewrites it. An invalid one keeps the places of its errors. */
+function forEngine(text: string): string {
+  const { content } = readYaml(text);
+  return content ? stackYaml(content) : text;
 }
 
 /** Copies the patches, manifests and charts that the stack files name. */
@@ -106,7 +113,7 @@ export function mergeStackFile(source: string, earlier: string, keepSecrets: boo
     ([key, value]) => keepSecrets && !(key in config) && isSecret(value),
   );
   if (Object.keys(kept).length === 0 && secrets.length === 0) return source;
-  return stringify({ ...kept, ...file, config: { ...config, ...Object.fromEntries(secrets) } });
+  return stackYaml({ ...kept, ...file, config: { ...config, ...Object.fromEntries(secrets) } });
 }
 
 export function withoutSecrets(source: string): string {
@@ -117,7 +124,7 @@ export function withoutSecrets(source: string): string {
   if (!secretKeys.some((key) => key in file) && !Object.values(config).some(isSecret)) return source;
   const plain = Object.entries(config).filter(([, value]) => !isSecret(value));
   const kept = Object.entries(file).filter(([key]) => !secretKeys.includes(key));
-  return stringify({ ...Object.fromEntries(kept), config: Object.fromEntries(plain) });
+  return stackYaml({ ...Object.fromEntries(kept), config: Object.fromEntries(plain) });
 }
 
 /** Runs `work` with changed copies of a project's stack files, without changing those of the user. */
@@ -134,9 +141,9 @@ export async function withChangedStackFiles<T>(
   copyNamedFiles(project, folder);
   for (const [stack, change] of Object.entries(changes)) {
     const file = join(folder, stackFileName(stack));
-    const content = parse(readFileSync(file, "utf8"), { merge: true }) as { config: Record<string, unknown> };
+    const content = parseStackYaml(readFileSync(file, "utf8")) as { config: Record<string, unknown> };
     change(content.config);
-    writeFileSync(file, stringify(content), { mode: 0o600 });
+    writeFileSync(file, stackYaml(content), { mode: 0o600 });
   }
   try {
     return await work(folder);
@@ -149,9 +156,8 @@ export function configKeys(text: string): string[] {
   return Object.keys(record(contentOf(text).config));
 }
 
-/** Merge keys are resolved here: written again, they would be keys like others. */
 function contentOf(text: string): Record<string, unknown> {
-  return record(parse(text, { merge: true }));
+  return record(parseStackYaml(text));
 }
 
 /** Replaces a link to another target, because the project folder can be moved. */

@@ -1,13 +1,17 @@
 /** Formats the files that an import writes. */
 import { Document, isMap, isScalar, visit } from "yaml";
 import { clusterKey } from "../../config/index.ts";
+import { formatWithQuotes } from "../../config/stack-yaml.ts";
 import type { Plain } from "../../machines/config/stack-patches.ts";
 
 const aboutKept =
   " These nodes keep the configuration that they had. Remove a node, or the whole key, to give it Orrery's own\n" +
   " settings; `orrery preview` then shows the changes and the reboots.";
 
-const format = { lineWidth: 0, flowCollectionPadding: false };
+/** A block that starts with white space needs an indicator of its indentation, on which the libraries disagree. */
+function format(document: Document): string {
+  return formatWithQuotes(document, (text) => /^\s/.test(text), { flowCollectionPadding: false });
+}
 
 export function stackText(settings: Plain): string {
   const document = documentOf({ config: { [clusterKey]: settings } });
@@ -15,11 +19,11 @@ export function stackText(settings: Plain): string {
   for (const { key } of isMap(cluster) ? cluster.items : []) {
     if (isScalar(key) && key.value === "kept") key.commentBefore = aboutKept;
   }
-  return document.toString(format);
+  return format(document);
 }
 
 export function yamlText(content: Plain): string {
-  return documentOf(content).toString(format);
+  return format(documentOf(content));
 }
 
 function documentOf(content: Plain): Document {

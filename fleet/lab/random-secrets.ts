@@ -1,8 +1,8 @@
 import { randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { parse, stringify } from "yaml";
 import { stackFileName } from "../../config/load.ts";
+import { parseStackYaml, stackYaml } from "../../config/stack-yaml.ts";
 import { writeAtomically } from "../../io/write-atomically.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import { expectedSecrets } from "../../stacks/plan/secrets.ts";
@@ -14,12 +14,12 @@ import type { Folders } from "../project/folders.ts";
 export async function setLabSecrets(stack: string, folders: Folders, plan: ClusterPlan): Promise<void> {
   const keys = new Set(expectedSecrets(plan).map(({ configKey }) => `orrery:${configKey}`));
   const path = join(folders.work, stackFileName(stack));
-  const file = parse(readFileSync(path, "utf8"), { merge: true });
+  const file = parseStackYaml(readFileSync(path, "utf8"));
   const missing = [...keys].filter((key) => !(key in file.config));
   if (missing.length === 0) return;
   // Imported on demand, because runs on real hosts do not need it.
   const { stackEncrypter } = await import("../../lab/vault/transit.ts");
   const encrypt = stackEncrypter(folders.root, file.encryptedkey);
   for (const key of missing) file.config[key] = { secure: encrypt(randomBytes(24).toString("base64url")) };
-  writeAtomically(path, stringify(file), 0o600);
+  writeAtomically(path, stackYaml(file), 0o600);
 }

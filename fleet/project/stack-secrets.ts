@@ -1,6 +1,7 @@
 /** Finds missing secrets and credentials before an engine starts. Only the engine can decrypt them or open Pulumi ESC. */
-import { parse } from "yaml";
+
 import type { Problem, SharedConfig } from "../../config/index.ts";
+import { parseStackYaml } from "../../config/stack-yaml.ts";
 import { credentialKeys, endpointKey, type Variables } from "../../machines/proxmox/credentials.ts";
 import { credentialProblems } from "../../stacks/plan/credentials.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
@@ -9,7 +10,7 @@ import { configKeys } from "../engine/work-copy.ts";
 
 /** Returns whether a stack file imports environments of Pulumi ESC, which can provide any key. */
 export function usesEsc(text: string): boolean {
-  return Boolean(parse(text, { merge: true })?.environment);
+  return Boolean(parseStackYaml(text)?.environment);
 }
 
 /** Returns whether the configuration of a stack can have settings for the connection to Proxmox VE. */

@@ -15,7 +15,9 @@ describe("the replacement of bare-metal machines", () => {
       config.rollout = { healthTimeoutSeconds: 240 };
       config.metal = names.map((name, index) => ({
         ...{ name, suffix: 11 + index, macAddress: mac(11 + index), installDisk: "/dev/sda", releaseExtensions: false },
-        ...(name === "worker" ? { role: "worker", maintenanceAddress: "10.0.60.114" } : { role: "controlplane" }),
+        ...(name === "worker"
+          ? { role: "worker", suffix: 21, maintenanceAddress: "10.0.60.114" }
+          : { role: "controlplane" }),
       }));
     });
     await site.succeed("up home");

@@ -1,0 +1,49 @@
+/**
+ * Reads and writes the YAML of stack files. The Pulumi CLI rewrites a whole file when it adds a key, and keeps the style of
+ * each value. Source: github.com/pulumi/pulumi, v3.279.0: sdk/go/common/util/yamlutil/edit.go.
+ */
+import { Document, parse, parseDocument, type ToStringOptions, visit } from "yaml";
+
+/** Characters that the library writes as they are, but that the CLI rejects or reads as line breaks. */
+const needsEscape = /[\x7f-\x9f\u2028\u2029\ufeff\ufffe\uffff]/g;
+
+/** Merge keys are resolved here: written again, they would be keys like others. */
+export function parseStackYaml(text: string): ReturnType<typeof parse> {
+  return parse(withIndentedQuotes(text), { merge: true });
+}
+
+/** If text in single quotes ends with a line break, the CLI puts the closing quote in column 1, which YAML 1.2 forbids. */
+export function withIndentedQuotes(text: string): string {
+  let result = text;
+  for (const { index } of text.matchAll(/(?<=\n\r?\n)'/g)) {
+    const at = index + result.length - text.length;
+    const before = result.slice(0, at);
+    if (!parseDocument(before).errors.some(({ message }) => message.startsWith("Missing closing 'quote"))) continue;
+    const lastLine = before.trimEnd().split("\n").at(-1) ?? "";
+    result = `${before}${" ".repeat(lastLine.length)}${result.slice(at)}`;
+  }
+  return result;
+}
+
+/** Formats a working copy. The CLI can change folded text, and unquoted text that is a date or a number in YAML 1.1. */
+export function stackYaml(content: unknown): string {
+  const document = new Document(content, { aliasDuplicateObjects: false, compat: "yaml-1.1" });
+  return formatWithQuotes(document, (text) => !/^[a-z][\w.:/+=-]*$/i.test(text));
+}
+
+/** Formats a document. Selected texts, and those that need escapes, are in double quotes on one line. */
+export function formatWithQuotes(
+  document: Document,
+  isQuoted: (text: string) => boolean,
+  options: ToStringOptions = {},
+): string {
+  visit(document, {
+    Scalar(_key, node) {
+      if (typeof node.value !== "string") return;
+      if (isQuoted(node.value) || node.value.match(needsEscape)) node.type = "QUOTE_DOUBLE";
+    },
+  });
+  return document
+    .toString({ ...options, lineWidth: 0, doubleQuotedAsJSON: true })
+    .replace(needsEscape, (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`);
+}
