@@ -274,7 +274,9 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
   if (isNew) problems.push(...unresolved);
   const names = isNew || unresolved.length === 0 ? {} : { nameWarnings: unresolved.map(describe) };
   const { refused, tolerated } = splitHazards(hazardsOf(plan, deployed, routerAsnProblems(stack, site)));
-  problems.push(...refused, ...(deployed ? downstreamMachineProblems(deployed, plan) : []));
+  problems.push(...refused);
+  // Without the published digests of installers, all machines would seem to change.
+  if (deployed && published) problems.push(...downstreamMachineProblems(deployed, plan));
   return {
     plan: { ...plan, ...names, ...(tolerated.length > 0 ? { tolerated } : {}) },
     problems: locate(problems, file, clusterKey),
