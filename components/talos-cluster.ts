@@ -4,6 +4,7 @@ import { getConfigurationOutput as getClientConfiguration } from "@pulumiverse/t
 import { Kubeconfig } from "@pulumiverse/talos/cluster/kubeconfig.js";
 import { ConfigurationApply } from "@pulumiverse/talos/machine/configurationApply.js";
 import { Secrets } from "@pulumiverse/talos/machine/secrets.js";
+import { unfinished } from "../facts/canaries.ts";
 import { withEndpoint } from "../facts/endpoint.ts";
 import type { Deployed, NodePlan, UpgradeTimes } from "../facts/facts.ts";
 import { messageOf } from "../facts/message.ts";
@@ -135,13 +136,15 @@ export class TalosCluster extends pulumi.ComponentResource {
     const { talos, kubernetes, cilium } = args.facts.release;
     const { schematic } = args.image;
     const release = { name: args.facts.releaseName, talos, kubernetes, cilium, schematic };
+    // The previous release must have been read first.
+    const due = pulumi.output(hooks.revert ? bootstrap.urn : this.state.then(() => ""));
+    const canaries = args.canaries && { nodes: args.canaries.nodes, release: args.canaries.release };
+    const touched = canaries ?? args.deployed?.canaries;
     // The stack has no outputs before the first `up` succeeds. Until then, these describe the cluster.
     this.registerOutputs({
       talosconfig: this.talosconfig,
-      // The previous release must have been read first.
-      release: pulumi
-        .output(hooks.revert ? bootstrap.urn : this.state.then(() => ""))
-        .apply(() => ({ ...release, ...hooks.revertedUpgrade })),
+      release: due.apply(() => ({ ...release, ...hooks.revertedUpgrade })),
+      ...(touched ? { canaries: due.apply(() => (hooks.revertedUpgrade ? unfinished(touched) : canaries)) } : {}),
       nodes: nodeRecords(args.facts, args.deployed, (node) =>
         pulumi.runtime.isDryRun() ? args.deployed?.nodes.get(node.name)?.publicValues : publicRecords.planned(node),
       ),

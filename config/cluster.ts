@@ -263,6 +263,11 @@ export const clusterSchema = z.strictObject({
        */
       workersAtOnce: z.number().int().min(1).optional(),
       /**
+       * Names of the nodes that get the Talos system of a new release. The rest of the release waits until you remove this
+       * setting: [upgrade.md](upgrade.md#canary-nodes). @default none
+       */
+      canaries: z.array(z.string()).optional(),
+      /**
        * Changes a node only while all others are ready, and removes one only after its pods have moved. Set it to
        * false to repair a cluster with nodes that are not ready. The quorum of etcd is always required.
        * @default true

@@ -2,7 +2,9 @@
  * Plain values that stacks pass from one component to the next. All of them are known before Pulumi registers the first
  * resource, so that a preview shows names, counts and addresses.
  */
+
 import type { BgpConfig, MetalNode, NodeSettings, Release } from "../config/index.ts";
+import type { DeployedCanaries } from "./canaries.ts";
 import type { NodeImage } from "./node-image.ts";
 
 export type Family = "ipv6" | "ipv4";
@@ -341,6 +343,8 @@ export interface Deployed {
   downstreamAccess?: { withoutPool?: boolean; unverified?: boolean; hasMachineNames?: boolean };
   /** Versions and schematic of the upgrade that the last `up` has started and not finished. @default none */
   upgradingTo?: Versions & { schematic?: string };
+  /** Nodes that are ahead of `release`. @default none */
+  canaries?: DeployedCanaries;
   /** Whether the nodes depend on Cilium in the state, and not Cilium on the nodes. @default false */
   isCiliumFirst?: true;
   /** Whether the last `up` encrypted snapshots with a password that anyone can compute. @default false */

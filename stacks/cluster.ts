@@ -4,6 +4,7 @@ import { PlatformAddons } from "../components/platform-addons.ts";
 import { TalosCluster } from "../components/talos-cluster.ts";
 import { TalosImage } from "../components/talos-image.ts";
 import type { StackFiles } from "../config/index.ts";
+import { canaryImages } from "./cluster/canary-images.ts";
 import { checkedPlan } from "./cluster/checked-plan.ts";
 import { ciliumOrder } from "./cluster/cilium-order.ts";
 import { downstreamArgs, imageArgs, networkArgs, platformArgs, talosArgs } from "./cluster/component-args.ts";
@@ -24,11 +25,12 @@ export async function cluster(stack: string, files: StackFiles, args: ClusterRun
   const netboot = netbootOrder(stack, plan);
 
   const image = new TalosImage(name, imageArgs(plan), opts);
+  const canaries = canaryImages(plan, surroundings.available, opts);
   const network = new Network(name, networkArgs(plan), opts);
   if (!plan.destroying && !plan.importing) await network.requireRules();
   const talos = new TalosCluster(
     name,
-    { ...talosArgs(plan, image, network), ...order.forNodes, ...netboot.forNodes },
+    { ...talosArgs(plan, image, network), ...order.forNodes, ...netboot.forNodes, canaries },
     opts,
   );
   const platform = new PlatformAddons(
@@ -44,5 +46,5 @@ export async function cluster(stack: string, files: StackFiles, args: ClusterRun
   const downstream = downstreamArgs(plan, { network, talos, platform });
   if (downstream) new DownstreamClusters(name, downstream, opts);
 
-  return clusterOutputs(plan, { image, network, talos, platform });
+  return clusterOutputs(plan, { image, network, talos, platform }, canaries);
 }

@@ -1,4 +1,5 @@
 /** The machine configurations of a cluster's nodes. */
+
 import * as pulumi from "@pulumi/pulumi";
 import {
   type GetConfigurationArgs,
@@ -6,6 +7,7 @@ import {
   getConfigurationOutput,
 } from "@pulumiverse/talos/machine/getConfiguration.js";
 import type { Secrets } from "@pulumiverse/talos/machine/secrets.js";
+import type { Canaries } from "../../facts/canaries.ts";
 import type { ClusterFacts, Deployed, MachineRequirement, NodePlan } from "../../facts/facts.ts";
 import { generationOf } from "../../machines/config/checks/index.ts";
 import { documentForm, hasDocuments, olderForm } from "../../machines/config/forms/versions.ts";
@@ -21,6 +23,8 @@ export interface ConfigurationArgs extends MachineContext {
   metalInstallers?: Record<string, pulumi.Input<string>>;
   /** Installers of VMs with their own extensions, by node name. @default that of the release */
   vmInstallers?: Record<string, pulumi.Input<string>>;
+  /** Nodes with the installers of another release. @default none */
+  canaries?: Canaries & { installers: Record<string, pulumi.Input<string>> };
   /** Requirements of add-ons for the machines. @default none */
   requirements?: readonly MachineRequirement[];
   /** Secrets that patches refer to. @default none */
@@ -43,7 +47,8 @@ export function renderConfigurations(args: ConfigurationArgs, cluster: Cluster):
   const shared = deployed ? args.shared : { ...args.shared, ntpServers: args.shared.ntpServers ?? [defaultTimeServer] };
   const forms = [{}, ...earlierForms].map((form) => clusterPatches({ ...args, shared, requirements, ...form }));
   const configurations = facts.nodes.map((node) => {
-    const installer = pulumi.output(metalInstallers?.[node.name] ?? vmInstallers?.[node.name] ?? image.installer);
+    const own = args.canaries?.installers[node.name] ?? metalInstallers?.[node.name] ?? vmInstallers?.[node.name];
+    const installer = pulumi.output(own ?? image.installer);
     const [current, second, first] = forms.map(
       (patchesOf) => () => installer.apply((each) => pulumi.all(resolveTexts(patchesOf(node, each), secretKeys))),
     ) as [() => Patches, () => Patches, () => Patches];

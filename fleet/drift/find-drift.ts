@@ -1,3 +1,4 @@
+import { describeCanaries } from "../../facts/canaries.ts";
 import { resourceOf } from "../../facts/urn.ts";
 import { describeCondition } from "../../operations/conditions/conditions.ts";
 import { refusalOf } from "../../operations/conditions/table.ts";
@@ -85,6 +86,10 @@ async function checkNodes(run: StackRun, found: Drift): Promise<void> {
   const state = await stack.state.read({ showSecrets: true });
   const expiring = (nowMs: number) => Object.entries(files).flatMap(([name, path]) => expiryNotice(name, path, nowMs));
   const named = (texts: string[]) => texts.map((text) => `${run.stack}: ${text}`);
+  const { canaries, nodes } = stack.deployed;
+  if (canaries && !canaries.isUnfinished) {
+    found.conditions = [...(found.conditions ?? []), ...named([describeCanaries(canaries, sorted([...nodes.keys()]))])];
+  }
   found.certificates.push(...named(expiring(Date.now())));
   const stopped = run.outcome.conditions?.flatMap(({ stopped = [] }) => stopped);
   const manual = await machineDrift(state, talos, files.talosconfig, stopped);

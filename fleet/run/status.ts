@@ -1,3 +1,4 @@
+import { describeCanaries, nodesToCome } from "../../facts/canaries.ts";
 import { isOfFamily } from "../../facts/resource-types.ts";
 import { describeCondition } from "../../operations/conditions/conditions.ts";
 import { sharedStack } from "../../stacks/names.ts";
@@ -23,9 +24,14 @@ export async function status(run: StackRun): Promise<void> {
   // Another machine can have deployed the cluster.
   writeClusterFiles(folders, run.stack, stack && expired ? await withValidCredentials(stack, outputs) : outputs);
   run.outcome.summary = await summaryOf(folders, run.stack, outputs);
-  const { upgradingTo } = stack?.deployed ?? {};
+  const { upgradingTo, canaries } = stack?.deployed ?? {};
   if (run.outcome.summary?.kind === "cluster" && upgradingTo) run.outcome.summary.upgradingTo = upgradingTo;
   const { summary, warnings } = run.outcome;
+  if (summary?.kind === "cluster" && canaries && !canaries.isUnfinished) {
+    const all = summary.nodes.map(({ name }) => name);
+    summary.canaries = { talos: canaries.release.talos, nodes: canaries.nodes, remaining: nodesToCome(canaries, all) };
+    warnings.push(describeCanaries(canaries, all));
+  }
   const isReady = summary?.kind !== "cluster" || summary.nodes.every(({ state }) => state === "ready");
   const conditions = await run.readConditions(stack, (text) => void (isReady || warnings.push(text)));
   warnings.push(...conditions.map(describeCondition));

@@ -30,7 +30,7 @@ export async function runUpgrade(
   const project = projectFolder(request);
   const fleet: FleetRequest = { ...request, verb: "up", stacks: [request.stack] };
   const { shared, clusters } = select(project, fleet).files;
-  const { release: name = "", after, soak = "0m" } = clusters[request.stack] ?? {};
+  const { release: name = "", after, soak = "0m", rollout } = clusters[request.stack] ?? {};
   const target = shared.releases[name];
   if (!target)
     throw new UsageError(`unknown cluster "${request.stack}"; available: ${Object.keys(clusters).join(", ")}`);
@@ -56,6 +56,11 @@ export async function runUpgrade(
   const { release: before, upgradingTo } = summary;
   const { talos, kubernetes, cilium = target.cilium } = before;
   const path = upgradePath({ talos, kubernetes, cilium }, target);
+  if (path.length > 1 && rollout?.canaries?.length) {
+    throw new UsageError(
+      `\`rollout.canaries\` would pause the first of ${path.length} steps; remove it, or change the release by one minor version and run \`up\``,
+    );
+  }
   const run = (stackFiles?: string) => runFleet(fleet, { ...options, command, stackFiles });
   for (const [index, step] of path.entries()) {
     // An interrupted step continues, so that all nodes run the same versions.

@@ -39,6 +39,8 @@ const clusterOutputs = z.object({
 export interface ClusterSummary extends Omit<z.output<typeof clusterOutputs>, "nodes" | "downstream"> {
   kind: "cluster";
   upgradingTo?: Versions;
+  /** Only from `status`, while an upgrade pauses: the new version, its nodes, and those that are still to come. */
+  canaries?: { talos: string; nodes: string[]; remaining: string[] };
   /** Only from `status`, for a cluster with the add-on talos-backup. */
   backup?: BackupStatus;
   downstream: {

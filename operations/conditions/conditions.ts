@@ -28,7 +28,7 @@ export interface Records {
   /** Resources in the state of the stack. */
   resources: readonly { type: string; outputs?: Record<string, unknown> }[];
   /** The cluster in that state. Maintenances and shutdowns are only found if its nodes have `live`. */
-  deployed: Pick<Deployed, "nodes" | "upgradingTo" | "offlineHosts">;
+  deployed: Pick<Deployed, "nodes" | "upgradingTo" | "canaries" | "offlineHosts">;
   /** A restore that can continue. @default none */
   restore?: { startedAt: string; snapshot?: string };
 }
@@ -63,8 +63,12 @@ export function conditionsOf(stack: string, records: Records, command: CommandLi
     found.push({ kind: "rotation", text, next: command(["rotate", stack, ...flagsOf(rotation.apis)].join(" ")) });
   }
   if (deployed.upgradingTo) {
-    const { talos, kubernetes } = deployed.upgradingTo;
-    const text = `the upgrade of cluster ${stack} to Talos ${talos} and Kubernetes ${kubernetes} has not finished`;
+    const { talos, kubernetes, schematic } = deployed.upgradingTo;
+    const subject =
+      deployed.canaries && schematic === undefined
+        ? `the change of the canaries of cluster ${stack}`
+        : `the upgrade of cluster ${stack} to Talos ${talos} and Kubernetes ${kubernetes}`;
+    const text = `${subject} has not finished`;
     found.push({ kind: "upgrade", text, next: command(`up ${stack}`) });
   }
   return found;

@@ -1,6 +1,7 @@
 import { AsyncResource } from "node:async_hooks";
 import { setTimeout as sleep } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
+import type { Canaries } from "../../facts/canaries.ts";
 import type { Deployed, UpgradeTimes, Versions } from "../../facts/facts.ts";
 import { messageOf, uncheckedNodes } from "../../facts/message.ts";
 import type { MachineContext } from "../../machines/infrastructure.ts";
@@ -34,6 +35,8 @@ interface NodeHooksArgs
   extends Pick<MachineContext, "facts" | "config" | "shared" | "image" | "deployed" | "emptiedNode"> {
   /** `deployed`, completed from the state of the stack. */
   state: Promise<Deployed>;
+  /** Nodes that get the Talos system of another release. @default none */
+  canaries?: Canaries;
   talosconfig: pulumi.Output<string>;
   snapshots: { folder: string; password: pulumi.Output<string> };
   /** Bucket that also receives the snapshots. @default none */
@@ -271,7 +274,8 @@ export class NodeHooks {
     const describe = async () => {
       const { describeUpgrade } = await this.operations();
       const problem = (await whileAnswering(() => describeUpgrade().then(() => "", messageOf))) ?? "no node answers";
-      return `returns nodes to the previous release${problem ? `; their versions are unknown, because ${problem}` : ""}`;
+      const effect = this.args.canaries ? "continues with the canaries" : "returns nodes to the previous release";
+      return `${effect}${problem ? `; their versions are unknown, because ${problem}` : ""}`;
     };
     return this.isPreview
       ? previewHook(`${this.name}-what-reverts`, describe, this.args.resourceOf)

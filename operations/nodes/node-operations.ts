@@ -1,5 +1,7 @@
 /** The operations of one run on the nodes of a cluster. Each one is imported on demand, because most runs need none. */
+
 import * as pulumi from "@pulumi/pulumi";
+import type { Canaries } from "../../facts/canaries.ts";
 import type { Deployed, DeployedNode, NodePlan, UpgradeTimes } from "../../facts/facts.ts";
 import type { MachineContext } from "../../machines/infrastructure.ts";
 import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
@@ -18,6 +20,8 @@ export interface NodeOperationsArgs
   extends Pick<MachineContext, "facts" | "config" | "image" | "emptiedNode">,
     Pick<OperationOptions, "log" | "progress" | "lock" | "machineConfiguration"> {
   deployed: Deployed;
+  /** Nodes that get the Talos system of another release. @default none */
+  canaries?: Canaries;
   proxmox: ProxmoxApi;
   cluster: RunningCluster;
   snapshot: SnapshotOptions;
@@ -104,6 +108,8 @@ export class NodeOperations {
       ...this.options,
       release: { ...facts.release, name: facts.releaseName },
       before: deployed.release,
+      canaries: this.args.canaries,
+      hadCanaries: deployed.canaries !== undefined,
       snapshot,
       removeNodes: () => this.removeNodes(),
       isNew: (node) => this.created.configurations.has(node) || this.isMissing(node),

@@ -19,14 +19,16 @@ const defaultPodSubnet = "10.244.0.0/16";
  * Returns the control planes that still have the flag, with their configurations without it. Those that already run the
  * new version come first, because their controller manager is broken.
  */
-export async function pendingMaskFlags({ to, nodes, waves }: Survey, { talosctl }: Tools) {
-  if (minorNumber(to.talos) < familyMasksSince || waves.length === 0) return [];
+export async function pendingMaskFlags({ nodes, waves }: Survey, { talosctl }: Tools) {
+  if (waves.length === 0) return [];
   const outdated = waves.flat();
-  const pending: { node: GateNode; configuration: string }[] = [];
-  for (const { node } of [...nodes.filter((each) => !outdated.includes(each)), ...outdated]) {
+  const pending: { node: GateNode; configuration: string; talos: string }[] = [];
+  for (const { node, next } of [...nodes.filter((each) => !outdated.includes(each)), ...outdated]) {
     const configuration =
-      node.role === "worker" ? undefined : withFamilyFlag(await talosctl.machineConfiguration(node));
-    if (configuration !== undefined) pending.push({ node, configuration });
+      node.role === "worker" || minorNumber(next.talos) < familyMasksSince
+        ? undefined
+        : withFamilyFlag(await talosctl.machineConfiguration(node));
+    if (configuration !== undefined) pending.push({ node, configuration, talos: next.talos });
   }
   return pending;
 }
@@ -41,8 +43,8 @@ export async function replaceMaskFlags(found: Survey, options: OperationOptions,
     rejoin: async () => {},
     upgrade: async () => {},
   });
-  for (const { node, configuration } of pending) {
-    options.log(`${node.name}: replacing the flag ${legacyMaskFlag}, which does not work with Talos ${found.to.talos}`);
+  for (const { node, configuration, talos } of pending) {
+    options.log(`${node.name}: replacing the flag ${legacyMaskFlag}, which does not work with Talos ${talos}`);
     await gate.before(node.name);
     const file = await tools.write(`${node.name}-flags.yaml`, configuration);
     await tools.talosctl.call(node, ["apply-config", "--mode", "auto", "--file", file]);

@@ -1,6 +1,8 @@
 /** Reads what the nodes of a cluster run, and derives what an upgrade still has to do. */
+
 import { compareVersions, minorOf } from "../../config/compatibility.ts";
 import { valueAt } from "../../config/schema-tree.ts";
+import type { Canaries } from "../../facts/canaries.ts";
 import type { Versions } from "../../facts/facts.ts";
 import { waitUntil } from "../../machines/wait.ts";
 import type { OperationOptions, Tools } from "../clients/cluster-tools.ts";
@@ -9,13 +11,18 @@ import { mainDocumentOf } from "../configuration/configuration-diff.ts";
 import { controlPlanesOf, type GateNode } from "../health/health.ts";
 import { reporting } from "../health/progress.ts";
 import { holderLast, vipHolder } from "../health/vip.ts";
-import { type ConfiguredVersions, type RunningVersions, runsSystem, versionsIn } from "./node-versions.ts";
+import { type RunningVersions, runsSystem, versionsIn } from "./node-versions.ts";
 import { type UpgradeStep, upgradeOrder } from "./upgrade-order.ts";
 
 export interface UpgradeNode {
   node: GateNode;
   running: RunningVersions;
-  next: ConfiguredVersions;
+  next: RunningVersions;
+  /**
+   * Whether it can get the previous minor version of Talos: a worker, while all configurations are still for that one.
+   * Source: github.com/siderolabs/talos, v1.14.1: pkg/machinery/compatibility (`MaximumHostDowngradeVersion`).
+   */
+  canReturn: boolean;
   /** Its state in Kubernetes, including a system that an earlier run has written. @default unknown */
   seen?: KubernetesNode;
 }
@@ -36,6 +43,10 @@ export interface Survey {
 
 export interface SurveyOptions extends Pick<OperationOptions, "cluster" | "machineConfiguration" | "progress"> {
   release: { kubernetes: string };
+  /** Nodes that get the Talos system of another release. @default none */
+  canaries?: Canaries;
+  /** Whether an earlier run had canaries. @default false */
+  hadCanaries?: boolean;
   isNew: (node: string) => boolean;
   /** Names of the nodes, grouped by those that are upgraded together. */
   waves: readonly (readonly string[])[];
@@ -47,7 +58,7 @@ export function existingNodes({ cluster, isNew }: SurveyOptions): GateNode[] {
 
 /** @param patienceSeconds timeout for a node to respond: an interrupted run can have left it rebooting */
 export async function survey(options: SurveyOptions, tools: Tools, patienceSeconds: number): Promise<Survey> {
-  const { cluster, release, machineConfiguration, progress } = options;
+  const { cluster, release, machineConfiguration, progress, hadCanaries = false } = options;
   const existing = existingNodes(options);
   const controlPlanes = controlPlanesOf(existing);
   const configuration = controlPlanes[0] ? await machineConfiguration(controlPlanes[0].name) : "";
@@ -59,18 +70,25 @@ export async function survey(options: SurveyOptions, tools: Tools, patienceSecon
       return [];
     });
     const reasons = await waitUntil(poll, patienceSeconds);
-    return { node, running, reasons, next: versionsIn(await machineConfiguration(node.name)) };
+    return {
+      node,
+      running,
+      reasons,
+      next: { ...versionsIn(await machineConfiguration(node.name)), talos: talosOf(node, options) },
+    };
   };
   const answers = await Promise.all(existing.map(read));
   // Only nodes that answer are queried, and only those from Talos 1.13 on can have a system for their next boot.
-  const answering = answers.flatMap(({ node, running, next }) => (running ? [{ node, running, next }] : []));
+  const answering = answers.flatMap(({ node, running, next }) =>
+    running ? [{ node, running, next, canReturn: hadCanaries && node.role === "worker" }] : [],
+  );
   const [holder, seen] = await Promise.all([
     vipHolder(controlPlanesOf(answering.map(({ node }) => node)), endpoint, tools.talosctl),
     answering.some(writesWhileRunning) ? readNodes(tools) : [],
   ]);
   const nodes = answering.map((each) => ({ ...each, seen: seen.find(({ name }) => name === each.node.name) }));
   const outdated = nodes.filter(
-    ({ running, next, seen }) => !runsSystem(running, cluster.talos, next) || seen?.pending?.system,
+    ({ running, next, seen }) => !runsSystem(running, next.talos, next) || seen?.pending?.system,
   );
   const waveOf = (names: readonly string[]) => outdated.filter(({ node }) => names.includes(node.name));
   const first = holderLast(controlPlanes, holder).map(({ name }) => [name]);
@@ -86,6 +104,10 @@ export async function survey(options: SurveyOptions, tools: Tools, patienceSecon
     otherKubernetes: [...versions].filter((version) => version !== release.kubernetes).sort(compareVersions),
     endpoint,
   };
+}
+
+function talosOf({ name }: GateNode, { cluster, canaries }: SurveyOptions): string {
+  return canaries?.nodes.includes(name) ? canaries.release.talos : cluster.talos;
 }
 
 export async function versionsOf(node: GateNode, { talosctl }: Tools): Promise<RunningVersions> {
@@ -115,9 +137,9 @@ export function lowestVersions({ nodes }: Survey): Versions {
 export function stepsOf(found: Survey): UpgradeStep[] {
   const { nodes, to } = found;
   if (nodes.length === 0) return [];
-  for (const { node, running } of nodes) {
+  for (const { node, running, next, canReturn } of nodes) {
     const newer = [
-      [`Talos ${running.talos}`, running.talos, to.talos],
+      ...(canReturn ? [] : [[`Talos ${running.talos}`, running.talos, next.talos]]),
       [`Kubernetes ${running.kubernetes}`, running.kubernetes, to.kubernetes],
     ].find(([, current = "", wanted = ""]) => compareVersions(minorOf(wanted), minorOf(current)) < 0);
     if (newer) {

@@ -23,7 +23,6 @@ const pullsAtOnce = 10;
 const unfinished = "unfinished";
 
 export interface TalosUpgradeOptions extends Pick<OperationOptions, "log" | "progress" | "machineConfiguration"> {
-  talos: string;
   gate: Pick<Gate, "admit" | "restart">;
 }
 
@@ -77,7 +76,8 @@ export class TalosUpgrade {
 
   private async upgradeNode(upgrade: UpgradeNode): Promise<void> {
     const { node, running, next } = upgrade;
-    const { talos, gate, log } = this.options;
+    const { talos } = next;
+    const { gate, log } = this.options;
     const { talosctl } = this.tools;
     log(`${node.name}: Talos ${running.talos} -> ${talos}`);
     const isWritten = await this.write(upgrade);
@@ -118,7 +118,7 @@ export class TalosUpgrade {
     if (!writesWhileRunning(upgrade) || !seen?.bootId) return false;
     if (seen.pending?.system !== next.installer) {
       const api = await this.tools.kubectl();
-      this.options.progress?.(`writing Talos ${this.options.talos} to the disk of ${node.name}`);
+      this.options.progress?.(`writing Talos ${next.talos} to the disk of ${node.name}`);
       await api.markPending(seen, "system", unfinished);
       if (!(await writeSystem(this.tools.talosctl, node, next.installer))) return false;
       await api.markPending(seen, "system", next.installer);

@@ -23,14 +23,15 @@ export interface UpgradePreviewOptions extends SurveyOptions {
 
 /** Returns an empty text if there is nothing to do. */
 export async function describeUpgrade(options: UpgradePreviewOptions, tools: Tools): Promise<string> {
-  const { cluster, release, times = {} } = options;
+  const { release, times = {} } = options;
   const found = await survey(options, tools, 0);
   const { nodes, problems, waves, otherKubernetes: kubernetes } = found;
   await options.describeDrains?.(waves.flat().map(({ node }) => node.name));
   const talos = [...new Set(waves.flat().map(({ running }) => running.talos))].sort();
+  const goals = [...new Set(waves.flat().map(({ next }) => next.talos))].join(", ");
   const reboots = describeReboots(waves.map((wave) => wave.map(({ node }) => node.name)));
   const lines: Record<UpgradeStep, string[]> = {
-    talos: waves.length > 0 ? [`  Talos        ${talos.join(", ")} -> ${cluster.talos}   ${reboots}`] : [],
+    talos: waves.length > 0 ? [`  Talos        ${talos.join(", ")} -> ${goals}   ${reboots}`] : [],
     kubernetes:
       kubernetes.length === 0
         ? []

@@ -96,9 +96,9 @@ export class Upgrade extends Operation<UpgradeOptions> {
   }
 
   /** Returns the number of waves, or 0 if it only continued an interrupted upgrade, whose duration says little. */
-  private async upgradeTalos({ nodes, waves, to }: Survey, tools: Tools): Promise<number> {
+  private async upgradeTalos({ nodes, waves }: Survey, tools: Tools): Promise<number> {
     if (waves.length === 0) return 0;
-    await new TalosUpgrade({ ...this.options, talos: to.talos, gate: await this.options.gate() }, tools).run(waves);
+    await new TalosUpgrade({ ...this.options, gate: await this.options.gate() }, tools).run(waves);
     return waves.flat().length === nodes.length ? waves.length : 0;
   }
 
@@ -123,16 +123,17 @@ export class Upgrade extends Operation<UpgradeOptions> {
   /** Describes how many nodes run the new versions; nodes that do not respond do not count. */
   private async describeProgress(): Promise<string> {
     const { cluster, release } = this.options;
+    const goal = this.options.canaries?.release.talos ?? cluster.talos;
     const nodes = existingNodes(this.options);
     const answers = await this.tools.use((tools) =>
       Promise.all(nodes.map((node) => versionsOf(node, tools).catch(() => undefined))),
     );
-    const talos = answers.filter((running) => running?.talos === cluster.talos).length;
+    const talos = answers.filter((running) => running?.talos === goal).length;
     const kubernetes = answers.filter(
       (running) => running?.kubernetes === release.kubernetes && running.kubelet === release.kubernetes,
     ).length;
     return (
-      `Talos ${cluster.talos} runs on ${talos} of ${nodes.length} nodes, ` +
+      `Talos ${goal} runs on ${talos} of ${nodes.length} nodes, ` +
       `Kubernetes ${release.kubernetes} on ${kubernetes}; `
     );
   }

@@ -37,21 +37,32 @@ export async function holdRelease(
     (error: unknown) => `the state of cluster ${after} cannot be read: ${messageOf(error)}`,
   );
   if (reason === undefined) return undefined;
-  const record = releaseSchema.safeParse(releaseOf(before));
-  if (!record.success || !before.published) {
+  const current = withCurrentRelease(published, name, before);
+  if (!current) {
     throw new RunError(
       `the new release waits because ${reason}, but the stack has no record of the cluster's current release; to upgrade it now, remove \`after\``,
     );
   }
   return {
-    published: {
-      ...published,
-      releases: { ...published.releases, [name]: record.data },
-      images: { ...published.images, [name]: atLocationsOf(before.published, published.images[name]) },
-    },
+    published: current,
     reason:
       `the cluster keeps Talos ${before.talos} and Kubernetes ${before.kubernetes}, because ${reason}; ` +
       "all other changes are applied; to upgrade it now, remove `after` from the stack file",
+  };
+}
+
+/** Returns the facts with a cluster's current release under a name; undefined if its stack has no record of it. */
+export function withCurrentRelease(
+  published: SharedFacts,
+  name: string,
+  before: NonNullable<Deployed["release"]>,
+): SharedFacts | undefined {
+  const record = releaseSchema.safeParse(releaseOf(before));
+  if (!record.success || !before.published) return undefined;
+  return {
+    ...published,
+    releases: { ...published.releases, [name]: record.data },
+    images: { ...published.images, [name]: atLocationsOf(before.published, published.images[name]) },
   };
 }
 

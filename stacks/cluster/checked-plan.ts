@@ -7,6 +7,7 @@ import type { UnfinishedVm } from "../../machines/proxmox/leftovers.ts";
 import { exposedWarnings } from "../../operations/backup/exposed-snapshots.ts";
 import { rejectUnlessDestroyed } from "../../operations/guards/rejection.ts";
 import { withRunningVersions } from "../../operations/nodes/deployed-nodes.ts";
+import { type PlannedCanaries, pauseAtCanaries, returnProblem } from "../checks/canaries.ts";
 import { checkJoiningControlPlanes } from "../checks/joining-control-planes.ts";
 import { checkLiveHazards } from "../checks/live-hazards.ts";
 import { refuseOutdatedState } from "../checks/outdated-state.ts";
@@ -30,6 +31,7 @@ import { clusterWarnings } from "./warnings.ts";
 export interface CheckedPlan extends ClusterPlan, ClusterRun {
   /** Outputs of the stack `shared`, with the cluster's current release while it waits for another cluster. */
   published: SharedFacts;
+  canaries?: PlannedCanaries;
   /** Secrets of the stack, by configuration key. */
   secrets: Record<string, pulumi.Output<string>>;
 }
@@ -49,7 +51,13 @@ export async function checkedPlan(
   if (reused.length > 0) throw new ConfigError(locate(reused, stackFileName(stack), clusterKey));
 
   const readCluster = async (name: string) => deployedIn(await readStateOf(name));
-  const held = own && !destroying ? await holdRelease(own, available, deployed, readCluster) : undefined;
+  const staged = own && !destroying ? await holdRelease(own, available, deployed, readCluster) : undefined;
+  const pause = destroying ? undefined : pauseAtCanaries(stack, files, available, deployed, staged);
+  if (pause?.problems.length) {
+    await rejectUnlessDestroyed(`${stack}-canaries`, new ConfigError(pause.problems).message);
+    destroying = true;
+  }
+  const { held, canaries } = pause ?? {};
   const published = held?.published ?? available;
   const existing = { published, isHeld: held !== undefined, guests };
   const isPreview = pulumi.runtime.isDryRun();
@@ -68,7 +76,9 @@ export async function checkedPlan(
   const confirmed = destroying ? running : await withConfirmedSecureBoot(running, own, next);
   const plan = planCluster(stack, files, destroying ? existing : { ...existing, deployed: confirmed });
   await refuseOutdatedState(plan, deployed, guests);
-  await args.conditions.check(plan, deployed);
+  await args.conditions.check({ ...plan, canaries }, deployed);
+  const stuck = destroying ? undefined : returnProblem(deployed, plan.facts, canaries);
+  if (stuck) await rejectUnlessDestroyed(`${stack}-canaries`, stuck);
   const unplaced = destroying || args.importing ? undefined : newVmProblem(plan.facts.nodes, deployed);
   if (unplaced) await rejectUnlessDestroyed(`${stack}-hosts`, unplaced);
   if (!destroying && !args.importing) {
@@ -86,5 +96,13 @@ export async function checkedPlan(
     for (const warning of [...clusterWarnings(stack, plan, found), ...exposed]) pulumi.log.warn(warning);
     await provideCharts(plan, folder);
   }
-  return { ...args, deployed, ...plan, destroying, published, secrets: readSecrets(expectedSecrets(plan), stack) };
+  return {
+    ...args,
+    deployed,
+    ...plan,
+    destroying,
+    published,
+    canaries,
+    secrets: readSecrets(expectedSecrets(plan), stack),
+  };
 }

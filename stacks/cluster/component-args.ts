@@ -40,6 +40,7 @@ export function imageArgs(plan: CheckedPlan): TalosImageArgs {
       installers: [
         ...metalInstallersIn(deployed, facts),
         ...Object.values(deployed.release?.published?.vmInstallers ?? {}),
+        ...Object.values(deployed.canaries?.installers ?? {}),
       ],
       destroying,
     }),

@@ -4,6 +4,7 @@ import type { PlatformAddons } from "../../components/platform-addons.ts";
 import type { TalosCluster } from "../../components/talos-cluster.ts";
 import { ownNetworkPlugin } from "../../config/network-plugin.ts";
 import type { Release } from "../../config/shared.ts";
+import { type Canaries, hasCanaries, unfinished } from "../../facts/canaries.ts";
 import type { Deployed } from "../../facts/facts.ts";
 import { isSameRelease } from "../checks/staging.ts";
 import type { Outputs } from "../options.ts";
@@ -12,7 +13,11 @@ import type { CheckedPlan } from "./checked-plan.ts";
 import type { Components } from "./component-args.ts";
 
 /** Returns the outputs of a cluster stack. `nodeChanges` contains those that are only known after the nodes have changed. */
-export function clusterOutputs(plan: CheckedPlan, { image, network, talos, platform }: Components): Outputs {
+export function clusterOutputs(
+  plan: CheckedPlan,
+  { image, network, talos, platform }: Components,
+  canaries?: Canaries,
+): Outputs {
   const { facts, addons, downstream, published, deployed, destroying, emptiedNode } = plan;
   const keepsNodes = destroying || emptiedNode !== undefined || plan.importing !== undefined;
   const plugin = ownNetworkPlugin(plan.config);
@@ -53,7 +58,7 @@ export function clusterOutputs(plan: CheckedPlan, { image, network, talos, platf
       ...(name === plugin ? { isCni: true } : {}),
     })),
     routerConfiguration: network.routerConfiguration,
-    nodeChanges: changeNodes(talos, platform, facts.release, deployed, keepsNodes),
+    nodeChanges: changeNodes(talos, platform, facts.release, deployed, keepsNodes, canaries),
     ...(requests.length > 0 ? { tenantClusters: Object.fromEntries(requests) } : {}),
     ...(downstream
       ? { downstream: { clusters: downstream.clusters.map(({ name }) => name), router: downstream.router } }
@@ -70,15 +75,19 @@ async function changeNodes(
   talos: TalosCluster,
   platform: PlatformAddons,
   next: Release,
-  { release }: Deployed,
+  { release, canaries: before }: Deployed,
   isLeaving: boolean,
+  planned?: Canaries,
 ): Promise<Outputs> {
   const absentNodes = isLeaving ? [] : await talos.settle();
   const upgradeTimes = talos.upgradeTimes();
-  const isCurrent = !release || isSameRelease(release, next) || pulumi.runtime.isDryRun();
+  const isCurrent =
+    !release || (isSameRelease(release, next) && hasCanaries(before, planned)) || pulumi.runtime.isDryRun();
   // The run that removes a node upgrades no other node.
   const isUpgraded = isCurrent || (!isLeaving && (await talos.isUpgraded()) && (await platform.hasCilium()));
+  const canaries = isUpgraded ? planned : unfinished(before);
   return {
+    ...(canaries ? { canaries } : {}),
     ...(absentNodes.length > 0 ? { absentNodes } : {}),
     ...(upgradeTimes ? { upgradeTimes } : {}),
     ...(isUpgraded ? {} : { release }),

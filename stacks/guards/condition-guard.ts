@@ -1,6 +1,8 @@
 /** Applies the table of conditions to a run of the program, whichever tool has started it. */
+
 import { isDeepStrictEqual } from "node:util";
 import * as pulumi from "@pulumi/pulumi";
+import { type Canaries, hasCanaries } from "../../facts/canaries.ts";
 import type { Deployed } from "../../facts/facts.ts";
 import { isOfFamily, types } from "../../facts/resource-types.ts";
 import type { VmControl } from "../../machines/proxmox/vm-control.ts";
@@ -17,6 +19,8 @@ import { withCurrentMarks } from "../read/live-vms.ts";
 
 /** What a run does, and the nodes whose VMs it changes. */
 type Intent = [action: Action, nodes?: string[]];
+
+type Plan = ClusterPlan & { canaries?: Canaries };
 
 /** Settings of a release whose change upgrades the nodes. */
 const systemKeys = ["talos", "kubernetes", "extensions", "kernelArguments"] as const;
@@ -58,7 +62,7 @@ export class ConditionGuard {
    * Refuses what the plan shows, and adds hooks for the changes that only the engine finds. They also fail a preview.
    * @param deployed with the current marks of its VMs
    */
-  async check(plan: ClusterPlan, deployed: Deployed): Promise<void> {
+  async check(plan: Plan, deployed: Deployed): Promise<void> {
     this.read(deployed);
     if (this.purpose.destroying) return this.require(["destroy"]);
     const problem = this.intentsOf(plan, deployed)
@@ -84,11 +88,13 @@ export class ConditionGuard {
   }
 
   /** No hook can be added to a resource that leaves the plan, and an upgrade counts as begun before any hook. */
-  private intentsOf({ facts, addons }: ClusterPlan, { nodes, release, upgradingTo }: Deployed): Intent[] {
+  private intentsOf({ facts, addons, canaries }: Plan, deployed: Deployed): Intent[] {
+    const { nodes, release, upgradingTo } = deployed;
     // States of earlier versions, and of a first `up` that has failed, only have some of the settings.
     const differs = (key: (typeof systemKeys)[number]) =>
       release?.[key] !== undefined && !isDeepStrictEqual(release[key], JSON.parse(JSON.stringify(facts.release[key])));
-    const isUpgrade = upgradingTo !== undefined || systemKeys.some(differs);
+    const isUpgrade =
+      upgradingTo !== undefined || systemKeys.some(differs) || !hasCanaries(deployed.canaries, canaries);
     const removed = [...nodes.keys()].filter((name) => !facts.nodes.some((node) => node.name === name));
     const added = facts.nodes.filter(({ name }) => !nodes.has(name));
     const before = (clusterOutputsIn(this.state).addons ?? []) as { name: string }[];

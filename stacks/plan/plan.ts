@@ -187,6 +187,7 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
     ...collisionProblems(stack, { ...site, guests, ...(keepsItsId ? { deployedStacks: [stack] } : {}) }),
     ...addonStorageProblems(config, site.shared, deployed),
     ...nodeProblems,
+    ...(nodeProblems.length === 0 ? canaryProblems(config, nodes) : []),
     ...fixed,
     ...(deployed ? fixedDiskProblems(deployed, config, nodes) : []),
     ...(deployed ? takenDiskProblems(stack, deployed, config, nodes) : []),
@@ -288,6 +289,11 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
  */
 function withPublished(shared: SharedConfig, { releases, sdn }: SharedFacts): SharedConfig {
   return { ...shared, releases, ...(shared.sdn && sdn ? { sdn: { ...shared.sdn, mtu: sdn.mtu } } : {}) };
+}
+
+function canaryProblems({ rollout: { canaries = [] } }: ClusterConfig, nodes: NodePlan[]): Problem[] {
+  const names = nodes.map(({ name }) => name);
+  return canaries.flatMap((name, index) => unknownName(`rollout.canaries[${index}]`, name, "node", names));
 }
 
 function hasMachineTemplates({ downstream }: ClusterConfig): boolean {

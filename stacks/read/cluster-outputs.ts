@@ -17,6 +17,6 @@ export function clusterOutputsIn(state: State): Values {
 
 /** Returns the outputs that the next run reads. */
 export function recordOf(outputs: Values): Values {
-  const names = ["nodes", "release", "endpoint", "addons", "upgradeTimes"];
+  const names = ["nodes", "release", "endpoint", "addons", "upgradeTimes", "canaries"];
   return Object.fromEntries(Object.entries(outputs).filter(([name]) => names.includes(name)));
 }

@@ -2,6 +2,7 @@ import { deployedNamespaces } from "../../catalogue/addon-namespaces.ts";
 import { releaseIn } from "../../catalogue/delivery/release-inputs.ts";
 import { deployedDownstream } from "../../components/downstream-clusters/deployed.ts";
 import { isOfCluster, nodesIn, resourcesIn } from "../../components/talos-cluster/deployed-cluster.ts";
+import { deployedCanaries } from "../../facts/canaries.ts";
 import { endpointIn, withEndpoint } from "../../facts/endpoint.ts";
 import type { Deployed, DeployedNode, KubernetesObject, NodePlan } from "../../facts/facts.ts";
 import { isOfFamily, types } from "../../facts/resource-types.ts";
@@ -63,6 +64,9 @@ export function deployedIn(state: State): Deployed {
     started?.talos !== release?.talos ||
     started?.kubernetes !== release?.kubernetes ||
     (schematic !== undefined && schematic !== (release?.published?.schematic ?? schematic));
+  const canaries = deployedCanaries(cluster?.canaries as Deployed["canaries"], stack.canaries as Deployed["canaries"]);
+  // As after a reverted upgrade, nodes can run another system than their configurations name.
+  const unsettled = canaries?.isUnfinished && release && { talos: release.talos, kubernetes: release.kubernetes };
   const downstream = deployedDownstream(all.map(({ outputs }) => outputs));
   const platform = all.filter(({ urn }) => isPartOf(urn, types.platformAddons)).map(({ outputs }) => outputs);
   const charts = platform.map(releaseIn);
@@ -87,7 +91,8 @@ export function deployedIn(state: State): Deployed {
     upgradingTo:
       started && release && isUpgrading
         ? { talos: started.talos, kubernetes: started.kubernetes, ...(schematic ? { schematic } : {}) }
-        : undefined,
+        : unsettled,
+    canaries,
     upgradeTimes: stack.upgradeTimes as Deployed["upgradeTimes"],
     chartOf: charts.length > 0 ? (addon) => charts.find((each) => each.name === addon && each.values) : undefined,
     resources: all.length > 0 ? () => all : undefined,

@@ -1,0 +1,102 @@
+/**
+ * Pauses a new release at the nodes in `rollout.canaries`. The cluster is planned with its current release, as for `after`,
+ * and only the installers of these nodes come from the new one.
+ */
+import { installerOf } from "../../components/talos-image/image-plan.ts";
+import { minorNumber } from "../../config/compatibility.ts";
+import { clusterKey, locate, type StackFiles, stackFileName } from "../../config/index.ts";
+import type { Problem } from "../../config/problems.ts";
+import { type Canaries, describeCanaries } from "../../facts/canaries.ts";
+import type { ClusterFacts, Deployed, SharedFacts } from "../../facts/facts.ts";
+import { upgradeOrder } from "../../operations/upgrade/upgrade-order.ts";
+import { checkCluster } from "../plan/plan.ts";
+import { isSameRelease, withCurrentRelease } from "./staging.ts";
+
+interface Hold {
+  published: SharedFacts;
+  reason: string;
+}
+
+interface Pause {
+  held?: Hold;
+  /** `facts` has the new release, and only the canaries as nodes. */
+  canaries?: Canaries & { facts: ClusterFacts };
+  problems: Problem[];
+}
+
+export type PlannedCanaries = NonNullable<Pause["canaries"]>;
+
+const path = "rollout.canaries";
+
+/** @param staged result of `after`. While the cluster waits for another one, its canaries stay as they are. */
+export function pauseAtCanaries(
+  stack: string,
+  files: StackFiles,
+  available: SharedFacts,
+  deployed: Deployed,
+  staged?: Hold,
+): Pause {
+  const unpaused = { held: staged, problems: [] };
+  const { release: name = "", rollout } = files.clusters[stack] ?? {};
+  const { release: before, upgradingTo } = deployed;
+  const { nodes: wanted = [], release } =
+    (staged ? deployed.canaries : { nodes: rollout?.canaries, release: available.releases[name] }) ?? {};
+  // A first `up` that has failed has not recorded a release.
+  if (wanted.length === 0 || !release || !before?.since || isSameRelease(before, release)) return unpaused;
+  const refuse = (message: string, hint = "remove it to upgrade all nodes"): Pause => ({
+    problems: locate([{ path, message, hint }], stackFileName(stack), clusterKey),
+  });
+
+  const withNext = { ...available, releases: { ...available.releases, [name]: release } };
+  const { plan, problems } = checkCluster(stack, files, { published: withNext, deployed, isHeld: true });
+  if (!plan || problems.length > 0) return { problems };
+  // Only the upgrade of a whole cluster records a schematic.
+  if (upgradingTo?.schematic !== undefined && !staged) {
+    return refuse(
+      "cannot pause an upgrade that has begun for all nodes",
+      "remove it, and run `up` to finish the upgrade",
+    );
+  }
+  if (upgradeOrder(before, release)?.[0] !== "talos") {
+    const hint = "remove it, and first deploy a release that only changes Kubernetes";
+    return refuse(`Talos ${release.talos} does not support Kubernetes ${before.kubernetes}, which canaries keep`, hint);
+  }
+  const published = withCurrentRelease(available, name, before);
+  if (!published) return refuse("the stack has no record of the cluster's current release");
+  const current = checkCluster(stack, files, { published, deployed, isHeld: true });
+  if (!current.plan || current.problems.length > 0) {
+    const paths = [...new Set(current.problems.map((problem) => problem.path))].join(", ");
+    return refuse(`the cluster would keep its current release, but these settings need the new one: ${paths}`);
+  }
+
+  const nodes = plan.facts.nodes.filter((node) => wanted.includes(node.name));
+  const facts = { ...plan.facts, nodes };
+  const installersOf = (each: ClusterFacts) =>
+    each.nodes.flatMap((node) => (wanted.includes(node.name) ? installerOf(each.release, node) : [])).join();
+  if (installersOf(facts) === installersOf(current.plan.facts)) {
+    const reason = `the new release waits, and does not change Talos on the canaries; to continue, remove \`${path}\` and run \`up\``;
+    return { held: staged ?? { published, reason }, problems: [] };
+  }
+  const canaries = { nodes: nodes.map((node) => node.name), release, facts };
+  const reason = describeCanaries(
+    canaries,
+    plan.facts.nodes.map((node) => node.name),
+  );
+  return { held: staged ?? { published, reason }, canaries, problems: [] };
+}
+
+/** Returns why canaries cannot return to an older Talos: another minor version can have changed the data of etcd. */
+export function returnProblem({ canaries }: Deployed, facts: ClusterFacts, planned?: Canaries): string | undefined {
+  // After a failure, only the nodes know what they run, and the upgrade asks them.
+  if (!canaries || canaries.isUnfinished) return undefined;
+  const { talos } = canaries.release;
+  const returning = facts.nodes.filter(({ name, role }) => {
+    const { release } = planned?.nodes.includes(name) ? planned : facts;
+    return role !== "worker" && canaries.nodes.includes(name) && minorNumber(release.talos) < minorNumber(talos);
+  });
+  if (returning.length === 0) return undefined;
+  return (
+    `a control plane cannot return from Talos ${talos} to an earlier minor version: ${returning.map(({ name }) => name).join(", ")}; ` +
+    `keep this minor version in the release, and keep the node in \`${path}\` or remove that setting`
+  );
+}

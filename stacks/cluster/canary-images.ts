@@ -1,0 +1,29 @@
+import type * as pulumi from "@pulumi/pulumi";
+import type { TalosClusterArgs } from "../../components/talos-cluster.ts";
+import { withoutDigest } from "../../components/talos-image/image-names.ts";
+import { planImage } from "../../components/talos-image/image-plan.ts";
+import { TalosImage } from "../../components/talos-image.ts";
+import type { SharedFacts } from "../../facts/facts.ts";
+import type { CheckedPlan } from "./checked-plan.ts";
+import { imageArgs } from "./component-args.ts";
+
+/** Creates the installers that the canaries get from the new release; undefined without canaries. */
+export function canaryImages(
+  plan: CheckedPlan,
+  available: SharedFacts,
+  opts: pulumi.ComponentResourceOptions,
+): TalosClusterArgs["canaries"] {
+  if (!plan.canaries) return undefined;
+  const { nodes, release, facts } = plan.canaries;
+  const { published } = planImage(release, plan.shared.proxmox);
+  // While the cluster waits for another one, the stack `shared` can already have a later release.
+  const pinned = [
+    available.images[facts.releaseName]?.installer ?? "",
+    ...Object.values(plan.deployed.canaries?.installers ?? {}),
+  ];
+  const installer = pinned.find((each) => withoutDigest(each) === published.installer) ?? published.installer;
+  const args = { ...imageArgs({ ...plan, facts }), published: { ...published, installer } };
+  const image = new TalosImage(`${facts.name}-canaries`, args, opts);
+  const own = { ...image.metalInstallers, ...image.vmInstallers };
+  return { nodes, release, installers: Object.fromEntries(nodes.map((node) => [node, own[node] ?? installer])) };
+}
