@@ -10,6 +10,10 @@ export const found: readonly Step[][] = [
   [{ lose: "lunacp02" }, { run: "pulumi refresh" }],
   [{ lose: "lunawk01" }],
   [{ lose: pulumiState }],
+  [
+    { set: "release", to: "candidate" },
+    { set: "machine.patches", to: [{ machine: { env: { MODE: "a" } } }] },
+  ],
   [{ set: "releases.stable.kubernetes", to: "1.30.0", file: "shared" }],
   [{ set: "controlPlanes", to: { count: 1 } }, { run: "fleet up", killedAfter: 5 }, { undo: "the last edit" }],
   [{ set: "controlPlanes", to: { suffixes: [12] } }, { run: "fleet up", killedAfter: 3 }, { undo: "the last edit" }],

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { cpSync } from "node:fs";
-import { referenceTo } from "../../config/secret-text.ts";
-import { previewMarkdown } from "../../fleet/review/markdown.ts";
-import { renderOutcome } from "../../fleet/summary/outcome-text.ts";
-import { caseFolder } from "../unit/stacks/plan/cases.ts";
-import { withPulumi } from "./support/automation.ts";
-import { previewedUp } from "./support/previewed-up.ts";
-import { TestSite } from "./support/site.ts";
+import { referenceTo } from "../../../config/secret-text.ts";
+import { previewMarkdown } from "../../../fleet/review/markdown.ts";
+import { renderOutcome } from "../../../fleet/summary/outcome-text.ts";
+import { caseFolder } from "../../unit/stacks/plan/cases.ts";
+import { withPulumi } from "../support/automation.ts";
+import { previewedUp } from "../support/previewed-up.ts";
+import { TestSite } from "../support/site.ts";
 
 describe("previews of changes to running nodes", function () {
   this.timeout(900_000);
