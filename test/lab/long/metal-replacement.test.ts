@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import type { Machine } from "../../lab/talos/state.ts";
-import { TestSite } from "./support/site.ts";
+import type { Machine } from "../../../lab/talos/state.ts";
+import { TestSite } from "../support/site.ts";
 
 const mac = (end: number) => `02:00:00:00:00:${end}`;
 
@@ -77,9 +77,9 @@ describe("the replacement of bare-metal machines", () => {
     await refuses(replace("two"), /it is deployed at 10.0.60.12, but the stack file sets 10.0.60.11/);
     set("one", { suffix: 11 });
     set("two", { suffix: 12, maintenanceAddress: "10.0.60.12" });
-    set("worker", { role: "controlplane" });
-    await refuses(replace("two"), /cannot change its role/);
-    set("worker", { role: "worker" });
+    site.edit("home", (config) => Object.assign(config, { name: "other" }));
+    await refuses(replace("two"), /name: cannot change while the cluster is deployed/);
+    site.edit("home", (config) => delete config.name);
     const rename = (nodeName: string) => change(12, ({ active }) => Object.assign(active ?? {}, { nodeName }));
     rename("one");
     await refuses(replace("two"), /the machine at 10.0.60.12 is the node one/);
