@@ -2,14 +2,25 @@
  * Reads and writes the YAML of stack files. The Pulumi CLI rewrites a whole file when it adds a key, and keeps the style of
  * each value. Source: github.com/pulumi/pulumi, v3.279.0: sdk/go/common/util/yamlutil/edit.go.
  */
-import { Document, parse, parseDocument, type ToStringOptions, visit } from "yaml";
+import { Document, isCollection, parse, parseDocument, type ToStringOptions, visit } from "yaml";
 
 /** Characters that the library writes as they are, but that the CLI rejects or reads as line breaks. */
 const needsEscape = /[\x7f-\x9f\u2028\u2029\ufeff\ufffe\uffff]/g;
 
+/**
+ * The CLI shortens text with several lines that starts with white space, or fails on it, in any style. In a working copy,
+ * such a text starts with this mark. The program reads its settings from the file, and not through the CLI.
+ */
+const mark = "(orrery:text)";
+
+/** Returns standard YAML with the values that the user wrote. */
+export function restoredYaml(text: string): string {
+  return withIndentedQuotes(text).replaceAll(`"${mark}`, '"');
+}
+
 /** Merge keys are resolved here: written again, they would be keys like others. */
 export function parseStackYaml(text: string): ReturnType<typeof parse> {
-  return parse(withIndentedQuotes(text), { merge: true });
+  return parse(restoredYaml(text), { merge: true });
 }
 
 /** If text in single quotes ends with a line break, the CLI puts the closing quote in column 1, which YAML 1.2 forbids. */
@@ -28,6 +39,15 @@ export function withIndentedQuotes(text: string): string {
 /** Formats a working copy. The CLI can change folded text, and unquoted text that is a date or a number in YAML 1.1. */
 export function stackYaml(content: unknown): string {
   const document = new Document(content, { aliasDuplicateObjects: false, compat: "yaml-1.1" });
+  for (const key of ["orrery:cluster", "orrery:shared"]) {
+    const settings = document.getIn(["config", key]);
+    if (!isCollection(settings)) continue;
+    visit(settings, {
+      Scalar(_key, node) {
+        if (typeof node.value === "string" && /^(?=\s).*\n/s.test(node.value)) node.value = mark + node.value;
+      },
+    });
+  }
   return formatWithQuotes(document, (text) => !/^[a-z][\w.:/+=-]*$/i.test(text));
 }
 

@@ -3,7 +3,7 @@ import { describeCharacter, oddCharacters } from "./characters.ts";
 import { exceededLimit, type Finding } from "./limits.ts";
 import type { Problem } from "./problems.ts";
 import { unreadableForPulumi } from "./pulumi-yaml.ts";
-import { withIndentedQuotes } from "./stack-yaml.ts";
+import { restoredYaml } from "./stack-yaml.ts";
 
 interface YamlText {
   /** Undefined for an empty file or if there are problems. */
@@ -15,7 +15,7 @@ interface YamlText {
 
 /** Parses one YAML document. Resolves aliases and merge keys. */
 export function readYaml(source: string): YamlText {
-  const text = withIndentedQuotes(source);
+  const text = restoredYaml(source);
   const nothing = { written: () => undefined };
   const conflict = text.match(/^(<{7}|={7}|>{7})( |$)/m);
   if (conflict) {

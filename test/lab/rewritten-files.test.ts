@@ -28,7 +28,7 @@ const others = String.raw`    folded: >
     base: &base { 1: b, y: c }
     merged: { <<: *base, more: "" }
     escaped: ["a\x7f\x85b", "a\u2028b", "a\r\nb", "a \nb\n\n", "\U0001F600"]
-    indented: "  a\nb\n"
+    indented: [{ a: "  a\nb\n" }, "\ta\nb", "\na\n", "\n"]
 `;
 
 describe("stack files that the Pulumi CLI rewrites", () => {
