@@ -1,7 +1,9 @@
 /** Lists what the first `up` after an import changes on the nodes. */
 import { messageOf } from "../../facts/message.ts";
 import { earlierForms } from "../../machines/config/patches.ts";
+import { keptIssuerIn } from "../../machines/config/token-issuer.ts";
 import type { PatchForm } from "../../machines/config/types.ts";
+import { parseDocuments } from "../../operations/configuration/configuration-diff.ts";
 import { differencesOf, writtenDocuments } from "../../operations/import/differences.ts";
 import { listedChanges } from "../../operations/import/listed-changes.ts";
 import type { RunningNode } from "../../operations/import/running-node.ts";
@@ -17,7 +19,8 @@ export function importedFormat(plan: ClusterPlan, controlPlane: RunningNode): st
 /** Returns one warning for each change, with the nodes that it affects. @param nodes with a control plane */
 export function firstChanges(plan: ClusterPlan, nodes: readonly RunningNode[]): string[] {
   const controlPlane = nodes.find(({ role }) => role === "controlplane") as RunningNode;
-  const facts = { ...plan.facts, configurationVersion: importedFormat(plan, controlPlane) };
+  const tokenIssuer = keptIssuerIn(parseDocuments(controlPlane.configuration), plan.facts.addresses.endpoint);
+  const facts = { ...plan.facts, tokenIssuer, configurationVersion: importedFormat(plan, controlPlane) };
   const changes = nodes.flatMap((node) => changesOf({ ...plan, facts }, node).map((text) => ({ text, node })));
   return [...Map.groupBy(changes, ({ text }) => text)].map(
     ([text, group]) => `on ${group.map(({ node }) => node.name).join(", ")}, the first \`up\` ${text}`,

@@ -111,6 +111,14 @@ describe("gate for changes to running nodes", () => {
     tools.answer("cluster", "get nodes -o json", JSON.stringify({ items }));
   }
 
+  it("gives a new endpoint to workers that have lost the old one, unless they would reboot", async () => {
+    kubernetes({ solwk01: { ready: false }, solwk02: { ready: false } });
+    const moving = { cluster: { ...cluster, hasNewEndpoint: true } };
+    await gate(moving).before("solwk01");
+    dryRun("10.0.0.21", "solwk01", "with");
+    await assert.rejects(gate(moving).before("solwk01"), /solwk02 is not ready/);
+  });
+
   it("allows a change without a reboot, and does not evict pods", async () => {
     const through = gate();
     await through.before("solwk01");

@@ -1,10 +1,12 @@
 import assert from "node:assert/strict";
+import { rmSync } from "node:fs";
 import { join } from "node:path";
-import { Talosctl } from "../../operations/clients/talosctl.ts";
-import { runCommand } from "./support/command-line.ts";
-import { changed, fewestApiServers, fewestMembers, rebootOrder } from "./support/judge.ts";
-import { stopVms, withLab } from "./support/outside-pulumi.ts";
-import { type Mishaps, silent, TestSite } from "./support/site.ts";
+import { Talosctl } from "../../../operations/clients/talosctl.ts";
+import { runCommand } from "../support/command-line.ts";
+import { importOf } from "../support/import.ts";
+import { changed, fewestApiServers, fewestMembers, rebootOrder } from "../support/judge.ts";
+import { stopVms, withLab } from "../support/outside-pulumi.ts";
+import { type Mishaps, silent, TestSite } from "../support/site.ts";
 
 const talos = "v1.14.1";
 const faults: Mishaps["faults"] = [{ provider: "talosctl", operation: "reboot", kind: "lost", times: 1 }];
@@ -167,6 +169,14 @@ describe("the endpoint of a cluster of VMs", () => {
     const documents = await runCommand(site, 0, "machine-config", "luna", "lunacp01");
     assert.ok(JSON.stringify(documents).includes(`"issuerURL":"${first}"`));
     assert.equal((await site.succeed("preview luna --only")).luna?.result, "unchanged");
+  });
+
+  it("keeps its first issuer after the state was lost", async () => {
+    rmSync(join(site.folder, ".orrery/lab/state"), { recursive: true });
+    assert.deepEqual((await importOf(site, "luna")).warnings, []);
+    const mark = site.mark();
+    await site.succeed("up luna");
+    assert.deepEqual(site.recordsSince(mark, "node.configure"), []);
   });
 
   it("stays while a control plane is exchanged to get another address", async () => {
