@@ -6,7 +6,7 @@
  */
 import { z } from "zod";
 import { type ClusterFacts, type ExpectedSecret, keptAnnotations, secretPlaceholder, type Values } from "./addon.ts";
-import { issuerName, issuerOf, loginSettings } from "./login.ts";
+import { issuerName, issuerOf, loginSettings, secretOfClient } from "./login.ts";
 
 export const grafanaLoginSettings = loginSettings.extend({
   /** Group with full access; all other users have read-only access. @default grafana-admins */
@@ -64,8 +64,9 @@ function persistence(storageClassName: string | undefined): Values {
 }
 
 export function grafanaSecrets(namespace: string, login: LoginSettings | undefined): ExpectedSecret[] {
-  const password = {
+  const password: ExpectedSecret = {
     configKey: "grafanaPassword",
+    random: "hex32",
     description: "initial password of Grafana's user admin",
     name: adminSecret,
     namespace,
@@ -78,7 +79,7 @@ export function grafanaSecrets(namespace: string, login: LoginSettings | undefin
     namespace,
     keys: { "client-secret": secretPlaceholder },
   };
-  return login ? [password, ofClient] : [password];
+  return login ? [password, secretOfClient(ofClient, login)] : [password];
 }
 
 /** Characters that JMESPath, Grafana's INI file or the templates of its chart interpret. */

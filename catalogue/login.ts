@@ -1,6 +1,6 @@
 import { z } from "zod";
 import type { Problem } from "../config/problems.ts";
-import type { ClusterFacts } from "../facts/facts.ts";
+import type { ClusterFacts, ExpectedSecret } from "../facts/facts.ts";
 
 /** A name of the issuer, such as a group. Line breaks would start another setting. */
 export const issuerName = z.string().regex(/^\P{Cc}+$/u, "one line of text");
@@ -9,7 +9,7 @@ export const issuerName = z.string().regex(/^\P{Cc}+$/u, "one line of text");
 export const loginSettings = z.strictObject({
   /** Issuer of the tokens, for example Zitadel's URL. @default the API server's issuer, `machine.oidc.issuerUrl` */
   issuer: z.url({ protocol: /^https$/ }).optional(),
-  /** Client ID at the issuer; the client secret is a secret of the stack. */
+  /** Client ID at the issuer; the client secret is a secret of the stack. Until the client exists, use an ID that begins with `pending-`. */
   clientId: z
     .string()
     .regex(/^[^\s\p{Cc}"'`#;$\\{}]+$/u, "a client ID without spaces, quotes, braces and the characters # ; $ \\"),
@@ -17,6 +17,11 @@ export const loginSettings = z.strictObject({
   groupsClaim: issuerName.default("groups"),
 });
 export type LoginSettings = z.output<typeof loginSettings>;
+
+/** A client that does not exist yet has no secret to ask for. */
+export function secretOfClient(secret: ExpectedSecret, { clientId }: LoginSettings): ExpectedSecret {
+  return clientId.startsWith("pending-") ? { ...secret, random: "placeholder" } : secret;
+}
 
 export function issuerOf({ oidcIssuer = "" }: ClusterFacts, { issuer }: LoginSettings): string {
   return (issuer ?? oidcIssuer).replace(/\/$/, "");

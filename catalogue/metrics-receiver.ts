@@ -19,6 +19,7 @@ export const receiverSettings = z.strictObject({
 export function reportersSecret(namespace: string): ExpectedSecret {
   return {
     configKey: "metricsReporters",
+    random: "htpasswd",
     description: "users that can send metrics, one per line, as created by htpasswd -s",
     name: "metrics-reporters",
     namespace,

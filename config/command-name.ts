@@ -7,7 +7,7 @@ export const isInstalled: boolean = import.meta.dirname.includes(`${sep}node_mod
 const labHints = "ORRERY_LAB_HINTS";
 
 /** Command lines that have `--lab` already, or do not accept it. */
-const withoutLab = /^(init|start|render|stages|completion)\b|--(lab|help)\b/;
+const withoutLab = /^(init|start|render|secrets|stages|completion)\b|--(lab|help)\b/;
 
 /**
  * Returns a command line of the fleet program as the user calls it: `npx orrery up luna` or `npm run fleet -- up luna`.

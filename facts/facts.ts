@@ -411,6 +411,11 @@ export interface ExpectedSecret {
    * encrypted nothing with others. @default none
    */
   encrypts?: { data: string; lengths: readonly number[] };
+  /**
+   * Format in which `orrery secrets` creates the value: 32 or 64 hexadecimal digits, a password with all classes of
+   * characters, a private key, a list of users that admits nobody, or a placeholder. @default it asks for the value
+   */
+  random?: "hex32" | "hex64" | "password" | "rsa" | "htpasswd" | "placeholder";
 }
 
 /** Placeholder for the secret value in the keys of an {@link ExpectedSecret}. */

@@ -82,6 +82,7 @@ export default defineAddon({
 
 const tokenKey: ExpectedSecret = {
   configKey: "argocdAgentTokenKey",
+  random: "rsa",
   description: "private key that signs the tokens of agents: openssl genrsa 4096",
   name: "argocd-agent-jwt",
   namespace,

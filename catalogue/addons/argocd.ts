@@ -14,7 +14,7 @@ import {
 import { clusterApps } from "../cluster-apps.ts";
 import { serverSideDiff } from "../delivery/argocd.ts";
 import { sshProblems } from "../git-access.ts";
-import { issuerName, issuerOf, issuerProblems, loginSettings } from "../login.ts";
+import { issuerName, issuerOf, issuerProblems, loginSettings, secretOfClient } from "../login.ts";
 import { budgetValues, replicasOf } from "../placement.ts";
 
 const login = loginSettings.extend({
@@ -140,7 +140,7 @@ export default defineAddon({
   ],
   secrets: (_, { repository, login: wanted }) => [
     ...(repository.username ? [repositoryToken(repository.url, repository.username)] : []),
-    ...(wanted ? [clientSecret] : []),
+    ...(wanted ? [secretOfClient(clientSecret, wanted)] : []),
   ],
   directOnly: "it must run before it can deliver add-ons",
 });

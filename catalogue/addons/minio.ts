@@ -81,6 +81,7 @@ export default defineAddon({
 
 const rootPassword: ExpectedSecret = {
   configKey: "minioRootPassword",
+  random: "hex32",
   description: "password of MinIO's root user, 8 characters or more",
   name: "minio-root",
   namespace: name,

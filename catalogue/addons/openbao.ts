@@ -118,6 +118,7 @@ const keptAuthority = {
 
 const unsealKey: ExpectedSecret = {
   configKey: "openbaoUnsealKey",
+  random: "hex64",
   description: "key that unseals OpenBAO: openssl rand -hex 32",
   name: unsealSecret,
   namespace: name,
@@ -128,6 +129,7 @@ const unsealKey: ExpectedSecret = {
 
 const adminPassword: ExpectedSecret = {
   configKey: "openbaoAdminPassword",
+  random: "hex32",
   description: "initial password of OpenBAO's user admin",
   name: adminSecret,
   namespace: name,

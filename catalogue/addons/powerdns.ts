@@ -79,6 +79,7 @@ export default defineAddon({
 const apiKey: ExpectedSecret = {
   // The same secret as in external-dns-powerdns.
   configKey: "powerdnsApiKey",
+  random: "hex32",
   description: "key of the PowerDNS API",
   name: apiSecret,
   namespace: name,

@@ -59,6 +59,7 @@ export default defineAddon({
   secrets: () => [
     {
       configKey: "seaweedfsAdminKey",
+      random: "hex32",
       description: "secret key of the S3 user admin",
       name: adminSecret,
       namespace: name,

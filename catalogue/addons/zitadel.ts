@@ -74,6 +74,7 @@ export default defineAddon({
 
 const masterkey: ExpectedSecret = {
   configKey: "zitadelMasterkey",
+  random: "hex32",
   description: "encryption key with 32 characters; it cannot be changed later",
   name: "zitadel-masterkey",
   namespace: name,
@@ -88,6 +89,7 @@ function adminPassword({ name: cluster, domain }: ClusterFacts, { host }: Settin
   const loginName = `admin@${cluster}.${host ?? `auth.${domain}`}`;
   return {
     configKey: "zitadelAdminPassword",
+    random: "password",
     description: `initial password of Zitadel's user ${loginName}, with upper-case and lower-case letters, digits and symbols`,
     name: adminSecret,
     namespace: name,

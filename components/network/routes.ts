@@ -25,3 +25,11 @@ export function staticRoutes(plan: AddressPlan, { sdn, proxmox }: Pick<SharedCon
   });
   return [`${cluster}, with the endpoint ${plan.endpoint}`, ...lines, ""].join("\n");
 }
+
+/** Translates the result of {@link staticRoutes} into commands for VyOS. */
+export function vyosRoutes(routes: string): string {
+  return routes.replace(
+    /^ip route add (\S+) via/gm,
+    (_, cidr: string) => `set protocols static ${familyOf(cidr) === "ipv6" ? "route6" : "route"} ${cidr} next-hop`,
+  );
+}

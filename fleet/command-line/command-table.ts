@@ -16,6 +16,8 @@ const groups: Record<string, Record<string, Line>> = {
   "Get started": {
     init: ["create a project with stack files", () => import("../commands/init.ts")],
     start: ["try a cluster in the lab, a simulated data center", () => import("../commands/start.ts")],
+    tokens: ["print a script that creates the API tokens in Proxmox VE", () => import("../commands/tokens.ts")],
+    secrets: ["create the random secrets, and ask for the others", () => import("../commands/secrets.ts")],
     doctor: ["check tools, privileges, hosts and addresses", () => import("../commands/doctor.ts")],
     import: ["give a running Talos cluster a state and a stack file", () => import("../commands/import.ts")],
     setup: ["install the tools that the stack files need", () => import("../commands/setup.ts")],

@@ -86,6 +86,7 @@ function nextSteps({ cluster }: Answers): string[] {
     `  ${orrery("start")}`,
     "",
     "Deploy it on your hosts (node_modules/orrery/docs/first-cluster.md describes the token and the network):",
+    `  ${orrery("tokens")} | ssh root@<host> sh`,
     "  export PROXMOX_VE_ENDPOINT=https://<host>:8006 PROXMOX_VE_API_TOKEN='<user>!<token>=<secret>'",
     `  ${orrery("setup")}`,
     "  pulumi login",

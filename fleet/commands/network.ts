@@ -1,6 +1,7 @@
+import { hostPreparation } from "../../components/network/host-script.ts";
 import { routerConfiguration } from "../../components/network/router.ts";
 import { dnsCommands } from "../../components/network/router-dns.ts";
-import { staticRoutes } from "../../components/network/routes.ts";
+import { staticRoutes, vyosRoutes } from "../../components/network/routes.ts";
 import { either } from "../../config/suggest.ts";
 import { forwardingOf } from "../../stacks/plan/dns/forwarding.ts";
 import { routerOf } from "../../stacks/plan/network/router-access.ts";
@@ -17,8 +18,10 @@ export default defineCommand({
   vyos        commands for a VyOS router
   frr         configuration for FRR
   downstream  commands for a VyOS router that is the gateway of the downstream clusters
-  dns         commands with which a VyOS router forwards the zones of PowerDNS`,
-  words: ["routes", "hosts", "vyos", "frr", "downstream", "dns"],
+  dns         commands with which a VyOS router forwards the zones of PowerDNS
+  host-setup  hosts, after commands that install FRR and disable the reverse path filter
+  gateway     routes, downstream and dns together, for a VyOS router`,
+  words: ["routes", "hosts", "vyos", "frr", "downstream", "dns", "host-setup", "gateway"],
   tools: "lab",
   options: commonOptions,
   async run({ names: [stack = "", part = ""], options }) {
@@ -27,12 +30,17 @@ export default defineCommand({
     const { addresses, nodes } = facts;
     const hostAddresses = Object.values(shared.proxmox.hosts).flatMap((host) => host.addresses);
     const router = routerOf(config, shared);
-    const parts = {
+    const single = {
       routes: staticRoutes(addresses, shared),
       hosts: `# cluster ${addresses.clusterName} needs no script on the hosts\n`,
       ...routerConfiguration({ addresses, nodes, zone: shared.sdn?.zone, hostAddresses, router }),
       downstream: plan.downstream?.router ?? `# cluster ${addresses.clusterName} has no downstream clusters\n`,
       dns: dnsCommands(forwardingOf(plan)),
+    };
+    const parts = {
+      ...single,
+      "host-setup": addresses.sdn ? hostPreparation + single.hosts : single.hosts,
+      gateway: [vyosRoutes(single.routes), single.downstream, single.dns].join("\n"),
     };
     const text = new Map(Object.entries(parts)).get(part);
     if (text === undefined) throw new UsageError(`unknown part "${part}"; use ${either(Object.keys(parts))}`);

@@ -69,10 +69,13 @@ export function checkHosts({ files }: Planned, hosts: Host[], added: PlannedVm[]
   });
 }
 
-export async function checkPools({ files, plans }: Planned, get: Get): Promise<Finding[]> {
+export function poolsOf({ files, plans }: Planned): string[] {
   const ofDownstream = Object.values(plans).map((plan) => plan.downstream && placeOf(plan).pool);
-  const pools = new Set([files.shared.proxmox.pool, ...ofDownstream].filter((pool) => pool !== undefined));
-  return (await Promise.all([...pools].map((pool) => checkPool(pool, get)))).flat();
+  return [...new Set([files.shared.proxmox.pool, ...ofDownstream].filter((pool) => pool !== undefined))];
+}
+
+export async function checkPools(planned: Planned, get: Get): Promise<Finding[]> {
+  return (await Promise.all(poolsOf(planned).map((pool) => checkPool(pool, get)))).flat();
 }
 
 async function checkPool(pool: string, get: Get): Promise<Finding[]> {

@@ -1,4 +1,6 @@
 /** Compares the privileges of the credentials with those that the stack files need: docs/privileges.md. */
+import { orrery } from "../../config/command-name.ts";
+import { shellWord } from "../../facts/shell-word.ts";
 import type { Guest } from "../../stacks/checks/vm-id-conflicts.ts";
 import { error, type Get, type Planned, plannedVms } from "./findings.ts";
 import { type Need, Permissions } from "./needs.ts";
@@ -15,16 +17,11 @@ export async function checkPrivileges(planned: Planned, get: Get, account: strin
     return [
       error(
         `the token ${account} has no privileges`,
-        `create the roles of docs/first-cluster.md for ${user}, and give the token those of its user: pveum user token modify ${user} ${token} --privsep 0`,
+        `run the script of \`${orrery(`tokens --token-id ${shellWord(account)}`)}\` on a host, and give the token the roles of its user: pveum user token modify ${user} ${token} --privsep 0`,
       ),
     ];
   }
-  const needs = [
-    ...vmNeeds(planned, version),
-    ...downstreamNeeds(planned),
-    ...hostNeeds(planned),
-    ...networkNeeds(planned),
-  ];
+  const needs = ownNeeds(planned, version);
   const existing = plannedVms(planned)
     .filter(({ vmId, node, isImported }) =>
       guests.some((guest) => guest.vmId === vmId && (isImported || guest.name === node.name)),
@@ -35,32 +32,57 @@ export async function checkPrivileges(planned: Planned, get: Get, account: strin
   return [...(await permissions.check(needs)), ...outside];
 }
 
+/** Returns the privileges that Orrery's own token needs. */
+export function ownNeeds(planned: Planned, version: number[]): Need[] {
+  return [...vmNeeds(planned, version), ...downstreamNeeds(planned), ...hostNeeds(planned), ...networkNeeds(planned)];
+}
+
 function vmNeeds(planned: Planned, [major = 0, minor = 0]: number[]): Need[] {
   const { pool } = planned.files.shared.proxmox;
   const inPool = pool === undefined ? [] : [`/pool/${pool}`];
   const own: Need["grant"] = [inPool[0] ?? "/vms", "OrreryVMs"];
   const guests: Need["grant"] = ["/vms", "OrreryGuests"];
-  const checksTagsFirst = major > 9 || (major === 9 && minor >= 2);
-  return plannedVms(planned).flatMap(({ vmId, disks, node }): Need[] => {
-    const paths = [...inPool, `/vms/${vmId}`];
+  const isFrom92 = major > 9 || (major === 9 && minor >= 2);
+  const toCreate = (path: string, storages: string[]): Need[] => {
+    const paths = [...inPool, path];
     return [
       { privileges: vmPrivileges, paths, purpose: "create VMs", grant: own },
       { privileges: pool ? ["Pool.Audit"] : [], paths: inPool, purpose: "read the resource pool", grant: own },
       {
-        privileges: pool && checksTagsFirst ? ["VM.Config.Options"] : [],
-        paths: [`/vms/${vmId}`],
+        privileges: pool && isFrom92 ? ["VM.Config.Options"] : [],
+        paths: [path],
         purpose: "set the tags of new VMs",
         grant: guests,
       },
       { privileges: ["VM.Audit"], paths: ["/vms"], purpose: "find used VM IDs", grant: guests, isLater: true },
-      { privileges: ["VM.Migrate"], paths, purpose: "move nodes", grant: own, isLater: true },
-      { privileges: ["Sys.Audit"], paths: ["/"], purpose: "move nodes", grant: ["/", "PVEAuditor"], isLater: true },
-      on("/", node.settings.ha ? ["Sys.Audit", "Sys.Console"] : [], "configure high availability", "OrreryHA"),
-      ...disks.map(({ storage }) =>
+      ...storages.map((storage) =>
         on(`/storage/${storage}`, ["Datastore.AllocateSpace", "Datastore.Audit"], "create disks", "OrreryDisks"),
       ),
     ];
+  };
+  const ofNodes = plannedVms(planned).flatMap(({ vmId, disks, node, cpuType }): Need[] => {
+    const paths = [...inPool, `/vms/${vmId}`];
+    const storages = disks.map(({ storage }) => storage);
+    const [, model] = /^custom-([\w.-]+)/.exec(cpuType) ?? [];
+    return [
+      ...toCreate(`/vms/${vmId}`, storages),
+      { privileges: ["VM.Migrate"], paths, purpose: "move nodes", grant: own, isLater: true },
+      { privileges: ["Sys.Audit"], paths: ["/"], purpose: "move nodes", grant: ["/", "PVEAuditor"], isLater: true },
+      on("/", node.settings.ha ? ["Sys.Audit", "Sys.Console"] : [], "configure high availability", "OrreryHA"),
+      {
+        ...on("/mapping/cpu", isFrom92 && model ? ["Mapping.Use"] : [], "use custom CPU types", "PVEMappingUser"),
+        paths: [`/mapping/cpu/${model}`],
+        isLater: true,
+      },
+    ];
   });
+  // Only warnings, because deployed clusters already have their templates.
+  const ofTemplates = Object.values(planned.plans)
+    .flatMap(({ downstream }) => downstream?.templates ?? [])
+    .flatMap(({ storage }) => toCreate("/vms", [storage]))
+    .filter(({ grant }) => !ofNodes.some((need) => need.grant.join() === grant.join()))
+    .map((need) => ({ ...need, isLater: true }));
+  return [...ofNodes, ...ofTemplates];
 }
 
 function downstreamNeeds({ plans }: Planned): Need[] {

@@ -1,4 +1,4 @@
-/** The roles of docs/first-cluster.md and docs/privileges.md, and the commands that grant them. */
+/** The roles of docs/privileges.md, and the commands that grant them. */
 
 /**
  * `CDROM` is for the boot image, `Cloudinit` for the first addresses, `Disk` also for the boot order, `HWType` for the
@@ -36,6 +36,7 @@ export const documentedRoles: Record<string, string[]> = {
   OrreryMappings: ["Mapping.Audit", "Mapping.Modify", "Mapping.Use"],
   OrreryMachines: vmPrivileges.filter((privilege) => !/Cloudinit|HWType/.test(privilege)),
   OrreryScheduler: ["Sys.Audit"],
+  CSI: volumePrivileges,
 };
 
 /** An entry of `/access/roles`, which every user can read. */
@@ -47,6 +48,11 @@ export interface Role {
 
 export type Grant = [path: string, role: string];
 
+/** Returns whether a role also applies below its path. */
+export function isPropagated([path, role]: Grant): boolean {
+  return path !== "/" || role === "CSI";
+}
+
 /**
  * Returns the commands that give a user missing privileges. They first create the role, or add what it lacks.
  * @param roles that exist
@@ -57,7 +63,7 @@ export function grantCommands([path, role]: Grant, user: string, missing: string
   const prepare = existing
     ? `pveum role modify ${role} --append 1 --privs "${lacking.join(" ")}"`
     : `pveum role add ${role} --privs "${[...new Set([...(documentedRoles[role] ?? []), ...missing])].join(" ")}"`;
-  const grant = `pveum acl modify ${path} --users ${user} --roles ${role}${path === "/" && role !== "CSI" ? " --propagate 0" : ""}`;
+  const grant = `pveum acl modify ${path} --users ${user} --roles ${role}${isPropagated([path, role]) ? "" : " --propagate 0"}`;
   // The roles of Proxmox VE exist, and cannot be changed.
   return lacking.length > 0 && !role.startsWith("PVE") ? `${prepare} && ${grant}` : grant;
 }

@@ -5,8 +5,8 @@ import type { CheckResult, Finding } from "./findings.ts";
 export const steps = {
   site: "Create the site",
   state: "Choose a place for the state",
-  tokens: "Create the API tokens",
   files: "Edit the stack files",
+  tokens: "Create the API tokens",
   hosts: "Prepare the hosts",
   router: "Configure the router",
   machine: "Connect your machine",
@@ -30,7 +30,7 @@ const stepOfFix: [RegExp, Step][] = [
   [/trusted certificates|^add a route/, "machine"],
 ];
 
-/** Returns `step 3 of docs/platform.md, "Create the API tokens"`. */
+/** Returns `step 4 of docs/platform.md, "Create the API tokens"`. */
 export function titleOf(step: Step): string {
   return `step ${Object.keys(steps).indexOf(step) + 1} of docs/platform.md, "${steps[step]}"`;
 }

@@ -13,12 +13,8 @@ import { inStep } from "./steps.ts";
 /** Returns a client with another token: `user@realm!token=<secret>`. */
 export type Login = (token: string) => Get;
 
-/** @param secretOf returns the value of a secret key of the stack; undefined if it is not set */
-export async function checkTokens(
-  plan: ClusterPlan,
-  secretOf: (key: string) => Promise<string | undefined>,
-  login: Login,
-): Promise<Finding[]> {
+/** Returns the tokens that the pods of a cluster use, each with the key of its secret. */
+export function tokensOf(plan: ClusterPlan): { key: string; account: string; needs: Need[] }[] {
   const needs: Record<string, Need[]> = {
     proxmoxCsiToken: volumeNeeds(
       plan,
@@ -27,12 +23,23 @@ export async function checkTokens(
     downstreamProxmoxCsiToken: volumeNeeds(plan, [placeOf(plan).storage]),
     downstreamProxmoxToken: clusterApiNeeds(plan),
   };
-  const findings: Finding[] = [];
   const expected = new Map(expectedSecrets(plan).map(({ configKey, description }) => [configKey, description]));
-  for (const [key, description] of expected) {
+  return [...expected].flatMap(([key, description]) => {
     const [account] = /\S+@\S+![^\s,]+/.exec(description) ?? [];
-    const secret = account && needs[key] && (await secretOf(key));
-    if (!account || !secret) continue;
+    return account && needs[key] ? { key, account, needs: needs[key] } : [];
+  });
+}
+
+/** @param secretOf returns the value of a secret key of the stack; undefined if it is not set */
+export async function checkTokens(
+  plan: ClusterPlan,
+  secretOf: (key: string) => Promise<string | undefined>,
+  login: Login,
+): Promise<Finding[]> {
+  const findings: Finding[] = [];
+  for (const { key, account, needs } of tokensOf(plan)) {
+    const secret = await secretOf(key);
+    if (!secret) continue;
     const [user, name] = account.split("!");
     const rejected = (reason: unknown) =>
       /: 401 /.test(messageOf(reason))
@@ -44,7 +51,7 @@ export async function checkTokens(
           ]
         : Promise.reject(reason);
     const permissions = new Permissions(login(`${account}=${secret}`), account);
-    findings.push(...(await permissions.check(needs[key] ?? []).catch(rejected)));
+    findings.push(...(await permissions.check(needs).catch(rejected)));
   }
   return findings.map((finding) => inStep("tokens", finding));
 }
@@ -90,6 +97,7 @@ function clusterApiNeeds(plan: ClusterPlan): Need[] {
   const { pool, hosts, storage } = placeOf(plan);
   const { proxmox } = plan.shared;
   const { bridge, vlanId } = plan.config.downstream?.network ?? {};
+  const images = hosts.map((host) => proxmox.hosts[host]?.imageStorage ?? proxmox.imageStorage);
   const inPool = (name: string | undefined) => (name ? `/pool/${name}` : "/vms");
   const need = (path: string, role: string, purpose: string, privileges = documentedRoles[role] ?? []): Need => ({
     privileges,
@@ -102,7 +110,7 @@ function clusterApiNeeds(plan: ClusterPlan): Need[] {
     need(inPool(proxmox.pool), "PVETemplateUser", "clone templates", ["VM.Audit", "VM.Clone"]),
     { ...need("/nodes", "OrreryScheduler", "choose hosts"), paths: hosts.map((host) => `/nodes/${host}`) },
     need(`/storage/${storage}`, "OrreryDisks", "create disks"),
-    need(`/storage/${proxmox.imageStorage}`, "OrreryImages", "store machine configurations"),
+    ...images.map((name) => need(`/storage/${name}`, "OrreryImages", "store machine configurations")),
     need(`/sdn/zones/localnetwork/${bridge}/${vlanId}`, "OrreryNetworks", "connect machines", ["SDN.Use"]),
   ];
 }

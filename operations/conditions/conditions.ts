@@ -1,7 +1,9 @@
 /** Reads what is going on with a cluster. Several conditions can hold at the same time. Pure functions. */
+
 import { orrery } from "../../config/command-name.ts";
 import type { Deployed, DeployedNode } from "../../facts/facts.ts";
 import { types } from "../../facts/resource-types.ts";
+import { shellWord } from "../../facts/shell-word.ts";
 import { apiNames, flagsOf, type RotationRecord } from "../rotation/record.ts";
 
 /** `--json` prints it. */
@@ -121,8 +123,4 @@ export function plannedAbsence(conditions: readonly Condition[], node: string): 
 
 function namesOf(nodes: LiveNode[], isWanted: (node: LiveNode) => boolean): string[] {
   return nodes.filter(isWanted).map(({ name }) => name);
-}
-
-function shellWord(text: string): string {
-  return /^[\w./:@+-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 }

@@ -70,6 +70,8 @@ export const rowsOf: Record<string, readonly Action[]> = {
   "machine-config": ["always"],
   network: ["always"],
   stages: ["always"],
+  tokens: ["always"],
+  secrets: ["always"],
   init: ["always"],
   setup: ["always"],
   completion: ["always"],

@@ -9,6 +9,8 @@ import type { ClusterPlan } from "./plan.ts";
 export interface Expected extends Pick<ExpectedSecret, "configKey" | "description"> {
   /** The component that requires it: `the add-on proxmox-csi`. */
   neededBy: string;
+  /** The Secret that receives the value. @default none */
+  secret?: ExpectedSecret;
 }
 
 export function expectedSecrets(plan: Pick<ClusterPlan, "addons" | "downstream" | "config">): Expected[] {
@@ -31,7 +33,12 @@ export function expectedSecrets(plan: Pick<ClusterPlan, "addons" | "downstream" 
 }
 
 function neededBy(user: string, secrets: readonly ExpectedSecret[]): Expected[] {
-  return secrets.map(({ configKey, description }) => ({ configKey, description, neededBy: user }));
+  return secrets.map((secret) => ({
+    configKey: secret.configKey,
+    description: secret.description,
+    neededBy: user,
+    secret,
+  }));
 }
 
 export function missingSecrets(expected: Expected[], stack: string, present: string[]): Problem[] {

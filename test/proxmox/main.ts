@@ -2,7 +2,7 @@
  * `npm run test:proxmox [-- <files>] [--grep <part of a title>]` runs the fleet program without `--lab`, with the real
  * provider, on up to three hosts. Talos and Kubernetes are simulated: each VM gets a node of the lab, which follows its
  * power state. Only cluster.test.ts boots real Talos. It needs a network for the nodes, and only runs if you name it.
- * Needs spare hosts with the token of docs/first-cluster.md, 12 GiB of free memory, and access to the Internet.
+ * Needs spare hosts with the token of `orrery tokens`, 12 GiB of free memory, and access to the Internet.
  *
  * The test only changes its own boot image and the VM IDs 250000 to 250999, and does not start if one of them is used.
  * Its VMs are in VLAN 250, in a VNet, or directly on the bridge with addresses in 10.250.0.0/24. It uses storages that
@@ -15,8 +15,8 @@
  * - `ORRERY_PROXMOX_POOL` and `ORRERY_PROXMOX_BRIDGE` default to `orrery` and `vmbr0`.
  * - `ORRERY_PROXMOX_FACTORY` names another Image Factory than the public one.
  * - `ORRERY_PROXMOX_ADMIN_TOKEN` is the token of an administrator. It enables the tests that CHANGE THE WHOLE DATA
- *   CENTER: firewall, SDN, high availability and users. The other token then needs `SDN.Allocate` and the privileges
- *   for the firewall, see docs/privileges.md.
+ *   CENTER: firewall, SDN, high availability and users. Create the other token for stack files that have `sdn`, `ha`
+ *   and the firewall.
  * - `ORRERY_PROXMOX_REBOOT` is a command for `update-hosts --run`. It enables the tests that REBOOT THE HOSTS.
  * - `ORRERY_TEST_LOGS=fleet` shows the progress of the fleet program.
  */

@@ -68,13 +68,13 @@ function entryText(addon: Addon, facts: ClusterFacts, root: string): string {
   return [`## ${addon.name}`, lines.filter(Boolean).join("\n"), own].filter(Boolean).join("\n\n");
 }
 
-function secretText({ configKey, description, namespace, name, keys, labels }: ExpectedSecret): string {
+function secretText({ configKey, description, namespace, name, keys, labels, random }: ExpectedSecret): string {
   const texts = Object.entries(keys).map(([key, text]) =>
     text === secretPlaceholder ? `\`${key}\`` : `\`${key}: ${text}\``,
   );
   const labelled = Object.entries(labels ?? {}).map(([key, value]) => `\`${key}: ${value}\``);
   const marks = labelled.length > 0 ? `, labels ${labelled.join(", ")}` : "";
-  return `- secret \`orrery:${configKey}\`: ${description}; Secret \`${namespace}/${name}\`, keys ${texts.join(", ")}${marks}`;
+  return `- secret \`orrery:${configKey}\`${random ? " (random)" : ""}: ${description}; Secret \`${namespace}/${name}\`, keys ${texts.join(", ")}${marks}`;
 }
 
 function versionOf({ chart }: Addon, facts: ClusterFacts): string {

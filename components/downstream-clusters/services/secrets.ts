@@ -27,9 +27,9 @@ export function secretsAccount(): KubernetesObject {
 }
 
 /** A secret of the stack. */
-export function stackSource({ configKey, description }: Pick<ExpectedSecret, "configKey" | "description">): Source {
-  const name = configKey.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
-  const secret = { configKey, description, name, namespace, keys: { value: secretPlaceholder } };
+export function stackSource(key: Pick<ExpectedSecret, "configKey" | "description" | "random">): Source {
+  const name = key.configKey.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
+  const secret = { ...key, name, namespace, keys: { value: secretPlaceholder } };
   return { name, objects: [], secret };
 }
 

@@ -10,31 +10,20 @@ import { readStackFiles } from "../../../config/load.ts";
 import { examine } from "../../../fleet/doctor/examine.ts";
 import { type CheckResult, renderResults } from "../../../fleet/doctor/findings.ts";
 import { type Probes, realProbes } from "../../../fleet/doctor/probes.ts";
-import { documentedRoles } from "../../../fleet/doctor/roles.ts";
 import { type Step, steps, titleOf } from "../../../fleet/doctor/steps.ts";
+import { tokenScript } from "../../../fleet/tokens/script.ts";
 import { planCluster } from "../../../stacks/plan/plan.ts";
+import { expectedSecrets } from "../../../stacks/plan/secrets.ts";
+import { granted, rolesIn, runTokenScript } from "../../support/pveum.ts";
 
 const root = join(import.meta.dirname, "../../..");
 const page = readFileSync(join(root, "docs/platform.md"), "utf8");
-const commandsOf = (step: Step) => page.split(`. ${steps[step]}\n`)[1]?.split(/```(?:sh)?\n/)[1] ?? assert.fail(step);
+const files = readStackFiles(join(root, "examples/platform"));
+const sol = planCluster("sol", files);
+const { commands } = runTokenScript(tokenScript({ files, plans: { sol } }, "orrery@pve!pulumi"));
+const roles = rolesIn(commands);
 
-const roles = new Map([
-  ...[...page.matchAll(/role add (\w+) --privs "(.*)"/g)].map(([, role, all]) => [role, all.split(" ")] as const),
-  ["PVEAuditor", ["Sys.Audit", "VM.Audit"]],
-  ["PVESDNAdmin", ["SDN.Allocate", "SDN.Audit", "SDN.Use"]],
-  ["PVETemplateUser", ["VM.Audit", "VM.Clone"]],
-]);
-
-/** Returns what the commands grant to a user on a path. A deeper entry replaces those above it. */
-function granted(commands: string, user: string, path: string): Record<string, number> {
-  const [entry] = [...commands.matchAll(/acl modify (\S+) --users (\S+) --roles (\w+)( --propagate 0)?/g)]
-    .filter(([, , users]) => users.split(",").includes(user))
-    .filter(([, at, , , only]) => at === path || (!only && path.startsWith(at.replace(/\/?$/, "/"))))
-    .sort((a, b) => b[1].length - a[1].length);
-  return Object.fromEntries((roles.get(entry?.[3]) ?? []).map((name) => [name, 1]));
-}
-
-const vms = planCluster("sol", readStackFiles(join(root, "examples/platform"))).facts.nodes.map(({ name, vm }) => ({
+const vms = sol.facts.nodes.map(({ name, vm }) => ({
   type: "qemu",
   vmid: vm?.vmId,
   node: vm?.host,
@@ -104,8 +93,7 @@ describe("doctor, on the way through docs/platform.md", function () {
     }
     if (did("login")) text = text.replace(/pending-\w+/g, '"300000000000000001"');
     writeFileSync(file, text);
-    const script = `pulumi() { echo "$4"; }; openssl() { :; }\n${commandsOf("secrets")}`;
-    const keys = did("secrets") ? execFileSync("sh", ["-c", script], { encoding: "utf8" }).trim().split("\n") : [];
+    const keys = did("secrets") ? [...new Set(expectedSecrets(sol).map(({ configKey }) => `orrery:${configKey}`))] : [];
     for (const key of keys) appendFileSync(file, `  ${key}: { secure: v1:encrypted }\n`);
     writeFileSync(
       join(folder, "config.json"),
@@ -139,7 +127,7 @@ describe("doctor, on the way through docs/platform.md", function () {
 
   async function doctor(skipped: Part[], withoutLine?: string): Promise<CheckResult[]> {
     did = (part) => !skipped.includes(part);
-    tokenCommands = did("tokens") ? commandsOf("tokens").replace(`${withoutLine}\n`, "") : "";
+    tokenCommands = did("tokens") ? commands.replace(`${withoutLine}\n`, "") : "";
     folder = mkdtempSync(join(tmpdir(), "orrery-steps-"));
     try {
       prepareSite();
@@ -173,7 +161,7 @@ describe("doctor, on the way through docs/platform.md", function () {
   this.beforeAll((done) => void server.listen(0, "127.0.0.1", done));
   this.afterAll(() => server.close());
 
-  it("knows the steps and the roles of the page, which has at most twelve steps", () => {
+  it("knows the steps of the page, which has at most twelve steps", () => {
     const headings = [...page.matchAll(/^## (\d+)\. (.*)/gm)].map(([, number, title]) => `${number} ${title}`);
     const known = [...Object.values(steps), "Open the application"];
     assert.deepEqual(
@@ -181,8 +169,6 @@ describe("doctor, on the way through docs/platform.md", function () {
       known.map((title, index) => `${index + 1} ${title}`),
     );
     assert.ok(headings.length <= 12);
-    for (const [role, privileges] of roles)
-      if (role.startsWith("Orrery")) assert.deepEqual(privileges, documentedRoles[role]);
   });
 
   it("finds nothing after all steps", async () => {
@@ -223,7 +209,7 @@ describe("doctor, on the way through docs/platform.md", function () {
   }
 
   it("misses each pool, token and grant", async () => {
-    const lines = commandsOf("tokens").match(/^pveum (pool|acl|user token) .*/gm) ?? assert.fail();
+    const lines = commands.match(/^pveum (pool|acl|user token) .*/gm) ?? assert.fail();
     for (const line of lines) await expectStep("tokens", /pveum/, ["deploy", "login"], line);
   });
 });

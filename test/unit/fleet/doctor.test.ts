@@ -8,7 +8,9 @@ import { type Get, renderResults } from "../../../fleet/doctor/findings.ts";
 import { accountOf } from "../../../fleet/doctor/needs.ts";
 import { documentedRoles } from "../../../fleet/doctor/roles.ts";
 import { checkTools } from "../../../fleet/doctor/workstation.ts";
+import { tokenScript } from "../../../fleet/tokens/script.ts";
 import { planCluster } from "../../../stacks/plan/plan.ts";
+import { granted, runTokenScript } from "../../support/pveum.ts";
 import { externalNetwork, testCluster, testShared } from "../../support/site.ts";
 
 const proxmox = {
@@ -26,15 +28,11 @@ function planned(network: object = { mode: "vlan" }, settings = {}) {
   return { files, plans: { sol: planCluster("sol", files) } };
 }
 
-/** Returns the privileges that the manual's commands grant on a path. A deeper entry replaces those above it. */
+const { commands } = runTokenScript(tokenScript(planned(), account));
+
+/** Returns the privileges that the script of `tokens` grants on a path. */
 function documented(path: string, without = ""): Record<string, number> {
-  const manual = readFileSync(new URL("../../../docs/first-cluster.md", import.meta.url), "utf8");
-  const roles = new Map([...manual.matchAll(/role add (\w+) --privs "(.*)"/g)].map(([, role, all]) => [role, all]));
-  roles.set("PVEAuditor", "Sys.Audit VM.Audit");
-  const [entry] = [...manual.matchAll(/acl modify (\S+) --users orrery@pve --roles (\w+)( --propagate 0)?/g)]
-    .filter(([, at, role, only]) => role !== without && (at === path || (!only && path.startsWith(`${at}/`))))
-    .sort((a, b) => b[1].length - a[1].length);
-  return Object.fromEntries((roles.get(entry?.[2])?.split(" ") ?? []).map((name) => [name, entry[3] ? 0 : 1]));
+  return granted(without ? commands.replaceAll(`--roles ${without}`, "") : commands, "orrery@pve", path);
 }
 
 const storage = { enabled: 1, active: 1, shared: 0, avail: 2 ** 40 };
@@ -105,11 +103,8 @@ describe("doctor", () => {
   });
 
   it("knows the roles of the manual", () => {
-    const pages = ["first-cluster", "privileges"].map((name) => new URL(`../../../docs/${name}.md`, import.meta.url));
-    const roles = pages.flatMap((page) => [
-      ...readFileSync(page, "utf8").matchAll(/role add (Orrery\w+) --privs "(.*)"/g),
-    ]);
-    assert.deepEqual(documentedRoles, Object.fromEntries(roles.map(([, role, all]) => [role, all.split(" ")])));
+    const page = readFileSync(new URL("../../../docs/privileges.md", import.meta.url), "utf8");
+    assert.deepEqual(new Set(page.match(/\b(Orrery[A-Z]\w+|CSI)\b/g)), new Set(Object.keys(documentedRoles)));
   });
 
   it("never names the secret of a token", () => {

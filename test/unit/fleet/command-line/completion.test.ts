@@ -38,7 +38,7 @@ describe("fleet/command-line/completion", function () {
     ["status --", "--parallel --lab --json --folder --help"],
     ["preview --format ", "text markdown"],
     ["preview --parallel ", ""],
-    ["network sol ", "routes hosts vyos frr downstream dns"],
+    ["network sol ", "routes hosts vyos frr downstream dns host-setup gateway"],
   ]) {
     it(`completes "${line}" in bash`, () => {
       const script = `source ./script; COMP_WORDS=(orrery "$@"); COMP_CWORD=$#; _orrery; echo "\${COMPREPLY[*]}"`;

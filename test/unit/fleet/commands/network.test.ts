@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
-import { staticRoutes } from "../../../../components/network/routes.ts";
+import { staticRoutes, vyosRoutes } from "../../../../components/network/routes.ts";
 import { planAddresses } from "../../../../stacks/plan/network/addresses.ts";
 import { testCluster, testShared } from "../../../support/site.ts";
 
@@ -30,10 +30,24 @@ describe("network", function () {
     assert.match(stdout, /^set protocols bgp system-as '65000'$.* vif 40 address '10.10.40.1\/24'$/ms);
   });
 
+  it("prints the routes, the downstream network and the names together for VyOS", () => {
+    assert.match(
+      network("platform", "sol", "gateway").stdout,
+      /^set protocols static route 10.101.0.0\/24 next-hop 10.255.0.1$.* vif 40 .*^set service dns /ms,
+    );
+    assert.equal(
+      vyosRoutes("ip route add fd01::/64 via fd00::2"),
+      "set protocols static route6 fd01::/64 next-hop fd00::2",
+    );
+  });
+
   it("lists the parts after an unknown one", () => {
     const { status, stderr } = network("frr", "luna", "constructor");
     assert.equal(status, 2);
-    assert.match(stderr, /^error: unknown part "constructor"; use routes, hosts, vyos, frr, downstream or dns/);
+    assert.match(
+      stderr,
+      /^error: unknown part "constructor"; use routes, hosts, vyos, frr, downstream, dns, host-setup or gateway/,
+    );
   });
 
   it("routes each family through the primary exit node, or says which address it lacks", () => {

@@ -137,6 +137,7 @@ sol:
       keys:
         ca.crt: "{value}"
     - configKey: argocdAgentTokenKey
+      random: rsa
       description: "private key that signs the tokens of agents: openssl genrsa 4096"
       name: argocd-agent-jwt
       namespace: argocd

@@ -197,6 +197,7 @@ sol:
           memory: 512Mi
   secrets:
     - configKey: grafanaPassword
+      random: hex32
       description: initial password of Grafana's user admin
       name: grafana-admin
       namespace: monitoring

@@ -55,6 +55,7 @@ sol:
           - ALL
   secrets:
     - configKey: minioRootPassword
+      random: hex32
       description: password of MinIO's root user, 8 characters or more
       name: minio-root
       namespace: minio

@@ -431,6 +431,7 @@ sol:
           }
   secrets:
     - configKey: openbaoUnsealKey
+      random: hex64
       description: "key that unseals OpenBAO: openssl rand -hex 32"
       name: openbao-unseal
       namespace: openbao
@@ -444,6 +445,7 @@ sol:
           - 44
           - 64
     - configKey: openbaoAdminPassword
+      random: hex32
       description: initial password of OpenBAO's user admin
       name: openbao-admin
       namespace: openbao

@@ -337,6 +337,7 @@ sol:
             app.kubernetes.io/component: server
   secrets:
     - configKey: powerdnsApiKey
+      random: hex32
       description: key of the PowerDNS API
       name: powerdns-api
       namespace: powerdns

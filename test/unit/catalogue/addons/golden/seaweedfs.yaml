@@ -138,6 +138,7 @@ sol:
                   claimName: seaweedfs
   secrets:
     - configKey: seaweedfsAdminKey
+      random: hex32
       description: secret key of the S3 user admin
       name: seaweedfs-admin
       namespace: seaweedfs

@@ -187,6 +187,7 @@ sol:
           topologyKey: kubernetes.io/hostname
   secrets:
     - configKey: zitadelMasterkey
+      random: hex32
       description: encryption key with 32 characters; it cannot be changed later
       name: zitadel-masterkey
       namespace: zitadel
@@ -197,6 +198,7 @@ sol:
         lengths:
           - 32
     - configKey: zitadelAdminPassword
+      random: password
       description: initial password of Zitadel's user admin@sol.auth.example.net, with upper-case and lower-case letters, digits and symbols
       name: zitadel-admin
       namespace: zitadel

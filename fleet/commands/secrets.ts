@@ -1,0 +1,43 @@
+import { printable } from "../../config/printable.ts";
+import { commonOptions, defineCommand, exitCodes } from "../command-line/command.ts";
+import { print } from "../command-line/terminal.ts";
+import { withEngine } from "../engine/with-engine.ts";
+import { projectFolder } from "../project/folders.ts";
+import { select } from "../run/stack-selection.ts";
+import { askSecret } from "../secrets/ask.ts";
+import { completeSecrets, type SecretResult } from "../secrets/complete.ts";
+import { storeOf } from "../secrets/store.ts";
+
+export default defineCommand({
+  names: "[stacks...]",
+  details: `Stores the missing secrets in the stack files, encrypted. It creates those that are random, unless the cluster already
+has a value, and asks for the others. Without a terminal, it lists them. It never changes a secret that is set.
+The exit code is 1 if a secret is still missing.`,
+  options: { json: commonOptions.json, folder: commonOptions.folder },
+  async run({ names, options: { json, folder } }) {
+    const request = { folder, lab: false };
+    // Like `status`, it accepts missing secrets and credentials.
+    const { plans, skipped } = select(projectFolder(request), { verb: "status", stacks: names, lab: false });
+    for (const reason of skipped) process.stderr.write(`warning: ${reason}\n`);
+    const ask = process.stdin.isTTY && process.stderr.isTTY && !json ? askSecret : async () => "";
+    const secrets: (SecretResult & { stack: string })[] = [];
+    await withEngine(request, {}, async (engine) => {
+      for (const [stack, plan] of Object.entries(plans)) {
+        for await (const secret of completeSecrets(plan, storeOf(engine, stack), ask)) {
+          secrets.push({ stack, ...secret });
+          const { result, key, note, fix } = secret;
+          const lines = [
+            `${result.padEnd(8)} ${stack} ${key}${note ? `: ${note}` : ""}`,
+            ...(fix ? [`  fix: ${fix}`] : []),
+          ];
+          if (!json) await print(`${lines.map(printable).join("\n")}\n`);
+        }
+      }
+    });
+    const missing = secrets.filter(({ result }) => result === "missing").length;
+    const ok = missing === 0;
+    const summary = ok ? "no secret is missing" : `missing secrets: ${missing}`;
+    await print(`${json ? JSON.stringify({ verb: "secrets", ok, secrets }, undefined, 2) : summary}\n`);
+    return ok ? exitCodes.ok : exitCodes.failed;
+  },
+});

@@ -1,0 +1,33 @@
+import { usesProxmox } from "../../config/index.ts";
+import { UsageError } from "../command-line/arguments.ts";
+import { commonOptions, defineCommand, exitCodes } from "../command-line/command.ts";
+import { print } from "../command-line/terminal.ts";
+import { projectFolder } from "../project/folders.ts";
+import { select } from "../run/stack-selection.ts";
+import { tokenScript } from "../tokens/script.ts";
+
+const ownToken = "orrery@pve!pulumi";
+
+export default defineCommand({
+  details: `Reads only the stack files, and needs no credentials. Run the script as root on one host of Proxmox VE. It creates the
+pools, roles, users and tokens that the stack files use, keeps those that exist, and prints the secrets of new tokens.`,
+  tools: "none",
+  options: {
+    "token-id": { type: "string", value: "id", description: `Orrery's own token (default: ${ownToken})` },
+    ...commonOptions,
+  },
+  async run({ options: { "token-id": account = ownToken, ...options } }) {
+    // The message omits the value, which can contain the secret.
+    if (!/^(?!-)[^\s:/!=,;]+@[a-z][\w.-]+![a-z][\w.-]+$/i.test(account)) {
+      throw new UsageError(`--token-id must be a token such as ${ownToken}, without its secret`);
+    }
+    // Like `status`, it accepts missing secrets and credentials.
+    const planned = select(projectFolder(options), { verb: "status", stacks: [], lab: options.lab });
+    for (const reason of planned.skipped) process.stderr.write(`warning: ${reason}\n`);
+    const script = usesProxmox(planned.files.shared)
+      ? tokenScript(planned, account)
+      : "# the stack files have no hosts of Proxmox VE\n";
+    await print(options.json ? `${JSON.stringify({ script }, undefined, 2)}\n` : script);
+    return exitCodes.ok;
+  },
+});

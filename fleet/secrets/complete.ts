@@ -1,0 +1,83 @@
+/** Sets the secrets that a stack lacks. */
+import { type ExpectedSecret, secretPlaceholder } from "../../facts/facts.ts";
+import { messageOf } from "../../facts/message.ts";
+import { shellWord } from "../../facts/shell-word.ts";
+import type { ClusterPlan } from "../../stacks/plan/plan.ts";
+import { type Expected, expectedSecrets } from "../../stacks/plan/secrets.ts";
+import { tokensOf } from "../doctor/tokens.ts";
+import { formats } from "./formats.ts";
+import type { SecretStore } from "./store.ts";
+
+export interface SecretResult {
+  key: string;
+  result: "kept" | "created" | "entered" | "missing";
+  note?: string;
+  fix?: string;
+}
+
+/**
+ * Yields the result for each secret key, after it is stored.
+ * @param ask returns the user's answer; an empty one skips the key
+ */
+export async function* completeSecrets(
+  plan: ClusterPlan,
+  store: SecretStore,
+  ask: (question: string) => Promise<string>,
+): AsyncGenerator<SecretResult> {
+  const expected = Map.groupBy(expectedSecrets(plan), ({ configKey }) => `orrery:${configKey}`);
+  if (expected.size === 0) return;
+  const present = await store.keys();
+  const open: SecretResult[] = [];
+  for (const [key, uses] of expected) {
+    if (present.includes(key)) {
+      yield { key, result: "kept" };
+      continue;
+    }
+    const fix = `pulumi config set --secret ${key} --stack ${store.stack}`;
+    const random = uses.find(({ secret }) => secret?.random)?.secret?.random;
+    const format = random && formats[random];
+    const obstacle = format && (await obstacleOf(uses, store, fix));
+    if (!format || obstacle) open.push({ key, result: "missing", note: uses[0]?.description, fix, ...obstacle });
+    else if (await store.add(key, format.create())) yield { key, result: "created", note: format.note };
+    else yield { key, result: "kept" };
+  }
+  const accounts = new Map(tokensOf(plan).map(({ key, account }) => [`orrery:${key}`, account]));
+  const answers = new Map<string, string>();
+  for (const missing of open) {
+    const { key, note } = missing;
+    // Several keys can hold the secret of one token of Proxmox VE.
+    const subject = accounts.get(key) ?? key;
+    const value = answers.get(subject) ?? (await ask(`${store.stack} ${key}: ${note}`));
+    answers.set(subject, value);
+    yield value === "" ? missing : { key, result: (await store.add(key, value)) ? "entered" : "kept" };
+  }
+}
+
+/** Returns why a key must not get a new value; undefined if no value is in use. */
+async function obstacleOf(
+  uses: Expected[],
+  store: SecretStore,
+  setCommand: string,
+): Promise<Pick<SecretResult, "note" | "fix"> | undefined> {
+  try {
+    for (const secret of uses.flatMap((use) => use.secret ?? [])) {
+      if (!(await store.hasSecret(secret))) continue;
+      const note = `the cluster already has its value, in the Secret ${secret.namespace}/${secret.name}`;
+      const read = readCommand(secret);
+      return { note, fix: read ? `with the kubeconfig of ${store.stack}, run ${read} | ${setCommand}` : setCommand };
+    }
+    // The state does not show which settings were filled from a key.
+    const reference = uses.find(({ secret }) => !secret);
+    if (!reference || !(await store.isDeployed())) return undefined;
+    return { note: `the cluster can already have its value, in ${reference.neededBy}` };
+  } catch (error) {
+    const note = `the cluster can already have its value; ${messageOf(error)}`;
+    return { note, fix: `repeat this command when the cluster answers, or run ${setCommand}` };
+  }
+}
+
+function readCommand({ name, namespace, keys }: ExpectedSecret): string | undefined {
+  const key = Object.keys(keys).find((each) => keys[each] === secretPlaceholder);
+  const output = key && shellWord(`jsonpath={.data.${key.replaceAll(".", "\\.")}}`);
+  return output && `kubectl get secret ${name} --namespace ${namespace} --output ${output} | base64 --decode`;
+}

@@ -1,0 +1,69 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { stackFileName } from "../../config/load.ts";
+import type { ExpectedSecret, KubernetesObject } from "../../facts/facts.ts";
+import { hasLiveSecret } from "../../operations/addons/live-secret.ts";
+import { UsageError } from "../command-line/arguments.ts";
+import { runCli } from "../engine/cli.ts";
+import type { Engine, EngineStack } from "../engine/engine.ts";
+import { configKeys } from "../engine/work-copy.ts";
+import { resourcesOf } from "../state/format.ts";
+
+/** The secret keys of a stack, and the places where their values can be in use. */
+export interface SecretStore {
+  stack: string;
+  /** Returns the keys that are set, also by the project file or Pulumi ESC. */
+  keys(): Promise<string[]>;
+  /** Sets a key. Returns false if the stack file has received it in the meantime. */
+  add(key: string, value: string): Promise<boolean>;
+  isDeployed(): Promise<boolean>;
+  /** Returns whether the state or the cluster has a Secret. @throws Error if the cluster does not answer */
+  hasSecret(secret: ExpectedSecret): Promise<boolean>;
+}
+
+export function storeOf(engine: Engine, stack: string): SecretStore {
+  const { project } = engine.folders;
+  // In the engine's folder, the CLI would change a copy of the stack file.
+  const config = async (args: string[], input?: string) =>
+    runCli(["config", ...args, "--stack", stack], project, await engine.connect(), input);
+  let opened: EngineStack | undefined;
+  let outputs: ReturnType<EngineStack["outputs"]> | undefined;
+
+  /** Does not create the stack, which can be deployed in another backend. */
+  async function open(): Promise<EngineStack> {
+    opened ??= await engine.open(stack);
+    if (opened) return opened;
+    throw new UsageError(
+      `the backend has no stack ${stack}; log in to the backend with its state, or create it: pulumi stack init ${stack}`,
+    );
+  }
+
+  return {
+    stack,
+    async keys() {
+      await open();
+      // Only with this flag, the CLI opens the environments of Pulumi ESC.
+      return Object.keys(JSON.parse(await config(["--json", "--show-secrets"])));
+    },
+    async add(key, value) {
+      if (configKeys(readFileSync(join(project, stackFileName(stack)), "utf8")).includes(key)) return false;
+      await config(["set", "--secret", key], value);
+      return true;
+    },
+    isDeployed: async () => resourcesOf((await open()).opened).length > 0,
+    async hasSecret(secret) {
+      const found = await open();
+      const pending = (found.opened.deployment?.pending_operations ?? []).map(({ resource }) => resource);
+      const resources = [...resourcesOf(found.opened), ...pending];
+      const isInState = resources.some(({ type, inputs }) => {
+        const { name, namespace } = (inputs as Partial<KubernetesObject> | undefined)?.metadata ?? {};
+        return type === "kubernetes:core/v1:Secret" && name === secret.name && namespace === secret.namespace;
+      });
+      if (isInState || resources.length === 0) return isInState;
+      // Another tool can have created it: before an import, or with `existingSecrets`.
+      outputs ??= found.outputs();
+      const { kubeconfig } = await outputs;
+      return typeof kubeconfig === "string" && hasLiveSecret(kubeconfig, secret);
+    },
+  };
+}

@@ -1,0 +1,101 @@
+/**
+ * The script that creates the pools, roles, users and tokens of a site in Proxmox VE.
+ * Source: github.com/proxmox/pve-access-control, 9.1.1: src/PVE/CLI/pveum.pm, src/PVE/API2/{ACL,Role,User}.pm (`add` fails
+ * with "already exists"), src/PVE/AccessControl.pm (`roles`: an entry replaces the roles that its user inherits).
+ */
+import { shellWord } from "../../facts/shell-word.ts";
+import type { Planned } from "../doctor/findings.ts";
+import { poolsOf } from "../doctor/hosts.ts";
+import type { Need } from "../doctor/needs.ts";
+import { ownNeeds } from "../doctor/privileges.ts";
+import { documentedRoles, isPropagated } from "../doctor/roles.ts";
+import { tokensOf } from "../doctor/tokens.ts";
+
+const header = `#!/bin/sh
+# Run this as root on one host of Proxmox VE. It prints the secret of each new token once.
+set -eu
+
+# Runs a command that creates an object, and accepts that the object exists.
+create() {
+  if output=$("$@" 2>&1); then
+    [ -z "$output" ] || printf '%s\\n' "$output"
+  else
+    case $output in
+      *"already exists"*) ;;
+      *) printf '%s\\n' "$output" >&2; exit 1 ;;
+    esac
+  fi
+}
+
+# has <user> <path> <pattern for the flag "propagate"> <privileges...>
+# An unnecessary entry would replace the roles that the user inherits on the path.
+has() {
+  granted=$(pveum user permissions "$1" --path "$2" --output-format json) || exit 1
+  flag=$3
+  shift 3
+  for privilege; do
+    printf '%s\\n' "$granted" | grep -Eq "\\"$privilege\\" *: *\\"?$flag" || return 1
+  done
+}`;
+
+/** The version of the hosts is unknown. Newer versions check more privileges. */
+const newest = [Number.POSITIVE_INFINITY];
+
+/** @param account Orrery's own token: `user@realm!name` */
+export function tokenScript(planned: Planned, account: string): string {
+  const tokens = [{ account, needs: ownNeeds(planned, newest) }, ...Object.values(planned.plans).flatMap(tokensOf)];
+  const users = Map.groupBy(tokens, (token) => token.account.replace(/!.*/, ""));
+  const needsOf = (some: typeof tokens) =>
+    some.flatMap(({ needs }) => needs).filter(({ privileges }) => privileges.length > 0);
+  const roles = rolesOf(needsOf(tokens));
+  const parts = [
+    [header],
+    unique(poolsOf(planned).flatMap(withParents)).map((pool) => `create pveum pool add ${shellWord(pool)}`),
+    Object.entries(documentedRoles)
+      .filter(([role]) => roles.includes(role))
+      .flatMap(([role, privileges]) => [
+        `create pveum role add ${role}`,
+        `pveum role modify ${role} --append 1 --privs "${privileges.join(" ")}"`,
+      ]),
+    ...[...users].map(([user, own]) => [`create pveum user add ${shellWord(user)}`, ...grants(user, needsOf(own))]),
+    // Last, so that the secrets are not lost among errors.
+    unique(tokens.map((token) => token.account)).map(
+      (token) => `create pveum user token add ${token.split("!").map(shellWord).join(" ")} --privsep 0`,
+    ),
+  ];
+  return `${parts.flatMap((lines) => (lines.length > 0 ? lines.join("\n") : [])).join("\n\n")}\n`;
+}
+
+/** Returns a command for each path, parents first. It repeats the roles of the parents, which it would otherwise hide. */
+function grants(user: string, needs: Need[]): string[] {
+  const grant = (path: string, some: Need[], propagates: boolean) => {
+    if (some.length === 0) return [];
+    const [who, where] = [user, path].map(shellWord);
+    const privileges = unique(some.flatMap((need) => documentedRoles[need.grant[1]] ?? need.privileges));
+    return [
+      `has ${who} ${where} ${propagates ? "1" : "."} ${privileges.join(" ")} ||`,
+      `  pveum acl modify ${where} --users ${who} --roles ${rolesOf(some).join(",")}${propagates ? "" : " --propagate 0"}`,
+    ];
+  };
+  return unique(needs.map((need) => need.grant[0]))
+    .sort()
+    .flatMap((path) => {
+      const sources = ["/", ...withParents(path)];
+      const propagated = needs.filter((need) => isPropagated(need.grant) && sources.includes(need.grant[0]));
+      const local = needs.filter((need) => !isPropagated(need.grant) && need.grant[0] === path);
+      return [...grant(path, propagated, true), ...grant(path, local, false)];
+    });
+}
+
+function rolesOf(needs: Need[]): string[] {
+  return unique(needs.map(({ grant: [, role] }) => role));
+}
+
+/** Returns `a` and `a/b` for `a/b`. */
+function withParents(path: string): string[] {
+  return path.split("/").map((_, index, parts) => parts.slice(0, index + 1).join("/"));
+}
+
+function unique(texts: string[]): string[] {
+  return [...new Set(texts)];
+}

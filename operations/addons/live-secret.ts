@@ -1,0 +1,11 @@
+import type { ExpectedSecret } from "../../facts/facts.ts";
+import { readObject, withKubectl } from "../clients/kubectl.ts";
+
+/** Returns whether a cluster has a Secret. @throws Error if the cluster does not answer */
+export function hasLiveSecret(kubeconfig: string, { name, namespace }: ExpectedSecret): Promise<boolean> {
+  return withKubectl(
+    kubeconfig,
+    `cannot read the Secret ${namespace}/${name}`,
+    async (kubectl) => (await readObject(kubectl, "secret", name, "--namespace", namespace)) !== undefined,
+  );
+}

@@ -1,0 +1,65 @@
+/**
+ * Runs the script of `orrery tokens` with a stand-in for `pveum`.
+ * Source: github.com/proxmox/pve-access-control, 9.1.1: src/PVE/API2/{Role,User}.pm, src/PVE/AccessControl.pm (`roles`).
+ */
+import { spawnSync } from "node:child_process";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+
+const standIn = `pveum() {
+  case "$*" in
+    "user permissions "*) echo "$PERMISSIONS"; return ;;
+    "$FAILS"*) echo "no quorum" >&2; return 255 ;;
+    *" add "*) if grep -qxF "pveum $*" log; then echo "create failed: '$3' already exists" >&2; return 255; fi ;;
+  esac
+  printf '%s\\n' "pveum $*" >>log
+  [ "$2" != token ] || printf '%s\\n' "secret of $4!$5"
+}
+`;
+
+interface Site {
+  /** Commands that have run before. */
+  earlier?: string;
+  /** Privileges that each user has on each path, with their flag `propagate`. */
+  permissions?: Record<string, number>;
+  /** Start of a command that fails. */
+  fails?: string;
+}
+
+/** Returns the result of the script, and the commands that have succeeded. */
+export function runTokenScript(script: string, { earlier = "", permissions = {}, fails = "none" }: Site = {}) {
+  const cwd = mkdtempSync(join(tmpdir(), "pveum-"));
+  try {
+    writeFileSync(join(cwd, "log"), earlier);
+    const env = { PATH: process.env.PATH, PERMISSIONS: JSON.stringify({ "/": permissions }), FAILS: fails };
+    const { status, stdout, stderr } = spawnSync("sh", { cwd, env, input: standIn + script, encoding: "utf8" });
+    return { status, stdout, stderr, commands: readFileSync(join(cwd, "log"), "utf8").slice(earlier.length) };
+  } finally {
+    rmSync(cwd, { recursive: true });
+  }
+}
+
+export function rolesIn(commands: string): Map<string, string[]> {
+  return new Map([
+    ...[...commands.matchAll(/role modify (\w+) .*--privs (.*)/g)].map(
+      ([, role, all]) => [role, all.split(" ")] as const,
+    ),
+    ["PVEAuditor", ["Sys.Audit", "VM.Audit"]],
+    ["PVESDNAdmin", ["SDN.Allocate", "SDN.Audit", "SDN.Use"]],
+    ["PVETemplateUser", ["VM.Audit", "VM.Clone"]],
+    ["PVEMappingUser", ["Mapping.Audit", "Mapping.Use"]],
+  ]);
+}
+
+/** Returns what the commands grant to a user on a path. Deeper entries replace those above them. */
+export function granted(commands: string, user: string, path: string): Record<string, number> {
+  const roles = rolesIn(commands);
+  const entries = [...commands.matchAll(/acl modify (\S+) --users (\S+) --roles (\S+)( --propagate 0)?/g)]
+    .filter(
+      ([, at, name, , only]) => name === user && (at === path || (!only && path.startsWith(at.replace(/\/?$/, "/")))),
+    )
+    .sort((a, b) => b[1].length - a[1].length);
+  const names = entries.filter(([, at]) => at === entries[0][1]).flatMap(([, , , all]) => all.split(","));
+  return Object.fromEntries(names.flatMap((role) => roles.get(role) ?? []).map((name) => [name, 1]));
+}

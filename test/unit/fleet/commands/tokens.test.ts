@@ -1,0 +1,84 @@
+import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import { join } from "node:path";
+import { readStackFiles, type StackFiles } from "../../../../config/load.ts";
+import { tokenScript } from "../../../../fleet/tokens/script.ts";
+import { planCluster } from "../../../../stacks/plan/plan.ts";
+import { granted, rolesIn, runTokenScript } from "../../../support/pveum.ts";
+
+const root = join(import.meta.dirname, "../../../..");
+
+function scriptOf(edit: (files: StackFiles) => unknown = () => {}, account = "orrery@pve!pulumi"): string {
+  const files = structuredClone(readStackFiles(join(root, "examples/platform")));
+  edit(files);
+  return tokenScript({ files, plans: { sol: planCluster("sol", files) } }, account);
+}
+
+function tokens(...args: string[]) {
+  const options = { cwd: root, env: { PATH: process.env.PATH }, encoding: "utf8" } as const;
+  return spawnSync(process.execPath, ["fleet/main.ts", "tokens", "--folder", "examples/platform", ...args], options);
+}
+
+describe("tokens", () => {
+  let script: string;
+  before(() => {
+    script = tokens().stdout;
+  });
+
+  it("completes what an earlier run has left, and prints each secret once", () => {
+    const failed = runTokenScript(script, { fails: "user add capmox" });
+    assert.deepEqual([failed.status, failed.stdout, failed.stderr], [1, "", "no quorum\n"]);
+    const second = runTokenScript(script, { earlier: failed.commands });
+    assert.deepEqual(second.stdout.match(/\S+!\S+/g), [
+      "orrery@pve!pulumi",
+      "kubernetes-csi@pve!csi",
+      "capmox@pve!capi",
+    ]);
+    const third = runTokenScript(script, { earlier: failed.commands + second.commands });
+    assert.deepEqual([third.status, third.stdout, third.stderr], [0, "", ""]);
+  });
+
+  it("adds no entry where a user has the privileges, unless they do not propagate", () => {
+    const all = [...rolesIn(runTokenScript(script).commands).values()].flat();
+    const run = (flag: number) =>
+      runTokenScript(script, { permissions: Object.fromEntries(all.map((name) => [name, flag])) }).commands;
+    assert.doesNotMatch(run(1), /acl modify/);
+    assert.match(run(0), /acl modify \/nodes /);
+  });
+
+  it("only grants what the stack files use", () => {
+    assert.doesNotMatch(script, /Sys\.Modify|Sys\.Console|Mapping/);
+    const { commands } = runTokenScript(
+      scriptOf(({ shared, clusters: { sol } }) => {
+        shared.firewall.enabled = true;
+        shared.proxmox.storages.other = shared.proxmox.storages["rbd-vm"];
+        Object.assign(sol.controlPlanes, { cpuType: "custom-mine" });
+        Object.assign(sol.downstream?.proxmox ?? {}, { storage: "other", pool: "a/b" });
+      }),
+    );
+    assert.ok(granted(commands, "orrery@pve", "/")["Sys.Modify"]);
+    assert.deepEqual(granted(commands, "orrery@pve", "/access"), {});
+    assert.ok(granted(commands, "orrery@pve", "/mapping/cpu/mine")["Mapping.Use"]);
+    assert.ok(granted(commands, "orrery@pve", "/storage/other")["Datastore.AllocateSpace"], "for the templates");
+    assert.deepEqual(granted(commands, "capmox@pve", "/storage/rbd-vm"), {});
+    assert.match(commands, /pool add a\npveum pool add a\/b\n/);
+  });
+
+  it("keeps the roles of two tokens of one user", () => {
+    const { commands } = runTokenScript(scriptOf(undefined, "kubernetes-csi@pve!pulumi"));
+    assert.ok(granted(commands, "kubernetes-csi@pve", "/vms/100")["VM.Config.Disk"]);
+  });
+
+  it("quotes the user's text", () => {
+    const tokenId = "o'neil$HOME&co@pve!capi";
+    const quoted = scriptOf(({ clusters }) => Object.assign(clusters.sol.downstream?.proxmox ?? {}, { tokenId }));
+    assert.ok(runTokenScript(quoted).stdout.includes(`secret of ${tokenId}\n`));
+  });
+
+  it("refuses a token with its secret, and does not show it", () => {
+    const { status, stderr } = tokens("--token-id", "a@pve!token=hidden");
+    assert.equal(status, 2);
+    assert.match(stderr, /^error: --token-id must be a token such as/);
+    assert.doesNotMatch(stderr, /hidden/);
+  });
+});
