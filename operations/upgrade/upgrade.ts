@@ -5,6 +5,7 @@
  */
 import type { UpgradeTimes } from "../../facts/facts.ts";
 import { messageOf } from "../../facts/message.ts";
+import { tryUntil } from "../../machines/wait.ts";
 import { Operation, type OperationOptions, type Tools } from "../clients/cluster-tools.ts";
 import { controlPlanesOf } from "../health/health.ts";
 import { waitForLeaders } from "../health/leaders.ts";
@@ -38,7 +39,7 @@ export class Upgrade extends Operation<UpgradeOptions> {
     const steps = stepsOf(found);
     // An interrupted run can have left a node waiting for it.
     for (const { node } of found.nodes) await supplyExtensionFile(node, await machineConfiguration(node.name), tools);
-    if (found.waves.length === 0 && this.hasKubernetes(found)) return;
+    if (found.waves.length === 0 && this.hasKubernetes(found)) return this.requireReadyCanaries(found, tools);
 
     if (found.waves.length > 0) progress?.("pulling the installer on all nodes");
     await pullInstallers(found.waves.flat(), tools);
@@ -84,6 +85,21 @@ export class Upgrade extends Operation<UpgradeOptions> {
   /** Describes what {@link run} will do; empty if there is nothing to do. */
   preview(): Promise<string> {
     return this.tools.use((tools) => describeUpgrade(this.options, tools));
+  }
+
+  /** No other node follows a canary, so no gate would notice one that an earlier run has left broken. */
+  private async requireReadyCanaries({ nodes }: Survey, { kubectl }: Tools): Promise<void> {
+    const { canaries, requireReady, healthTimeoutSeconds } = this.options;
+    if (!canaries || !requireReady) return;
+    const names = canaries.nodes.filter((name) => nodes.some(({ node }) => node.name === name));
+    const problems = await tryUntil(async () => {
+      const unready = (await (await kubectl()).nodes()).filter(({ name, ready }) => !ready && names.includes(name));
+      return unready.map(({ name }) => `the canary ${name} is not ready`);
+    }, healthTimeoutSeconds);
+    if (problems.length === 0) return;
+    throw new Error(
+      `${problems.join("; ")}; set the previous release, or \`rollout.requireReady: false\` if this change repairs it`,
+    );
   }
 
   private async saveSnapshot(found: Survey, tools: Tools): Promise<void> {

@@ -10,6 +10,7 @@ import { type Canaries, describeCanaries } from "../../facts/canaries.ts";
 import type { ClusterFacts, Deployed, SharedFacts } from "../../facts/facts.ts";
 import { upgradeOrder } from "../../operations/upgrade/upgrade-order.ts";
 import { checkCluster } from "../plan/plan.ts";
+import { withConfirmedSecureBoot } from "./secure-boot.ts";
 import { isSameRelease, withCurrentRelease } from "./staging.ts";
 
 interface Hold {
@@ -29,13 +30,13 @@ export type PlannedCanaries = NonNullable<Pause["canaries"]>;
 const path = "rollout.canaries";
 
 /** @param staged result of `after`. While the cluster waits for another one, its canaries stay as they are. */
-export function pauseAtCanaries(
+export async function pauseAtCanaries(
   stack: string,
   files: StackFiles,
   available: SharedFacts,
   deployed: Deployed,
   staged?: Hold,
-): Pause {
+): Promise<Pause> {
   const unpaused = { held: staged, problems: [] };
   const { release: name = "", rollout } = files.clusters[stack] ?? {};
   const { release: before, upgradingTo } = deployed;
@@ -47,8 +48,9 @@ export function pauseAtCanaries(
     problems: locate([{ path, message, hint }], stackFileName(stack), clusterKey),
   });
 
+  const existing = { deployed: await withConfirmedSecureBoot(deployed, files.clusters[stack], release), isHeld: true };
   const withNext = { ...available, releases: { ...available.releases, [name]: release } };
-  const { plan, problems } = checkCluster(stack, files, { published: withNext, deployed, isHeld: true });
+  const { plan, problems } = checkCluster(stack, files, { ...existing, published: withNext });
   if (!plan || problems.length > 0) return { problems };
   // Only the upgrade of a whole cluster records a schematic.
   if (upgradingTo?.schematic !== undefined && !staged) {
@@ -63,7 +65,7 @@ export function pauseAtCanaries(
   }
   const published = withCurrentRelease(available, name, before);
   if (!published) return refuse("the stack has no record of the cluster's current release");
-  const current = checkCluster(stack, files, { published, deployed, isHeld: true });
+  const current = checkCluster(stack, files, { ...existing, published });
   if (!current.plan || current.problems.length > 0) {
     const paths = [...new Set(current.problems.map((problem) => problem.path))].join(", ");
     return refuse(`the cluster would keep its current release, but these settings need the new one: ${paths}`);

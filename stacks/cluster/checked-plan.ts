@@ -52,7 +52,7 @@ export async function checkedPlan(
 
   const readCluster = async (name: string) => deployedIn(await readStateOf(name));
   const staged = own && !destroying ? await holdRelease(own, available, deployed, readCluster) : undefined;
-  const pause = destroying ? undefined : pauseAtCanaries(stack, files, available, deployed, staged);
+  const pause = destroying ? undefined : await pauseAtCanaries(stack, files, available, deployed, staged);
   if (pause?.problems.length) {
     await rejectUnlessDestroyed(`${stack}-canaries`, new ConfigError(pause.problems).message);
     destroying = true;
@@ -83,6 +83,7 @@ export async function checkedPlan(
   if (unplaced) await rejectUnlessDestroyed(`${stack}-hosts`, unplaced);
   if (!destroying && !args.importing) {
     await refuseUnsignedUpgrade(stack, plan, confirmed);
+    if (canaries) await refuseUnsignedUpgrade(stack, { ...plan, facts: canaries.facts }, confirmed);
     await checkJoiningControlPlanes(stack, plan, deployed, args.emptiedNode);
   }
   if (!destroying) {

@@ -1,6 +1,9 @@
 import assert from "node:assert/strict";
-import { withPulumi } from "./support/automation.ts";
-import { TestSite } from "./support/site.ts";
+import { join } from "node:path";
+import { callInFolder } from "../../../lab/tools/folder.ts";
+import { withPulumi } from "../support/automation.ts";
+import { rebootOrder } from "../support/judge.ts";
+import { TestSite } from "../support/site.ts";
 
 const older = { talos: "v1.13.9", kubernetes: "1.34.1" };
 const newer = { talos: "v1.14.1", kubernetes: "1.35.12" };
@@ -27,6 +30,13 @@ describe("canary nodes in the lab", () => {
     const mark = site.mark();
     assert.deepEqual(await plainUp(), []);
     return upgradesSince(mark);
+  }
+
+  async function kubectl(line: string, object = {}): Promise<void> {
+    const files = { kubeconfig: site.read(".orrery/lab/luna/kubeconfig"), "object.json": JSON.stringify(object) };
+    const call = { args: ["--kubeconfig", "kubeconfig", ...line.split(" ")], files, env: {} };
+    const { stderr, code } = await callInFolder(join(site.folder, ".orrery/lab"), "kubectl", call);
+    assert.equal(code, 0, stderr);
   }
 
   async function status() {
@@ -79,13 +89,31 @@ describe("canary nodes in the lab", () => {
 
   it("returns a worker that leaves the list, but no control plane", async () => {
     set({ rollout: { canaries: ["lunacp01"] } });
-    assert.deepEqual(await upgrades(), ["lunacp01 v1.14.1", "lunawk01 v1.13.9"]);
+    const mark = site.mark();
+    const faults = [{ provider: "kubectl", operation: "drain", kind: "error", skip: 1 }];
+    assert.equal((await site.run("up luna --only", undefined, { faults })).ok, false);
+    const failed = site.mark();
+    assert.deepEqual(await plainUp(), []);
+    assert.deepEqual(upgradesSince(mark), ["lunacp01 v1.14.1", "lunawk01 v1.13.9"]);
+    assert.deepEqual(rebootOrder(site.recordsSince(failed)), ["lunawk01"], "the next run continues");
     set({ rollout: { canaries: ["lunawk01"] } });
     assert.match((await plainUp()).join(), /a control plane cannot return from Talos v1.14.1 .*: lunacp01/);
   });
 
-  it("continues with the other nodes and Kubernetes", async () => {
+  it("continues with the other nodes and Kubernetes, past a disruption budget that the preview names", async () => {
+    const [metadata, labels] = [{ name: "db", namespace: "default" }, { app: "db" }];
+    const create = (object: object) => kubectl("create --filename object.json", { metadata, ...object });
+    await create({ apiVersion: "apps/v1", kind: "StatefulSet", spec: { template: { metadata: { labels } } } });
+    await create({
+      apiVersion: "policy/v1",
+      kind: "PodDisruptionBudget",
+      spec: { minAvailable: 1, selector: { matchLabels: labels } },
+    });
+    await kubectl("wait statefulset db --for=jsonpath={.status.readyReplicas}=1 --timeout=300s");
     set({ rollout: {} });
+    const { luna } = await site.succeed("preview luna --only");
+    assert.match(luna?.warnings.join() ?? "", /add default\/db to `rollout.overrideBudgets`/);
+    set({ rollout: { overrideBudgets: ["default/db"] } });
     assert.deepEqual(await upgrades(), ["lunawk01 v1.14.1", "lunagp01 v1.14.1", "luna 1.35.12"]);
     assert.deepEqual(await status(), [newer.talos, undefined, []]);
     assert.equal((await site.succeed("preview luna --only")).luna?.result, "unchanged");
