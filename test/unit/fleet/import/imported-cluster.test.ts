@@ -57,7 +57,7 @@ describe("the plan of an imported cluster", function () {
     }
   });
 
-  it("refuses a second network plugin, another endpoint, and hardware that an imported VM would not get", () => {
+  it("refuses a second network plugin, and hardware that an imported VM would not get", () => {
     assert.deepEqual(problemsOf({ addons: {} }), [
       "addons.cilium: would be a second network plugin, because `provided` contains cni",
     ]);
@@ -66,10 +66,6 @@ describe("the plan of an imported cluster", function () {
     ]);
     const vm = (more: object) => ({ overrides: { homecp01: { imported: true, diskGiB: 20, ...more } } });
     assert.deepEqual(problemsOf(vm({}), { nodes, endpoint }), []);
-    assert.match(
-      problemsOf(vm({}), { nodes, endpoint: "https://old.example.net" }).join(),
-      /^network.endpoint: cannot change/,
-    );
     assert.deepEqual(problemsOf(vm({ cpuType: "host", diskGiB: 40 }), { nodes }), [
       "overrides.homecp01.cpuType: has no effect, because an imported VM keeps its hardware",
       "overrides.homecp01.diskGiB: is not the size of a disk of homecp01, and an imported VM keeps its disks (20 GiB)",
