@@ -223,7 +223,7 @@ describe("objects of an add-on in Git", () => {
         kubectl.respond = (command) => JSON.stringify({ items: command.startsWith("get applications") ? items : [] });
         const args = { ...newPlatform(), addons: planned({ reloader: true }), deployed };
         const { result } = await runMocked(() => deliveryHooks("sol", args), {}, "sol");
-        const remove = (result as DeliveryHooks).objects.beforeDelete?.at(-1) as pulumi.ResourceHook;
+        const remove = (result as DeliveryHooks).objects("").beforeDelete?.at(-1) as pulumi.ResourceHook;
         await remove.callback({ oldInputs: application([]) } as unknown as pulumi.ResourceHookArgs);
       };
       await assert.rejects(removeWith("resources-finalizer.argocd.argoproj.io"), /only Git manages reloader/);
@@ -247,7 +247,7 @@ describe("objects of an add-on in Git", () => {
         for (const flux of [false, true]) {
           const args = { ...newPlatform(), addons: planned({ reloader: true, flux }), deployed };
           const { result } = await runMocked(() => deliveryHooks("sol", args), {}, "sol");
-          const remove = (result as DeliveryHooks).objects.beforeDelete?.at(-1) as pulumi.ResourceHook;
+          const remove = (result as DeliveryHooks).objects("").beforeDelete?.at(-1) as pulumi.ResourceHook;
           const run = async () => remove.callback({ oldInputs: git } as unknown as pulumi.ResourceHookArgs);
           if (prune === "disabled") await run();
           else
