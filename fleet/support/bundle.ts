@@ -4,7 +4,7 @@ import { release } from "node:os";
 import { join } from "node:path";
 import { readPatchFile } from "../../config/check-file.ts";
 import { checkStackFiles, clusterStacksIn, stackFileName, stackFilesIn } from "../../config/load.ts";
-import { ConfigError, type Problem } from "../../config/problems.ts";
+import { ConfigError } from "../../config/problems.ts";
 import { readYaml } from "../../config/yaml-text.ts";
 import { messageOf } from "../../facts/message.ts";
 import { run } from "../../machines/tools/run-tool.ts";
@@ -21,9 +21,15 @@ import { runFleet } from "../run/run.ts";
 import { resourcesOf } from "../state/format.ts";
 import { renderOutcome } from "../summary/outcome-text.ts";
 import { clusterLogs } from "./cluster-logs.ts";
-import { secretsIn, secretsInConfig, secretsInEnvironment, secretsInState } from "./known-secrets.ts";
+import {
+  requireCopiedSecrets,
+  secretsIn,
+  secretsInConfig,
+  secretsInEnvironment,
+  secretsInState,
+} from "./known-secrets.ts";
 import { redactor } from "./redaction.ts";
-import { shareableText } from "./stack-text.ts";
+import { placesOf, shareableText } from "./stack-text.ts";
 
 type Section = [title: string, text: string];
 
@@ -42,7 +48,7 @@ export async function collectBundle(
   const stacks = [sharedStack, ...new Set(request.stacks.length > 0 ? request.stacks : clusterStacksIn(project))];
   const { shared, clusters, problems } = checkStackFiles(project);
   const invalid = [...new Set(problems.flatMap(({ file }) => file ?? []))];
-  const secrets = [...secretsInEnvironment(process.env), ...secretsIn(clusters)];
+  const secrets = [...secretsInEnvironment(process.env), ...secretsIn({ shared, clusters })];
   const sections: Section[] = [];
   const missing: string[] = [];
   const add = async (title: string, read: () => Promise<string | Section[]>): Promise<void> => {
@@ -75,6 +81,7 @@ export async function collectBundle(
         // Logs are only read if all secrets of their stack are known.
         const resources = resourcesOf(await stack.state.read({ showSecrets: true }));
         secrets.push(...secretsInState(resources));
+        if (invalid.includes(stackFileName(name))) requireCopiedSecrets(engine.folders, stackFileName(name));
         secrets.push(...(await secretsInConfig(stack)));
         return (await clusterLogs(stack, resources)).map(([title, text]): Section => [`${name}/${title}`, text]);
       }),
@@ -83,13 +90,6 @@ export async function collectBundle(
 
   const redact = redactor(secrets);
   return { text: sections.map(([title, text]) => `==> ${title} <==\n${redact(text).trim()}\n`).join("\n"), missing };
-}
-
-/** The messages of problems quote values, which can be misplaced secrets. */
-function placesOf(problems: readonly Problem[]): string {
-  return ["the configuration has problems at", ...problems.map(({ file = "", path }) => `  ${file} ${path}`)].join(
-    "\n",
-  );
 }
 
 async function versions(lab: boolean): Promise<string> {

@@ -1,10 +1,13 @@
 /** Lists the secrets of a site, so that a support bundle can be searched for each of them. */
 import { readFileSync, statSync } from "node:fs";
+import { join } from "node:path";
 import { parseAllDocuments } from "yaml";
+import { readPatchFile } from "../../config/check-file.ts";
 import { isObject } from "../../config/is-object.ts";
 import { leavesOf } from "../../config/leaves.ts";
 import { isSecret } from "../../operations/import/setting-secrets.ts";
 import type { EngineStack } from "../engine/engine.ts";
+import type { Folders } from "../project/folders.ts";
 import { machineSecretsIn } from "../rotation/state-edits.ts";
 import type { DeploymentResource } from "../state/format.ts";
 import { isPlainSecret, revealed } from "../state/secrets.ts";
@@ -14,11 +17,22 @@ const shortestGuess = 8;
 
 export function secretsInEnvironment(env: NodeJS.ProcessEnv): string[] {
   const values = Object.entries(env).flatMap(([name, value = ""]) =>
-    /(TOKEN|PASSWORD|PASSPHRASE|SECRET|_KEY(_ID)?)$/i.test(name) ? value : [],
+    /(TOKEN|TICKET|PASSWORD|PASSPHRASE|SECRET|_KEY(_ID)?)$/i.test(name) ? value : [],
   );
   const file = env.PULUMI_CONFIG_PASSPHRASE_FILE;
   if (file && statSync(file, { throwIfNoEntry: false })?.isFile()) values.push(readFileSync(file, "utf8"));
   return values.filter(({ length }) => length >= 4);
+}
+
+/**
+ * Instead of an invalid stack file, Pulumi reads its earlier copy, and finds no secret without one.
+ * @throws Error if that copy can lack a secret
+ */
+export function requireCopiedSecrets({ project, work }: Pick<Folders, "project" | "work">, file: string): void {
+  const [own = "", copy] = [project, work].map((folder) => readPatchFile(join(folder, file)).text);
+  const encrypted = [...own.matchAll(/\bsecure["']?:\s*["']?([^\s"'}]+)/g)];
+  if (copy?.includes("config") && encrypted.every(([, text = ""]) => copy.includes(text))) return;
+  throw new Error(`the secrets in ${file} are unknown until the file is valid, so the logs are left out`);
 }
 
 /** Returns the secret keys of a stack file and its environments. @throws Error if they cannot be decrypted */

@@ -11,6 +11,9 @@ const forms = [
   /-----BEGIN [A-Z0-9 ]*PRIVATE KEY-----[\s\S]*?(-----END [A-Z0-9 ]*-----|$)/g,
   // PEM in base64, JSON web tokens, and the tokens with which nodes join.
   /LS0tLS1CRUdJTi[\w+/=]+|\beyJ[\w-]{8,}\.[\w.-]+|\b[a-z0-9]{6}\.[a-z0-9]{16}\b/g,
+  // The user and the query of a URL, and a machine configuration in the kernel arguments, which the kernel logs.
+  /(?<=https?:\/\/)[^\s/"]+(?=@)|(?<=talos\.config\.(inline|early)=)\S+/g,
+  /(?<=https?:\/\/[^\s"?]+\?)[^\s"]+/g,
   /(?<=\b(Bearer|Basic) )[\w.~+/=-]{8,}/g,
   /(?<=(password|passwd|passphrase|token|secret|key|signature|credential)=)(\\?"[^"\n]*"|[^\s&"]+)/gi,
   /(?<=(password|passwd|passphrase|token|secret|(api|auth|access|private)[-_]?key)\\?": ?\\?")[^"\n]+/gi,

@@ -1,9 +1,13 @@
 import assert from "node:assert/strict";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import fc from "fast-check";
 import { parse } from "yaml";
-import { secretsIn, secretsInEnvironment } from "../../../../fleet/support/known-secrets.ts";
+import { checkStackFiles } from "../../../../config/load.ts";
+import { requireCopiedSecrets, secretsIn, secretsInEnvironment } from "../../../../fleet/support/known-secrets.ts";
 import { redactor } from "../../../../fleet/support/redaction.ts";
-import { shareableText } from "../../../../fleet/support/stack-text.ts";
+import { placesOf, shareableText } from "../../../../fleet/support/stack-text.ts";
 
 describe("secrets in a support bundle", () => {
   it("are removed in each encoding, wherever they begin", () => {
@@ -32,6 +36,9 @@ describe("secrets in a support bundle", () => {
       '{"msg":"{\\"password\\":\\"hunter2\\"}"}',
       "Authorization: Bearer hunter2hunter2",
       "proxy http://me:hunter2@proxy.example.net",
+      "https://hunter2@mirror.example.net/v2?sig=hunter2",
+      "https://me:p@hunter2@proxy.example.net",
+      "Kernel command line: talos.config.inline=KLUv/hunter2 pti=on",
       "abcdef.hunter2hunter2hu",
     ]) {
       assert.doesNotMatch(redactor([])(text), /hunter2/);
@@ -67,5 +74,40 @@ config:
     assert.doesNotMatch(shareableText(content, true), /hunter2|424242/);
     assert.match(shareableText(content, true), /id: 102/);
     assert.doesNotMatch(shareableText(content, false), /102/);
+  });
+
+  describe("of an invalid stack file", () => {
+    const file = "Pulumi.luna.yaml";
+    const text = `config:
+  orrery:token: { secure: "v1:new" }
+  orrery:password:hunter2:
+  orrery:cluster:
+    id: many
+    machine: { password:hunter2, token: ab,hunter2 }
+    labels: { pin: ab,hunter2, pin=hunter2 }
+`;
+    let project: string;
+    before(() => {
+      project = mkdtempSync(join(tmpdir(), "orrery-support-"));
+      writeFileSync(join(project, file), text);
+    });
+    after(() => rmSync(project, { recursive: true }));
+
+    it("are hidden if a typo has turned them into keys", () => {
+      const shown = shareableText(parse(text), false) + placesOf(checkStackFiles(project).problems);
+      assert.doesNotMatch(shown, /hunter2/);
+      assert.match(shown, /orrery:cluster\.id$/m);
+    });
+
+    it("are only known if its earlier copy has all of them", () => {
+      const work = join(project, "work");
+      const check = () => requireCopiedSecrets({ project, work }, file);
+      mkdirSync(work);
+      assert.throws(check, /logs are left out/);
+      writeFileSync(join(work, file), text.replace("v1:new", "v1:old"));
+      assert.throws(check, /logs are left out/);
+      writeFileSync(join(work, file), text);
+      check();
+    });
   });
 });
