@@ -1,5 +1,6 @@
 import { backupAddon, exampleKey, exampleKeyProblem } from "../../catalogue/backup-store.ts";
 import { misnamedProblems } from "../../components/downstream-clusters/misnamed-control-planes.ts";
+import { schematicId, schematicOf } from "../../components/talos-image/schematic.ts";
 import { ConfigError, clusterKey, locate, problemIf, stackFileName } from "../../config/index.ts";
 import { hasOtherCni } from "../../config/network-plugin.ts";
 import { uninstalledChartProblems } from "../../stacks/checks/network-plugin.ts";
@@ -11,7 +12,7 @@ type Files = Readonly<Record<string, string>>;
 /** Rejects changes that `up` would refuse, but that an engine applies without it. @throws ConfigError */
 export function rejectHarmfulCommit(
   stack: string,
-  { config, addons, downstream }: Pick<ClusterPlan, "config" | "addons" | "downstream">,
+  { facts, config, addons, downstream }: Pick<ClusterPlan, "facts" | "config" | "addons" | "downstream">,
   before: Files,
   after: Files,
 ): void {
@@ -27,10 +28,26 @@ export function rejectHarmfulCommit(
       ? uninstalledChartProblems(objects(false), addons)
       : []),
     ...(downstream && clusters.length > 0 ? misnamedProblems(clusters, downstream) : []),
+    ...problemIf(config.rollout.canaries?.length && bringsRelease(facts, before, after), {
+      path: "rollout.canaries",
+      message: `pauses the release "${facts.releaseName}", but these files would upgrade downstream clusters to it`,
+      hint: "remove it, run `up` to finish the upgrade, and then run `render`",
+    }),
     ...problemIf(hasExampleKey(after) && !hasExampleKey(before), {
       path: `addons.${backupAddon}.settings.publicKey`,
       ...exampleKeyProblem,
     }),
   ];
   if (problems.length > 0) throw new ConfigError(locate(problems, stackFileName(stack), clusterKey));
+}
+
+/** Returns whether an existing file of downstream clusters gets the versions of the release, or refers to it by name. */
+function bringsRelease({ release, releaseName }: ClusterPlan["facts"], before: Files, after: Files): boolean {
+  // Names of images contain the beginning of the schematic.
+  const marks = [release.talos, release.kubernetes, schematicId(schematicOf(release)).slice(0, 12)];
+  const hasRelease = (text = ""): boolean =>
+    marks.every((mark) => text.includes(mark)) || text.includes(`\n  release: ${releaseName}\n`);
+  return Object.keys(before).some(
+    (path) => /\/downstream\/[^/]+\.yaml$/.test(path) && hasRelease(after[path]) && !hasRelease(before[path]),
+  );
 }

@@ -63,7 +63,12 @@ export function renderStack({ stack, to, takenBack = false }: RenderRequest, pro
   rejectMovedAddons(again, addons);
   rejectVersions(again, part.files);
   rejectLostDigests(again, part.files);
-  rejectHarmfulCommit(stack, { config, addons, downstream }, { ...before, ...manifestsOf(again, part) }, part.files);
+  rejectHarmfulCommit(
+    stack,
+    { facts, config, addons, downstream },
+    { ...before, ...manifestsOf(again, part) },
+    part.files,
+  );
   const kept = filesToKeep(before, downstream, takenBack);
   const written = writePart(folder, { ...part, files: { ...part.files, ...kept } });
   const rendered = addons.filter(({ delivery }) => delivery !== "direct");

@@ -38,7 +38,7 @@ export async function pauseAtCanaries(
   staged?: Hold,
 ): Promise<Pause> {
   const unpaused = { held: staged, problems: [] };
-  const { release: name = "", rollout } = files.clusters[stack] ?? {};
+  const { release: name = "", rollout, downstream } = files.clusters[stack] ?? {};
   const { release: before, upgradingTo } = deployed;
   const { nodes: wanted = [], release } =
     (staged ? deployed.canaries : { nodes: rollout?.canaries, release: available.releases[name] }) ?? {};
@@ -63,6 +63,23 @@ export async function pauseAtCanaries(
     const hint = "remove it, and first deploy a release that only changes Kubernetes";
     return refuse(`Talos ${release.talos} does not support Kubernetes ${before.kubernetes}, which canaries keep`, hint);
   }
+  // The current release takes the name of the new one, also for downstream clusters. Tenants can name any release.
+  const isNamed =
+    downstream?.crossplane || Object.values(downstream?.clusters ?? {}).some((each) => each.release === name);
+  if (before.name !== name && isNamed) {
+    return refuse(
+      `downstream clusters with the release "${name}" would return to the versions that this cluster keeps`,
+      `set \`release: ${before.name}\` and change the versions of that release, or remove \`${path}\``,
+    );
+  }
+  const stranded =
+    minorNumber(release.talos) > minorNumber(before.talos) ? strandedNodes(plan.facts, wanted, deployed) : [];
+  if (stranded.length > 0) {
+    return refuse(
+      `${stranded.join(", ")} could not join etcd with Talos ${before.talos}, as a new or replaced node, once the other members run ${release.talos}`,
+      `add ${stranded.join(", ")} to the list`,
+    );
+  }
   const published = withCurrentRelease(available, name, before);
   if (!published) return refuse("the stack has no record of the cluster's current release");
   const current = checkCluster(stack, files, { ...existing, published });
@@ -85,6 +102,18 @@ export async function pauseAtCanaries(
     plan.facts.nodes.map((node) => node.name),
   );
   return { held: staged ?? { published, reason }, canaries, problems: [] };
+}
+
+/**
+ * Returns the control planes that keep the previous Talos without another such member of etcd. As soon as all members have
+ * a new minor version of etcd, an older one cannot join.
+ * Source: github.com/etcd-io/etcd, v3.7.1: server/etcdserver/cluster_util.go (`isCompatibleWithVers`).
+ */
+function strandedNodes({ nodes }: ClusterFacts, canaries: readonly string[], deployed: Deployed): string[] {
+  const controlPlanes = nodes.flatMap(({ name, role }) => (role === "worker" ? [] : name));
+  const behind = controlPlanes.filter((name) => !canaries.includes(name));
+  if (behind.length === controlPlanes.length) return [];
+  return behind.length > 1 && behind.some((name) => deployed.nodes.has(name)) ? [] : behind;
 }
 
 /** Returns why canaries cannot return to an older Talos: another minor version can have changed the data of etcd. */

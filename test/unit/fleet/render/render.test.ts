@@ -409,6 +409,27 @@ describe("fleet render", () => {
     assert.deepEqual(content(), before);
   });
 
+  for (const writeAs of ["cluster-api", "tenant-cluster"]) {
+    it(`gives downstream clusters no release that pauses at canaries, with ${writeAs}`, () => {
+      const stack = parse(readFileSync(join(fleet, "Pulumi.sol.yaml"), "utf8"));
+      const cluster = stack.config["orrery:cluster"];
+      cluster.addons.crossplane = true;
+      const { media } = cluster.downstream.clusters;
+      Object.assign(cluster.downstream, { delivery: "git", clusters: { media: { ...media, writeAs } } });
+      const shared = readFileSync(join(fleet, "Pulumi.shared.yaml"), "utf8");
+      const sol = (talos: string, canaries: string[]) => {
+        cluster.rollout = { canaries };
+        writeFileSync(join(folder, "Pulumi.sol.yaml"), stringify(stack));
+        writeFileSync(join(folder, "Pulumi.shared.yaml"), shared.replace(/talos: v\S+/, `talos: ${talos}`));
+        return renderStack({ verb: "render", stack: "sol", to: repository, json: false }, folder).changed;
+      };
+      sol("v1.14.0", ["solcp01"]);
+      assert.throws(() => sol("v1.14.1", ["solcp01"]), /rollout.canaries.*would upgrade downstream clusters/s);
+      assert.deepEqual(sol("v1.14.0", ["solcp01"]), []);
+      assert.notDeepEqual(sol("v1.14.1", []), []);
+    });
+  }
+
   it("keeps the digests of downstream clusters' installers", () => {
     cpSync(join(fleet, "Pulumi.sol.yaml"), join(folder, "Pulumi.sol.yaml"));
     const file = join(folder, "Pulumi.sol.yaml");

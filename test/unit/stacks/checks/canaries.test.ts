@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
-import { releaseSchema } from "../../../../config/index.ts";
+import { readStackFiles, releaseSchema } from "../../../../config/index.ts";
 import { describe as describeProblem } from "../../../../config/problems.ts";
 import { pauseAtCanaries } from "../../../../stacks/checks/canaries.ts";
+import { fleet } from "../../../support/fleet.ts";
 import { testCluster, testShared } from "../../../support/site.ts";
 
 describe("a release with canaries", () => {
@@ -57,5 +58,33 @@ describe("a release with canaries", () => {
   it("refuses settings that need the new release", async () => {
     const cluster = { workers: { wk: { count: 1, installer: "registry.example.net/installer:v1.13.9" } } };
     assert.match((await pause(patch, { cluster })).text, /settings need the new one: .*workers.wk.installer/);
+  });
+
+  it("refuses to leave control planes behind that could not join a newer etcd", async () => {
+    const all = ["solcp01", "solcp02", "solcp03"];
+    const refusal = async (canaries: number, running: number, talos = "v1.14.1") => {
+      const cluster = { rollout: { canaries: all.slice(0, canaries) } };
+      const state = { nodes: new Map(all.slice(0, running).map((name) => [name, {}])) };
+      return (await pause({ talos }, { cluster, state })).text;
+    };
+    assert.match(await refusal(1, 1), /add solcp02, solcp03 to the list/);
+    assert.match(await refusal(2, 3), /add solcp03 to the list/);
+    assert.deepEqual([await refusal(3, 1), await refusal(1, 3), await refusal(2, 3, patch.talos)], ["", "", ""]);
+  });
+
+  it("does not downgrade a downstream cluster that already has it", async () => {
+    const { shared, clusters } = structuredClone(readStackFiles(fleet));
+    const { sol } = clusters;
+    sol.rollout.canaries = ["solcp01"];
+    sol.downstream.clusters.media.release = sol.release;
+    const refusal = async (name: string) => {
+      const release = { ...record(), ...shared.releases[sol.release], kubernetes: "1.35.1", name };
+      const deployed = { nodes: new Map(), clusterNames: [], hasSecrets: true, urns: [], release };
+      const available = { releases: shared.releases, images: {} };
+      const { problems } = await pauseAtCanaries("sol", { shared, clusters }, available, deployed);
+      return problems.map(describeProblem).join();
+    };
+    assert.match(await refusal("previous"), /would return to the versions .*set `release: previous`/s);
+    assert.equal(await refusal(sol.release), "");
   });
 });
