@@ -3,6 +3,7 @@ import type { NodePlan } from "../../facts/facts.ts";
 import { stoppedBy } from "../../machines/tools/run-tool.ts";
 import { MetalReplacement } from "../../operations/nodes/metal-replacement.ts";
 import { gateNodesOf } from "../../operations/nodes/node-operations.ts";
+import { checkJoiningControlPlanes } from "../../stacks/checks/joining-control-planes.ts";
 import { machineOf } from "../../stacks/plan/images/variants.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import type { EngineStack } from "../engine/engine.ts";
@@ -13,12 +14,8 @@ import { previewStack } from "./preview.ts";
 import type { StackRun } from "./stack-run.ts";
 
 /** Takes the machine of a bare-metal node out of its cluster, so that the next `up` installs the node again. */
-export async function emptyMetal(
-  run: StackRun,
-  stack: EngineStack,
-  node: NodePlan,
-  { facts, config }: ClusterPlan,
-): Promise<void> {
+export async function emptyMetal(run: StackRun, stack: EngineStack, node: NodePlan, plan: ClusterPlan): Promise<void> {
+  const { facts, config } = plan;
   const { name, metal, macAddress, addresses } = node;
   const before = stack.deployed.nodes.get(name);
   if (before?.address === undefined) return;
@@ -33,6 +30,9 @@ export async function emptyMetal(
   await saveCredentials(stack);
   await clearLastUp(run, stack);
   const talosconfig = () => readFile(clusterFiles(run.fleet.engine.folders, run.stack).talosconfig, "utf8");
+  // For the program, a node that still answers does not join.
+  const access = stack.deployed.isBootstrapped ? await talosconfig() : "";
+  await checkJoiningControlPlanes(run.stack, plan, { ...stack.deployed, talosconfig: () => access }, name);
   const isNew = !stack.deployed.isBootstrapped;
   const replacement = new MetalReplacement({
     ...config.rollout,

@@ -57,5 +57,15 @@ describe("new control planes of an imported cluster without kube-proxy and CoreD
     site.edit("home", ({ machine }: Open) => machine.controlPlanePatches.push(/add (\{.*?\}) as/.exec(refusal)?.[1]));
     await site.succeed("up home --only");
     assert.ok(events(site, mark).includes("node.running new13"));
+
+    site.edit("home", ({ machine }: Open) => {
+      machine.controlPlanePatches = [{ cluster: { proxy: cluster.proxy } }];
+    });
+    const joined = site.mark();
+    await assert.rejects(site.replace("home", "new13"), /new13 would join with other settings for CoreDNS/);
+    assert.deepEqual(
+      events(site, joined).filter((event) => /^(node|etcd)\./.test(event)),
+      [],
+    );
   });
 });
