@@ -1,5 +1,6 @@
 import { machineRequirements } from "../../catalogue/addon-plan.ts";
 import { installerOf } from "../../components/talos-image/image-plan.ts";
+import { describe } from "../../config/problems.ts";
 import { either } from "../../config/suggest.ts";
 import { shortName } from "../../facts/node-names.ts";
 import { printedConfiguration } from "../../machines/config/printed-configuration.ts";
@@ -29,7 +30,8 @@ After a change of the endpoint, the issuer of tokens is the one that up or statu
     const tokenIssuer = readTokenIssuer(foldersOf(projectFolder(options), options.lab), stack);
     const context = { ...plan, facts: { ...plan.facts, tokenIssuer }, requirements: machineRequirements(plan.addons) };
     const text = printedConfiguration(context, node, installerOf(plan.facts.release, node));
-    for (const warning of plan.patchWarnings ?? []) process.stderr.write(`warning: ${warning}\n`);
+    const warnings = [...(plan.tolerated ?? []).map(describe), ...(plan.patchWarnings ?? [])];
+    for (const warning of warnings) process.stderr.write(`warning: ${warning}\n`);
     process.stdout.write(options.json ? `${JSON.stringify(parseDocuments(text), undefined, 2)}\n` : text);
     return exitCodes.ok;
   },

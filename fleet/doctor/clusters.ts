@@ -1,5 +1,7 @@
 /** Runs the checks of each cluster that need more than Orrery's own access to Proxmox VE. */
+
 import { orrery } from "../../config/command-name.ts";
+import { clusterKey, locate, stackFileName } from "../../config/index.ts";
 import { messageOf } from "../../facts/message.ts";
 import type { Guest } from "../../stacks/checks/vm-id-conflicts.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
@@ -7,6 +9,7 @@ import {
   type CheckResult,
   error,
   type Finding,
+  findingOf,
   type Get,
   type Planned,
   resultOf,
@@ -46,15 +49,22 @@ export async function checkClusters(planned: Planned, { probes, api, secretOf }:
     const findings = selected.map(async ([stack, plan]) => check(plan, stack));
     return resultOf(name, (await Promise.all(findings.map((each) => each.catch(failed)))).flat());
   };
+  // `up` only refuses these settings and names for a new cluster.
+  const severityFor = (plan: ClusterPlan) =>
+    api && plan.facts.nodes.every(({ vm }) => vm) && !isDeployed(plan, api.guests) ? error : warning;
+  const harmful = plans.flatMap(([stack, plan]) =>
+    locate(plan.tolerated ?? [], stackFileName(stack), clusterKey)
+      .map(findingOf)
+      .map(({ message, fix }) => severityFor(plan)(message, fix)),
+  );
+  const settings = harmful.length > 0 ? [resultOf("settings", harmful)] : [];
   const names = run("names", plans, async (plan) => {
-    // `up` refuses them for a new cluster.
-    const severity = api && plan.facts.nodes.every(({ vm }) => vm) && !isDeployed(plan, api.guests) ? error : warning;
     const known = (plan.nameWarnings ?? []).map((text) =>
-      severity(text, "correct the name servers in the stack files"),
+      severityFor(plan)(text, "correct the name servers in the stack files"),
     );
     return known.length > 0 || !probes ? known : checkNames(plan, planned, probes.ask);
   });
-  if (managers.length === 0) return [await names];
+  if (managers.length === 0) return [...settings, await names];
   const online = probes && api;
   const running = managers.filter(([, plan]) => api && isDeployed(plan, api.guests));
   const [waiting] = managers.find((manager) => api && !running.includes(manager)) ?? [];
@@ -63,6 +73,7 @@ export async function checkClusters(planned: Planned, { probes, api, secretOf }:
       ? skipped(name, `${waiting} is not deployed; run \`${orrery("up")}\`, ${titleOf("deploy")}`)
       : run(name, running, api && check);
   return Promise.all([
+    ...settings,
     names,
     run("domain", managers, probes && checkDomain),
     run("certificates", managers, probes && ((plan) => checkCertificates(plan, probes.certificate))),

@@ -1,5 +1,5 @@
 /** Checks before the first `up` what would otherwise fail halfway. */
-import { describe, type Problem, usesProxmox } from "../../config/index.ts";
+import { usesProxmox } from "../../config/index.ts";
 import { messageOf } from "../../facts/message.ts";
 import { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { hasCredentials, stackVariables, type Variables } from "../../machines/proxmox/credentials.ts";
@@ -14,7 +14,7 @@ import { type Selection, select } from "../run/stack-selection.ts";
 import { checkAddresses, probeInLab } from "./addresses.ts";
 import { type Access, checkClusters } from "./clusters.ts";
 import { checkDataCenter, withoutApi } from "./data-center.ts";
-import { type CheckResult, error, type Finding, type Get, resultOf, skipped } from "./findings.ts";
+import { type CheckResult, error, findingOf, type Get, resultOf, skipped } from "./findings.ts";
 import { accountOf } from "./needs.ts";
 import { type Probes, realProbes } from "./probes.ts";
 import { withoutSteps, withSteps } from "./steps.ts";
@@ -110,10 +110,4 @@ async function configOf(stack: string, folder: string): Promise<Variables> {
   const args = ["config", "--show-secrets", "--stack", stack];
   const config = await pulumiJson<Record<string, { value?: string }>>(args, folder);
   return Object.fromEntries(Object.entries(config).map(([key, { value }]) => [key, value]));
-}
-
-function findingOf({ hint, allowed, ...problem }: Problem): Finding {
-  const isCommand = hint?.startsWith("pulumi ");
-  const fix = isCommand ? hint : [allowed && `set it to ${allowed}`, hint].filter(Boolean).join(", ");
-  return error(describe(problem), fix ?? "");
 }

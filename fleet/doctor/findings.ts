@@ -1,4 +1,4 @@
-import type { StackFiles } from "../../config/index.ts";
+import { describe, type Problem, type StackFiles } from "../../config/index.ts";
 import type { NodePlan, VmPlan } from "../../facts/facts.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 
@@ -34,6 +34,12 @@ export function error(message: string, fix: string): Finding {
 
 export function warning(message: string, fix: string): Finding {
   return { severity: "warning", message, fix };
+}
+
+export function findingOf({ hint, allowed, ...problem }: Problem): Finding {
+  const isCommand = hint?.startsWith("pulumi ");
+  const fix = isCommand ? hint : [allowed && `set it to ${allowed}`, hint].filter(Boolean).join(", ");
+  return error(describe(problem), fix ?? "");
 }
 
 export function resultOf(name: string, found: readonly Finding[]): CheckResult {

@@ -9,6 +9,7 @@ import { type Folders, foldersOf, projectFolder } from "../project/folders.ts";
 import { downstreamMovesOf, movesOf } from "../summary/moves.ts";
 import { destroy } from "./destroy.ts";
 import { failureOf } from "./failure.ts";
+import { checkNewClusters } from "./new-clusters.ts";
 import { countChanges, describeChanges, type FleetOutcome, type StackOutcome } from "./outcome.ts";
 import { preview } from "./preview.ts";
 import type { RunOptions } from "./run-options.ts";
@@ -41,6 +42,7 @@ export async function runFleet(
   return withEngine(request, { ...options, source, files: selection.files, pinsFiles: true }, async (engine) => {
     // A problem of the backend ends the command, instead of failing each stack.
     await engine.connect();
+    if (request.verb === "up" || request.verb === "preview") await checkNewClusters(engine, selection);
     const steps = orderOf(request.verb, selection.stacks);
     const display = options.display(steps.flat());
     try {

@@ -3,6 +3,7 @@
 import type { AddonPlan, ClusterFacts } from "../../catalogue/addon.ts";
 import { backupAddon, exampleKey, exampleKeyProblem } from "../../catalogue/backup-store.ts";
 import type { ClusterConfig, SharedConfig } from "../../config/index.ts";
+import { leavesOf } from "../../config/leaves.ts";
 import { type Problem, pathOf } from "../../config/problems.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import type { Deployed } from "../../facts/facts.ts";
@@ -33,7 +34,10 @@ export function splitHazards(hazards: readonly Hazard[]): { refused: Problem[]; 
 export function hazardsOf(plan: Planned, deployed: Deployed | undefined, ofNewCluster: Problem[]): Hazard[] {
   const isNew = deployed?.nodes.size === 0;
   return [
-    ...[...ofNewCluster, ...conditionProblems(plan)].map((problem) => ({ problem, isNew })),
+    ...[...ofNewCluster, ...conditionProblems(plan), ...downstreamKeyProblems(plan)].map((problem) => ({
+      problem,
+      isNew,
+    })),
     ...backupKeyHazards(plan, deployed),
     ...threadHazards(plan, deployed),
   ];
@@ -46,6 +50,13 @@ function conditionProblems({ config }: Planned): Problem[] {
     const allowed = "only the type of a condition, such as Available";
     return { path, value: condition, message: "is not the type of a condition", allowed };
   });
+}
+
+/** The state does not show what Git delivers to downstream clusters. */
+function downstreamKeyProblems({ config }: Planned): Problem[] {
+  return leavesOf(config.downstream ?? {}, ["downstream"]).flatMap(({ path, leaf }) =>
+    leaf === exampleKey && path.includes(backupAddon) ? { path: pathOf(path), ...exampleKeyProblem } : [],
+  );
 }
 
 function backupKeyHazards({ addons, config }: Planned, deployed?: Deployed): Hazard[] {
@@ -70,7 +81,8 @@ function threadHazards({ facts, shared }: Planned, deployed?: Deployed): Hazard[
     const { threads } = shared.proxmox.hosts[vm?.host ?? ""] ?? {};
     if (!vm || threads === undefined || vm.cores <= threads) return [];
     const { outputs } = deployed?.resources?.().find((each) => each.type === types.vm && each.name === name) ?? {};
-    const hasThem = outputs?.nodeName === vm.host && Number(valueAt(outputs, ["cpu", "cores"])) >= vm.cores;
+    const hosts = [outputs?.nodeName, deployed?.nodes.get(name)?.live?.host];
+    const hasThem = hosts.includes(vm.host) && Number(valueAt(outputs, ["cpu", "cores"])) >= vm.cores;
     const problem = {
       path: "",
       message: `${name} has ${vm.cores} cores, and its host ${vm.host} has ${threads} threads, so Proxmox VE cannot start it`,

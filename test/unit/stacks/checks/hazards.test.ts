@@ -1,7 +1,10 @@
 import assert from "node:assert/strict";
 import talosBackup from "../../../../catalogue/addons/talos-backup.ts";
 import type { Deployed } from "../../../../facts/facts.ts";
+import { types } from "../../../../facts/resource-types.ts";
+import { type Access, checkClusters } from "../../../../fleet/doctor/clusters.ts";
 import { isMisnamedMachine, type LiveFacts } from "../../../../operations/guards/live-facts.ts";
+import { hazardsOf } from "../../../../stacks/checks/hazards.ts";
 import { checkLiveHazards } from "../../../../stacks/checks/live-hazards.ts";
 import { deployedIn } from "../../../../stacks/read/deployed.ts";
 import { ownBackupSettings } from "../../../support/backup-settings.ts";
@@ -38,6 +41,36 @@ describe("harmful settings", () => {
     }
     assert.equal(verdict(example, running(example)), "warns");
     assert.equal(verdict(own, running(example)), "");
+  });
+
+  it("include the example key of downstream clusters", () => {
+    const downstream = { ...backup(talosBackup.example), clusters: { media: { id: 1 } } };
+    assert.match(verdict({ downstream }, deployedIn({})), /refuses downstream.addons.talos-backup.settings.publicKey/);
+  });
+
+  it("do not include the cores of a VM that has migrated with them", () => {
+    const { plan } = check({});
+    const { host, cores } = plan.facts.nodes[0]?.vm ?? assert.fail();
+    Object.assign(plan.shared.proxmox.hosts[host] ?? {}, { threads: 1 });
+    const resources = () => [{ urn: "", name: "xcp01", type: types.vm, outputs: { nodeName: "old", cpu: { cores } } }];
+    const isRefused = (now: string) => {
+      const nodes = new Map([["xcp01", { live: { host: now } }]]) as Deployed["nodes"];
+      return hazardsOf(plan, { ...deploy({}), nodes, resources }, [])[0]?.isNew;
+    };
+    assert.deepEqual([isRefused("old"), isRefused(host)], [true, false]);
+  });
+
+  it("are errors of `doctor` until the cluster is deployed", async () => {
+    const { plan } = check({ rollout: { healthChecks: [{ resource: "deployments", condition: "Available=True" }] } });
+    const planned = { files: { shared: plan.shared, clusters: {} }, plans: { x: plan } };
+    const report = async (guests: object[]) => {
+      const results = await checkClusters(planned, { api: { guests } } as Access);
+      return results
+        .flatMap(({ findings }) => findings.map(({ severity, message }) => `${severity} ${message}`))
+        .join();
+    };
+    assert.match(await report([]), /^error Pulumi.x.yaml: .*Available=True/);
+    assert.match(await report(plan.facts.nodes.map(({ name, vm }) => ({ name, ...vm }))), /^warning .*Available=True/);
   });
 
   it("are not suggested for a missing key", () => {
