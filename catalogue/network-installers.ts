@@ -1,4 +1,5 @@
 /** Recognizes the Helm releases and objects whose deletion uninstalls a network plugin. */
+import { isDeepStrictEqual } from "node:util";
 import { valueAt } from "../config/schema-tree.ts";
 import type { AddonPlan, KubernetesObject } from "./addon.ts";
 import { deployedNamespaces } from "./addon-namespaces.ts";
@@ -17,15 +18,28 @@ export interface InstalledChart {
 }
 
 /**
- * Returns the charts of network plugins, with any delivery.
- * @param resources outputs of Helm releases, and objects
- * @param marked add-on that provides cni, whatever its chart is
+ * Returns the charts that the add-ons no longer install. Another delivery takes the objects over, so it can change.
+ * @param before outputs of Helm releases, and objects
  */
-export function networkCharts(resources: readonly object[], marked?: string): InstalledChart[] {
+export function uninstalledCharts(before: readonly object[], addons: readonly AddonPlan[]): InstalledChart[] {
+  const planned = [
+    ...addons.map(({ name, namespace, chart }) => ({ addon: name, namespace: namespace.name, chart: chart?.name })),
+    // Own manifests can ask an engine to install a chart.
+    ...chartsIn(addons.flatMap(({ objects }) => objects)),
+  ];
+  return chartsIn(before).filter((chart) => !planned.some((each) => isDeepStrictEqual(each, chart)));
+}
+
+/** @param marked add-on that provides cni, whatever its chart is */
+export function isNetworkChart({ addon, chart }: InstalledChart, marked?: string): boolean {
+  return addon === marked || knownNames.has(chart);
+}
+
+function chartsIn(resources: readonly object[]): InstalledChart[] {
   return resources.flatMap((resource) =>
     [...deployedNamespaces([resource])].flatMap(([addon, namespace]) => {
       const chart = chartNameOf(resource, resources);
-      return chart !== undefined && (addon === marked || knownNames.has(chart)) ? { addon, namespace, chart } : [];
+      return chart === undefined ? [] : { addon, namespace, chart };
     }),
   );
 }
@@ -43,13 +57,14 @@ function chartNameOf(resource: object, all: readonly object[]): string | undefin
   return place?.split("/").at(-1);
 }
 
-/** Another delivery takes the objects over, so it can change. */
-export function isPlannedChart({ addon, namespace, chart }: InstalledChart, addons: readonly AddonPlan[]): boolean {
-  return addons.some((each) => each.name === addon && each.namespace.name === namespace && each.chart?.name === chart);
-}
-
 /** @param isMarked whether the object belongs to the add-on that provides cni */
-export function isNetworkObject({ apiVersion, kind, metadata }: Partial<KubernetesObject>, isMarked: boolean): boolean {
+export function isNetworkObject(
+  { apiVersion, kind, metadata, spec }: Partial<KubernetesObject>,
+  isMarked: boolean,
+): boolean {
   if (kind === "Installation") return apiVersion?.startsWith("operator.tigera.io/") === true;
+  // A plugin of any name writes its configuration for the container runtime.
+  const volumes = JSON.stringify(valueAt(spec, ["template", "spec", "volumes"]) ?? []);
+  if (kind === "DaemonSet" && volumes.includes('"/etc/cni')) return true;
   return (kind === "DaemonSet" || kind === "Deployment") && (isMarked || knownNames.has(metadata?.name ?? ""));
 }

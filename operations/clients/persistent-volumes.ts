@@ -133,7 +133,7 @@ export async function readNames(kubeconfig: string, purpose: string, type: strin
  * pkg/action/validate.go (`meta.helm.sh/release-name`); argo-cd.readthedocs.io/en/stable/user-guide/resource_tracking
  * (`<application>:<group>/<kind>:...`).
  */
-function releaseOf(annotations: Record<string, string> = {}): string | undefined {
+export function releaseOf(annotations: Record<string, string> = {}): string | undefined {
   if (annotations["helm.sh/resource-policy"] === "keep") return undefined;
   return annotations["meta.helm.sh/release-name"] ?? annotations["argocd.argoproj.io/tracking-id"]?.split(":")[0];
 }

@@ -1,5 +1,5 @@
 /** Reads what only the running cluster knows, before the program registers resources. */
-import type { Deployed } from "../../facts/facts.ts";
+import type { Deployed, KubernetesObject } from "../../facts/facts.ts";
 import { messageOf } from "../../facts/message.ts";
 import { listAt } from "../../machines/config/stack-patches.ts";
 import { ClusterTools, type Tools } from "../clients/cluster-tools.ts";
@@ -14,6 +14,8 @@ export interface LiveFacts {
   podRanges: () => Promise<Record<string, string[]> | Error>;
   /** Pod ranges in the configuration of a control plane. */
   podSubnets: () => Promise<string[] | Error>;
+  /** DaemonSets and Deployments of all namespaces. */
+  workloads: () => Promise<KubernetesObject[] | Error>;
   /** Claims whose volumes only exist on a control plane. */
   claimsOnControlPlanes: () => Promise<string[] | Error>;
   /** Downstream control planes that Cluster API knows by another name than etcd does. */
@@ -51,6 +53,11 @@ export function liveFacts(name: string, deployed: Deployed, timeoutSeconds: numb
     podSubnets: reader(async ({ talosctl }) => {
       const text = await Promise.any(nodes.map((node) => talosctl.machineConfiguration(node, { timeoutSeconds: 10 })));
       return listAt<string>(mainDocumentOf(text), "cluster.network.podSubnets");
+    }),
+    workloads: reader(async ({ kubectl }) => {
+      const api = await kubectl();
+      const lists = ["daemonsets", "deployments"].map((type) => listType<KubernetesObject>(api.kubectl, type));
+      return (await Promise.all(lists)).flat();
     }),
     claimsOnControlPlanes: reader(async ({ kubectl }) => {
       const api = await kubectl();

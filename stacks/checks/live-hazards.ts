@@ -1,11 +1,14 @@
 /** Changes whose harm depends on the running cluster. Each check only queries it if the plan can cause that harm. */
+import { isNetworkObject } from "../../catalogue/network-installers.ts";
 import { renameHint } from "../../components/downstream-clusters/misnamed-control-planes.ts";
 import { ConfigError, clusterKey, describe, locate, stackFileName } from "../../config/index.ts";
 import type { Deployed } from "../../facts/facts.ts";
+import { releaseOf } from "../../operations/clients/persistent-volumes.ts";
 import { type LiveFacts, liveFacts } from "../../operations/guards/live-facts.ts";
 import type { ClusterPlan } from "../plan/plan.ts";
 import { schedulingWarnings } from "./fixed-settings.ts";
 import { type Hazard, splitHazards } from "./hazards.ts";
+import { possiblePlugins, runningChartProblem } from "./network-plugin.ts";
 import { podFamilyHazards } from "./pod-families.ts";
 
 type Check = (plan: ClusterPlan, deployed: Deployed, live: LiveFacts) => Promise<Hazard[] | Error>;
@@ -31,7 +34,18 @@ const renameHazards: Check = async ({ config }, { downstreamAccess }, live) => {
   return machines.length > 0 ? [{ problem, isNew: true }] : [];
 };
 
+const unknownPluginHazards: Check = async ({ config, addons }, deployed, live) => {
+  const charts = possiblePlugins(deployed, config, addons);
+  const workloads = charts.length > 0 ? await live.workloads() : [];
+  if (workloads instanceof Error) return workloads;
+  const plugins = workloads.filter((each) => isNetworkObject(each, false));
+  return charts
+    .filter(({ addon }) => plugins.some(({ metadata }) => releaseOf(metadata.annotations) === addon))
+    .map((chart) => ({ problem: runningChartProblem(chart), isNew: true }));
+};
+
 const checks: Record<string, Check> = {
+  "whether a removed chart is the network plugin": unknownPluginHazards,
   "the pod ranges of the nodes before Cilium gets another address family": podFamilyHazards,
   "the volumes on control planes before the first workers join": firstWorkerHazards,
   "the names of downstream control planes before they are replaced": renameHazards,

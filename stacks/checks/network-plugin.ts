@@ -1,8 +1,14 @@
 /** Keeps the network plugin of a running cluster. Pure functions. */
 
 import type { AddonPlan, KubernetesObject } from "../../catalogue/addon.ts";
+import { catalogue } from "../../catalogue/addons/index.ts";
 import { objectResourceName } from "../../catalogue/delivery/object-names.ts";
-import { isNetworkObject, isPlannedChart, networkCharts } from "../../catalogue/network-installers.ts";
+import {
+  type InstalledChart,
+  isNetworkChart,
+  isNetworkObject,
+  uninstalledCharts,
+} from "../../catalogue/network-installers.ts";
 import { type ClusterConfig, type Problem, problemIf } from "../../config/index.ts";
 import { hasOtherCni, ownNetworkPlugin } from "../../config/network-plugin.ts";
 import type { Deployed, NodePlan } from "../../facts/facts.ts";
@@ -67,7 +73,7 @@ export function uninstalledPluginProblems(
   } = deployed;
   const isReported = cniAddon !== undefined && cniAddon !== ownNetworkPlugin(config);
   if (isReported || config.allowNetworkPluginChange || hasCilium(deployed)) return [];
-  const platform = (deployed.resources?.() ?? []).filter(({ urn }) => isPartOf(urn, types.platformAddons));
+  const platform = platformOf(deployed);
   const planned = new Map(
     addons.flatMap((addon) =>
       addon.objects.map((object) => [objectResourceName(cluster, addon, object), object] as const),
@@ -99,13 +105,32 @@ export function uninstalledChartProblems(
   addons: readonly AddonPlan[],
   marked?: string,
 ): Problem[] {
-  return networkCharts(before, marked)
-    .filter((chart) => !isPlannedChart(chart, addons))
-    .map(({ addon, chart, namespace }) => ({
-      path: `addons.${addon}`,
-      message: isRunning,
-      hint: `keep it enabled with this name, the chart ${chart} and the namespace ${namespace}; ${changeHint}`,
-    }));
+  return uninstalledCharts(before, addons)
+    .filter((chart) => isNetworkChart(chart, marked))
+    .map(runningChartProblem);
+}
+
+/** Returns the own charts that the run would uninstall, if only their workloads show whether they are the network plugin. */
+export function possiblePlugins(
+  deployed: Deployed,
+  config: ClusterConfig,
+  addons: readonly AddonPlan[],
+): InstalledChart[] {
+  if (!deployed.hasOtherCni || deployed.cniAddon !== undefined || config.allowNetworkPluginChange) return [];
+  const before = platformOf(deployed).map(({ outputs }) => outputs);
+  return uninstalledCharts(before, addons).filter(({ addon }) => !catalogue().some(({ name }) => name === addon));
+}
+
+export function runningChartProblem({ addon, chart, namespace }: InstalledChart): Problem {
+  return {
+    path: `addons.${addon}`,
+    message: isRunning,
+    hint: `keep it enabled with this name, the chart ${chart} and the namespace ${namespace}; ${changeHint}`,
+  };
+}
+
+function platformOf({ resources }: Deployed) {
+  return (resources?.() ?? []).filter(({ urn }) => isPartOf(urn, types.platformAddons));
 }
 
 export function networkPluginWarnings(deployed: Deployed, config: ClusterConfig): string[] {

@@ -14,8 +14,12 @@ describe("Calico as an own add-on in the lab", () => {
 
   it("starts before the add-ons that need a network, and stays with or without a mark", async () => {
     cpSync(caseFolder("calico-as-own-chart"), site.folder, { recursive: true });
+    const shop = { chart: { repository: "https://charts.example.net", name: "shop", version: "1.0.0" } };
+    site.edit("x", ({ addons }) => Object.assign(addons as object, { shop }));
     await site.succeed("up x");
     assert.equal(site.recordsSince(0, "node.ready").length, 2);
+    // The next successful run finds no network plugin among its workloads.
+    site.edit("x", ({ addons }) => Object.assign(addons as object, { shop: undefined }));
     const original = site.read("Pulumi.x.yaml");
     site.edit("x", ({ addons }) => Object.assign(addons as object, { calico: undefined }));
     await assert.rejects(site.succeed("up x"), /addons\.calico: is the network plugin of the running cluster/);

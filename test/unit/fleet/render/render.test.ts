@@ -3,7 +3,9 @@ import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, 
 import { tmpdir } from "node:os";
 import { dirname, join, relative } from "node:path";
 import { parse, parseAllDocuments, stringify } from "yaml";
+import talosBackup from "../../../../catalogue/addons/talos-backup.ts";
 import { renderedText, renderStack } from "../../../../fleet/render/render-stack.ts";
+import { ownBackupSettings } from "../../../support/backup-settings.ts";
 import { fleet } from "../../../support/fleet.ts";
 
 describe("fleet render", () => {
@@ -18,10 +20,15 @@ describe("fleet render", () => {
   afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
   /** Replaces luna's delivery and add-ons. */
-  function say(delivery: string, addons: Record<string, unknown>, allowDataLoss: string[] = []): void {
+  function say(
+    delivery: string,
+    addons: Record<string, unknown>,
+    allowDataLoss: string[] = [],
+    more: object = {},
+  ): void {
     const file = join(folder, "Pulumi.luna.yaml");
     const content = parse(readFileSync(file, "utf8"));
-    Object.assign(content.config["orrery:cluster"], { delivery, addons, allowDataLoss });
+    Object.assign(content.config["orrery:cluster"], { delivery, addons, allowDataLoss, ...more });
     writeFileSync(file, stringify(content));
   }
 
@@ -55,6 +62,22 @@ describe("fleet render", () => {
       "ClusterIssuer cluster-ca",
     ]);
   });
+
+  for (const delivery of ["argocd", "flux", "sveltos"]) {
+    it(`neither removes the network plugin nor adds the example key, with ${delivery}`, () => {
+      const chart = { repository: "https://charts.example.net", name: "tigera-operator", version: "v3.31.2" };
+      const renderWith = (own: object, settings: unknown) => {
+        say(delivery, { cilium: false, "talos-backup": { settings }, ...own }, [], { provided: ["cni"] });
+        return render();
+      };
+      renderWith({ calico: { chart } }, ownBackupSettings);
+      const before = content();
+      render();
+      assert.throws(() => renderWith({}, ownBackupSettings), /addons\.calico: is the network plugin/);
+      assert.throws(() => renderWith({ calico: { chart } }, talosBackup.example), /is the key of an example/);
+      assert.deepEqual(content(), before);
+    });
+  }
 
   it("writes to the folder that the application of applications reads", () => {
     const argocd = { settings: { repository: { url: "https://git.example.net/c.git", path: "fleet/luna" } } };
