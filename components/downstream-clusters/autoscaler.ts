@@ -49,10 +49,24 @@ export function autoscaler({ name, config, release }: DownstreamCluster): Autosc
       clusterAPIMode: "kubeconfig-incluster",
       clusterAPIKubeconfigSecret: `${name}-kubeconfig`,
       autoDiscovery: { clusterName: name, namespace: name },
-      // Without this, a larger minimum only takes effect when pods cannot be scheduled.
-      extraArgs: { "enforce-node-group-min-size": "true" },
+      extraArgs: {
+        // Without this, a larger minimum only takes effect when pods cannot be scheduled.
+        "enforce-node-group-min-size": "true",
+        // By default, it deletes a machine that is not a node after 15 minutes.
+        "max-node-provision-time": `${config.startTimeoutSeconds}s`,
+      },
       // In the management cluster, it only has permissions in the cluster's own namespace.
-      rbac: { clusterScoped: false },
+      rbac: {
+        clusterScoped: false,
+        // The chart's role lacks the machine templates, and the autoscaler does nothing until it has listed them.
+        additionalRules: [
+          {
+            apiGroups: ["infrastructure.cluster.x-k8s.io"],
+            resources: [`${config.infrastructure}machinetemplates`],
+            verbs: ["get", "list", "watch"],
+          },
+        ],
+      },
       resources: { requests: { cpu: "20m", memory: "64Mi" }, limits: { memory: "256Mi" } },
       securityContext: {
         runAsNonRoot: true,

@@ -3,7 +3,7 @@ import type { Values, Workload } from "../../catalogue/addon.ts";
 import { mergeValues } from "../../catalogue/merge.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import { annotated } from "../../facts/annotated.ts";
-import type { KubernetesObject } from "../talos/interface.ts";
+import type { KubernetesObject, Yaml } from "../talos/interface.ts";
 import type { ClusterApi, Connection } from "./api.ts";
 import { storageObjects } from "./chart-storage.ts";
 import { expectedSecrets, type LabChart, readChart } from "./charts.ts";
@@ -159,12 +159,20 @@ export function applyChart(
     else api.create(object);
   }
   const needsSecrets = expectedSecrets(values);
+  const addedRules = (values as Yaml).rbac?.additionalRules;
   for (const { object, key, hostNetwork = false, ...workload } of workloads) {
     api.apply(object);
     const needsLevel = chart.level ?? (hostNetwork ? "privileged" : "baseline");
     // Running pods stay ready during a rolling restart.
     const readyAtMs = api.state.workloads[key]?.readyAtMs;
-    api.state.workloads[key] = { hostNetwork, needsLevel, needsSecrets, readyAtMs, ...dnsTraitsOf(workload, values) };
+    api.state.workloads[key] = {
+      hostNetwork,
+      needsLevel,
+      needsSecrets,
+      addedRules,
+      readyAtMs,
+      ...dnsTraitsOf(workload, values),
+    };
   }
   const from = workloads.find(({ name }) => name === chart.definitionsFrom);
   if (from) api.state.pendingDefinitions[from.key] = chart.definitions;

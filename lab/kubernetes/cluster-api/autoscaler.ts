@@ -10,7 +10,9 @@ import { boundsOf } from "./webhooks.ts";
 
 export function autoscale(context: Context, cluster: KubernetesObject, groups: readonly MachineGroup[]): void {
   const { name } = cluster.metadata;
-  if (!context.api.runs(`Deployment.apps/${name}/${name}-autoscaler`)) return;
+  const key = `Deployment.apps/${name}/${name}-autoscaler`;
+  if (!context.api.runs(key) || !groups.every(({ template }) => template && canWatch(context.api, key, template)))
+    return;
   const requested = requestedCores(context.inside(name));
   for (const group of groups) {
     const { object } = group;
@@ -22,6 +24,16 @@ export function autoscale(context: Context, cluster: KubernetesObject, groups: r
     context.api.apply({ ...object, spec: { ...object.spec, replicas } });
     group.replicas = replicas;
   }
+}
+
+/** The autoscaler waits without a limit for the list of machine templates, which the role of its chart does not allow. */
+function canWatch({ state }: ClusterApi, workload: string, { apiVersion, kind }: KubernetesObject): boolean {
+  return (state.workloads[workload]?.addedRules ?? []).some(
+    ({ apiGroups, resources, verbs }) =>
+      apiGroups.some((group) => apiVersion.startsWith(`${group}/`)) &&
+      resources.includes(`${kind.toLowerCase()}s`) &&
+      ["list", "watch"].every((verb) => verbs.includes(verb)),
+  );
 }
 
 /** Returns the cores of a deployment's nodes; undefined without a running one, because their size is unknown then. */

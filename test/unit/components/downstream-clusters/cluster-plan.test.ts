@@ -136,8 +136,17 @@ describe("plan of downstream clusters", () => {
         clusterAPIMode: "kubeconfig-incluster",
         clusterAPIKubeconfigSecret: "dev-kubeconfig",
         autoDiscovery: { clusterName: "dev", namespace: "dev" },
-        extraArgs: { "enforce-node-group-min-size": "true" },
-        rbac: { clusterScoped: false },
+        extraArgs: { "enforce-node-group-min-size": "true", "max-node-provision-time": "1200s" },
+        rbac: {
+          clusterScoped: false,
+          additionalRules: [
+            {
+              apiGroups: ["infrastructure.cluster.x-k8s.io"],
+              resources: ["harvestermachinetemplates"],
+              verbs: ["get", "list", "watch"],
+            },
+          ],
+        },
         resources: { requests: { cpu: "20m", memory: "64Mi" }, limits: { memory: "256Mi" } },
         securityContext: {
           runAsNonRoot: true,
