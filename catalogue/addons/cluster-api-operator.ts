@@ -35,12 +35,29 @@ const infrastructure: Record<"proxmox" | "harvester" | "tinkerbell", Provider[]>
   tinkerbell: [["InfrastructureProvider", "tinkerbell", "v0.7.0", "tinkerbell/cluster-api-provider-tinkerbell"]],
 };
 
+const harvesterCertificate = "caphv-webhook-service-cert";
+
+/** Fields to replace in the manifests, by provider and kind. */
+const replacements: Record<string, Record<string, Record<string, unknown>>> = {
+  harvester: {
+    Deployment: {
+      // The controller only calls APIs, and the namespace refuses privileged pods.
+      "/spec/template/spec/containers/0/securityContext/privileged": false,
+      "/spec/template/spec/volumes/0/secret/secretName": harvesterCertificate,
+    },
+    // The Secret of the Proxmox provider has the original name, too.
+    Certificate: { "/spec/secretName": harvesterCertificate },
+    // The original selector matches the pods of all providers.
+    Service: { "/spec/selector": { "cluster.x-k8s.io/provider": "infrastructure-harvester" } },
+  },
+};
+
 export default defineAddon({
   description:
     "Cluster API with the providers for Talos, Proxmox, Harvester and Tinkerbell, to create downstream clusters",
   tested: "objects",
   sources: [
-    "https://github.com/kubernetes-sigs/cluster-api-operator, v0.28.0: hack/charts/cluster-api-operator/, api/v1alpha2/provider_types.go, docs/book/src/02_installation/, docs/book/src/03_topics/",
+    "https://github.com/kubernetes-sigs/cluster-api-operator, v0.28.0: hack/charts/cluster-api-operator/, api/v1alpha2/provider_types.go, internal/patch/, docs/book/src/02_installation/, docs/book/src/03_topics/",
     "https://github.com/kubernetes-sigs/cluster-api, v1.12.10: cmd/clusterctl/client/repository/repository_github.go: addresses of releases; cmd/clusterctl/client/config/providers_client.go: names of manifests",
     "https://github.com/kubernetes-sigs/cluster-api, v1.12.10: docs/book/src/reference/versions.md (management clusters from Kubernetes 1.31 on; providers of the contract v1beta1 until 1.14)",
     "https://github.com/siderolabs/cluster-api-control-plane-provider-talos, v0.5.13, and https://github.com/siderolabs/cluster-api-bootstrap-provider-talos, v0.6.12: config/metadata/metadata.yaml: contract v1beta1",
@@ -71,8 +88,12 @@ export default defineAddon({
   selectedBy: [{ "cluster-api": "true" }],
 });
 
-/** The operator installs a provider into its object's namespace. Their names are unique, so they share one. */
+/** The operator installs a provider into its object's namespace. `npm run charts` checks that they can share one. */
 function providerObject([kind, name, version, repository]: Provider): KubernetesObject {
+  const patches = Object.entries(replacements[name] ?? {}).map(([target, fields]) => ({
+    target: { kind: target },
+    patch: JSON.stringify(Object.entries(fields).map(([path, value]) => ({ op: "replace", path, value }))),
+  }));
   return {
     apiVersion,
     kind,
@@ -85,6 +106,7 @@ function providerObject([kind, name, version, repository]: Provider): Kubernetes
     spec: {
       version,
       fetchConfig: { url: `https://github.com/${repository}/releases/${version}/${manifests[kind]}` },
+      ...(patches.length > 0 ? { patches } : {}),
     },
   };
 }

@@ -5,7 +5,7 @@ import { parseArgs } from "node:util";
 import type { Chart } from "../../catalogue/addon.ts";
 import { catalogue } from "../../catalogue/addons/index.ts";
 import { Unavailable } from "../../io/download.ts";
-import { fetchDefinitions, fetchOpenApi, readDefinitions, readOpenApi } from "./api/api-sources.ts";
+import { fetchDefinitions, fetchOpenApi, readDefinitions, readOpenApi, readRelease } from "./api/api-sources.ts";
 import { checkObjects, type ObjectSet } from "./api/check-objects.ts";
 import { definitionUrls } from "./api/definition-sources.ts";
 import type { OpenApi } from "./api/openapi.ts";
@@ -13,8 +13,9 @@ import type { Bag, ChartFiles } from "./chart-files.ts";
 import { checkChart, topLevelKeys } from "./check.ts";
 import { downstreamObjects, entryObjects } from "./own-objects.ts";
 import { casesOf, entriesOf, type PlannedChart, plannedCharts } from "./planned.ts";
+import { checkProviders, type ReadManifests } from "./providers.ts";
 import { checkPublished, type ImageUser } from "./published.ts";
-import { type Counts, chartText, objectsText, unavailableText } from "./report.ts";
+import { type Counts, chartText, objectsText, unavailableText, verdict } from "./report.ts";
 import {
   named,
   olderReleases,
@@ -32,7 +33,7 @@ Usage
 
 Downloads every chart at its pinned version and renders it for every cluster of the project with helm, which must be on the PATH.
 The check fails for values that a chart does not support, for unsupported Kubernetes versions, and for objects that the Kubernetes
-API would reject, including unknown fields.
+API would reject, including unknown fields. It also checks the manifests that the Cluster API operator downloads.
 
 Options
   --write           update the lists of the charts' top-level values in catalogue/charts/value-keys.json
@@ -92,7 +93,10 @@ async function main(): Promise<number> {
     const services = whole ? [{ entry: "downstream", objects: platformExample().downstream }] : [];
     await printPublished(charts, [...own, ...services], counts);
   } else {
-    await checkAll([...(await checkCharts(charts, read, counts)), ...own], charts, folder, counts);
+    const rendered = await checkCharts(charts, read, counts);
+    const manifests = async (url: string) => (folder ? readRelease(folder, url) : fetchDefinitions(cache, url));
+    const installed = await checkOperators(charts, [...rendered, ...own], manifests, counts);
+    await checkAll([...rendered, ...own, ...installed], charts, folder, counts);
   }
   console.log(`\n${counts.passed} passed, ${counts.failed} failed, ${counts.unavailable} unavailable`);
   return counts.failed > 0 ? 1 : counts.unavailable > 0 ? 2 : 0;
@@ -128,6 +132,26 @@ async function checkCharts(charts: PlannedChart[], read: ReadChart, counts: Coun
     console.log(chartText(planned, checked, counts));
   }
   return rendered;
+}
+
+/** Returns the objects that the operators of charts install. */
+async function checkOperators(
+  charts: PlannedChart[],
+  sets: ObjectSet[],
+  read: ReadManifests,
+  counts: Counts,
+): Promise<ObjectSet[]> {
+  const installed: ObjectSet[] = [];
+  for (const planned of charts) {
+    const title = `${planned.entry}: manifests of its providers`;
+    const checked = await resultOrReason(() => checkProviders(planned, sets, read));
+    if (typeof checked === "string") console.log(unavailableText(title, checked, counts));
+    else if (checked.installed.length > 0) {
+      console.log(verdict(title, checked.problems, counts));
+      installed.push(...checked.installed);
+    }
+  }
+  return installed;
 }
 
 async function checkAll(

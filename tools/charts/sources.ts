@@ -3,6 +3,7 @@
  * The folder of `npm run charts -- --from` can contain:
  * - charts at any depth: unpacked, as archives of `helm pull`, or in folders named `<chart>-<version>`;
  * - `kubernetes/<version>/swagger.json`, the API description of each Kubernetes version;
+ * - `<repository>-<version>/<file>`, the manifests of each provider of Cluster API;
  * - `definitions`, with manifests of the custom resource definitions that no chart renders.
  */
 import { existsSync, readdirSync, renameSync } from "node:fs";

@@ -4,7 +4,7 @@
  * docs/book (others wait for the core provider; condition Ready); github.com/kubernetes-sigs/cluster-api, v1.12.10:
  * cmd/clusterctl/client/repository/repository_github.go (valid URLs of releases).
  */
-import type { KubernetesObject } from "../../talos/interface.ts";
+import type { KubernetesObject, Yaml } from "../../talos/interface.ts";
 import { timestamp } from "../../world/clock.ts";
 import type { ClusterApi } from "../api.ts";
 import { condition } from "../fields.ts";
@@ -41,13 +41,27 @@ export function installProviders(api: ClusterApi): void {
   for (const object of objects) {
     const isCore = object.kind === "CoreProvider";
     const failure = fetchFailure(object);
-    const ready: boolean = failure === undefined && (isCore || coreRuns) && api.isOlderThan(object, installMs);
+    const ready: boolean =
+      failure === undefined && (isCore || coreRuns) && isAdmitted(api, object) && api.isOlderThan(object, installMs);
     const kinds = definitions[`${object.kind} ${object.metadata.name}`] ?? [];
     if (ready) api.define(Object.fromEntries(kinds.map((key) => [key, true])));
     // The installation of the others starts when the core provider runs.
     if (isCore) coreRuns = ready && api.isOlderThan(object, 2 * installMs);
     show(api, object, ready, failure);
   }
+}
+
+/**
+ * The pod of Harvester's provider is privileged, unless a patch changes that.
+ * Source: github.com/rancher-sandbox/cluster-api-provider-harvester, v0.10.1: config/manager/manager.yaml.
+ */
+function isAdmitted(api: ClusterApi, { metadata, spec }: KubernetesObject): boolean {
+  if (metadata.name !== "harvester") return true;
+  const labels = api.get("v1", "Namespace", String(metadata.namespace))?.metadata.labels;
+  return (
+    labels?.["pod-security.kubernetes.io/enforce"] === "privileged" ||
+    (spec.patches ?? []).some(({ patch }: Yaml) => patch.includes("/securityContext/privileged"))
+  );
 }
 
 /** Returns why a provider's manifests cannot be downloaded. A URL must end with the file name. */

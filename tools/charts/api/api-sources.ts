@@ -55,6 +55,20 @@ export function readDefinitions(folder: string): Bag[] {
     .flatMap((entry) => readManifests(readFileSync(join(entry.parentPath, entry.name), "utf8")).objects);
 }
 
+/**
+ * Reads the manifests of a release on GitHub from a folder: `cluster-api-v1.12.10/core-components.yaml`.
+ * @throws Unavailable if the file does not exist
+ */
+export function readRelease(folder: string, url: string): Bag[] {
+  const file = join(folder, releasePath(url));
+  if (!existsSync(file)) throw new Unavailable(`${file} does not exist`);
+  return readManifests(readFileSync(file, "utf8")).objects;
+}
+
+export function releasePath(url: string): string {
+  return url.replace(/^.*\/([^/]+)\/releases\/download\//, "$1-");
+}
+
 function fileOf(folder: string, version: string): string {
   return join(folder, "kubernetes", version, "swagger.json");
 }

@@ -1,7 +1,10 @@
 import assert from "node:assert/strict";
+import operator from "../../../../catalogue/addons/cluster-api-operator.ts";
 import { planDownstreamCluster } from "../../../../components/downstream-clusters/cluster-plan.ts";
 import { awaited } from "../../../../components/downstream-clusters/readiness.ts";
+import { definitionsOf } from "../../../../lab/kubernetes/charts.ts";
 import { conditionOf } from "../../../../lab/kubernetes/wait-for.ts";
+import { planned } from "../../../unit/catalogue/addons/planned.ts";
 import { exampleCluster } from "../../../unit/components/downstream-clusters/example.ts";
 import { ClusterApiRig } from "./cluster-api-rig.ts";
 
@@ -70,6 +73,14 @@ describe("Cluster API in the lab", () => {
       rig.write(bounds);
       await rig.pass(300);
       assert.deepEqual([replicas(), workers().length], [3, 3]);
+    });
+
+    it("does nothing with the role of its chart alone", async () => {
+      rig.write(bounds);
+      rig.api.state.workloads["Deployment.apps/media/media-autoscaler"].addedRules = [];
+      rig.inside("media").apply(load(6, { cpu: "3" }));
+      await rig.pass(1000);
+      assert.equal(workers().length, 1);
     });
 
     it("does nothing if it is not installed or watches another cluster", async () => {
@@ -258,6 +269,22 @@ describe("Cluster API in the lab", () => {
         conditions: { status: string; reason?: string }[];
       };
       assert.deepEqual([conditions[0]?.status, conditions[0]?.reason], state);
+    }
+  });
+
+  it("only starts Harvester's provider with the patches of the add-on", async () => {
+    rig.runOperator();
+    rig.api.define(definitionsOf(operator));
+    const settings = { infrastructure: ["harvester"] };
+    const { objects } = planned("sol", "cluster-api-operator", { settings }, { "cert-manager": true });
+    for (const [change, isReady] of [
+      [{ patches: [] }, false],
+      [{}, true],
+    ] as const) {
+      for (const object of objects) rig.apply({ ...object, spec: { ...(object.spec as object), ...change } });
+      await rig.pass(120);
+      const provider = rig.get("infrastructureproviders", "harvester", "cluster-api-system");
+      assert.equal(conditionOf("condition=Ready")(provider), isReady);
     }
   });
 
