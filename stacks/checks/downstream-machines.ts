@@ -10,6 +10,7 @@ import { type Problem, pathOf, problemIf } from "../../config/problems.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import type { Deployed } from "../../facts/facts.ts";
 import { waitingExtensions } from "../plan/downstream/extensions.ts";
+import { ignoresConfiguration } from "../plan/downstream/talos-platform.ts";
 
 interface Planned {
   config: ClusterConfig;
@@ -25,7 +26,33 @@ export function downstreamMachineProblems(deployed: Deployed, plan: Planned): Pr
   const replaced = misnamedReplacementProblems(requests, downstream);
   // With Git, `up` creates no machines, and the state does not show which exist.
   if (downstream.delivery === "git") return replaced;
-  return [...replaced, ...misnamedProblems(before, downstream), ...extensionProblems(before, plan)];
+  return [
+    ...replaced,
+    ...misnamedProblems(before, downstream),
+    ...extensionProblems(before, plan),
+    ...platformProblems(before, plan),
+  ];
+}
+
+/** A cluster whose templates or TenantCluster already have such an image only gets a warning. */
+function platformProblems(before: readonly object[], { config, shared }: Planned): Problem[] {
+  return Object.entries(config.downstream?.clusters ?? {}).flatMap(
+    ([name, { release = config.release, infrastructure }]) => {
+      const isDeployed = before
+        .filter((each) => valueAt(each, ["metadata", "namespace"]) === name)
+        .some(
+          (each) =>
+            valueAt(each, ["spec", "release"]) === release ||
+            String(valueAt(each, ["spec", "template", "spec", "templateSelector", "matchTags"])).includes("-metal"),
+        );
+      return problemIf(ignoresConfiguration(infrastructure, shared.releases[release]) && !isDeployed, {
+        path: pathOf(["downstream", "clusters", name, "release"]),
+        value: release,
+        message: "has the platform metal, which does not read the address and the configuration from Cluster API",
+        allowed: "a release with the platform nocloud",
+      });
+    },
+  );
 }
 
 /** Clusters that exist only get a warning, because the state does not list their extensions. */

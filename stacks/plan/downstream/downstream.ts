@@ -54,6 +54,7 @@ import { annotationsOf, type Platform, type PlatformPart, type PlatformTarget, p
 import { type RouteSite, routeProblems } from "./route.ts";
 import { serviceProblems, tenantProblems } from "./service-problems.ts";
 import { planServices } from "./services.ts";
+import { talosPlatformWarnings } from "./talos-platform.ts";
 
 export interface Downstream extends DownstreamObjects, Pick<Platform, "addons" | "files"> {
   /** VM templates on Proxmox, one for each release in use. Tenants and commits can use all releases. */
@@ -180,6 +181,7 @@ export function planDownstream(management: Management): { downstream?: Downstrea
         ...configurations.flatMap((checked) => checked.warnings),
         ...accessWarnings(downstream, shared),
         ...planned.flatMap(extensionWarnings),
+        ...planned.flatMap(talosPlatformWarnings),
         ...targets.flatMap(({ name }) => metricsWarnings(name, site)),
         ...targets.flatMap(({ name, release }) =>
           addonWarnings(platform.addons[name] ?? [], release.kubernetes).map((text) => `cluster ${name}: ${text}`),

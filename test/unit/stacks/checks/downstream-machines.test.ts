@@ -61,6 +61,15 @@ describe("new machines of downstream clusters", () => {
     assert.throws(() => render({ controlPlanes: 3 }), /Rename control planes/);
   });
 
+  it("have the platform nocloud, unless the cluster already has another", () => {
+    const metal = (media = {}) => planned(media, renamed, { platform: "metal" });
+    assert.equal(refused(planned({}, renamed), metal()), "media.release");
+    for (const plan of [metal(), metal({ writeAs: "tenant-cluster" })]) {
+      assert.equal(refused(plan, plan), "");
+      assert.match(String(plan.downstream?.warnings), /cluster media: new machines get no address/);
+    }
+  });
+
   it("have no extension that cannot start, in a new cluster", () => {
     const clusters = { media: { id: 1 }, dev: { id: 2 } };
     const next = planned({}, { ...renamed, clusters }, { extensions: [{ name: "siderolabs/bird2" }] });
