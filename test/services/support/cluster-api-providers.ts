@@ -3,8 +3,9 @@ import assert from "node:assert/strict";
 import { copyFileSync, mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { KubernetesObject } from "../../../facts/facts.ts";
+import { placed } from "../../../tools/charts/providers.ts";
 import type { Open } from "../../proxmox/support/client.ts";
-import { named, replaced, sol } from "../example.ts";
+import { named, sol } from "../example.ts";
 import { eventually, freePort, type Servers } from "../servers.ts";
 import { accountKubeconfig, install, manifests } from "./controllers.ts";
 
@@ -20,7 +21,8 @@ const programs: Record<string, [name: string, health: string]> = {
   InfrastructureProvider: [fixed.program, "--health-probe-bind-address"],
 };
 
-export async function startProviders(servers: Servers): Promise<void> {
+/** @param only programs to run; the other providers only get their definitions. @default all */
+export async function startProviders(servers: Servers, only?: readonly string[]): Promise<void> {
   const { objects, namespace } = named(sol.addons, "cluster-api-operator");
   const folder = join(servers.folder, fixed.folder);
   mkdirSync(folder, { recursive: true });
@@ -32,6 +34,15 @@ export async function startProviders(servers: Servers): Promise<void> {
     const [program, health] = programs[kind] ?? assert.fail(kind);
     const port = program === fixed.program ? fixed.port : await freePort();
     const all = await components((spec as Open).fetchConfig.url, namespace.name);
+    if (only && !only.includes(program)) {
+      const definitions = all.filter((object) => object.kind === "CustomResourceDefinition");
+      install(
+        servers,
+        definitions.map((each) => ({ ...each, spec: { ...(each.spec as Open), conversion: undefined } })),
+        namespace.name,
+      );
+      continue;
+    }
     const served = all.map((object) => withWebhooksAt(object, port, caBundle));
     install(servers, served, namespace.name);
     servers.apply(...served.filter((object) => object.kind.endsWith("WebhookConfiguration")));
@@ -59,15 +70,12 @@ export async function startProviders(servers: Servers): Promise<void> {
   }
 }
 
-/** Returns the objects of a release as the operator does: in its namespace, and with the defaults of variables. */
 async function components(url: string, namespace: string): Promise<KubernetesObject[]> {
   const objects = await manifests(url.split("/").at(-1) ?? "", url.replace("/releases/", "/releases/download/"));
-  const own = objects.find(({ kind }) => kind === "Namespace")?.metadata.name ?? assert.fail(url);
-  const text = JSON.stringify(objects).replace(/\$\{\w+:?=(?:\\"\\")?([^}]*)\}/g, "$1");
-  return replaced(JSON.parse(text), { [`"${own}"`]: `"${namespace}"` });
+  return placed(objects, namespace);
 }
 
-function withWebhooksAt(object: KubernetesObject, port: number, caBundle: string): KubernetesObject {
+export function withWebhooksAt(object: KubernetesObject, port: number, caBundle: string): KubernetesObject {
   return JSON.parse(JSON.stringify(object), (key, value) =>
     key === "clientConfig" && value.service
       ? { url: `https://127.0.0.1:${port}${value.service.path}`, caBundle }
