@@ -5,7 +5,7 @@ import type { Guest } from "../../stacks/checks/vm-id-conflicts.ts";
 import { error, type Get, type Planned, plannedVms } from "./findings.ts";
 import { type Need, Permissions } from "./needs.ts";
 import { vmPrivileges } from "./roles.ts";
-import { placeOf } from "./tokens.ts";
+import { placeOf, volumeStorages } from "./tokens.ts";
 
 /**
  * @param account `user@realm`, or `user@realm!token`
@@ -34,7 +34,13 @@ export async function checkPrivileges(planned: Planned, get: Get, account: strin
 
 /** Returns the privileges that Orrery's own token needs. */
 export function ownNeeds(planned: Planned, version: number[]): Need[] {
-  return [...vmNeeds(planned, version), ...downstreamNeeds(planned), ...hostNeeds(planned), ...networkNeeds(planned)];
+  return [
+    ...vmNeeds(planned, version),
+    ...podVolumeNeeds(planned),
+    ...downstreamNeeds(planned),
+    ...hostNeeds(planned),
+    ...networkNeeds(planned),
+  ];
 }
 
 function vmNeeds(planned: Planned, [major = 0, minor = 0]: number[]): Need[] {
@@ -83,6 +89,23 @@ function vmNeeds(planned: Planned, [major = 0, minor = 0]: number[]): Need[] {
     .filter(({ grant }) => !ofNodes.some((need) => need.grant.join() === grant.join()))
     .map((need) => ({ ...need, isLater: true }));
   return [...ofNodes, ...ofTemplates];
+}
+
+/**
+ * When the provider reads a VM, it asks for the format of each disk without a file extension. That includes the volumes of
+ * proxmox-csi, which belong to the VM ID 9999.
+ * Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: proxmoxtf/resource/vm/disk/disk.go (`Read`);
+ * github.com/proxmox/pve-storage, 9.1.7: src/PVE/Storage.pm (`check_volume_access`).
+ */
+function podVolumeNeeds({ plans }: Planned): Need[] {
+  const purpose = "read VMs with volumes of proxmox-csi";
+  return Object.values(plans)
+    .flatMap(volumeStorages)
+    .flatMap((storage) => [
+      on("/vms/9999", ["VM.Config.Disk"], purpose, "OrreryVolumes"),
+      on(`/storage/${storage}`, ["Datastore.Audit"], purpose, "OrreryDisks"),
+    ])
+    .map((need) => ({ ...need, isLater: true }));
 }
 
 function downstreamNeeds({ plans }: Planned): Need[] {

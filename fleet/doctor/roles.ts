@@ -27,6 +27,7 @@ export const documentedRoles: Record<string, string[]> = {
   OrreryVMs: ["Pool.Audit", ...vmPrivileges, "VM.Migrate"].sort(),
   OrreryGuests: ["VM.Audit", "VM.Config.Options"],
   OrreryDisks: ["Datastore.AllocateSpace", "Datastore.Audit"],
+  OrreryVolumes: ["VM.Audit", "VM.Config.Disk"],
   OrreryImages: ["Datastore.Allocate", "Datastore.AllocateTemplate", "Datastore.Audit"],
   OrreryNetworks: ["SDN.Audit", "SDN.Use"],
   OrreryHosts: ["Sys.AccessNetwork", "Sys.Audit"],

@@ -16,10 +16,7 @@ export type Login = (token: string) => Get;
 /** Returns the tokens that the pods of a cluster use, each with the key of its secret. */
 export function tokensOf(plan: ClusterPlan): { key: string; account: string; needs: Need[] }[] {
   const needs: Record<string, Need[]> = {
-    proxmoxCsiToken: volumeNeeds(
-      plan,
-      offersOf(plan.config)["proxmox-csi"]?.storageClasses.map(({ storage }) => storage),
-    ),
+    proxmoxCsiToken: volumeNeeds(plan, volumeStorages(plan)),
     downstreamProxmoxCsiToken: volumeNeeds(plan, [placeOf(plan).storage]),
     downstreamProxmoxToken: clusterApiNeeds(plan),
   };
@@ -82,7 +79,12 @@ export function placeOf({ config, shared }: ClusterPlan) {
   };
 }
 
-function volumeNeeds(plan: ClusterPlan, storages: string[] = []): Need[] {
+/** Returns the storages of the cluster's own add-on proxmox-csi. */
+export function volumeStorages({ config }: ClusterPlan): string[] {
+  return offersOf(config)["proxmox-csi"]?.storageClasses.map(({ storage }) => storage) ?? [];
+}
+
+function volumeNeeds(plan: ClusterPlan, storages: string[]): Need[] {
   const pools = [plan.shared.proxmox.pool, placeOf(plan).pool].flatMap((pool) => (pool ? `/pool/${pool}` : []));
   return storages.map((storage) => ({
     privileges: volumePrivileges,

@@ -64,6 +64,20 @@ describe("tokens", () => {
     assert.match(commands, /pool add a\npveum pool add a\/b\n/);
   });
 
+  it("lets Orrery read the volumes of proxmox-csi, but not the disks of other guests", () => {
+    const { commands } = runTokenScript(
+      scriptOf(({ clusters: { sol } }) => {
+        const storageClasses = [{ name: "slow", storage: "tank", default: true }];
+        Object.assign(sol.addons, {
+          "proxmox-csi": { settings: { url: "https://pve01.example.net", storageClasses } },
+        });
+      }),
+    );
+    assert.ok(granted(commands, "orrery@pve", "/vms/9999")["VM.Config.Disk"]);
+    assert.ok(granted(commands, "orrery@pve", "/storage/tank")["Datastore.Audit"]);
+    assert.ok(!granted(commands, "orrery@pve", "/vms/100")["VM.Config.Disk"]);
+  });
+
   it("keeps the roles of two tokens of one user", () => {
     const { commands } = runTokenScript(scriptOf(undefined, "kubernetes-csi@pve!pulumi"));
     assert.ok(granted(commands, "kubernetes-csi@pve", "/vms/100")["VM.Config.Disk"]);
