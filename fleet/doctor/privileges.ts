@@ -43,40 +43,57 @@ export function ownNeeds(planned: Planned, version: number[]): Need[] {
   ];
 }
 
-function vmNeeds(planned: Planned, [major = 0, minor = 0]: number[]): Need[] {
-  const { pool } = planned.files.shared.proxmox;
+function isFrom92([major = 0, minor = 0]: number[]): boolean {
+  return major > 9 || (major === 9 && minor >= 2);
+}
+
+/** Returns the path of Orrery's pool, if it has one, and the grant for its VMs. */
+function ownPlace({ files }: Planned): { inPool: string[]; own: Need["grant"] } {
+  const { pool } = files.shared.proxmox;
   const inPool = pool === undefined ? [] : [`/pool/${pool}`];
-  const own: Need["grant"] = [inPool[0] ?? "/vms", "OrreryVMs"];
+  return { inPool, own: [inPool[0] ?? "/vms", "OrreryVMs"] };
+}
+
+/** Returns the privileges to create a VM. @param path of the VM */
+export function creationNeeds(planned: Planned, version: number[], path: string, storages: string[]): Need[] {
+  const { pool } = planned.files.shared.proxmox;
+  const { inPool, own } = ownPlace(planned);
   const guests: Need["grant"] = ["/vms", "OrreryGuests"];
-  const isFrom92 = major > 9 || (major === 9 && minor >= 2);
-  const toCreate = (path: string, storages: string[]): Need[] => {
-    const paths = [...inPool, path];
-    return [
-      { privileges: vmPrivileges, paths, purpose: "create VMs", grant: own },
-      { privileges: pool ? ["Pool.Audit"] : [], paths: inPool, purpose: "read the resource pool", grant: own },
-      {
-        privileges: pool && isFrom92 ? ["VM.Config.Options"] : [],
-        paths: [path],
-        purpose: "set the tags of new VMs",
-        grant: guests,
-      },
-      { privileges: ["VM.Audit"], paths: ["/vms"], purpose: "find used VM IDs", grant: guests, isLater: true },
-      ...storages.map((storage) =>
-        on(`/storage/${storage}`, ["Datastore.AllocateSpace", "Datastore.Audit"], "create disks", "OrreryDisks"),
-      ),
-    ];
-  };
+  const paths = [...inPool, path];
+  return [
+    { privileges: vmPrivileges, paths, purpose: "create VMs", grant: own },
+    { privileges: pool ? ["Pool.Audit"] : [], paths: inPool, purpose: "read the resource pool", grant: own },
+    {
+      privileges: pool && isFrom92(version) ? ["VM.Config.Options"] : [],
+      paths: [path],
+      purpose: "set the tags of new VMs",
+      grant: guests,
+    },
+    { privileges: ["VM.Audit"], paths: ["/vms"], purpose: "find used VM IDs", grant: guests, isLater: true },
+    ...storages.map((storage) =>
+      on(`/storage/${storage}`, ["Datastore.AllocateSpace", "Datastore.Audit"], "create disks", "OrreryDisks"),
+    ),
+  ];
+}
+
+function vmNeeds(planned: Planned, version: number[]): Need[] {
+  const { inPool, own } = ownPlace(planned);
   const ofNodes = plannedVms(planned).flatMap(({ vmId, disks, node, cpuType }): Need[] => {
     const paths = [...inPool, `/vms/${vmId}`];
     const storages = disks.map(({ storage }) => storage);
     const [, model] = /^custom-([\w.-]+)/.exec(cpuType) ?? [];
     return [
-      ...toCreate(`/vms/${vmId}`, storages),
+      ...creationNeeds(planned, version, `/vms/${vmId}`, storages),
       { privileges: ["VM.Migrate"], paths, purpose: "move nodes", grant: own, isLater: true },
       { privileges: ["Sys.Audit"], paths: ["/"], purpose: "move nodes", grant: ["/", "PVEAuditor"], isLater: true },
       on("/", node.settings.ha ? ["Sys.Audit", "Sys.Console"] : [], "configure high availability", "OrreryHA"),
       {
-        ...on("/mapping/cpu", isFrom92 && model ? ["Mapping.Use"] : [], "use custom CPU types", "PVEMappingUser"),
+        ...on(
+          "/mapping/cpu",
+          isFrom92(version) && model ? ["Mapping.Use"] : [],
+          "use custom CPU types",
+          "PVEMappingUser",
+        ),
         paths: [`/mapping/cpu/${model}`],
         isLater: true,
       },
@@ -85,7 +102,7 @@ function vmNeeds(planned: Planned, [major = 0, minor = 0]: number[]): Need[] {
   // Only warnings, because deployed clusters already have their templates.
   const ofTemplates = Object.values(planned.plans)
     .flatMap(({ downstream }) => downstream?.templates ?? [])
-    .flatMap(({ storage }) => toCreate("/vms", [storage]))
+    .flatMap(({ storage }) => creationNeeds(planned, version, "/vms", [storage]))
     .filter(({ grant }) => !ofNodes.some((need) => need.grant.join() === grant.join()))
     .map((need) => ({ ...need, isLater: true }));
   return [...ofNodes, ...ofTemplates];

@@ -4,10 +4,10 @@
  * with "already exists"), src/PVE/AccessControl.pm (`roles`: an entry replaces the roles that its user inherits).
  */
 import { shellWord } from "../../facts/shell-word.ts";
-import type { Planned } from "../doctor/findings.ts";
+import { type Planned, plannedVms } from "../doctor/findings.ts";
 import { poolsOf } from "../doctor/hosts.ts";
 import type { Need } from "../doctor/needs.ts";
-import { ownNeeds } from "../doctor/privileges.ts";
+import { creationNeeds, ownNeeds } from "../doctor/privileges.ts";
 import { documentedRoles, isPropagated } from "../doctor/roles.ts";
 import { tokensOf } from "../doctor/tokens.ts";
 
@@ -43,7 +43,13 @@ const newest = [Number.POSITIVE_INFINITY];
 
 /** @param account Orrery's own token: `user@realm!name` */
 export function tokenScript(planned: Planned, account: string): string {
-  const tokens = [{ account, needs: ownNeeds(planned, newest) }, ...Object.values(planned.plans).flatMap(tokensOf)];
+  const { diskStorage } = planned.files.shared.proxmox;
+  // An import reads VMs before a stack file has them.
+  const toImport = plannedVms(planned).length > 0 ? [] : creationNeeds(planned, newest, "/vms", [diskStorage]);
+  const tokens = [
+    { account, needs: [...ownNeeds(planned, newest), ...toImport] },
+    ...Object.values(planned.plans).flatMap(tokensOf),
+  ];
   const users = Map.groupBy(tokens, (token) => token.account.replace(/!.*/, ""));
   const needsOf = (some: typeof tokens) =>
     some.flatMap(({ needs }) => needs).filter(({ privileges }) => privileges.length > 0);

@@ -78,6 +78,14 @@ describe("tokens", () => {
     assert.ok(!granted(commands, "orrery@pve", "/vms/100")["VM.Config.Disk"]);
   });
 
+  it("lets an import read VMs before the site has a cluster", () => {
+    const files = { ...readStackFiles(join(root, "examples/platform")), clusters: {} };
+    const { commands } = runTokenScript(tokenScript({ files, plans: {} }, "orrery@pve!pulumi"));
+    assert.ok(granted(commands, "orrery@pve", "/vms/800")["VM.Audit"]);
+    assert.ok(granted(commands, "orrery@pve", "/pool/orrery")["VM.Config.Disk"]);
+    assert.ok(granted(commands, "orrery@pve", "/storage/rbd-vm")["Datastore.Audit"]);
+  });
+
   it("keeps the roles of two tokens of one user", () => {
     const { commands } = runTokenScript(scriptOf(undefined, "kubernetes-csi@pve!pulumi"));
     assert.ok(granted(commands, "kubernetes-csi@pve", "/vms/100")["VM.Config.Disk"]);
