@@ -145,9 +145,7 @@ export class TalosCluster extends pulumi.ComponentResource {
       talosconfig: this.talosconfig,
       release: due.apply(() => ({ ...release, ...hooks.revertedUpgrade })),
       ...(touched ? { canaries: due.apply(() => (hooks.revertedUpgrade ? unfinished(touched) : canaries)) } : {}),
-      nodes: nodeRecords(args.facts, args.deployed, (node) =>
-        pulumi.runtime.isDryRun() ? args.deployed?.nodes.get(node.name)?.publicValues : publicRecords.planned(node),
-      ),
+      nodes: nodeRecords(args.facts, args.deployed, (node) => publicRecords.forState(node)),
       ...(args.facts.tokenIssuer ? { tokenIssuer: args.facts.tokenIssuer } : {}),
       ...(args.cilium ? { isCiliumFirst: true } : {}),
     });

@@ -14,6 +14,9 @@ export const refusalPrefix = "up refuses: ";
 export const uncheckedNodes =
   "the nodes did not report in time; `up` checks whether all of them are in the cluster, and can reboot those that are not";
 
+/** Debug message of a preview. The fleet program deploys then, even without changes: a value can have become a secret. */
+export const outdatedRecords = "the state has other public values than the stack file";
+
 export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }

@@ -1,5 +1,7 @@
 /** Finds the values of each node that a preview can print. It gets no secret, so it cannot declare one as public. */
+import * as pulumi from "@pulumi/pulumi";
 import type { NodePlan } from "../../facts/facts.ts";
+import { outdatedRecords } from "../../facts/message.ts";
 import { generationOf } from "../../machines/config/checks/index.ts";
 import { finalPatches, placedClusterPatches } from "../../machines/config/patches.ts";
 import type { Plain } from "../../machines/config/stack-patches.ts";
@@ -17,8 +19,14 @@ export class PublicRecords {
     this.placedPatches = placedClusterPatches(context);
   }
 
-  /** Returns the record for the state. */
-  planned(node: NodePlan): string {
+  /** Returns the record for the state, and reports one that differs from the stored one. */
+  forState(node: NodePlan): string {
+    const record = this.planned(node);
+    if (record !== this.context.deployed?.nodes.get(node.name)?.publicValues) void pulumi.log.debug(outdatedRecords);
+    return record;
+  }
+
+  private planned(node: NodePlan): string {
     const generation = generationOf(this.context.facts, node);
     const endpoint = { cluster: { controlPlane: { endpoint: generation.endpoint } } };
     return publicRecord(inForm(generation, [endpoint, ...this.patchesOf(node)]));

@@ -1,4 +1,11 @@
-import { effectPrefix, refusalPrefix, uncheckedNodes, upgradePrefix, valuesPrefix } from "../../facts/message.ts";
+import {
+  effectPrefix,
+  outdatedRecords,
+  refusalPrefix,
+  uncheckedNodes,
+  upgradePrefix,
+  valuesPrefix,
+} from "../../facts/message.ts";
 import { isOfFamily, types } from "../../facts/resource-types.ts";
 import { fullTypeOf, nameOf, typeOf } from "../../facts/urn.ts";
 import type { EngineEvent } from "../engine/engine.ts";
@@ -63,6 +70,8 @@ export class Tracker {
   upgrade?: string;
   /** True if a preview does not know whether all nodes are in their cluster. */
   hasUncheckedNodes = false;
+  /** True if an update would record other values as public. */
+  hasOutdatedRecords = false;
   readonly failed = new Set<string>();
   /** Inputs of failed creations, without secrets. */
   readonly failedCreates: DeploymentResource[] = [];
@@ -175,6 +184,7 @@ export class Tracker {
     // Without color tags such as `<{%fg 1%}>`.
     const text = event.message.replace(/<\{%.*?%\}>/g, "").trim();
     if (text.startsWith(refusalPrefix)) this.refusals.push(text.slice(refusalPrefix.length));
+    if (text === outdatedRecords) this.hasOutdatedRecords = true;
     if (text === uncheckedNodes) this.hasUncheckedNodes = true;
     if (event.severity === "info" && event.urn) {
       if (text.startsWith(upgradePrefix)) this.upgrade = text;

@@ -149,7 +149,7 @@ async function hasChanges(run: StackRun, stack: EngineStack): Promise<boolean> {
     await previewStack(run, stack, false, false);
   }
   report(run);
-  return !run.tracker.unchanged || run.tracker.hasUncheckedNodes;
+  return !run.tracker.unchanged || run.tracker.hasUncheckedNodes || run.tracker.hasOutdatedRecords;
 }
 
 function report({ outcome, tracker }: StackRun): void {

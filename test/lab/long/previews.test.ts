@@ -76,6 +76,20 @@ describe("previews of changes to running nodes", function () {
     assert.match(renderOutcome(await site.run("preview x --only"), site.folder), secret);
   });
 
+  it("hide a value that has become a secret in an up without changes", async () => {
+    const domain = (name: string) => ({
+      machine: { patches: [{ machine: { sysctls: { "kernel.domainname": name } } }] },
+    });
+    set({ workers: {}, ...domain("sesame") });
+    await site.succeed("up x");
+    await withPulumi(site, "x", (stack) => stack.setConfig("orrery:word", { value: "sesame", secret: true }));
+    set(domain(referenceTo("word")));
+    assert.equal((await site.succeed("up x --only", undefined, true)).x?.result, "unchanged");
+    set(domain("open"));
+    const { x } = await site.succeed("preview x --only");
+    assert.deepEqual(x?.changes[0]?.values, ['machine.sysctls["kernel.domainname"]: [hidden] -> "open"']);
+  });
+
   for (const count of [0, 2]) {
     it(`show the reboot of a renamed bare-metal control plane next to ${count} others`, async () => {
       const named = (name: string) => ({
