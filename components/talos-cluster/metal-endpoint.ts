@@ -18,7 +18,7 @@ export function metalEndpoint(
   const endpoint = state.then(({ nodes, isBootstrapped }) => {
     const before = nodes.get(name);
     if (!isBootstrapped || before?.address === undefined) return first;
-    if (before.configuredAt !== first || !configuration) return address;
+    if (before.configuredAt !== first || before.address !== address || !configuration) return address;
     return configuration.apply((text) => (sha256(text) === before.configurationHash ? first : address));
   });
   return pulumi.unsecret(pulumi.output(endpoint));

@@ -21,6 +21,8 @@ export interface MachineHardware {
   networkInterface?: string;
   /** Addresses in maintenance mode, without prefix lengths: from cloud-init or DHCP. */
   addresses: string[];
+  /** Address that DHCP gives it at its next reboot. @default it keeps its lease */
+  reservation?: string;
   /** Image that it boots if its disk is empty. If undefined, it does not boot. */
   bootImage?: { talosVersion: string; schematic: string; platform: "nocloud" | "metal" };
 }

@@ -142,6 +142,7 @@ export function openMachines(world: World, part: TalosPart, etcd: Etcd) {
     if (machine.phase === "off") return;
     const cluster = machine.active ? { cluster: machine.active.clusterName } : {};
     world.record("node.reboot", nameOf(machine), { ...cluster, reason });
+    if (machine.hardware.reservation) machine.hardware.addresses = [machine.hardware.reservation];
     enter(machine, "rebooting", durationsMs.reboot);
   }
 

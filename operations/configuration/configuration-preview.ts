@@ -91,6 +91,8 @@ export class ConfigurationPreview extends Operation<ConfigurationPreviewOptions>
       // Previews often run without access to the nodes.
       const running = await talosctl.machineConfiguration(node, { timeoutSeconds: 10 });
       const paths = changedPathsOf(running, next);
+      // With DHCP, the address is not in the configuration.
+      if (paths.length === 0 && node.nextAddress) paths.push("its address");
       if (paths.length === 0) return "only its format";
       const { values, cluster } = this.options;
       values?.report(node.name, changedValues(running, next, values.publicOf(node.name)));
@@ -99,7 +101,7 @@ export class ConfigurationPreview extends Operation<ConfigurationPreviewOptions>
       if (!sameVersions(versionsIn(running), versionsIn(next))) {
         await this.options.describeUpgrade();
         // The node's current Talos version may not support the new configuration.
-        const reboot = rebootsOn(cluster.talos, running, next);
+        const reboot = node.nextAddress !== undefined || rebootsOn(cluster.talos, running, next);
         if (reboot) await this.options.describeDrains?.([node.name]);
         return `${listed(paths)}, ${reboot ? "with a reboot " : ""}after the upgrade`;
       }

@@ -7,6 +7,7 @@ import type { Talosctl } from "../clients/talosctl.ts";
 import { controlPlanesOf, type GateNode } from "../health/health.ts";
 import { advertisementProblem } from "./advertisement-problem.ts";
 import { documentsOf, mainDocumentOf } from "./configuration-diff.ts";
+import { endpointNameProblem } from "./endpoint-name.ts";
 import { hostNameProblem } from "./host-name.ts";
 
 /** Returns why a running node cannot get a configuration; undefined if it can. */
@@ -25,6 +26,7 @@ export async function configurationProblem(
     partitionProblem(running, next) ??
     stackedVlanProblem(documentsOf(running), documentsOf(next)) ??
     (node.role === "worker" || isNew || allowsPluginChange ? undefined : networkPluginProblem(running, next)) ??
+    (await endpointNameProblem(node, running, next)) ??
     (await linkProblem(node, running, next, talosctl)) ??
     (await advertisementProblem(node, running, next, talosctl));
   const ranges = rangeProblem(running, next);

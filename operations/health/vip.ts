@@ -3,10 +3,15 @@
  * the holder's API server takes the endpoint down. On any other control plane, it is noticed before that.
  * Source: github.com/siderolabs/talos, v1.13.9: internal/app/machined/pkg/controllers/network/operator/vip.go.
  */
+import { isIP } from "node:net";
+import { hostOfEndpoint } from "../../facts/endpoint.ts";
+import { canonicalAddress } from "../../facts/ranges.ts";
+import { listAt, settingAt } from "../../machines/config/stack-patches.ts";
 import type { NodeAddress, Talosctl } from "../clients/talosctl.ts";
+import { documentsOf, mainDocumentOf } from "../configuration/configuration-diff.ts";
 
 /**
- * Returns the name of the control plane that has the address of the endpoint; undefined if none is known to have it.
+ * Returns the name of the control plane that has the address of the endpoint, or the VIP behind it; undefined if none is known to have it.
  * @param endpoint such as `https://[fd00:102::10]:6443`
  */
 export async function vipHolder(
@@ -15,9 +20,28 @@ export async function vipHolder(
   talosctl: Talosctl,
 ): Promise<string | undefined> {
   if (controlPlanes.length < 2 || !URL.canParse(endpoint)) return undefined;
-  const vip = new URL(endpoint).hostname.replace(/^\[|\]$/g, "");
   const addresses = await Promise.all(controlPlanes.map((node) => talosctl.addresses(node).catch((): string[] => [])));
-  return controlPlanes.find((_, index) => addresses[index]?.includes(vip))?.name;
+  const holderOf = (vips: string[]) =>
+    controlPlanes.find((_, index) => vips.some((vip) => addresses[index]?.includes(vip)))?.name;
+  const holder = holderOf([hostOfEndpoint(endpoint)]);
+  const answering = controlPlanes.findLast((_, index) => addresses[index]?.length);
+  if (holder || !answering) return holder;
+  return holderOf(await talosctl.machineConfiguration(answering, { timeoutSeconds: 10 }).then(vipsIn, () => []));
+}
+
+/** Returns the VIPs in a machine configuration. */
+export function vipsIn(configuration: string): string[] {
+  const vips = documentsOf(configuration).flatMap((document) => {
+    if (document.kind === "Layer2VIPConfig") return document.name;
+    const links = listAt(document, "machine.network.interfaces").flatMap((link) => [link, ...listAt(link, "vlans")]);
+    return links.map((link) => settingAt(link, "vip.ip"));
+  });
+  return vips.map(String).flatMap((vip) => (isIP(vip) ? canonicalAddress(vip) : []));
+}
+
+export function endpointHostIn(configuration: string): string | undefined {
+  const endpoint = String(settingAt(mainDocumentOf(configuration), "cluster.controlPlane.endpoint"));
+  return URL.canParse(endpoint) ? hostOfEndpoint(endpoint) : undefined;
 }
 
 export function holderLast<N extends { name: string }>(controlPlanes: N[], holder: string | undefined): N[] {

@@ -18,6 +18,7 @@ import { configurationProblem } from "../configuration/configuration-problem.ts"
 import { stageOf } from "../health/absence.ts";
 import type { Gate } from "../health/gate.ts";
 import type { GateNode } from "../health/health.ts";
+import { sameVersions, versionsIn } from "../upgrade/node-versions.ts";
 import { secondMachineProblem } from "./find-machine.ts";
 
 /**
@@ -75,8 +76,12 @@ export class AddressMoves extends Operation<MoveOptions> {
       // The machine at the new address can be empty, as all of them are in another subnet.
       await this.options.rejoin("configurations");
       const gate = await this.options.gate();
-      if (isBehind) await gate.restart(name, `was moved from ${before} to ${address}`, restart);
-      else if (!(await stageOf(node, tools.talosctl, healthTimeoutSeconds))) {
+      if (isBehind) {
+        // Once the node has its configuration, nothing would show that it still needs other extensions.
+        const running = await tools.talosctl.machineConfiguration(node);
+        if (!sameVersions(versionsIn(running), versionsIn(configuration))) await gate.beforeJoin();
+        await gate.restart(name, `was moved from ${before} to ${address}`, restart);
+      } else if (!(await stageOf(node, tools.talosctl, healthTimeoutSeconds))) {
         throw new Error(
           `${name} answers neither at ${before} nor at ${address}; check its console, then run \`up\` again`,
         );

@@ -7,7 +7,7 @@ import { messageOf } from "../../facts/message.ts";
 import { pause, requireWithin, tryUntil } from "../../machines/wait.ts";
 import type { OperationOptions } from "../clients/cluster-tools.ts";
 import type { NodeAddress, Talosctl } from "../clients/talosctl.ts";
-import { mainDocumentOf } from "../configuration/configuration-diff.ts";
+import { endpointHostIn, vipsIn } from "../health/vip.ts";
 
 /** Time for which a former member keeps its place in the election for the VIP. */
 const leaseSeconds = 60;
@@ -63,10 +63,11 @@ export class EtcdDepartures {
   }
 
   private async releaseVip(node: NodeAddress, talosctl: Talosctl): Promise<void> {
-    const vip = await vipOf(node, talosctl).catch(() => undefined);
+    const running = await talosctl.machineConfiguration(node, { timeoutSeconds: 10 }).catch(() => "");
     // Without a VIP, the endpoint can be the node's own address.
-    if (vip === undefined || vip === node.address) return;
-    const holdsVip = async () => (await talosctl.addresses(node)).includes(vip);
+    const vips = [endpointHostIn(running), ...vipsIn(running)].filter((vip) => vip && vip !== node.address);
+    if (vips.length === 0) return;
+    const holdsVip = async () => (await talosctl.addresses(node)).some((address) => vips.includes(address));
     if (!(await holdsVip())) return;
     // The previous node can be the next in the election.
     const left = leaseSeconds - (performance.now() - this.lastLeftMs) / 1000;
@@ -74,10 +75,4 @@ export class EtcdDepartures {
     await talosctl.call(node, ["service", "kubelet", "restart"]);
     await tryUntil(async () => ((await holdsVip()) ? [`${node.name} has the VIP`] : []), handOverSeconds);
   }
-}
-
-async function vipOf(node: NodeAddress, talosctl: Talosctl): Promise<string> {
-  const configuration = await talosctl.machineConfiguration(node, { timeoutSeconds: 10 });
-  const { cluster }: { cluster?: { controlPlane?: { endpoint?: string } } } = mainDocumentOf(configuration);
-  return new URL(cluster?.controlPlane?.endpoint ?? "").hostname.replace(/^\[|\]$/g, "");
 }

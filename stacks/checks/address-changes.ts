@@ -38,7 +38,7 @@ export function addressChangeProblems(deployed: Deployed, config: ClusterConfig,
   return [
     ...unfinishedProblems(deployed, nodes),
     ...moves.flatMap((move) => moveProblem(move, deployed, config, addresses) ?? []),
-    ...(isNewEndpoint ? vipProblems(deployed, config, facts) : []),
+    ...vipProblems(deployed, config, facts),
     ...problemIf(isUpgrade && (isNewEndpoint || moves.length > 0), {
       path: "release",
       value: config.release,
@@ -119,30 +119,37 @@ function moveProblem(move: Move, deployed: Deployed, config: ClusterConfig, plan
   if (hasNewEndpoint(deployed, plan)) {
     return because("together with the endpoint", "first deploy the new endpoint, then change the address");
   }
-  if (linkPatchesOf(config, node)?.includes(`"${from}/`)) {
+  const patches = linkPatchesOf(config, node);
+  if (patches?.includes(`"${from}/`)) {
     return because("while one of its patches has the old one", `replace ${from} with ${to} in that patch too`);
+  }
+  if (patches && !patches.includes(`"${to}/`) && !node.metal?.dhcp && !/"dhcp":true|"DHCPv[46]Config"/.test(patches)) {
+    return because("while its patches lack the new one", `set ${to} in the patch that configures its link`);
   }
   return undefined;
 }
 
 function vipProblems(deployed: Deployed, config: ClusterConfig, { addresses, nodes }: ClusterFacts): Problem[] {
   const { vip, hasNoVip } = addresses;
-  const old = hostOfEndpoint(deployed.endpoint ?? "");
   const isVirtual = !hasNoVip && !nodes.some((node) => node.addresses.includes(vip));
   const owner = isVirtual && ownerOf(deployed, vip);
+  const at = { path: "network.vip", value: vip };
+  // Behind a name, the VIP changes without the endpoint.
+  const taken = problemIf(owner, { ...at, message: `is still the address of ${owner}`, allowed: "a free address" });
+  if (!hasNewEndpoint(deployed, addresses)) return taken;
+  const old = hostOfEndpoint(deployed.endpoint ?? "");
   const heir = nodes.find((node) => node.addresses.includes(old) && !deployed.nodes.has(node.name));
   const unpatched = nodes.find(
     (node) => isVirtual && node.role === "controlplane" && linkPatchesOf(config, node)?.includes(`"${vip}"`) === false,
   );
   const first = nodes.find(({ role }) => role === "controlplane");
-  const at = { path: "network.vip", value: vip };
   return [
     ...problemIf(first && !deployed.nodes.has(first.name), {
       ...at,
       message: `${first?.name} would join through a new endpoint that no running control plane has`,
       hint: "with the previous control planes, set network.vip to a free address and deploy the cluster first",
     }),
-    ...problemIf(owner, { ...at, message: `is still the address of ${owner}`, allowed: "a free address" }),
+    ...taken,
     ...problemIf(heir, {
       ...at,
       message: `${heir?.name} would get the address ${old}, which is still the endpoint`,

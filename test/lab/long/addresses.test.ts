@@ -122,6 +122,35 @@ describe("addresses of bare-metal machines", () => {
   });
 });
 
+describe("the address of a machine with DHCP", () => {
+  const at = (address: string, more = {}) => ({ metal: [{ ...machine("one", 11, address), dhcp: true, ...more }] });
+  const { site, set, up, peers } = deployed({
+    network: networkOf("192.168.7"),
+    controlPlanes: { count: 0 },
+    ...at("192.168.7.11"),
+  });
+  const key = "metal/02:00:00:00:00:11";
+  const reserve = (reservation: string) =>
+    site.changeWorld(({ parts }) => Object.assign(parts.talos?.machines[key]?.hardware ?? {}, { reservation }));
+
+  it("changes with a reboot, although the configuration stays", async () => {
+    reserve("192.168.7.51");
+    set(at("192.168.7.51"));
+    assert.match(JSON.stringify(await site.succeed("preview luna --only")), /its address, with a reboot/);
+    await up();
+    assert.deepEqual(peers(), ["192.168.7.51"]);
+  });
+
+  it("changes together with its extensions", async () => {
+    const image = () => site.world().parts.talos?.machines[key]?.installed?.image;
+    const before = image();
+    set(at("192.168.7.52", { dhcp: false, extensions: ["siderolabs/intel-ucode"] }));
+    await up();
+    assert.deepEqual(peers(), ["192.168.7.52"]);
+    assert.notEqual(image(), before);
+  });
+});
+
 describe("the endpoint of a cluster of VMs", () => {
   const first = "https://192.168.7.11:6443";
   const { site, set, up, failure, peers, issuers } = deployed({

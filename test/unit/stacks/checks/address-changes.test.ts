@@ -38,6 +38,9 @@ describe("changes of addresses", () => {
   it("cannot take an address that is still in use", () => {
     assert.equal(problems({ ...boxAt(21), workers: {} }), `${cannot} to that of solwk01`);
     assert.equal(problems({ ...vipAt(21), workers: {} }), "network.vip: is still the address of solwk01");
+    const named = { endpoint: "https://k8s.example.net:6443" };
+    const network = { ...vipAt(21).network, ...named };
+    assert.equal(problems({ network, workers: {} }, named), "network.vip: is still the address of solwk01");
   });
 
   it("need a VIP before the only control plane moves or is exchanged", () => {
@@ -52,6 +55,9 @@ describe("changes of addresses", () => {
     const link = { interface: "eth0", addresses: ["192.168.1.11/24"], vip: { ip: "192.168.1.10" } };
     const own = { ownLinks: true, patches: [{ machine: { network: { interfaces: [link] } } }] };
     assert.equal(problems(boxAt(53, own)), `${cannot} while one of its patches has the old one`);
+    const withHost = (host: number) => JSON.parse(JSON.stringify(own).replace(".11/", `.${host}/`));
+    assert.equal(problems(boxAt(53, withHost(35))), `${cannot} while its patches lack the new one`);
+    assert.equal(problems(boxAt(53, withHost(53))), "");
     assert.equal(
       problems({ ...boxAt(11, own), ...vipAt(9) }),
       "network.vip: is missing from the patches that configure the links of box",

@@ -1,0 +1,34 @@
+import { lookup } from "node:dns/promises";
+import { isIP } from "node:net";
+import type { GateNode } from "../health/health.ts";
+import { endpointHostIn, vipsIn } from "../health/vip.ts";
+
+/**
+ * Rejects taking an address from a control plane while the name of the endpoint leads to it and not to its successor.
+ * A request would not show that, because the name works until the last control plane has changed.
+ */
+export async function endpointNameProblem(
+  { role, address, nextAddress }: GateNode,
+  running: string,
+  next: string,
+  resolve = addressesOf,
+): Promise<string | undefined> {
+  const host = endpointHostIn(next);
+  if (role === "worker" || !host || isIP(host)) return undefined;
+  const [before, after] = [vipsIn(running), vipsIn(next)];
+  const added = after.find((vip) => !before.includes(vip));
+  const changes = before.filter((vip) => !after.includes(vip)).map((from) => ({ from, to: added }));
+  if (nextAddress) changes.push({ from: address, to: nextAddress });
+  if (changes.length === 0) return undefined;
+  const known = await resolve(host);
+  const lost = changes.find(({ from, to = "" }) => known.includes(from) && !known.includes(to));
+  if (!lost) return undefined;
+  const step = lost.to ? `add ${lost.to} to its DNS record` : "point its DNS record to the control planes";
+  return `the endpoint ${host} resolves to ${lost.from}, which would no longer answer; first ${step}, and wait until cached answers have expired`;
+}
+
+/** The lab has no DNS. */
+async function addressesOf(host: string): Promise<string[]> {
+  const found = "ORRERY_LAB" in process.env ? [] : await lookup(host, { all: true }).catch(() => []);
+  return found.map(({ address }) => address);
+}
