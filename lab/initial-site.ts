@@ -113,11 +113,12 @@ function metalOf(stack: string, config: ClusterConfig, shared: SharedConfig): Ma
     if (!metal) return [];
     const mac = macAddress ?? metal.bond?.links.find((link) => link.includes(":")) ?? generatedMac(config.id, suffix);
     const disk = typeof metal.installDisk === "string" ? metal.installDisk.replace(/^\/dev\//, "") : "nvme0n1";
+    const port = metal.bond?.links.find((link) => !link.includes(":")) ?? metal.interface;
     const schematic = schematicId(schematicOf(release, metal));
     return [
       {
         key: `metal/${mac}`,
-        ...(metal.interface ? { networkInterface: metal.interface } : {}),
+        ...(port ? { networkInterface: port } : {}),
         cores: 16,
         memoryMiB: 65_536,
         disks: [{ name: disk, sizeGiB: 960 }],

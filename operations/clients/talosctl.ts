@@ -233,6 +233,15 @@ export class Talosctl {
       );
   }
 
+  /** Returns the disks and partitions of a machine, each with the path of its disk. Format and label can be empty. */
+  async volumes(node: NodeAddress): Promise<{ disk: string; format: string; label: string }[]> {
+    return objectsIn(await this.getFromAny(node, "discoveredvolumes")).map(({ spec }) => ({
+      disk: spec.parent_dev_path || spec.dev_path,
+      format: spec.name,
+      label: spec.partition_label ?? "",
+    }));
+  }
+
   /** Saves a snapshot of etcd to a local file. It contains all Secrets of the cluster. */
   async saveSnapshot(node: NodeAddress, file: string): Promise<void> {
     await this.call(node, ["etcd", "snapshot", file], { timeoutSeconds: snapshotSeconds });

@@ -14,6 +14,12 @@ export interface GateNode extends NodeAddress {
   maintenanceAddress?: string;
   /** MAC addresses by which a bare-metal machine is recognized. @default it is a VM */
   macAddresses?: string[];
+  /** Path of a bare-metal machine's system disk. @default it is a VM, or has a selector */
+  installDisk?: string;
+  /** Names or MAC addresses of the ports of its bond. @default it has none */
+  bondLinks?: string[];
+  /** Whether a bare-metal machine has its disk and links from the patches in `kept`. @default false */
+  isKept?: true;
   /** Keys of its `sysctls` in the stack file. @default none */
   sysctlNames?: string[];
 }

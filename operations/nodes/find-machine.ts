@@ -3,6 +3,7 @@ import { orrery } from "../../config/command-name.ts";
 import type { Tools } from "../clients/cluster-tools.ts";
 import type { MachineStatus, NodeAddress } from "../clients/talosctl.ts";
 import type { GateNode } from "../health/health.ts";
+import { unfitProblem } from "./unfit-machine.ts";
 
 export interface Machine {
   at: NodeAddress;
@@ -44,12 +45,13 @@ async function anyWaiting(
 export async function unknownMachineProblem(node: GateNode, tools: Asking): Promise<string | undefined> {
   if (!node.macAddresses) return undefined;
   const own = await machineAt(node, tools);
+  if (own && own.status.stage !== "maintenance") return undefined;
   // Without a MAC address, only the node's own address identifies its machine.
-  if (own && (own.status.stage !== "maintenance" || node.macAddresses.length === 0)) return undefined;
+  if (own && node.macAddresses.length === 0) return unfitProblem(node, own.at, tools.talosctl);
   const { at } = own ?? (await anyWaiting(node, tools)) ?? {};
   if (!at) return undefined;
   const links = await tools.talosctl.links(at);
-  if (hasMacOf(node, links)) return undefined;
+  if (hasMacOf(node, links)) return unfitProblem(node, at, tools.talosctl);
   return (
     `the machine in maintenance mode at ${at.leasedAddress ?? at.address} is not known as ${node.name}; ` +
     `to erase and install it, set \`macAddress\` to that of its port (${links.map((link) => link.slice(0, 2).join(" ")).join(", ")}); ` +

@@ -12,6 +12,7 @@ import { refuseLostVolumes } from "../guards/system-disk.ts";
 import { controlPlanesOf, type GateNode } from "../health/health.ts";
 import { describeSilence, findMachine, findWaiting, hasMacOf, unknownMachineProblem } from "./find-machine.ts";
 import { Removal, type RemovalOptions } from "./removal.ts";
+import { keptProblem, unfitProblem } from "./unfit-machine.ts";
 
 interface MetalReplacementOptions extends Omit<RemovalOptions, "lock"> {
   plan: NodePlan;
@@ -57,9 +58,15 @@ export class MetalReplacement extends Operation<MetalReplacementOptions> {
         "it is the only control plane; add two more first, or restore a snapshot on an empty machine: docs/recovery.md",
       );
     }
-    const isSame = !node.macAddresses?.length || hasMacOf(node, await tools.talosctl.links(node));
+    this.refuse(node.isKept && keptProblem(node.name));
+    // The stack file can have MAC addresses of both machines.
+    const isSame =
+      !node.macAddresses?.length ||
+      (hasMacOf(node, await tools.talosctl.links(node)) && !(await findWaiting(node, tools)));
     const check = async () => {
       this.refuse(await nameProblem(node, tools));
+      const waiting = await findWaiting(node, tools);
+      this.refuse(waiting && (await unfitProblem(node, waiting.at, tools.talosctl)));
       this.refuse(isSame ? this.returnProblem(node) : await successorProblem(node, tools));
     };
     await check();

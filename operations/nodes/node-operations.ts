@@ -212,13 +212,15 @@ export function runningCluster(facts: MachineContext["facts"], talosconfig: pulu
 }
 
 export function gateNodesOf(facts: MachineContext["facts"]): GateNode[] {
-  return facts.nodes.map(({ name, role, addresses: [address = "", second], metal, settings, macAddress }) => {
+  return facts.nodes.map(({ name, role, addresses: [address = "", second], metal, settings, macAddress, isKept }) => {
     const node = { name, role, address, ...(settings.sysctls && { sysctlNames: Object.keys(settings.sysctls) }) };
     if (!metal) return node;
     const { maintenanceAddress } = metal;
     const macAddresses = [macAddress ?? [], metal.bond?.links ?? []].flat().filter((link) => link.includes(":"));
-    if (maintenanceAddress === second) return { ...node, macAddresses, leasedAddress: second };
-    return { ...node, macAddresses, ...(maintenanceAddress === address ? {} : { maintenanceAddress }) };
+    const installDisk = typeof metal.installDisk === "string" ? metal.installDisk : undefined;
+    const machine = { ...node, macAddresses, installDisk, isKept, bondLinks: metal.bond?.links };
+    if (maintenanceAddress === second) return { ...machine, leasedAddress: second };
+    return { ...machine, ...(maintenanceAddress === address ? {} : { maintenanceAddress }) };
   });
 }
 

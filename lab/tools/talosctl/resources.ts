@@ -76,6 +76,23 @@ const kinds: Record<string, Kind> = {
       return installed ? { "system-disk": { diskID, devPath: `/dev/${diskID}` } } : {};
     },
   },
+  discoveredvolumes: {
+    type: "DiscoveredVolumes.block.talos.dev",
+    namespace: "runtime",
+    // The lab lists one partition of each disk that is not empty.
+    items: (_api, { installed, hardware }) =>
+      Object.fromEntries(
+        hardware.disks.flatMap(({ name: id, isData }): [string, object][] => {
+          const path = `/dev/${id}`;
+          if (!isData && !installed) return [[id, { dev_path: path, name: "" }]];
+          const [name, label] = isData ? ["xfs", "u-data"] : ["talosmeta", "META"];
+          return [
+            [id, { dev_path: path, name: "gpt" }],
+            [`${id}1`, { dev_path: `${path}1`, parent_dev_path: path, name, partition_label: label }],
+          ];
+        }),
+      ),
+  },
   platformmetadata: {
     type: "PlatformMetadatas.talos.dev",
     namespace: "runtime",

@@ -99,6 +99,11 @@ describe("the replacement of bare-metal machines", () => {
   it("only retires a running machine with `replace`", async () => {
     set("two", { macAddress: mac(98), maintenanceAddress: "10.0.60.112" });
     await site.pass(60);
+    const setData = (isData: boolean) =>
+      change(98, ({ hardware }) => Object.assign(hardware.disks[0] ?? {}, { isData }));
+    setData(true);
+    await refuses(replace("two"), /the installation would erase \/dev\/sda/);
+    setData(false);
     await refuses(up, /the old one still runs at 10.0.60.12; `.*replace <cluster> two`/);
     assert.deepEqual(await effectsOf(replace("two")), ["node.reset two", "node.install two"]);
     assert.deepEqual(members().sort(), [11, 98, 99]);

@@ -5,7 +5,9 @@ import { openKubernetes } from "../../../../lab/kubernetes/open.ts";
 import { talosconfigOf } from "../../../../lab/talos/generate.ts";
 import { openLabTools } from "../../../../lab/tools/register.ts";
 import type { ToolServer } from "../../../../lab/tools/server.ts";
+import { ClusterTools } from "../../../../operations/clients/cluster-tools.ts";
 import type { GateNode } from "../../../../operations/health/health.ts";
+import { vipHolder } from "../../../../operations/health/vip.ts";
 import { Rejoin } from "../../../../operations/nodes/rejoin.ts";
 import { Removal } from "../../../../operations/nodes/removal.ts";
 import {
@@ -73,9 +75,9 @@ describe("nodes that come back into a cluster of the lab", () => {
     };
   }
 
-  async function rejoin(machines: string[] = []): Promise<Rejoin> {
+  async function rejoin(machines: string[] = [], plan = nodes): Promise<Rejoin> {
     return new Rejoin({
-      ...(await options(nodes)),
+      ...(await options(plan)),
       created: { machines: new Set(machines), configurations: new Set() },
     });
   }
@@ -96,6 +98,25 @@ describe("nodes that come back into a cluster of the lab", () => {
     lab.talos.power.powerOn(hardware(12));
     await (await rejoin(["node12"])).run();
     assert.deepEqual(logged, ["node12 has no configuration: `up` applies it, and the node joins cluster luna again"]);
+    assert.deepEqual(members(), ["node11", "node12", "node13"]);
+  });
+
+  it("does not install bare metal on a data disk, from `kept`, or with a bond whose ports it lacks", async () => {
+    const disks = [
+      { name: "sda", sizeGiB: 40 },
+      { name: "sdb", sizeGiB: 900, isData: true },
+    ];
+    lab.talos.power.destroyed(hardware(12).key);
+    lab.talos.power.powerOn(hardware(12, { disks }));
+    const run = async (metal: Partial<GateNode>) => {
+      const plan = nodes.map((node) => ({ ...node, macAddresses: [], ...metal }));
+      await (await rejoin(["node12"], plan)).run();
+    };
+    await assert.rejects(run({ installDisk: "/dev/sdb" }), /would erase \/dev\/sdb, which has data \(u-data\)/);
+    await assert.rejects(run({ bondLinks: ["eno1", "eno2"] }), /no port of `bond.links`; available: eth0/);
+    await assert.rejects(run({ installDisk: "/dev/sda", isKept: true }), /remove node12 from `kept.nodes` first/);
+    assert.equal(lab.records("node.install").length, 3);
+    await run({ installDisk: "/dev/sda", bondLinks: ["eth0", "eth1"] });
     assert.deepEqual(members(), ["node11", "node12", "node13"]);
   });
 
@@ -120,6 +141,21 @@ describe("nodes that come back into a cluster of the lab", () => {
     assert.deepEqual(logged, []);
     await (await rejoin()).run();
     assert.deepEqual(members(), ["node11", "node12", "node13"]);
+  });
+
+  it("finds the VIP behind a name, and takes it from a control plane that leaves", async () => {
+    const endpoint = "https://k8s.example.net:6443";
+    const interfaces = [{ deviceSelector: { physical: true }, vip: { ip: address(10) } }];
+    const patch = JSON.stringify({ machine: { network: { interfaces } }, cluster: { controlPlane: { endpoint } } });
+    for (const suffix of suffixes) {
+      await addNode(lab, suffix, "controlplane", { patch });
+      await lab.world.clock.sleep(180_000);
+    }
+    const clients = new ClusterTools((await options(nodes)).cluster);
+    const holder = await clients.use(({ talosctl }) => vipHolder(nodes, endpoint, talosctl));
+    assert.equal(holder, "node11");
+    await remove(11);
+    assert.deepEqual(logged, []);
   });
 
   it("finishes a removal whose request to leave got no answer", async () => {
