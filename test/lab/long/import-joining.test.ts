@@ -67,5 +67,15 @@ describe("new control planes of an imported cluster without kube-proxy and CoreD
       events(site, joined).filter((event) => /^(node|etcd)\./.test(event)),
       [],
     );
+
+    let name = "";
+    site.edit("home", ({ machine, metal }: Open) => {
+      machine.controlPlanePatches = [{ cluster: { proxy: cluster.proxy, coreDNS: cluster.coreDNS } }];
+      ({ name } = Object.assign(metal[0], { maintenanceAddress: address }));
+    });
+    await assert.rejects(site.replace("home", name), /from `kept.nodes` first/);
+    site.edit("home", ({ kept }: Open) => delete kept.nodes[name]);
+    await site.replace("home", name);
+    assert.ok(events(site, joined).includes(`node.reset ${name}`));
   });
 });
