@@ -19,8 +19,8 @@ import { clusterOutputsIn, recordOf } from "../read/cluster-outputs.ts";
 import { deployedIn, isEmpty, scriptsIn } from "../read/deployed.ts";
 import { writtenConfig } from "../read/stack-config.ts";
 import {
-  filesInDrives,
   keepUnknownImages,
+  neededFiles,
   problemOfUsers,
   refuseForeignVms,
   refuseLostResources,
@@ -72,7 +72,7 @@ export async function guardedStack(stack: string, files: StackFiles, options: Pr
       if (refused) pulumi.log.warn(refused);
     }
     const kept = await keepUnknownImages(files, proxmox);
-    const usedFiles = kept.retiredImages === "remove" ? await filesInDrives(files.clusters, proxmox) : [];
+    const usedFiles = kept.retiredImages === "remove" ? await neededFiles(files.clusters, proxmox) : [];
     outputs = await shared(kept, providers, { folder, urns, builds, destroying, usedFiles }, apiContext);
   } else {
     const clusters = config ? { ...files.clusters, [stack]: { ...config, protect } } : files.clusters;

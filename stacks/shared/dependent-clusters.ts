@@ -9,7 +9,7 @@ import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { filesInDrivesOf } from "../../machines/proxmox/vm-drive.ts";
 import { type Guest, nodesWithVms, wrongBackendHint } from "../checks/vm-id-conflicts.ts";
 import { sharedStack } from "../names.ts";
-import { isEmpty, type State } from "../read/deployed.ts";
+import { deployedIn, isEmpty, type State } from "../read/deployed.ts";
 import { listGuests } from "../read/guests.ts";
 import { readStateOf } from "../read/read-state.ts";
 import { ownVmsIn } from "./own-vms.ts";
@@ -136,7 +136,15 @@ function unknownVmsIn(guests: readonly Guest[], known: readonly string[], { api 
   return ownVmsIn(others, api);
 }
 
-export async function filesInDrives(clusters: Clusters, { api }: Proxmox): Promise<string[]> {
+/** Returns the boot images in drives, and those that new and replaced VMs need while their cluster keeps its release. */
+export async function neededFiles(clusters: Clusters, proxmox: Proxmox): Promise<string[]> {
+  const waiting = Object.entries(clusters).filter(([, { after, rollout }]) => after || rollout.canaries?.length);
+  const states = await Promise.all(waiting.map(([stack]) => readStateOf(stack)));
+  const kept = states.flatMap((state) => Object.values(deployedIn(state).release?.published?.fileIds ?? {}));
+  return [...kept, ...(await filesInDrives(clusters, proxmox))];
+}
+
+async function filesInDrives(clusters: Clusters, { api }: Proxmox): Promise<string[]> {
   const states = await Promise.all(Object.keys(clusters).map(readStateOf));
   const resources = states.flatMap((state) => Object.values(state).map(({ outputs }) => outputs));
   return filesInDrivesOf(resources, api);

@@ -17,7 +17,7 @@ export interface PreviousImages {
  * Returns the images of all releases without duplicates, and those of former releases. The latter are kept until the
  * stack file sets `retiredImages: remove`, and as long as VMs have them in their drives: without the file, a VM cannot
  * start.
- * @param usedFiles IDs of the files in the drives of VMs
+ * @param usedFiles IDs of the files that VMs need
  * @returns releases by image name; `retired` are images that no release uses
  */
 export function imagesToKeep(

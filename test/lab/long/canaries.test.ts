@@ -81,7 +81,8 @@ describe("canary nodes in the lab", () => {
     assert.equal((await site.succeed("preview luna --only --refresh")).luna?.result, "unchanged");
   });
 
-  it("installs the new system on a replaced canary", async () => {
+  it("installs the new system on a replaced canary, also after unused images were deleted", async () => {
+    await site.pruneImages();
     await site.replace("luna", "lunawk01");
     assert.equal(site.world().parts.talos?.machines["vm/102021"]?.installed?.talosVersion, newer.talos);
     assert.deepEqual((await status())[2], []);
