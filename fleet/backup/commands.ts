@@ -36,7 +36,9 @@ export interface Drilled extends DrillResult {
 export async function backUp(cluster: string, request: ProjectRequest, terminal: Terminal) {
   for (const warning of keyFileWarnings(projectFolder(request))) terminal.log(`warning: ${warning}`);
   const run = (found: StoredCluster) => {
-    if (found.store?.access.publicKey === exampleKey) {
+    // Without its Secret, the stack has no access to the store. If Git applies the job, the state does not have it.
+    const jobs = found.stack.deployed.resources?.().filter(({ outputs }) => outputs.kind === "CronJob");
+    if (JSON.stringify([found.store?.access.publicKey, jobs]).includes(exampleKey)) {
       terminal.log(`warning: ${describe({ path: "publicKey", ...exampleKeyProblem })}`);
     }
     return new Backup(found).run();
