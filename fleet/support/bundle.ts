@@ -94,14 +94,11 @@ export async function collectBundle(
 
 async function versions(lab: boolean): Promise<string> {
   const { version, dependencies } = JSON.parse(readFileSync(join(packageFolder, "package.json"), "utf8"));
-  const versionOf = (program: string, ...flags: string[]): Promise<string> =>
-    run(program, ["version", ...flags]).then(({ stdout }) => stdout.split("\n")[0] ?? "", messageOf);
   return [
     ["Orrery", lab ? `${version}, in the lab` : version],
     ["Node.js", process.version],
     ["system", `${process.platform} ${release()} ${process.arch}`],
-    ["Pulumi CLI", await versionOf("pulumi")],
-    ...(lab ? [] : [["kubectl", await versionOf("kubectl", "--client")]]),
+    ["Pulumi CLI", await run("pulumi", ["version"]).then(({ stdout }) => stdout.trim(), messageOf)],
     ...Object.entries(dependencies).filter(([name]) => name.includes("pulumi")),
   ]
     .map((line) => line.join(": "))
