@@ -1,20 +1,10 @@
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { deployForSuite, realCluster } from "./support/suite.ts";
+import { deployForSuite, ipv4Network, realCluster } from "./support/suite.ts";
 import { within } from "./support/wait.ts";
 
-const network = {
-  mode: "external",
-  bridge: "vmbr0",
-  nodeSubnets: ["10.102.0.0/24"],
-  gateways: ["10.102.0.254"],
-  vip: "10.102.0.10",
-  podSubnets: ["10.102.128.0/17"],
-  serviceSubnets: ["10.102.96.0/24"],
-  loadBalancerRanges: ["10.102.0.224/28"],
-};
-const cluster = await realCluster({ network, workers: { wk: { count: 1 } } }, "v1.13.9");
+const cluster = await realCluster({ network: ipv4Network, workers: { wk: { count: 1 } } }, "v1.13.9");
 const controlPlanes = ["lunacp01", "lunacp02", "lunacp03"];
 
 /** Gives a control plane the flag that Orrery 0.1.0 has set, with which the controller manager of Talos 1.14 exits. */

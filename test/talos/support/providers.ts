@@ -27,7 +27,8 @@ export function talosForRealNodes(lab: LabProvider, talos: string): LabProvider 
   function request({ node, endpoint = node }: Properties, credentials: Properties, args: string[], file = "") {
     return withPrivateFolder(async (folder) => {
       const talosconfig = await folder.write("talosconfig", talosconfigOf("test", credentials as never, []));
-      const all = ["--talosconfig", talosconfig, "-n", node, "-e", endpoint, ...args];
+      // With --insecure, talosctl connects to the node instead of the endpoint.
+      const all = ["--talosconfig", talosconfig, "-n", endpoint, "-e", endpoint, ...args];
       if (file) all.push("--file", await folder.write("configuration.yaml", file));
       let output = "";
       await within(timeoutSeconds, async () => {

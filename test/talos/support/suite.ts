@@ -5,6 +5,18 @@ import { within } from "./wait.ts";
 /** `luna` with one control plane and one worker, which is ready in a few minutes. */
 export const smallCluster = { controlPlanes: { count: 1 }, workers: { wk: { count: 1 } } };
 
+/** The network of the tests as an existing one, without IPv6. */
+export const ipv4Network = {
+  mode: "external",
+  bridge: "vmbr0",
+  nodeSubnets: ["10.102.0.0/24"],
+  gateways: ["10.102.0.254"],
+  vip: "10.102.0.10",
+  podSubnets: ["10.102.128.0/17"],
+  serviceSubnets: ["10.102.96.0/24"],
+  loadBalancerRanges: ["10.102.0.224/28"],
+};
+
 /**
  * Returns the cluster of a test file. {@link deployForSuite} creates its nodes.
  * @param settings for the stack file. @default three control planes and two workers
