@@ -89,7 +89,8 @@ export class Servers {
     return this.file(`${name}.kubeconfig`, JSON.stringify(config));
   }
 
-  async startKubernetes(flags: string[] = []): Promise<void> {
+  /** @param users additional lines of the token file: `token,name,uid,group` */
+  async startKubernetes(flags: string[] = [], users: string[] = []): Promise<void> {
     const [client, peer, port] = [await freePort(), await freePort(), await freePort()];
     const url = (own: number) => `http://127.0.0.1:${own}`;
     const etcd = [`--listen-client-urls=${url(client)}`, `--advertise-client-urls=${url(client)}`];
@@ -106,7 +107,7 @@ export class Servers {
         "--service-cluster-ip-range=10.96.0.0/24",
       ],
       ...["--cert-dir=certificates", "--authorization-mode=RBAC", "--anonymous-auth=false"],
-      `--token-auth-file=${this.file("tokens.csv", `${token},admin,1,system:masters`)}`,
+      `--token-auth-file=${this.file("tokens.csv", [`${token},admin,1,system:masters`, ...users].join("\n"))}`,
       ...[`--service-account-issuer=${this.endpoint}`, `--service-account-key-file=${key}`],
       `--service-account-signing-key-file=${key}`,
       ...flags,

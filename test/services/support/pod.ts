@@ -83,8 +83,10 @@ export class Pod {
     const variables: Record<string, string> = { KUBERNETES_SERVICE_HOST: hostname, KUBERNETES_SERVICE_PORT: port };
     const expand = (text: string) =>
       text.replace(/\$\$|\$\(([^)]*)\)/g, (all, key) => (all === "$$" ? "$" : (variables[key] ?? all)));
-    for (const { name: key, value, valueFrom } of env)
-      variables[key] = valueFrom ? this.read(valueFrom) : expand(value);
+    for (const { name: key, value, valueFrom } of env) {
+      // A process has no resource limits.
+      if (!valueFrom?.resourceFieldRef) variables[key] = valueFrom ? this.read(valueFrom) : expand(value);
+    }
     const enter = ["unshare", "--mount", "--pid", "--kill-child", "sh", join(import.meta.dirname, "enter-pod.sh")];
     const line = [...command, ...args, ...(options.args ?? [])].map(expand);
     this.process = servers.start([...enter, this.root, ...line], {
@@ -133,6 +135,7 @@ export class Pod {
     const fields: Record<string, string> = {
       "metadata.name": name,
       "metadata.namespace": this.namespace,
+      "spec.serviceAccountName": this.template.spec.serviceAccountName,
       "status.podIP": address,
       "status.hostIP": "127.0.0.1",
     };
