@@ -20,7 +20,8 @@ export function linkTools(folder: string): string {
     const isWrapped = minorNumber(version) >= 14 && existsSync(join(from, "talosctl"));
     if (!isWrapped) symlinkSync(from, to);
     else {
-      cpSync(from, to, { recursive: true, filter: (path) => path !== join(from, "talosctl") });
+      // Through a copied link, the wrapper would overwrite the real program.
+      cpSync(from, to, { recursive: true, dereference: true, filter: (path) => path !== join(from, "talosctl") });
       writeFileSync(join(to, "talosctl"), wrapper(join(from, "talosctl")), { mode: 0o755 });
     }
   }
