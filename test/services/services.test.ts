@@ -254,8 +254,8 @@ describe("services for downstream clusters, with real servers", () => {
       );
     });
 
-    it("labels a node with its host on Proxmox VE", async () => {
-      const vm = { status: { proxmoxNode: "pve02" } };
+    it("labels a node with its host on Proxmox VE, and annotates it with its VM ID", async () => {
+      const vm = { spec: { virtualMachineID: 101501 }, status: { proxmoxNode: "pve02" } };
       servers.apply(
         ...machine("media", "worker", "ProxmoxMachine", vm, { nodeRef: { name: "worker" } }),
         node("worker"),
@@ -263,6 +263,8 @@ describe("services for downstream clusters, with real servers", () => {
       startLoop("media");
       const selector = "topology.kubernetes.io/region=proxmox,topology.kubernetes.io/zone=pve02";
       await eventually(() => assert.equal(servers.kubectl(`get nodes -o name --selector ${selector}`), "node/worker"));
+      const { annotations } = JSON.parse(servers.kubectl("get node worker -o json")).metadata;
+      assert.equal(annotations["proxmox.sinextra.dev/instance-id"], "101501");
     });
   });
 });

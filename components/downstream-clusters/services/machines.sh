@@ -19,10 +19,12 @@ configure() {
   fi
 }
 
-# Proxmox VE: labels a node with REGION, and with its host as the zone.
+# Proxmox VE: labels a node with REGION, and with its host as the zone. An annotation has the ID of its VM.
 label() {
   [ -n "$node" ] || return 0
-  host=$(kubectl get proxmoxmachines "$vm" --output 'jsonpath={.status.proxmoxNode}') || return
+  found=$(kubectl get proxmoxmachines "$vm" --output 'jsonpath={.status.proxmoxNode},{.spec.virtualMachineID}') || return
+  host=${found%%,*} id=${found#*,}
+  [ -z "$id" ] || child annotate node "$node" --overwrite "proxmox.sinextra.dev/instance-id=$id" >/dev/null || return
   [ -z "$host" ] ||
     child label node "$node" --overwrite "topology.kubernetes.io/region=$REGION" "topology.kubernetes.io/zone=$host" >/dev/null
 }

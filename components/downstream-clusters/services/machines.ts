@@ -38,7 +38,12 @@ export function machineConfigurator(cluster: string, talos: string): KubernetesO
   return machineLoop(cluster, "configure", { JOB: JSON.stringify(job) }, [canRead("harvestermachines"), jobs]);
 }
 
-/** Labels each node with its host on Proxmox VE. */
+/**
+ * Labels each node with its host on Proxmox VE, and annotates it with its VM ID. Without the ID, Proxmox CSI reads all VMs,
+ * and fails at the first one on a host that is down.
+ * Source: github.com/sergelogvinov/proxmox-csi-plugin, v0.19.1: pkg/csi/helper.go (`ProxmoxVMIDbyNode`),
+ * pkg/proxmoxpool/pool.go (`FindVMByUUID`).
+ */
 export function machineLabeler(cluster: string, region: string): KubernetesObject[] {
   return machineLoop(cluster, "label", { REGION: region }, [canRead("proxmoxmachines")]);
 }
