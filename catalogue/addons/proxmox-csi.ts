@@ -58,6 +58,11 @@ const trustedAuthority = {
   extraVolumeMounts: [{ name: "authority", mountPath: "/etc/ssl/certs/proxmox.crt", subPath: "proxmox.crt" }],
 };
 
+/** Unlike the other clients of Proxmox VE, the plugin does not add this path. */
+function withApiPath(url: string): string {
+  return new URL(url).pathname === "/" ? new URL("/api2/json", url).href : url;
+}
+
 export default defineAddon({
   description: "persistent volumes as disks on Proxmox storages",
   tested: "objects",
@@ -134,7 +139,7 @@ export default defineAddon({
       keys: {
         // JSON is valid YAML and needs no special quoting.
         "config.yaml": JSON.stringify({
-          clusters: [{ url, insecure, token_id: tokenId, token_secret: secretPlaceholder, region }],
+          clusters: [{ url: withApiPath(url), insecure, token_id: tokenId, token_secret: secretPlaceholder, region }],
           // Finds VMs by their UUID: not all control planes have the name of their VM.
           ...(clusterApi ? { features: { provider: "capmox" } } : {}),
         }),

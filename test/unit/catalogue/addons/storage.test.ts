@@ -19,6 +19,19 @@ describe("catalogue: cloudnative-pg", () => {
   });
 });
 
+describe("the add-on proxmox-csi", () => {
+  it("adds the path of the API to a URL without a path", () => {
+    const urlOf = (url: string) => {
+      const settings = { url, storageClasses: [{ name: "fast", storage: "rbd-vm" }] };
+      const { addons } = planAddons(configOf({ addons: { "proxmox-csi": { settings } } }), factsOf("sol"));
+      const { secrets } = addons.find(({ name }) => name === "proxmox-csi") ?? assert.fail();
+      return JSON.parse(secrets[0].keys["config.yaml"]).clusters[0].url;
+    };
+    assert.equal(urlOf("https://pve01:8006"), "https://pve01:8006/api2/json");
+    assert.equal(urlOf("https://proxy/pve/api2/json"), "https://proxy/pve/api2/json");
+  });
+});
+
 const toleration = { key: "dedicated", operator: "Exists", effect: "NoSchedule" };
 
 /** Returns the chart values of an add-on in a cluster whose named nodes have a taint. */
