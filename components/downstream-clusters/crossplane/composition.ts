@@ -39,9 +39,19 @@ export function tenantClusterComposition(
   const definitions = parts.map((part) => part.definitions).join("");
   return composition(
     "TenantCluster",
-    `${definitions}${wrapping}${preamble(base, releases, blocks)}${branches.join("")}${settled}`,
+    `${definitions}${wrapping}${preamble(base, releases, blocks)}${ownNamespace}${branches.join("")}${settled}`,
   );
 }
+
+/**
+ * The provider applies the objects in the namespace with the cluster's name, which could belong to someone else. A
+ * `TenantCluster` that already has its `Cluster` there keeps it.
+ */
+const ownNamespace = `{{- $applied := dig "cluster" "resource" "spec" "forProvider" "manifest" "metadata" "namespace" "" $c.observed -}}
+{{- if not (eq $c.name $xr.metadata.namespace $applied) -}}
+{{- fail (printf "the TenantCluster %s must have the name of its namespace, %s" $c.name $xr.metadata.namespace) -}}
+{{- end -}}
+`;
 
 /** Defines the values that depend on release and ID, and the names that the template uses. */
 function preamble(...[base, releases, blocks]: Parameters<typeof tenantClusterComposition>): string {

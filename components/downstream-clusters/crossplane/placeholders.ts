@@ -84,7 +84,7 @@ export function expressions(): [string, string][] {
   return [
     [
       `\n    ${placeholders.label}: ${placeholders.label}`,
-      "{{- range $key, $value := $c.spec.labels }}\n    {{ $key }}: {{ $value | quote }}{{- end }}",
+      "{{- range $key, $value := $c.spec.labels }}\n    {{ $key | quote }}: {{ $value | quote }}{{- end }}",
     ],
     [
       `\n    ${placeholders.annotation}: ${placeholders.annotation}`,

@@ -42,15 +42,19 @@ export function platformServiceDefinition(applications: Applications = {}): Kube
   });
 }
 
-/** Braces for Helm become escapes in the JSON text of the values, which Sveltos parses after its own templates. */
+/**
+ * Braces for Helm become escapes in the JSON text of the values, which Sveltos parses after its own templates. Sveltos
+ * keeps one URL for each repository name, for all clusters (`repoAddOrUpdate`), so the name is a digest of the URL.
+ */
 const template = `{{- define "profile" -}}
 {{- $cluster := .xr.metadata.namespace -}}
+{{- $repository := .of.chart.repository | sha256sum | trunc 32 -}}
 ---
 apiVersion: config.projectsveltos.io/v1beta1
 kind: Profile
 metadata:
-  name: {{ .name }}
-  namespace: {{ $cluster }}
+  name: {{ .name | quote }}
+  namespace: {{ $cluster | quote }}
   annotations:
     gotemplating.fn.crossplane.io/composition-resource-name: {{ .key }}
     gotemplating.fn.crossplane.io/ready: "True"
@@ -62,11 +66,11 @@ spec:
   stopMatchingBehavior: LeavePolicies
 {{- end }}
   helmCharts:
-    - repositoryName: {{ .release }}
+    - repositoryName: {{ $repository | quote }}
       repositoryURL: {{ .of.chart.repository | quote }}
-      chartName: {{ printf "%s/%s" .release .of.chart.name }}
+      chartName: {{ printf "%s/%s" $repository .of.chart.name | quote }}
       chartVersion: {{ .of.chart.version | quote }}
-      releaseName: {{ .release }}
+      releaseName: {{ .release | quote }}
       releaseNamespace: {{ .of.namespace | quote }}
       helmChartAction: Install
       values: {{ .of.values | toRawJson | replace "${tenantName}" $cluster | replace "${helmBraces}" "\\\\u007b\\\\u007b" | quote }}

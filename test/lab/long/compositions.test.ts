@@ -11,6 +11,7 @@ import {
 import { downstreamSchema } from "../../../config/downstream.ts";
 import type { DownstreamCluster } from "../../../facts/downstream-cluster.ts";
 import type { KubernetesObject } from "../../../facts/facts.ts";
+import { sha256 } from "../../../io/checksums.ts";
 import { canRunFunctions, execute, holds } from "../../../lab/kubernetes/crossplane/functions.ts";
 import { planDownstreamAddresses } from "../../../stacks/plan/network/downstream.ts";
 import { downstreamSettings, exampleCluster } from "../../unit/components/downstream-clusters/example.ts";
@@ -156,6 +157,21 @@ describe("Crossplane: TenantCluster", function () {
     );
   }
 
+  it("refuses the name of another namespace, unless it already has its cluster there", () => {
+    const elsewhere = { ...media, metadata: { name: "media", namespace: "lab" } };
+    const refusal = /the TenantCluster media must have the name of its namespace, lab/;
+    assert.throws(() => compose(elsewhere), refusal);
+    assert.throws(() => compose(elsewhere, observed(compose(tenantCluster(exampleCluster("dev"))))), refusal);
+    assert.deepEqual(manifests(compose(elsewhere, observed(compose(media)))), manifests(compose(media)));
+  });
+
+  it("does not read the keys of labels as YAML", () => {
+    for (const key of ["1.10", "a: b\nc"]) {
+      const [cluster] = manifests(compose({ ...media, spec: { ...(media.spec as object), labels: { [key]: "x" } } }));
+      assert.equal(cluster?.metadata.labels?.[key], "x");
+    }
+  });
+
   it("only deletes the Cluster, and Cluster API deletes the other objects", () => {
     const policies = wrappers(compose(media)).map((object) => [nameOf(object), object.spec.managementPolicies.join()]);
     const others = policies.filter(([, policy]) => policy !== "Observe,Create,Update");
@@ -263,6 +279,21 @@ describe("Crossplane: PlatformService", function () {
     assert.deepEqual(clusterSelector, { matchLabels: { "cluster.x-k8s.io/cluster-name": "dev" } });
   });
 
+  it("does not read names as YAML", () => {
+    const chart = { repository: "https://charts.example.net", name: "a\n---\nb: c", version: "1.0.0" };
+    const objects = composed(platformServiceComposition(), {
+      apiVersion: "platform.orrery/v1alpha1",
+      kind: "PlatformService",
+      metadata: { name: "2048", namespace: "null" },
+      spec: { clusters: {}, chart, namespace: "games", values: {} },
+    });
+    assert.equal(objects.length, 1);
+    assert.partialDeepStrictEqual(objects[0], {
+      metadata: { name: "2048", namespace: "null" },
+      spec: { helmCharts: [{ releaseName: "2048" }] },
+    });
+  });
+
   it("installs a chart in the clusters of its namespace with matching labels", () => {
     const spec = {
       clusters: { environment: "development" },
@@ -285,10 +316,12 @@ describe("Crossplane: PlatformService", function () {
     assert.deepEqual(profile.metadata, { name: "podinfo", namespace: "dev", annotations });
     assert.deepEqual(rest, { clusterSelector: { matchLabels: spec.clusters }, syncMode: "Continuous" });
     assert.deepEqual(parseAllDocuments(String(values))[0]?.toJS(), spec.values);
+    // Otherwise, Sveltos would use the repository of another tenant's service with the same name.
+    const repositoryName = sha256(spec.chart.repository).slice(0, 32);
     assert.deepEqual(chart, {
-      repositoryName: "podinfo",
+      repositoryName,
       repositoryURL: "https://charts.example.net",
-      chartName: "podinfo/podinfo",
+      chartName: `${repositoryName}/podinfo`,
       chartVersion: "6.9.0",
       releaseName: "podinfo",
       releaseNamespace: "podinfo",

@@ -24,7 +24,7 @@ describe("services of tenants", () => {
     const observed = { composite: { resource: { metadata: { name: "one", namespace: "lab" }, spec } } };
     const [chart] = parse(execute(step?.input.inline.template ?? "", ["missingkey=error"], { observed })).spec
       .helmCharts;
-    assert.deepEqual([chart.chartName, chart.releaseNamespace], ["one/reloader", "reloader"]);
+    assert.deepEqual([chart.chartName, chart.releaseNamespace], [`${chart.repositoryName}/reloader`, "reloader"]);
     const { enableHA, reloadStrategy } = parse(chart.values).reloader;
     assert.deepEqual([enableHA, reloadStrategy], [false, "annotations"]);
   });
@@ -44,7 +44,7 @@ describe("services of tenants", () => {
 
   it("name Prometheus, which needs no Secret, volume or privileged pod", () => {
     const [{ helmCharts }, ...others] = profilesFor("prometheus");
-    assert.deepEqual([helmCharts[0].chartName, others], ["one/kube-prometheus-stack", []]);
+    assert.deepEqual([helmCharts[0].chartName, others], [`${helmCharts[0].repositoryName}/kube-prometheus-stack`, []]);
     const { grafana, nodeExporter, prometheus } = parse(helmCharts[0].values);
     const { externalLabels, storageSpec } = prometheus.prometheusSpec;
     assert.deepEqual(
