@@ -2,7 +2,17 @@
  * Reads and writes the YAML of stack files. The Pulumi CLI rewrites a whole file when it adds a key, and keeps the style of
  * each value. Source: github.com/pulumi/pulumi, v3.279.0: sdk/go/common/util/yamlutil/edit.go.
  */
-import { Document, isCollection, parse, parseDocument, type ToStringOptions, visit } from "yaml";
+import {
+  Document,
+  isCollection,
+  isScalar,
+  parse,
+  parseDocument,
+  type ScalarTag,
+  type ToStringOptions,
+  visit,
+} from "yaml";
+import { leavesOf } from "./leaves.ts";
 
 /** Characters that the library writes as they are, but that the CLI rejects or reads as line breaks. */
 const needsEscape = /[\x7f-\x9f\u2028\u2029\ufeff\ufffe\uffff]/g;
@@ -36,9 +46,31 @@ export function withIndentedQuotes(text: string): string {
   return result;
 }
 
-/** Formats a working copy. The CLI can change folded text, and unquoted text that is a date or a number in YAML 1.1. */
-export function stackYaml(content: unknown): string {
-  const document = new Document(content, { aliasDuplicateObjects: false, compat: "yaml-1.1" });
+/** Writes a number as its source has it: as a label, `1.30` is not `1.3`. */
+const writtenNumber: ScalarTag = {
+  tag: "!written",
+  default: true,
+  identify: (value) => typeof value === "symbol",
+  resolve: (text) => text,
+  stringify: ({ source = "" }) => source,
+};
+
+/**
+ * Formats a working copy. The CLI can change folded text, and unquoted text that is a date or a number in YAML 1.1.
+ * @param source text from which the content was read
+ */
+export function stackYaml(content: unknown, source: string): string {
+  const document = new Document(content, {
+    aliasDuplicateObjects: false,
+    compat: "yaml-1.1",
+    customTags: [writtenNumber],
+  });
+  const original = parseDocument(restoredYaml(source), { uniqueKeys: false });
+  for (const { leaf, path } of leavesOf(content)) {
+    const node = typeof leaf === "number" && original.getIn(path, true);
+    if (!isScalar(node) || node.value !== leaf) continue;
+    Object.assign(document.getIn(path, true) as object, { value: Symbol(), source: node.source });
+  }
   for (const key of ["orrery:cluster", "orrery:shared"]) {
     const settings = document.getIn(["config", key]);
     if (!isCollection(settings)) continue;

@@ -74,7 +74,7 @@ export function copyStackFiles(folders: Folders, lab: boolean, source = folders.
 /** Returns a text whose values stay the same when the engine rewrites it. An invalid one keeps the places of its errors. */
 function forEngine(text: string): string {
   const { content } = readYaml(text);
-  return content ? stackYaml(content) : text;
+  return content ? stackYaml(content, text) : text;
 }
 
 /** Copies the patches, manifests and charts that the stack files name. */
@@ -113,7 +113,7 @@ export function mergeStackFile(source: string, earlier: string, keepSecrets: boo
     ([key, value]) => keepSecrets && !(key in config) && isSecret(value),
   );
   if (Object.keys(kept).length === 0 && secrets.length === 0) return source;
-  return stackYaml({ ...kept, ...file, config: { ...config, ...Object.fromEntries(secrets) } });
+  return stackYaml({ ...kept, ...file, config: { ...config, ...Object.fromEntries(secrets) } }, source);
 }
 
 export function withoutSecrets(source: string): string {
@@ -124,7 +124,7 @@ export function withoutSecrets(source: string): string {
   if (!secretKeys.some((key) => key in file) && !Object.values(config).some(isSecret)) return source;
   const plain = Object.entries(config).filter(([, value]) => !isSecret(value));
   const kept = Object.entries(file).filter(([key]) => !secretKeys.includes(key));
-  return stackYaml({ ...Object.fromEntries(kept), config: Object.fromEntries(plain) });
+  return stackYaml({ ...Object.fromEntries(kept), config: Object.fromEntries(plain) }, source);
 }
 
 /** Runs `work` with changed copies of a project's stack files, without changing those of the user. */
@@ -141,9 +141,10 @@ export async function withChangedStackFiles<T>(
   copyNamedFiles(project, folder);
   for (const [stack, change] of Object.entries(changes)) {
     const file = join(folder, stackFileName(stack));
-    const content = parseStackYaml(readFileSync(file, "utf8")) as { config: Record<string, unknown> };
+    const text = readFileSync(file, "utf8");
+    const content = parseStackYaml(text) as { config: Record<string, unknown> };
     change(content.config);
-    writeFileSync(file, stackYaml(content), { mode: 0o600 });
+    writeFileSync(file, stackYaml(content, text), { mode: 0o600 });
   }
   try {
     return await work(folder);

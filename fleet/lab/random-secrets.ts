@@ -14,12 +14,13 @@ import type { Folders } from "../project/folders.ts";
 export async function setLabSecrets(stack: string, folders: Folders, plan: ClusterPlan): Promise<void> {
   const keys = new Set(expectedSecrets(plan).map(({ configKey }) => `orrery:${configKey}`));
   const path = join(folders.work, stackFileName(stack));
-  const file = parseStackYaml(readFileSync(path, "utf8"));
+  const text = readFileSync(path, "utf8");
+  const file = parseStackYaml(text);
   const missing = [...keys].filter((key) => !(key in file.config));
   if (missing.length === 0) return;
   // Imported on demand, because runs on real hosts do not need it.
   const { stackEncrypter } = await import("../../lab/vault/transit.ts");
   const encrypt = stackEncrypter(folders.root, file.encryptedkey);
   for (const key of missing) file.config[key] = { secure: encrypt(randomBytes(24).toString("base64url")) };
-  writeAtomically(path, stackYaml(file), 0o600);
+  writeAtomically(path, stackYaml(file, text), 0o600);
 }
