@@ -5,11 +5,9 @@
  */
 
 import { messageOf } from "../../facts/message.ts";
-import { stackedVlanProblem } from "../../machines/config/checks/link-selectors.ts";
 import { requireWithin, waitUntil } from "../../machines/wait.ts";
 import { Operation, type OperationOptions, type Tools } from "../clients/cluster-tools.ts";
 import { changesBootSettings, changesOnlyInstaller } from "../configuration/boot-settings.ts";
-import { documentsOf } from "../configuration/configuration-diff.ts";
 import { configurationProblem, linkProblem } from "../configuration/configuration-problem.ts";
 import { LockedError } from "../guards/cluster-lock.ts";
 import { uncordonAfter } from "../nodes/drain.ts";
@@ -125,8 +123,6 @@ export class Gate extends Operation<GateOptions> {
   /** Runs before a bare-metal machine gets a configuration. @throws Error if it could not be reached afterwards */
   async beforeInstall(name: string): Promise<void> {
     const configuration = await this.options.machineConfiguration(name);
-    const stacked = this.options.cluster.isNew && stackedVlanProblem([], documentsOf(configuration));
-    if (stacked) throw new Error(`${name} was not installed: ${stacked}`);
     const problem = await this.tools
       .use(({ talosctl }) => linkProblem(this.node(name), "", configuration, talosctl))
       // The provider waits for the machine.

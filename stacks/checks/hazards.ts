@@ -8,6 +8,8 @@ import { type Problem, pathOf } from "../../config/problems.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import type { Deployed } from "../../facts/facts.ts";
 import { types } from "../../facts/resource-types.ts";
+import { stackingEntries } from "../../machines/config/checks/link-selectors.ts";
+import { stackPatches } from "../../machines/config/stack-patches.ts";
 
 interface Planned {
   facts: ClusterFacts;
@@ -40,6 +42,7 @@ export function hazardsOf(plan: Planned, deployed: Deployed | undefined, ofNewCl
     })),
     ...backupKeyHazards(plan, deployed),
     ...threadHazards(plan, deployed),
+    ...vlanHazards(plan, deployed),
   ];
 }
 
@@ -73,6 +76,15 @@ function canHaveExampleKey({ resources }: Deployed): boolean {
     objects.find((object) => object.kind === kind && valueAt(object, ["metadata", "name"]) === backupAddon);
   const job = find("CronJob");
   return job ? JSON.stringify(job.spec).includes(exampleKey) : find("Namespace") !== undefined;
+}
+
+/** Only for patches of new nodes. The gate compares the others with what their nodes run. */
+function vlanHazards({ facts, config }: Planned, deployed?: Deployed): Hazard[] {
+  if (!deployed) return [];
+  const entriesOf = (nodes: ClusterFacts["nodes"]) =>
+    new Map(nodes.flatMap((node) => stackingEntries(stackPatches(config, node))).map((each) => [each.path, each]));
+  const known = entriesOf(facts.nodes.filter(({ name, isKept }) => isKept || deployed.nodes.get(name)?.address));
+  return [...entriesOf(facts.nodes)].flatMap(([path, problem]) => (known.has(path) ? [] : { problem, isNew: true }));
 }
 
 /** A VM that already has its cores shows that the number of threads in the stack file can be wrong. */

@@ -5,14 +5,15 @@
  * internal/app/machined/pkg/controllers/network.
  */
 import { isDeepStrictEqual } from "node:util";
-import { isDeletion, isWritten, listAt, type Plain } from "../stack-patches.ts";
+import type { Problem } from "../../../config/problems.ts";
+import { isDeletion, isWritten, listAt, type PlacedPatch, type Plain } from "../stack-patches.ts";
 import { type Check, entriesAt, type Finding } from "./subject.ts";
 
 const interfaces = "machine.network.interfaces";
 const stacks = "also matches the VLANs that it adds, so Talos would stack more VLANs on them";
 const hint = "set `physical: true` in the selector, or name the link with `interface`";
 
-/** Only warns, because running nodes can have such an entry. {@link stackedVlanProblem} refuses new ones. */
+/** Only warns, because running nodes can have such an entry. The functions below refuse new ones. */
 export const vlanSelectors: Check = ({ patches, documents, main }) => {
   const hasAnyVlan = listAt(main, interfaces).some(hasVlans) || documents.some(({ kind }) => kind === "VLANConfig");
   if (!hasAnyVlan) return [];
@@ -25,6 +26,17 @@ export const vlanSelectors: Check = ({ patches, documents, main }) => {
   );
 };
 
+/** Returns the entries that stack VLANs in the patches of a node. */
+export function stackingEntries(patches: readonly PlacedPatch[]): Problem[] {
+  return patches
+    .filter(isWritten)
+    .flatMap(({ path, content }) =>
+      listAt(content, interfaces).flatMap((link, index) =>
+        isStacking(link) ? { path: `${path}.${interfaces}[${index}].deviceSelector`, message: stacks, hint } : [],
+      ),
+    );
+}
+
 /** Rejects an entry that stacks VLANs, unless the running configuration already has its selector. */
 export function stackedVlanProblem(running: readonly Plain[], next: readonly Plain[]): string | undefined {
   const known = stackingSelectors(running);
@@ -34,7 +46,11 @@ export function stackedVlanProblem(running: readonly Plain[], next: readonly Pla
 
 function stackingSelectors(documents: readonly Plain[]): unknown[] {
   const links = documents.flatMap((document) => listAt(document, interfaces));
-  return links.filter((link) => hasVlans(link) && matchesVlans(link)).map(({ deviceSelector }) => deviceSelector);
+  return links.filter(isStacking).map(({ deviceSelector }) => deviceSelector);
+}
+
+function isStacking(link: Plain): boolean {
+  return !isDeletion(link) && hasVlans(link) && matchesVlans(link);
 }
 
 function hasVlans(link: Plain): boolean {

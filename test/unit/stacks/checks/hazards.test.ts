@@ -43,6 +43,20 @@ describe("harmful settings", () => {
     assert.equal(verdict(own, running(example)), "");
   });
 
+  it("include a patch that stacks VLANs, unless it is for a node that runs", () => {
+    const interfaces = [{ deviceSelector: { hardwareAddr: "02:*" }, vlans: [{ vlanId: 20 }] }];
+    const pool = (count: number) => ({
+      workers: { wk: { count, patches: [{ machine: { network: { interfaces } } }] } },
+    });
+    for (const before of [deployedIn({}), running({})]) {
+      assert.equal(
+        verdict(pool(2), before),
+        "refuses workers.wk.patches[0].machine.network.interfaces[0].deviceSelector",
+      );
+    }
+    assert.equal(verdict(pool(2), running(pool(1))), "");
+  });
+
   it("include the example key of downstream clusters", () => {
     const downstream = { ...backup(talosBackup.example), clusters: { media: { id: 1 } } };
     assert.match(verdict({ downstream }, deployedIn({})), /refuses downstream.addons.talos-backup.settings.publicKey/);
