@@ -32,7 +32,7 @@ export function changedValues(running: string, next: string, known: PublicValues
     const place = { document, keys: path.filter((key) => typeof key === "string") };
     const planned = format(after, place, known.after);
     // The old value of a setting that becomes a secret is probably one too.
-    const old = format(before, place, planned === hidden ? "" : `${known.before} ${known.after}`);
+    const old = format(before, place, planned.includes(hidden) ? known.after : `${known.before} ${known.after}`);
     return `${name}: ${shortened(old, planned)} -> ${shortened(planned, old)}`;
   });
 }

@@ -18,6 +18,23 @@ describe("old and new values of a machine configuration", () => {
       ["a secret that equals another setting", "a: x\nb: x", "b: x", "a: [hidden] -> nothing", `a: ${secret}\nb: x`],
       ["a password in plain text", "password: x", "{}", "password: [hidden] -> nothing"],
       ["a password in a URL", "{}", "a: http://u:p@h", "a: nothing -> [hidden]"],
+      [
+        "a secret that stays in a list",
+        "a: [x]",
+        "a: [x, z]",
+        'a: [[hidden]] -> [[hidden], "z"]',
+        "a: [x]",
+        `a: [${secret}, z]`,
+      ],
+      ["a token as the user of a URL", "{}", "a: https://abc@h/m.yaml", "a: nothing -> [hidden]"],
+      ["a signed URL", "{}", "a: https://h/m.yaml?sig=abc", "a: nothing -> [hidden]"],
+      [
+        "other names of secrets",
+        "{}",
+        "a: {DB_PASS: x, hmacSecret: x}",
+        "a: nothing -> {DB_PASS: [hidden], hmacSecret: [hidden]}",
+      ],
+      ["a file with one line", "{}", "content: x", "content: nothing -> [hidden]"],
       ["files", 'a: "x\\nz"', 'a: "x\\nzz"', "a: [3 bytes] -> [4 bytes]"],
       [
         "long values",
