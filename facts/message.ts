@@ -1,6 +1,9 @@
 /** Prefix of messages that describe the effect of a change; the fleet program shows the rest next to the change. */
 export const effectPrefix = "changes ";
 
+/** Effect of the removal of a node. It has no prefix. */
+export const leavesCluster = "leaves the cluster, with a drain";
+
 /** Prefix of messages with one line for each changed setting of a resource. */
 export const valuesPrefix = "old and new values:\n";
 

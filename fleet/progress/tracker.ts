@@ -1,5 +1,6 @@
 import {
   effectPrefix,
+  leavesCluster,
   outdatedRecords,
   refusalPrefix,
   uncheckedNodes,
@@ -191,6 +192,7 @@ export class Tracker {
       else if (isComponent(event.urn) || isWaitingBootstrap(event.urn, text))
         this.recentMessages.set(event.urn, { text, atMs: performance.now() });
       else if (text.startsWith(effectPrefix)) this.effects.set(event.urn, text.slice(effectPrefix.length));
+      else if (text.startsWith(leavesCluster)) this.effects.set(event.urn, text);
       else if (text.startsWith(valuesPrefix)) this.values.set(event.urn, text.split("\n").slice(1));
     }
     if (event.ephemeral || (event.severity !== "error" && event.severity !== "warning")) return;

@@ -1,7 +1,6 @@
 import Table from "cli-table3";
 import { printable } from "../../config/printable.ts";
-import { types } from "../../facts/resource-types.ts";
-import { fullTypeOf, nameOf, resourceOf, typeOf } from "../../facts/urn.ts";
+import { nameOf, resourceOf, typeOf } from "../../facts/urn.ts";
 import { type Condition, plannedAbsence } from "../../operations/conditions/conditions.ts";
 import { backupText } from "../backup/backup-status.ts";
 import { duration, withNodeNames } from "../progress/format.ts";
@@ -81,8 +80,7 @@ export function changeLines(stack: StackOutcome): string[] {
       nameOf(a.urn).localeCompare(nameOf(b.urn), "en", { numeric: true }),
   );
   return sorted.map(({ urn, operation, properties, effect, values = [] }) => {
-    const isRemoved = operation === "delete" && fullTypeOf(urn) === types.configurationApply;
-    const summary = effect ?? (isRemoved ? "leaves the cluster, with a drain" : properties.join(", "));
+    const summary = effect ?? properties.join(", ");
     const what = [summary && `: ${summary}`, ...values].join("\n").replaceAll("\n", "\n      ");
     return `  ${marks[operation]} ${operation.padEnd(7)} ${resourceOf(urn)}${what}`;
   });

@@ -5,11 +5,13 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { valueAt } from "../../config/schema-tree.ts";
+import type { Canaries } from "../../facts/canaries.ts";
 import { messageOf } from "../../facts/message.ts";
 import { Operation, type OperationOptions } from "../clients/cluster-tools.ts";
 import type { GateNode } from "../health/health.ts";
 import { findMachine, movedProblem, secondMachineProblem, unknownMachineProblem } from "../nodes/find-machine.ts";
 import { sameVersions, versionsIn } from "../upgrade/node-versions.ts";
+import { talosOf } from "../upgrade/survey.ts";
 import { changesBootSettings, rebootsOn } from "./boot-settings.ts";
 import { changedValues } from "./changed-values.ts";
 import { changedPathsOf, mainDocumentOf } from "./configuration-diff.ts";
@@ -17,6 +19,8 @@ import { configurationProblem } from "./configuration-problem.ts";
 import type { PublicValues } from "./public-values.ts";
 
 export interface ConfigurationPreviewOptions extends Pick<OperationOptions, "cluster" | "machineConfiguration"> {
+  /** Nodes that get the Talos system of another release. @default none */
+  canaries?: Canaries;
   /** Reports the upgrade to the versions of the new configurations, once in a preview. */
   describeUpgrade: () => Promise<void>;
   /** Receives a node that `up` drains. @default not reported */
@@ -94,14 +98,14 @@ export class ConfigurationPreview extends Operation<ConfigurationPreviewOptions>
       // With DHCP, the address is not in the configuration.
       if (paths.length === 0 && node.nextAddress) paths.push("its address");
       if (paths.length === 0) return "only its format";
-      const { values, cluster } = this.options;
+      const { values } = this.options;
       values?.report(node.name, changedValues(running, next, values.publicOf(node.name)));
       const problem = await configurationProblem(node, running, next, this.options.cluster, talosctl);
       if (problem) return `${listed(paths)}, which \`up\` rejects: ${problem}`;
       if (!sameVersions(versionsIn(running), versionsIn(next))) {
         await this.options.describeUpgrade();
         // The node's current Talos version may not support the new configuration.
-        const reboot = node.nextAddress !== undefined || rebootsOn(cluster.talos, running, next);
+        const reboot = node.nextAddress !== undefined || rebootsOn(talosOf(node, this.options), running, next);
         if (reboot) await this.options.describeDrains?.([node.name]);
         return `${listed(paths)}, ${reboot ? "with a reboot " : ""}after the upgrade`;
       }

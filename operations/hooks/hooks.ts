@@ -26,6 +26,12 @@ export function refusalLog(): HookLog {
   });
 }
 
+/** Creates a log function for resources that the program no longer has. The SDK only reads their URN. */
+export function deletionLog(): (message: string, urn: string) => void {
+  const report = hookLog("info");
+  return (message, urn) => report(message, { urn: pulumi.output(urn) } as pulumi.Resource);
+}
+
 /** Creates a log function for the old and new values of a resource in a preview. They must not contain secrets. */
 export function valuesLog(
   resourceOf: (name: string) => pulumi.Resource | undefined,

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
 import type { Canaries } from "../../facts/canaries.ts";
 import type { Deployed, UpgradeTimes, Versions } from "../../facts/facts.ts";
-import { messageOf, uncheckedNodes } from "../../facts/message.ts";
+import { leavesCluster, messageOf, uncheckedNodes } from "../../facts/message.ts";
 import type { MachineContext } from "../../machines/infrastructure.ts";
 import { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { ApartRule, keptApart } from "../../machines/proxmox/ha-apart-rule.ts";
@@ -19,7 +19,7 @@ import { replacedMachine } from "../guards/replacement-hooks.ts";
 import { type Absence, describeAbsence } from "../health/absence.ts";
 import { vipHolder } from "../health/vip.ts";
 import { endsWithEngine } from "../hooks/ends-with-engine.ts";
-import { hookLog, previewHook, refusalHook, resourceHook, valuesLog, whenKnown } from "../hooks/hooks.ts";
+import { deletionLog, hookLog, previewHook, refusalHook, resourceHook, valuesLog, whenKnown } from "../hooks/hooks.ts";
 import { revertedUpgrade } from "../upgrade/upgrade-order.ts";
 import { locateNodes } from "./address-moves.ts";
 import { lazily, NodeOperations, runningCluster } from "./node-operations.ts";
@@ -73,6 +73,7 @@ export class NodeHooks {
   private readonly args: NodeHooksArgs;
   private readonly isPreview = pulumi.runtime.isDryRun();
   private readonly stack = pulumi.getStack();
+  private readonly reportDeletion = deletionLog();
   private readonly proxmox: ProxmoxApi;
   private readonly lock: RolloutLock;
   private readonly repairs: Repairs;
@@ -260,7 +261,7 @@ export class NodeHooks {
       onError: [failed],
       beforeDelete: [
         isPreview
-          ? refusalHook(`${name}-leave`, (args) => this.describeLoss(args.name))
+          ? refusalHook(`${name}-leave`, (args) => this.describeLoss(args))
           : resourceHook(`${name}-leave`, (args) => this.lock.step(() => this.leave(args))),
       ],
     };
@@ -369,8 +370,14 @@ export class NodeHooks {
     return given && (await configurationPreview()).describe(node);
   }
 
-  private async describeLoss(node: string): Promise<string | undefined> {
+  private async describeLoss({ name: node, urn, oldInputs }: pulumi.ResourceHookArgs): Promise<string | undefined> {
     if (this.args.deployedStack.isDestroyed) return undefined;
+    const { nodes } = this.args.facts;
+    if (!nodes.some(({ name }) => name === node)) {
+      const isReset =
+        oldInputs?.endpoint !== undefined && !nodes.some(({ addresses }) => addresses[0] === oldInputs.node);
+      this.reportDeletion(`${leavesCluster}${isReset ? " and a reset of its machine" : ""}`, urn);
+    }
     const removal = await (await this.operations()).removal();
     const drains = (await this.operations()).describeDrains([node]);
     return whileAnswering(() => removal.preview(node)).finally(() => drains);

@@ -134,6 +134,7 @@ export class NodeOperations {
     return new ConfigurationPreview({
       ...this.options,
       describeUpgrade: this.describeUpgrade,
+      canaries: this.args.canaries,
       values: this.args.values,
       describeDrains: this.describeDrains,
     });

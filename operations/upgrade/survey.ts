@@ -106,7 +106,10 @@ export async function survey(options: SurveyOptions, tools: Tools, patienceSecon
   };
 }
 
-function talosOf({ name }: GateNode, { cluster, canaries }: SurveyOptions): string {
+export function talosOf(
+  { name }: GateNode,
+  { cluster, canaries }: Pick<SurveyOptions, "cluster" | "canaries">,
+): string {
   return canaries?.nodes.includes(name) ? canaries.release.talos : cluster.talos;
 }
 

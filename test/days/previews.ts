@@ -24,8 +24,7 @@ export function previewErrors(
     const [announced, reboots] = [rebootsOf(name, preview, false).length, count("node.running", name)];
     const isDrained = count("node.drain", old) > 0;
     const namesDrain = preview.changes.some(
-      ({ urn, operation, effect }) =>
-        nameOf(urn) === old && (operation === "delete" || effect?.includes("with a drain")),
+      ({ urn, effect }) => nameOf(urn) === old && effect?.includes("with a drain"),
     );
     return [
       (isComplete ? reboots !== announced : reboots > announced) &&

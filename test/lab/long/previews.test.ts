@@ -90,6 +90,36 @@ describe("previews of changes to running nodes", function () {
     assert.deepEqual(x?.changes[0]?.values, ['machine.sysctls["kernel.domainname"]: [hidden] -> "open"']);
   });
 
+  it("name the reboots of a canary and of a new address, and the drains of removed nodes", async () => {
+    const release = (talos: string) =>
+      site.edit("shared", (config) => Object.assign(config.releases.stable, { talos }));
+    const box = { name: "box", role: "worker", suffix: 31, installDisk: "/dev/sda", macAddress: "02:00:00:00:00:31" };
+    release("v1.13.9");
+    set({ metal: [box] });
+    await site.succeed("up x");
+    set({ metal: [{ ...box, addresses: ["192.168.7.61"] }] });
+    await previewedUp(site, "x");
+    release("v1.14.1");
+    await site.succeed("up shared");
+    // Only Talos 1.13 reboots for this patch.
+    const patches = [{ machine: { udev: { rules: ['KERNEL=="tun", MODE="0666"'] } } }];
+    set({ rollout: { canaries: ["xwk01"] }, machine: { patches } });
+    await previewedUp(site, "x");
+
+    set({ rollout: {}, workers: {}, metal: [] });
+    const effects = ["leaves the cluster, with a drain", "leaves the cluster, with a drain and a reset of its machine"];
+    let printed = "";
+    await withPulumi(site, "x", async (stack) => {
+      printed = (await stack.preview()).stdout;
+    });
+    assert.match(printed, new RegExp(`\\(xwk01\\):\\s+${effects[0]}`));
+    const { changes } = await previewedUp(site, "x");
+    assert.deepEqual(
+      changes.flatMap(({ operation, effect = [] }) => (operation === "delete" ? effect : [])).sort(),
+      effects,
+    );
+  });
+
   for (const count of [0, 2]) {
     it(`show the reboot of a renamed bare-metal control plane next to ${count} others`, async () => {
       const named = (name: string) => ({
