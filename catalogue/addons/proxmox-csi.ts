@@ -65,7 +65,7 @@ function withApiPath(url: string): string {
 
 export default defineAddon({
   description: "persistent volumes as disks on Proxmox storages",
-  tested: "objects",
+  tested: "process",
   sources: [
     "https://github.com/sergelogvinov/proxmox-csi-plugin, v0.19.1: charts/proxmox-csi-plugin 0.5.9, docs/install.md, docs/options-node.md, pkg/csi/node.go: nodes without region and zone are refused",
     // operations/health/disk-gate.ts explains why nodes are drained before their disks change.
