@@ -204,8 +204,19 @@ function csvField(text: string): string {
   return /[",]|^\s/.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
 }
 
-/** Restores Argo CD's former health check for Applications, without which sync waves do not wait for each other. */
+/**
+ * Health check for Applications, without which sync waves do not wait for each other. Their own health ignores missing
+ * objects. One that cannot be loaded fails the sync, because a sync that waits would never read the commit with the fix.
+ */
 const applicationHealth = `local health = obj.status and obj.status.health
+if health and health.status == "Healthy" then
+  if obj.status.sync and obj.status.sync.status == "Unknown" then
+    return { status = "Degraded", message = "its source cannot be loaded" }
+  end
+  if obj.operation then
+    return { status = "Progressing", message = "it is being synced" }
+  end
+end
 if health and health.status then
   return { status = health.status, message = health.message or "" }
 end
@@ -242,6 +253,13 @@ const addedFinalizers = {
   ],
 };
 
+/**
+ * By default, Argo CD prunes in the foreground, and Kubernetes deletes all parts of a downstream cluster at once. Its
+ * ProxmoxCluster can then lose its credentials, and is never deleted. The option does not exist for single objects.
+ * Source: github.com/argoproj/argo-cd, v3.4.4: controller/sync.go.
+ */
+const pruneInBackground = "PrunePropagationPolicy=background";
+
 const layouts = {
   manifests: appOfApps,
   folders: appOfFolders,
@@ -268,7 +286,7 @@ function appOfApps(facts: ClusterFacts, chosen: Settings): KubernetesObject {
       },
       destination: { server: "https://kubernetes.default.svc", namespace },
       ignoreDifferences: [addedFinalizers],
-      syncPolicy: { automated: { prune: true, selfHeal: true }, retry: { ...retry } },
+      syncPolicy: { automated: { prune: true, selfHeal: true }, syncOptions: [pruneInBackground], retry: { ...retry } },
     },
   };
 }
@@ -297,7 +315,7 @@ function appOfFolders(facts: ClusterFacts, chosen: Settings): KubernetesObject {
           ignoreDifferences: [addedFinalizers],
           syncPolicy: {
             automated: { prune: true, selfHeal: true },
-            syncOptions: ["CreateNamespace=true", "ServerSideApply=true"],
+            syncOptions: ["CreateNamespace=true", "ServerSideApply=true", pruneInBackground],
             retry: { ...retry },
           },
         },

@@ -6,11 +6,13 @@
 import { join } from "node:path";
 import type * as pulumi from "@pulumi/pulumi";
 import { groupOf } from "../../facts/facts.ts";
+import { waitForApplication } from "../../operations/addons/argocd-wait.ts";
 import { restartUsers } from "../../operations/addons/changed-secrets.ts";
 import { definedGroups } from "../../operations/addons/definitions.ts";
 import {
   addFinalizer,
   type ObjectPlace,
+  removeChart,
   removeFinalizers,
   suspendRelease,
   withdrawProfile,
@@ -152,6 +154,11 @@ export function deliveryHooks(name: string, args: DeliveryHooksArgs): DeliveryHo
   const platform = { ...args, cluster: name };
   const git = gitHooks(name, platform);
   const keep = keepHook(`${name}-keep-for-git`, platform);
+  const awaitArgo = hook("await-argocd", async ({ newInputs }, config) => {
+    const { metadata } = newInputs as { metadata: ObjectPlace };
+    const addon = byName.get(metadata.name);
+    if (addon?.awaited) await waitForApplication(metadata, config, addon.timeoutSeconds);
+  });
   const leaveArgo = hook("removal", async ({ oldInputs }, config) => {
     const { metadata } = oldInputs as { metadata: ObjectPlace };
     const delivery = deliveryOf(metadata.name);
@@ -161,10 +168,11 @@ export function deliveryHooks(name: string, args: DeliveryHooksArgs): DeliveryHo
   });
 
   const leaveFlux = hook("leave-flux", async ({ oldInputs }, config) => {
-    const { metadata, spec } = oldInputs as { metadata: { name: string }; spec: { targetNamespace: string } };
+    const { metadata, spec } = oldInputs as { metadata: ObjectPlace; spec: { targetNamespace: string } };
     const delivery = deliveryOf(metadata.name);
     if (delivery === undefined || delivery === "flux") return;
     await suspend(metadata.name, config);
+    await removeChart(metadata, config);
     // Argo CD does not update the records, so they would describe an outdated release.
     if (delivery !== "argocd") return;
     await removeRecords({ kubeconfig: config, namespace: spec.targetNamespace, name: metadata.name });
@@ -216,9 +224,10 @@ export function deliveryHooks(name: string, args: DeliveryHooksArgs): DeliveryHo
     },
     argocd: {
       beforeCreate: [whole, git.bring, live.inside],
+      afterCreate: [awaitArgo],
       beforeUpdate: keepsData,
       // Argo CD would immediately create a deleted class again, with the content that it knows.
-      afterUpdate: [newClasses],
+      afterUpdate: [newClasses, awaitArgo],
       beforeDelete: [keep, git.remove, leaveArgo],
     },
     flux: {

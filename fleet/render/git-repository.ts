@@ -6,6 +6,7 @@ import { manifestText } from "../../catalogue/delivery/manifests.ts";
 import { type RepositoryFolders, repositoryFolders } from "../../catalogue/delivery/repository-folders.ts";
 import { sveltosAddons, sveltosProfiles } from "../../catalogue/delivery/sveltos.ts";
 import { clusterObjects, sharedObjects } from "../../components/downstream-clusters/cluster-plan.ts";
+import { annotated } from "../../facts/annotated.ts";
 import type { ClusterFacts } from "../../facts/facts.ts";
 import type { Downstream } from "../../stacks/plan/downstream/downstream.ts";
 
@@ -42,8 +43,11 @@ export function repositoryPart(
     ]),
     ...deliveredBy("flux", addons).flatMap((addon) => fluxFiles(addon, folders)),
     ...downstreamFiles(folders.downstream, downstream),
-    ...(takesOver("argocd", addons) ? [lastObject(`${folders.argocd}/cluster.yaml`, cluster, "argocd")] : []),
-    ...(takesOver("flux", addons) ? [lastObject(`${folders.flux}/cluster.yaml`, cluster, fluxNamespaceName)] : []),
+    ...(isProvided("git:argocd", addons) ? [lastObject(`${folders.argocd}/cluster.yaml`, cluster, "argocd")] : []),
+    // Without its folder, Flux would keep reporting that Git contains the last add-on, and `up` could not move it.
+    ...(isProvided("delivery:flux", addons)
+      ? [lastObject(`${folders.flux}/cluster.yaml`, cluster, fluxNamespaceName)]
+      : []),
     ...profiles.map(([name, content]): [string, KubernetesObject[]] => [`${folders.sveltos}/${name}.yaml`, content]),
   ];
   return {
@@ -57,8 +61,8 @@ export function repositoryPart(
   };
 }
 
-function takesOver(engine: string, addons: readonly AddonPlan[]): boolean {
-  return addons.some(({ provides }) => provides.includes(`git:${engine}`));
+function isProvided(capability: string, addons: readonly AddonPlan[]): boolean {
+  return addons.some(({ provides }) => provides.includes(capability));
 }
 
 /**
@@ -77,7 +81,7 @@ function downstreamFiles(folder: string, downstream: Downstream | undefined): [s
   if (downstream?.delivery !== "git") return [];
   const clusters = downstream.clusters.map((plan): [string, KubernetesObject[]] => [
     `${folder}/${plan.name}.yaml`,
-    clusterObjects(plan).map((object) => inWave(object, waveOf(object, plan.tenant !== undefined))),
+    clusterObjects(plan).map((object) => inOrder(object, plan.tenant !== undefined)),
   ]);
   return [...clusters, [`${folder}/platform.yaml`, sharedObjects(downstream).map((object) => inWave(object, 1000))]];
 }
@@ -86,8 +90,11 @@ function downstreamFiles(folder: string, downstream: Downstream | undefined): [s
  * Clusters come after the platform, and a TenantCluster after its definition. Objects that wait for a cluster must not
  * be in an earlier wave. Argo CD prunes in reverse, so the credentials in a namespace outlive the machines.
  */
-function waveOf({ kind }: KubernetesObject, isTenant: boolean): number {
-  return kind === "Namespace" ? 999 : isTenant ? 1001 : 1000;
+function inOrder(object: KubernetesObject, isTenant: boolean): KubernetesObject {
+  if (object.kind !== "Namespace") return inWave(object, isTenant ? 1001 : 1000);
+  if (!isTenant) return inWave(object, 999);
+  // A TenantCluster that is pruned in the background does not wait for its machines.
+  return annotated(inWave(object, 999, "Prune=false"), { "argocd.argoproj.io/compare-options": "IgnoreExtraneous" });
 }
 
 /**

@@ -73,7 +73,7 @@ export function rejectMoves(before: Files, after: Files): void {
     const next = objectsIn(after[path] ?? "").map(identity);
     return objectsIn(text).filter((object) => !next.includes(identity(object)));
   });
-  const namespaces = leaving.filter((object) => object.kind === "Namespace" && !isPruneDisabled("argocd", object));
+  const namespaces = leaving.filter((object) => object.kind === "Namespace" && !isHandedBack(object));
   const [setting, objects] = namespaces.length > 0 ? ["takesOver", namespaces] : ["writeAs", leaving.filter(isCluster)];
   const moved = objects.map(({ metadata }) => metadata.name);
   if (moved.length === 0) return;
@@ -149,6 +149,11 @@ export function rejectLostDigests(before: Files, after: Files): void {
   );
 }
 
+/** Returns whether {@link filesToKeep} has written an object. */
+function isHandedBack(object: KubernetesObject): boolean {
+  return isPruneDisabled("argocd", object) && isPruneDisabled("flux", object);
+}
+
 function isCluster({ apiVersion, kind }: KubernetesObject): boolean {
   return kind === "TenantCluster" || (kind === "Cluster" && apiVersion.startsWith("cluster.x-k8s.io/"));
 }
@@ -168,10 +173,7 @@ export function filesToKeep(leaving: Files, downstream: Downstream | undefined, 
   const files = Object.entries(leaving).filter(
     ([path, text]) =>
       wanted.some((name) => path.endsWith(`/downstream/${name}.yaml`)) &&
-      !(
-        takenBack &&
-        objectsIn(text).every((object) => isPruneDisabled("argocd", object) && isPruneDisabled("flux", object))
-      ),
+      !(takenBack && objectsIn(text).every(isHandedBack)),
   );
   return Object.fromEntries(
     files.map(([path, text]) => [

@@ -36,6 +36,16 @@ export async function suspendRelease(release: ObjectPlace, kubeconfig: string, s
   await patchObject(kubeconfig, { type: engineTypes.flux, ...release }, { spec: { suspend: suspended || null } });
 }
 
+/** Deletes the HelmChart that Flux has created for a HelmRelease. Flux leaves that of a suspended one behind. */
+export async function removeChart({ name, namespace }: ObjectPlace, kubeconfig: string): Promise<void> {
+  const place = ["helmcharts.source.toolkit.fluxcd.io", `${namespace}-${name}`, "--namespace", namespace];
+  await withKubectl(kubeconfig, `cannot delete the HelmChart of ${name}`, (kubectl) =>
+    kubectl("delete", ...place, "--ignore-not-found", "--wait=false").catch((error) => {
+      if (!/doesn't have a resource type/.test(String(error))) throw error;
+    }),
+  );
+}
+
 /** Makes Sveltos uninstall the chart when its ClusterProfile is deleted. */
 export async function withdrawProfile(name: string, kubeconfig: string): Promise<void> {
   const change = { spec: { stopMatchingBehavior: "WithdrawPolicies" } };

@@ -112,10 +112,16 @@ function reconcileCluster(context: Context, cluster: KubernetesObject): void {
   showMachines(context, key, namespace, groups);
   for (const group of groups) showGroup(context, group);
   showCluster(context, cluster, infrastructure, controlPlaneRuns());
-  if (gone && !Object.values(state.machines).some((machine) => machine.cluster === key)) {
+  if (gone && !isStuck(cluster) && !Object.values(state.machines).some((machine) => machine.cluster === key)) {
     for (const object of ownedObjects(api, cluster)) api.release(object);
     api.release(cluster);
   }
+}
+
+/** After a deletion in the foreground, a ProxmoxCluster can lose its credentials too early. In the lab, it always does. */
+function isStuck({ metadata: { finalizers }, spec }: KubernetesObject): boolean {
+  const isInForeground = Array.isArray(finalizers) && finalizers.includes("foregroundDeletion");
+  return isInForeground && spec.infrastructureRef?.kind === "ProxmoxCluster";
 }
 
 /** Returns whether a control plane is neither being created nor upgraded. */

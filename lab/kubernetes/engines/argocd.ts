@@ -51,8 +51,13 @@ export const argocd: Engine = {
     const health =
       phase === "ready" ? "Healthy" : problem?.reason === "Degraded" ? "Degraded" : synced ? "Progressing" : "Missing";
     return {
-      health: { status: compared ? health : "Unknown" },
-      sync: { status: !compared ? "Unknown" : synced ? "Synced" : "OutOfSync", revision: releaseOf(order).version },
+      // Without a chart, no object is missing or unhealthy.
+      health: { status: compared ? health : "Healthy" },
+      sync: {
+        status: !compared ? "Unknown" : synced ? "Synced" : "OutOfSync",
+        revision: releaseOf(order).version,
+        comparedTo: { source: order.source },
+      },
       ...(problem && problem.reason !== "Degraded"
         ? { conditions: [{ type: problem.reason, message: problem.message }] }
         : {}),
@@ -87,6 +92,7 @@ function orderFor(application: KubernetesObject): Order | undefined {
       // The object takes precedence over the text.
       values: helm.valuesObject ?? parse(helm.values ?? "{}"),
     },
+    source,
     timeoutSeconds: progressDeadlineSeconds,
     onDelete: onDeleteOf(application),
     suspended: !syncPolicy.automated,

@@ -5,6 +5,8 @@ import type { Owner, ReleaseId, ReleaseInputs } from "../helm.ts";
 import type { DeliveryState, Problem } from "../state.ts";
 
 export interface Order {
+  /** Source of an Application, which its status repeats. */
+  source?: object;
   release?: ReleaseInputs;
   /** Objects to apply. @throws Error if they cannot be determined */
   objects?: () => KubernetesObject[];

@@ -71,7 +71,7 @@ function showUnknown(
   revision?: string,
 ): void {
   api.setStatus(application, {
-    health: { status: "Unknown" },
+    health: { status: condition.type === "ComparisonError" ? "Healthy" : "Unknown" },
     sync: { status: "Unknown", ...(revision ? { revision } : {}) },
     conditions: [condition],
   });
@@ -225,13 +225,20 @@ function reconcile(home: ClusterApi, object: KubernetesObject, repositories: Rep
     // Waves are pruned in reverse, each after the objects of the one before no longer exist.
     const waves = wavesOf(pruned.flatMap((each) => find(api, each) ?? []));
     for (const wave of waves.toReversed()) {
-      for (const each of wave) remove(api, referenceTo(each));
+      for (const each of wave) prune(each);
       state.syncing = wave !== waves[0] && wave.some((each) => api.live(each));
       if (state.syncing) return;
     }
     drop(state, pruned);
     const done = { applied: state.commit, syncing: false, failures: 0 };
     Object.assign(state, { ...done, retryAtMs: undefined, problem: undefined });
+  }
+
+  function prune(live: KubernetesObject): void {
+    remove(api, referenceTo(live));
+    if (policy.syncOptions?.includes("PrunePropagationPolicy=background")) return;
+    const held = live.kind === "Cluster" ? api.live(live) : undefined;
+    if (held) held.metadata.finalizers = ["foregroundDeletion"];
   }
 
   function toPrune(desired: readonly KubernetesObject[]): ObjectReference[] {
@@ -264,7 +271,13 @@ function reconcile(home: ClusterApi, object: KubernetesObject, repositories: Rep
   function healthOf(desired: KubernetesObject): string {
     const live = api.live(desired);
     if (!live) return "Missing";
-    if (live.kind === "Application") return live.status?.health?.status ?? "Progressing";
+    if (live.kind === "Application") {
+      // The health check of the add-on argocd.
+      const { health, sync } = live.status ?? {};
+      return health?.status === "Healthy" && sync?.status === "Unknown"
+        ? "Degraded"
+        : (health?.status ?? "Progressing");
+    }
     const key = api.keyFor(live);
     return !api.state.workloads[key] || api.runs(key) ? "Healthy" : "Progressing";
   }

@@ -19,7 +19,10 @@ export const statuses: Readonly<Record<string, (object: ApiObject) => Status>> =
   "/apis/apiextensions.crossplane.io/v2/compositeresourcedefinitions": (object) => ({
     conditions: [condition(object, "Established")],
   }),
-  "/apis/argoproj.io/v1alpha1/applications": () => ({ health: { status: "Healthy" } }),
+  "/apis/argoproj.io/v1alpha1/applications": ({ spec }) => ({
+    health: { status: "Healthy" },
+    sync: { status: "Synced", comparedTo: { source: spec.source, destination: spec.destination } },
+  }),
   "/apis/cluster.x-k8s.io/v1beta2/machinedeployments": (object) => ({
     observedGeneration: object.metadata.generation,
     conditions: [condition(object, "Available"), condition(object, "RollingOut", "False")],

@@ -213,7 +213,7 @@ describe("PlatformAddons", () => {
     };
     const checks = ["sol-fixed-claims", "sol-quorum", "sol-used-pools", "sol-new-classes"];
     assert.deepEqual(await hooksOf("direct", ":Release"), checks.toSpliced(3, 0, "sol-recover"));
-    assert.deepEqual(await hooksOf("argocd", ":Application"), checks);
+    assert.deepEqual(await hooksOf("argocd", ":Application"), [...checks, "sol-await-argocd"]);
     assert.deepEqual(await hooksOf("flux", ":HelmRelease"), checks);
     assert.deepEqual(await hooksOf("sveltos", ":ConfigMap"), checks);
   });

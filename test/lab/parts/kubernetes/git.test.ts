@@ -129,7 +129,7 @@ describe("engines of the lab that read Git", () => {
       await rig.pass(10);
       repository.push({ "apps/a.yaml": configMap("a", "changed"), "apps/b.yaml": "kind: ConfigMap\n  name: [" });
       await rig.pass(130);
-      assert.deepEqual([status().sync.status, status().health.status], ["Unknown", "Unknown"]);
+      assert.deepEqual([status().sync.status, status().health.status], ["Unknown", "Healthy"]);
       assert.match(JSON.stringify(status().conditions), /ComparisonError.*Failed to load target state.*apps\/b\.yaml/);
       assert.deepEqual([data("a"), data("b")], [{ value: "one" }, { value: "two" }]);
       repository.push({ "apps/b.yaml": configMap("b", "validPart") });

@@ -4,7 +4,9 @@ import { tmpdir } from "node:os";
 import { dirname, join, relative } from "node:path";
 import { parse, parseAllDocuments, stringify } from "yaml";
 import talosBackup from "../../../../catalogue/addons/talos-backup.ts";
+import { objectsIn } from "../../../../fleet/render/removed-files.ts";
 import { renderedText, renderStack } from "../../../../fleet/render/render-stack.ts";
+import { isPruneDisabled } from "../../../../operations/addons/git-readers.ts";
 import { ownBackupSettings } from "../../../support/backup-settings.ts";
 import { fleet } from "../../../support/fleet.ts";
 
@@ -83,6 +85,14 @@ describe("fleet render", () => {
     const argocd = { settings: { repository: { url: "https://git.example.net/c.git", path: "fleet/luna" } } };
     say("argocd", { ...platform, argocd });
     assert.equal(render().added[0], "fleet/luna/platform/cert-manager.yaml");
+  });
+
+  it("keeps the folder of Flux when its last add-on moves, so that Flux notices it", () => {
+    say("direct", { flux: true, reloader: { delivery: "flux" } });
+    render();
+    say("direct", { flux: true, reloader: true });
+    render();
+    assert.deepEqual(Object.keys(content()), ["clusters/luna/flux/platform/cluster.yaml"]);
   });
 
   it("writes charts and objects for Flux to separate folders", () => {
@@ -430,6 +440,21 @@ describe("fleet render", () => {
       });
     }
     assert.deepEqual(content(), before);
+  });
+
+  it("lets Argo CD prune the namespace of a Cluster, but not that of a TenantCluster, which does not wait for its machines", () => {
+    const stack = parse(readFileSync(join(fleet, "Pulumi.sol.yaml"), "utf8"));
+    const { addons, downstream } = stack.config["orrery:cluster"];
+    Object.assign(addons, { crossplane: true, "external-secrets": true });
+    const clusters = { media: { id: 1, writeAs: "tenant-cluster" }, dev: { id: 2 } };
+    Object.assign(downstream, { delivery: "git", takesOver: true, clusters });
+    writeFileSync(join(folder, "Pulumi.sol.yaml"), stringify(stack));
+    renderStack({ verb: "render", stack: "sol", to: repository, json: false }, folder);
+    const kept = (name: string) =>
+      objectsIn(`${content()[`clusters/sol/apps/downstream/${name}.yaml`]}`)
+        .filter((object) => isPruneDisabled("argocd", object))
+        .map(({ kind }) => kind);
+    assert.deepEqual([kept("media"), kept("dev")], [["Namespace"], []]);
   });
 
   for (const writeAs of ["cluster-api", "tenant-cluster"]) {

@@ -20,6 +20,14 @@ sol:
       cm:
         resource.customizations.health.argoproj.io_Application: |
           local health = obj.status and obj.status.health
+          if health and health.status == "Healthy" then
+            if obj.status.sync and obj.status.sync.status == "Unknown" then
+              return { status = "Degraded", message = "its source cannot be loaded" }
+            end
+            if obj.operation then
+              return { status = "Progressing", message = "it is being synced" }
+            end
+          end
           if health and health.status then
             return { status = health.status, message = health.message or "" }
           end
@@ -115,6 +123,8 @@ sol:
           automated:
             prune: true
             selfHeal: true
+          syncOptions:
+            - PrunePropagationPolicy=background
           retry:
             limit: -1
             refresh: true
