@@ -16,8 +16,10 @@ import { execute } from "../../lab/kubernetes/crossplane/functions.ts";
 import { planCluster } from "../../stacks/plan/plan.ts";
 import { downstream, folder, named, objectOf, replaced, sol } from "./example.ts";
 import { eventually, Servers } from "./servers.ts";
-import { serveChart, serveGit, startArgo } from "./support/argocd.ts";
+import { serveChart, startArgo } from "./support/argocd.ts";
 import { chartFolder, install, manifests, render } from "./support/controllers.ts";
+import { commit, serveGit } from "./support/git.ts";
+import { reportReady } from "./support/statuses.ts";
 
 describe("Argo CD", () => {
   const [management, media] = [new Servers(), new Servers()];
@@ -27,13 +29,6 @@ describe("Argo CD", () => {
   const chart = reloader.chart ?? assert.fail();
   /** Addresses on loopback, by the public ones. */
   const addresses: Record<string, string> = {};
-
-  function commit(): string {
-    const git = (line: string) => management.run(["git", "-C", checkout, ...line.split(" ")]);
-    git("add --all");
-    git("-c user.name=test -c user.email=test@example.net commit --allow-empty -m change");
-    return git("rev-parse HEAD");
-  }
 
   const refresh = (name: string) =>
     management.kubectl(`annotate application ${name} -n argocd --overwrite argocd.argoproj.io/refresh=normal`);
@@ -71,7 +66,7 @@ describe("Argo CD", () => {
     cpSync(join(folder, "repository"), checkout, { recursive: true });
     addresses["https://git.example.net/platform/clusters.git"] = await serveGit(management, checkout);
     addresses[chart.repository] = await serveChart(management, chart);
-    commit();
+    commit(management, checkout);
     await startArgo(management, argocd);
 
     // External Secrets would fill the same templates with the kubeconfig from Cluster API.
@@ -138,41 +133,14 @@ describe("Argo CD", () => {
       rmSync(join(checkout, "clusters/sol/apps/platform"), { recursive: true, force: true });
       for (const [path, text] of Object.entries(replaced(files, addresses)))
         writeAtomically(join(checkout, path), text);
-      const revision = commit();
+      const revision = commit(management, checkout);
       refresh("apps");
       await eventually(() => {
-        reportReady();
+        reportReady(management, "deployments,poddisruptionbudgets,httproutes");
         assert.equal(application("apps").status.operationState.syncResult.revision, revision);
         assert.equal(application("apps").status.operationState.phase, "Succeeded");
       });
       await reaches("apps", wanted, revision);
-    }
-
-    /** Writes the status that the controllers of the Deployment, its budget and the routes would report. */
-    function reportReady(): void {
-      const { items } = JSON.parse(management.kubectl("get deployments,poddisruptionbudgets,httproutes -A -o json"));
-      for (const { kind, metadata, spec, status: old } of items) {
-        const { name, namespace, generation: observedGeneration } = metadata;
-        if (JSON.stringify(old ?? {}).includes(`"observedGeneration":${observedGeneration}`)) continue;
-        const { replicas, parentRefs } = spec;
-        const accepted = { type: "Accepted", status: "True", reason: "Accepted", message: "", observedGeneration };
-        const conditions = [{ ...accepted, lastTransitionTime: metadata.creationTimestamp }];
-        const statuses: Record<string, object> = {
-          HTTPRoute: { parents: [{ parentRef: parentRefs?.[0], controllerName: "example.net/test", conditions }] },
-          PodDisruptionBudget: { observedGeneration, conditions },
-          Deployment: {
-            observedGeneration,
-            replicas,
-            updatedReplicas: replicas,
-            readyReplicas: replicas,
-            availableReplicas: replicas,
-          },
-        };
-        const status = statuses[kind];
-        management.kubectl(
-          `patch ${kind} ${name} -n ${namespace} --subresource status --type merge -p ${JSON.stringify({ status })}`,
-        );
-      }
     }
 
     /** Returns the IDs of all objects that can be pruned. */

@@ -1,4 +1,4 @@
-/** Argo CD's controllers and repository server, with Git and a chart repository on loopback. */
+/** Argo CD's controllers and repository server, with a chart repository on loopback. */
 import { once } from "node:events";
 import { existsSync, mkdirSync, readFileSync } from "node:fs";
 import { createServer } from "node:http";
@@ -25,7 +25,7 @@ export async function startArgo(servers: Servers, release: Release): Promise<voi
   });
   servers.kubectl('patch secret argocd-secret -n argocd -p {"stringData":{"server.secretkey":"test"}}');
 
-  // Argo CD prunes with foreground deletion, which the garbage collector completes.
+  // The garbage collector completes the deletions of Argo CD.
   const collector = ["--controllers=garbagecollector", "--leader-elect=false", "--secure-port=0"];
   servers.start(["kube-controller-manager", `--kubeconfig=${servers.env.KUBECONFIG}`, ...collector]);
 
@@ -51,15 +51,6 @@ export async function startArgo(servers: Servers, release: Release): Promise<voi
     `--argocd-repo-server=127.0.0.1:${repository}`,
     ...["metrics", "probe", "webhook"].map((name) => `--${name}-addr=127.0.0.1:0`),
   ]);
-}
-
-/** Serves the folder as a Git repository. Returns its URL. */
-export async function serveGit(servers: Servers, folder: string): Promise<string> {
-  const port = await freePort();
-  servers.run(["git", "init", "--initial-branch=main", folder]);
-  const daemon = join(servers.run(["git", "--exec-path"]), "git-daemon");
-  servers.start([daemon, "--listen=127.0.0.1", `--port=${port}`, "--export-all", `--base-path=${servers.folder}`]);
-  return `git://127.0.0.1:${port}/${basename(folder)}`;
 }
 
 /** Serves a repository with one chart. Returns its URL. */

@@ -1,0 +1,33 @@
+import { join } from "node:path";
+import type { AddonPlan } from "../../../catalogue/addon.ts";
+import type { Open } from "../../proxmox/support/client.ts";
+import { objectOf } from "../example.ts";
+import { freePort, type Servers } from "../servers.ts";
+import { accountKubeconfig, install, render } from "./controllers.ts";
+
+/** Starts the controllers of Flux with the arguments and the roles of its chart. */
+export async function startFlux(servers: Servers, addon: AddonPlan): Promise<void> {
+  const namespace = addon.namespace.name;
+  const objects = await render(servers, addon);
+  install(servers, objects, namespace);
+  const address = `127.0.0.1:${await freePort()}`;
+  const storage = [
+    `--storage-path=${join(servers.folder, "artifacts")}`,
+    `--storage-addr=${address}`,
+    `--storage-adv-addr=${address}`,
+  ];
+  servers.run(["mkdir", join(servers.folder, "artifacts")]);
+  for (const name of ["source-controller", "helm-controller", "kustomize-controller"]) {
+    const pod = (objectOf(objects, "Deployment", name).spec as Open).template.spec;
+    // These need a pod, or the Services of the chart.
+    const args = pod.containers[0].args.filter((arg: string) => !/leader-election|events-addr|storage-/.test(arg));
+    servers.start(
+      [name, ...args, "--metrics-addr=0", "--health-addr=0", ...(name === "source-controller" ? storage : [])],
+      {
+        KUBECONFIG: accountKubeconfig(servers, namespace, pod.serviceAccountName),
+        RUNTIME_NAMESPACE: namespace,
+        TMPDIR: servers.folder,
+      },
+    );
+  }
+}
