@@ -8,6 +8,7 @@
  * scaled cluster, because the autoscaler simulates its scheduler.
  */
 import { cascade } from "../../catalogue/delivery/argocd.ts";
+import { minorNumber } from "../../config/compatibility.ts";
 import type { DownstreamCluster } from "../../facts/downstream-cluster.ts";
 import type { KubernetesObject } from "../../facts/facts.ts";
 
@@ -55,10 +56,13 @@ export function autoscaler({ name, config, release }: DownstreamCluster): Autosc
         // By default, it deletes a machine that is not a node after 15 minutes.
         "max-node-provision-time": `${config.startTimeoutSeconds}s`,
       },
+      // References in v1beta2 have no version. Before 1.35, the autoscaler assumes the newest one of all infrastructure
+      // providers, and waits for templates that Proxmox does not have in the version of Harvester or Tinkerbell.
+      ...(minorNumber(release.kubernetes) < 35 ? { extraEnv: { CAPI_VERSION: "v1beta1" } } : {}),
       // In the management cluster, it only has permissions in the cluster's own namespace.
       rbac: {
         clusterScoped: false,
-        // The chart's role lacks the machine templates, and the autoscaler does nothing until it has listed them.
+        // The chart's role lacks the machine templates, for whose list the autoscaler waits without a limit.
         additionalRules: [
           {
             apiGroups: ["infrastructure.cluster.x-k8s.io"],

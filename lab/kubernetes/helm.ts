@@ -3,7 +3,7 @@ import type { Values, Workload } from "../../catalogue/addon.ts";
 import { mergeValues } from "../../catalogue/merge.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import { annotated } from "../../facts/annotated.ts";
-import type { KubernetesObject, Yaml } from "../talos/interface.ts";
+import type { KubernetesObject } from "../talos/interface.ts";
 import type { ClusterApi, Connection } from "./api.ts";
 import { storageObjects } from "./chart-storage.ts";
 import { expectedSecrets, type LabChart, readChart } from "./charts.ts";
@@ -159,7 +159,7 @@ export function applyChart(
     else api.create(object);
   }
   const needsSecrets = expectedSecrets(values);
-  const addedRules = (values as Yaml).rbac?.additionalRules;
+  const kept = chart.name === "cluster-autoscaler" ? { values } : {};
   for (const { object, key, hostNetwork = false, ...workload } of workloads) {
     api.apply(object);
     const needsLevel = chart.level ?? (hostNetwork ? "privileged" : "baseline");
@@ -169,7 +169,7 @@ export function applyChart(
       hostNetwork,
       needsLevel,
       needsSecrets,
-      addedRules,
+      ...kept,
       readyAtMs,
       ...dnsTraitsOf(workload, values),
     };

@@ -7,8 +7,8 @@ export interface WorkloadState {
   needsLevel: string;
   /** Secrets that its pods mount; without them they do not start. */
   needsSecrets: string[];
-  /** Rules that the values add to the role of its chart. @default none */
-  addedRules?: Record<"apiGroups" | "resources" | "verbs", string[]>[];
+  /** Values of its chart, if its simulated controller reads them. @default none */
+  values?: Record<string, unknown>;
   /** Whether its pods only become ready once the cluster has DNS. @default false */
   needsDns?: boolean;
   /** Whether its pods run on nodes that the cloud provider has not initialized. @default false */

@@ -3,6 +3,7 @@
  * never deletes any. It writes `replicas` directly; the real one uses the subresource `scale`.
  * Source: github.com/kubernetes/autoscaler, cluster-autoscaler-1.32.7: cloudprovider/clusterapi (bounds), main.go.
  */
+import { minorNumber } from "../../../config/compatibility.ts";
 import type { KubernetesObject, Yaml } from "../../talos/interface.ts";
 import type { ClusterApi } from "../api.ts";
 import { type Context, isNode, type MachineGroup, machineSpecOf, machinesOf } from "./machines.ts";
@@ -26,11 +27,22 @@ export function autoscale(context: Context, cluster: KubernetesObject, groups: r
   }
 }
 
-/** The autoscaler waits without a limit for the list of machine templates, which the role of its chart does not allow. */
+/**
+ * The autoscaler waits without a limit for the list of machine templates, which the role of its chart does not allow.
+ * Before 1.35, it requests them in the newest version of their group, unless it reads Cluster API's objects as v1beta1.
+ */
 function canWatch({ state }: ClusterApi, workload: string, { apiVersion, kind }: KubernetesObject): boolean {
-  return (state.workloads[workload]?.addedRules ?? []).some(
-    ({ apiGroups, resources, verbs }) =>
-      apiGroups.some((group) => apiVersion.startsWith(`${group}/`)) &&
+  const { rbac, image, extraEnv }: Yaml = state.workloads[workload]?.values ?? {};
+  const [group] = apiVersion.split("/");
+  const newest = Object.keys(state.definitions)
+    .filter((key) => key.startsWith(`${group}/`))
+    .sort()
+    .at(-1);
+  const assumesNewest = image && minorNumber(image.tag) < 35 && extraEnv?.CAPI_VERSION !== "v1beta1";
+  if (assumesNewest && !newest?.startsWith(`${apiVersion}/`)) return false;
+  return (rbac?.additionalRules ?? []).some(
+    ({ apiGroups, resources, verbs }: Yaml) =>
+      apiGroups.includes(group) &&
       resources.includes(`${kind.toLowerCase()}s`) &&
       ["list", "watch"].every((verb) => verbs.includes(verb)),
   );

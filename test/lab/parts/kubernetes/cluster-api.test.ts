@@ -75,13 +75,15 @@ describe("Cluster API in the lab", () => {
       assert.deepEqual([replicas(), workers().length], [3, 3]);
     });
 
-    it("does nothing with the role of its chart alone", async () => {
-      rig.write(bounds);
-      rig.api.state.workloads["Deployment.apps/media/media-autoscaler"].addedRules = [];
-      rig.inside("media").apply(load(6, { cpu: "3" }));
-      await rig.pass(1000);
-      assert.equal(workers().length, 1);
-    });
+    for (const key of ["rbac", "extraEnv"]) {
+      it(`finds no machine templates without the value ${key}`, async () => {
+        rig.write(bounds);
+        delete rig.api.state.workloads["Deployment.apps/media/media-autoscaler"].values?.[key];
+        rig.inside("media").apply(load(6, { cpu: "3" }));
+        await rig.pass(1000);
+        assert.equal(workers().length, 1);
+      });
+    }
 
     it("does nothing if it is not installed or watches another cluster", async () => {
       rig.write(bounds);

@@ -137,6 +137,7 @@ describe("plan of downstream clusters", () => {
         clusterAPIKubeconfigSecret: "dev-kubeconfig",
         autoDiscovery: { clusterName: "dev", namespace: "dev" },
         extraArgs: { "enforce-node-group-min-size": "true", "max-node-provision-time": "1200s" },
+        extraEnv: { CAPI_VERSION: "v1beta1" },
         rbac: {
           clusterScoped: false,
           additionalRules: [
