@@ -55,7 +55,7 @@ const replacements: Record<string, Record<string, Record<string, unknown>>> = {
 export default defineAddon({
   description:
     "Cluster API with the providers for Talos, Proxmox, Harvester and Tinkerbell, to create downstream clusters",
-  tested: "objects",
+  tested: "process",
   sources: [
     "https://github.com/kubernetes-sigs/cluster-api-operator, v0.28.0: hack/charts/cluster-api-operator/, api/v1alpha2/provider_types.go, internal/patch/, docs/book/src/02_installation/, docs/book/src/03_topics/",
     "https://github.com/kubernetes-sigs/cluster-api, v1.12.10: cmd/clusterctl/client/repository/repository_github.go: addresses of releases; cmd/clusterctl/client/config/providers_client.go: names of manifests",
