@@ -10,7 +10,7 @@ import { annotated } from "../../facts/annotated.ts";
 import type { KubernetesObject } from "../addon.ts";
 import { type DeliveredAddon, type DeliveredChart, isOci, partOf } from "./delivered.ts";
 
-const engineNamespace = "argocd";
+export const engineNamespace = "argocd";
 
 /**
  * While Pulumi also applies the objects, deleting them from the repository must not delete them from the cluster: the

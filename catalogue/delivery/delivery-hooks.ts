@@ -12,6 +12,7 @@ import { definedGroups } from "../../operations/addons/definitions.ts";
 import {
   addFinalizer,
   type ObjectPlace,
+  pauseApplication,
   removeChart,
   removeFinalizers,
   suspendRelease,
@@ -34,7 +35,7 @@ import { readOnce, resourceHook, whenKnown } from "../../operations/hooks/hooks.
 import type { AddonPlan, ClusterFacts, Delivery, KubernetesObject } from "../addon.ts";
 import { catalogue } from "../addons/index.ts";
 import { namespacesOf } from "../namespaces.ts";
-import { cascade } from "./argocd.ts";
+import { cascade, engineNamespace } from "./argocd.ts";
 import { updateDefinitions } from "./chart-definitions.ts";
 import { keepHook } from "./deletion-hook.ts";
 import { fluxNamespaceName } from "./flux.ts";
@@ -159,6 +160,11 @@ export function deliveryHooks(name: string, args: DeliveryHooksArgs): DeliveryHo
     const addon = byName.get(metadata.name);
     if (addon?.awaited) await waitForApplication(metadata, config, addon.timeoutSeconds);
   });
+  // Until its Application is deleted, Argo CD would revert everything that the new delivery changes.
+  const pauseArgo = hook("pause-argocd", async ({ newInputs }, config) => {
+    const application = { name: releaseIn(newInputs).name, namespace: engineNamespace };
+    if (deployed.has(`${name}-${application.name}-application`)) await pauseApplication(application, config);
+  });
   const leaveArgo = hook("removal", async ({ oldInputs }, config) => {
     const { metadata } = oldInputs as { metadata: ObjectPlace };
     const delivery = deliveryOf(metadata.name);
@@ -217,7 +223,7 @@ export function deliveryHooks(name: string, args: DeliveryHooksArgs): DeliveryHo
 
   return {
     direct: {
-      beforeCreate: [git.bring, live.inside, takeOver],
+      beforeCreate: [git.bring, live.inside, pauseArgo, takeOver],
       beforeUpdate: [...keepsData, recover, newClasses],
       beforeDelete: [keep, handOver],
       afterDelete: [handedOver],
@@ -231,7 +237,7 @@ export function deliveryHooks(name: string, args: DeliveryHooksArgs): DeliveryHo
       beforeDelete: [keep, git.remove, leaveArgo],
     },
     flux: {
-      beforeCreate: [whole, git.bring, live.inside],
+      beforeCreate: [whole, git.bring, live.inside, pauseArgo],
       beforeUpdate: [...keepsData, newClasses],
       beforeDelete: [keep, git.remove, leaveFlux],
     },
@@ -247,7 +253,7 @@ export function deliveryHooks(name: string, args: DeliveryHooksArgs): DeliveryHo
       beforeDelete: [keep],
     },
     sveltos: {
-      beforeCreate: [whole, git.bring, live.inside],
+      beforeCreate: [whole, git.bring, live.inside, pauseArgo],
       afterCreate: [awaitSveltos],
       afterUpdate: [awaitSveltos],
       beforeDelete: [keep, git.remove, leaveSveltos],

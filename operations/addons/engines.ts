@@ -31,6 +31,12 @@ export async function removeFinalizers({ name, namespace }: ObjectPlace, kubecon
   await patchObject(kubeconfig, { type: engineTypes.argocd, name, namespace }, { metadata: { finalizers: null } });
 }
 
+/** Stops the automatic synchronization of an Application. */
+export async function pauseApplication(application: ObjectPlace, kubeconfig: string): Promise<void> {
+  const change = { spec: { syncPolicy: { automated: null } } };
+  await patchObject(kubeconfig, { type: engineTypes.argocd, ...application }, change);
+}
+
 /** Suspends a HelmRelease, so that deleting it does not uninstall the chart, or resumes it. */
 export async function suspendRelease(release: ObjectPlace, kubeconfig: string, suspended: boolean): Promise<void> {
   await patchObject(kubeconfig, { type: engineTypes.flux, ...release }, { spec: { suspend: suspended || null } });

@@ -53,9 +53,7 @@ describe("the deletion of a cluster, with real controllers", () => {
     });
     const { facts, addons, downstream = assert.fail() } = planCluster("sol", files);
     const cluster = named(downstream.clusters, name);
-    const { metadata, spec } = objectOf(cluster.steps.flat(), "MachineDeployment", `${name}-workers`);
-    // The finalizer stands for VMs, which take time to delete.
-    Object.assign(metadata, { finalizers: ["example.net/vms"] });
+    const { spec } = objectOf(cluster.steps.flat(), "MachineDeployment", `${name}-workers`);
     Object.assign(spec as object, { replicas: 0 });
     const credentials = cluster.secrets.map(({ name, namespace, labels, keys }) => ({
       ...{ apiVersion: "v1", kind: "Secret" },
@@ -73,6 +71,9 @@ describe("the deletion of a cluster, with real controllers", () => {
   /** Waits until the provider holds the credentials of a cluster and its pool of addresses. */
   async function provisioned(name: string): Promise<void> {
     await kubectl("wait", "proxmoxcluster", name, "--namespace", name, "--for=condition=Ready", "--timeout=200s");
+    // The finalizer stands for VMs, which take time to delete.
+    const patch = JSON.stringify([{ op: "add", path: "/metadata/finalizers/-", value: "example.net/vms" }]);
+    await kubectl("patch", "machinedeployment", `${name}-workers`, "--namespace", name, "--type=json", "-p", patch);
     // The provider reconciles its own changes again, and the garbage collector finds new kinds every 30 seconds.
     await sleep(40_000);
   }

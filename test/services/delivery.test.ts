@@ -7,6 +7,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
 import type { AddonPlan } from "../../catalogue/addon.ts";
 import { planAddons } from "../../catalogue/addon-plan.ts";
@@ -16,6 +17,7 @@ import { namespacesOf } from "../../catalogue/namespaces.ts";
 import { repositoryPart } from "../../fleet/render/git-repository.ts";
 import { waitForApplication } from "../../operations/addons/argocd-wait.ts";
 import { kubectlFor } from "../../operations/clients/kubectl.ts";
+import { DeployedStack } from "../../operations/guards/deployed-stack.ts";
 import { runMocked } from "../support/mocks.ts";
 import { configOf, factsOf, newPlatform } from "../unit/catalogue/facts.ts";
 import { named, replaced } from "./example.ts";
@@ -102,10 +104,15 @@ describe("the delivery of an add-on", function () {
 
   const kubeconfig = () => readFileSync(`${servers.env.KUBECONFIG}`, "utf8");
 
-  async function up(addons: AddonPlan[]): Promise<void> {
-    const create = () => deliveryHooks("sol", { ...newPlatform(), addons, kubeconfig: pulumi.secret(kubeconfig()) });
-    const hooks = (await runMocked(create, {}, "sol")).result as DeliveryHooks;
+  /** @param rolloutSeconds time that new pods need to start */
+  async function up(addons: AddonPlan[], rolloutSeconds = 0): Promise<void> {
     const [old, next] = [resourceIn(deployed), resourceIn(addons)];
+    const state = new DeployedStack(
+      old?.delivery === "argocd" ? ["urn:pulumi:sol::orrery::Application::sol-reloader-application"] : [],
+    );
+    const create = () =>
+      deliveryHooks("sol", { ...newPlatform(), addons, deployed: state, kubeconfig: pulumi.secret(kubeconfig()) });
+    const hooks = (await runMocked(create, {}, "sol")).result as DeliveryHooks;
     const isUpdate = old?.delivery === next?.delivery;
     const call = async (list: unknown[] | undefined, args: object) => {
       for (const hook of list ?? [])
@@ -115,6 +122,7 @@ describe("the delivery of an add-on", function () {
       const args = { newInputs: next.inputs, oldInputs: isUpdate ? old?.inputs : undefined };
       await call(hooks[next.delivery][isUpdate ? "beforeUpdate" : "beforeCreate"], args);
       await next.write(isUpdate ? "upgrade" : "install");
+      await sleep(rolloutSeconds * 1000);
       await call(hooks[next.delivery][isUpdate ? "afterUpdate" : "afterCreate"], args);
     }
     if (old && !isUpdate) {
@@ -185,6 +193,14 @@ describe("the delivery of an add-on", function () {
       assert.equal(read("helmcharts -A").items.length, delivery === "flux" ? 1 : 0);
     });
   }
+
+  it("keeps a change that is part of a move from argocd", async () => {
+    await change(plan("argocd", { step: "old" }));
+    const moved = plan("direct", { step: "new" });
+    await push(moved);
+    await up(moved, 20);
+    assert.deepEqual(marks(), { step: "new" });
+  });
 
   it("fails if Argo CD cannot load the chart, although the Application is healthy", async () => {
     await change(plan("argocd", { removed: "later" }));

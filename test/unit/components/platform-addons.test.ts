@@ -193,7 +193,12 @@ describe("PlatformAddons", () => {
     const hooks: Record<string, string[]> = {
       "kubernetes:core/v1:Secret": ["sol-platform-live-namespace", "sol-fixed-secrets"],
       "kubernetes:core/v1:Namespace": ["sol-keep-platform", "sol-platform-old-namespace"],
-      "kubernetes:helm.sh/v3:Release": ["sol-others-in-git", "sol-platform-live-namespace", "sol-take-over"],
+      "kubernetes:helm.sh/v3:Release": [
+        "sol-others-in-git",
+        "sol-platform-live-namespace",
+        "sol-pause-argocd",
+        "sol-take-over",
+      ],
       "orrery:index:PlatformAddons": [],
       "pulumi:providers:kubernetes": [],
     };

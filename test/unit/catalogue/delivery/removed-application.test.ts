@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import type * as pulumi from "@pulumi/pulumi";
 import { type DeliveryHooks, deliveryHooks } from "../../../../catalogue/delivery/delivery-hooks.ts";
+import { DeployedStack } from "../../../../operations/guards/deployed-stack.ts";
 import { fakeKubectl, fileOf } from "../../../support/kubectl.ts";
 import { runMocked } from "../../../support/mocks.ts";
 import { newPlatform } from "../facts.ts";
@@ -28,6 +29,32 @@ describe("the Application of a disabled add-on", () => {
       const removal = (result as DeliveryHooks).argocd.beforeDelete?.at(-1) as pulumi.ResourceHook;
       await removal.callback({ oldInputs: { metadata } } as unknown as pulumi.ResourceHookArgs);
       assert.deepEqual(patch, { metadata: { finalizers: expected } });
+    });
+  }
+});
+
+describe("the Application of an add-on that moves", () => {
+  const kubectl = fakeKubectl();
+
+  for (const delivery of ["direct", "flux", "sveltos"] as const) {
+    it(`is paused before ${delivery} installs the add-on, unless another tool has created it`, async () => {
+      const deployed = new DeployedStack(["urn:pulumi:sol::orrery::Application::sol-reloader-application"]);
+      const { result } = await runMocked(
+        () => deliveryHooks("sol", { ...newPlatform(), deployed, addons: [] }),
+        {},
+        "sol",
+      );
+      const patches: unknown[] = [];
+      kubectl.respond = (_, args) => {
+        patches.push([args[4], JSON.parse(fileOf("--patch-file", args))]);
+        return "";
+      };
+      const hooks = (result as DeliveryHooks)[delivery].beforeCreate as pulumi.ResourceHook[];
+      for (const name of ["reloader", "longhorn"]) {
+        const newInputs = delivery === "direct" ? { name } : { metadata: { name } };
+        await hooks.find((hook) => hook.name === "sol-pause-argocd")?.callback({ newInputs } as never);
+      }
+      assert.deepEqual(patches, [["reloader", { spec: { syncPolicy: { automated: null } } }]]);
     });
   }
 });
