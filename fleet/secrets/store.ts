@@ -2,6 +2,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { stackFileName } from "../../config/load.ts";
 import type { ExpectedSecret, KubernetesObject } from "../../facts/facts.ts";
+import { types } from "../../facts/resource-types.ts";
 import { hasLiveSecret } from "../../operations/addons/live-secret.ts";
 import { UsageError } from "../command-line/arguments.ts";
 import { runCli } from "../engine/cli.ts";
@@ -57,7 +58,7 @@ export function storeOf(engine: Engine, stack: string): SecretStore {
       const resources = [...resourcesOf(found.opened), ...pending];
       const isInState = resources.some(({ type, inputs }) => {
         const { name, namespace } = (inputs as Partial<KubernetesObject> | undefined)?.metadata ?? {};
-        return type === "kubernetes:core/v1:Secret" && name === secret.name && namespace === secret.namespace;
+        return type === types.kubernetesSecret && name === secret.name && namespace === secret.namespace;
       });
       if (isInState || resources.length === 0) return isInState;
       // Another tool can have created it: before an import, or with `existingSecrets`.

@@ -29,6 +29,7 @@ describe("a downstream cluster that a tenant creates", () => {
   const running = {
     nodes: new Map(),
     urns: [],
+    clusterNames: ["sol"],
     downstream: new Map([["lab", { talos: "v1.12", kubernetes: "1.32.10" }]]),
   };
   for (const [message, downstream, cluster, deployed] of [
