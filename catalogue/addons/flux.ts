@@ -43,7 +43,7 @@ const namespace = "flux-system";
 
 export default defineAddon({
   description: "continuous delivery with Flux, from a Git repository or from objects that Pulumi creates",
-  tested: "objects",
+  tested: "process",
   sources: [
     "https://github.com/fluxcd-community/helm-charts, flux2-2.16.4 and flux2-2.18.3: charts/flux2/values.yaml, templates/",
     "https://github.com/fluxcd/flux2, .github/workflows/conformance.yaml: 2.6 is tested with Kubernetes 1.31 to 1.33, 2.8 with 1.33 to 1.35; manifests/bases (priorities)",
