@@ -16,6 +16,17 @@ const engineNamespace = "projectsveltos";
 const name = "downstream-kube-api";
 const port = 9001;
 
+/**
+ * Metadata of all objects of a route. Sveltos keeps the profile of an event when its cluster is deleted
+ * (`removeEventTrigger`), so Kubernetes must delete them. The ID also updates that profile for a new cluster.
+ */
+const ofCluster = `namespace: {{ .Cluster.metadata.namespace }}
+  ownerReferences:
+    - apiVersion: cluster.x-k8s.io/v1beta2
+      kind: Cluster
+      name: {{ .Cluster.metadata.name }}
+      uid: "{{ .Cluster.metadata.uid }}"`;
+
 /** How external requests reach services of the management cluster. */
 export interface Entry {
   kind: "Ingress" | "HTTPRoute" | "TLSRoute";
@@ -75,7 +86,7 @@ function eventTrigger(management: Readonly<Record<string, string>>): KubernetesO
       eventSourceName: name,
       oneForEvent: true,
       syncMode: "Continuous",
-      // The route is deleted with its cluster.
+      // The route is deleted with the label of its cluster.
       stopMatchingBehavior: "WithdrawPolicies",
       policyRefs: [{ kind: "ConfigMap", name, namespace: engineNamespace }],
     },
@@ -91,7 +102,7 @@ function configMap(domain: string, entry: Entry): KubernetesObject {
 kind: Service
 metadata:
   name: ${object}
-  namespace: {{ .Cluster.metadata.namespace }}
+  ${ofCluster}
 spec:
   ports:
     - name: https
@@ -102,7 +113,7 @@ spec:
 kind: EndpointSlice
 metadata:
   name: ${object}
-  namespace: {{ .Cluster.metadata.namespace }}
+  ${ofCluster}
   labels:
     kubernetes.io/service-name: ${object}
 addressType: IPv4
@@ -154,7 +165,7 @@ function routeTo(kind: string, object: string, host: string, parent: Entry["pare
 kind: ${kind}
 metadata:
   name: ${object}
-  namespace: {{ .Cluster.metadata.namespace }}
+  ${ofCluster}
 spec:
   parentRefs:
     - name: ${parent.name}
@@ -170,7 +181,7 @@ function ingress(object: string, host: string, { parent, issuer }: Entry): strin
 kind: Ingress
 metadata:
   name: ${object}
-  namespace: {{ .Cluster.metadata.namespace }}
+  ${ofCluster}
   annotations:
     nginx.ingress.kubernetes.io/backend-protocol: HTTPS
     nginx.ingress.kubernetes.io/proxy-body-size: "0"

@@ -6,6 +6,7 @@
  * controllers/eventtrigger_deployer.go (`instantiateResources`: other ConfigMaps are copied unchanged); libsveltos,
  * api/v1beta1/eventsource_type.go; github.com/cilium/cilium, 1.18: Documentation/network/lb-ipam.rst.
  */
+import { isDeepStrictEqual } from "node:util";
 import { nthAddress, parseRange } from "../../../facts/ranges.ts";
 import type { KubernetesObject, Yaml } from "../../talos/interface.ts";
 import type { ClusterApi } from "../api.ts";
@@ -14,6 +15,8 @@ import { selects } from "../label-selector.ts";
 
 const proxy = { name: "capsule-proxy", namespace: "capsule-system" };
 const libraryApi = "lib.projectsveltos.io/v1beta1";
+/** Names the cluster whose event has created an object. Sveltos has a profile for each event instead. */
+const sourceLabel = "lab.orrery/event-cluster";
 
 /** Assigns addresses to services of type LoadBalancer. */
 export function assignAddresses(api: ClusterApi): void {
@@ -41,18 +44,31 @@ export function assignAddresses(api: ClusterApi): void {
   }
 }
 
-/** Creates the objects of triggers in the management cluster after their event has occurred in a downstream cluster. */
+/** Creates, updates and deletes the objects of triggers in the management cluster, for the events of a cluster. */
 export function forwardEvents(home: ClusterApi, cluster: KubernetesObject, api: ClusterApi): void {
   if (!home.runs("Deployment.apps/projectsveltos/event-manager")) return;
+  const { name } = cluster.metadata;
+  const stale = new Set(
+    Object.values(home.state.objects).filter(({ metadata }) => metadata.labels?.[sourceLabel] === name),
+  );
+  for (const object of triggered(home, cluster, api)) {
+    const { metadata, ...content } = object;
+    const live = home.live(object);
+    if (live) stale.delete(live);
+    if (isDeepStrictEqual(live, { ...live, ...content })) continue;
+    home.apply({ ...object, metadata: { ...metadata, labels: { ...metadata.labels, [sourceLabel]: name } } });
+  }
+  for (const object of stale) home.deleteObject(object);
+}
+
+function* triggered(home: ClusterApi, cluster: KubernetesObject, api: ClusterApi): Generator<KubernetesObject> {
   for (const trigger of home.all("eventtriggers.lib.projectsveltos.io")) {
     const { sourceClusterSelector, eventSourceName, policyRefs, destinationCluster } = trigger.spec;
     if (destinationCluster?.name !== "mgmt") continue;
     if (!selects(sourceClusterSelector, cluster.metadata.labels)) continue;
     const source = home.get(libraryApi, "EventSource", eventSourceName);
     for (const resource of matching(source, api)) {
-      for (const object of policyRefs.flatMap((reference: Yaml) => withEvent(reference, cluster, resource, home))) {
-        if (!home.live(object)) home.apply(object);
-      }
+      for (const reference of policyRefs) yield* withEvent(reference, cluster, resource, home);
     }
   }
 }

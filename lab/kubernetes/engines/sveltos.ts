@@ -214,11 +214,10 @@ export function objectsOf(
   }
   const found = api.get("v1", kind, name, namespace);
   if (!found) throw new Error(`Referenced resource: ${kind} ${namespace}/${name} does not exist`);
-  const subject = data.Resource ?? cluster;
   // Cached by object, because every write creates a new one.
   const known = instantiated.get(found) ?? new Map<string, KubernetesObject[]>();
   instantiated.set(found, known);
-  const key = JSON.stringify([cluster.metadata, subject.metadata]);
+  const key = JSON.stringify([cluster.metadata, data]);
   const before = known.get(key);
   if (before) return before;
   const { annotations = {} } = found.metadata;

@@ -15,7 +15,11 @@ const management = {
 
 describe("access to capsule-proxy, with the lab's Sveltos", () => {
   /** Runs Sveltos in a management cluster, with a downstream cluster whose capsule-proxy has an address. */
-  function happen(change: (objects: KubernetesObject[]) => void = () => {}, issuer?: string): ClusterApi {
+  function happen(
+    change: (objects: KubernetesObject[]) => void = () => {},
+    issuer?: string,
+    later: (service: KubernetesObject, cluster: KubernetesObject) => void = () => {},
+  ): ClusterApi {
     const { world, api: home } = new EngineRig();
     home.define({
       "lib.projectsveltos.io/v1beta1/EventSource": false,
@@ -47,9 +51,12 @@ describe("access to capsule-proxy, with the lab's Sveltos", () => {
       metadata: {
         name: "media",
         namespace: "media",
+        uid: "7",
         labels: { "cluster.x-k8s.io/cluster-name": "media", capsule: "true" },
       },
     };
+    forwardEvents(home, cluster, downstream);
+    later(service, cluster);
     forwardEvents(home, cluster, downstream);
     return home;
   }
@@ -60,6 +67,24 @@ describe("access to capsule-proxy, with the lab's Sveltos", () => {
     assert.deepEqual(slice?.endpoints, [{ addresses: ["10.10.50.17"] }]);
     const ingress = home.get("networking.k8s.io/v1", "Ingress", "kube-media", "media");
     assert.match(JSON.stringify(ingress?.spec), /"host":"kube\.media\.example\.net"/);
+  });
+
+  it("belongs to its Cluster, because Sveltos does not delete it with that", () => {
+    const objects = Object.values(happen().state.objects).filter(({ metadata }) => metadata.name === "kube-media");
+    const owners = [{ apiVersion: "cluster.x-k8s.io/v1beta2", kind: "Cluster", name: "media", uid: "7" }];
+    assert.deepEqual(
+      objects.map(({ metadata }) => metadata.ownerReferences),
+      [owners, owners, owners],
+    );
+  });
+
+  it("follows a new address, and is deleted with the label of its cluster", () => {
+    const moved = happen(undefined, undefined, ({ status }) => {
+      status.loadBalancer.ingress = [{ ip: "10.10.50.18" }];
+    });
+    assert.deepEqual(moved.all("endpointslices.discovery.k8s.io")[0]?.endpoints, [{ addresses: ["10.10.50.18"] }]);
+    const unlabeled = happen(undefined, undefined, (_, { metadata }) => delete metadata.labels?.capsule);
+    assert.equal(unlabeled.get("networking.k8s.io/v1", "Ingress", "kube-media", "media"), undefined);
   });
 
   it("has a certificate from an issuer, or the default one of its controller", () => {
