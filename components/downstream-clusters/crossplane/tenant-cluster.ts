@@ -72,7 +72,10 @@ export function tenantClusterDefinition(releases: readonly string[], usual: stri
           max: integer("Maximum number of workers.", 1),
         },
         "x-kubernetes-validations": [
-          { rule: "has(self.count) != (has(self.min) && has(self.max))", message: "set count, or min and max" },
+          {
+            rule: "has(self.count) != has(self.min) && has(self.min) == has(self.max)",
+            message: "set count, or min and max",
+          },
         ],
       },
       cores: integer("CPU cores of a node.", 1, 4),

@@ -248,6 +248,14 @@ describe("Crossplane: TenantCluster", function () {
     assert.equal(holds(query, { metadata: { generation: 1 } }), false);
   });
 
+  it("accepts a number of workers or both limits, and no mixture", () => {
+    const [, rule = ""] =
+      /"rule":"(has\(self\.count[^"]*)"/.exec(JSON.stringify(tenantClusterDefinition([], ""))) ?? [];
+    const all = [{ count: 2 }, { min: 1, max: 3 }, {}, { min: 1 }, { count: 2, min: 1 }, { count: 2, max: 3 }];
+    const accepted = all.filter((workers) => holds(rule.replaceAll("self", "object"), workers));
+    assert.deepEqual(accepted, all.slice(0, 2));
+  });
+
   it("accepts the same values as the stack file", () => {
     const { spec } = tenantClusterDefinition(["stable"], "stable") as unknown as {
       spec: { versions: [{ schema: { openAPIV3Schema: { properties: { spec: { properties: { id: object } } } } } }] };

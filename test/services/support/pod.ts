@@ -139,6 +139,9 @@ export class Pod {
       "status.podIP": address,
       "status.hostIP": "127.0.0.1",
     };
+    for (const [key, label] of Object.entries<string>(this.template.metadata?.labels ?? {})) {
+      fields[`metadata.labels['${key}']`] = label;
+    }
     const value = secretKeyRef
       ? secretData(this.servers, this.namespace, secretKeyRef.name)[secretKeyRef.key]
       : fields[fieldRef.fieldPath];
