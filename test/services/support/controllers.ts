@@ -43,7 +43,7 @@ export async function manifests(name: string, url: string): Promise<KubernetesOb
 export async function define(servers: Servers, url: string): Promise<void> {
   const objects = await manifests(basename(url), url);
   servers.apply(...objects.filter(({ kind }) => kind === "CustomResourceDefinition"));
-  servers.kubectl("wait --for condition=Established --timeout 100s crd --all");
+  awaitDefinitions(servers);
 }
 
 /** Returns the objects of a release, including definitions and hooks. */
@@ -72,7 +72,7 @@ export function install(servers: Servers, objects: readonly KubernetesObject[], 
   servers.apply(...[...namespaces].map((name) => ({ apiVersion: "v1", kind: "Namespace", metadata: { name } })));
   servers.apply(...placed);
   if (placed.some(({ kind }) => kind === "CustomResourceDefinition")) {
-    servers.kubectl("wait --for condition=Established --timeout 100s crd --all");
+    awaitDefinitions(servers);
   }
 }
 
@@ -80,6 +80,16 @@ export function install(servers: Servers, objects: readonly KubernetesObject[], 
 export function accountKubeconfig(servers: Servers, namespace: string, account: string): string {
   const token = servers.kubectl(`create token ${account} --namespace ${namespace} --duration 6h`);
   return servers.kubeconfig(`${namespace}-${account}`, token, namespace);
+}
+
+function awaitDefinitions(servers: Servers, attempts = 10): void {
+  try {
+    servers.kubectl("wait --for condition=Established --timeout 100s crd --all");
+  } catch (error) {
+    // kubectl fails if a new definition has no conditions yet.
+    if (attempts === 1 || !String(error).includes("accessor error")) throw error;
+    awaitDefinitions(servers, attempts - 1);
+  }
 }
 
 function parsed(text: string): KubernetesObject[] {
