@@ -23,7 +23,7 @@ const matchLabels = { "app.kubernetes.io/name": "capsule-proxy", "app.kubernetes
 
 export default defineAddon({
   description: "Kubernetes API for tenant owners, which lists only the resources of their tenants",
-  tested: "objects",
+  tested: "process",
   sources: [
     "https://github.com/projectcapsule/capsule-proxy, v0.13.1 and v0.14.0: charts/capsule-proxy/values.yaml, templates/, crds/",
     "https://github.com/projectcapsule/capsule, v0.13.1 and v0.14.0: charts/capsule/Chart.yaml: each requires the same version of capsule-proxy",

@@ -11,7 +11,7 @@ const settings = replicaSettings.extend({
 
 export default defineAddon({
   description: "tenants: groups of namespaces with an owner, quotas and rules",
-  tested: "objects",
+  tested: "process",
   sources: [
     "https://github.com/projectcapsule/capsule, v0.13.1 and v0.14.0: charts/capsule/values.yaml, crds/, templates/; .goreleaser.yml: chart in oci://ghcr.io/projectcapsule/charts",
     "https://github.com/projectcapsule/capsule, .github/workflows/e2e.yml: v0.13.1 is tested with Kubernetes 1.31 to 1.34, v0.14.0 with 1.33 to 1.35",

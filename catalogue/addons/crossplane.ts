@@ -16,7 +16,7 @@ const functions = {
 
 export default defineAddon({
   description: "custom APIs for platform resources, with the functions that compositions use",
-  tested: "objects",
+  tested: "process",
   sources: [
     "https://github.com/crossplane/crossplane, v2.3.4: cluster/charts/crossplane/, cluster/crds/",
     "https://github.com/crossplane-contrib/function-go-templating, v0.12.2: package/crossplane.yaml, README.md",
