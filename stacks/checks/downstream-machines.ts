@@ -37,7 +37,9 @@ export function downstreamMachineProblems(deployed: Deployed, plan: Planned): Pr
 /** A cluster whose templates or TenantCluster already have such an image only gets a warning. */
 function platformProblems(before: readonly object[], { config, shared }: Planned): Problem[] {
   return Object.entries(config.downstream?.clusters ?? {}).flatMap(
-    ([name, { release = config.release, infrastructure }]) => {
+    ([name, { release = config.release, infrastructure, createdBy }]) => {
+      // A tenant chooses the release, and its cluster is not in the state.
+      if (createdBy === "tenant") return [];
       const isDeployed = before
         .filter((each) => valueAt(each, ["metadata", "namespace"]) === name)
         .some(

@@ -64,7 +64,11 @@ describe("new machines of downstream clusters", () => {
   it("have the platform nocloud, unless the cluster already has another", () => {
     const metal = (media = {}) => planned(media, renamed, { platform: "metal" });
     assert.equal(refused(planned({}, renamed), metal()), "media.release");
-    for (const plan of [metal(), metal({ writeAs: "tenant-cluster" })]) {
+    for (const plan of [
+      metal(),
+      metal({ writeAs: "tenant-cluster" }),
+      metal({ writeAs: "tenant-cluster", createdBy: "tenant" }),
+    ]) {
       assert.equal(refused(plan, plan), "");
       assert.match(String(plan.downstream?.warnings), /cluster media: new machines get no address/);
     }
