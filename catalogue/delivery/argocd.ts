@@ -12,6 +12,8 @@ import { type DeliveredAddon, type DeliveredChart, isOci, partOf } from "./deliv
 
 export const engineNamespace = "argocd";
 
+export const automated = { prune: true, selfHeal: true } as const;
+
 /**
  * While Pulumi also applies the objects, deleting them from the repository must not delete them from the cluster: the
  * add-on may have moved to another delivery. When Git takes over, the option must be set explicitly to override
@@ -61,7 +63,7 @@ export function argoApplication(addon: DeliveredChart): KubernetesObject {
       },
       destination: { server: "https://kubernetes.default.svc", namespace: addon.namespace },
       syncPolicy: {
-        automated: { prune: true, selfHeal: true },
+        automated: { ...automated },
         ...(namespaceLabels ? { managedNamespaceMetadata: { labels: namespaceLabels } } : {}),
         // Custom resource definitions exceed the size limit of the annotation that client-side apply uses.
         syncOptions: [...(namespaceLabels ? ["CreateNamespace=true"] : []), "ServerSideApply=true"],

@@ -12,9 +12,9 @@ import { definedGroups } from "../../operations/addons/definitions.ts";
 import {
   addFinalizer,
   type ObjectPlace,
-  pauseApplication,
   removeChart,
   removeFinalizers,
+  setAutomated,
   suspendRelease,
   withdrawProfile,
 } from "../../operations/addons/engines.ts";
@@ -31,11 +31,11 @@ import {
 import { type ProfileChart, waitForProfile } from "../../operations/addons/sveltos-wait.ts";
 import { type DeployedStack, ifLost } from "../../operations/guards/deployed-stack.ts";
 import { namespaceHooks } from "../../operations/guards/live-namespaces.ts";
-import { readOnce, resourceHook, whenKnown } from "../../operations/hooks/hooks.ts";
+import { hookLog, readOnce, resourceHook, whenKnown } from "../../operations/hooks/hooks.ts";
 import type { AddonPlan, ClusterFacts, Delivery, KubernetesObject } from "../addon.ts";
 import { catalogue } from "../addons/index.ts";
 import { namespacesOf } from "../namespaces.ts";
-import { cascade, engineNamespace } from "./argocd.ts";
+import { automated, cascade, engineNamespace } from "./argocd.ts";
 import { updateDefinitions } from "./chart-definitions.ts";
 import { keepHook } from "./deletion-hook.ts";
 import { fluxNamespaceName } from "./flux.ts";
@@ -88,6 +88,13 @@ export function deliveryHooks(name: string, args: DeliveryHooksArgs): DeliveryHo
   const deliveryOf = (addon: string): Delivery | undefined => byName.get(addon)?.delivery;
   /** Flux manages the add-on from Git alone, so nothing waits for it. */
   const isManagedByFlux = (addon: string) => deliveryOf(addon) === "flux" && byName.get(addon)?.fromGit === true;
+
+  const report = hookLog("info");
+  const hasApplication = (addon: string) => deployed.has(`${name}-${addon}-application`);
+  /** After a failed move was reverted, the paused Application is unchanged in the state, so Pulumi does not apply it. */
+  const resumeArgo = async (addon: string, config: string) => {
+    if (hasApplication(addon)) await setAutomated({ name: addon, namespace: engineNamespace }, automated, config);
+  };
 
   const updateChartDefinitions = async (inputs: unknown, config: string) => {
     // Path of the archive in the project.
@@ -150,6 +157,7 @@ export function deliveryHooks(name: string, args: DeliveryHooksArgs): DeliveryHo
     const hasRecords = delivery !== undefined && keepsRecords.includes(delivery);
     if (hasRecords || isReinstalled(place) || isLeftToHelm(place)) await restoreRecords(place);
     if (isManagedByFlux(place.name)) await suspend(place.name, config, false);
+    if (delivery === "argocd") await resumeArgo(place.name, config);
   });
 
   const platform = { ...args, cluster: name };
@@ -162,8 +170,11 @@ export function deliveryHooks(name: string, args: DeliveryHooksArgs): DeliveryHo
   });
   // Until its Application is deleted, Argo CD would revert everything that the new delivery changes.
   const pauseArgo = hook("pause-argocd", async ({ newInputs }, config) => {
-    const application = { name: releaseIn(newInputs).name, namespace: engineNamespace };
-    if (deployed.has(`${name}-${application.name}-application`)) await pauseApplication(application, config);
+    const addon = releaseIn(newInputs).name;
+    if (!hasApplication(addon)) return;
+    await setAutomated({ name: addon, namespace: engineNamespace }, null, config);
+    // If the installation fails before it is in the state, no hook runs when the move is reverted.
+    report(`paused the Application ${addon}; if the move fails, see "Delivery" in docs/enable-add-ons.md`);
   });
   const leaveArgo = hook("removal", async ({ oldInputs }, config) => {
     const { metadata } = oldInputs as { metadata: ObjectPlace };
@@ -182,6 +193,7 @@ export function deliveryHooks(name: string, args: DeliveryHooksArgs): DeliveryHo
     // Argo CD does not update the records, so they would describe an outdated release.
     if (delivery !== "argocd") return;
     await removeRecords({ kubeconfig: config, namespace: spec.targetNamespace, name: metadata.name });
+    await resumeArgo(metadata.name, config);
   });
 
   const awaitSveltos = hook("await-sveltos", async ({ oldInputs, newInputs }, config) => {
@@ -198,6 +210,7 @@ export function deliveryHooks(name: string, args: DeliveryHooksArgs): DeliveryHo
     const [{ releaseName, releaseNamespace }] = spec.helmCharts;
     if (delivery !== "argocd") return;
     await removeRecords({ kubeconfig: config, namespace: releaseNamespace, name: releaseName });
+    await resumeArgo(metadata.name, config);
   });
 
   const defined = hook("defined", ({ newInputs }, config) =>

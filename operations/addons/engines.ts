@@ -31,9 +31,13 @@ export async function removeFinalizers({ name, namespace }: ObjectPlace, kubecon
   await patchObject(kubeconfig, { type: engineTypes.argocd, name, namespace }, { metadata: { finalizers: null } });
 }
 
-/** Stops the automatic synchronization of an Application. */
-export async function pauseApplication(application: ObjectPlace, kubeconfig: string): Promise<void> {
-  const change = { spec: { syncPolicy: { automated: null } } };
+/** Sets the automatic synchronization of an Application. @param automated null stops it */
+export async function setAutomated(
+  application: ObjectPlace,
+  automated: object | null,
+  kubeconfig: string,
+): Promise<void> {
+  const change = { spec: { syncPolicy: { automated } } };
   await patchObject(kubeconfig, { type: engineTypes.argocd, ...application }, change);
 }
 

@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
 import type * as pulumi from "@pulumi/pulumi";
+import { planAddons } from "../../../../catalogue/addon-plan.ts";
 import { type DeliveryHooks, deliveryHooks } from "../../../../catalogue/delivery/delivery-hooks.ts";
 import { DeployedStack } from "../../../../operations/guards/deployed-stack.ts";
 import { fakeKubectl, fileOf } from "../../../support/kubectl.ts";
 import { runMocked } from "../../../support/mocks.ts";
-import { newPlatform } from "../facts.ts";
+import { configOf, factsOf, newPlatform } from "../facts.ts";
 
 describe("the Application of a disabled add-on", () => {
   const kubectl = fakeKubectl();
@@ -55,6 +56,27 @@ describe("the Application of an add-on that moves", () => {
         await hooks.find((hook) => hook.name === "sol-pause-argocd")?.callback({ newInputs } as never);
       }
       assert.deepEqual(patches, [["reloader", { spec: { syncPolicy: { automated: null } } }]]);
+    });
+
+    it(`is resumed when a failed move to ${delivery} is reverted`, async () => {
+      const name = "reloader";
+      const deployed = new DeployedStack(["urn:pulumi:sol::orrery::Application::sol-reloader-application"]);
+      const config = configOf({ addons: { argocd: true, reloader: { delivery: "argocd" } } });
+      const { addons } = planAddons(config, factsOf("sol"));
+      const { result } = await runMocked(() => deliveryHooks("sol", { ...newPlatform(), deployed, addons }), {}, "sol");
+      const patches: unknown[] = [];
+      kubectl.respond = (command, args) => {
+        if (command.startsWith("patch applications")) patches.push([args[4], JSON.parse(fileOf("--patch-file", args))]);
+        return "";
+      };
+      const { beforeDelete = [], afterDelete = [] } = (result as DeliveryHooks)[delivery];
+      const oldInputs = {
+        direct: { name, namespace: name },
+        flux: { metadata: { name, namespace: "flux-system" }, spec: { targetNamespace: name } },
+        sveltos: { metadata: { name }, spec: { helmCharts: [{ releaseName: name, releaseNamespace: name }] } },
+      }[delivery];
+      await ([...beforeDelete, ...afterDelete].at(-1) as pulumi.ResourceHook).callback({ oldInputs } as never);
+      assert.deepEqual(patches, [[name, { spec: { syncPolicy: { automated: { prune: true, selfHeal: true } } } }]]);
     });
   }
 });
