@@ -53,3 +53,49 @@ jobs:
       - name: Show the consoles of the nodes
         if: failure() || cancelled()
         run: tail --verbose --lines 300 ~/.cache/orrery-talos/nodes/*/console.log
+
+  # The tests that need neither Proxmox VE nor a router. Their programs come from the controllers' own images.
+  controllers:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - { file: argocd, programs: argocd kustomize }
+          - { file: autoscaler, programs: capi cluster-autoscaler }
+          - { file: capsule, programs: capsule capsule-proxy }
+          - { file: cluster-api-operator, programs: cluster-api-operator }
+          - { file: cluster-deletion, programs: argocd capi ipam capmox }
+          - { file: crossplane, programs: crossplane provider-kubernetes function-go-templating function-auto-ready addon-controller }
+          - { file: delivery, programs: argocd source-controller helm-controller kustomize-controller }
+          - { file: kube-route, programs: addon-controller event-manager sveltos-agent }
+          - { file: sveltos, programs: addon-controller }
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-node@v5
+        with:
+          node-version-file: .nvmrc
+          cache: npm
+      - uses: actions/setup-go@v6
+        with:
+          go-version: "1.26"
+          cache: false
+      - uses: mamba-org/setup-micromamba@v2
+      - name: Install Kubernetes and the controllers
+        env:
+          PROGRAMS: ${{ matrix.programs }}
+        run: |
+          micromamba create --yes --prefix "$RUNNER_TEMP/tools" --channel conda-forge \
+            kubernetes-server=1.34.3 kubernetes-client=1.34.3 kubernetes-helm=3.19.0 etcd=3.4.16 redis-server socat
+          echo "$RUNNER_TEMP/tools/bin" >>"$GITHUB_PATH"
+          while read -r program image path; do
+            [[ " $PROGRAMS " == *" $program "* ]] || continue
+            container=$(docker create "$image" unused)
+            path=${path:-$(docker inspect --format '{{ .Path }}' "$container")}
+            docker cp --follow-link "$container:$path" "$RUNNER_TEMP/tools/bin/$program"
+          done <test/services/images.txt
+      - name: Run the test as root, for its namespaces
+        run: |
+          sudo env "PATH=$PATH" node tools/run.js node_modules/mocha/bin/mocha.js --no-config \
+            --require ./test/support/functions.ts --timeout 600000 --exit test/services/${{ matrix.file }}.test.ts
