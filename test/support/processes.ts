@@ -36,3 +36,15 @@ export function processOf(result: ToolResult | Promise<ToolResult>): ChildProces
   void ended.then(([{ code }]) => child.emit("close", code));
   return child as unknown as ChildProcess;
 }
+
+/**
+ * Returns a process at which its caller stops, as if the caller was killed. The timeouts that the caller sets before it
+ * waits for the end are dropped, because it would otherwise continue with the tools of a later test.
+ */
+export function lastProcess(): ChildProcess {
+  const { setTimeout } = globalThis;
+  Object.assign(globalThis, { setTimeout: () => undefined });
+  return processOf(new Promise(() => {})).on("newListener", (event) => {
+    if (event === "close") Object.assign(globalThis, { setTimeout });
+  });
+}

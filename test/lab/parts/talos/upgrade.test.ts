@@ -14,7 +14,7 @@ import type { GateNode } from "../../../../operations/health/health.ts";
 import { Rejoin } from "../../../../operations/nodes/rejoin.ts";
 import { Upgrade } from "../../../../operations/upgrade/upgrade.ts";
 import { decryptLikeOpenssl } from "../../../support/openssl-format.ts";
-import { processOf, replaceTools } from "../../../support/processes.ts";
+import { lastProcess, processOf, replaceTools } from "../../../support/processes.ts";
 import { fewestApiServers, fewestMembers } from "../../support/judge.ts";
 import { addNode, address, cluster, configuration, openTestLab, type TestLab, testSecrets } from "./helpers.ts";
 
@@ -64,7 +64,7 @@ describe("an upgrade that fails", () => {
       if (!kill || !args.join(" ").includes(kill.during)) return processOf(result);
       void result.then(kill.done);
       kill = undefined;
-      return processOf(new Promise(() => {}));
+      return lastProcess();
     });
     process.env.ORRERY_POLL_INTERVAL_MS = "1";
     process.env.PATH = `${resolve(import.meta.dirname, "../../../../lab/bin")}:${environment.PATH}`;
