@@ -1,4 +1,4 @@
-/** What the roles of personal credentials can do. */
+/** The roles of personal credentials, and their rights in Kubernetes. */
 
 const rbac = "rbac.authorization.k8s.io";
 

@@ -1,4 +1,4 @@
-/** What a node reports about itself, for a bug report. The logs of workloads are not part of it. */
+/** Reads the status and the system logs of nodes, for a bug report. It reads no logs of workloads. */
 import { messageOf } from "../../facts/message.ts";
 import { withPrivateFolder } from "../../machines/tools/private-folder.ts";
 import type { RunningCluster } from "../clients/cluster-tools.ts";
