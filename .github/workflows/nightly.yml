@@ -70,6 +70,7 @@ jobs:
           - { file: crossplane, programs: crossplane provider-kubernetes function-go-templating function-auto-ready addon-controller }
           - { file: delivery, programs: argocd source-controller helm-controller kustomize-controller }
           - { file: kube-route, programs: addon-controller event-manager sveltos-agent }
+          - { file: metrics, programs: prometheus promtool }
           - { file: sveltos, programs: addon-controller }
     steps:
       - uses: actions/checkout@v5
