@@ -60,6 +60,10 @@ export default defineAddon({
       additionalArgs: ["--enable-self-cluster-registration", `--self-registration-client-cert-secret=${sharedClient}`],
     },
   }),
+  // The applications of an agent are in its namespace, which Argo CD hides by default. The parameter
+  // `application.namespaces` would also apply to the controller, which must leave them to the agents.
+  // Source: github.com/argoproj/argo-cd, v3.4.4: server/application/application.go, controller/appcontroller.go.
+  valuesOfOthers: () => ({ argocd: { server: { extraArgs: ["--application-namespaces=*"] } } }),
   objectsBefore: ({ domain }, { host, issuer }) => [
     agentCertificate(serverSecret, issuer, host ?? `argocd-agent.${domain}`),
     // Traffic between Argo CD and the principal stays in the cluster.

@@ -431,6 +431,14 @@ describe("catalogue: argocd-agent", () => {
   };
   const configured = { settings: { principal: "argocd-agent.sol.example.net" } };
 
+  it("shows the namespaces of agents to the server of the principal's Argo CD, but not to its controller", () => {
+    const argocd = (more: object) => planned("sol", "argocd", others.argocd, { ...others, ...more }).values;
+    const central = argocd({ "argocd-agent-principal": true });
+    assert.deepEqual(at(central, "server", "extraArgs"), ["--application-namespaces=*"]);
+    assert.equal(at(central, "configs", "params", "application.namespaces"), undefined);
+    assert.equal(at(argocd({ "argocd-agent": configured }), "server", "extraArgs"), undefined);
+  });
+
   it("restarts with new certificates and another principal, which it reads only then", () => {
     const key = "secret.reloader.stakater.com/reload";
     const agent = planned("luna", "argocd-agent", configured, others).values;
