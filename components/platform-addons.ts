@@ -8,7 +8,7 @@ import { archivePath } from "../catalogue/charts/archive.ts";
 import { type DeliveryHooks, type DeliveryHooksArgs, deliveryHooks } from "../catalogue/delivery/delivery-hooks.ts";
 import { type EngineObjects, engineObjectsOf } from "../catalogue/delivery/engine-objects.ts";
 import { objectResourceName } from "../catalogue/delivery/object-names.ts";
-import { namespacesOf } from "../catalogue/namespaces.ts";
+import { namespacesOf } from "../catalogue/plan/namespaces.ts";
 import { valueAt } from "../config/schema-tree.ts";
 import { annotated } from "../facts/annotated.ts";
 import { groupOf } from "../facts/facts.ts";

@@ -1,4 +1,4 @@
-import { sha256 } from "../io/checksums.ts";
+import { createHash } from "node:crypto";
 import type { KubernetesObject } from "./facts.ts";
 
 /** Label that Cluster API requires on all objects of a cluster. */
@@ -13,7 +13,10 @@ export const platformGroup = "platform.orrery";
  * that other tools can compute the same one.
  */
 export function namedByContent(object: KubernetesObject): KubernetesObject {
-  const hash = sha256(JSON.stringify(sorted(object.spec))).slice(0, 8);
+  const hash = createHash("sha256")
+    .update(JSON.stringify(sorted(object.spec)))
+    .digest("hex")
+    .slice(0, 8);
   return { ...object, metadata: { ...object.metadata, name: `${object.metadata.name}-${hash}` } };
 }
 

@@ -1,6 +1,6 @@
 import type { Addon } from "../catalogue/addon.ts";
 import { catalogue } from "../catalogue/addons/index.ts";
-import { ownAddons } from "../catalogue/own-addons.ts";
+import { ownAddons } from "../catalogue/plan/own-addons.ts";
 import { schematicId, schematicOf } from "../components/talos-image/schematic.ts";
 import type { ClusterConfig, Release, SharedConfig } from "../config/index.ts";
 import type { NodePlan } from "../facts/facts.ts";

@@ -1,5 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
-import { useAddonsOf } from "../catalogue/addon-folder.ts";
+import { useAddonsOf } from "../catalogue/plan/addon-folder.ts";
 import { writeStoredCommands } from "../components/stored-commands.ts";
 import { messageOf } from "../facts/message.ts";
 import { fleetRun } from "./fleet-run.ts";

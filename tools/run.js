@@ -24,7 +24,7 @@ if (entry === fleet) {
   const isShortTest = entry === "tools/check.js" || (isMocha && !needsOlder);
   // Tests and benchmarks use the examples, in addition to the user's stack files.
   const folders = [projectFolder];
-  if (isMocha || isShortTest || /^(bench|test)\//.test(entry)) folders.push(exampleFolder);
+  if (isMocha || isShortTest || entry.startsWith("test/")) folders.push(exampleFolder);
   if (needsOlder) folders.push(frrFolder, platformFolder);
   await launch(entry, args, folders, forLab, {
     ...(isMocha ? { [inTests]: "1" } : {}),

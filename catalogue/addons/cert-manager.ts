@@ -2,11 +2,11 @@ import { z } from "zod";
 import type { ClusterFacts } from "../../facts/facts.ts";
 import { acmeIssuer, acmeSettings, cloudflareToken } from "../acme.ts";
 import { chartVersionFor, defineAddon, deployments, type KubernetesObject, type Problem } from "../addon.ts";
-import { appRoleAccess, appRoleProblems, appRoleSettings, vaultSecrets } from "../app-role.ts";
 import { authorityNeed } from "../common-needs.ts";
 import { budgetValues, replicaSettings, replicasOf, spreadOverNodes } from "../placement.ts";
 import { gatewayApiNeed, gatewayNeed } from "../routes.ts";
-import { kubernetesLogin, loginAccount, tokenRequester, vaultAuthority } from "../vault-login.ts";
+import { appRoleAccess, appRoleProblems, appRoleSettings, vaultSecrets } from "./openbao/app-role.ts";
+import { kubernetesLogin, loginAccount, tokenRequester, vaultAuthority } from "./openbao/vault-login.ts";
 
 const vault = appRoleSettings.extend({
   /**

@@ -4,10 +4,10 @@ import { type Problem, problemIf } from "../../config/problems.ts";
 import { certificateName, objectName } from "../../config/values.ts";
 import { acmeProblems } from "../acme.ts";
 import { type ClusterFacts, chartVersionFor, defineAddon, type KubernetesObject } from "../addon.ts";
-import { trafficPolicy } from "../cilium-announcements.ts";
 import { addressNeed, issuerNeed } from "../common-needs.ts";
-import { hasGatewayApi, newestGatewayApiHint } from "../gateway-api-version.ts";
 import { canMoveReplicas, replicaSettings, replicasOf, spreadOverNodes } from "../placement.ts";
+import { trafficPolicy } from "./cilium/announcements.ts";
+import { hasGatewayApi, newestGatewayApiHint } from "./gateway-api/version.ts";
 
 const hostnames = z
   .array(certificateName)

@@ -7,10 +7,10 @@ import {
   type Platform,
   secretPlaceholder,
 } from "../addon.ts";
-import { appRoleAccess, appRoleProblems, appRoleSettings, vaultSecrets } from "../app-role.ts";
 import { authorityNeed } from "../common-needs.ts";
 import { budgetValues, replicaSettings, replicasOf, spreadOverNodes } from "../placement.ts";
-import { kubernetesLogin, loginAccount, vaultAuthority } from "../vault-login.ts";
+import { appRoleAccess, appRoleProblems, appRoleSettings, vaultSecrets } from "./openbao/app-role.ts";
+import { kubernetesLogin, loginAccount, vaultAuthority } from "./openbao/vault-login.ts";
 
 const infisical = z.strictObject({
   /** URL of the Infisical API. @default https://app.infisical.com/api */

@@ -1,9 +1,9 @@
 import { readdirSync } from "node:fs";
 import { createRequire } from "node:module";
-import { basename, extname, join } from "node:path";
+import { basename, dirname, extname, join } from "node:path";
 import { type Addon, deployments, isAddon } from "../addon.ts";
-import { addonFiles } from "../addon-folder.ts";
 import { valueKeysOf } from "../charts/value-keys.ts";
+import { addonFiles } from "../plan/addon-folder.ts";
 
 const require = createRequire(import.meta.url);
 
@@ -11,17 +11,12 @@ let builtIn: readonly Addon[] | undefined;
 let all: { files: readonly string[]; entries: readonly Addon[] } | undefined;
 
 /**
- * Returns all add-ons, sorted by name. Each file in this folder, except this one, is an add-on, and so is each
- * file in the project's folder `addons`, which replaces an entry of the same name. Loads the files on the first call,
- * with `require` so that callers stay synchronous.
+ * Returns all add-ons, sorted by name. A file in the project's folder `addons` replaces an entry of the same name.
+ * Loads the files on the first call, with `require` so that callers stay synchronous.
  * @throws Error that names a file which is not an add-on
  */
 export function catalogue(): readonly Addon[] {
-  // The package has the compiled files.
-  const extension = extname(import.meta.filename);
-  builtIn ??= readdirSync(import.meta.dirname)
-    .filter((file) => file.endsWith(extension) && file !== `index${extension}`)
-    .map((file) => withDefaults(loadEntry(join(import.meta.dirname, file))));
+  builtIn ??= [...builtInFiles().values()].map((file) => withDefaults(loadEntry(file)));
   const files = addonFiles();
   if (all?.files !== files) {
     // The known values belong to the charts of the catalogue.
@@ -30,6 +25,19 @@ export function catalogue(): readonly Addon[] {
     all = { files, entries: [...byName.values()].sort((a, b) => (a.name < b.name ? -1 : 1)) };
   }
   return all.entries;
+}
+
+/**
+ * Returns the file of each add-on of the catalogue, by its name. Each file in this folder, except this one, is an add-on.
+ * In a subfolder, the files whose names begin with the name of the subfolder are add-ons, and the others are their parts.
+ */
+export function builtInFiles(): Map<string, string> {
+  // The package has the compiled files.
+  const extension = extname(import.meta.filename);
+  const files = readdirSync(import.meta.dirname, { recursive: true, encoding: "utf8" })
+    .filter((file) => file.endsWith(extension) && file !== `index${extension}`)
+    .filter((file) => dirname(file) === "." || basename(file).startsWith(dirname(file)));
+  return new Map(files.map((file) => [basename(file, extension), join(import.meta.dirname, file)]));
 }
 
 function withDefaults(addon: Addon): Addon {

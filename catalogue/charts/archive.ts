@@ -1,7 +1,7 @@
 import { gzipSync } from "node:zlib";
 import { entriesSync } from "tar";
 import { parse } from "yaml";
-import { Unavailable } from "../../io/download.ts";
+import { Unavailable } from "../../machines/tools/download.ts";
 
 export interface Chart {
   /** `https://charts.example.net`, `oci://registry.example.net/charts` for a registry, or the project of `manifests`. */

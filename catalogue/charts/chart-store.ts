@@ -1,8 +1,8 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { checksumsFile, readChecksums, recordChecksum, sha256 } from "../../io/checksums.ts";
-import { Unavailable } from "../../io/download.ts";
-import { writeAtomically } from "../../io/write-atomically.ts";
+import { checksumsFile, readChecksums, recordChecksum, sha256 } from "../../machines/tools/checksums.ts";
+import { Unavailable } from "../../machines/tools/download.ts";
+import { writeAtomically } from "../../machines/tools/write-atomically.ts";
 import { archiveFile, type Chart, manifestsUrl, readArchive } from "./archive.ts";
 import { chartOfManifests, downloadFromRegistry, downloadFromRepository } from "./repository.ts";
 

@@ -1,7 +1,7 @@
 /** Downloads charts. Source: helm.sh/docs/topics/chart_repository, helm.sh/docs/topics/registries. */
 import { parse } from "yaml";
-import { download, Unavailable } from "../../io/download.ts";
-import { getFromRegistry, manifestType } from "../../io/registry.ts";
+import { download, Unavailable } from "../../machines/tools/download.ts";
+import { getFromRegistry, manifestType } from "../../machines/tools/registry.ts";
 import { type Chart, packChart } from "./archive.ts";
 
 interface Entry {

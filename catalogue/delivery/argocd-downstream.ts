@@ -7,7 +7,7 @@
  * Application-Deletion.md, docs/user-guide/auto_sync.md (`retry.refresh`; a negative limit means none).
  */
 import type { AddonPlan, ClusterFacts, KubernetesObject } from "../addon.ts";
-import { namespacesOf } from "../namespaces.ts";
+import { namespacesOf } from "../plan/namespaces.ts";
 import { inWave, serverSideDiff } from "./argocd.ts";
 import { isOci, partOf } from "./delivered.ts";
 import { yamlText } from "./manifests.ts";

@@ -7,8 +7,8 @@ import { readNames, readVolumes, type Volume } from "../../operations/clients/pe
 import type { DeployedStack } from "../../operations/guards/deployed-stack.ts";
 import { hookLog, refusalLog, resourceHook, valueForHook } from "../../operations/hooks/hooks.ts";
 import type { KubernetesObject } from "../addon.ts";
-import { withDeployedNamespaces } from "../addon-namespaces.ts";
 import { catalogue } from "../addons/index.ts";
+import { withDeployedNamespaces } from "../plan/addon-namespaces.ts";
 import {
   type Context,
   type Deletion,
@@ -16,7 +16,7 @@ import {
   deletionRiskOf,
   describeLoss,
   describeObjects,
-} from "../lost-volumes.ts";
+} from "../plan/lost-volumes.ts";
 import { objectId, ownedByGit } from "./from-git.ts";
 
 export interface PlatformHookArgs extends Omit<Context, "catalogue"> {

@@ -1,5 +1,5 @@
 import type { AddonPlan, Chart, Delivery } from "../addon.ts";
-import { namespacesOf } from "../namespaces.ts";
+import { namespacesOf } from "../plan/namespaces.ts";
 
 type PlannedFields =
   | "name"

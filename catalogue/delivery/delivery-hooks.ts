@@ -34,7 +34,7 @@ import { namespaceHooks } from "../../operations/guards/live-namespaces.ts";
 import { hookLog, readOnce, resourceHook, whenKnown } from "../../operations/hooks/hooks.ts";
 import type { AddonPlan, ClusterFacts, Delivery, KubernetesObject } from "../addon.ts";
 import { catalogue } from "../addons/index.ts";
-import { namespacesOf } from "../namespaces.ts";
+import { namespacesOf } from "../plan/namespaces.ts";
 import { automated, cascade, engineNamespace } from "./argocd.ts";
 import { updateDefinitions } from "./chart-definitions.ts";
 import { keepHook } from "./deletion-hook.ts";

@@ -18,7 +18,7 @@ import {
 } from "../../operations/addons/git-readers.ts";
 import { readOnce, refusalHook } from "../../operations/hooks/hooks.ts";
 import type { AddonPlan, Delivery } from "../addon.ts";
-import { namespacesOf } from "../namespaces.ts";
+import { namespacesOf } from "../plan/namespaces.ts";
 import type { PlatformHookArgs } from "./deletion-hook.ts";
 import { fluxNamespaceName } from "./flux.ts";
 import { deletesDelivered, objectId, ownedByGit } from "./from-git.ts";

@@ -2,7 +2,7 @@ import type * as pulumi from "@pulumi/pulumi";
 import { type DeployedStack, ifLost } from "../../operations/guards/deployed-stack.ts";
 import { refusalHook } from "../../operations/hooks/hooks.ts";
 import type { AddonPlan } from "../addon.ts";
-import { isNetworkObject } from "../network-installers.ts";
+import { isNetworkObject } from "../plan/network-installers.ts";
 import { objectResourceName } from "./object-names.ts";
 
 /** Returns the names of the resources for the manifests of an own network plugin. A Job can only change by a replacement. */

@@ -3,7 +3,7 @@ import { nameOf } from "../../facts/urn.ts";
 import { readVolumes } from "../../operations/clients/persistent-volumes.ts";
 import { chartKinds } from "../addon.ts";
 import { catalogue } from "../addons/index.ts";
-import { type Context, deletionRiskOf, describeLoss } from "../lost-volumes.ts";
+import { type Context, deletionRiskOf, describeLoss } from "../plan/lost-volumes.ts";
 
 const engineKinds = Object.values(chartKinds).flatMap((kind) => kind?.toLowerCase() ?? []);
 

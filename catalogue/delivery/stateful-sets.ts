@@ -3,7 +3,7 @@ import { valueAt } from "../../config/schema-tree.ts";
 import { type Claim, readClaims, readStatefulSet, statefulSetNames } from "../../operations/addons/volumes.ts";
 import { refusalHook, valueForHook } from "../../operations/hooks/hooks.ts";
 import { catalogue } from "../addons/index.ts";
-import { partialDeletionHint } from "../lost-volumes.ts";
+import { partialDeletionHint } from "../plan/lost-volumes.ts";
 import { pauseStep, releaseIn } from "./release-inputs.ts";
 
 /**

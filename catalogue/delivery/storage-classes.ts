@@ -3,8 +3,8 @@ import { deleteStorageClasses } from "../../operations/addons/volumes.ts";
 import { readVolumes } from "../../operations/clients/persistent-volumes.ts";
 import { refusalHook, valueForHook } from "../../operations/hooks/hooks.ts";
 import { catalogue } from "../addons/index.ts";
-import { classChanges } from "../chart-classes.ts";
-import { describeLoss, partialDeletionHint } from "../lost-volumes.ts";
+import { classChanges } from "../plan/chart-classes.ts";
+import { describeLoss, partialDeletionHint } from "../plan/lost-volumes.ts";
 import { releaseIn } from "./release-inputs.ts";
 
 /**

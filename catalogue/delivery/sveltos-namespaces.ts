@@ -5,7 +5,7 @@
  * Source: github.com/projectsveltos/libsveltos, v1.13.0: lib/deployer/utils.go (`ValidateObjectForUpdate`), clean.go;
  * github.com/projectsveltos/addon-controller, v1.13.0: controllers/dependencymanager/.
  */
-import { sha256 } from "../../io/checksums.ts";
+import { sha256 } from "../../machines/tools/checksums.ts";
 import type { KubernetesObject } from "../addon.ts";
 import { catalogue } from "../addons/index.ts";
 import type { DeliveredAddon } from "./delivered.ts";

@@ -6,7 +6,7 @@
  * `projectsveltos.io/template` on a ConfigMap whose content is a template).
  */
 import { clusterLabel } from "../../facts/downstream-names.ts";
-import { sha256 } from "../../io/checksums.ts";
+import { sha256 } from "../../machines/tools/checksums.ts";
 import type { Addon, AddonPlan, AddonTemplate, ClusterFacts, KubernetesObject } from "../addon.ts";
 import { manifestsUrl } from "../charts/archive.ts";
 import { type DeliveredAddon, type DeliveredChart, deliveredBy, hasChart, partOf } from "./delivered.ts";

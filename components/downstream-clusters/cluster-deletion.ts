@@ -2,7 +2,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { DeliveryHooksArgs } from "../../catalogue/delivery/delivery-hooks.ts";
 import { deletionProblem } from "../../catalogue/delivery/left-in-git.ts";
-import { describeLoss, partialDeletionHint } from "../../catalogue/lost-volumes.ts";
+import { describeLoss, partialDeletionHint } from "../../catalogue/plan/lost-volumes.ts";
 import { messageOf } from "../../facts/message.ts";
 import { enginesWithGit, gitReaders } from "../../operations/addons/git-readers.ts";
 import { readVolumes } from "../../operations/clients/persistent-volumes.ts";

@@ -2,7 +2,7 @@
 
 import type { AddressPlan, Family } from "../../facts/facts.ts";
 import { familyOf, nthAddress, parseRange } from "../../facts/ranges.ts";
-import { sha256 } from "../../io/checksums.ts";
+import { sha256 } from "../../machines/tools/checksums.ts";
 
 export type SdnPlan = NonNullable<ReturnType<typeof planSdn>>;
 

@@ -1,6 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { DeployedNode } from "../../facts/facts.ts";
-import { sha256 } from "../../io/checksums.ts";
+import { sha256 } from "../../machines/tools/checksums.ts";
 
 /**
  * Returns the configuration of a node. An installed node keeps the text of an earlier version of Orrery until it changes

@@ -3,7 +3,7 @@
  * would give another name to an image that already runs, which reboots all nodes and replaces all downstream machines.
  */
 import type { Release, SharedConfig } from "../../config/index.ts";
-import { readChecksums, recordChecksum } from "../../io/checksums.ts";
+import { readChecksums, recordChecksum } from "../../machines/tools/checksums.ts";
 import { imageName, withoutDigest } from "./image-names.ts";
 import { schematicId, schematicOf } from "./schematic.ts";
 

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { writeAtomically } from "../../io/write-atomically.ts";
+import { writeAtomically } from "../../machines/tools/write-atomically.ts";
 import { issueCredentials, type Person } from "../../operations/access/personal-credentials.ts";
 import { notDeployed, withStoredCluster } from "../backup/deployed-cluster.ts";
 import type { ProjectRequest } from "../command-line/arguments.ts";

@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, readFileSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { messageOf } from "../../facts/message.ts";
-import { writeAtomically } from "../../io/write-atomically.ts";
+import { writeAtomically } from "../../machines/tools/write-atomically.ts";
 import { isScheduled, openStore, type Store } from "../../operations/backup/store.ts";
 import type { Folders } from "../project/folders.ts";
 

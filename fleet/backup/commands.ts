@@ -1,6 +1,6 @@
 /** The commands `backup`, `restore` and `drill`, without their command lines. */
 import { resolve } from "node:path";
-import { exampleKey, exampleKeyProblem } from "../../catalogue/backup-store.ts";
+import { exampleKey, exampleKeyProblem } from "../../catalogue/addons/talos-backup/backup-store.ts";
 import { describe } from "../../config/problems.ts";
 import { type PrivateFolder, withPrivateFolder } from "../../machines/tools/private-folder.ts";
 import { Backup } from "../../operations/backup/backup.ts";

@@ -4,7 +4,7 @@
  */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { backupAddon } from "../../catalogue/backup-store.ts";
+import { backupAddon } from "../../catalogue/addons/talos-backup/backup-store.ts";
 import { checkFile } from "../../config/check-file.ts";
 import type { ClusterConfig } from "../../config/index.ts";
 import { checkStackFiles, clusterStacksIn, stackFileName } from "../../config/load.ts";

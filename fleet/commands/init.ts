@@ -2,7 +2,7 @@ import { existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { orrery } from "../../config/command-name.ts";
 import { stackFilesIn } from "../../config/load.ts";
-import { writeAtomically } from "../../io/write-atomically.ts";
+import { writeAtomically } from "../../machines/tools/write-atomically.ts";
 import { UsageError } from "../command-line/arguments.ts";
 import { defineCommand, exitCodes, type Option } from "../command-line/command.ts";
 import { type Answers, askAtTerminal, completeAnswers, questions } from "../init/answers.ts";

@@ -1,4 +1,4 @@
-import { machineRequirements } from "../../catalogue/addon-plan.ts";
+import { machineRequirements } from "../../catalogue/plan/addon-plan.ts";
 import { installerOf } from "../../components/talos-image/image-plan.ts";
 import { describe } from "../../config/problems.ts";
 import { either } from "../../config/suggest.ts";

@@ -2,7 +2,7 @@ import { readFileSync, statSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { orrery } from "../../config/command-name.ts";
 import { messageOf } from "../../facts/message.ts";
-import { writeAtomically } from "../../io/write-atomically.ts";
+import { writeAtomically } from "../../machines/tools/write-atomically.ts";
 import { UsageError } from "../command-line/arguments.ts";
 import { commonOptions, defineCommand, exitCodes } from "../command-line/command.ts";
 import { generator, renderPage } from "../report/page.ts";

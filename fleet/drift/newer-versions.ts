@@ -2,7 +2,7 @@ import semver from "semver";
 import { minorOf } from "../../config/compatibility.ts";
 import type { SharedConfig } from "../../config/shared.ts";
 import { messageOf } from "../../facts/message.ts";
-import { download } from "../../io/download.ts";
+import { download } from "../../machines/tools/download.ts";
 
 const text = async (url: string, mirror = "ORRERY_CHART_MIRROR") =>
   String(await download(url, {}, { mirror, timeoutMs: 20_000 }));

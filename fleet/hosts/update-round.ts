@@ -3,7 +3,7 @@ import { existsSync, readFileSync, rmSync } from "node:fs";
 import { hostname } from "node:os";
 import { join } from "node:path";
 import { z } from "zod";
-import { writeAtomically } from "../../io/write-atomically.ts";
+import { writeAtomically } from "../../machines/tools/write-atomically.ts";
 import type { HostProgress, UpdateJournal } from "../../operations/hosts/host-update.ts";
 
 /** Age after which a round counts as abandoned, and its hosts need another update. */

@@ -4,8 +4,8 @@ import { ConfigError, clusterKey, locate, stackFileName } from "../../config/ind
 import type { DeployedNode } from "../../facts/facts.ts";
 import { types } from "../../facts/resource-types.ts";
 import { providerReference, type StackName, urnOf } from "../../facts/urn.ts";
-import { sha256 } from "../../io/checksums.ts";
 import { keptIssuerIn } from "../../machines/config/token-issuer.ts";
+import { sha256 } from "../../machines/tools/checksums.ts";
 import { parseDocuments } from "../../operations/configuration/configuration-diff.ts";
 import { recordedImage } from "../../operations/import/installed-image.ts";
 import type { Survey } from "../../operations/import/survey.ts";

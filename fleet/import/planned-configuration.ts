@@ -1,5 +1,5 @@
 /** Compares the configurations of running nodes with those of a plan, without any real secret. */
-import { machineRequirements } from "../../catalogue/addon-plan.ts";
+import { machineRequirements } from "../../catalogue/plan/addon-plan.ts";
 import { installerOf } from "../../components/talos-image/image-plan.ts";
 import { minorNumber, supportedTalos } from "../../config/compatibility.ts";
 import type { DeployedNode, NodePlan } from "../../facts/facts.ts";

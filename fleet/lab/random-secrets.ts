@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { stackFileName } from "../../config/load.ts";
 import { parseStackYaml, stackYaml } from "../../config/stack-yaml.ts";
-import { writeAtomically } from "../../io/write-atomically.ts";
+import { writeAtomically } from "../../machines/tools/write-atomically.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import { expectedSecrets } from "../../stacks/plan/secrets.ts";
 import type { Folders } from "../project/folders.ts";

@@ -1,4 +1,4 @@
-import { backupAddon, exampleKey, exampleKeyProblem } from "../../catalogue/backup-store.ts";
+import { backupAddon, exampleKey, exampleKeyProblem } from "../../catalogue/addons/talos-backup/backup-store.ts";
 import { misnamedProblems } from "../../components/downstream-clusters/misnamed-control-planes.ts";
 import { schematicId, schematicOf } from "../../components/talos-image/schematic.ts";
 import { ConfigError, clusterKey, locate, problemIf, stackFileName } from "../../config/index.ts";

@@ -4,20 +4,20 @@
  */
 import { parseAllDocuments } from "yaml";
 import type { Addon, AddonPlan, KubernetesObject } from "../../catalogue/addon.ts";
-import { deployedNamespaces } from "../../catalogue/addon-namespaces.ts";
 import { catalogue } from "../../catalogue/addons/index.ts";
 import { deletesDelivered } from "../../catalogue/delivery/from-git.ts";
 import { manifestText } from "../../catalogue/delivery/manifests.ts";
-import { downstreamData } from "../../catalogue/lost-volumes.ts";
+import { deployedNamespaces } from "../../catalogue/plan/addon-namespaces.ts";
+import { downstreamData } from "../../catalogue/plan/lost-volumes.ts";
 import { deployedDownstream } from "../../components/downstream-clusters/deployed.ts";
 import type { ClusterConfig } from "../../config/index.ts";
 import { annotated } from "../../facts/annotated.ts";
 import type { ClusterFacts } from "../../facts/facts.ts";
-import { checksumsFile, imagesFolder } from "../../io/checksums.ts";
+import { checksumsFile, imagesFolder } from "../../machines/tools/checksums.ts";
 import { isPruneDisabled, unpruned } from "../../operations/addons/git-readers.ts";
 import { stepProblem } from "../../stacks/checks/version-changes.ts";
 import type { Downstream } from "../../stacks/plan/downstream/downstream.ts";
-import { firstLine } from "./git-repository.ts";
+import { firstLine } from "../../stacks/plan/git-repository.ts";
 
 type Files = Readonly<Record<string, string>>;
 

@@ -3,11 +3,11 @@ import { withExistingImages } from "../../components/talos-image/late-digests.ts
 import type { SharedConfig } from "../../config/index.ts";
 import { checkStackFiles } from "../../config/load.ts";
 import { ConfigError } from "../../config/problems.ts";
-import { imagesFolder, pinnedImages } from "../../io/checksums.ts";
 import { renderedAccess } from "../../machines/proxmox/cluster-api-access.ts";
+import { imagesFolder, pinnedImages } from "../../machines/tools/checksums.ts";
+import { repositoryPart } from "../../stacks/plan/git-repository.ts";
 import { planCluster } from "../../stacks/plan/plan.ts";
 import type { RenderRequest } from "../command-line/arguments.ts";
-import { repositoryPart } from "./git-repository.ts";
 import { rejectHarmfulCommit } from "./harmful-commits.ts";
 import {
   filesToKeep,

@@ -1,6 +1,6 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, relative, sep } from "node:path";
-import { firstLine, type RepositoryPart } from "./git-repository.ts";
+import { firstLine, type RepositoryPart } from "../../stacks/plan/git-repository.ts";
 
 /** Changed files, as sorted paths in the repository. */
 export interface Written {

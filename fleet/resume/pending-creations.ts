@@ -1,6 +1,6 @@
 import { existsSync, readFileSync } from "node:fs";
 import { identityOf } from "../../facts/lost-objects.ts";
-import { writeAtomically } from "../../io/write-atomically.ts";
+import { writeAtomically } from "../../machines/tools/write-atomically.ts";
 import type { DeploymentResource, ExportedState, PendingOperation } from "../state/format.ts";
 
 /** Reads interrupted creations that were not resolved yet; an imported state cannot contain them. */

@@ -5,7 +5,7 @@
 import { isObject } from "../../config/is-object.ts";
 import { isOfFamily, types } from "../../facts/resource-types.ts";
 import { chainOf, fullTypeOf, nameOf, stackOf, urnOf } from "../../facts/urn.ts";
-import { sha256 } from "../../io/checksums.ts";
+import { sha256 } from "../../machines/tools/checksums.ts";
 import {
   bundleKeys,
   type Credentials,

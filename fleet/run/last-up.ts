@@ -7,7 +7,7 @@
 import { existsSync, globSync, readFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import { chartsFolder } from "../../catalogue/charts/archive.ts";
-import { imagesFolder, sha256 } from "../../io/checksums.ts";
+import { imagesFolder, sha256 } from "../../machines/tools/checksums.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import { usesEsc } from "../project/stack-secrets.ts";
@@ -25,7 +25,7 @@ const root = join(import.meta.dirname, "../..");
 const programFiles = [
   "index.ts",
   "package{,-lock}.json",
-  "{config,stacks,components,catalogue,machines,operations,facts,io,sdks}/**/*.{ts,js,json,sh}",
+  "{config,stacks,components,catalogue,machines,operations,facts,sdks}/**/*.{ts,js,json,sh}",
 ];
 
 /** Computed at the start, because the files can change while the loaded program runs. */

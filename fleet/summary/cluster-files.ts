@@ -1,6 +1,6 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { writeAtomically } from "../../io/write-atomically.ts";
+import { writeAtomically } from "../../machines/tools/write-atomically.ts";
 import { writeStoreFile } from "../backup/backup-status.ts";
 import type { StackOutputs } from "../engine/engine.ts";
 import type { Folders } from "../project/folders.ts";

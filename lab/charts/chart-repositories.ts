@@ -4,7 +4,7 @@ import { stringify } from "yaml";
 import { packChart } from "../../catalogue/charts/archive.ts";
 import type { Release } from "../../config/index.ts";
 import type { ClusterFacts } from "../../facts/facts.ts";
-import { sha256 } from "../../io/checksums.ts";
+import { sha256 } from "../../machines/tools/checksums.ts";
 import { chartSources } from "../kubernetes/charts.ts";
 import { type LoopbackServer, serveHttp } from "../loopback.ts";
 import type { World } from "../world/world.ts";

@@ -1,7 +1,7 @@
 /** Simulated `docker` and `crane`, with the commands for building and pushing images with Talos' imager. */
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
-import { sha256 } from "../../io/checksums.ts";
+import { sha256 } from "../../machines/tools/checksums.ts";
 import { lastOf, parseFlags } from "../tools/flags.ts";
 import { type Tool, ToolFailure } from "../tools/tool.ts";
 import type { World } from "../world/world.ts";

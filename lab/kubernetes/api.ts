@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { mergeValues } from "../../catalogue/merge.ts";
-import { sha256 } from "../../io/checksums.ts";
+import { sha256 } from "../../machines/tools/checksums.ts";
 import type { CallContext } from "../protocol/provider.ts";
 import type { FieldChange, KubernetesObject, Yaml } from "../talos/interface.ts";
 import { timestamp } from "../world/clock.ts";

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import { sha256 } from "../../io/checksums.ts";
+import { sha256 } from "../../machines/tools/checksums.ts";
 import type { Repositories } from "../git/repositories.ts";
 import type { KubernetesObject } from "../talos/interface.ts";
 import type { ClusterApi } from "./api.ts";

@@ -2,7 +2,7 @@
  * Leases of the controller manager and the scheduler. An election only takes place when a client reads them.
  * Source: github.com/kubernetes/client-go, tools/leaderelection.
  */
-import { sha256 } from "../../io/checksums.ts";
+import { sha256 } from "../../machines/tools/checksums.ts";
 import type { KubernetesObject, MirrorPod, RunningNode } from "../talos/interface.ts";
 import { timestamp } from "../world/clock.ts";
 import type { ClusterApi } from "./api.ts";

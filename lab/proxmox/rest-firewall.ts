@@ -2,7 +2,7 @@
  * The REST API of the data center's firewall. The lab stores it in the provider's format.
  * Source: github.com/proxmox/pve-firewall, 6.0.4: src/PVE/API2/Firewall (Cluster.pm, Groups.pm, IPSet.pm, Rules.pm).
  */
-import { sha256 } from "../../io/checksums.ts";
+import { sha256 } from "../../machines/tools/checksums.ts";
 import type { Properties } from "../protocol/properties.ts";
 import type { DataCenter } from "./datacenter.ts";
 import { ProxmoxError } from "./errors.ts";

@@ -1,5 +1,5 @@
 import { createPublicKey, X509Certificate } from "node:crypto";
-import { sha256 } from "../../io/checksums.ts";
+import { sha256 } from "../../machines/tools/checksums.ts";
 import { privateKeyOf } from "../../operations/access/client-certificate.ts";
 import { TalosError } from "./errors.ts";
 

@@ -1,7 +1,7 @@
 /** What a machine configuration means for the kubelet and the static pods. Talos does not check their settings. */
 import { distance } from "fastest-levenshtein";
 import { minorNumber } from "../../config/compatibility.ts";
-import { sha256 } from "../../io/checksums.ts";
+import { sha256 } from "../../machines/tools/checksums.ts";
 import { documentsOf, mainDocumentOf } from "../../operations/configuration/configuration-diff.ts";
 import type { Yaml } from "./interface.ts";
 import type { ComponentFacts } from "./state.ts";

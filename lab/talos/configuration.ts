@@ -1,5 +1,5 @@
 import { shortName } from "../../facts/node-names.ts";
-import { sha256 } from "../../io/checksums.ts";
+import { sha256 } from "../../machines/tools/checksums.ts";
 import { changedPaths, documentsOf, foldedDocumentsOf } from "../../operations/configuration/configuration-diff.ts";
 import { filesError } from "./boot.ts";
 import type { Yaml } from "./interface.ts";

@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { sha256 } from "../../io/checksums.ts";
-import { writeAtomically } from "../../io/write-atomically.ts";
+import { sha256 } from "../../machines/tools/checksums.ts";
+import { writeAtomically } from "../../machines/tools/write-atomically.ts";
 
 /** Results of this process by name, for all folders. Concurrent callers wait for the same one. */
 const results = new Map<string, Promise<string>>();

@@ -1,5 +1,5 @@
 import { supportedTalos } from "../../config/compatibility.ts";
-import { sha256 } from "../../io/checksums.ts";
+import { sha256 } from "../../machines/tools/checksums.ts";
 import { contentOf } from "../charts/image-factory.ts";
 import type { World } from "../world/world.ts";
 import { pullInstaller } from "./installers.ts";

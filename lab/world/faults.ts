@@ -1,4 +1,4 @@
-import { sha256 } from "../../io/checksums.ts";
+import { sha256 } from "../../machines/tools/checksums.ts";
 import type { Clock } from "./clock.ts";
 import { killEngines } from "./kill-engines.ts";
 

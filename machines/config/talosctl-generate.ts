@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { parseAllDocuments, stringify } from "yaml";
 import { minorOf } from "../../config/compatibility.ts";
 import { secretReference } from "../../config/secret-text.ts";
-import { sha256 } from "../../io/checksums.ts";
+import { sha256 } from "../tools/checksums.ts";
 import { talosctlPath } from "../tools/required-tools.ts";
 import { toolEnvironment } from "../tools/run-tool.ts";
 import { translated } from "./forms/translate.ts";

@@ -1,6 +1,6 @@
 /** Requests to Proxmox VE that its Pulumi provider does not offer, with the provider's settings. */
 import { runtime } from "@pulumi/pulumi";
-import { useSystemNetwork } from "../../io/system-network.js";
+import { useSystemNetwork } from "../tools/system-network.js";
 import { waitUntil } from "../wait.ts";
 import { stackVariables, type Variables } from "./credentials.ts";
 

@@ -1,5 +1,5 @@
 /** Values that relate a snapshot to its cluster. They stay the same when certificate authorities are rotated. */
-import { sha256 } from "../../io/checksums.ts";
+import { sha256 } from "../../machines/tools/checksums.ts";
 import { mainDocumentOf } from "../configuration/configuration-diff.ts";
 
 export interface ClusterIdentity {

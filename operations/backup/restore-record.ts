@@ -1,7 +1,7 @@
 /** The file that allows an interrupted restore to continue, although etcd has a quorum again. */
 import { mkdirSync, readFileSync, rmSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { writeAtomically } from "../../io/write-atomically.ts";
+import { writeAtomically } from "../../machines/tools/write-atomically.ts";
 import type { RunningWorker } from "./stale-workers.ts";
 
 /** After this time, the cluster has new data, and the same command is a request for another restore. */

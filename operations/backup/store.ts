@@ -6,7 +6,7 @@ import { createWriteStream, openAsBlob } from "node:fs";
 import { pipeline } from "node:stream/promises";
 import { AwsClient } from "aws4fetch";
 import { messageOf } from "../../facts/message.ts";
-import { useSystemNetwork } from "../../io/system-network.js";
+import { useSystemNetwork } from "../../machines/tools/system-network.js";
 
 export interface StoreAccess {
   endpoint: string;

@@ -1,6 +1,6 @@
 /** Settings that a deployed cluster keeps: changing them would replace or delete its machines. Pure functions. */
 
-import { downstreamData } from "../../catalogue/lost-volumes.ts";
+import { downstreamData } from "../../catalogue/plan/lost-volumes.ts";
 import { type ClusterConfig, type Problem, problemIf, uniqueByPath } from "../../config/index.ts";
 import { addAgainHint, removalSteps } from "../../facts/adding-again.ts";
 import type { AddressPlan, Deployed, DeployedNode, NodePlan } from "../../facts/facts.ts";

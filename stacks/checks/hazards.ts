@@ -1,7 +1,7 @@
 /** Settings that do harm. A run that would introduce one is refused, and a cluster that already has it gets a warning. */
 
 import type { AddonPlan, ClusterFacts } from "../../catalogue/addon.ts";
-import { backupAddon, exampleKey, exampleKeyProblem } from "../../catalogue/backup-store.ts";
+import { backupAddon, exampleKey, exampleKeyProblem } from "../../catalogue/addons/talos-backup/backup-store.ts";
 import type { ClusterConfig, SharedConfig } from "../../config/index.ts";
 import { leavesOf } from "../../config/leaves.ts";
 import { type Problem, pathOf } from "../../config/problems.ts";

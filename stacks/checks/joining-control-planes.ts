@@ -4,7 +4,7 @@
  * Source: github.com/siderolabs/talos, v1.14.1: internal/app/machined/pkg/controllers/k8s/manifest_apply.go.
  */
 import { stringify } from "yaml";
-import { machineRequirements } from "../../catalogue/addon-plan.ts";
+import { machineRequirements } from "../../catalogue/plan/addon-plan.ts";
 import { installerOf } from "../../components/talos-image/image-plan.ts";
 import { ConfigError, clusterKey, locate, type Problem, stackFileName } from "../../config/index.ts";
 import { hasOtherCni } from "../../config/network-plugin.ts";

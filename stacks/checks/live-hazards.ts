@@ -1,5 +1,5 @@
 /** Changes whose harm depends on the running cluster. Each check only queries it if the plan can cause that harm. */
-import { isNetworkObject } from "../../catalogue/network-installers.ts";
+import { isNetworkObject } from "../../catalogue/plan/network-installers.ts";
 import { renameHint } from "../../components/downstream-clusters/misnamed-control-planes.ts";
 import { ConfigError, clusterKey, describe, locate, stackFileName } from "../../config/index.ts";
 import type { Deployed } from "../../facts/facts.ts";

@@ -8,7 +8,7 @@ import {
   isNetworkChart,
   isNetworkObject,
   uninstalledCharts,
-} from "../../catalogue/network-installers.ts";
+} from "../../catalogue/plan/network-installers.ts";
 import { type ClusterConfig, type Problem, problemIf } from "../../config/index.ts";
 import { hasOtherCni, ownNetworkPlugin } from "../../config/network-plugin.ts";
 import type { Deployed, NodePlan } from "../../facts/facts.ts";

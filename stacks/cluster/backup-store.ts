@@ -5,7 +5,7 @@ import {
   backupSettings,
   maxAgeHours,
   snapshotPrefix,
-} from "../../catalogue/backup-store.ts";
+} from "../../catalogue/addons/talos-backup/backup-store.ts";
 import type { StoreAccess } from "../../operations/backup/store.ts";
 import type { CheckedPlan } from "./checked-plan.ts";
 

@@ -1,8 +1,8 @@
 /** Derives the arguments of each component from the plan and from the components before it. */
 
 import { join } from "node:path";
-import { machineRequirements } from "../../catalogue/addon-plan.ts";
 import { refuseRemovedStorage } from "../../catalogue/delivery/removed-storage.ts";
+import { machineRequirements } from "../../catalogue/plan/addon-plan.ts";
 import { removalHooks } from "../../components/downstream-clusters/deletion-hooks.ts";
 import type { DownstreamClustersArgs } from "../../components/downstream-clusters.ts";
 import type { Network, NetworkArgs } from "../../components/network.ts";

@@ -3,8 +3,8 @@ import * as pulumi from "@pulumi/pulumi";
 import { archivePath, type Chart, chartsFolder, packChart } from "../../catalogue/charts/archive.ts";
 import { ChartStore } from "../../catalogue/charts/chart-store.ts";
 import { autoscalerChart } from "../../components/downstream-clusters/autoscaler.ts";
-import { Unavailable } from "../../io/download.ts";
-import { writeAtomically } from "../../io/write-atomically.ts";
+import { Unavailable } from "../../machines/tools/download.ts";
+import { writeAtomically } from "../../machines/tools/write-atomically.ts";
 import type { ClusterPlan } from "./plan.ts";
 
 /**

@@ -1,8 +1,8 @@
 /** Plans the bare-metal machines that Tinkerbell boots: those of the cluster itself, and those of other stacks. Pure functions. */
 import type { AddonPlan } from "../../catalogue/addon.ts";
-import { isChosen } from "../../catalogue/addon-selection.ts";
 import { catalogue } from "../../catalogue/addons/index.ts";
-import { hardwareOf, type NetbootMachine } from "../../catalogue/tinkerbell-hardware.ts";
+import { hardwareOf, type NetbootMachine } from "../../catalogue/addons/tinkerbell/hardware.ts";
+import { isChosen } from "../../catalogue/plan/addon-selection.ts";
 import { installedMachine } from "../../components/talos-image/image-plan.ts";
 import { schematicId, schematicOf } from "../../components/talos-image/schematic.ts";
 import { type ClusterConfig, type Problem, problemIf, type SharedConfig, stackFileName } from "../../config/index.ts";

@@ -1,7 +1,7 @@
 /** Plans a cluster stack: everything that is known before the first resource is registered. */
 import { relative } from "node:path";
-import { type AddonPlan, machineRequirements, planAddons } from "../../catalogue/addon-plan.ts";
-import { dataProblems } from "../../catalogue/fixed-settings.ts";
+import { type AddonPlan, machineRequirements, planAddons } from "../../catalogue/plan/addon-plan.ts";
+import { dataProblems } from "../../catalogue/plan/fixed-settings.ts";
 import { minorOf } from "../../config/compatibility.ts";
 import {
   type ClusterConfig,

@@ -1,5 +1,5 @@
-import { deployedNamespaces } from "../../catalogue/addon-namespaces.ts";
 import { releaseIn } from "../../catalogue/delivery/release-inputs.ts";
+import { deployedNamespaces } from "../../catalogue/plan/addon-namespaces.ts";
 import { deployedDownstream } from "../../components/downstream-clusters/deployed.ts";
 import { isOfCluster, nodesIn, resourcesIn } from "../../components/talos-cluster/deployed-cluster.ts";
 import { deployedCanaries } from "../../facts/canaries.ts";

@@ -4,7 +4,7 @@ import type * as pulumi from "@pulumi/pulumi";
 import type { ApiContext } from "../../components/network/api-resources.ts";
 import { SdnResources } from "../../components/network/sdn-resources.ts";
 import type { SharedConfig } from "../../config/index.ts";
-import { sha256 } from "../../io/checksums.ts";
+import { sha256 } from "../../machines/tools/checksums.ts";
 import { otherVnets } from "./vnets.ts";
 
 /**

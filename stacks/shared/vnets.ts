@@ -3,7 +3,7 @@ import type * as pulumi from "@pulumi/pulumi";
 import { hasSnat } from "../../components/network/sdn.ts";
 import type { SdnResources } from "../../components/network/sdn-resources.ts";
 import type { SharedConfig } from "../../config/index.ts";
-import { sha256 } from "../../io/checksums.ts";
+import { sha256 } from "../../machines/tools/checksums.ts";
 
 /**
  * Creates the VNets that belong to no cluster. Each has its own finalizer, so that its deletion is applied.

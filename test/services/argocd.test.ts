@@ -10,9 +10,9 @@ import { argoApplication, argoObjects } from "../../catalogue/delivery/argocd.ts
 import { deliveredBy, hasChart } from "../../catalogue/delivery/delivered.ts";
 import { connection } from "../../components/downstream-clusters/registration.ts";
 import { readStackFiles } from "../../config/load.ts";
-import { repositoryPart } from "../../fleet/render/git-repository.ts";
-import { writeAtomically } from "../../io/write-atomically.ts";
 import { execute } from "../../lab/kubernetes/crossplane/functions.ts";
+import { writeAtomically } from "../../machines/tools/write-atomically.ts";
+import { repositoryPart } from "../../stacks/plan/git-repository.ts";
 import { planCluster } from "../../stacks/plan/plan.ts";
 import { downstream, folder, named, objectOf, replaced, sol } from "./example.ts";
 import { eventually, Servers } from "./servers.ts";

@@ -1,6 +1,6 @@
 /** Needs micromamba, with which `npm run test:services` installs SeaweedFS. */
 import assert from "node:assert/strict";
-import { serverCommand } from "../../catalogue/seaweedfs-server.ts";
+import { serverCommand } from "../../catalogue/addons/seaweedfs/server.ts";
 import { bucketKeys, bucketObjects } from "../../components/downstream-clusters/services/bucket.ts";
 import { startWeed } from "../support/s3.ts";
 import { containerOf, eventually, Servers } from "./servers.ts";

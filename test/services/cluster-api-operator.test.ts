@@ -8,7 +8,7 @@ import type { ChildProcess } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { gzipSync } from "node:zlib";
 import type { KubernetesObject } from "../../facts/facts.ts";
-import { download } from "../../io/download.ts";
+import { download } from "../../machines/tools/download.ts";
 import { releasePath } from "../../tools/charts/api/api-sources.ts";
 import { providerManifests } from "../../tools/charts/api/definition-sources.ts";
 import type { Open } from "../proxmox/support/client.ts";

@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { openbaoSetUp } from "../../catalogue/openbao-set-up.ts";
+import { openbaoSetUp } from "../../catalogue/addons/openbao/set-up.ts";
 import { repositoryObjects } from "../../components/downstream-clusters/cluster-plan.ts";
 import { registrarPolicy } from "../../components/downstream-clusters/services/vault.ts";
 import { planCluster } from "../../stacks/plan/plan.ts";

@@ -1,5 +1,5 @@
 import { generateIdentity, identityToRecipient } from "age-encryption";
-import talosBackup from "../../catalogue/addons/talos-backup.ts";
+import talosBackup from "../../catalogue/addons/talos-backup/talos-backup.ts";
 
 /** Settings of talos-backup that `up` accepts. */
 export const ownBackupSettings = {

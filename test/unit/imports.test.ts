@@ -5,7 +5,7 @@ import { dirname, join, resolve, sep } from "node:path";
 import { nodeFlags } from "../../tools/node-flags.js";
 
 /** A folder can only import from later ones. */
-const folders = ["stacks", "components", "catalogue", "operations", "machines", "facts", "io", "config"];
+const folders = ["stacks", "components", "catalogue", "operations", "machines", "facts", "config"];
 const root = resolve(import.meta.dirname, "../..");
 
 describe("imports", () => {

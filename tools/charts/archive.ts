@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { extractSync } from "tar";
 import { messageOf } from "../../facts/message.ts";
-import { Unavailable } from "../../io/download.ts";
+import { Unavailable } from "../../machines/tools/download.ts";
 
 /**
  * Unpacks an archive temporarily.

@@ -4,7 +4,7 @@ import { delimiter, join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import type { Chart } from "../../catalogue/addon.ts";
 import { catalogue } from "../../catalogue/addons/index.ts";
-import { Unavailable } from "../../io/download.ts";
+import { Unavailable } from "../../machines/tools/download.ts";
 import { fetchDefinitions, fetchOpenApi, readDefinitions, readOpenApi, readRelease } from "./api/api-sources.ts";
 import { checkObjects, type ObjectSet } from "./api/check-objects.ts";
 import { definitionUrls } from "./api/definition-sources.ts";

@@ -1,6 +1,6 @@
 /** Objects that the project creates itself: from catalogue entries, deliveries and downstream clusters. */
 import type { Delivery } from "../../catalogue/addon.ts";
-import { repositoryPart } from "../../fleet/render/git-repository.ts";
+import { repositoryPart } from "../../stacks/plan/git-repository.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import type { ObjectSet } from "./api/check-objects.ts";
 import { readManifests } from "./api/manifests.ts";

@@ -1,9 +1,9 @@
 /** Plans the catalogue check: each chart with all values that clusters set. */
 
 import type { Addon, AddonPlan, Chart, Delivery, PodSecurity, Values, Workload } from "../../catalogue/addon.ts";
-import { planAddons } from "../../catalogue/addon-plan.ts";
 import { catalogue } from "../../catalogue/addons/index.ts";
 import { valueKeysOf } from "../../catalogue/charts/value-keys.ts";
+import { planAddons } from "../../catalogue/plan/addon-plan.ts";
 import { autoscalerChart } from "../../components/downstream-clusters/autoscaler.ts";
 import type { Release } from "../../config/index.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";

@@ -2,8 +2,8 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { download, Unavailable } from "../../io/download.ts";
-import { getManifest } from "../../io/registry.ts";
+import { download, Unavailable } from "../../machines/tools/download.ts";
+import { getManifest } from "../../machines/tools/registry.ts";
 import { providerManifests } from "./api/definition-sources.ts";
 import { readManifests } from "./api/manifests.ts";
 import { isBag } from "./chart-files.ts";

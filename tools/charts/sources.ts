@@ -10,7 +10,7 @@ import { existsSync, readdirSync, renameSync } from "node:fs";
 import { basename, join } from "node:path";
 import { type Chart, chartsFolder } from "../../catalogue/charts/archive.ts";
 import { ChartStore } from "../../catalogue/charts/chart-store.ts";
-import { Unavailable } from "../../io/download.ts";
+import { Unavailable } from "../../machines/tools/download.ts";
 import { withUnpacked } from "./archive.ts";
 import { type ChartFiles, readChart } from "./chart-files.ts";
 

@@ -24,5 +24,5 @@ export const testLevels: Record<NonNullable<Addon["tested"]>, TestLevel> = {
 /** @throws Error if the entry does not set `tested` */
 export function testLevelOf({ name, tested }: Pick<Addon, "name" | "tested">): TestLevel {
   if (tested) return testLevels[tested];
-  throw new Error(`catalogue/addons/${name}.ts must set tested to one of ${Object.keys(testLevels).join(", ")}`);
+  throw new Error(`the add-on ${name} must set tested to one of ${Object.keys(testLevels).join(", ")}`);
 }

@@ -3,7 +3,7 @@ import { createWriteStream, mkdirSync, renameSync, rmSync } from "node:fs";
 import path from "node:path";
 import { Readable, Transform } from "node:stream";
 import { pipeline } from "node:stream/promises";
-import { useSystemNetwork } from "../../io/system-network.js";
+import { useSystemNetwork } from "../../machines/tools/system-network.js";
 import { SetupError } from "./run-quietly.js";
 
 /** Timeout for the release site. Machines with access to package registries only must not wait long for it. */

@@ -6,8 +6,8 @@ import { infrastructures } from "../../../config/downstream.ts";
 import type { DownstreamCluster } from "../../../facts/downstream-cluster.ts";
 import { sorted } from "../../../facts/downstream-names.ts";
 import type { KubernetesObject } from "../../../facts/facts.ts";
-import { sha256 } from "../../../io/checksums.ts";
 import { specificPatches } from "../../../machines/config/cluster-api-patches.ts";
+import { sha256 } from "../../../machines/tools/checksums.ts";
 import { definition, platformApiVersion } from "./definition.ts";
 
 /** Never sets `keep`, which the migration hooks manage. */

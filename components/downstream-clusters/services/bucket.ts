@@ -3,7 +3,7 @@
  * only its pods can reach the master.
  * Source: github.com/seaweedfs/seaweedfs, 4.18: `weed shell`, and a running server.
  */
-import { bucketScript, internalHost, seaweedImage } from "../../../catalogue/seaweedfs-server.ts";
+import { bucketScript, internalHost, seaweedImage } from "../../../catalogue/addons/seaweedfs/server.ts";
 import { shellScript } from "../../../catalogue/shell-script.ts";
 import { type KubernetesObject, secretPlaceholder } from "../../../facts/facts.ts";
 import { cronJob, environment, podSpec } from "./objects.ts";

@@ -5,8 +5,9 @@
  * Source: github.com/openbao/openbao, v2.6.2: website/content/docs/api/auth/kubernetes.mdx (without its own token,
  * the server reviews each token with that token), concepts/policies.mdx (templates), docs/api/secret/pki.
  */
+
+import { kubernetesLogin } from "../../../catalogue/addons/openbao/vault-login.ts";
 import { shellScript } from "../../../catalogue/shell-script.ts";
-import { kubernetesLogin } from "../../../catalogue/vault-login.ts";
 import type { KubernetesObject } from "../../../facts/facts.ts";
 import { cronJob, environment, servicesNamespace as namespace, podSpec, serviceAccount } from "./objects.ts";
 import { accessSecret } from "./secrets.ts";

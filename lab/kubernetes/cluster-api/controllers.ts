@@ -7,7 +7,7 @@
  * machineset/machineset_preflight.go (no new workers while the control plane is not stable);
  * siderolabs/cluster-api-control-plane-provider-talos, v0.5.12: api/v1alpha3/taloscontrolplane_types.go (status).
  */
-import { sha256 } from "../../../io/checksums.ts";
+import { sha256 } from "../../../machines/tools/checksums.ts";
 import type { KubernetesObject, RunningNode, Yaml } from "../../talos/interface.ts";
 import type { ClusterApi } from "../api.ts";
 import { noteBootstrap } from "../cluster-dns.ts";

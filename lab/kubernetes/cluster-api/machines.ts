@@ -1,5 +1,5 @@
 /** Machines of Cluster API: VMs that become nodes, and are deleted when they are no longer needed. */
-import { sha256 } from "../../../io/checksums.ts";
+import { sha256 } from "../../../machines/tools/checksums.ts";
 import type { KubernetesObject } from "../../talos/interface.ts";
 import type { World } from "../../world/world.ts";
 import type { ClusterApi } from "../api.ts";

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { sha256 } from "../../../io/checksums.ts";
+import { sha256 } from "../../../machines/tools/checksums.ts";
 import { changedKeys, isUnknown, type Properties, unknown } from "../../protocol/properties.ts";
 import type { ResourceType } from "../../protocol/provider.ts";
 import { checkInputs, failuresOf, unsupported } from "../../schema/check-inputs.ts";

@@ -1,6 +1,6 @@
 import { parse, stringify } from "yaml";
 import { z } from "zod";
-import { sha256 } from "../../../io/checksums.ts";
+import { sha256 } from "../../../machines/tools/checksums.ts";
 import { changedKeys, isUnknown, type Properties } from "../../protocol/properties.ts";
 import type { ResourceType } from "../../protocol/provider.ts";
 import { checkInputs, failuresOf } from "../../schema/check-inputs.ts";

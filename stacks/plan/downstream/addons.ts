@@ -2,8 +2,8 @@
  * Add-on settings of a downstream cluster, and their paths in the stack file: for all clusters, or only for this one.
  */
 import type { Addon } from "../../../catalogue/addon.ts";
-import { isChosen } from "../../../catalogue/addon-selection.ts";
 import { mergeValues } from "../../../catalogue/merge.ts";
+import { isChosen } from "../../../catalogue/plan/addon-selection.ts";
 import { type DownstreamClusterConfig, type DownstreamConfig, type Problem, pathOf } from "../../../config/index.ts";
 import { valueAt } from "../../../config/schema-tree.ts";
 

@@ -1,7 +1,8 @@
 /** Add-ons and settings of a downstream cluster that follow from other keys of the stack file, which can override them. */
-import { isChosen } from "../../../catalogue/addon-selection.ts";
+
 import { catalogue } from "../../../catalogue/addons/index.ts";
-import { kubernetesLogin } from "../../../catalogue/vault-login.ts";
+import { kubernetesLogin } from "../../../catalogue/addons/openbao/vault-login.ts";
+import { isChosen } from "../../../catalogue/plan/addon-selection.ts";
 import { metricsPath } from "../../../components/downstream-clusters/services/metrics.ts";
 import type { DownstreamClusterConfig, DownstreamConfig } from "../../../config/index.ts";
 import { mergeAddons } from "./addons.ts";

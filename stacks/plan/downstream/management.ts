@@ -1,9 +1,9 @@
 /** What the add-ons of a management cluster offer to its downstream clusters. */
 import type { z } from "zod";
 import type { AddonPlan } from "../../../catalogue/addon.ts";
-import { selectAddons } from "../../../catalogue/addon-selection.ts";
 import { catalogue } from "../../../catalogue/addons/index.ts";
-import type { receiverSettings } from "../../../catalogue/metrics-receiver.ts";
+import type { receiverSettings } from "../../../catalogue/addons/kube-prometheus-stack/metrics-receiver.ts";
+import { selectAddons } from "../../../catalogue/plan/addon-selection.ts";
 import type { ClusterConfig } from "../../../config/index.ts";
 import type { ClusterFacts } from "../../../facts/facts.ts";
 

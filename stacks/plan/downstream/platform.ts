@@ -1,7 +1,6 @@
 /** Plans the platform of downstream clusters: the add-ons of each cluster and their delivery. */
 
 import type { AddonPlan } from "../../../catalogue/addon.ts";
-import { machineRequirements, planAddons } from "../../../catalogue/addon-plan.ts";
 import { catalogue } from "../../../catalogue/addons/index.ts";
 import { type ArgoPlatform, argoPlatform } from "../../../catalogue/delivery/argocd-downstream.ts";
 import { managementCluster, managementReference } from "../../../catalogue/delivery/sveltos-cluster.ts";
@@ -13,6 +12,7 @@ import {
   selectingLabels,
 } from "../../../catalogue/delivery/sveltos-downstream.ts";
 import { mergeValues } from "../../../catalogue/merge.ts";
+import { machineRequirements, planAddons } from "../../../catalogue/plan/addon-plan.ts";
 import { type Entry, kubeRoute } from "../../../components/downstream-clusters/kube-route.ts";
 import { kubeconfigReader } from "../../../components/downstream-clusters/registration.ts";
 import {

@@ -1,10 +1,10 @@
 /** Checks the route to capsule-proxy in downstream clusters before Sveltos creates it. */
 
 import { acmeProblems } from "../../../catalogue/acme.ts";
+import { hasGatewayApi, newestGatewayApiHint } from "../../../catalogue/addons/gateway-api/version.ts";
 import { catalogue } from "../../../catalogue/addons/index.ts";
-import { unknownNameProblem } from "../../../catalogue/capabilities.ts";
 import { issuerNeed } from "../../../catalogue/common-needs.ts";
-import { hasGatewayApi, newestGatewayApiHint } from "../../../catalogue/gateway-api-version.ts";
+import { unknownNameProblem } from "../../../catalogue/plan/capabilities.ts";
 import type { ClusterConfig, DownstreamConfig, Problem } from "../../../config/index.ts";
 import type { ClusterFacts, KubernetesObject } from "../../../facts/facts.ts";
 

@@ -1,6 +1,6 @@
 /** Where the values of the Secrets in downstream clusters come from. */
-import { agentAuthority } from "../../../catalogue/argocd-agents.ts";
-import { openbaoNames } from "../../../catalogue/openbao-server.ts";
+import { agentAuthority } from "../../../catalogue/addons/argocd/agents.ts";
+import { openbaoNames } from "../../../catalogue/addons/openbao/server.ts";
 import { metricsPath } from "../../../components/downstream-clusters/services/metrics.ts";
 import {
   copiedSource,

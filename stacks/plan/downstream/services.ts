@@ -1,7 +1,7 @@
 /** Plans what a management cluster runs for its downstream clusters: Secrets, logins, DNS records and metrics. */
 import type { AddonPlan } from "../../../catalogue/addon.ts";
-import { clusterApps } from "../../../catalogue/cluster-apps.ts";
-import { openbaoNames } from "../../../catalogue/openbao-server.ts";
+import { clusterApps } from "../../../catalogue/addons/argocd/cluster-apps.ts";
+import { openbaoNames } from "../../../catalogue/addons/openbao/server.ts";
 import type { SharedServices } from "../../../components/downstream-clusters/cluster-plan.ts";
 import { bucketKeys, bucketObjects } from "../../../components/downstream-clusters/services/bucket.ts";
 import { clusterDns } from "../../../components/downstream-clusters/services/dns.ts";

@@ -11,8 +11,8 @@ import {
 import { downstreamSchema } from "../../../config/downstream.ts";
 import type { DownstreamCluster } from "../../../facts/downstream-cluster.ts";
 import type { KubernetesObject } from "../../../facts/facts.ts";
-import { sha256 } from "../../../io/checksums.ts";
 import { canRunFunctions, execute, holds } from "../../../lab/kubernetes/crossplane/functions.ts";
+import { sha256 } from "../../../machines/tools/checksums.ts";
 import { planDownstreamAddresses } from "../../../stacks/plan/network/downstream.ts";
 import { downstreamSettings, exampleCluster } from "../../unit/components/downstream-clusters/example.ts";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { cpSync } from "node:fs";
-import { exampleKey } from "../../../catalogue/backup-store.ts";
+import { exampleKey } from "../../../catalogue/addons/talos-backup/backup-store.ts";
 import { ConfigError } from "../../../config/problems.ts";
 import { backUp } from "../../../fleet/backup/commands.ts";
 import { ownBackupSettings } from "../../support/backup-settings.ts";

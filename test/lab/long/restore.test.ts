@@ -3,7 +3,7 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { existsSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { generateX25519Identity, identityToRecipient } from "age-encryption";
-import { sha256 } from "../../../io/checksums.ts";
+import { sha256 } from "../../../machines/tools/checksums.ts";
 import { requireWithin } from "../../../machines/wait.ts";
 import { Store } from "../../../operations/backup/store.ts";
 import { snapshotProblems } from "../../days/backups.ts";

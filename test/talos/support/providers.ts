@@ -1,9 +1,10 @@
 /** Providers for real nodes, derived from those of the lab. */
-import { sha256 } from "../../../io/checksums.ts";
+
 import { changedKeys, type Properties, secretValue } from "../../../lab/protocol/properties.ts";
 import type { LabProvider, ResourceType } from "../../../lab/protocol/provider.ts";
 import { talosconfigOf } from "../../../lab/talos/generate.ts";
 import { partsOf } from "../../../lab/talos/kubeconfig.ts";
+import { sha256 } from "../../../machines/tools/checksums.ts";
 import { withPrivateFolder } from "../../../machines/tools/private-folder.ts";
 import { talosctlPath } from "../../../machines/tools/required-tools.ts";
 import { run } from "../../../machines/tools/run-tool.ts";

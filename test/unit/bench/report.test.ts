@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import type { Measurement } from "../../../bench/measure.ts";
-import { linesOf } from "../../../bench/report.ts";
+import type { Measurement } from "../../bench/measure.ts";
+import { linesOf } from "../../bench/report.ts";
 
 const cost = (ms: number, engines = 0) => ({ wallMs: ms, stackMs: ms, peakMiB: 500, unchangedResources: 0, engines });
 const at = (clusters: number, nodesPerCluster: number, rest: Partial<Measurement>): Measurement => ({

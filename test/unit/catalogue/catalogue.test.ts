@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { type KubernetesObject, secretPlaceholder } from "../../../catalogue/addon.ts";
-import { type AddonPlan, planAddons } from "../../../catalogue/addon-plan.ts";
+import { type AddonPlan, planAddons } from "../../../catalogue/plan/addon-plan.ts";
 import type { Release } from "../../../config/index.ts";
 import { type Cluster, planned } from "./addons/planned.ts";
 import { configOf, factsOf } from "./facts.ts";

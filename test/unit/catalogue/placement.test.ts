@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { planAddons } from "../../../catalogue/addon-plan.ts";
 import { catalogue } from "../../../catalogue/addons/index.ts";
 import { canMoveReplicas, disruptionBudgetOf, replicasOf, tolerationsOf } from "../../../catalogue/placement.ts";
+import { planAddons } from "../../../catalogue/plan/addon-plan.ts";
 import type { ClusterFacts, NodePlan } from "../../../facts/facts.ts";
 import { nodesForPods, podsOnControlPlanes } from "../../../facts/scheduling.ts";
 import { at } from "./addons/planned.ts";

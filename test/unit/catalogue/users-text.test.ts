@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { parse } from "yaml";
-import { planAddons } from "../../../catalogue/addon-plan.ts";
+import { planAddons } from "../../../catalogue/plan/addon-plan.ts";
 import { describe as line } from "../../../config/problems.ts";
 import { at, planned, refused, storage } from "./addons/planned.ts";
 import { configOf, factsOf } from "./facts.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import * as pulumi from "@pulumi/pulumi";
-import { type AddonPlan, planAddons } from "../../../catalogue/addon-plan.ts";
+import { type AddonPlan, planAddons } from "../../../catalogue/plan/addon-plan.ts";
 import { PlatformAddons } from "../../../components/platform-addons.ts";
 import { type Registered, runMocked } from "../../support/mocks.ts";
 import { configOf, factsOf, newPlatform } from "../catalogue/facts.ts";

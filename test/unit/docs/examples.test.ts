@@ -3,7 +3,7 @@ import { globSync, readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { parseAllDocuments } from "yaml";
 import { catalogue } from "../../../catalogue/addons/index.ts";
-import { exampleKey } from "../../../catalogue/backup-store.ts";
+import { exampleKey } from "../../../catalogue/addons/talos-backup/backup-store.ts";
 import { clusterSchema } from "../../../config/cluster.ts";
 import { withPatchesRead } from "../../../config/patch-sources.ts";
 import { sharedSchema } from "../../../config/shared.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { readdirSync, readFileSync } from "node:fs";
+import { globSync, readdirSync, readFileSync } from "node:fs";
 import path from "node:path";
 import { describe, it } from "mocha";
 import { exampleFolder, frrFolder, projectFolder } from "../../../tools/setup/places.js";
@@ -17,17 +17,12 @@ const { customManagers, ignorePaths, packageRules } = JSON.parse(
   ignorePaths: string[];
   packageRules: { groupName?: string; matchFileNames?: string[]; matchPackageNames?: string[]; versioning?: string }[];
 };
-const catalogue = "catalogue/addons";
 const examples = path.relative(projectFolder, exampleFolder);
 const files = [
   ...readdirSync(projectFolder).filter((name) => !name.startsWith("Pulumi.")),
   ...readdirSync(exampleFolder).map((name) => `${examples}/${name}`),
   ...readdirSync(frrFolder).map((name) => path.relative(projectFolder, path.join(frrFolder, name))),
-  ...[catalogue, path.dirname(catalogue)].flatMap((folder) =>
-    readdirSync(path.join(projectFolder, folder))
-      .filter((name) => name.endsWith(".ts"))
-      .map((name) => `${folder}/${name}`),
-  ),
+  ...globSync(["catalogue/*.ts", "catalogue/addons/**/*.ts"], { cwd: projectFolder }),
 ];
 
 /** Returns whether a manager reads a file. */

@@ -1,15 +1,15 @@
 import assert from "node:assert/strict";
 import { parseAllDocuments } from "yaml";
 import type { AddonPlan, Delivery } from "../../../../catalogue/addon.ts";
-import { planAddons } from "../../../../catalogue/addon-plan.ts";
 import { catalogue } from "../../../../catalogue/addons/index.ts";
-import { namespacesOf } from "../../../../catalogue/namespaces.ts";
-import { repositoryPart } from "../../../../fleet/render/git-repository.ts";
+import { planAddons } from "../../../../catalogue/plan/addon-plan.ts";
+import { namespacesOf } from "../../../../catalogue/plan/namespaces.ts";
 import type { Repositories } from "../../../../lab/git/repositories.ts";
 import { findChart } from "../../../../lab/kubernetes/charts.ts";
 import { applyChart } from "../../../../lab/kubernetes/helm.ts";
 import { serverSideApplied } from "../../../../lab/kubernetes/server-side-apply.ts";
 import type { KubernetesObject } from "../../../../lab/talos/interface.ts";
+import { repositoryPart } from "../../../../stacks/plan/git-repository.ts";
 import { configOf, factsOf } from "../../../unit/catalogue/facts.ts";
 import { TestRepository } from "../../support/repository.ts";
 import { EngineRig } from "./engine-rig.ts";

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { catalogue } from "../../../../catalogue/addons/index.ts";
 import { repositoryObjects } from "../../../../components/downstream-clusters/cluster-plan.ts";
-import { repositoryPart } from "../../../../fleet/render/git-repository.ts";
 import { harvesterHypervisor } from "../../../../lab/harvester/hypervisor.ts";
 import type { ClusterApi } from "../../../../lab/kubernetes/api.ts";
 import { definitionsOf, findChart } from "../../../../lab/kubernetes/charts.ts";
@@ -12,6 +11,7 @@ import { serverSideApplied } from "../../../../lab/kubernetes/server-side-apply.
 import type { KubernetesObject } from "../../../../lab/talos/interface.ts";
 import { emptyWorld } from "../../../../lab/world/store.ts";
 import { World } from "../../../../lab/world/world.ts";
+import { repositoryPart } from "../../../../stacks/plan/git-repository.ts";
 import { type ClusterPlan, planCluster } from "../../../../stacks/plan/plan.ts";
 import { testCluster, testShared } from "../../../support/site.ts";
 import { TestRepository } from "../../support/repository.ts";

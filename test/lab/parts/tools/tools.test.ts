@@ -3,7 +3,6 @@ import { execFile } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, join, resolve } from "node:path";
-import { sha256 } from "../../../../io/checksums.ts";
 import type { Clusters } from "../../../../lab/kubernetes/clusters.ts";
 import type { ClientCredentials } from "../../../../lab/talos/client-credentials.ts";
 import { talosconfigOf } from "../../../../lab/talos/generate.ts";
@@ -11,6 +10,7 @@ import type { FieldChange, KubernetesObject } from "../../../../lab/talos/interf
 import { listen } from "../../../../lab/tools/listen.ts";
 import { openLabTools } from "../../../../lab/tools/register.ts";
 import type { ToolServer } from "../../../../lab/tools/server.ts";
+import { sha256 } from "../../../../machines/tools/checksums.ts";
 import { Talosctl } from "../../../../operations/clients/talosctl.ts";
 import { bootstrapState } from "../../../../operations/nodes/bootstrap.ts";
 import {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { generateX25519Identity } from "age-encryption";
-import { planAddons } from "../../../../catalogue/addon-plan.ts";
-import talosBackup from "../../../../catalogue/addons/talos-backup.ts";
+import talosBackup from "../../../../catalogue/addons/talos-backup/talos-backup.ts";
+import { planAddons } from "../../../../catalogue/plan/addon-plan.ts";
 import { ConfigError } from "../../../../config/problems.ts";
 import { configOf, factsOf } from "../facts.ts";
 import { at, planned, refused, storage } from "./planned.ts";

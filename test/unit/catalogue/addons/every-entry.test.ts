@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { type Addon, secretPlaceholder } from "../../../../catalogue/addon.ts";
-import { planAddons } from "../../../../catalogue/addon-plan.ts";
 import { catalogue } from "../../../../catalogue/addons/index.ts";
+import { planAddons } from "../../../../catalogue/plan/addon-plan.ts";
 import { groupOf } from "../../../../facts/facts.ts";
 import { configOf, factsOf } from "../facts.ts";
 import { clusters } from "./planned.ts";

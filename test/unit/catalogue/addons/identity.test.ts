@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { planAddons } from "../../../../catalogue/addon-plan.ts";
+import { planAddons } from "../../../../catalogue/plan/addon-plan.ts";
 import type { ClusterFacts } from "../../../../facts/facts.ts";
 import { configOf, factsOf } from "../facts.ts";
 import { at, planned, refused, storage } from "./planned.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { planAddons } from "../../../../catalogue/addon-plan.ts";
+import { planAddons } from "../../../../catalogue/plan/addon-plan.ts";
 import { configOf, factsOf } from "../facts.ts";
 import { at, planned, refused } from "./planned.ts";
 

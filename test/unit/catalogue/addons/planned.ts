@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { type AddonPlan, planAddons } from "../../../../catalogue/addon-plan.ts";
+import { type AddonPlan, planAddons } from "../../../../catalogue/plan/addon-plan.ts";
 import { configOf, factsOf } from "../facts.ts";
 
 export type Cluster = "sol" | "luna" | "terra";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { Values } from "../../../../catalogue/addon.ts";
-import { planAddons } from "../../../../catalogue/addon-plan.ts";
 import rookCephCluster from "../../../../catalogue/addons/rook-ceph-cluster.ts";
+import { planAddons } from "../../../../catalogue/plan/addon-plan.ts";
 import { configOf, factsOf } from "../facts.ts";
 import { at, type Cluster, planned, refused, storage } from "./planned.ts";
 

@@ -8,7 +8,7 @@ import { describe, it } from "mocha";
 import { catalogue } from "../../../../catalogue/addons/index.ts";
 import { archiveFile, filesIn, packChart, readArchive } from "../../../../catalogue/charts/archive.ts";
 import { autoscalerChart } from "../../../../components/downstream-clusters/autoscaler.ts";
-import { sha256 } from "../../../../io/checksums.ts";
+import { sha256 } from "../../../../machines/tools/checksums.ts";
 import { factsOf } from "../facts.ts";
 
 describe("archives of charts", () => {

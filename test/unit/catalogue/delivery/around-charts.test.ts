@@ -5,7 +5,7 @@ import { argoObjects } from "../../../../catalogue/delivery/argocd.ts";
 import { type DeliveredAddon, deliveredBy } from "../../../../catalogue/delivery/delivered.ts";
 import { sveltosAddons, sveltosProfiles } from "../../../../catalogue/delivery/sveltos.ts";
 import { PlatformAddons } from "../../../../components/platform-addons.ts";
-import { repositoryPart } from "../../../../fleet/render/git-repository.ts";
+import { repositoryPart } from "../../../../stacks/plan/git-repository.ts";
 import { runMocked } from "../../../support/mocks.ts";
 import { factsOf, newPlatform } from "../facts.ts";
 import { examplePlans } from "./example.ts";

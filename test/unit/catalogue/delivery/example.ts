@@ -1,5 +1,5 @@
 import { type Addon, noSettings, secretPlaceholder } from "../../../../catalogue/addon.ts";
-import { type AddonPlan, planAddons } from "../../../../catalogue/addon-plan.ts";
+import { type AddonPlan, planAddons } from "../../../../catalogue/plan/addon-plan.ts";
 import { configOf, factsOf } from "../facts.ts";
 
 /** Returns a catalogue entry for tests with the cluster's default delivery. */

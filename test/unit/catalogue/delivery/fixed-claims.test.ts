@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import * as pulumi from "@pulumi/pulumi";
-import { planAddons } from "../../../../catalogue/addon-plan.ts";
 import { engineObjectsOf } from "../../../../catalogue/delivery/engine-objects.ts";
 import { fixedClaimsHook } from "../../../../catalogue/delivery/stateful-sets.ts";
+import { planAddons } from "../../../../catalogue/plan/addon-plan.ts";
 import { fakeKubectl } from "../../../support/kubectl.ts";
 import { runMocked } from "../../../support/mocks.ts";
 import { storage } from "../addons/planned.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { planAddons } from "../../../../catalogue/addon-plan.ts";
 import { catalogue } from "../../../../catalogue/addons/index.ts";
 import { waitForDefinition } from "../../../../catalogue/delivery/late-definitions.ts";
+import { planAddons } from "../../../../catalogue/plan/addon-plan.ts";
 import { fakeKubectl } from "../../../support/kubectl.ts";
 import { configOf, factsOf } from "../facts.ts";
 

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import type * as pulumi from "@pulumi/pulumi";
 import type { AddonPlan, KubernetesObject } from "../../../../catalogue/addon.ts";
-import { planAddons } from "../../../../catalogue/addon-plan.ts";
 import { type DeliveryHooks, deliveryHooks } from "../../../../catalogue/delivery/delivery-hooks.ts";
 import { engineObjectsOf } from "../../../../catalogue/delivery/engine-objects.ts";
 import { deletionProblem, installProblem } from "../../../../catalogue/delivery/left-in-git.ts";
+import { planAddons } from "../../../../catalogue/plan/addon-plan.ts";
 import { enginesWithGit, readersIn, readerWith } from "../../../../operations/addons/git-readers.ts";
 import { DeployedStack } from "../../../../operations/guards/deployed-stack.ts";
 import { fakeKubectl } from "../../../support/kubectl.ts";

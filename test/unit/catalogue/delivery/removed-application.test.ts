@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type * as pulumi from "@pulumi/pulumi";
-import { planAddons } from "../../../../catalogue/addon-plan.ts";
 import { type DeliveryHooks, deliveryHooks } from "../../../../catalogue/delivery/delivery-hooks.ts";
+import { planAddons } from "../../../../catalogue/plan/addon-plan.ts";
 import { DeployedStack } from "../../../../operations/guards/deployed-stack.ts";
 import { fakeKubectl, fileOf } from "../../../support/kubectl.ts";
 import { runMocked } from "../../../support/mocks.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { planAddons } from "../../../../catalogue/addon-plan.ts";
 import { refuseRemovedStorage } from "../../../../catalogue/delivery/removed-storage.ts";
+import { planAddons } from "../../../../catalogue/plan/addon-plan.ts";
 import { fakeKubectl } from "../../../support/kubectl.ts";
 import { configOf, factsOf } from "../facts.ts";
 

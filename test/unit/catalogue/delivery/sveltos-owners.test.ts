@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { parseAllDocuments } from "yaml";
 import type { KubernetesObject } from "../../../../catalogue/addon.ts";
-import { planAddons } from "../../../../catalogue/addon-plan.ts";
 import { catalogue } from "../../../../catalogue/addons/index.ts";
 import { addonProfiles, sveltosAddons, sveltosProfiles } from "../../../../catalogue/delivery/sveltos.ts";
 import { managementCluster } from "../../../../catalogue/delivery/sveltos-cluster.ts";
@@ -12,6 +11,7 @@ import {
   downstreamValues,
   selectingLabels,
 } from "../../../../catalogue/delivery/sveltos-downstream.ts";
+import { planAddons } from "../../../../catalogue/plan/addon-plan.ts";
 import { clusterLabel } from "../../../../facts/downstream-names.ts";
 import { profilesFor } from "../../../../lab/kubernetes/engines/sveltos-profiles.ts";
 import { instantiate } from "../../../../lab/kubernetes/engines/template.ts";

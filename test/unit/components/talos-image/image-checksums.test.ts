@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, it } from "mocha";
 import { type DeployedImages, ImageRecords } from "../../../../components/talos-image/image-checksums.ts";
-import { pinnedImages } from "../../../../io/checksums.ts";
+import { pinnedImages } from "../../../../machines/tools/checksums.ts";
 import { file, replyTo, restoreNetwork } from "../../catalogue/charts/server.ts";
 
 const iso = "talos-v1.12.0-00ff-nocloud-amd64.iso";

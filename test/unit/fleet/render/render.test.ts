@@ -3,7 +3,7 @@ import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, 
 import { tmpdir } from "node:os";
 import { dirname, join, relative } from "node:path";
 import { parse, parseAllDocuments, stringify } from "yaml";
-import talosBackup from "../../../../catalogue/addons/talos-backup.ts";
+import talosBackup from "../../../../catalogue/addons/talos-backup/talos-backup.ts";
 import { objectsIn } from "../../../../fleet/render/removed-files.ts";
 import { renderedText, renderStack } from "../../../../fleet/render/render-stack.ts";
 import { isPruneDisabled } from "../../../../operations/addons/git-readers.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { AddonPlan, Delivery } from "../../../../catalogue/addon.ts";
-import { planAddons } from "../../../../catalogue/addon-plan.ts";
+import { planAddons } from "../../../../catalogue/plan/addon-plan.ts";
 import { managedByGitIn } from "../../../../fleet/resume/git-managed.ts";
 import { without } from "../../../../fleet/state/format.ts";
 import { configOf, factsOf } from "../../catalogue/facts.ts";

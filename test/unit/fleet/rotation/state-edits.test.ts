@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { withAuthority } from "../../../../fleet/rotation/state-edits.ts";
 import type { DeploymentResource } from "../../../../fleet/state/format.ts";
 import { asSecret, revealed } from "../../../../fleet/state/secrets.ts";
-import { sha256 } from "../../../../io/checksums.ts";
+import { sha256 } from "../../../../machines/tools/checksums.ts";
 
 const pem = (name: string, body: string) => `-----BEGIN ${name}-----\n${body}\n-----END ${name}-----\n`;
 const authority = (body: string) => ({ crt: btoa(pem("CERTIFICATE", body)), key: btoa(pem("EC PRIVATE KEY", body)) });

@@ -104,7 +104,7 @@ describe("fleet/last-up", () => {
     for (const file of [
       "catalogue/charts/archive.ts",
       "fleet/project/stack-secrets.ts",
-      "io/checksums.ts",
+      "machines/tools/checksums.ts",
       "stacks/names.ts",
     ]) {
       mkdirSync(dirname(join(folder, file)), { recursive: true });

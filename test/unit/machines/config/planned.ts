@@ -1,7 +1,7 @@
 /** Plans clusters with patches, and generates their configurations with the real `talosctl`. */
 import assert from "node:assert/strict";
 import { parseAllDocuments } from "yaml";
-import { machineRequirements } from "../../../../catalogue/addon-plan.ts";
+import { machineRequirements } from "../../../../catalogue/plan/addon-plan.ts";
 import { describe } from "../../../../config/problems.ts";
 import { generationOf } from "../../../../machines/config/checks/index.ts";
 import { folded } from "../../../../machines/config/forms/fold.ts";

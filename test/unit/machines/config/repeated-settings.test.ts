@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "mocha";
 import { parseAllDocuments } from "yaml";
-import { machineRequirements } from "../../../../catalogue/addon-plan.ts";
+import { machineRequirements } from "../../../../catalogue/plan/addon-plan.ts";
 import { printedConfiguration } from "../../../../machines/config/printed-configuration.ts";
 import { planCase } from "../../stacks/plan/cases.ts";
 import { document, findings, generated, planned } from "./planned.ts";

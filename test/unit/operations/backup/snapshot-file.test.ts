@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { zstdCompressSync } from "node:zlib";
 import { generateX25519Identity, identityToRecipient } from "age-encryption";
-import { sha256 } from "../../../../io/checksums.ts";
+import { sha256 } from "../../../../machines/tools/checksums.ts";
 import { exposedWarnings } from "../../../../operations/backup/exposed-snapshots.ts";
 import { identityOf, passwordOf } from "../../../../operations/backup/identity.ts";
 import { decrypt, encrypt } from "../../../../operations/backup/snapshot-file.ts";

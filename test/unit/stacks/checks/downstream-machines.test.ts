@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { repositoryObjects } from "../../../../components/downstream-clusters/cluster-plan.ts";
-import { repositoryPart } from "../../../../fleet/render/git-repository.ts";
 import { rejectHarmfulCommit } from "../../../../fleet/render/harmful-commits.ts";
 import { downstreamMachineProblems } from "../../../../stacks/checks/downstream-machines.ts";
+import { repositoryPart } from "../../../../stacks/plan/git-repository.ts";
 import { type ClusterPlan, checkCluster } from "../../../../stacks/plan/plan.ts";
 import { deployedIn } from "../../../../stacks/read/deployed.ts";
 import { testCluster, testShared } from "../../../support/site.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import talosBackup from "../../../../catalogue/addons/talos-backup.ts";
+import talosBackup from "../../../../catalogue/addons/talos-backup/talos-backup.ts";
 import type { Deployed } from "../../../../facts/facts.ts";
 import { types } from "../../../../facts/resource-types.ts";
 import { type Access, checkClusters } from "../../../../fleet/doctor/clusters.ts";

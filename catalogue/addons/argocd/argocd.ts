@@ -1,0 +1,325 @@
+import { z } from "zod";
+import { problemIf } from "../../../config/problems.ts";
+import { dnsName } from "../../../config/values.ts";
+import type { ClusterFacts } from "../../../facts/facts.ts";
+import {
+  chartVersionFor,
+  defineAddon,
+  deployments,
+  type ExpectedSecret,
+  type KubernetesObject,
+  secretPlaceholder,
+  type Values,
+} from "../../addon.ts";
+import { serverSideDiff } from "../../delivery/argocd.ts";
+import { sshProblems } from "../../git-access.ts";
+import { issuerName, issuerOf, issuerProblems, loginSettings, secretOfClient } from "../../login.ts";
+import { budgetValues, replicasOf } from "../../placement.ts";
+import { clusterApps } from "./cluster-apps.ts";
+
+const login = loginSettings.extend({
+  /** Group with full access; all other users have read-only access. @default argocd-admins */
+  adminGroup: issuerName.default("argocd-admins"),
+});
+
+const settings = z.strictObject({
+  /** Git repository that holds the cluster's applications. */
+  repository: z.strictObject({
+    /** Git repository of the applications. */
+    url: z
+      .string()
+      .regex(/^(https:\/\/|ssh:\/\/|git@)\S+$/, 'a Git URL such as "https://git.example.net/clusters.git"'),
+    /** Folder of this cluster. @default clusters/<cluster>/apps */
+    path: z.string().regex(/^[^/]/, "a folder without a slash before it").optional(),
+    /**
+     * Layout of the folder: `manifests` at any depth, which form one application, or `folders`, each of which becomes
+     * an application and a namespace of the same name through an ApplicationSet. `downstream.apps` sets `downstream`.
+     * @default manifests
+     */
+    layout: z.enum(["manifests", "folders", "downstream"]).default("manifests"),
+    /** Branch, tag or commit. @default HEAD */
+    revision: z.string().min(1).default("HEAD"),
+    /**
+     * User of a private repository; the token is `orrery:argocdRepositoryToken`. A URL with SSH also needs
+     * `existingSecrets: true` and a Secret with `sshPrivateKey`. @default a public repository
+     */
+    username: z.string().min(1).optional(),
+    /**
+     * Git alone manages the add-ons that this engine delivers. Pulumi keeps only their namespaces and Secrets. @default
+     * false
+     */
+    takesOver: z.boolean().default(false),
+  }),
+  /** Host name of the web interface. @default argocd.<domain of the cluster> */
+  host: dnsName.optional(),
+  /** Login with OpenID Connect. @default only the user admin */
+  login: login.optional(),
+  /** Replicas of the server and the repository server. @default 2, or 1 if only one node accepts pods */
+  replicas: z.number().int().min(1).optional(),
+});
+type Settings = z.output<typeof settings>;
+
+const namespace = "argocd";
+
+export default defineAddon({
+  description: "continuous delivery from a Git repository with Argo CD",
+  tested: "process",
+  sources: [
+    "https://github.com/argoproj/argo-helm, argo-cd-9.3.7 (3.2) and argo-cd-10.1.1 (3.4): charts/argo-cd/values.yaml",
+    "https://argo-cd.readthedocs.io/en/release-3.4/operator-manual/tested-kubernetes-versions/: 3.2 with 1.31 to 1.34, 3.4 with 1.32 to 1.35",
+    "https://github.com/argoproj-labs/argocd-agent, acb60cd: install/kubernetes/argo-cd/: principal and agents use Redis",
+    "https://argo-cd.readthedocs.io/en/stable/operator-manual/declarative-setup/: Application, repository Secret",
+    "https://github.com/argoproj/argo-cd, v3.2.3: docs/operator-manual/health.md (health of Application), user-management/index.md (oidc.config), rbac.md, applicationset/Generators-Git.md",
+  ],
+  chart: {
+    repository: "https://argoproj.github.io/argo-helm",
+    name: "argo-cd",
+    version: chartVersionFor("kubernetes", { "1.31": "9.3.7", "1.32": "10.1.1" }),
+  },
+  namespace: { name: namespace, podSecurity: "restricted" },
+  settings,
+  example: { repository: { url: "https://git.example.net/clusters.git", username: "argocd" } },
+  check: (facts, { login: wanted, repository: { url, username, layout } }, _, existingSecrets = false) => [
+    ...problemIf(layout === "downstream" && !facts.clusterApi, {
+      path: "repository.layout",
+      value: layout,
+      message: "is only for downstream clusters",
+      allowed: "manifests or folders",
+    }),
+    ...(wanted ? issuerProblems(facts, wanted) : []),
+    ...(username ? sshProblems("argocd", url, "sshPrivateKey", existingSecrets) : []),
+  ],
+  values: (facts, { host, login: wanted, ...chosen }) => {
+    const replicas = replicasOf(facts, chosen.replicas);
+    const pdb = budgetValues(facts, replicas);
+    return {
+      crds: { install: true, keep: true },
+      global: {
+        domain: host ?? (facts.domain ? `argocd.${facts.domain}` : undefined),
+        // Delivers all other add-ons, so its pods must not be the first to be evicted from a full node.
+        priorityClassName: "system-cluster-critical",
+        // Only Argo CD itself can access Redis and the repository server, as in its own manifests.
+        networkPolicy: { create: true },
+      },
+      configs: {
+        // TLS ends at the gateway.
+        params: { "server.insecure": true },
+        cm: {
+          "resource.customizations.health.argoproj.io_Application": applicationHealth,
+          ...(wanted ? { "oidc.config": oidcConfig(issuerOf(facts, wanted), wanted.clientId) } : {}),
+        },
+        ...(wanted ? { rbac: rbac(wanted) } : {}),
+      },
+      controller: { resources: requestsAndLimits("250m", "512Mi", "2Gi") },
+      server: { replicas, pdb, resources: requestsAndLimits("50m", "128Mi", "512Mi") },
+      repoServer: {
+        replicas,
+        pdb,
+        resources: requestsAndLimits("100m", "256Mi", "1Gi"),
+        copyutil: { resources: requestsAndLimits("10m", "32Mi", "128Mi") },
+      },
+      applicationSet: { replicas, pdb, resources: requestsAndLimits("50m", "128Mi", "512Mi") },
+      redis: { resources: requestsAndLimits("50m", "64Mi", "256Mi") },
+      redisSecretInit: { resources: requestsAndLimits("10m", "32Mi", "128Mi") },
+      // Unused until configured.
+      dex: { enabled: false },
+      notifications: { enabled: false },
+    };
+  },
+  objects: (facts, chosen) => [layouts[chosen.repository.layout](facts, chosen), redisForAgents],
+  after: ["dns", "crd:cert-manager.io", "crd:external-secrets.io"],
+  provides: (_, { repository }) => [
+    "delivery:argocd",
+    "crd:argoproj.io",
+    ...(repository.takesOver ? ["git:argocd"] : []),
+  ],
+  definitions: { "argoproj.io/v1alpha1": { namespaced: ["AppProject", "Application", "ApplicationSet"] } },
+  workloads: () => [
+    { kind: "StatefulSet", name: "argocd-application-controller" },
+    ...deployments("argocd-applicationset-controller", "argocd-redis", "argocd-repo-server", "argocd-server"),
+  ],
+  secrets: (_, { repository, login: wanted }) => [
+    ...(repository.username ? [repositoryToken(repository.url, repository.username)] : []),
+    ...(wanted ? [secretOfClient(clientSecret, wanted)] : []),
+  ],
+  directOnly: "it must run before it can deliver add-ons",
+});
+
+/** The chart sets no requests, and pods without requests are evicted first. */
+function requestsAndLimits(cpu: string, memory: string, limit: string): Values {
+  return { requests: { cpu, memory }, limits: { memory: limit } };
+}
+
+const clientSecret: ExpectedSecret = {
+  configKey: "argocdClientSecret",
+  description: "client secret of Argo CD at the OpenID Connect issuer",
+  name: "argocd-login",
+  namespace,
+  // Argo CD only resolves references to Secrets with this label.
+  labels: { "app.kubernetes.io/part-of": "argocd" },
+  keys: { "client-secret": secretPlaceholder },
+};
+
+const redisForAgents: KubernetesObject = {
+  apiVersion: "networking.k8s.io/v1",
+  kind: "NetworkPolicy",
+  metadata: { name: "argocd-redis-for-agents", namespace },
+  spec: {
+    podSelector: { matchLabels: { "app.kubernetes.io/name": "argocd-redis" } },
+    policyTypes: ["Ingress"],
+    ingress: [
+      {
+        from: [{ podSelector: { matchLabels: { "app.kubernetes.io/part-of": "argocd-agent" } } }],
+        ports: [{ protocol: "TCP", port: 6379 }],
+      },
+    ],
+  },
+};
+
+function oidcConfig(issuer: string, clientId: string): string {
+  return [
+    "name: OpenID Connect",
+    `issuer: ${yamlText(issuer)}`,
+    `clientID: ${yamlText(clientId)}`,
+    `clientSecret: $${clientSecret.name}:client-secret`,
+    "requestedScopes: [openid, profile, email, groups]",
+    "",
+  ].join("\n");
+}
+
+function rbac({ adminGroup, groupsClaim }: z.output<typeof login>): Values {
+  return {
+    "policy.default": "role:readonly",
+    "policy.csv": `g, ${csvField(adminGroup)}, role:admin\n`,
+    scopes: `[${yamlText(groupsClaim)}]`,
+  };
+}
+
+function yamlText(text: string): string {
+  return /^\w([\w@.:/-]*[\w/])?$/.test(text) ? text : JSON.stringify(text);
+}
+
+/** Argo CD reads each line of its policy as CSV, and removes spaces before a field. */
+function csvField(text: string): string {
+  return /[",]|^\s/.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
+}
+
+/**
+ * Health check for Applications, without which sync waves do not wait for each other. Their own health ignores missing
+ * objects. One that cannot be loaded fails the sync, because a sync that waits would never read the commit with the fix.
+ */
+const applicationHealth = `local health = obj.status and obj.status.health
+if health and health.status == "Healthy" then
+  if obj.status.sync and obj.status.sync.status == "Unknown" then
+    return { status = "Degraded", message = "its source cannot be loaded" }
+  end
+  if obj.operation then
+    return { status = "Progressing", message = "it is being synced" }
+  end
+end
+if health and health.status then
+  return { status = health.status, message = health.message or "" }
+end
+return { status = "Progressing", message = "not looked at yet" }
+`;
+
+function repositoryToken(url: string, username: string): ExpectedSecret {
+  return {
+    configKey: "argocdRepositoryToken",
+    description: `token of ${username} for ${url}`,
+    name: "cluster-repository",
+    namespace,
+    labels: { "argocd.argoproj.io/secret-type": "repository" },
+    keys: { type: "git", url, username, password: secretPlaceholder },
+  };
+}
+
+/**
+ * Retries without a limit: otherwise Argo CD would not retry before the next commit, although the cause can be outside
+ * of Git. With `refresh`, a retry uses the newest commit.
+ */
+const retry = { limit: -1, refresh: true, backoff: { duration: "15s", factor: 2, maxDuration: "5m" } } as const;
+
+/**
+ * Argo CD adds finalizers to Applications whose chart has jobs for its removal. If such an Application is in Git, Argo
+ * CD would continuously remove and add them.
+ * Source: github.com/argoproj/argo-cd, issues 17117 and 17433.
+ */
+const addedFinalizers = {
+  group: "argoproj.io",
+  kind: "Application",
+  jqPathExpressions: [
+    '.metadata.finalizers[]? | select(test("^(pre|post)-delete-finalizer[.]argocd[.]argoproj[.]io"))',
+  ],
+};
+
+/**
+ * By default, Argo CD prunes in the foreground, and Kubernetes deletes all parts of a downstream cluster at once. Its
+ * ProxmoxCluster can then lose its credentials, and is never deleted. The option does not exist for single objects.
+ * Source: github.com/argoproj/argo-cd, v3.4.4: controller/sync.go.
+ */
+const pruneInBackground = "PrunePropagationPolicy=background";
+
+const layouts = {
+  manifests: appOfApps,
+  folders: appOfFolders,
+  downstream: ({ name }: ClusterFacts, { repository }: Settings) => clusterApps([name], repository, true),
+};
+
+function folderOf({ name }: ClusterFacts, { repository }: Settings): string {
+  return repository.path ?? `clusters/${name}/apps`;
+}
+
+function appOfApps(facts: ClusterFacts, chosen: Settings): KubernetesObject {
+  const { repository } = chosen;
+  return {
+    apiVersion: "argoproj.io/v1alpha1",
+    kind: "Application",
+    metadata: { name: "apps", namespace },
+    spec: {
+      project: "default",
+      source: {
+        repoURL: repository.url,
+        targetRevision: repository.revision,
+        path: folderOf(facts, chosen),
+        directory: { recurse: true },
+      },
+      destination: { server: "https://kubernetes.default.svc", namespace },
+      ignoreDifferences: [addedFinalizers],
+      syncPolicy: { automated: { prune: true, selfHeal: true }, syncOptions: [pruneInBackground], retry: { ...retry } },
+    },
+  };
+}
+
+/**
+ * One application for each subfolder of the cluster's folder; `platform` contains objects for Argo CD's own namespace.
+ */
+function appOfFolders(facts: ClusterFacts, chosen: Settings): KubernetesObject {
+  const { url, revision } = chosen.repository;
+  return {
+    apiVersion: "argoproj.io/v1alpha1",
+    kind: "ApplicationSet",
+    metadata: { name: "apps", namespace },
+    spec: {
+      goTemplate: true,
+      goTemplateOptions: ["missingkey=error"],
+      generators: [{ git: { repoURL: url, revision, directories: [{ path: `${folderOf(facts, chosen)}/*` }] } }],
+      // Deleting a folder by mistake does not delete its resources from the cluster.
+      syncPolicy: { preserveResourcesOnDeletion: true },
+      template: {
+        metadata: { name: "{{ .path.basenameNormalized }}", annotations: { ...serverSideDiff } },
+        spec: {
+          project: "default",
+          source: { repoURL: url, targetRevision: revision, path: "{{ .path.path }}" },
+          destination: { server: "https://kubernetes.default.svc", namespace: "{{ .path.basenameNormalized }}" },
+          ignoreDifferences: [addedFinalizers],
+          syncPolicy: {
+            automated: { prune: true, selfHeal: true },
+            syncOptions: ["CreateNamespace=true", "ServerSideApply=true", pruneInBackground],
+            retry: { ...retry },
+          },
+        },
+      },
+    },
+  };
+}

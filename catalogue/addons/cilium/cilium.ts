@@ -1,0 +1,159 @@
+import { z } from "zod";
+import { minorNumber } from "../../../config/compatibility.ts";
+import { problemIf } from "../../../config/problems.ts";
+import { valueAt } from "../../../config/schema-tree.ts";
+import { type ClusterFacts, defineAddon, deployments, type Values } from "../../addon.ts";
+import { gatewayApiNeed } from "../../routes.ts";
+import { announcementSettings, announcements, announcesOnLink, speaksBgp } from "./announcements.ts";
+
+const settings = announcementSettings.extend({
+  /** Enables the Gateway API in Cilium. @default true */
+  gatewayApi: z.boolean().default(true),
+  /** Enables Hubble, which observes network flows, with its relay and web interface. @default true */
+  hubble: z.boolean().default(true),
+});
+
+export default defineAddon({
+  description: "network, kube-proxy replacement, load balancer, Gateway API and Hubble",
+  tested: "pods",
+  sources: [
+    "https://github.com/cilium/charts, cilium-1.18.4.tgz: values.yaml, values.schema.json, templates/; github.com/cilium/cilium, v1.19.5: install/kubernetes/cilium/values.yaml",
+    "https://github.com/cilium/cilium, Documentation/network/bgp-control-plane/bgp-control-plane-v2.rst, 1.18",
+    "https://www.talos.dev/v1.11/kubernetes-guides/network/deploying-cilium/",
+  ],
+  chart: { repository: "https://helm.cilium.io", name: "cilium", version: ({ release }) => release.cilium },
+  // Kubernetes creates the namespace; Talos exempts it from pod security.
+  namespace: { name: "kube-system" },
+  settings,
+  // Before 1.18, Cilium has no address pools and BGP resources of version v2.
+  check: (facts, chosen) =>
+    problemIf(minorNumber(facts.release.cilium) < 18 && announcements(facts, chosen).length > 0, {
+      path: "",
+      message: `Cilium ${facts.release.cilium} cannot announce the cluster's addresses`,
+      allowed: "a release with Cilium 1.18 or later",
+    }),
+  values,
+  fixedValues: ["ipam.mode", "kubeProxyReplacement"],
+  objects: announcements,
+  beforeNetwork: true,
+  waitsForDns,
+  needs: (_, { gatewayApi }) =>
+    gatewayApi ? [gatewayApiNeed("or set addons.cilium.settings.gatewayApi to false")] : [],
+  after: [],
+  provides: ({ addresses }) => [
+    "cni",
+    "crd:cilium.io",
+    ...(addresses.loadBalancerRanges.length > 0 ? ["load-balancer"] : []),
+  ],
+  definitions: {
+    "cilium.io/v2": {
+      namespaced: ["CiliumNetworkPolicy"],
+      clusterWide: [
+        "CiliumBGPAdvertisement",
+        "CiliumBGPClusterConfig",
+        "CiliumBGPPeerConfig",
+        "CiliumClusterwideNetworkPolicy",
+        "CiliumLoadBalancerIPPool",
+      ],
+    },
+    "cilium.io/v2alpha1": { clusterWide: ["CiliumL2AnnouncementPolicy"] },
+  },
+  definitionsFrom: "cilium-operator",
+  workloads: (chartValues) => [
+    { kind: "DaemonSet", name: "cilium", hostNetwork: true },
+    { kind: "DaemonSet", name: "cilium-envoy", hostNetwork: true },
+    { kind: "Deployment", name: "cilium-operator", hostNetwork: true },
+    ...((chartValues.hubble as { enabled?: boolean } | undefined)?.enabled
+      ? deployments("hubble-relay", "hubble-ui")
+      : []),
+  ],
+  selectedBy: [{ cni: "cilium" }],
+  byDefault: true,
+  directOnly: "no other add-on can run without a network",
+  // Running pods would lose their network.
+  keptBy: "another tool",
+  // The first installation pulls large images on every node.
+  timeoutSeconds: 1200,
+});
+
+function values(facts: ClusterFacts, chosen: z.output<typeof settings>): Values {
+  const { addresses, nodes } = facts;
+  // Operators also run on control planes, at most one per node.
+  const operators = Math.min(2, nodes.length);
+  const podRange = (v6: boolean) => addresses.podSubnets.find((cidr) => cidr.includes(":") === v6);
+  // A direct route needs the other node on the same link, with an address of the route's family.
+  const needsTunnels =
+    addresses.otherSubnets !== undefined || addresses.podSubnets.length > addresses.nodeSubnets.length;
+  return {
+    cluster: { name: addresses.clusterName, id: addresses.clusterId },
+    // Talos' controller manager assigns pod ranges to the nodes.
+    ipam: { mode: "kubernetes" },
+    ipv4: { enabled: podRange(false) !== undefined },
+    ipv6: { enabled: podRange(true) !== undefined },
+    routingMode: needsTunnels ? "tunnel" : "native",
+    autoDirectNodeRoutes: !needsTunnels,
+    ...(addresses.otherSubnets && !podRange(false) ? { underlayProtocol: "ipv6" } : {}),
+    ipv4NativeRoutingCIDR: podRange(false),
+    ipv6NativeRoutingCIDR: podRange(true),
+    MTU: addresses.mtu,
+    // `bpf.masquerade` stays disabled: it breaks cluster DNS if Talos forwards it to the host.
+    kubeProxyReplacement: true,
+    // KubePrism: an API endpoint on every node that works before the network is up and without the VIP.
+    k8sServiceHost: "localhost",
+    k8sServicePort: 7445,
+    // Talos mounts cgroup v2 itself and does not allow pods to load kernel modules.
+    cgroup: { autoMount: { enabled: false }, hostRoot: "/sys/fs/cgroup" },
+    securityContext: { capabilities: { ciliumAgent: agentCapabilities, cleanCiliumState: cleanCapabilities } },
+    gatewayAPI: chosen.gatewayApi ? { enabled: true, enableAlpn: true, enableAppProtocol: true } : { enabled: false },
+    bgpControlPlane: { enabled: speaksBgp(facts, chosen) },
+    l2announcements: { enabled: announcesOnLink(facts, chosen) },
+    // Each announced service has a lease that is renewed through the API.
+    k8sClientRateLimit: announcesOnLink(facts, chosen) ? { qps: 32, burst: 64 } : undefined,
+    hubble: chosen.hubble ? hubble : { enabled: false },
+    // No limits: if the agent runs out of memory, the node loses its network.
+    resources: { requests: { cpu: "100m", memory: "384Mi" } },
+    envoy: { resources: { requests: { cpu: "50m", memory: "96Mi" } } },
+    operator: {
+      replicas: operators,
+      rollOutPods: true,
+      resources: { requests: { cpu: "20m", memory: "128Mi" } },
+      podDisruptionBudget: { enabled: operators > 1, maxUnavailable: 1 },
+    },
+    // Restarts the agents when their settings change.
+    rollOutCiliumPods: true,
+  };
+}
+
+/**
+ * Hubble Relay finds the agents by name, and neither it nor the web interface tolerates the taint of a cloud provider.
+ * With the chart's defaults, their only pod can be unavailable, so Helm does not wait for it.
+ */
+function waitsForDns({ hubble: chosen }: Values): boolean {
+  return ["relay", "ui"].some(
+    (part) =>
+      Number(valueAt(chosen, [part, "replicas"])) > 1 || valueAt(chosen, [part, "updateStrategy"]) !== undefined,
+  );
+}
+
+const agentCapabilities = `CHOWN KILL NET_ADMIN NET_RAW IPC_LOCK SYS_ADMIN SYS_RESOURCE DAC_OVERRIDE FOWNER SETGID
+  SETUID`.split(/\s+/);
+const cleanCapabilities = ["NET_ADMIN", "SYS_ADMIN", "SYS_RESOURCE"];
+
+const hubble = {
+  enabled: true,
+  relay: {
+    enabled: true,
+    rollOutPods: true,
+    resources: { requests: { cpu: "10m", memory: "64Mi" }, limits: { memory: "512Mi" } },
+  },
+  ui: {
+    enabled: true,
+    rollOutPods: true,
+    frontend: { resources: { requests: { cpu: "10m", memory: "32Mi" }, limits: { memory: "128Mi" } } },
+    backend: { resources: { requests: { cpu: "10m", memory: "64Mi" }, limits: { memory: "256Mi" } } },
+  },
+  // Helm creates new certificates with every change of the release. They are valid for three years, because the chart's
+  // default of one year can pass without a change. The alternative, a job after the installation, never runs if Helm
+  // waits.
+  tls: { auto: { method: "helm", certValidityDuration: 1095 } },
+};

@@ -1,0 +1,129 @@
+import type { z } from "zod";
+import { type ClusterFacts, defineAddon, type KubernetesObject } from "../../addon.ts";
+import { appRoleProblems, appRoleSettings } from "./app-role.ts";
+import { openbaoPrivileges } from "./server.ts";
+import { clusterGrant, kubernetesLogin, tokenReviewers, vaultAuthority } from "./vault-login.ts";
+
+const settings = appRoleSettings.pick({
+  url: true,
+  mount: true,
+  namespace: true,
+  authority: true,
+  privateAuthority: true,
+});
+type Settings = z.output<typeof settings>;
+
+const name = "openbao-injector";
+const metadata = { name, namespace: name };
+const labels = { "app.kubernetes.io/name": name };
+const images = { injector: "docker.io/hashicorp/vault-k8s:1.7.2", agent: "quay.io/openbao/openbao:2.6.2" };
+
+export default defineAddon({
+  description: "injects secrets and dynamic credentials from an OpenBAO or Vault outside the cluster into pods",
+  tested: "objects",
+  sources: [
+    "https://github.com/openbao/openbao-helm, openbao-0.29.2: charts/openbao/templates/injector-*.yaml: it cannot read the server's authority from a Secret, so the entry has no chart",
+    "https://github.com/hashicorp/vault-k8s, v1.7.2: subcommand/injector/flags.go, agent-inject/agent/annotations.go",
+  ],
+  namespace: { name, podSecurity: "restricted" },
+  movable: true,
+  settings,
+  example: { url: "https://bao.example.net:8200" },
+  check: (_, chosen) => appRoleProblems(chosen, ""),
+  objects: (facts, chosen) => [
+    { apiVersion: "v1", kind: "ServiceAccount", metadata },
+    // The injector creates its own certificate, and writes the authority into its webhook.
+    ...clusterGrant(name, { kind: "ServiceAccount", ...metadata }, [
+      { ...webhooks, verbs: ["get", "list", "watch"] },
+      { ...webhooks, resourceNames: [name], verbs: ["patch"] },
+    ]),
+    // Agents log in with the service accounts of their pods.
+    ...tokenReviewers(`${name}-agents`, {
+      apiGroup: "rbac.authorization.k8s.io",
+      kind: "Group",
+      name: "system:serviceaccounts",
+    }),
+    {
+      apiVersion: "v1",
+      kind: "Service",
+      metadata: { ...metadata, annotations: { "pulumi.com/skipAwait": "true" } },
+      spec: { selector: labels, ports: [{ name: "https", port: 443, targetPort: 8080 }] },
+    },
+    injector(facts, chosen),
+    webhook,
+  ],
+  workloads: () => [],
+  secrets: (_, { privateAuthority }) => (privateAuthority ? [vaultAuthority(name)] : []),
+});
+
+const webhooks = { apiGroups: ["admissionregistration.k8s.io"], resources: ["mutatingwebhookconfigurations"] };
+
+/** Only pods that ask for an agent depend on the injector, and none of them starts without one. */
+const webhook: KubernetesObject = {
+  apiVersion: "admissionregistration.k8s.io/v1",
+  kind: "MutatingWebhookConfiguration",
+  metadata: { name },
+  webhooks: [
+    {
+      name: "vault.hashicorp.com",
+      admissionReviewVersions: ["v1"],
+      sideEffects: "None",
+      failurePolicy: "Fail",
+      clientConfig: { service: { ...metadata, path: "/mutate" } },
+      rules: [{ operations: ["CREATE"], apiGroups: [""], apiVersions: ["v1"], resources: ["pods"] }],
+      matchConditions: [
+        {
+          name: "asks-for-an-agent",
+          expression:
+            "has(object.metadata.annotations) && 'vault.hashicorp.com/agent-inject' in object.metadata.annotations",
+        },
+      ],
+    },
+  ],
+};
+
+function injector({ name: cluster }: ClusterFacts, chosen: Settings): KubernetesObject {
+  const { url, namespace, authority, privateAuthority, mount = kubernetesLogin.mountOf(cluster) } = chosen;
+  const secretKeyRef = { name: vaultAuthority(name).name, key: "ca.crt" };
+  const variables = {
+    LISTEN: ":8080",
+    VAULT_ADDR: url,
+    VAULT_AUTH_PATH: `auth/${mount}`,
+    VAULT_IMAGE: images.agent,
+    ...(namespace ? { VAULT_NAMESPACE: namespace } : {}),
+    ...(authority ? { VAULT_CACERT_BYTES: authority } : {}),
+    TLS_AUTO: name,
+    TLS_AUTO_HOSTS: `${name}.${name}.svc`,
+    // Revokes the dynamic credentials of a pod when it ends.
+    REVOKE_ON_SHUTDOWN: "true",
+  };
+  const container = {
+    name: "injector",
+    image: images.injector,
+    args: ["agent-inject"],
+    env: [
+      ...Object.entries(variables).map(([key, value]) => ({ name: `AGENT_INJECT_${key}`, value })),
+      ...(privateAuthority ? [{ name: "AGENT_INJECT_VAULT_CACERT_BYTES", valueFrom: { secretKeyRef } }] : []),
+    ],
+    readinessProbe: { httpGet: { path: "/health/ready", port: 8080, scheme: "HTTPS" } },
+    resources: { requests: { cpu: "50m", memory: "64Mi" }, limits: { memory: "256Mi" } },
+    securityContext: openbaoPrivileges.container,
+  };
+  const spec = {
+    serviceAccountName: name,
+    priorityClassName: "system-cluster-critical",
+    securityContext: openbaoPrivileges.pod,
+    containers: [container],
+  };
+  return {
+    apiVersion: "apps/v1",
+    kind: "Deployment",
+    metadata: { ...metadata, annotations: { "reloader.stakater.com/auto": "true" } },
+    // Two pods would overwrite each other's authority in the webhook.
+    spec: {
+      strategy: { type: "Recreate" },
+      selector: { matchLabels: labels },
+      template: { metadata: { labels }, spec },
+    },
+  };
+}

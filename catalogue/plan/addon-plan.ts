@@ -1,0 +1,290 @@
+import { type ClusterConfig, either, problemIf, suggestion } from "../../config/index.ts";
+import { type ClusterFacts, groupOf, type MachineRequirement } from "../../facts/facts.ts";
+import type { Addon, AddonPlan, AddonTemplate, KubernetesObject, Platform, Problem, Values } from "../addon.ts";
+import { catalogue } from "../addons/index.ts";
+import { selectorOf } from "../delivery/sveltos.ts";
+import { templateFacts } from "../delivery/sveltos-templates.ts";
+import { mergeValues, withoutUndefined } from "../merge.ts";
+import { withNamespaces } from "./addon-namespaces.ts";
+import { type Selected, selectAddons } from "./addon-selection.ts";
+import { dependenciesOf } from "./capabilities.ts";
+import { dnsDomainProblems, dnsDomainValues } from "./dns-domain.ts";
+import { allowDataLossProblems } from "./lost-volumes.ts";
+import { inOrder, withoutTransitive } from "./order.ts";
+import { builtInGroups, withOwnAddons } from "./own-addons.ts";
+import { databaseSecrets, withDatabaseBackups } from "./postgres-backups.ts";
+import { unavailableServices } from "./service-urls.ts";
+import { fixedValueProblems, otherKinds } from "./value-types.ts";
+
+export type { AddonPlan, Delivery, ExpectedSecret } from "../addon.ts";
+
+/**
+ * Plans a cluster's add-ons with their values and their order.
+ * @param known the catalogue; tests use another one
+ * @param target of the add-ons; for a Git repository, the engine can already be installed by another tool
+ * @returns the add-ons in the order in which they are applied, and all problems with paths below `orrery:cluster`. Do
+ * not use the add-ons if there are problems
+ */
+export function planAddons(
+  config: ClusterConfig,
+  facts: ClusterFacts,
+  known: readonly Addon[] = catalogue(),
+  target: "cluster" | "repository" = "cluster",
+): { addons: AddonPlan[]; problems: Problem[] } {
+  const placed = withNamespaces(config, known, Boolean(facts.clusterApi));
+  const { entries, problems: ofOwn } = withOwnAddons(config, placed.entries);
+  const { selected, invalid, hasUnknown, problems } = selectAddons(config, entries);
+  problems.push(...placed.problems, ...ofOwn);
+  const chosen = [...selected.map(({ addon }) => addon), ...invalid];
+  problems.push(...allowDataLossProblems(config, chosen, entries));
+  // An own add-on can install the network plugin that `provided` names.
+  const hasOwnPlugin = selected.some(
+    ({ addon }) => !known.some(({ name }) => name === addon.name) && addon.provides?.(facts, {}).includes("cni"),
+  );
+  const external = config.provided.filter((capability) => capability !== "cni" || !hasOwnPlugin);
+  const { dependencies, providers, problems: unmet } = dependenciesOf(selected, entries, facts, external, invalid);
+  if (target === "cluster") unmet.push(...missingEngines(selected, invalid, providers));
+  problems.push(...undeliverable(selected, facts), ...dnsDomainProblems(facts, selected, known));
+  unmet.push(...unavailableServices(selected, entries, config.provided, invalid));
+  // An unknown name can be a typo of an add-on that provides the missing capabilities.
+  if (!hasUnknown) problems.push(...unmet);
+  const configured = Object.fromEntries(selected.map(({ addon, settings }) => [addon.name, settings]));
+  for (const one of selected) problems.push(...settingsProblems(one, facts, configured));
+  const order = inOrder(dependencies);
+  if ("cycle" in order) {
+    problems.push({
+      path: "addons",
+      message: `dependency cycle: ${order.cycle.join(" -> ")}`,
+      hint: "disable one of them, or the setting that requires the next one",
+    });
+    return { addons: [], problems };
+  }
+  // Each downstream cluster has a namespace of its name for the workloads that manage it.
+  const downstream = Object.keys(config.downstream?.clusters ?? {});
+  const namespaces = new Set([...selected.map(({ addon }) => addon.namespace.name), ...downstream]);
+  const platform = { settings: configured, addons: Object.keys(configured), namespaces: [...namespaces].sort() };
+  const contentOf = contentFor(selected, facts, platform);
+  const templates = selected.some(({ delivery }) => delivery === "sveltos") ? templateFacts(facts) : undefined;
+  const anywhere = templates && contentFor(selected, templates, platform);
+  // The settings of an engine can leave its add-ons to Git alone.
+  const byGit = selected.filter(({ delivery }) => providers.has(`git:${delivery}`)).map(({ addon }) => addon.name);
+  if (problems.length === 0) problems.push(...gitDependencyProblems(selected, byGit, facts, providers));
+  const direct = withoutTransitive(dependencies, order.names);
+  const byName = new Map(selected.map((entry) => [entry.addon.name, entry]));
+  const scope = config.downstream ? { skipsDownstream: true as const } : {};
+  const addons = order.names.map((name) => {
+    const one = byName.get(name) as Selected;
+    const { catalogueValues, content } = contentOf(one);
+    problems.push(...unknownValues(one.addon, catalogueValues));
+    problems.push(...fixedValueProblems(one.addon, catalogueValues, one.values));
+    problems.push(...otherKinds(catalogueValues, one.values, ["addons", name, "values"]));
+    const template = one.delivery === "sveltos" && anywhere?.(one).content;
+    return {
+      ...planAddon(one, direct.get(name) ?? [], facts, content, platform),
+      ...(byGit.includes(name) ? { fromGit: true as const } : {}),
+      ...(template ? { template: { selector: selectorOf(one.addon, facts.labels), ...scope, ...template } } : {}),
+    };
+  });
+  const defined = kindsOf(chosen);
+  const rest = entries.filter(({ name }) => !byName.has(name));
+  const incomplete = new Set(unmet.map(({ path }) => path));
+  for (const addon of addons) {
+    // An add-on with unmet needs reports those; the missing add-on would also define the kinds.
+    if (incomplete.has(`addons.${addon.name}`)) continue;
+    if (addon.objectsBefore.length > 0) {
+      const others = kindsOf(chosen.filter(({ name }) => name !== addon.name));
+      problems.push(...undefinedKinds(addon, addon.objectsBefore, others, rest));
+    }
+    problems.push(...undefinedKinds(addon, addon.objects, defined, rest));
+  }
+  problems.push(...secretConflicts(addons));
+  return { addons, problems };
+}
+
+type Providers = ReadonlyMap<string, string[]>;
+
+function missingEngines(selected: readonly Selected[], invalid: readonly Addon[], providers: Providers): Problem[] {
+  // A delivery has the same name as its engine.
+  const engines = ["direct", ...invalid.map(({ name }) => name)];
+  const missing = selected.filter(
+    ({ delivery }) => !engines.includes(delivery) && !providers.has(`delivery:${delivery}`),
+  );
+  return missing.map(({ addon, delivery }) => ({
+    path: `addons.${addon.name}`,
+    message: `uses the delivery ${delivery}, which no enabled add-on provides`,
+    hint: `enable addons.${delivery}, or set delivery to direct`,
+  }));
+}
+
+function undeliverable(selected: readonly Selected[], facts: ClusterFacts): Problem[] {
+  return selected.flatMap(({ addon, delivery }): Problem[] => {
+    const reason = delivery === "direct" ? undefined : addon.undeliverable?.(facts);
+    if (reason === undefined) return [];
+    // Pulumi installs nothing in downstream clusters.
+    const hint = facts.clusterApi ? "use another release" : `set addons.${addon.name}.delivery to direct`;
+    return [{ path: `addons.${addon.name}`, message: `cannot be installed by ${delivery}: ${reason}`, hint }];
+  });
+}
+
+/** Reports add-ons that Pulumi applies and that depend on one that only Git manages. */
+function gitDependencyProblems(
+  selected: readonly Selected[],
+  byGit: readonly string[],
+  facts: ClusterFacts,
+  providers: Providers,
+): Problem[] {
+  return selected
+    .filter(({ addon }) => !byGit.includes(addon.name))
+    .flatMap(({ addon, settings }) =>
+      (addon.needs?.(facts, settings) ?? []).flatMap(({ capability, anytime }): Problem[] => {
+        const names = providers.get(capability) ?? [];
+        const found = selected.find((one) => one.addon.name === names[0]);
+        return problemIf(!anytime && found && names.every((name) => byGit.includes(name)), {
+          path: `addons.${addon.name}`,
+          message: `is applied by Pulumi and needs ${names[0]}, which only Git manages: Pulumi cannot detect when it is ready`,
+          hint: `set delivery to ${found?.delivery} for both, or to direct`,
+        });
+      }),
+    );
+}
+
+function secretConflicts(addons: readonly AddonPlan[]): Problem[] {
+  const known = new Map<string, { addon: string; content: string }>();
+  const problems: Problem[] = [];
+  for (const addon of addons) {
+    for (const { configKey, name, namespace, keys, labels = {} } of addon.secrets) {
+      const content = JSON.stringify([configKey, keys, labels]);
+      const before = known.get(`${namespace}/${name}`);
+      known.set(`${namespace}/${name}`, before ?? { addon: addon.name, content });
+      if (!before || before.content === content) continue;
+      const message = `expects different content in the Secret ${namespace}/${name} than ${before.addon}`;
+      problems.push({ path: `addons.${addon.name}`, message, hint: "disable one of them" });
+    }
+  }
+  return problems;
+}
+
+/** Sorted by name: in delivery order, an add-on that moves to another delivery would change every node. */
+export function machineRequirements(addons: readonly AddonPlan[]): MachineRequirement[] {
+  const sorted = [...addons].sort((a, b) => (a.name < b.name ? -1 : 1));
+  return sorted.flatMap(({ machine }) => machine);
+}
+
+function settingsProblems(
+  { addon, settings, existingSecrets }: Selected,
+  facts: ClusterFacts,
+  configured: Values,
+): Problem[] {
+  return (addon.check?.(facts, settings, configured, existingSecrets) ?? []).map((problem) => ({
+    ...problem,
+    path: ["addons", addon.name, "settings", problem.path].filter(Boolean).join("."),
+  }));
+}
+
+type Content = Omit<AddonTemplate, "selector">;
+
+function contentFor(
+  selected: readonly Selected[],
+  facts: ClusterFacts,
+  platform: Platform,
+): (one: Selected) => { catalogueValues: Values; content: Content } {
+  const wanted = valuesOfOthers(selected, facts);
+  const withBackups = (objects: KubernetesObject[] = []) =>
+    withoutUndefined(withDatabaseBackups(objects, facts, platform.settings));
+  return ({ addon, settings, values }) => {
+    const own = [
+      addon.values?.(facts, settings) ?? {},
+      ...dnsDomainValues(facts, addon),
+      ...(wanted.get(addon.name) ?? []),
+    ];
+    const catalogueValues = own.map(withoutUndefined).reduce(mergeValues);
+    const content = {
+      values: mergeValues(catalogueValues, values),
+      objectsBefore: withBackups(addon.objectsBefore?.(facts, settings)),
+      objects: withBackups(addon.objects?.(facts, settings, platform)),
+    };
+    return { catalogueValues, content };
+  };
+}
+
+function valuesOfOthers(selected: readonly Selected[], facts: ClusterFacts): Map<string, Values[]> {
+  const wanted = new Map<string, Values[]>();
+  for (const { addon, settings } of selected) {
+    for (const [name, values] of Object.entries(addon.valuesOfOthers?.(facts, settings) ?? {})) {
+      wanted.set(name, [...(wanted.get(name) ?? []), values]);
+    }
+  }
+  return wanted;
+}
+
+function planAddon(
+  { addon, settings, delivery, existingSecrets }: Selected,
+  after: string[],
+  facts: ClusterFacts,
+  content: Content,
+  platform: Platform,
+): AddonPlan {
+  const ofDatabases = databaseSecrets([...content.objectsBefore, ...content.objects], platform.settings);
+  const { version } = addon.chart ?? {};
+  const chart = addon.chart && {
+    ...addon.chart,
+    version: typeof version === "function" ? version(facts) : String(version),
+  };
+  const warnings = [...(addon.retired ? [addon.retired] : []), ...(addon.warnings?.(facts, settings) ?? [])];
+  return {
+    ...(warnings.length > 0 ? { warnings } : {}),
+    name: addon.name,
+    description: addon.description,
+    version: chart?.version ?? "",
+    delivery,
+    ...(chart ? { chart } : {}),
+    namespace: addon.namespace,
+    ...content,
+    secrets: existingSecrets ? [] : [...(addon.secrets?.(facts, settings) ?? []), ...ofDatabases],
+    after,
+    provides: addon.provides?.(facts, settings) ?? [],
+    machine: addon.machine?.(facts, settings) ?? [],
+    workloads: addon.workloads?.(content.values) ?? [],
+    awaited: addon.awaited ?? true,
+    timeoutSeconds: addon.timeoutSeconds ?? 600,
+  };
+}
+
+/** Reports values that are not in the chart, because Helm ignores them silently. */
+function unknownValues(addon: Addon, values: Record<string, unknown>): Problem[] {
+  const known = addon.valueKeys ?? Object.keys(values);
+  return Object.keys(values)
+    .filter((key) => !known.includes(key))
+    .map((key) => ({
+      path: `addons.${addon.name}`,
+      message: `the catalogue sets the chart value ${key}, which the chart does not have`,
+      hint: suggestion(key, known) ?? `known are ${either(known)}`,
+    }));
+}
+
+/** Returns the custom kinds that add-ons define, as `<apiVersion> <Kind>`. */
+function kindsOf(addons: readonly Addon[]): Set<string> {
+  const definitions = addons.flatMap((addon) => Object.entries(addon.definitions ?? {}));
+  return new Set(
+    definitions.flatMap(([apiVersion, { namespaced = [], clusterWide = [] }]) =>
+      [...namespaced, ...clusterWide].map((kind) => `${apiVersion} ${kind}`),
+    ),
+  );
+}
+
+function undefinedKinds(
+  addon: AddonPlan,
+  objects: readonly KubernetesObject[],
+  defined: ReadonlySet<string>,
+  rest: readonly Addon[],
+): Problem[] {
+  return objects
+    .filter(({ apiVersion }) => !builtInGroups.has(groupOf(apiVersion)))
+    .filter(({ apiVersion, kind }) => !defined.has(`${apiVersion} ${kind}`))
+    .map(({ apiVersion, kind, metadata }) => {
+      const message = `applies ${kind} ${metadata.name} of ${apiVersion}, a kind that no enabled add-on defines`;
+      const definers = rest.filter((entry) => kindsOf([entry]).has(`${apiVersion} ${kind}`));
+      const hint = definers.length > 0 ? `enable ${either(definers.map(({ name }) => `addons.${name}`))}` : undefined;
+      return { path: `addons.${addon.name}`, message, hint };
+    });
+}

@@ -1,0 +1,202 @@
+import { either, suggestion } from "../../config/suggest.ts";
+import type { Addon, ClusterFacts, Need, Problem } from "../addon.ts";
+import type { Selected } from "./addon-selection.ts";
+
+/** Types of objects that settings can name, by capability. */
+const namedKinds: Readonly<Record<string, string>> = {
+  "cluster-issuer": "ClusterIssuer",
+  "storage-class": "StorageClass",
+  gateway: "Gateway",
+  secret: "Secret",
+};
+
+/**
+ * Returns the dependencies of each add-on by name, the add-ons that provide each capability, and the problems of the
+ * selection.
+ * @param external capabilities that other tools provide
+ * @param invalid enabled add-ons with invalid settings; their capabilities are not reported as missing
+ */
+export function dependenciesOf(
+  selected: readonly Selected[],
+  catalogue: readonly Addon[],
+  facts: ClusterFacts,
+  external: readonly string[],
+  invalid: readonly Addon[],
+): { dependencies: Map<string, string[]>; providers: ReadonlyMap<string, string[]>; problems: Problem[] } {
+  const providers = providersOf(selected, facts);
+  const problems = conflictingProviders(providers);
+  const canProvide = capabilitiesOf(invalid, facts);
+  const dependencies = new Map<string, string[]>();
+  const deliveries = new Map(selected.map(({ addon, delivery }) => [addon.name, delivery]));
+  for (const { addon, settings, delivery } of selected) {
+    const before = new Set<string>();
+    for (const need of addon.needs?.(facts, settings) ?? []) {
+      const found = providers.get(need.capability) ?? [];
+      if (!need.anytime) for (const name of found) before.add(name);
+      if (found.length > 0 || external.includes(need.capability) || canProvide(need.capability)) continue;
+      const rest = catalogue.filter((entry) => !selected.some((one) => one.addon === entry));
+      const chosen = selected.map((one) => one.addon);
+      problems.push(
+        need.namedBy === undefined
+          ? unmetNeed(addon, need, { chosen, rest, facts })
+          : unknownNameProblem(`addons.${addon.name}.settings.${need.namedBy}`, need, {
+              rest,
+              facts,
+              known: [...providers.keys(), ...external],
+            }),
+      );
+    }
+    // An add-on depends on its delivery engine, if that is one of the add-ons.
+    for (const capability of [...(addon.after ?? []), `delivery:${delivery}`]) {
+      for (const name of providers.get(capability) ?? []) {
+        // An engine does not depend on the add-ons that it delivers.
+        if (!providers.get(`delivery:${deliveries.get(name)}`)?.includes(addon.name)) before.add(name);
+      }
+    }
+    before.delete(addon.name);
+    if (providers.get("dns")?.includes(addon.name)) {
+      for (const other of selected) if (other.addon.waitsForDns?.(other.values)) before.delete(other.addon.name);
+    }
+    dependencies.set(addon.name, [...before].sort());
+  }
+  orderAfterSecretStore(dependencies, selected, providers.get("crd:external-secrets.io")?.[0]);
+  // Add-ons that need a network have already reported it.
+  const isReported = problems.some(({ message }) => message.startsWith("needs cni,"));
+  if (external.includes("cni")) {
+    const message = "would be a second network plugin, because `provided` contains cni";
+    for (const name of providers.get("cni") ?? []) {
+      problems.push({ path: `addons.${name}`, message, hint: "set it to false" });
+    }
+  } else if (!providers.has("cni") && !canProvide("cni") && !isReported) {
+    problems.push({
+      path: "addons",
+      message: "no enabled add-on provides cni, which nodes need to become ready",
+      hint: suggestAddons("cni", catalogue, facts),
+    });
+  }
+  return { dependencies, providers, problems };
+}
+
+/**
+ * Orders add-ons whose Secrets are created in the cluster after the add-on that creates them, except those that it
+ * depends on itself: they start without their Secrets.
+ */
+function orderAfterSecretStore(
+  dependencies: Map<string, string[]>,
+  selected: readonly Selected[],
+  secretStore?: string,
+): void {
+  if (secretStore === undefined) return;
+  const before = new Set([secretStore]);
+  for (const name of before) for (const other of dependencies.get(name) ?? []) before.add(other);
+  for (const { addon, existingSecrets } of selected) {
+    if (!existingSecrets || before.has(addon.name)) continue;
+    const others = dependencies.get(addon.name) ?? [];
+    dependencies.set(addon.name, [...new Set([...others, secretStore])].sort());
+  }
+}
+
+function unmetNeed(
+  addon: Addon,
+  { capability, otherwise }: Need,
+  { chosen, rest, facts }: { chosen: readonly Addon[]; rest: readonly Addon[]; facts: ClusterFacts },
+): Problem {
+  const settings = chosen.flatMap(({ name, providesWith }) => {
+    const setting = providesWith?.[capability];
+    return setting === undefined ? [] : [`set addons.${name}.settings.${setting} to true`];
+  });
+  const remedy = [...settings, suggestAddons(capability, rest, facts), otherwise].filter(Boolean).join(", ");
+  return {
+    path: `addons.${addon.name}`,
+    message: `needs ${capability}, which no enabled add-on provides`,
+    ...(remedy ? { hint: remedy } : {}),
+  };
+}
+
+/** Reports a name in a setting whose object no add-on creates. The name can have a typo, or belong to another tool. */
+export function unknownNameProblem(
+  path: string,
+  { capability, otherwise }: Pick<Need, "capability" | "otherwise">,
+  {
+    rest,
+    facts,
+    known,
+  }: {
+    /** Add-ons that are not enabled. */
+    rest: readonly Addon[];
+    facts: ClusterFacts;
+    /** Capabilities of the enabled add-ons and of other tools. */
+    known: readonly string[];
+  },
+): Problem {
+  const kind = kindOf(capability);
+  const name = capability.slice(kind.length + 1);
+  const names = known.flatMap((one) => (one.startsWith(`${kind}:`) ? [one.slice(kind.length + 1)] : [])).sort();
+  const remedy = [
+    suggestion(name, names),
+    suggestAddons(capability, rest, facts),
+    otherwise,
+    `or add ${capability} to provided if another tool creates it`,
+  ];
+  return {
+    path,
+    value: name,
+    message: `names a ${namedKinds[kind] ?? kind} that no enabled add-on creates`,
+    ...(names.length > 0 ? { allowed: either(names) } : {}),
+    hint: remedy.filter(Boolean).join(", ").replace(/^or /, ""),
+  };
+}
+
+/** Capabilities that add-ons with invalid settings may provide; settings can name anything. */
+function capabilitiesOf(addons: readonly Addon[], facts: ClusterFacts): (capability: string) => boolean {
+  const capabilities = new Set(
+    addons.flatMap(({ settings, example, provides, providesWith = {} }) => {
+      const read = settings.safeParse(example ?? {});
+      return [...Object.keys(providesWith), ...(read.success ? (provides?.(facts, read.data) ?? []) : [])];
+    }),
+  );
+  const kinds = new Set([...capabilities].flatMap((one) => (one.includes(":") ? [kindOf(one)] : [])));
+  return (capability) =>
+    capabilities.has(capability) || (kindOf(capability) in namedKinds && kinds.has(kindOf(capability)));
+}
+
+function kindOf(capability: string): string {
+  return capability.split(":", 1)[0] ?? "";
+}
+
+function providersOf(selected: readonly Selected[], facts: ClusterFacts): Map<string, string[]> {
+  const providers = new Map<string, string[]>();
+  for (const { addon, settings } of selected) {
+    for (const capability of addon.provides?.(facts, settings) ?? []) {
+      providers.set(capability, [...(providers.get(capability) ?? []), addon.name]);
+    }
+  }
+  return providers;
+}
+
+function conflictingProviders(providers: ReadonlyMap<string, string[]>): Problem[] {
+  return [...providers]
+    .filter(([capability, names]) => names.length > 1 && capability !== "storage-class")
+    .map(([capability, names]) => ({
+      path: "addons",
+      message: `${names.join(" and ")} both provide ${capability}, but a cluster can only have one`,
+      hint:
+        capability === "default-storage-class"
+          ? "in the settings of one of them, make its classes non-default"
+          : `disable one of them: addons.${names.includes("cilium") && capability === "cni" ? "cilium" : names.at(-1)}: false`,
+    }));
+}
+
+/**
+ * Suggests the add-ons that provide a capability with their default or example settings, or with one more setting:
+ * `enable longhorn or openebs with defaultClass`.
+ */
+function suggestAddons(capability: string, catalogue: readonly Addon[], facts: ClusterFacts): string | undefined {
+  const names = catalogue.flatMap(({ name, settings, example, provides, providesWith }) => {
+    const read = settings.safeParse(example ?? {});
+    if (read.success && provides?.(facts, read.data).includes(capability)) return [name];
+    const setting = providesWith?.[capability];
+    return setting === undefined ? [] : [`${name} with ${setting}`];
+  });
+  return names.length > 0 ? `enable ${either(names)}` : undefined;
+}

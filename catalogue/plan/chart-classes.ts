@@ -1,0 +1,20 @@
+/** Storage classes in chart values. Pure functions, which plans use before the Pulumi SDK is loaded. */
+import { isDeepStrictEqual } from "node:util";
+import type { Values } from "../addon.ts";
+
+/** Returns the names of removed storage classes, and of those that Kubernetes would have to change. */
+export function classChanges(before: unknown, after: unknown): Record<"removed" | "changed", string[]> {
+  const next = new Map(classesIn(after));
+  const others = classesIn(before).filter(([name, content]) => !isDeepStrictEqual(content, next.get(name)));
+  const names = others.map(([name]) => name);
+  return { removed: names.filter((name) => !next.has(name)), changed: names.filter((name) => next.has(name)) };
+}
+
+/** Returns the storage classes in chart values by name: everything with a name and a reclaim policy. */
+function classesIn(values: unknown): [name: string, content: Values][] {
+  if (typeof values !== "object" || values === null) return [];
+  // Kubernetes can change which class is the default.
+  const { name, annotations: _, isDefault: __, isDefaultClass: ___, ...content } = values as Values;
+  const isClass = typeof name === "string" && "reclaimPolicy" in content;
+  return [...(isClass ? [[name, content] as [string, Values]] : []), ...Object.values(values).flatMap(classesIn)];
+}

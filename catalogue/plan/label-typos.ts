@@ -1,0 +1,39 @@
+/** Finds labels that were meant to select an add-on, but do not. */
+import { distance } from "fastest-levenshtein";
+import { type Problem, pathOf } from "../../config/problems.ts";
+import type { Addon } from "../addon.ts";
+
+/**
+ * Returns labels that differ from a selecting one by a typo, or that have the name of an add-on that another label selects.
+ * @param unselected add-ons that the stack file neither enables nor disables
+ */
+export function labelTypos(
+  labels: Readonly<Record<string, string>>,
+  catalogue: readonly Addon[],
+  unselected: readonly Addon[],
+): Problem[] {
+  const selectorsOf = ({ selectedBy = [] }: Addon) => selectedBy.flatMap((set) => Object.entries(set));
+  const known = catalogue.flatMap(selectorsOf);
+  return Object.entries(labels).flatMap(([key, value]): Problem[] => {
+    if (known.some(([name, wanted]) => name === key && wanted === value)) return [];
+    const isKnownKey = known.some(([name]) => name === key);
+    const isMeant = ([name, wanted]: [string, string]) =>
+      name === key ? wanted !== "true" && isTypo(value, wanted) : !isKnownKey && value === wanted && isTypo(key, name);
+    const addon = unselected.find(
+      (each) => selectorsOf(each).some(isMeant) || (!isKnownKey && value === "true" && each.name === key),
+    );
+    if (!addon) return [];
+    const selector = Object.entries(addon.selectedBy?.[0] ?? {}).map(([name, wanted]) => `${name}: "${wanted}"`);
+    const instead = selector.length > 0 ? selector.join(" and ") : `${addon.name}: true in addons`;
+    const hint = `write ${instead}; to keep the label without the add-on, set ${addon.name}: false in addons`;
+    return [{ path: pathOf(["labels", key]), value, message: `does not select the add-on ${addon.name}`, hint }];
+  });
+}
+
+/** Accepts other case and separators, and in longer words one wrong letter or two swapped ones. */
+function isTypo(found: string, wanted: string): boolean {
+  const [one = "", other = ""] = [found, wanted].map((word) => word.toLowerCase().replace(/[-_.]/g, ""));
+  if (other.length < 5) return one === other;
+  const isAnagram = [...one].sort().join("") === [...other].sort().join("");
+  return distance(one, other) <= (isAnagram ? 2 : 1);
+}

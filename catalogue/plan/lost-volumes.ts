@@ -1,0 +1,217 @@
+/**
+ * Determines which volumes a deletion loses, and whether the stack file allows it.
+ * Volumes with the reclaim policy `Retain` count like all others.
+ */
+import { type ClusterConfig, either, type Problem, problemIf, suggestion } from "../../config/index.ts";
+import { valueAt } from "../../config/schema-tree.ts";
+import { groupOf } from "../../facts/facts.ts";
+import type { Volume } from "../../operations/clients/persistent-volumes.ts";
+import { type Addon, type AddonPlan, chartKinds } from "../addon.ts";
+import { builtInNamespaces } from "./own-addons.ts";
+
+/** A resource that Pulumi is about to delete. */
+export interface Deletion {
+  /** Name of the resource in the program: `sol-minio`. */
+  resource: string;
+  /** Name of the object or the Helm release. */
+  name: string;
+  /** @default the cluster as a whole */
+  namespace?: string | undefined;
+  /** Absent for a Helm release. */
+  kind?: string | undefined;
+  /** API group of the kind; empty for the core group. */
+  group?: string;
+}
+
+export interface Context {
+  /** Prefix of the resources' names: the cluster's name. */
+  cluster: string;
+  addons: readonly AddonPlan[];
+  catalogue: readonly Addon[];
+  allowDataLoss: readonly string[];
+}
+
+export interface DeletionRisk {
+  /** Name of the deleted thing: `add-on minio`. */
+  subject: string;
+  /** Whether the program still has the add-on, so that the deletion is one step of a replacement, or of the cluster's end. */
+  isPlanned: boolean;
+  isAllowed: boolean;
+  remedy: string;
+  isLost: (volume: Volume) => boolean;
+  deletedTypes: readonly string[];
+}
+
+/** Returns what the deletion of a resource means for the data; undefined if no volume can be lost. */
+export function deletionRiskOf(deletion: Deletion, context: Context): DeletionRisk | undefined {
+  const { cluster, catalogue, addons } = context;
+  // Add-ons that the stack file defines are only in the plan.
+  const own = addons.filter(({ name }) => !catalogue.some((entry) => entry.name === name));
+  const found = [...catalogue, ...own.map(({ name, namespace }) => ({ name, namespace }) as Addon)].filter(({ name }) =>
+    `${deletion.resource}-`.startsWith(`${cluster}-${name}-`),
+  );
+  // `rook-ceph-cluster` begins with `rook-ceph`.
+  const [addon] = found.sort((a, b) => b.name.length - a.name.length);
+  return addon ? addonThreat(deletion, addon, context) : namespaceThreat(deletion, context);
+}
+
+/** Deletion of a namespace, or of a Secret in a namespace that is deleted next. */
+function namespaceThreat(deletion: Deletion, { addons, catalogue, allowDataLoss }: Context): DeletionRisk | undefined {
+  const namespace = deletion.kind === "Namespace" ? deletion.name : deletion.namespace;
+  const isPlanned = addons.some((addon) => addon.namespace.name === namespace);
+  const isKept = isPlanned || builtInNamespaces.includes(namespace ?? "");
+  if (isKept && deletion.kind !== "Namespace") return deletion.kind === "Secret" ? undefined : unknownThreat(deletion);
+  const removed = isPlanned ? [] : catalogue.filter((addon) => addon.namespace.name === namespace);
+  return {
+    subject: `namespace ${namespace}`,
+    isPlanned,
+    isAllowed: removed.some(({ name }) => allowDataLoss.includes(name)),
+    remedy: removed.length > 0 ? remedyFor(removed) : partialDeletionHint,
+    isLost: ({ isBound, claim }) => isBound && claim.namespace === namespace,
+    deletedTypes: [],
+  };
+}
+
+/** Deletion of a part of a user's own add-on whose definition was removed, in a namespace that stays. */
+function unknownThreat({ kind, group, name, namespace }: Deletion): DeletionRisk {
+  const isChart = Object.values(chartKinds).includes(kind);
+  return {
+    subject: `${kind ?? "chart"} ${name}`,
+    isPlanned: false,
+    isAllowed: false,
+    remedy: partialDeletionHint,
+    isLost: (volume) =>
+      volume.isBound &&
+      // The object of an engine is not in the namespace of its chart.
+      (isChart
+        ? volume.release === name && (kind !== undefined || volume.claim.namespace === namespace)
+        : volume.claim.namespace === namespace && belongsTo(volume, { kind, group, name })),
+    deletedTypes: [],
+  };
+}
+
+/** Returns whether the claim of a volume is an object, or is deleted with it. */
+function belongsTo(
+  { claim, owner }: Volume,
+  { kind, group, name }: Pick<Deletion, "kind" | "group" | "name">,
+): boolean {
+  if (kind === "PersistentVolumeClaim") return claim.name === name;
+  return owner !== undefined && owner.kind === kind && owner.group === group && owner.name === name;
+}
+
+function addonThreat(deletion: Deletion, addon: Addon, { addons, allowDataLoss }: Context): DeletionRisk | undefined {
+  if (addon.keptBy !== undefined) return undefined;
+  const planned = addons.find(({ name }) => name === addon.name);
+  const subject = `add-on ${addon.name}`;
+  if (!planned) {
+    return {
+      subject,
+      isPlanned: false,
+      isAllowed: allowDataLoss.includes(addon.name),
+      remedy: remedyFor([addon]),
+      isLost: (volume) => isLostWithAddon(volume, addon, addons),
+      deletedTypes: addon.dataTypes ?? [],
+    };
+  }
+  return {
+    subject: `${deletion.kind ? `${deletion.kind} ${deletion.name}` : "chart"} of ${subject}`,
+    isPlanned: true,
+    isAllowed: false,
+    remedy: partialDeletionHint,
+    isLost: (volume) => isLostWithPart(volume, deletion, planned),
+    deletedTypes: [],
+  };
+}
+
+/** An add-on is deleted with its chart, with its namespace unless another add-on needs it, and with what its controllers do. */
+function isLostWithAddon(
+  { driver, claim, isBound, release, owner }: Volume,
+  addon: Addon,
+  addons: readonly AddonPlan[],
+) {
+  if (addon.volumeDrivers?.includes(driver)) return true;
+  if (!isBound) return false;
+  const { name, podSecurity } = addon.namespace;
+  const isNamespaceDeleted = podSecurity !== undefined && !addons.some(({ namespace }) => namespace.name === name);
+  return (
+    (claim.namespace === name && (isNamespaceDeleted || release === addon.name)) ||
+    Object.keys(addon.definitions ?? {}).some((apiVersion) => groupOf(apiVersion) === owner?.group)
+  );
+}
+
+/** The add-on stays, and one of its resources is deleted or replaced. */
+function isLostWithPart(volume: Volume, deletion: Deletion, addon: AddonPlan): boolean {
+  const { claim, isBound, release } = volume;
+  const { kind, namespace = addon.namespace.name } = deletion;
+  if (!isBound) return false;
+  // The chart of an add-on that moves to another delivery stays.
+  if (kind === chartKinds[addon.delivery]) return claim.namespace === addon.namespace.name && release === addon.name;
+  return claim.namespace === namespace && belongsTo(volume, deletion);
+}
+
+/** Entry in `allowDataLoss` for a downstream cluster with its machines. */
+export function downstreamData(cluster: string): string {
+  return `downstream/${cluster}`;
+}
+
+export const partialDeletionHint = "back up what you need, delete the claims with kubectl, then run `up` again";
+
+function remedyFor(removed: readonly Addon[]): string {
+  const names = removed.map(({ name }) => name).join(" or ");
+  const [{ name = "" } = {}] = removed;
+  return `enable ${names} again, or permanently delete the data with \`allowDataLoss: [${name}]\` in the stack file`;
+}
+
+/** Add-ons in the stack file must not be listed, because a later mistake would then delete their data. */
+export function allowDataLossProblems(
+  config: Pick<ClusterConfig, "allowDataLoss" | "downstream">,
+  enabled: readonly Addon[],
+  catalogue: readonly Addon[],
+): Problem[] {
+  const { allowDataLoss, downstream } = config;
+  const known = catalogue.map((addon) => addon.name);
+  const clusters = Object.keys(downstream?.clusters ?? {}).map(downstreamData);
+  return allowDataLoss.flatMap((name, index): Problem[] => {
+    const at = { path: `allowDataLoss[${index}]`, value: name };
+    if (clusters.includes(name)) {
+      const message = "is a downstream cluster of this cluster, which must not be deleted";
+      return [{ ...at, message, hint: "remove it from the list, or remove the cluster below downstream.clusters" }];
+    }
+    if (name === "network.router" || name === "downstream.network.router") {
+      const message = "is still set, so its configuration must not be deleted";
+      return problemIf(valueAt(config, name.split(".")), { ...at, message, hint: "remove it from the list" });
+    }
+    if (name.startsWith(downstreamData(""))) return [];
+    if (!known.includes(name)) {
+      const hint = suggestion(name, known);
+      return [{ ...at, message: "is not an add-on", ...(hint ? { hint } : { allowed: either(known) }) }];
+    }
+    return problemIf(
+      enabled.some((addon) => addon.name === name),
+      {
+        ...at,
+        message: "is an add-on of this cluster, whose data must not be deleted",
+        allowed: "add-ons that were removed",
+        hint: `remove it from the list, or remove the add-on with \`${name}: false\` below addons`,
+      },
+    );
+  });
+}
+
+/** Returns lost volumes as the end of a sentence: `4 claims would lose their volumes: minio/export-minio-0, ...`. */
+export function describeLoss(volumes: readonly Volume[]): string {
+  const names = volumes.map(({ claim }) => `${claim.namespace}/${claim.name}`);
+  const subject =
+    names.length === 1 ? "1 claim would lose its volume" : `${names.length} claims would lose their volumes`;
+  return `${subject}: ${shortened(names)}`;
+}
+
+/** Returns deleted objects as the end of a sentence: `all volumesnapshots would be deleted: shop/monday, shop/tuesday`. */
+export function describeObjects(type: string, names: readonly string[]): string {
+  return `all ${type.split(".")[0]} would be deleted: ${shortened(names)}`;
+}
+
+function shortened(names: readonly string[]): string {
+  const sorted = names.toSorted();
+  return (sorted.length > 5 ? [...sorted.slice(0, 4), `${sorted.length - 4} more`] : sorted).join(", ");
+}

@@ -1,0 +1,76 @@
+/**
+ * Backups of the CloudNativePG databases of all add-ons, in the bucket of talos-backup.
+ * Source: github.com/cloudnative-pg/cloudnative-pg, v1.27.1: docs/src/appendixes/backup_barmanobjectstore.md,
+ * docs/src/recovery.md. CloudNativePG 1.31 replaces `barmanObjectStore` with a plugin.
+ */
+import type { ClusterFacts, ExpectedSecret, KubernetesObject, Values } from "../addon.ts";
+import { type BackupSettings, backupAddon, storeSecret, storeSecretName } from "../addons/talos-backup/backup-store.ts";
+
+const apiVersion = "postgresql.cnpg.io/v1";
+
+/**
+ * By default, Barman's S3 client sends checksums that several S3 services refuse.
+ * Source: github.com/cloudnative-pg/plugin-barman-cloud, object_stores.md, "S3-Compatible Storage Providers".
+ */
+const checksumVariables = ["AWS_REQUEST_CHECKSUM_CALCULATION", "AWS_RESPONSE_CHECKSUM_VALIDATION"];
+
+/** Adds WAL archiving and a daily backup to each database without its own. @param settings of all add-ons */
+export function withDatabaseBackups(
+  objects: KubernetesObject[],
+  { name: cluster }: ClusterFacts,
+  settings: Readonly<Values>,
+): KubernetesObject[] {
+  const store = settings[backupAddon] as BackupSettings | undefined;
+  if (!store?.databases) return objects;
+  const { generation, restoreFrom } = store.databases;
+  return objects.flatMap((object): KubernetesObject | KubernetesObject[] => {
+    const spec = object.spec as
+      | { backup?: unknown; env?: { name: string }[]; bootstrap?: { initdb?: Values } }
+      | undefined;
+    if (object.apiVersion !== apiVersion || object.kind !== "Cluster" || spec?.backup) return object;
+    const { name, namespace } = object.metadata;
+    const folder = (number: number) => ({
+      endpointURL: store.endpoint,
+      destinationPath: `s3://${store.bucket}/postgres/${cluster}/${namespace}`,
+      serverName: `${name}-${number}`,
+      s3Credentials: {
+        accessKeyId: { name: storeSecretName, key: "AWS_ACCESS_KEY_ID" },
+        secretAccessKey: { name: storeSecretName, key: "AWS_SECRET_ACCESS_KEY" },
+        region: { name: storeSecretName, key: "AWS_REGION" },
+      },
+      wal: { compression: "gzip" },
+      data: { compression: "gzip" },
+    });
+    const { database = "app", owner = database } = spec?.bootstrap?.initdb ?? {};
+    const recovery = restoreFrom && {
+      bootstrap: { recovery: { source: "backup", database, owner } },
+      externalClusters: [{ name: "backup", barmanObjectStore: folder(restoreFrom) }],
+    };
+    const backup = { barmanObjectStore: folder(generation), retentionPolicy: `${store.keepDays}d` };
+    const own = spec?.env ?? [];
+    const missing = checksumVariables.filter((variable) => !own.some(({ name }) => name === variable));
+    const env = [...own, ...missing.map((name) => ({ name, value: "when_required" }))];
+    return [
+      { ...object, spec: { ...spec, ...(recovery || {}), env, backup } },
+      {
+        apiVersion,
+        kind: "ScheduledBackup",
+        // A new generation needs a base backup immediately.
+        metadata: { name: `${name}-${generation}`, namespace },
+        // The first field is the second.
+        spec: { cluster: { name }, schedule: "0 37 1 * * *", immediate: true, backupOwnerReference: "self" },
+      },
+    ];
+  });
+}
+
+/** Returns the Secrets for the databases that {@link withDatabaseBackups} has changed. */
+export function databaseSecrets(objects: KubernetesObject[], settings: Readonly<Values>): ExpectedSecret[] {
+  const store = settings[backupAddon] as BackupSettings | undefined;
+  if (!store?.databases) return [];
+  const scheduled = objects.filter((object) => object.apiVersion === apiVersion && object.kind === "ScheduledBackup");
+  return [...new Set(scheduled.map(({ metadata }) => metadata.namespace ?? ""))].map((namespace) => {
+    const secret = storeSecret(store, namespace);
+    return { ...secret, keys: { ...secret.keys, AWS_REGION: store.region } };
+  });
+}

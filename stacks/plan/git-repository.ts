@@ -1,0 +1,123 @@
+import type { AddonPlan, KubernetesObject } from "../../catalogue/addon.ts";
+import { argoApplication, argoObjects, inWave } from "../../catalogue/delivery/argocd.ts";
+import { type DeliveredAddon, deliveredBy, hasChart } from "../../catalogue/delivery/delivered.ts";
+import { fluxNamespace, fluxNamespaceName, fluxObjects, fluxRelease } from "../../catalogue/delivery/flux.ts";
+import { manifestText } from "../../catalogue/delivery/manifests.ts";
+import { type RepositoryFolders, repositoryFolders } from "../../catalogue/delivery/repository-folders.ts";
+import { sveltosAddons, sveltosProfiles } from "../../catalogue/delivery/sveltos.ts";
+import { clusterObjects, sharedObjects } from "../../components/downstream-clusters/cluster-plan.ts";
+import { annotated } from "../../facts/annotated.ts";
+import type { ClusterFacts } from "../../facts/facts.ts";
+import type { Downstream } from "./downstream/downstream.ts";
+
+export interface RepositoryPart {
+  /** Folders that only contain rendered files. */
+  folders: string[];
+  /** Folder for charts, whose files are not plain manifests. */
+  charts: string;
+  /** Text of the files by path in the repository; all of them are in one of the folders. */
+  files: Record<string, string>;
+}
+
+/** First line of all rendered files. Files with another first line are never changed. */
+export const firstLine = "# Made by `npm run fleet -- render`: change the stack file instead.\n";
+
+/**
+ * Renders a cluster's add-ons that Argo CD, Flux or Sveltos delivers. The files do not contain secrets: Pulumi manages
+ * the Secrets of add-ons.
+ */
+export function repositoryPart(
+  facts: ClusterFacts,
+  addons: readonly AddonPlan[],
+  downstream?: Downstream,
+): RepositoryPart {
+  const cluster = facts.name;
+  const folders = repositoryFolders(cluster, addons);
+  const charts = downstream?.files ?? {};
+  const chartsFolder = `clusters/${cluster}/downstream`;
+  const profiles = [...sveltosProfiles(sveltosAddons(addons), facts)];
+  const objects: [string, readonly KubernetesObject[]][] = [
+    ...deliveredBy("argocd", addons).map((addon): [string, KubernetesObject[]] => [
+      `${folders.argocd}/${addon.name}.yaml`,
+      [...(hasChart(addon) ? [argoApplication(addon)] : []), ...argoObjects(addon)],
+    ]),
+    ...deliveredBy("flux", addons).flatMap((addon) => fluxFiles(addon, folders)),
+    ...downstreamFiles(folders.downstream, downstream),
+    ...(isProvided("git:argocd", addons) ? [lastObject(`${folders.argocd}/cluster.yaml`, cluster, "argocd")] : []),
+    // Without its folder, Flux would keep reporting that Git contains the last add-on, and `up` could not move it.
+    ...(isProvided("delivery:flux", addons)
+      ? [lastObject(`${folders.flux}/cluster.yaml`, cluster, fluxNamespaceName)]
+      : []),
+    ...profiles.map(([name, content]): [string, KubernetesObject[]] => [`${folders.sveltos}/${name}.yaml`, content]),
+  ];
+  return {
+    folders: [...Object.values(folders), chartsFolder],
+    charts: chartsFolder,
+    files: Object.fromEntries(
+      [...objects.map(([path, content]): [string, string] => [path, manifestText(content)]), ...Object.entries(charts)]
+        .sort(([a], [b]) => (a < b ? -1 : 1))
+        .map(([path, text]) => [path, firstLine + text]),
+    ),
+  };
+}
+
+function isProvided(capability: string, addons: readonly AddonPlan[]): boolean {
+  return addons.some(({ provides }) => provides.includes(capability));
+}
+
+/**
+ * Returns an object that keeps a folder from becoming empty: engines treat an empty folder as an error, and would not
+ * delete the last object from the cluster.
+ */
+function lastObject(path: string, cluster: string, namespace: string): [string, KubernetesObject[]] {
+  const metadata = { name: "rendered-cluster", namespace };
+  return [path, [{ apiVersion: "v1", kind: "ConfigMap", metadata, data: { cluster } }]];
+}
+
+/**
+ * Returns a file for each downstream cluster, and one for shared objects. None contains a secret.
+ */
+function downstreamFiles(folder: string, downstream: Downstream | undefined): [string, KubernetesObject[]][] {
+  if (downstream?.delivery !== "git") return [];
+  const clusters = downstream.clusters.map((plan): [string, KubernetesObject[]] => [
+    `${folder}/${plan.name}.yaml`,
+    clusterObjects(plan).map((object) => inOrder(object, plan.tenant !== undefined)),
+  ]);
+  return [...clusters, [`${folder}/platform.yaml`, sharedObjects(downstream).map((object) => inWave(object, 1000))]];
+}
+
+/**
+ * Clusters come after the platform, and a TenantCluster after its definition. Objects that wait for a cluster must not
+ * be in an earlier wave. Argo CD prunes in reverse, so the credentials in a namespace outlive the machines.
+ */
+function inOrder(object: KubernetesObject, isTenant: boolean): KubernetesObject {
+  if (object.kind !== "Namespace") return inWave(object, isTenant ? 1001 : 1000);
+  if (!isTenant) return inWave(object, 999);
+  // A TenantCluster that is pruned in the background does not wait for its machines.
+  return annotated(inWave(object, 999, "Prune=false"), { "argocd.argoproj.io/compare-options": "IgnoreExtraneous" });
+}
+
+/**
+ * Returns the files for Flux: all charts in one folder, which Flux applies as a whole, and the objects of each add-on
+ * in a separate folder.
+ */
+function fluxFiles(
+  addon: DeliveredAddon,
+  { flux, fluxObjects: objectsFolder }: RepositoryFolders,
+): [string, KubernetesObject[]][] {
+  const namespace = fluxNamespace(addon);
+  const own = `${objectsFolder}/${addon.name}`;
+  const folders = [
+    { which: "before", path: `${own}-before`, objects: addon.objectsBefore } as const,
+    { which: "objects", path: own, objects: addon.objects } as const,
+  ].filter(({ objects }) => objects.length > 0);
+  const release = [
+    ...(namespace ? [namespace] : []),
+    ...(hasChart(addon) ? fluxRelease(addon) : []),
+    ...folders.map(({ which, path }) => fluxObjects(addon, path, which)),
+  ];
+  return [
+    [`${flux}/${addon.name}.yaml`, release],
+    ...folders.map(({ path, objects }): [string, KubernetesObject[]] => [`${path}/objects.yaml`, objects]),
+  ];
+}

@@ -1,0 +1,67 @@
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { globSync, readFileSync, rmSync, statSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { text } from "node:stream/consumers";
+import type { FleetOutcome } from "../../fleet/run/outcome.ts";
+import { nodeFlags } from "../../tools/node-flags.js";
+import { TreeMemory } from "./processes.ts";
+import type { Scenario } from "./scenario.ts";
+
+const project = resolve(import.meta.dirname, "../..");
+
+export interface FleetRun {
+  wallMs: number;
+  /** Peak memory of all processes: fleet program, lab, Pulumi CLI and tools. */
+  peakMiB: number;
+  outcome: FleetOutcome;
+}
+
+/**
+ * Runs `fleet <command> --lab --json` in the scenario's folder.
+ * @throws Error with the program's output if it fails
+ */
+export async function runFleet(
+  scenario: Scenario,
+  verb: string,
+  stacks: string[],
+  env: Record<string, string> = {},
+): Promise<FleetRun> {
+  const args = [...nodeFlags, join(project, "fleet/main.ts"), verb, ...stacks];
+  const started = performance.now();
+  const child = spawn(process.execPath, [...args, "--lab", "--json", "--yes", "--folder", scenario.folder], {
+    cwd: project,
+    stdio: ["ignore", "pipe", "pipe"],
+    env: { ...process.env, ...env },
+  });
+  // Stops the fleet program if the benchmark is stopped.
+  const stop = () => child.kill();
+  process.once("exit", stop);
+  const memory = new TreeMemory(child.pid ?? process.pid);
+  const [output, errors, [code]] = await Promise.all([text(child.stdout), text(child.stderr), once(child, "close")]);
+  const wallMs = performance.now() - started;
+  const peakMiB = memory.close();
+  process.off("exit", stop);
+  if (code !== 0)
+    throw new Error(`fleet ${verb} ${stacks.join(" ")} exited with code ${code}:\n${errors}${output.slice(-4000)}`);
+  return { wallMs, peakMiB, outcome: JSON.parse(output) };
+}
+
+/** Deletes the records of the last `up`, so that the engine runs although nothing has changed. */
+export function clearLastUps(scenario: Scenario): void {
+  for (const file of globSync(".orrery/lab/state/.pulumi/stacks/**/*.pulumi-tags", { cwd: scenario.folder })) {
+    rmSync(join(scenario.folder, file));
+  }
+}
+
+export function stateBytes(scenario: Scenario, stack: string): number {
+  const [file] = globSync(`.orrery/lab/state/.pulumi/stacks/**/${stack}.json`, { cwd: scenario.folder });
+  if (!file) throw new Error(`stack ${stack} has no state in ${scenario.folder}`);
+  return statSync(join(scenario.folder, file)).size;
+}
+
+/** Reads the lab's counters from its state on disk. */
+export function counters(scenario: Scenario): Record<string, number> {
+  const [file] = globSync(".orrery/lab/**/world.json", { cwd: scenario.folder });
+  return file ? JSON.parse(readFileSync(join(scenario.folder, file), "utf8")).counters : {};
+}

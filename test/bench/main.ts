@@ -1,0 +1,95 @@
+/** Measures the program in the lab and compares the results with their aims: `npm run bench`. */
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join, resolve } from "node:path";
+import { parseArgs } from "node:util";
+import { type Measurement, measure } from "./measure.ts";
+import { resultText, writePage } from "./page.ts";
+import { measurePlainPreview } from "./plain-preview.ts";
+
+const help = `Measures the program in the lab. Takes about fifteen minutes on two cores.
+
+Usage
+  npm run bench [-- options]
+
+Options
+  --quick               6 nodes and 3 clusters, one run each; writes no page
+  --nodes <list>        sizes of one cluster (default 6,30,60)
+  --clusters <list>     numbers of clusters (default 3,10,100)
+  --cluster-nodes <n>   nodes of each of these clusters (default 1)
+  --runs <n>            number of runs; the result is the median (default 3)
+  --keep                keeps the folder with stack files, state and lab data
+  --no-page             does not write docs/benchmarks.md
+  --help                show this text`;
+
+const { values } = parseArgs({
+  options: {
+    quick: { type: "boolean" },
+    nodes: { type: "string", default: "6,30,60" },
+    clusters: { type: "string", default: "3,10,100" },
+    "cluster-nodes": { type: "string", default: "1" },
+    runs: { type: "string", default: "3" },
+    keep: { type: "boolean" },
+    "no-page": { type: "boolean" },
+    help: { type: "boolean", short: "h" },
+  },
+});
+
+for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => process.exit(130));
+
+if (values.help) {
+  console.log(help);
+} else {
+  await run();
+}
+
+async function run(): Promise<void> {
+  const quick = values.quick === true;
+  const runs = quick ? 1 : number(values.runs);
+  const clusterNodes = number(values["cluster-nodes"]);
+  const folder = mkdtempSync(join(tmpdir(), "orrery-bench-"));
+  const nodes: Measurement[] = [];
+  const clusters: Measurement[] = [];
+  try {
+    const plainPreview = quick ? undefined : await measurePlainPreview(join(folder, "plain"), runs);
+    if (!quick && !plainPreview) print("skipped plain `pulumi preview`: pulumi-language-nodejs is not on the PATH");
+    // Results are kept even if a later size fails.
+    const keep = () => {
+      const results = { nodes, clusters, plainPreview };
+      if (!quick && !values["no-page"]) writePage(resolve(import.meta.dirname, "../../docs/benchmarks.md"), results);
+      return results;
+    };
+    for (const count of quick ? [6] : list(values.nodes)) {
+      nodes.push(await one(folder, { clusters: 1, nodes: count }, runs));
+      keep();
+    }
+    for (const count of quick ? [3] : list(values.clusters)) {
+      clusters.push(await one(folder, { clusters: count, nodes: clusterNodes }, runs));
+      keep();
+    }
+    console.log(resultText(keep()));
+  } finally {
+    if (values.keep) print(`kept ${folder}`);
+    else rmSync(folder, { recursive: true, force: true });
+  }
+}
+
+function one(folder: string, size: { clusters: number; nodes: number }, runs: number): Promise<Measurement> {
+  const title = `${size.clusters} × ${size.nodes} nodes`;
+  const place = join(folder, `${size.clusters}x${size.nodes}`);
+  return measure(place, size, runs, (what) => print(`${title}: ${what}`));
+}
+
+function list(text: string): number[] {
+  return text.split(",").map(number);
+}
+
+function number(text: string): number {
+  const value = Number(text);
+  if (!Number.isInteger(value) || value < 1) throw new Error(`"${text}" must be a whole number, 1 or more`);
+  return value;
+}
+
+function print(what: string): void {
+  console.error(`bench: ${what}`);
+}

@@ -1,0 +1,59 @@
+import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { parse, stringify } from "yaml";
+import { imageLocations } from "../../components/talos-image/locations.ts";
+import { sharedSchema } from "../../config/index.ts";
+
+const project = resolve(import.meta.dirname, "../..");
+const stackFiles = join(project, "examples", "fleet");
+
+/** A project folder with generated stack files. */
+export interface Scenario {
+  folder: string;
+  /** Cluster stacks, without `shared`. */
+  stacks: string[];
+  /** Expected number of boot images: one per release and image storage. */
+  images: number;
+}
+
+/**
+ * Writes stack files for `clusters` clusters with `nodes` nodes each into an empty folder. Uses the example's shared
+ * file and minimal cluster files, as a user would.
+ */
+export function writeScenario(folder: string, clusters: number, nodes: number): Scenario {
+  rmSync(folder, { recursive: true, force: true });
+  mkdirSync(folder, { recursive: true });
+  cpSync(join(project, "Pulumi.yaml"), join(folder, "Pulumi.yaml"));
+  const shared = sharedFile();
+  writeFileSync(join(folder, "Pulumi.shared.yaml"), stringify(shared));
+  const stacks = Array.from({ length: clusters }, (_, index) => `c${String(index + 1).padStart(3, "0")}`);
+  for (const [index, stack] of stacks.entries()) {
+    writeFileSync(join(folder, `Pulumi.${stack}.yaml`), clusterFile(index + 1, nodes, clusters === 1));
+  }
+  const { proxmox, releases } = sharedSchema.parse(shared.config["orrery:shared"]);
+  const images = Object.keys(releases).length * imageLocations(proxmox).length;
+  return { folder, stacks, images };
+}
+
+/** Removes the capacity limits of the hosts, because all measured clusters run on three hosts. */
+function sharedFile() {
+  const file = parse(readFileSync(join(stackFiles, "Pulumi.shared.yaml"), "utf8"));
+  for (const host of Object.values<Record<string, unknown>>(file.config["orrery:shared"].proxmox.hosts)) {
+    delete host.memoryMiB;
+    delete host.threads;
+  }
+  return file;
+}
+
+/** @param hasAddons is false for fleets, whose first `up` would take most of the benchmark's time */
+function clusterFile(id: number, nodes: number, hasAddons: boolean): string {
+  const controlPlanes = nodes >= 4 ? 3 : 1;
+  const cluster = {
+    ...parse(readFileSync(join(stackFiles, "Pulumi.luna.yaml"), "utf8")).config["orrery:cluster"],
+    id,
+    controlPlanes: { count: controlPlanes },
+    workers: nodes > controlPlanes ? { wk: { count: nodes - controlPlanes } } : {},
+    ...(hasAddons ? {} : { addons: {} }),
+  };
+  return stringify({ config: { "orrery:cluster": cluster } });
+}

@@ -1,0 +1,79 @@
+import assert from "node:assert/strict";
+import { execFile } from "node:child_process";
+import { createHash } from "node:crypto";
+import { once } from "node:events";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { createServer } from "node:http";
+import { createServer as createTlsServer } from "node:https";
+import { type AddressInfo, connect, type Server } from "node:net";
+import { tmpdir } from "node:os";
+import { join, resolve } from "node:path";
+import { promisify } from "node:util";
+import { planNode } from "../../../../tools/setup/node.js";
+import { certificate, key } from "../proxmox/test-certificate.ts";
+
+const content = "<ListBucketResult/>";
+
+/** Each client runs in its own process, because the settings apply to all later requests. */
+const clients = {
+  "the bucket": `
+    const { Store } = await import("./operations/backup/store.ts");
+    const access = { bucket: "b", prefix: "p", region: "r", accessKeyId: "a", secretAccessKey: "s" };
+    await new Store({ ...access, endpoint: process.env.SERVER }).list();`,
+  "set-up": `
+    const { downloadAsset } = await import("./tools/setup/release.js");
+    const asset = { repository: "a/b", tag: "v1", name: "tool", checksums: "sums" };
+    const env = { ORRERY_GITHUB: process.env.SERVER };
+    if (!(await downloadAsset(asset, process.env.TARGET, env, new AbortController().signal))) process.exit(1);`,
+  "a mirror of charts": `
+    process.env.ORRERY_CHART_MIRROR = process.env.SERVER;
+    await (await import("./machines/tools/download.ts")).download("https://charts.example.net/index.yaml");`,
+};
+
+describe("the proxy and the system's certificate authorities", () => {
+  const portOf = (server: Server) => (server.address() as AddressInfo).port;
+  const sums = `${createHash("sha256").update(content).digest("hex")}  tool\n`;
+  const server = createTlsServer({ cert: certificate, key }, ({ url }, response) =>
+    response.end(url?.endsWith("/sums") ? sums : content),
+  );
+  let tunnels = 0;
+  const proxy = createServer().on("connect", (_, socket) => {
+    tunnels += 1;
+    const target = connect(portOf(server), "127.0.0.1");
+    for (const each of [socket, target]) each.on("error", () => {});
+    socket.write("HTTP/1.1 200 OK\r\n\r\n");
+    socket.pipe(target).pipe(socket);
+  });
+  let folder: string;
+
+  before(async () => {
+    folder = mkdtempSync(join(tmpdir(), "orrery-network-"));
+    writeFileSync(join(folder, "ca.pem"), certificate);
+    for (const each of [server, proxy]) await once(each.listen(0, "127.0.0.1"), "listening");
+  });
+  after(() => {
+    for (const each of [server, proxy]) each.close();
+    rmSync(folder, { recursive: true });
+  });
+
+  for (const [name, code] of Object.entries(clients)) {
+    it(`apply to ${name}`, async () => {
+      tunnels = 0;
+      const env = {
+        SERVER: `https://127.0.0.1:${portOf(server)}`,
+        TARGET: join(folder, "tool"),
+        HTTPS_PROXY: `http://127.0.0.1:${portOf(proxy)}`,
+        SSL_CERT_FILE: join(folder, "ca.pem"),
+      };
+      const cwd = resolve(import.meta.dirname, "../../../..");
+      await promisify(execFile)(process.execPath, ["--input-type=module", "--eval", code], { cwd, env });
+      assert.notEqual(tunnels, 0);
+    });
+  }
+
+  it("make set-up choose a Node.js that supports a proxy", () => {
+    const env = { ORRERY_TOOLS: folder, https_proxy: "http://proxy.example.net:3128" };
+    assert.ok(planNode("22.19.0", env).task);
+    assert.deepEqual(planNode("24.14.0", env), { file: process.execPath });
+  });
+});
