@@ -80,7 +80,7 @@ export async function checkClusters(planned: Planned, { probes, api, secretOf }:
     run(
       "other tokens",
       managers,
-      online && ((plan, stack) => checkTokens(plan, (key) => secretOf(stack, key), api.login)),
+      online && ((plan, stack) => checkTokens(plan, stack, (key) => secretOf(stack, key), api.login)),
     ),
     run("FRR", managers, online && ((plan) => checkFrr(plan, api.get))),
     run("router", managers, probes && ((plan) => checkGateway(plan, probes.port))),

@@ -1,5 +1,7 @@
 /** Checks the access that pods have to Proxmox VE: the tokens of Cluster API and of the add-on proxmox-csi. */
+import { orrery } from "../../config/command-name.ts";
 import { messageOf } from "../../facts/message.ts";
+import { shellWord } from "../../facts/shell-word.ts";
 import { withAccess } from "../../machines/proxmox/cluster-api-access.ts";
 import { offersOf } from "../../stacks/plan/downstream/management.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
@@ -30,6 +32,7 @@ export function tokensOf(plan: ClusterPlan): { key: string; account: string; nee
 /** @param secretOf returns the value of a secret key of the stack; undefined if it is not set */
 export async function checkTokens(
   plan: ClusterPlan,
+  stack: string,
   secretOf: (key: string) => Promise<string | undefined>,
   login: Login,
 ): Promise<Finding[]> {
@@ -37,13 +40,13 @@ export async function checkTokens(
   for (const { key, account, needs } of tokensOf(plan)) {
     const secret = await secretOf(key);
     if (!secret) continue;
-    const [user, name] = account.split("!");
+    const [user, name] = account.split("!").map(shellWord);
     const rejected = (reason: unknown) =>
       /: 401 /.test(messageOf(reason))
         ? [
             error(
               `Proxmox VE rejects the token ${account} with the secret in orrery:${key}`,
-              `create it with \`pveum user token add ${user} ${name} --privsep 0\`, and set the key to the value that this prints`,
+              `run the script of \`${orrery("tokens")}\` on a host; if the token exists and its secret is lost, first run \`pveum user token remove ${user} ${name}\`; then store the secret: pulumi config set --secret orrery:${key} --stack ${stack}`,
             ),
           ]
         : Promise.reject(reason);

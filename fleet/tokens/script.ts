@@ -89,8 +89,14 @@ function grants(user: string, needs: Need[]): string[] {
       const sources = ["/", ...withParents(path)];
       const propagated = needs.filter((need) => isPropagated(need.grant) && sources.includes(need.grant[0]));
       const local = needs.filter((need) => !isPropagated(need.grant) && need.grant[0] === path);
-      return [...grant(path, propagated, true), ...grant(path, local, false)];
+      return [...grant(path, propagated, true), ...grant(path, withoutAuditor(local), false)];
     });
+}
+
+/** The other roles on `/` also have `Sys.Audit`. Granting PVEAuditor again would end a propagation that a user has set. */
+function withoutAuditor(needs: Need[]): Need[] {
+  const others = needs.filter(({ grant: [, role] }) => role !== "PVEAuditor");
+  return others.some(({ privileges }) => privileges.includes("Sys.Audit")) ? others : needs;
 }
 
 function rolesOf(needs: Need[]): string[] {

@@ -208,6 +208,12 @@ describe("doctor, on the way through docs/platform.md", function () {
     it(`finds the skipped ${part} after the deployment`, () => expectStep(step, expected, [part]));
   }
 
+  it("has a fix for a rejected token, whether it is missing or has another secret", () => {
+    const fix =
+      /run the script of `.*tokens`.*pveum user token remove capmox@pve capi.*config set --secret orrery:\w+ --stack sol/;
+    return expectStep("tokens", fix, ["deploy", "login"], "pveum user token add capmox@pve capi --privsep 0");
+  });
+
   it("misses each pool, token and grant", async () => {
     const lines = commands.match(/^pveum (pool|acl|user token) .*/gm) ?? assert.fail();
     for (const line of lines) await expectStep("tokens", /pveum/, ["deploy", "login"], line);

@@ -46,6 +46,13 @@ describe("tokens", () => {
     assert.match(run(0), /acl modify \/nodes /);
   });
 
+  it("keeps the propagation of a PVEAuditor that was granted by hand", () => {
+    const withFirewall = scriptOf(({ shared }) => Object.assign(shared.firewall, { enabled: true }));
+    const { commands } = runTokenScript(withFirewall, { permissions: { "Sys.Audit": 1, "VM.Audit": 1 } });
+    assert.match(commands, /--roles OrreryFirewall --propagate 0/);
+    assert.doesNotMatch(commands, /PVEAuditor/);
+  });
+
   it("only grants what the stack files use", () => {
     assert.doesNotMatch(script, /Sys\.Modify|Sys\.Console|Mapping/);
     const { commands } = runTokenScript(
