@@ -54,6 +54,12 @@ export class Operation<Options extends { cluster: RunningCluster }> {
   }
 }
 
+export function nodeOf(cluster: RunningCluster, name: string): GateNode {
+  const node = cluster.nodes.find((candidate) => candidate.name === name);
+  if (!node) throw new Error(`${name} is not a node of cluster ${cluster.name}`);
+  return node;
+}
+
 export class ClusterTools {
   private readonly cluster: RunningCluster;
   private readonly signal?: AbortSignal;

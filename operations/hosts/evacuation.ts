@@ -205,8 +205,7 @@ export class Evacuation extends HostOperation {
     return this.tools.use(async ({ kubectl }) => {
       const api = await kubectl();
       const seen = (await api.nodes()).find((node) => node.name === name);
-      if (seen)
-        await new WaveDrain({ ...this.options, machineConfiguration: async () => "" }, new Map()).drain(seen, api);
+      if (seen) await new WaveDrain(this.options, new Map()).drain(seen, api);
     });
   }
 

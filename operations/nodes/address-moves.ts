@@ -20,6 +20,7 @@ import type { Gate } from "../health/gate.ts";
 import type { GateNode } from "../health/health.ts";
 import { sameVersions, versionsIn } from "../upgrade/node-versions.ts";
 import { secondMachineProblem } from "./find-machine.ts";
+import type { NodeChanges } from "./node-changes.ts";
 
 /**
  * Sets the address of each node that has not moved yet to its old one. All operations of a run share these objects, so they
@@ -48,7 +49,8 @@ export function runsAt(address: string, talos: string, talosconfig: string): Pro
 
 interface MoveOptions extends OperationOptions {
   deployed: Deployed;
-  gate: () => Promise<Gate>;
+  gate: Gate;
+  changes: NodeChanges;
   /** Restores absent nodes first. */
   rejoin: (change: "configurations") => Promise<void>;
 }
@@ -56,7 +58,7 @@ interface MoveOptions extends OperationOptions {
 export class AddressMoves extends Operation<MoveOptions> {
   /** Runs before a node gets another configuration, and does nothing if the state has its planned address. */
   async move(name: string): Promise<void> {
-    const { cluster, deployed, healthTimeoutSeconds } = this.options;
+    const { cluster, deployed, gate, changes, healthTimeoutSeconds } = this.options;
     const node = cluster.nodes.find((each) => each.name === name);
     const address = node?.nextAddress ?? node?.address;
     const before = deployed.nodes.get(name)?.address ?? address;
@@ -75,11 +77,10 @@ export class AddressMoves extends Operation<MoveOptions> {
       await this.options.lock?.hold();
       // The machine at the new address can be empty, as all of them are in another subnet.
       await this.options.rejoin("configurations");
-      const gate = await this.options.gate();
       if (isBehind) {
         // Once the node has its configuration, nothing would show that it still needs other extensions.
         const running = await tools.talosctl.machineConfiguration(node);
-        if (!sameVersions(versionsIn(running), versionsIn(configuration))) await gate.beforeJoin();
+        if (!sameVersions(versionsIn(running), versionsIn(configuration))) await changes.beforeJoin();
         await gate.restart(name, `was moved from ${before} to ${address}`, restart);
       } else if (!(await stageOf(node, tools.talosctl, healthTimeoutSeconds))) {
         throw new Error(

@@ -3,12 +3,11 @@ import { setTimeout as sleep } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
 import type { Canaries } from "../../facts/canaries.ts";
 import type { Deployed, UpgradeTimes, Versions } from "../../facts/facts.ts";
-import { leavesCluster, messageOf, uncheckedNodes } from "../../facts/message.ts";
+import { leavesCluster, messageOf } from "../../facts/message.ts";
 import type { MachineContext } from "../../machines/infrastructure.ts";
 import { ProxmoxApi } from "../../machines/proxmox/api.ts";
-import { ApartRule, keptApart } from "../../machines/proxmox/ha-apart-rule.ts";
+import { ApartRule } from "../../machines/proxmox/ha-apart-rule.ts";
 import { HaMembership } from "../../machines/proxmox/ha-membership.ts";
-import { VmControl } from "../../machines/proxmox/vm-control.ts";
 import { VmDrives } from "../../machines/proxmox/vm-drive.ts";
 import { whileAnswering } from "../../machines/tools/patience.ts";
 import type { StoreAccess } from "../backup/store.ts";
@@ -16,15 +15,14 @@ import { ClusterTools } from "../clients/cluster-tools.ts";
 import type { PublicValues } from "../configuration/public-values.ts";
 import type { DeployedStack } from "../guards/deployed-stack.ts";
 import { replacedMachine } from "../guards/replacement-hooks.ts";
-import { type Absence, describeAbsence } from "../health/absence.ts";
 import { vipHolder } from "../health/vip.ts";
 import { endsWithEngine } from "../hooks/ends-with-engine.ts";
 import { deletionLog, hookLog, previewHook, refusalHook, resourceHook, valuesLog, whenKnown } from "../hooks/hooks.ts";
 import { revertedUpgrade } from "../upgrade/upgrade-order.ts";
 import { locateNodes } from "./address-moves.ts";
-import { lazily, NodeOperations, runningCluster } from "./node-operations.ts";
-import { describePending, findPendingVms, restartVm } from "./pending-vms.ts";
+import { NodeOperations, once, runningCluster } from "./node-operations.ts";
 import { Repairs } from "./repairs.ts";
+import { RolloutEnd } from "./rollout-end.ts";
 import { RolloutLock } from "./rollout-lock.ts";
 import { vmHooks } from "./vm-hooks.ts";
 
@@ -93,7 +91,7 @@ export class NodeHooks {
     this.repairs = new Repairs(component, name, deployed?.lastRepair);
     this.upgradeTimes = deployed?.upgradeTimes;
     const values = { publicOf: args.publicValues, report: valuesLog(args.resourceOf) };
-    this.operations = lazily(
+    this.operations = once(
       AsyncResource.bind(
         async () =>
           new NodeOperations({
@@ -117,7 +115,7 @@ export class NodeHooks {
     this.configuration = this.configurationHooks();
     this.beforeBootstrap = resourceHook(`${name}-installed`, () =>
       this.step(async ({ arrival }) => {
-        await (await arrival()).beforeBootstrap();
+        await arrival.beforeBootstrap();
         this.isBootstrapping = true;
       }),
     );
@@ -146,29 +144,9 @@ export class NodeHooks {
         );
       }
       await changed;
-      const operations = await this.operations();
-      // New nodes cannot be absent.
-      if (this.args.facts.nodes.every((node) => operations.created.configurations.has(node.name))) {
-        if (!this.isBootstrapping) return [];
-        const isNew = this.newlyConfigured(operations);
-        await (await operations.arrival()).afterBootstrap(operations.options.cluster.nodes, isNew);
-        await this.emptyDrives(operations);
-        return [];
-      }
-      if (this.isPreview) {
-        const steps = [this.describeAbsent(operations), this.finishVms(operations), this.describeDrives(operations)];
-        const found = await Promise.all([...steps, this.finishMoves(operations)]);
-        return [...new Set(found.flat())];
-      }
-      await this.lock.step(async () => {
-        await this.finishMoves(operations);
-        await this.repair(operations);
-        await (await operations.newEndpoint())?.after();
-        await this.finishVms(operations);
-        await this.emptyDrives(operations);
-        await this.lock.end();
-      });
-      return [];
+      const { lock, repairs, proxmox, stack, isPreview, isBootstrapping } = this;
+      const end = new RolloutEnd({ ...this.args, lock, repairs, proxmox, stack, isPreview, isBootstrapping });
+      return end.run(await this.operations());
     };
     return this.repairs.during(endsWithEngine(run));
   }
@@ -188,7 +166,7 @@ export class NodeHooks {
 
   /** Returns whether the nodes run the release. An `up --target` can skip the upgrade. */
   async isUpgraded(): Promise<boolean> {
-    return (await (await this.operations()).upgrade()).isComplete();
+    return (await this.operations()).upgrade.isComplete();
   }
 
   /** Runs a part of a hook that only an update calls. */
@@ -203,8 +181,8 @@ export class NodeHooks {
       step: (work) => this.step(work),
       end: () => this.lock.end(),
       drainsForDisks: async (node) => {
-        const disks = await (await this.operations()).diskGate();
-        return whileAnswering(() => disks.mayDrain(node).catch(() => undefined));
+        const { diskGate } = await this.operations();
+        return whileAnswering(() => diskGate.mayDrain(node).catch(() => undefined));
       },
       machineOf,
       describeDrain: async (node) => (await this.operations()).describeDrains([node]),
@@ -224,19 +202,19 @@ export class NodeHooks {
     const { name, isPreview } = this;
     const { facts, deployed, resourceOf } = this.args;
     const metal = new Set(facts.nodes.filter((node) => node.metal).map((node) => node.name));
-    const beforeChanges = lazily(this.args.beforeChanges);
+    const beforeChanges = once(this.args.beforeChanges);
     const before = resourceHook(`${name}-gate`, ({ name: node, newInputs }) =>
-      this.step(async ({ gate, moves, newEndpoint }) => {
+      this.step(async ({ changes, moves, newEndpoint }) => {
         await beforeChanges();
-        await (await newEndpoint())?.before(node);
-        await (await moves()).move(node);
-        await (await gate()).before(node, newInputs?.endpoint);
+        await newEndpoint?.before(node);
+        await moves.move(node);
+        await changes.before(node, newInputs?.endpoint);
       }),
     );
     const join = resourceHook(`${name}-join`, ({ name: node }) =>
-      this.step(async ({ gate, isUpgrade }) => {
-        if (metal.has(node)) await (await gate()).beforeInstall(node);
-        if (isUpgrade) await (await gate()).beforeJoin();
+      this.step(async ({ changes, isUpgrade }) => {
+        if (metal.has(node)) await changes.beforeInstall(node);
+        if (isUpgrade) await changes.beforeJoin();
       }),
     );
     const renaming = async (node: string) => (await this.operations()).renaming(node);
@@ -244,11 +222,11 @@ export class NodeHooks {
       ? previewHook(`${name}-what-is-renamed`, async (args) => (await renaming(args.name))?.describe(), resourceOf)
       : resourceHook(`${name}-rename`, (args) => this.step(async () => (await renaming(args.name))?.run()));
     const after = resourceHook(`${name}-healthy`, ({ name: node }) =>
-      this.step(async ({ gate }) => (await gate()).after(node)),
+      this.step(async ({ changes }) => changes.after(node)),
     );
     // No other hook runs after a failed update.
     const failed = new pulumi.ErrorHook(`${name}-not-applied`, async ({ name: node }) => {
-      await this.step(async ({ gate }) => (await gate()).after(node, false).finally(() => this.lock.end()));
+      await this.step(async ({ changes }) => changes.after(node, false).finally(() => this.lock.end()));
       return false;
     });
     const mayUpgrade = (deployed?.release?.kubernetes ?? facts.release.kubernetes) !== facts.release.kubernetes;
@@ -268,8 +246,8 @@ export class NodeHooks {
   }
 
   private revertHook(): pulumi.ResourceHook {
-    const revert = async ({ gate }: NodeOperations) => {
-      await (await gate()).beforeJoin();
+    const revert = async ({ changes }: NodeOperations) => {
+      await changes.beforeJoin();
       this.revertedUpgrade = undefined;
     };
     const describe = async () => {
@@ -287,78 +265,12 @@ export class NodeHooks {
     const { node: address, endpoint } = oldInputs as { node: string; endpoint?: string };
     // The VM's own hook would refuse too late: the next `up` would create the configuration, which skips the gate.
     if (this.args.isMachineReplaced(node)) throw new Error(replacedMachine(node));
-    const removal = await (await this.operations()).removal();
+    const { removal } = await this.operations();
     if (!this.args.deployedStack.isDestroyed) {
       return removal.leave({ name: node, address, keepsRunning: endpoint !== undefined });
     }
     // Bare-metal machines would keep running a destroyed cluster, whose credentials are deleted.
     if (endpoint !== undefined) await removal.reset({ name: node, address });
-  }
-
-  /** Returns whether this run has applied a node's first configuration. One that `up --target` skips has no ID. */
-  private newlyConfigured({ created }: NodeOperations): (node: string) => boolean {
-    const configured = new Set<string>();
-    for (const node of created.configurations) {
-      (this.args.resourceOf(node) as pulumi.CustomResource).id.apply((id) => id && configured.add(node));
-    }
-    return (node) => configured.has(node);
-  }
-
-  private async repair(operations: NodeOperations): Promise<void> {
-    const { rejoin, gate } = operations;
-    await (await rejoin()).run(this.newlyConfigured(operations));
-    await (await gate()).finishReboots(() => this.repairs.requireUpdate());
-  }
-
-  /** Restarts VMs with pending changes, and returns their nodes. A preview only reports them. */
-  private async finishVms({ gate, options, describeDrains }: NodeOperations): Promise<string[]> {
-    const vms = new VmControl(this.proxmox);
-    const { facts, deployed } = this.args;
-    const existing = facts.nodes.filter(({ name }) => deployed?.nodes.get(name)?.live);
-    const pending = await findPendingVms(vms, facts.name, existing);
-    for (const vm of pending) {
-      const isDue = vm.isRestarted && !this.isPreview;
-      if (isDue) await this.repairs.requireUpdate();
-      options.log(describePending(vm, this.stack));
-      if (isDue) await restartVm(await gate(), vms, vm.node, vm);
-      else if (vm.isRestarted) await describeDrains([vm.node]);
-    }
-    return pending.flatMap(({ node, isRestarted }) => (isRestarted ? node : []));
-  }
-
-  /** Enforces the rule that was suspended for a move, and returns its nodes. A preview only reports them. */
-  private async finishMoves({ options }: NodeOperations): Promise<string[]> {
-    const { name, nodes } = this.args.facts;
-    const [rule, members] = [new ApartRule(this.proxmox, name), keptApart(nodes)];
-    if (members.length === 0 || !(await rule.isSuspended())) return [];
-    if (this.isPreview) {
-      options.log("the rule that keeps the control planes on different hosts is disabled: `up` enables it");
-    } else {
-      await this.repairs.requireUpdate();
-      await rule.resume(members);
-    }
-    return members.map((node) => node.name);
-  }
-
-  private async emptyDrives({ bootImages }: NodeOperations): Promise<void> {
-    const vms = await (await bootImages()).findNeedless();
-    if (vms.length > 0) await this.repairs.requireUpdate();
-    await (await bootImages()).eject(vms);
-  }
-
-  /** Reports the drives that `up` empties, and returns their nodes. */
-  private async describeDrives({ bootImages, options }: NodeOperations): Promise<string[]> {
-    const vms = await whileAnswering(async () => (await bootImages()).findNeedless());
-    const names = vms?.map(({ node }) => node) ?? [];
-    if (names.length > 0) options.log(`\`up\` takes the boot image out of ${names.join(", ")}, without a restart`);
-    return names;
-  }
-
-  private async describeAbsent({ rejoin, options }: NodeOperations): Promise<string[]> {
-    const absent = await whileAnswering(async () => (await rejoin()).preview().catch((): Absence[] => []));
-    if (!absent) options.log(uncheckedNodes);
-    for (const absence of absent ?? []) options.log(describeAbsence(absence, options.cluster.name));
-    return [...new Set(absent?.map(({ node }) => node.name))];
   }
 
   private async describeChange(node: string): Promise<string | undefined> {
@@ -367,7 +279,7 @@ export class NodeHooks {
     // If the cluster's secrets are recreated, their values are unknown before the update.
     const known = Promise.all([options.machineConfiguration(node), options.cluster.talosconfig()]);
     const given = await Promise.race([known, sleep(knownWithinMs, undefined, { ref: false })]);
-    return given && (await configurationPreview()).describe(node);
+    return given && configurationPreview.describe(node);
   }
 
   private async describeLoss({ name: node, urn, oldInputs }: pulumi.ResourceHookArgs): Promise<string | undefined> {
@@ -378,7 +290,7 @@ export class NodeHooks {
         oldInputs?.endpoint !== undefined && !nodes.some(({ addresses }) => addresses[0] === oldInputs.node);
       this.reportDeletion(`${leavesCluster}${isReset ? " and a reset of its machine" : ""}`, urn);
     }
-    const removal = await (await this.operations()).removal();
+    const { removal } = await this.operations();
     const drains = (await this.operations()).describeDrains([node]);
     return whileAnswering(() => removal.preview(node)).finally(() => drains);
   }

@@ -1,4 +1,4 @@
-/** The operations of one run on the nodes of a cluster. Each one is imported on demand, because most runs need none. */
+/** The operations of one run on the nodes of a cluster. */
 
 import * as pulumi from "@pulumi/pulumi";
 import type { Canaries } from "../../facts/canaries.ts";
@@ -6,15 +6,26 @@ import type { Deployed, DeployedNode, NodePlan, UpgradeTimes } from "../../facts
 import type { MachineContext } from "../../machines/infrastructure.ts";
 import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import type { OperationOptions, RunningCluster } from "../clients/cluster-tools.ts";
-import type { ConfigurationPreviewOptions } from "../configuration/configuration-preview.ts";
+import { ConfigurationPreview, type ConfigurationPreviewOptions } from "../configuration/configuration-preview.ts";
+import { refuseLostVolumes } from "../guards/system-disk.ts";
 import type { Created } from "../health/absence.ts";
-import type { Gate } from "../health/gate.ts";
+import { DiskGate } from "../health/disk-gate.ts";
+import { Gate } from "../health/gate.ts";
 import type { GateNode } from "../health/health.ts";
 import { whenKnown } from "../hooks/hooks.ts";
 import type { SnapshotOptions } from "../upgrade/snapshot.ts";
+import { Upgrade } from "../upgrade/upgrade.ts";
 import { AddressMoves } from "./address-moves.ts";
-import type { Renaming } from "./renaming.ts";
+import { Arrival } from "./arrival.ts";
+import { BootImages } from "./boot-images.ts";
+import { BudgetPreview } from "./budget-preview.ts";
+import { NewEndpoint } from "./new-endpoint.ts";
+import { NodeChanges } from "./node-changes.ts";
+import { Rejoin } from "./rejoin.ts";
+import { Removal } from "./removal.ts";
+import { Renaming } from "./renaming.ts";
 import { rolloutWaves } from "./rollout.ts";
+import { refuseLocked, stopEmptied } from "./stop-emptied.ts";
 
 export interface NodeOperationsArgs
   extends Pick<MachineContext, "facts" | "config" | "image" | "emptiedNode">,
@@ -39,6 +50,19 @@ export class NodeOperations {
   readonly created: Created;
   /** True if the last successful `up` had another Kubernetes version. */
   readonly isUpgrade: boolean;
+  readonly gate: Gate;
+  readonly diskGate: DiskGate;
+  readonly changes: NodeChanges;
+  readonly upgrade: Upgrade;
+  readonly moves: AddressMoves;
+  readonly arrival: Arrival;
+  readonly rejoin: Rejoin;
+  readonly removal: Removal;
+  readonly bootImages: BootImages;
+  readonly configurationPreview: ConfigurationPreview;
+  /** Undefined if the endpoint stays. */
+  readonly newEndpoint?: NewEndpoint;
+  private readonly budgetPreview: BudgetPreview;
   private readonly args: NodeOperationsArgs;
 
   constructor(args: NodeOperationsArgs) {
@@ -53,6 +77,30 @@ export class NodeOperations {
     this.options = { ...config.rollout, cluster, machineConfiguration, log, progress, lock };
     this.created = createdIn(args);
     this.isUpgrade = deployed.release !== undefined && deployed.release.kubernetes !== facts.release.kubernetes;
+
+    const { options, created, isUpgrade, describeUpgrade, describeDrains } = this;
+    const { proxmox: api, image, canaries, values, beforeRepair } = args;
+    const { endpoint, vip } = facts.addresses;
+    const rejoin = (change: "machines" | "configurations") => this.rejoin.runBefore(change);
+    const upgrade = () => this.upgrade.run();
+    this.gate = new Gate(options);
+    this.diskGate = new DiskGate({ ...options, rejoin });
+    this.changes = new NodeChanges({ ...options, gate: this.gate, rejoin, upgrade, isUpgrade });
+    this.upgrade = this.createUpgrade();
+    this.moves = new AddressMoves({ ...options, deployed, gate: this.gate, changes: this.changes, rejoin });
+    this.arrival = new Arrival({ ...options, created, beforeRepair });
+    this.bootImages = new BootImages({ ...options, api, nodes: facts.nodes, fileIds: image.fileIds });
+    this.rejoin = new Rejoin({ ...options, created, beforeRepair, bootImages: this.bootImages });
+    this.removal = this.removalFrom(cluster.nodes);
+    this.configurationPreview = new ConfigurationPreview({
+      ...options,
+      describeUpgrade,
+      describeDrains,
+      canaries,
+      values,
+    });
+    this.budgetPreview = new BudgetPreview(options);
+    if (cluster.hasNewEndpoint) this.newEndpoint = new NewEndpoint({ ...options, endpoint, vip, beforeRepair });
   }
 
   /** Returns whether a preview cannot ask a machine, because `up` creates or starts it. */
@@ -60,49 +108,42 @@ export class NodeOperations {
     pulumi.runtime.isDryRun() &&
     (this.created.machines.has(node) || this.args.deployed.nodes.get(node)?.isOff === true);
 
-  readonly rejoin = lazily(async () => {
-    const { Rejoin } = await import("./rejoin.ts");
-    const { beforeRepair } = this.args;
-    return new Rejoin({ ...this.options, created: this.created, beforeRepair, bootImages: await this.bootImages() });
+  /** Reports the upgrade in a preview, once. */
+  readonly describeUpgrade = once(async () => {
+    const text = await this.upgrade.preview();
+    if (text) this.args.report(text);
   });
 
-  readonly bootImages = lazily(async () => {
-    const { BootImages } = await import("./boot-images.ts");
-    const { proxmox, facts, image } = this.args;
-    return new BootImages({ ...this.options, api: proxmox, nodes: facts.nodes, fileIds: image.fileIds });
-  });
+  /** Reports in a preview the disruption budgets that would block the drains of these nodes. */
+  readonly describeDrains = (nodes: string[]): Promise<void> => this.budgetPreview.warn(nodes);
 
-  readonly arrival = lazily(async () => {
-    const { Arrival } = await import("./arrival.ts");
-    return new Arrival({ ...this.options, created: this.created, beforeRepair: this.args.beforeRepair });
-  });
+  /**
+   * Removes a node from the cluster and stops it, before its VM loses its system disk.
+   * @returns false for a node that is not emptied
+   */
+  async empty(node: string, vmId: number): Promise<boolean> {
+    const { nodes } = this.options.cluster;
+    const leaving = nodes.find((each) => each.name === node);
+    if (!leaving || node !== this.args.emptiedNode) return false;
+    await refuseLostVolumes(node, this.args.facts.nodes, this.options);
+    await refuseLocked(node, vmId, this.args.proxmox);
+    const removal = this.removalFrom(nodes.filter((each) => each !== leaving));
+    await removal.leave({ ...leaving, keepsRunning: false, isReplaced: true });
+    await stopEmptied(leaving, vmId, this.args.proxmox, this.options);
+    return true;
+  }
 
-  readonly gate: () => Promise<Gate> = lazily(async () => {
-    const { Gate } = await import("../health/gate.ts");
-    const upgrade = async () => (await this.upgrade()).run();
-    return new Gate({ ...this.options, rejoin: this.rejoinBefore, upgrade, isUpgrade: this.isUpgrade });
-  });
+  /** Returns undefined unless a new node has the address of a bare-metal node that has left the stack file. */
+  renaming(name: string): Renaming | undefined {
+    const { nodes, isNew } = this.options.cluster;
+    const node = nodes.find((each) => each.name === name);
+    const leaving = [...this.args.deployed.nodes].filter(([old]) => !nodes.some((each) => each.name === old));
+    const [former] = leaving.find(([, { address, vmId }]) => vmId === undefined && address === node?.address) ?? [];
+    if (!node || former === undefined || isNew) return undefined;
+    return new Renaming({ ...this.options, node, former, gate: this.gate, removal: this.removal });
+  }
 
-  readonly moves = lazily(
-    async () =>
-      new AddressMoves({ ...this.options, deployed: this.args.deployed, gate: this.gate, rejoin: this.rejoinBefore }),
-  );
-
-  /** Undefined if the endpoint stays. */
-  readonly newEndpoint = lazily(async () => {
-    if (!this.options.cluster.hasNewEndpoint) return undefined;
-    const { NewEndpoint } = await import("./new-endpoint.ts");
-    const { endpoint, vip } = this.args.facts.addresses;
-    return new NewEndpoint({ ...this.options, endpoint, vip, beforeRepair: this.args.beforeRepair });
-  });
-
-  readonly diskGate = lazily(async () => {
-    const { DiskGate } = await import("../health/disk-gate.ts");
-    return new DiskGate({ ...this.options, rejoin: this.rejoinBefore });
-  });
-
-  readonly upgrade = lazily(async () => {
-    const { Upgrade } = await import("../upgrade/upgrade.ts");
+  private createUpgrade(): Upgrade {
     const { facts, config, deployed, snapshot, report, measured } = this.args;
     return new Upgrade({
       ...this.options,
@@ -121,76 +162,15 @@ export class NodeOperations {
       measured: deployed.upgradingTo ? () => {} : measured,
       log: report,
     });
-  });
-
-  /** Reports the upgrade in a preview, once. */
-  readonly describeUpgrade = lazily(async () => {
-    const text = await (await this.upgrade()).preview();
-    if (text) this.args.report(text);
-  });
-
-  readonly configurationPreview = lazily(async () => {
-    const { ConfigurationPreview } = await import("../configuration/configuration-preview.ts");
-    return new ConfigurationPreview({
-      ...this.options,
-      describeUpgrade: this.describeUpgrade,
-      canaries: this.args.canaries,
-      values: this.args.values,
-      describeDrains: this.describeDrains,
-    });
-  });
-
-  /** Reports in a preview the disruption budgets that would block the drains of these nodes. */
-  readonly describeDrains = async (nodes: string[]): Promise<void> => {
-    await (await this.budgetPreview()).warn(nodes);
-  };
-
-  private readonly budgetPreview = lazily(async () => {
-    const { BudgetPreview } = await import("./budget-preview.ts");
-    return new BudgetPreview(this.options);
-  });
-
-  readonly removal = lazily(() => this.removalFrom(this.options.cluster.nodes));
-
-  /**
-   * Removes a node from the cluster and stops it, before its VM loses its system disk.
-   * @returns false for a node that is not emptied
-   */
-  async empty(node: string, vmId: number): Promise<boolean> {
-    const { nodes } = this.options.cluster;
-    const leaving = nodes.find((each) => each.name === node);
-    if (!leaving || node !== this.args.emptiedNode) return false;
-    await (await import("../guards/system-disk.ts")).refuseLostVolumes(node, this.args.facts.nodes, this.options);
-    const { refuseLocked, stopEmptied } = await import("./stop-emptied.ts");
-    await refuseLocked(node, vmId, this.args.proxmox);
-    const removal = await this.removalFrom(nodes.filter((each) => each !== leaving));
-    await removal.leave({ ...leaving, keepsRunning: false, isReplaced: true });
-    await stopEmptied(leaving, vmId, this.args.proxmox, this.options);
-    return true;
   }
 
-  /** Returns undefined unless a new node has the address of a bare-metal node that has left the stack file. */
-  async renaming(name: string): Promise<Renaming | undefined> {
-    const { nodes, isNew } = this.options.cluster;
-    const node = nodes.find((each) => each.name === name);
-    const leaving = [...this.args.deployed.nodes].filter(([old]) => !nodes.some((each) => each.name === old));
-    const [former] = leaving.find(([, { address, vmId }]) => vmId === undefined && address === node?.address) ?? [];
-    if (!node || former === undefined || isNew) return undefined;
-    const { Renaming } = await import("./renaming.ts");
-    return new Renaming({ ...this.options, node, former, gate: await this.gate(), removal: await this.removal() });
-  }
-
-  private readonly rejoinBefore = async (change: "machines" | "configurations"): Promise<void> =>
-    (await this.rejoin()).runBefore(change);
-
-  private async removalFrom(nodes: GateNode[]) {
-    const { Removal } = await import("./removal.ts");
+  private removalFrom(nodes: GateNode[]): Removal {
     return new Removal({ ...this.options, cluster: { ...this.options.cluster, nodes } });
   }
 
   private async removeNodes(): Promise<void> {
     for (const [name, { address, vmId }] of this.args.deployed.nodes) {
-      if (address) await (await this.removal()).leave({ name, address, keepsRunning: vmId === undefined });
+      if (address) await this.removal.leave({ name, address, keepsRunning: vmId === undefined });
     }
   }
 }
@@ -225,7 +205,8 @@ export function gateNodesOf(facts: MachineContext["facts"]): GateNode[] {
   });
 }
 
-export function lazily<T>(make: () => Promise<T>): () => Promise<T> {
+/** Returns a function that only calls `make` the first time. */
+export function once<T>(make: () => Promise<T>): () => Promise<T> {
   let made: Promise<T> | undefined;
   return () => {
     made ??= make();

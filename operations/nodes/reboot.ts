@@ -16,13 +16,7 @@ export interface RebootOptions extends Omit<OperationOptions, "machineConfigurat
 
 /** Reboots nodes on request, outside of an `up`. */
 export class Reboot extends Operation<RebootOptions> {
-  private readonly gate = new Gate({
-    ...this.options,
-    // Only changes of configurations and machines use these.
-    machineConfiguration: async () => "",
-    rejoin: async () => {},
-    upgrade: async () => {},
-  });
+  private readonly gate = new Gate(this.options);
 
   /**
    * Reboots nodes for the command `reboot`, while no other run changes the cluster.

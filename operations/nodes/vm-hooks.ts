@@ -85,15 +85,13 @@ export function vmHooks(name: string, gates: VmGates): pulumi.ResourceHookBindin
     if (await operations.empty(node, Number(old?.vmId))) return allowMove();
     try {
       if (devicesDiffer(old?.disks, next?.disks)) {
-        const disks = await operations.diskGate();
-        await disks.before(node);
-        exits.push(() => disks.after(node));
+        await operations.diskGate.before(node);
+        exits.push(() => operations.diskGate.after(node));
       }
       const effect = effectOf(oldInputs, old, next);
       if (effect) {
-        const machines = await operations.gate();
-        await machines.beforeMachine(node, effect === "restarts");
-        exits.push(() => machines.after(node));
+        await operations.changes.beforeMachine(node, effect === "restarts");
+        exits.push(() => operations.changes.after(node));
       }
       await allowMove();
     } catch (error) {

@@ -1,8 +1,8 @@
 import { waitUntil } from "../../machines/wait.ts";
-import type { OperationOptions } from "../clients/cluster-tools.ts";
 import type { KubernetesNode, KubernetesNodes } from "../clients/kubernetes-nodes.ts";
 import { waitsForNetwork } from "../health/health.ts";
 import { Lock } from "../health/lock.ts";
+import type { GateOptions } from "../health/passages.ts";
 import { reporting } from "../health/progress.ts";
 import { cordonFor } from "./drain.ts";
 import { evictPods } from "./evict-pods.ts";
@@ -12,13 +12,13 @@ import { evictPods } from "./evict-pods.ts";
  * drained together with others is drained again when they are back.
  */
 export class WaveDrain {
-  private readonly options: OperationOptions;
+  private readonly options: GateOptions;
   private readonly changing: ReadonlyMap<string, unknown>;
   /** Nodes that could not be drained together with others continue one at a time. */
   private readonly blocked = new Lock();
 
   /** @param changing nodes that are changing at any time, by name */
-  constructor(options: OperationOptions, changing: ReadonlyMap<string, unknown>) {
+  constructor(options: GateOptions, changing: ReadonlyMap<string, unknown>) {
     this.options = options;
     this.changing = changing;
   }

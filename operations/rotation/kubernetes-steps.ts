@@ -6,9 +6,9 @@
  */
 import { requireWithin } from "../../machines/wait.ts";
 import { ClusterTools, type Tools } from "../clients/cluster-tools.ts";
-import { Gate } from "../health/gate.ts";
 import { controlPlanesOf, type GateNode } from "../health/health.ts";
 import { holderLast, vipHolder } from "../health/vip.ts";
+import { NodeChanges } from "../nodes/node-changes.ts";
 import { Reboot } from "../nodes/reboot.ts";
 import { type Credentials, credentialsIn, pemOf } from "./certificates.ts";
 import { configurationAfter } from "./configuration.ts";
@@ -61,16 +61,14 @@ export class KubernetesSteps implements Steps {
     for (const node of nodes) {
       progress?.(node.name);
       await this.use(async ({ talosctl }) => {
-        const gate = new Gate({
+        const changes = new NodeChanges({
           ...this.options,
           retry,
           machineConfiguration: async () => configurationAfter(step, await talosctl.machineConfiguration(node), change),
-          rejoin: async () => {},
-          upgrade: async () => {},
         });
-        await gate.before(node.name);
+        await changes.before(node.name);
         await applyStep(step, node, change, talosctl);
-        await gate.after(node.name);
+        await changes.after(node.name);
       });
     }
   }

@@ -9,7 +9,7 @@ import { requireWithin } from "../../machines/wait.ts";
 import type { Tools } from "../clients/cluster-tools.ts";
 import type { NodeAddress } from "../clients/talosctl.ts";
 import { documentsOf } from "../configuration/configuration-diff.ts";
-import { bootSeconds } from "../health/gate.ts";
+import { bootSeconds } from "../health/passages.ts";
 import { configurationText } from "./extension-settings.ts";
 
 type Document = Record<string, unknown>;

@@ -8,8 +8,8 @@ import { listAt, settingAt } from "../../machines/config/stack-patches.ts";
 import type { OperationOptions, Tools } from "../clients/cluster-tools.ts";
 import { mainDocumentOf } from "../configuration/configuration-diff.ts";
 import { editedConfiguration } from "../configuration/edited-configuration.ts";
-import { Gate } from "../health/gate.ts";
 import type { GateNode } from "../health/health.ts";
+import { NodeChanges } from "../nodes/node-changes.ts";
 import type { Survey } from "./survey.ts";
 
 /** Pod range of a configuration without one. */
@@ -36,19 +36,16 @@ export async function pendingMaskFlags({ nodes, waves }: Survey, { talosctl }: T
 /** Changes one control plane at a time through the gate, without a reboot. */
 export async function replaceMaskFlags(found: Survey, options: OperationOptions, tools: Tools): Promise<void> {
   const pending = await pendingMaskFlags(found, tools);
-  const gate = new Gate({
+  const changes = new NodeChanges({
     ...options,
     machineConfiguration: async (name) => pending.find(({ node }) => node.name === name)?.configuration ?? "",
-    // This is a step of the upgrade, which has restored absent nodes.
-    rejoin: async () => {},
-    upgrade: async () => {},
   });
   for (const { node, configuration, talos } of pending) {
     options.log(`${node.name}: replacing the flag ${legacyMaskFlag}, which does not work with Talos ${talos}`);
-    await gate.before(node.name);
+    await changes.before(node.name);
     const file = await tools.write(`${node.name}-flags.yaml`, configuration);
     await tools.talosctl.call(node, ["apply-config", "--mode", "auto", "--file", file]);
-    await gate.after(node.name);
+    await changes.after(node.name);
   }
 }
 

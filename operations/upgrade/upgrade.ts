@@ -22,7 +22,7 @@ interface UpgradeOptions extends UpgradePreviewOptions, OperationOptions {
   removeNodes: () => Promise<void>;
   /** Location of the etcd snapshot before the upgrade. */
   snapshot: SnapshotOptions;
-  gate: () => Promise<TalosUpgradeOptions["gate"]>;
+  gate: TalosUpgradeOptions["gate"];
   /** Receives the durations of this upgrade when it has succeeded. */
   measured: (times: UpgradeTimes) => void;
 }
@@ -114,7 +114,7 @@ export class Upgrade extends Operation<UpgradeOptions> {
   /** Returns the number of waves, or 0 if it only continued an interrupted upgrade, whose duration says little. */
   private async upgradeTalos({ nodes, waves }: Survey, tools: Tools): Promise<number> {
     if (waves.length === 0) return 0;
-    await new TalosUpgrade({ ...this.options, gate: await this.options.gate() }, tools).run(waves);
+    await new TalosUpgrade(this.options, tools).run(waves);
     return waves.flat().length === nodes.length ? waves.length : 0;
   }
 

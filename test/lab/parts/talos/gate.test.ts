@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { outage } from "../../../../lab/talos/outages.ts";
 import { Gate } from "../../../../operations/health/gate.ts";
+import { NodeChanges } from "../../../../operations/nodes/node-changes.ts";
 import { Removal } from "../../../../operations/nodes/removal.ts";
 import { fewestApiServers } from "../../support/judge.ts";
 import { address } from "./helpers.ts";
@@ -82,7 +83,7 @@ describe("the gate on nodes of the lab", () => {
     for (const [what, run] of Object.entries({
       "a reboot": () => new Gate(rig.options).reboot("node12"),
       "a configuration": () => rig.change("node12", { machine }),
-      "a change of the VM": () => new Gate(rig.options).beforeMachine("node12", true),
+      "a change of the VM": () => new NodeChanges(rig.options).beforeMachine("node12", true),
       "an upgrade": () => rig.upgrade({ installer: installerOf("v1.13.10"), to: "v1.13.10" }).run(),
       "a removal": remove,
     })) {
@@ -106,7 +107,7 @@ describe("the gate on nodes of the lab", () => {
     it("does not reboot a node of Talos 1.14 that has just got its configuration", async () => {
       rig = await openRig("v1.14.1");
       const options = rig.optionsWith({ machine });
-      const gate = new Gate(options);
+      const gate = new NodeChanges(options);
       await gate.before("node12");
       await rig.lab.talos.api.apply(rig.machineOf("node12"), await options.machineConfiguration("node12"));
       rig.lab.talos.api.machines.powerOff(rig.machineOf("node13").hardware.key);
@@ -173,7 +174,7 @@ describe("the gate on nodes of the lab", () => {
       rig = await openRig("v1.14.1", [11, 21]);
       const profile = "---\napiVersion: v1alpha1\nkind: SecurityProfileConfig\nworkloadIsolation: true\n";
       const next = (await rig.options.machineConfiguration("node21")) + profile;
-      const gate = new Gate({ ...rig.options, machineConfiguration: async () => next });
+      const gate = new NodeChanges({ ...rig.options, machineConfiguration: async () => next });
       await gate.before("node21");
       await rig.lab.talos.api.apply(rig.machineOf("node21"), next);
       await gate.after("node21");
@@ -183,7 +184,7 @@ describe("the gate on nodes of the lab", () => {
     it("makes up for the reboot after an interrupted run, once", async () => {
       rig = await openRig("v1.14.1", [11, 21]);
       const options = rig.optionsWith({ machine });
-      await new Gate(options).before("node21");
+      await new NodeChanges(options).before("node21");
       await rig.lab.talos.api.apply(rig.machineOf("node21"), await options.machineConfiguration("node21"));
       for (let run = 0; run < 2; run += 1) await new Gate(options).finishReboots();
       assert.deepEqual(rig.events("node.reboot", "node.uncordon"), ["node.reboot node21", "node.uncordon node21"]);

@@ -5,8 +5,9 @@ import { openKubernetes } from "../../../../lab/kubernetes/open.ts";
 import { talosconfigOf } from "../../../../lab/talos/generate.ts";
 import { gather, placeFiles } from "../../../../lab/tools/gather.ts";
 import { openLabTools } from "../../../../lab/tools/register.ts";
-import { Gate, type GateOptions } from "../../../../operations/health/gate.ts";
+import { Gate } from "../../../../operations/health/gate.ts";
 import type { GateNode } from "../../../../operations/health/health.ts";
+import { NodeChanges, type NodeChangesOptions } from "../../../../operations/nodes/node-changes.ts";
 import { Upgrade } from "../../../../operations/upgrade/upgrade.ts";
 import { processOf, replaceTools } from "../../../support/processes.ts";
 import { addNode, address, cluster, configuration, openTestLab, testSecrets } from "./helpers.ts";
@@ -64,19 +65,17 @@ export async function openRig(talos: string, suffixes = [11, 12, 13, 21, 22]) {
   const configurationOf = (name: string, text: string) =>
     configuration(lab, Number(name.slice(4)), nodes.find((node) => node.name === name)?.role ?? "worker", text);
   const logged: string[] = [];
-  const options: GateOptions = {
+  const options: NodeChangesOptions = {
     cluster: { name: "luna", talos, nodes, talosconfig: async () => talosconfig },
     machineConfiguration: (name) => configurationOf(name, patch),
     healthTimeoutSeconds: 60,
     drainTimeoutSeconds: 60,
     requireReady: true,
     log: (message) => void logged.push(message),
-    rejoin: async () => {},
-    upgrade: async () => {},
   };
 
   /** Returns the options of a run whose stack file has another patch. */
-  function optionsWith({ machine = {}, ...rest }: { machine?: object; cluster?: object }): GateOptions {
+  function optionsWith({ machine = {}, ...rest }: { machine?: object; cluster?: object }): NodeChangesOptions {
     const text = JSON.stringify({ machine: { ...machine, install: { image: installerOf(talos) } }, ...rest });
     return { ...options, machineConfiguration: (name) => configurationOf(name, text) };
   }
@@ -92,7 +91,7 @@ export async function openRig(talos: string, suffixes = [11, 12, 13, 21, 22]) {
     /** Applies a patch to a node through the gate, in a run of its own. */
     async change(name: string, changed: Parameters<typeof optionsWith>[0] = {}): Promise<void> {
       const given = optionsWith(changed);
-      const gate = new Gate(given);
+      const gate = new NodeChanges(given);
       await gate.before(name);
       await lab.world.clock.hold(api.apply(machineOf(name), await given.machineConfiguration(name)));
       await gate.after(name);
@@ -107,7 +106,7 @@ export async function openRig(talos: string, suffixes = [11, 12, 13, 21, 22]) {
       kubernetes = "1.31.4",
       documents = "",
     }: Record<string, string | undefined>): Upgrade {
-      const given: GateOptions = {
+      const given: NodeChangesOptions = {
         ...options,
         cluster: { ...options.cluster, talos: to },
         machineConfiguration: async (name) =>
@@ -121,7 +120,7 @@ export async function openRig(talos: string, suffixes = [11, 12, 13, 21, 22]) {
         snapshot: { folder: join(lab.folder, "snapshots"), password: async () => "password" },
         removeNodes: async () => {},
         isNew: () => false,
-        gate: async () => gate,
+        gate,
         waves: nodes.map(({ name }) => [name]),
         measured: () => {},
       });

@@ -4,7 +4,7 @@ import { Backup } from "../../../../operations/backup/backup.ts";
 import { Restore } from "../../../../operations/backup/restore.ts";
 import { ClusterTools } from "../../../../operations/clients/cluster-tools.ts";
 import { describeAbsence, noWait, readMembership, remedyFor } from "../../../../operations/health/absence.ts";
-import { Gate } from "../../../../operations/health/gate.ts";
+import { NodeChanges } from "../../../../operations/nodes/node-changes.ts";
 import { openRig, type Rig } from "./operations-rig.ts";
 
 const partition = (name: string) =>
@@ -60,7 +60,7 @@ describe("control planes with etcd on its own partition", () => {
     const plain = await rig.options.machineConfiguration("node13");
     const more = plain + partition("ETCD") + partition("CRI");
     const change = (next: string) =>
-      new Gate({ ...rig.options, machineConfiguration: async () => next }).before("node13");
+      new NodeChanges({ ...rig.options, machineConfiguration: async () => next }).before("node13");
     const refusal = (move: string) => ({
       message: `node13 was not changed: Talos cannot move the volume ${move} its own partition; revert the patch with its VolumeConfig, or replace the node`,
     });

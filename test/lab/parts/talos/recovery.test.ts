@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import { healthCheck } from "../../../../config/health-check.ts";
-import { Gate, type GateOptions } from "../../../../operations/health/gate.ts";
+import { Gate } from "../../../../operations/health/gate.ts";
+import type { GateOptions } from "../../../../operations/health/passages.ts";
+import { NodeChanges } from "../../../../operations/nodes/node-changes.ts";
 import { Reboot } from "../../../../operations/nodes/reboot.ts";
 import { openRig, type Rig } from "./operations-rig.ts";
 
@@ -19,6 +21,7 @@ describe("reboots of nodes with replicas", () => {
   }
   const gate = (options: Partial<GateOptions> = {}) =>
     new Gate({ ...rig.options, healthTimeoutSeconds: 300, storageChecks: true, ...options });
+  const changes = () => new NodeChanges({ ...rig.options, gate: gate() });
   const timeOf = (kind: string, node: string) =>
     rig.lab.records(kind).findLast(({ subject }) => subject === node)?.atMs;
   const metadata = { name: "main", namespace: "data", labels: { app: "shop" } };
@@ -66,10 +69,10 @@ describe("reboots of nodes with replicas", () => {
     );
     await assert.rejects(gate().reboot("node21"), /cannot lose it now: Longhorn volume pvc-2 is degraded; fix/);
     assert.deepEqual(rig.events("node.cordon"), []);
-    await gate().before("node21");
+    await changes().before("node21");
     await gate({ storageChecks: false }).reboot("node21");
     rig.lab.talos.power.powerOff(rig.machineOf("node22").hardware.key);
-    await gate().beforeMachine("node22", false);
+    await changes().beforeMachine("node22", false);
   });
 
   it("applies the checks of the user", async () => {
@@ -109,7 +112,7 @@ describe("reboots of nodes with replicas", () => {
   it("orders requested reboots, and refuses them beside another run or an interrupted upgrade", async () => {
     const reboot = new Reboot({ ...rig.options, endpoint: "https://[fd00:102::10]:6443", retry: "reboot" });
     assert.deepEqual(await reboot.order(["node21", "node11", "node13"]), ["node13", "node11", "node21"]);
-    await gate().beforeMachine("node22", true);
+    await changes().beforeMachine("node22", true);
     assert.deepEqual(await reboot.order(["node11", "node22"]), ["node22", "node11"]);
     await assert.rejects(reboot.order(["node11"]), /another run has cordoned node22/);
     await reboot.run("node22");

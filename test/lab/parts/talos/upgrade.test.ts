@@ -116,7 +116,7 @@ describe("an upgrade that fails", () => {
     };
     const rejoin = new Rejoin({ ...options, created: { machines: new Set(), configurations: new Set() } });
     await rejoin.runBefore("configurations");
-    const gate = new Gate({ ...options, rejoin: async () => {}, upgrade: async () => {} });
+    const gate = new Gate(options);
     return new Upgrade({
       ...options,
       release: { name: "stable", kubernetes, cilium: "1.18.4" },
@@ -124,7 +124,7 @@ describe("an upgrade that fails", () => {
       snapshot: { folder: lab.folder, password: async () => "password" },
       removeNodes: async () => {},
       isNew: () => false,
-      gate: async () => gate,
+      gate,
       waves: nodes.map((node) => [node.name]),
       times,
       measured: (measured) => {

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import type { RunningCluster } from "../../../../operations/clients/cluster-tools.ts";
-import { Gate, type GateOptions } from "../../../../operations/health/gate.ts";
 import type { GateNode } from "../../../../operations/health/health.ts";
+import { NodeChanges, type NodeChangesOptions } from "../../../../operations/nodes/node-changes.ts";
 import { etcdService, FakeTools, fails, kubeletService, prepareEtcd } from "../fake-tools.ts";
 
 const nodes: GateNode[] = [
@@ -59,12 +59,10 @@ describe("gate for changes to running nodes", () => {
   });
   afterEach(() => tools.close());
 
-  function gate(changed: Partial<GateOptions> = {}): Gate {
-    return new Gate({
+  function gate(changed: Partial<NodeChangesOptions> = {}): NodeChanges {
+    return new NodeChanges({
       cluster,
       machineConfiguration: async (node) => `configuration-secret of ${node}`,
-      rejoin: async () => {},
-      upgrade: async () => {},
       healthTimeoutSeconds: 15,
       drainTimeoutSeconds: 60,
       requireReady: true,

@@ -1,0 +1,33 @@
+import { messageOf } from "../../facts/message.ts";
+import { LockedError } from "../guards/cluster-lock.ts";
+import type { GateNode } from "./health.ts";
+import type { GateOptions, Passage } from "./passages.ts";
+
+/** Returns the error for a node that the gate has not admitted. */
+export function refusal(
+  { cluster, retry = "up" }: GateOptions,
+  name: string,
+  error: unknown,
+  result = "was not changed",
+): Error {
+  if (error instanceof LockedError) return new Error(`${name} ${result}: ${error.message}`);
+  return new Error(
+    `${name} ${result}, because cluster ${cluster.name} cannot lose it now: ${messageOf(error)}; ` +
+      `fix the cause, then run \`${retry}\` again; if this change fixes the other nodes, set \`rollout.requireReady: false\``,
+  );
+}
+
+/** Returns the error for a node that has not recovered from its change. */
+export function notHealthy(
+  { healthTimeoutSeconds: seconds, retry }: GateOptions,
+  { name, address }: GateNode,
+  { cordoned, change }: Passage,
+  missing: string[],
+): Error {
+  const revert = change || retry ? "" : "if the change is the cause, revert it in the stack file, ";
+  return new Error(
+    `${name} ${change ?? "applied its new configuration"} but is not healthy after ${seconds} seconds: ${missing.join("; ")}; ` +
+      `check \`talosctl -n ${address} dmesg\` and \`talosctl -n ${address} services\`${revert ? `; ${revert}` : ", "}then run \`${retry ?? "up"}\` again` +
+      `${cordoned ? ` and \`kubectl uncordon ${name}\`` : ""}`,
+  );
+}

@@ -1,0 +1,118 @@
+import { messageOf } from "../../facts/message.ts";
+import { requireWithin, waitUntil } from "../../machines/wait.ts";
+import { nodeOf, type OperationOptions, type Tools } from "../clients/cluster-tools.ts";
+import type { EtcdHealth, GateNode } from "./health.ts";
+import type { Leaders } from "./leaders.ts";
+import { type Before, nodeReasons } from "./node-health.ts";
+import { reporting } from "./progress.ts";
+import { Tolerance, type Verdict } from "./tolerance.ts";
+
+/** Least time for a machine to answer after a reboot, in seconds: `talosctl`'s default. Servers test their hardware. */
+export const bootSeconds = 1800;
+
+export interface GateOptions extends Omit<OperationOptions, "machineConfiguration"> {
+  /** Command that tries again after a failure, for messages. @default "up" */
+  retry?: string;
+}
+
+/** State of a node while it passes the gate. */
+export interface Passage {
+  before?: Before;
+  reboot: boolean;
+  /** Whether the gate reboots the node after its configuration was applied, because Talos does not. @default false */
+  owesReboot?: boolean;
+  cordoned: boolean;
+  /** Whether the change can stop its controller manager or scheduler. @default false */
+  changesLeaders?: boolean;
+  /** Leaders that must work after the change. @default not checked */
+  leaders?: Leaders;
+  /** Change of the node, for messages. @default "applied its new configuration" */
+  change?: string;
+  /** Name of the node in Kubernetes before the change. @default its planned name */
+  formerName?: string;
+}
+
+/** The nodes that are passing the gate or have failed to, and the waits for them and for the rest of the cluster. */
+export class Passages {
+  readonly passing = new Map<string, Passage>();
+  /** Changed nodes that are not known to be healthy. */
+  readonly unhealthy = new Map<string, Passage>();
+  private readonly options: GateOptions;
+  private readonly tolerance: Tolerance;
+
+  constructor(options: GateOptions) {
+    this.options = options;
+    this.tolerance = new Tolerance(options);
+  }
+
+  /**
+   * Waits until the cluster tolerates the absence of a node, and returns what the last check has read.
+   * @param asked recent state of etcd. @default read from the nodes
+   * @param wave nodes that are about to change together with it
+   */
+  async waitForOthers(
+    node: GateNode,
+    interrupts: boolean,
+    tools: Tools,
+    asked?: EtcdHealth[],
+    wave: string[] = [],
+  ): Promise<Verdict> {
+    const { requireReady, healthTimeoutSeconds, progress } = this.options;
+    let etcd = asked;
+    let verdict: Verdict = { reasons: [] };
+    const check = reporting(`waiting to change ${node.name}`, progress, async () => {
+      const change = { node, interrupts, etcd, changing: new Set([...wave, ...this.passing.keys()]) };
+      etcd = undefined;
+      await this.options.lock?.hold();
+      verdict = await this.tolerance.check(change, tools);
+      return [...new Set([...verdict.reasons, ...(requireReady ? await this.unhealthyReasons(tools) : [])])];
+    });
+    // A node that has not recovered from its own change by now will not do so during another timeout.
+    await requireWithin(this.hasFailed() ? 0 : healthTimeoutSeconds, check);
+    return verdict;
+  }
+
+  /** Waits until a machine answers after its reboot. {@link waitForHealth} reports one that does not. */
+  async waitForBoot(node: GateNode, { before }: Passage, { talosctl }: Tools): Promise<void> {
+    const isBack = reporting(`waiting for ${node.name}`, this.options.progress, async () => {
+      const status = await talosctl.machineStatus(node).catch(() => undefined);
+      return status && status.bootedAt !== before?.bootedAt ? [] : ["it is rebooting"];
+    });
+    await waitUntil(isBack, bootSeconds - this.options.healthTimeoutSeconds);
+  }
+
+  /** Waits until a node is healthy, and uncordons it. Returns what it still lacks after the timeout. */
+  waitForHealth(node: GateNode, passage: Passage, tools: Tools): Promise<string[]> {
+    const settle = reporting(`waiting for ${node.name}`, this.options.progress, () =>
+      this.settle(node, passage, tools),
+    );
+    return waitUntil(settle, this.options.healthTimeoutSeconds);
+  }
+
+  /** Returns what a node still lacks, and uncordons it if that is nothing. */
+  private async settle(node: GateNode, passage: Passage, tools: Tools): Promise<string[]> {
+    try {
+      const api = await tools.kubectl();
+      const missing = await nodeReasons(node, passage.before, passage.reboot, tools.talosctl, api);
+      if (missing.length === 0 && passage.leaders) missing.push(...(await passage.leaders.reasons(tools)));
+      if (missing.length > 0) return missing;
+      if (passage.cordoned) await api.uncordon(node.name, passage.reboot);
+      if (passage.before) this.tolerance.recovery.restart();
+      this.unhealthy.delete(node.name);
+      return [];
+    } catch (error) {
+      return [messageOf(error)];
+    }
+  }
+
+  private hasFailed(): boolean {
+    return [...this.unhealthy.keys()].some((name) => !this.passing.has(name));
+  }
+
+  /** A node that was unhealthy after a change can have recovered. */
+  private async unhealthyReasons(tools: Tools): Promise<string[]> {
+    const waiting = [...this.unhealthy].filter(([name]) => !this.passing.has(name));
+    const reasons = waiting.map(([name, passage]) => this.settle(nodeOf(this.options.cluster, name), passage, tools));
+    return (await Promise.all(reasons)).flat();
+  }
+}

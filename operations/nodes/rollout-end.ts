@@ -1,0 +1,124 @@
+import type * as pulumi from "@pulumi/pulumi";
+import { uncheckedNodes } from "../../facts/message.ts";
+import type { MachineContext } from "../../machines/infrastructure.ts";
+import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
+import { ApartRule, keptApart } from "../../machines/proxmox/ha-apart-rule.ts";
+import { VmControl } from "../../machines/proxmox/vm-control.ts";
+import { whileAnswering } from "../../machines/tools/patience.ts";
+import { type Absence, describeAbsence } from "../health/absence.ts";
+import type { NodeOperations } from "./node-operations.ts";
+import { describePending, findPendingVms, restartVm } from "./pending-vms.ts";
+import type { Repairs } from "./repairs.ts";
+import type { RolloutLock } from "./rollout-lock.ts";
+
+interface RolloutEndArgs extends Pick<MachineContext, "facts" | "deployed"> {
+  stack: string;
+  isPreview: boolean;
+  /** Whether this run creates the cluster. */
+  isBootstrapping: boolean;
+  proxmox: ProxmoxApi;
+  lock: RolloutLock;
+  repairs: Repairs;
+  resourceOf: (node: string) => pulumi.Resource | undefined;
+}
+
+/** The work after the last node has changed. It finishes what the engine cannot see, such as an interrupted reboot. */
+export class RolloutEnd {
+  private readonly args: RolloutEndArgs;
+
+  constructor(args: RolloutEndArgs) {
+    this.args = args;
+  }
+
+  /** A preview changes nothing, and returns the nodes that `up` would repair. */
+  async run(operations: NodeOperations): Promise<string[]> {
+    // New nodes cannot be absent.
+    if (this.args.facts.nodes.every((node) => operations.created.configurations.has(node.name))) {
+      if (!this.args.isBootstrapping) return [];
+      const isNew = this.newlyConfigured(operations);
+      await operations.arrival.afterBootstrap(operations.options.cluster.nodes, isNew);
+      await this.emptyDrives(operations);
+      return [];
+    }
+    if (this.args.isPreview) {
+      const steps = [this.describeAbsent(operations), this.finishVms(operations), this.describeDrives(operations)];
+      const found = await Promise.all([...steps, this.finishMoves(operations)]);
+      return [...new Set(found.flat())];
+    }
+    await this.args.lock.step(async () => {
+      await this.finishMoves(operations);
+      await this.repair(operations);
+      await operations.newEndpoint?.after();
+      await this.finishVms(operations);
+      await this.emptyDrives(operations);
+      await this.args.lock.end();
+    });
+    return [];
+  }
+
+  /** Returns whether this run has applied a node's first configuration. One that `up --target` skips has no ID. */
+  private newlyConfigured({ created }: NodeOperations): (node: string) => boolean {
+    const configured = new Set<string>();
+    for (const node of created.configurations) {
+      (this.args.resourceOf(node) as pulumi.CustomResource).id.apply((id) => id && configured.add(node));
+    }
+    return (node) => configured.has(node);
+  }
+
+  private async repair(operations: NodeOperations): Promise<void> {
+    const { rejoin, gate } = operations;
+    await rejoin.run(this.newlyConfigured(operations));
+    await gate.finishReboots(() => this.args.repairs.requireUpdate());
+  }
+
+  /** Restarts VMs with pending changes, and returns their nodes. A preview only reports them. */
+  private async finishVms({ gate, options, describeDrains }: NodeOperations): Promise<string[]> {
+    const vms = new VmControl(this.args.proxmox);
+    const { facts, deployed } = this.args;
+    const existing = facts.nodes.filter(({ name }) => deployed?.nodes.get(name)?.live);
+    const pending = await findPendingVms(vms, facts.name, existing);
+    for (const vm of pending) {
+      const isDue = vm.isRestarted && !this.args.isPreview;
+      if (isDue) await this.args.repairs.requireUpdate();
+      options.log(describePending(vm, this.args.stack));
+      if (isDue) await restartVm(gate, vms, vm.node, vm);
+      else if (vm.isRestarted) await describeDrains([vm.node]);
+    }
+    return pending.flatMap(({ node, isRestarted }) => (isRestarted ? node : []));
+  }
+
+  /** Enforces the rule that was suspended for a move, and returns its nodes. A preview only reports them. */
+  private async finishMoves({ options }: NodeOperations): Promise<string[]> {
+    const { name, nodes } = this.args.facts;
+    const [rule, members] = [new ApartRule(this.args.proxmox, name), keptApart(nodes)];
+    if (members.length === 0 || !(await rule.isSuspended())) return [];
+    if (this.args.isPreview) {
+      options.log("the rule that keeps the control planes on different hosts is disabled: `up` enables it");
+    } else {
+      await this.args.repairs.requireUpdate();
+      await rule.resume(members);
+    }
+    return members.map((node) => node.name);
+  }
+
+  private async emptyDrives({ bootImages }: NodeOperations): Promise<void> {
+    const vms = await bootImages.findNeedless();
+    if (vms.length > 0) await this.args.repairs.requireUpdate();
+    await bootImages.eject(vms);
+  }
+
+  /** Reports the drives that `up` empties, and returns their nodes. */
+  private async describeDrives({ bootImages, options }: NodeOperations): Promise<string[]> {
+    const vms = await whileAnswering(async () => bootImages.findNeedless());
+    const names = vms?.map(({ node }) => node) ?? [];
+    if (names.length > 0) options.log(`\`up\` takes the boot image out of ${names.join(", ")}, without a restart`);
+    return names;
+  }
+
+  private async describeAbsent({ rejoin, options }: NodeOperations): Promise<string[]> {
+    const absent = await whileAnswering(async () => rejoin.preview().catch((): Absence[] => []));
+    if (!absent) options.log(uncheckedNodes);
+    for (const absence of absent ?? []) options.log(describeAbsence(absence, options.cluster.name));
+    return [...new Set(absent?.map(({ node }) => node.name))];
+  }
+}
