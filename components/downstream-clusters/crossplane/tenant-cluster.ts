@@ -41,8 +41,25 @@ export function settledMark({ spec }: KubernetesObject): string {
   return sha256(JSON.stringify(sorted(wish))).slice(0, 8);
 }
 
-/** Creates the definition of `TenantCluster`, with the same limits as the stack file. */
-export function tenantClusterDefinition(releases: readonly string[], usual: string): KubernetesObject {
+/** A cluster that already has one of these releases can keep it. */
+function platformRule(metal: readonly string[]): object {
+  const isUnchanged = "oldSelf.hasValue() && oldSelf.value().release == self.release";
+  return {
+    rule: `self.infrastructure != "proxmox" || !(self.release in ${JSON.stringify(metal)}) || (${isUnchanged})`,
+    optionalOldSelf: true,
+    message: `machines on Proxmox VE get no configuration with the platform metal; set a release other than ${metal.join(", ")}`,
+  };
+}
+
+/**
+ * Creates the definition of `TenantCluster`, with the same limits as the stack file.
+ * @param metal the releases with the platform metal
+ */
+export function tenantClusterDefinition(
+  releases: readonly string[],
+  usual: string,
+  metal: readonly string[] = [],
+): KubernetesObject {
   const integer = (description: string, minimum: number, standard?: number, maximum?: number) => ({
     type: "integer",
     description,
@@ -57,6 +74,7 @@ export function tenantClusterDefinition(releases: readonly string[], usual: stri
   const spec = {
     type: "object",
     required: ["id"],
+    ...(metal.length > 0 ? { "x-kubernetes-validations": [platformRule(metal)] } : {}),
     properties: {
       id: { ...integer("Number of the cluster. Its addresses are derived from it.", 1, undefined, 14), ...fixed },
       infrastructure: { type: "string", enum: [...infrastructures], default: "proxmox", ...fixed },

@@ -54,7 +54,7 @@ import { annotationsOf, type Platform, type PlatformPart, type PlatformTarget, p
 import { type RouteSite, routeProblems } from "./route.ts";
 import { serviceProblems, tenantProblems } from "./service-problems.ts";
 import { planServices } from "./services.ts";
-import { talosPlatformWarnings } from "./talos-platform.ts";
+import { ignoresConfiguration, talosPlatformWarnings } from "./talos-platform.ts";
 
 export interface Downstream extends DownstreamObjects, Pick<Platform, "addons" | "files"> {
   /** VM templates on Proxmox, one for each release in use. Tenants and commits can use all releases. */
@@ -339,11 +339,13 @@ function tenantInterfaces(base: DownstreamCluster, management: Management, downs
     ]),
   );
   const own = shared.releases[config.release];
-  const usual = own && waitingExtensions(own).length > 0 ? base.releaseName : config.release;
+  const isUnfit = own && (waitingExtensions(own).length > 0 || ignoresConfiguration(base.config.infrastructure, own));
+  const usual = isUnfit ? base.releaseName : config.release;
+  const metal = Object.keys(releases).filter((name) => ignoresConfiguration("proxmox", shared.releases[name]));
   const applications = applicationsOf(catalogue(), facts, downstream.domain ?? facts.domain);
   return [
     ...crossplaneAccess(),
-    tenantClusterDefinition(Object.keys(releases), usual),
+    tenantClusterDefinition(Object.keys(releases), usual, metal),
     tenantClusterComposition(base, releases, blocks),
     // Only Sveltos can deliver services.
     ...(provided.includes("delivery:sveltos")

@@ -17,6 +17,7 @@ function planned(media: object, more: object = {}, release: object = {}): Cluste
     ...more,
   };
   const shared = testShared();
+  shared.releases.virtual = { ...shared.releases.stable, extensions: [], bgpSpeaker: "none" };
   Object.assign(shared.releases.stable ?? {}, { extensions: [], bgpSpeaker: "none", ...release });
   return checkCluster("sol", { shared, clusters: { sol: testCluster({ addons, downstream }) } }).plan ?? assert.fail();
 }
@@ -72,6 +73,11 @@ describe("new machines of downstream clusters", () => {
       assert.equal(refused(plan, plan), "");
       assert.match(String(plan.downstream?.warnings), /cluster media: new machines get no address/);
     }
+  });
+
+  it("of a tenant do not get the platform metal from the management cluster", () => {
+    const { downstream } = planned({ release: "virtual" }, { crossplane: true }, { platform: "metal" });
+    assert.match(JSON.stringify(downstream?.interfaces), /a release other than stable".*"default":"virtual"/);
   });
 
   it("have no extension that cannot start, in a new cluster", () => {

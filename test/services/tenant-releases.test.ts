@@ -1,0 +1,39 @@
+/** The rules of a TenantCluster for releases. Needs etcd, kube-apiserver and kubectl. */
+import assert from "node:assert/strict";
+import { platformApiVersion } from "../../components/downstream-clusters/crossplane/definition.ts";
+import { tenantClusterDefinition } from "../../components/downstream-clusters/crossplane/tenant-cluster.ts";
+import type { Yaml } from "../../lab/talos/interface.ts";
+import { eventually, Servers } from "./servers.ts";
+
+describe("a TenantCluster with a release of the platform metal", () => {
+  const servers = new Servers();
+  before(() => servers.startKubernetes());
+  after(() => servers.stop());
+
+  /** Does the work of Crossplane. */
+  function define(metal: string[]): void {
+    const { metadata, spec }: Yaml = tenantClusterDefinition(["stable", "bare"], "stable", metal);
+    const versions = spec.versions.map(({ name, schema }: Yaml) => ({ name, schema, served: true, storage: true }));
+    const type = { apiVersion: "apiextensions.k8s.io/v1", kind: "CustomResourceDefinition" };
+    servers.apply({ ...type, metadata, spec: { ...spec, versions } });
+  }
+
+  const request = (name: string, spec: object) =>
+    servers.apply({
+      apiVersion: platformApiVersion,
+      kind: "TenantCluster",
+      metadata: { name },
+      spec: { id: 1, ...spec },
+    });
+
+  it("is refused on Proxmox VE, unless it already has that release", async () => {
+    define([]);
+    await eventually(() => request("old", { release: "bare" }));
+    define(["bare"]);
+    await eventually(() => assert.throws(() => request(`new-${Date.now()}`, { release: "bare" }), /platform metal/));
+    request("old", { release: "bare", keep: true });
+    request("other", { release: "bare", infrastructure: "harvester" });
+    request("usual", {});
+    assert.throws(() => request("usual", { release: "bare" }), /platform metal/);
+  });
+});
