@@ -31,7 +31,7 @@ jobs:
       fail-fast: false
       matrix:
         # All files except `cilium`, which needs root and a newer FRR than Ubuntu's.
-        file: [documents, import, minor-upgrade, plain-pulumi, restore, rotation, single-node, talos]
+        file: [changes, documents, import, minor-upgrade, plain-pulumi, restore, rotation, single-node, talos]
     env:
       ORRERY_TALOS_DRIVER: test/talos/qemu.sh
     steps:
@@ -54,7 +54,7 @@ jobs:
         if: failure() || cancelled()
         run: tail --verbose --lines 300 ~/.cache/orrery-talos/nodes/*/console.log
 
-  # The tests that need neither Proxmox VE nor a router. Their programs come from the controllers' own images.
+  # The tests that need neither Proxmox VE nor FRR 10. Their programs come from the controllers' own images.
   controllers:
     runs-on: ubuntu-24.04
     timeout-minutes: 45
@@ -64,14 +64,22 @@ jobs:
         include:
           - { file: argocd, programs: argocd kustomize }
           - { file: autoscaler, programs: capi cluster-autoscaler }
+          - { file: bucket }
           - { file: capsule, programs: capsule capsule-proxy }
           - { file: cluster-api-operator, programs: cluster-api-operator }
           - { file: cluster-deletion, programs: argocd capi ipam capmox }
           - { file: crossplane, programs: crossplane provider-kubernetes function-go-templating function-auto-ready addon-controller }
           - { file: delivery, programs: argocd source-controller helm-controller kustomize-controller }
+          - { file: dns, programs: external-dns, packages: postgresql pdns-server pdns-backend-pgsql }
           - { file: kube-route, programs: addon-controller event-manager sveltos-agent }
+          - { file: login }
           - { file: metrics, programs: prometheus promtool }
+          - { file: openbao, programs: bao cert-manager-controller cert-manager-webhook }
+          - { file: resolution, packages: postgresql pdns-server pdns-backend-pgsql pdns-recursor }
+          - { file: secrets, programs: bao external-secrets }
+          - { file: services, programs: bao, packages: postgresql }
           - { file: sveltos, programs: addon-controller }
+          - { file: tenant-releases }
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-node@v5
@@ -83,6 +91,15 @@ jobs:
           go-version: "1.26"
           cache: false
       - uses: mamba-org/setup-micromamba@v2
+      - name: Install the servers of Ubuntu, without starting them
+        if: matrix.packages
+        env:
+          PACKAGES: ${{ matrix.packages }}
+        run: |
+          sudo systemctl mask pdns pdns-recursor postgresql
+          sudo apt-get update
+          xargs sudo apt-get install --yes --no-install-recommends <<<"$PACKAGES"
+          printf '%s\n' /usr/lib/postgresql/*/bin >>"$GITHUB_PATH"
       - name: Install Kubernetes and the controllers
         env:
           PROGRAMS: ${{ matrix.programs }}
@@ -98,5 +115,7 @@ jobs:
           done <test/services/images.txt
       - name: Run the test as root, for its namespaces
         run: |
-          sudo env "PATH=$PATH" node tools/run.js node_modules/mocha/bin/mocha.js --no-config \
+          # In a user namespace, root has no privileges on the files of other users.
+          chmod o+x "$HOME"
+          sudo env "PATH=$PATH" node tools/run.js node_modules/mocha/bin/mocha.js --no-config --forbid-pending --fail-zero \
             --require ./test/support/functions.ts --timeout 600000 --exit test/services/${{ matrix.file }}.test.ts
