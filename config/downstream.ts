@@ -134,7 +134,7 @@ const downstreamCluster = z.strictObject({
    * [tenants.md](tenants.md#services-for-a-tenants-cluster). @default orrery
    */
   createdBy: z.enum(["orrery", "tenant"]).optional(),
-  /** Infrastructure of its machines. @default proxmox */
+  /** Infrastructure of its machines. `harvester` is experimental. @default proxmox */
   infrastructure: z.enum(infrastructures).default("proxmox"),
   /** Name of a release in `orrery:shared`. @default the management cluster's */
   release: z.string().optional(),
@@ -195,7 +195,7 @@ export const downstreamSchema = z.strictObject({
   network: downstreamNetwork.prefault({}),
   /** Access of Cluster API to Proxmox VE. Required for clusters there. */
   proxmox: downstreamProxmox.optional(),
-  /** Access of Cluster API to Harvester. Required for clusters there. */
+  /** Access of Cluster API to Harvester, which is experimental. Required for clusters there. */
   harvester: downstreamHarvester.optional(),
   /** DNS domain of the clusters: `<cluster>.<domain>`. @default the management cluster's */
   domain: dnsName.optional(),
@@ -228,7 +228,7 @@ export const downstreamSchema = z.strictObject({
   provided: providedElsewhere.default([]),
   /**
    * Add-on of the management cluster that delivers their platform. Argo CD also needs the add-on `external-secrets`,
-   * and the output of `orrery render` in its repository.
+   * and the output of `orrery render` in its repository. `argocd` is experimental.
    * @default sveltos
    */
   platform: z.enum(["sveltos", "argocd"]).default("sveltos"),

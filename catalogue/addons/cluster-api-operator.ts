@@ -2,7 +2,7 @@ import { z } from "zod";
 import { defineAddon, type KubernetesObject } from "../addon.ts";
 
 const settings = z.strictObject({
-  /** Providers that create machines. @default [proxmox] */
+  /** Providers that create machines. `harvester` and `tinkerbell` are experimental. @default [proxmox] */
   infrastructure: z.array(z.enum(["proxmox", "harvester", "tinkerbell"])).default(["proxmox"]),
 });
 
