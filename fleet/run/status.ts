@@ -8,6 +8,7 @@ import { expiryProblem, withValidCredentials } from "../rotation/expired.ts";
 import { clusterFiles, writeClusterFiles } from "../summary/cluster-files.ts";
 import { readDifferences } from "../summary/differences.ts";
 import { reportDownstreamAddons } from "../summary/downstream-addons.ts";
+import { reportHandedAddons } from "../summary/handed-addons.ts";
 import { summaryOf } from "../summary/stack-summary.ts";
 import { unusedImageNotices } from "../summary/unused-images.ts";
 import type { StackRun } from "./stack-run.ts";
@@ -43,6 +44,7 @@ export async function status(run: StackRun): Promise<void> {
   if (run.plan && run.outcome.summary) {
     run.outcome.warnings.push(...(await readDifferences(run.plan.facts, clusterFiles(folders, run.stack))));
   }
+  await reportHandedAddons(run);
   await reportDownstreamAddons(run);
   if (run.stack === sharedStack) {
     const clusters = Object.keys(selection.files.clusters);

@@ -21,6 +21,7 @@ import { plainOutputs } from "../state/secrets.ts";
 import { clusterFiles, hasClusterFiles, writeClusterFiles } from "../summary/cluster-files.ts";
 import { reportDownstreamAddons } from "../summary/downstream-addons.ts";
 import { machineWarnings, readFolderWarnings } from "../summary/downstream-warnings.ts";
+import { reportHandedAddons } from "../summary/handed-addons.ts";
 import { summaryOf } from "../summary/stack-summary.ts";
 import { clearLastUp, isUpToDate, recordUp } from "./last-up.ts";
 import { previewStack } from "./preview.ts";
@@ -67,6 +68,7 @@ export async function up(run: StackRun): Promise<void> {
   const { summary, warnings, conditions = [] } = run.outcome;
   if (conditions.some(({ kind }) => kind === "shutdown")) return;
   warnings.push(...abandonRestore(restoreRecordIn(join(folders.root, run.stack))));
+  await reportHandedAddons(run);
   if (!plan?.downstream || summary?.kind !== "cluster") return;
   // Controllers create downstream clusters after `up`, so their problems are only warnings.
   warnings.push(...machineWarnings(run.stack, summary.downstream, plan.downstream.delivery));
