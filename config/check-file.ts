@@ -4,6 +4,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { ChartReader } from "./addon-sources.ts";
 import { checkCluster, checkShared, clusterKey, namespace, sharedKey } from "./check-value.ts";
 import { type ClusterConfig, clusterSchema } from "./cluster.ts";
+import { cli } from "./command-name.ts";
 import { isObject } from "./is-object.ts";
 import { limits } from "./limits.ts";
 import { largestPatch, type PatchReader, tooLarge } from "./patch-sources.ts";
@@ -196,7 +197,7 @@ function strayKeys(config: Record<string, unknown>, file: string): Problem[] {
     const place = settingPlace(key.slice(namespace.length + 1));
     if (place) return [{ file, path: key, message: "is not a separate key", hint: `set ${place}` }];
     if (!isObject(value)) {
-      const hint = `revoke it, and set a new one with pulumi config set --secret ${key}`;
+      const hint = `revoke it, and set a new one with ${cli("pulumi")} config set --secret ${key}`;
       return [{ file, path: key, message: "is a secret in plain text", hint }];
     }
     const hint = suggestion(key, [sharedKey, clusterKey]);

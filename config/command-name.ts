@@ -7,7 +7,7 @@ export const isInstalled: boolean = import.meta.dirname.includes(`${sep}node_mod
 const labHints = "ORRERY_LAB_HINTS";
 
 /** Command lines that have `--lab` already, or do not accept it. */
-const withoutLab = /^(init|start|render|secrets|stages|completion)\b|--(lab|help)\b/;
+const withoutLab = /^(init|exec|start|render|secrets|stages|completion)\b|--(lab|help)\b/;
 
 /**
  * Returns a command line of the fleet program as the user calls it: `npx orrery up luna` or `npm run fleet -- up luna`.
@@ -22,4 +22,16 @@ export function orrery(words = "", env: NodeJS.ProcessEnv = process.env): string
 /** Adds `--lab` to all later command lines in messages, because the same line without it would change real clusters. */
 export function keepLabInHints(env: NodeJS.ProcessEnv = process.env): void {
   env[labHints] = "1";
+}
+
+/** Has the names of the tools that the user's shell lacks, or that need the settings of the site. */
+const execHints = "ORRERY_EXEC_HINTS";
+
+/** Returns a tool as the user calls it: `pulumi` or `npx orrery exec pulumi`. Only for messages, like {@link orrery}. */
+export function cli(tool: "pulumi" | "kubectl" | "talosctl", env: NodeJS.ProcessEnv = process.env): string {
+  return env[execHints]?.split(",").includes(tool) ? orrery(`exec ${tool}`, env) : tool;
+}
+
+export function useExecInHints(tools: string[], env: NodeJS.ProcessEnv = process.env): void {
+  env[execHints] = tools.join(",");
 }

@@ -8,8 +8,8 @@ import { SetupError } from "../tools/setup/run-quietly.js";
 import { type ProjectRequest, UsageError } from "./command-line/arguments.ts";
 import { exitCodes } from "./command-line/command.ts";
 import { commandTable } from "./command-line/command-table.ts";
-import { installTools } from "./command-line/install-tools.ts";
 import { commandHelp, generalHelp, parseCall, splitCommand, unknownCommand } from "./command-line/parser.ts";
+import { prepare } from "./command-line/prepare.ts";
 import { remedyFor } from "./run/failure.ts";
 
 // Caches compiled code between runs. Only affects modules that are loaded later, which is most of the program.
@@ -33,7 +33,7 @@ async function main(argv: string[]): Promise<number> {
     if (!call) return show(commandHelp(name, entry.summary, command));
     const request = call.options as Partial<ProjectRequest>;
     if (request.lab) keepLabInHints();
-    await installTools(request, command.tools);
+    await prepare(request, command.tools);
     return await command.run(call);
   } catch (error) {
     return report(error, entry && name);

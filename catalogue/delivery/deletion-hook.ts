@@ -1,7 +1,7 @@
 /** Rejects deletions that would lose data, or delete objects that only Git manages now. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { orrery } from "../../config/command-name.ts";
+import { cli, orrery } from "../../config/command-name.ts";
 import { type Deployed, groupOf } from "../../facts/facts.ts";
 import { readNames, readVolumes, type Volume } from "../../operations/clients/persistent-volumes.ts";
 import type { DeployedStack } from "../../operations/guards/deployed-stack.ts";
@@ -53,7 +53,7 @@ export function keepHook(name: string, args: PlatformHookArgs): pulumi.ResourceH
         once(info, gitWarning);
       } else if (isManagedByGit) {
         throw new Error(
-          `only Git manages it now, so it must be kept; remove it from Pulumi's state instead: run ${orrery("up")}, or pulumi state delete '${urn}' --target-dependents`,
+          `only Git manages it now, so it must be kept; remove it from Pulumi's state instead: run ${orrery("up")}, or ${cli("pulumi")} state delete '${urn}' --target-dependents`,
         );
       } else {
         const deletion = deletionOf(resource, oldInputs);
@@ -65,7 +65,7 @@ export function keepHook(name: string, args: PlatformHookArgs): pulumi.ResourceH
         if (risk.isPlanned && deletion.kind === "Namespace") {
           // The state contains the same namespace under an old resource name.
           throw new Error(
-            `cannot delete ${risk.subject}: the program still contains it; remove the old resource from Pulumi's state instead: pulumi state delete '${urn}'`,
+            `cannot delete ${risk.subject}: the program still contains it; remove the old resource from Pulumi's state instead: ${cli("pulumi")} state delete '${urn}'`,
           );
         }
         const loss = await lossOf(risk);

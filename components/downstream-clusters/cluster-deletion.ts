@@ -1,8 +1,10 @@
 /** Deletes downstream clusters before Pulumi deletes their objects. */
+
 import * as pulumi from "@pulumi/pulumi";
 import type { DeliveryHooksArgs } from "../../catalogue/delivery/delivery-hooks.ts";
 import { deletionProblem } from "../../catalogue/delivery/left-in-git.ts";
 import { describeLoss, partialDeletionHint } from "../../catalogue/plan/lost-volumes.ts";
+import { cli } from "../../config/command-name.ts";
 import { messageOf } from "../../facts/message.ts";
 import { enginesWithGit, gitReaders } from "../../operations/addons/git-readers.ts";
 import { readVolumes } from "../../operations/clients/persistent-volumes.ts";
@@ -57,7 +59,7 @@ export function clusterDeletion(name: string, { downstream, addons, kubeconfig, 
         const { message } = error as Error;
         // Without the management cluster, the machines cannot be deleted automatically.
         const remedy = /Unable to connect|connection refused/.test(message)
-          ? `; if the management cluster is lost, delete the VMs of ${cluster} manually, then remove the cluster from the state: pulumi state delete '${urn}' --target-dependents`
+          ? `; if the management cluster is lost, delete the VMs of ${cluster} manually, then remove the cluster from the state: ${cli("pulumi")} state delete '${urn}' --target-dependents`
           : "";
         throw new Error(`${message}${remedy}`);
       }

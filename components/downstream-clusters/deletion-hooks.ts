@@ -2,7 +2,9 @@
  * Hooks that run before Pulumi deletes objects of downstream clusters and thereby their machines, takes objects back
  * from Git, or changes objects that define machines.
  */
+
 import type * as pulumi from "@pulumi/pulumi";
+import { cli } from "../../config/command-name.ts";
 import { clusterLabel } from "../../facts/downstream-names.ts";
 import type { KubernetesObject } from "../../facts/facts.ts";
 import { types } from "../../facts/resource-types.ts";
@@ -103,7 +105,7 @@ function keepHook(name: string, { downstream, deployed }: DeletionArgs): pulumi.
     if (downstream?.delivery === "direct") {
       if (isRetained(object) || !deployed.isReplaced()) return;
       throw new Error(
-        `cannot delete the ${nameOf(object)}: it is still planned, and machines of a running cluster may depend on it; remove it from the state instead: pulumi state delete '${urn}'`,
+        `cannot delete the ${nameOf(object)}: it is still planned, and machines of a running cluster may depend on it; remove it from the state instead: ${cli("pulumi")} state delete '${urn}'`,
       );
     }
     // All objects of a cluster depend on its `Cluster` and are removed from the state together with it.
@@ -113,7 +115,9 @@ function keepHook(name: string, { downstream, deployed }: DeletionArgs): pulumi.
         ? urn
         : urnOf(stackOf(urn), [...chainOf(urn).slice(0, -1), types.clusterApiCluster], `${name}-cluster-${cluster}`);
     const what = `the ${nameOf(object)} would be deleted before Git has created it, and with a cluster all of its machines`;
-    throw new Error(`${what}; remove it from the state instead: pulumi state delete '${head}' --target-dependents`);
+    throw new Error(
+      `${what}; remove it from the state instead: ${cli("pulumi")} state delete '${head}' --target-dependents`,
+    );
   });
 }
 

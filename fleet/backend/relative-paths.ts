@@ -8,6 +8,7 @@ import { join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { type FileBackend, fileBackend, reportedUrl } from "../engine/cli.ts";
 import type { Folders } from "../project/folders.ts";
+import { checkLocalBackend } from "./local-backend.ts";
 import { backendUrl, credentialsFile } from "./login.ts";
 
 const manual = "docs/fleet.md#a-state-in-a-relative-folder";
@@ -21,6 +22,7 @@ export async function resolveBackend(
   { project, work }: Folders,
   warn: (text: string) => void = (text) => void process.stderr.write(`warning: ${text}\n`),
 ): Promise<void> {
+  checkLocalBackend(project);
   resolveVariables();
   const url = backendUrl(work) ?? (existsSync(credentialsFile()) ? await reportedUrl(project, work) : undefined);
   const [own, earlier] = [fileBackend(url, project), fileBackend(url, work)];
@@ -63,7 +65,7 @@ function isSame(one: string, other: string): boolean {
 }
 
 /** Returns the stacks of a file backend that have resources. `stack init` and a preview leave empty ones. */
-function deployedIn(folder: string): string[] {
+export function deployedIn(folder: string): string[] {
   const stacks = join(folder, ".pulumi", "stacks");
   const files = globSync(["*.json{,.gz,.zst}", "*/*.json{,.gz,.zst}"], { cwd: stacks });
   const names = files

@@ -36,6 +36,7 @@ const groups: Record<string, Record<string, Line>> = {
     status: ["show the deployed stacks", () => import("../commands/status.ts")],
     kubeconfig: ["merge all clusters into your kubeconfig and talosconfig", () => import("../commands/kubeconfig.ts")],
     credentials: ["issue a kubeconfig and a talosconfig for a colleague", () => import("../commands/credentials.ts")],
+    exec: ["run pulumi, kubectl or talosctl with the settings of the site", () => import("../commands/exec.ts")],
     support: ["write one file for a bug report, without secrets", () => import("../commands/support.ts")],
     report: ["write a page with the clusters, hosts and addresses", () => import("../commands/report.ts")],
     "machine-config": ["print the machine configuration of a node", () => import("../commands/machine-config.ts")],

@@ -43,6 +43,8 @@ export interface Command<O extends Options = Options> {
   /** Paragraphs for the help text of the command. @default none */
   details?: string;
   options: O;
+  /** Whether all words after the first name are names too, even those that look like options. @default false */
+  passesOn?: boolean;
   /**
    * Which tools are installed first. `lab` is for commands that never connect to a real node, and `all` does not check
    * the login. `optional` continues without them if the backend is silent or an installation fails.

@@ -38,12 +38,12 @@ export async function installTools({ folder, lab }: Partial<ProjectRequest>, too
   try {
     const mustCheck = needsLogin && (await isMissingTools(process.env, [project], forLab));
     if (!mustCheck || (await isLoggedIn())) await install([project]);
-    else Object.assign(process.env, await environmentWithTools(process.env));
+    else Object.assign(process.env, await environmentWithTools(process.env, [project]));
   } catch (error) {
     if (!stopped.signal.aborted) {
       if (tools !== "optional" || !(error instanceof SetupError)) throw error;
       process.stderr.write(`warning: continuing without a tool: ${error.message}\n`);
-      Object.assign(process.env, await environmentWithTools(process.env));
+      Object.assign(process.env, await environmentWithTools(process.env, [project]));
     }
   } finally {
     process.off("SIGINT", stop).off("SIGTERM", stop);

@@ -46,7 +46,10 @@ export function parseCall(name: string, command: Command, words: string[]): Call
     for (const each of values) checkValue(key, option, each, words);
     return [key, option.multiple ? values : value];
   });
-  const call = { names: parser.args.map(stackNameOf), options: Object.fromEntries(options) };
+  const call = {
+    names: command.passesOn ? parser.args : parser.args.map(stackNameOf),
+    options: Object.fromEntries(options),
+  };
   command.check?.(call);
   return call;
 }
@@ -89,7 +92,7 @@ function newParser(name: string): Parser {
 }
 
 function parserOf(name: string, command: Command): Parser {
-  const parser = newParser(orrery(name));
+  const parser = newParser(orrery(name)).passThroughOptions(command.passesOn === true);
   if (command.names) parser.arguments(command.names);
   for (const [key, option] of Object.entries(command.options)) parser.addOption(flagOf(key, option));
   return parser;

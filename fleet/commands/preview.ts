@@ -1,6 +1,6 @@
 import { UsageError } from "../command-line/arguments.ts";
 import { defineCommand } from "../command-line/command.ts";
-import { installTools } from "../command-line/install-tools.ts";
+import { prepare } from "../command-line/prepare.ts";
 import {
   checkEngineOptions,
   engineOptions,
@@ -27,7 +27,7 @@ for a pull request, and the exit code is 1 if up would refuse a change.`,
   async run(call) {
     const request = fleetRequest("preview", call);
     if (call.options.format === "markdown") return (await import("../review/print.ts")).printReview(request);
-    await installTools(request);
+    await prepare(request);
     return performOnStacks(request);
   },
 });

@@ -1,11 +1,16 @@
+import { hasLogin } from "../backend/login.ts";
+import { deployedIn } from "../backend/relative-paths.ts";
+import { fleetCommand } from "../command-line/arguments.ts";
 import { defineCommand } from "../command-line/command.ts";
 import {
   checkEngineOptions,
   engineOptions,
   fleetRequest,
+  perform,
   performOnStacks,
   unusedYes,
 } from "../command-line/stack-options.ts";
+import { foldersOf, projectFolder } from "../project/folders.ts";
 
 export default defineCommand({
   names: "[stacks...]",
@@ -13,5 +18,17 @@ export default defineCommand({
 pending restarts, expiring certificates and unused boot images. The Pulumi program does not run.`,
   options: { yes: unusedYes, ...engineOptions },
   check: checkEngineOptions,
-  run: (call) => performOnStacks(fleetRequest("status", call)),
+  async run(call) {
+    const request = fleetRequest("status", call);
+    const project = projectFolder(request);
+    if (request.lab || request.json || deployedIn(foldersOf(project, true).state).length === 0)
+      return performOnStacks(request);
+    const hint = `to see the stacks in the lab, run ${fleetCommand("status", request.stacks, { ...request, lab: true })}`;
+    if (!hasLogin(project)) throw new Error(`this machine has no state of real clusters; ${hint}`);
+    return perform(request, async ({ options, log }) => {
+      const outcome = await (await import("../run/run.ts")).runFleet(request, options);
+      if (outcome?.stacks.every(({ result }) => result !== "shown")) log(hint);
+      return outcome;
+    });
+  },
 });

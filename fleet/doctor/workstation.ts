@@ -3,8 +3,9 @@ import { execFile } from "node:child_process";
 import { accessSync, constants } from "node:fs";
 import { delimiter, resolve } from "node:path";
 import { promisify } from "node:util";
-import { orrery } from "../../config/command-name.ts";
+import { cli, orrery } from "../../config/command-name.ts";
 import { talosctlProgram } from "../../machines/tools/required-tools.ts";
+import { localBackendProblem } from "../backend/local-backend.ts";
 import { error, type Finding, type Planned, warning } from "./findings.ts";
 
 export function checkTools({ files, plans }: Planned, path = process.env.PATH ?? ""): Finding[] {
@@ -36,11 +37,14 @@ function isExecutable(file: string): boolean {
 
 /** @param hasKeyService whether all stacks name a secrets provider, so that none needs a passphrase */
 export async function checkBackend(folder: string, hasKeyService: boolean): Promise<Finding[]> {
+  // The lab has a copy of the project file, but its own backend.
+  const problem = process.env.ORRERY_LAB ? undefined : localBackendProblem(folder);
+  if (problem) return [error(problem.message, problem.fix)];
   let url: string;
   try {
     ({ url } = await pulumiJson<{ url: string }>(["whoami"], folder));
   } catch (reason) {
-    const fix = "run `pulumi login` or `pulumi login file://<folder>`, or set PULUMI_BACKEND_URL";
+    const fix = `run \`${cli("pulumi")} login\` or \`${cli("pulumi")} login file://<folder>\`, or set PULUMI_BACKEND_URL`;
     return [error(`Pulumi has no backend for the state: ${(reason as Error).message}`, fix)];
   }
   const { PULUMI_CONFIG_PASSPHRASE: passphrase, PULUMI_CONFIG_PASSPHRASE_FILE: file } = process.env;

@@ -1,5 +1,6 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { hostname } from "node:os";
+import { cli } from "../../config/command-name.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import type { Lock } from "../state/locks.ts";
 import { updateInProgress } from "./cloud-locks.ts";
@@ -33,7 +34,7 @@ async function cancelStaleUpdate(stack: EngineStack, endedHost?: string): Promis
 
 function lockedBy(holder: string, { name }: EngineStack): Error {
   return new Error(
-    `stack "${name}" is locked by ${holder}; wait for it, or if it has ended, run: pulumi cancel --stack ${name}`,
+    `stack "${name}" is locked by ${holder}; wait for it, or if it has ended, run: ${cli("pulumi")} cancel --stack ${name}`,
   );
 }
 

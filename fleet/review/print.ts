@@ -1,6 +1,6 @@
 import type { FleetRequest } from "../command-line/arguments.ts";
 import { exitCodes } from "../command-line/command.ts";
-import { installTools } from "../command-line/install-tools.ts";
+import { prepare } from "../command-line/prepare.ts";
 import { openTerminal, print } from "../command-line/terminal.ts";
 import { runFleet } from "../run/run.ts";
 import { previewMarkdown, problemMarkdown } from "./markdown.ts";
@@ -8,7 +8,7 @@ import { previewMarkdown, problemMarkdown } from "./markdown.ts";
 /** Previews stacks. Standard output gets only Markdown, also after an error, so that a pull request always has a comment. */
 export async function printReview(request: FleetRequest): Promise<number> {
   try {
-    await installTools(request);
+    await prepare(request);
     const outcome = await runFleet(request, openTerminal({ ...request, json: true }).options);
     const { text, ok } = outcome ? previewMarkdown(outcome) : { text: "", ok: false };
     await print(text);

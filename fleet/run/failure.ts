@@ -1,3 +1,4 @@
+import { cli } from "../../config/command-name.ts";
 import { lostEngine } from "../../facts/message.ts";
 import { types } from "../../facts/resource-types.ts";
 import { fullTypeOf, nameOf, resourceOf } from "../../facts/urn.ts";
@@ -37,10 +38,10 @@ const stopped = [
 ];
 
 /** Suggestions for errors without a useful suggestion from the engine. */
-const remedies = [
+const remedies = () => [
   {
     pattern: /PULUMI_ACCESS_TOKEN must be set|not logged in to a backend/,
-    remedy: "log in to a backend (pulumi login, pulumi login file://<folder>, or set PULUMI_BACKEND_URL)",
+    remedy: `log in to a backend (${cli("pulumi")} login, ${cli("pulumi")} login file://<folder>, or set PULUMI_BACKEND_URL)`,
   },
   {
     pattern: /A region must be set when sending requests to S3/,
@@ -60,11 +61,11 @@ const remedies = [
   },
   {
     pattern: /'nodes\/[^/]+\/qemu-server\/\d+\.conf' does not exist/,
-    remedy: "refresh the state (pulumi refresh), because the VM was moved to another host or deleted",
+    remedy: `refresh the state (${cli("pulumi")} refresh), because the VM was moved to another host or deleted`,
   },
   {
     pattern: /hostname lookup '[^']+' failed/,
-    remedy: "if the host no longer exists, remove its files from the state (pulumi state delete <URN>)",
+    remedy: `if the host no longer exists, remove its files from the state (${cli("pulumi")} state delete <URN>)`,
   },
   {
     pattern: /^Command \S+-router: [\s\S]*dial tcp/,
@@ -73,7 +74,7 @@ const remedies = [
 ];
 
 export function remedyFor(messages: string[]): string | undefined {
-  return remedies.find(({ pattern }) => messages.some((message) => pattern.test(message)))?.remedy;
+  return remedies().find(({ pattern }) => messages.some((message) => pattern.test(message)))?.remedy;
 }
 
 const untouched = "nothing was changed";

@@ -1,4 +1,5 @@
 /** Sets the secrets that a stack lacks. */
+import { cli } from "../../config/command-name.ts";
 import { type ExpectedSecret, secretPlaceholder } from "../../facts/facts.ts";
 import { messageOf } from "../../facts/message.ts";
 import { shellWord } from "../../facts/shell-word.ts";
@@ -33,7 +34,7 @@ export async function* completeSecrets(
       yield { key, result: "kept" };
       continue;
     }
-    const fix = `pulumi config set --secret ${key} --stack ${store.stack}`;
+    const fix = `${cli("pulumi")} config set --secret ${key} --stack ${store.stack}`;
     const random = uses.find(({ secret }) => secret?.random)?.secret?.random;
     const format = random && formats[random];
     const obstacle = format && (await obstacleOf(uses, store, fix));

@@ -1,9 +1,11 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { cli } from "../../config/command-name.ts";
 import { stackFileName } from "../../config/load.ts";
 import type { ExpectedSecret, KubernetesObject } from "../../facts/facts.ts";
 import { types } from "../../facts/resource-types.ts";
 import { hasLiveSecret } from "../../operations/addons/live-secret.ts";
+import { createLocalStack } from "../backend/local-backend.ts";
 import { UsageError } from "../command-line/arguments.ts";
 import { runCli } from "../engine/cli.ts";
 import type { Engine, EngineStack } from "../engine/engine.ts";
@@ -30,12 +32,13 @@ export function storeOf(engine: Engine, stack: string): SecretStore {
   let opened: EngineStack | undefined;
   let outputs: ReturnType<EngineStack["outputs"]> | undefined;
 
-  /** Does not create the stack, which can be deployed in another backend. */
+  /** Only creates the stack in the site's local backend, because it could otherwise be deployed in another one. */
   async function open(): Promise<EngineStack> {
+    if (!opened) await createLocalStack(project, stack);
     opened ??= await engine.open(stack);
     if (opened) return opened;
     throw new UsageError(
-      `the backend has no stack ${stack}; log in to the backend with its state, or create it: pulumi stack init ${stack}`,
+      `the backend has no stack ${stack}; log in to the backend with its state, or create it: ${cli("pulumi")} stack init ${stack}`,
     );
   }
 

@@ -1,5 +1,7 @@
 /** Determines whether an update of a VM changes its disks, its network or other hardware, as the provider does. */
+
 import { isDeepStrictEqual } from "node:util";
+import { cli } from "../../config/command-name.ts";
 
 /** A disk or network device in the inputs or outputs of a VM, as passed to resource hooks. */
 type Device = Record<string, unknown>;
@@ -152,8 +154,8 @@ export function driveMoveProblem(
   if (!from || !to || from === to || old?.started === false || next?.rebootAfterUpdate === true) return undefined;
   return (
     `its cloud-init drive only moves to ${to} while the VM is off, and the VM has no guest agent; for one node at a time, ` +
-    `drain and stop it with \`talosctl -n <address of ${node}> shutdown\`, then run \`pulumi refresh -s ${stack}\` and ` +
-    `\`pulumi up -s ${stack} --target '**VmLegacy::${node}'\``
+    `drain and stop it with \`talosctl -n <address of ${node}> shutdown\`, then run \`${cli("pulumi")} refresh -s ${stack}\` and ` +
+    `\`${cli("pulumi")} up -s ${stack} --target '**VmLegacy::${node}'\``
   );
 }
 
@@ -191,7 +193,7 @@ export function migrationProblem(
   return (
     "Proxmox VE cannot migrate it, because its CD drive contains an image on a local storage: " +
     `${keep}, or run \`qm set ${old?.vmId} --ide0 none,media=cdrom\` there ` +
-    `and \`pulumi refresh -s ${stack}\`, then \`up\``
+    `and \`${cli("pulumi")} refresh -s ${stack}\`, then \`up\``
   );
 }
 

@@ -1,4 +1,5 @@
 /** Decides which VMs `up` leaves as they are, because of their hosts or of other commands. Pure functions. */
+import { cli } from "../../config/command-name.ts";
 import type { Deployed, DeployedNode } from "../../facts/facts.ts";
 
 /**
@@ -33,6 +34,7 @@ export function reachableHost(node: string, planned: string, deployed?: Deployed
 /** Returns why the provider cannot update a VM now; undefined if it can. */
 export function obstacleOf({ live, host }: DeployedNode = {}, stack: string): string | undefined {
   if (live?.isOffline) return `its host ${live.host} is offline; start the host first`;
-  if (live && live.host !== host) return `it was moved to ${live.host}; run \`pulumi refresh -s ${stack}\` first`;
+  if (live && live.host !== host)
+    return `it was moved to ${live.host}; run \`${cli("pulumi")} refresh -s ${stack}\` first`;
   return undefined;
 }

@@ -1,4 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
+import { cli } from "../../config/command-name.ts";
 import type { ExpectedSecret, KubernetesObject } from "../../facts/facts.ts";
 import { type Kubectl, readObject, withKubectl } from "../clients/kubectl.ts";
 import { refusalHook, valueForHook, whenKnown } from "../hooks/hooks.ts";
@@ -28,7 +29,7 @@ export function fixedSecretsHook(
     // A Secret of another tool can have more keys.
     const isSame = Object.entries(after).every(([key, text]) => before[key] === text);
     if (!isValid || isSame) return undefined;
-    return `cannot change orrery:${configKey}, because it encrypts ${encrypts.data}; to restore the old value, run \`kubectl get secret ${secret.name} --namespace ${namespace} --output jsonpath={.data.${Object.keys(keys)[0]}} | base64 --decode | pulumi config set --secret orrery:${configKey}\``;
+    return `cannot change orrery:${configKey}, because it encrypts ${encrypts.data}; to restore the old value, run \`kubectl get secret ${secret.name} --namespace ${namespace} --output jsonpath={.data.${Object.keys(keys)[0]}} | base64 --decode | ${cli("pulumi")} config set --secret orrery:${configKey}\``;
   });
 }
 

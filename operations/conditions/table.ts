@@ -73,6 +73,7 @@ export const rowsOf: Record<string, readonly Action[]> = {
   tokens: ["always"],
   secrets: ["always"],
   init: ["always"],
+  exec: ["always"],
   setup: ["always"],
   completion: ["always"],
 };

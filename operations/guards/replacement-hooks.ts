@@ -3,7 +3,7 @@
  * provider version. The checks before the first resource find most causes earlier and explain them better.
  */
 import type * as pulumi from "@pulumi/pulumi";
-import { orrery } from "../../config/command-name.ts";
+import { cli, orrery } from "../../config/command-name.ts";
 import type { Deployed, NodePlan } from "../../facts/facts.ts";
 import { refusalHook } from "../hooks/hooks.ts";
 import type { DeployedStack } from "./deployed-stack.ts";
@@ -15,7 +15,7 @@ export function keepSecrets(cluster: string, state: Promise<Deployed>): pulumi.R
       return `the secrets of cluster ${cluster} cannot be replaced, because its nodes accept no others; to get new ones, destroy the cluster and deploy it again`;
     }
     if ([...nodes.values()].every(({ address }) => address === undefined)) return undefined;
-    return `the secrets of cluster ${cluster} are missing from the state, and its nodes accept no others; restore the state from its backup: pulumi stack import`;
+    return `the secrets of cluster ${cluster} are missing from the state, and its nodes accept no others; restore the state from its backup: ${cli("pulumi")} stack import`;
   };
   return refusalHook(`${cluster}-keep-secrets`, problemOf, "fails");
 }

@@ -2,7 +2,9 @@
  * Hooks for updates of VMs: disks only change while no volumes of pods are attached, and one node at a time restarts or
  * loses its network. Other changes are not delayed.
  */
+
 import * as pulumi from "@pulumi/pulumi";
+import { cli } from "../../config/command-name.ts";
 import type { DeployedNode } from "../../facts/facts.ts";
 import type { ApartRule } from "../../machines/proxmox/ha-apart-rule.ts";
 import type { HaMembership } from "../../machines/proxmox/ha-membership.ts";
@@ -172,7 +174,7 @@ async function rejectionOf(node: string, old: Machine, next: Machine, gates: VmG
   const read = () => gates.configOf(addressOf(old));
   // The provider reports a VM that cannot be read.
   const reverted = await revertedSettings(old, next, gates.isImported?.(node) === true, read).catch(() => []);
-  const outdated = `the provider would revert changes in Proxmox VE (${reverted.join(", ")}); run \`pulumi refresh -s ${site.stack}\` first`;
+  const outdated = `the provider would revert changes in Proxmox VE (${reverted.join(", ")}); run \`${cli("pulumi")} refresh -s ${site.stack}\` first`;
   return [
     { part: "hardware", reason: reverted.length > 0 ? outdated : undefined },
     { part: "TPM", reason: tpmProblem(old?.tpmState, next?.tpmState) },

@@ -1,6 +1,6 @@
 /** Disks of deployed machines that a plan would shrink, move or remove. Pure functions. */
 
-import { orrery } from "../../config/command-name.ts";
+import { cli, orrery } from "../../config/command-name.ts";
 import { type ClusterConfig, type Problem, problemIf, uniqueByPath } from "../../config/index.ts";
 import type { Deployed, NodePlan } from "../../facts/facts.ts";
 import { settingsPath } from "../../machines/nodes/node-settings.ts";
@@ -57,7 +57,7 @@ function moveHint(before: Deployed["nodes"], config: ClusterConfig, nodes: NodeP
   const restart = moved.some(({ hasSystemDisk }) => hasSystemDisk)
     ? `, which drains and restarts each VM to move its EFI disk${tpm} and cloud-init drive`
     : "";
-  return `move ${moved.map(({ text }) => text).join(", ")} in Proxmox VE (Hardware > Disk Action > Move Storage), run pulumi refresh, then run \`up\`${restart}`;
+  return `move ${moved.map(({ text }) => text).join(", ")} in Proxmox VE (Hardware > Disk Action > Move Storage), run ${cli("pulumi")} refresh, then run \`up\`${restart}`;
 }
 
 /** All nodes of a pool would lose their disks at the same time, and with them all replicas of a volume. */

@@ -1,6 +1,7 @@
 /** Settings that a deployed cluster keeps: changing them would replace or delete its machines. Pure functions. */
 
 import { downstreamData } from "../../catalogue/plan/lost-volumes.ts";
+import { cli } from "../../config/command-name.ts";
 import { type ClusterConfig, type Problem, problemIf, uniqueByPath } from "../../config/index.ts";
 import { addAgainHint, removalSteps } from "../../facts/adding-again.ts";
 import type { AddressPlan, Deployed, DeployedNode, NodePlan } from "../../facts/facts.ts";
@@ -84,7 +85,7 @@ function networkProblems(deployed: Deployed, { bridge, vlanId, mode }: AddressPl
     message:
       "the nodes cannot move to another bridge or VLAN while the cluster is deployed, because they would lose their connections",
     allowed: before && networkName(before),
-    hint: "if both are the same network, change the network devices of all VMs in Proxmox VE, run `pulumi refresh`, then change this setting; otherwise see docs/addresses.md, Another subnet",
+    hint: `if both are the same network, change the network devices of all VMs in Proxmox VE, run \`${cli("pulumi")} refresh\`, then change this setting; otherwise see docs/addresses.md, Another subnet`,
   });
 }
 

@@ -1,5 +1,5 @@
 /** Devices of imported VMs that differ from the stack file, or that the provider cannot keep. Pure functions. */
-import { orrery } from "../../config/command-name.ts";
+import { cli, orrery } from "../../config/command-name.ts";
 import { type ClusterConfig, type Problem, problemIf, uniqueByPath } from "../../config/index.ts";
 import type { Deployed, DeployedNode, NodePlan } from "../../facts/facts.ts";
 import { settingsLayers, settingsPath } from "../../machines/nodes/node-settings.ts";
@@ -29,7 +29,7 @@ function gapProblems(stack: string, { gaps = [] }: DeployedNode, config: Cluster
     ...problemIf(gaps.includes("networkDevices"), {
       path: settingsLayers(config, node).at(-1)?.path ?? "overrides",
       message: `the network devices of ${node.name} have a gap in their numbers, which the provider would fill with a new one`,
-      hint: "number them without a gap in Proxmox VE, then run pulumi refresh",
+      hint: `number them without a gap in Proxmox VE, then run ${cli("pulumi")} refresh`,
     }),
   ];
 }
@@ -46,6 +46,6 @@ function sizeProblems({ disks = [] }: DeployedNode, config: ClusterConfig, node:
     path: settingsPath(config, node, index === 0 ? "diskGiB" : "dataDisksGiB"),
     value: described[index]?.sizeGiB,
     message: `is not the size of a disk of ${node.name}, and an imported VM keeps its disks (${sizes.join(", ")} GiB)`,
-    hint: "change the disk in Proxmox VE, run pulumi refresh, then change this setting",
+    hint: `change the disk in Proxmox VE, run ${cli("pulumi")} refresh, then change this setting`,
   });
 }

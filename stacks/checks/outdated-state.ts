@@ -1,14 +1,15 @@
 /** Detects a state that does not describe the running cluster: an old copy, or that of an earlier cluster with its name. */
 
 import { RunError } from "@pulumi/pulumi";
+import { cli } from "../../config/command-name.ts";
 import type { Deployed } from "../../facts/facts.ts";
 import { shortName } from "../../facts/node-names.ts";
 import { membersAt, ownershipOf } from "../../operations/guards/state-owner.ts";
 import type { ClusterPlan } from "../plan/plan.ts";
 import type { Guest } from "./vm-id-conflicts.ts";
 
-const remedy =
-  "`pulumi whoami --verbose` shows the backend in use; log in to the one that has the current state, or restore that state with `pulumi stack import`";
+const remedy = () =>
+  `\`${cli("pulumi")} whoami --verbose\` shows the backend in use; log in to the one that has the current state, or restore that state with \`${cli("pulumi")} stack import\``;
 
 /** @throws RunError if Pulumi would change another cluster, or create a second one next to the running one */
 export async function refuseOutdatedState({ facts }: ClusterPlan, deployed: Deployed, guests: Guest[]): Promise<void> {
@@ -24,7 +25,7 @@ export async function refuseOutdatedState({ facts }: ClusterPlan, deployed: Depl
   if (namesOf("foreign").length > 0) {
     throw new RunError(
       `the state of this stack belongs to another cluster than the one that runs, probably an earlier ${facts.name}: ` +
-        `its credentials are not accepted by ${namesOf("foreign").join(", ")}; nothing was changed; ${remedy}`,
+        `its credentials are not accepted by ${namesOf("foreign").join(", ")}; nothing was changed; ${remedy()}`,
     );
   }
 
@@ -41,7 +42,7 @@ export async function refuseOutdatedState({ facts }: ClusterPlan, deployed: Depl
   if (others.length === 0) return;
   throw new RunError(
     `the state of this stack is older than cluster ${facts.name}, which runs on control planes that neither the state nor the stack file has ` +
-      `(${others.join(", ")}); nothing was changed; do not bootstrap it again; ${remedy}, and use the current stack file`,
+      `(${others.join(", ")}); nothing was changed; do not bootstrap it again; ${remedy()}, and use the current stack file`,
   );
 }
 

@@ -39,7 +39,7 @@ export async function checkRunningNodes(
     ...problemIf(foreign.length > 0, {
       path: "",
       message: `VMs of this cluster exist that the state of its stack does not have, and they do not accept its credentials (${foreign.join(", ")}): wrong backend?`,
-      hint: wrongBackendHint,
+      hint: wrongBackendHint(),
     }),
     ...problemIf(withData.length > 0, {
       path: "",

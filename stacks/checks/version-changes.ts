@@ -2,7 +2,7 @@
 
 import { isDeepStrictEqual } from "node:util";
 import type { AddonPlan } from "../../catalogue/addon.ts";
-import { orrery } from "../../config/command-name.ts";
+import { cli, orrery } from "../../config/command-name.ts";
 import { ciliumWarning, minorNumber } from "../../config/compatibility.ts";
 import { type ClusterConfig, type Release, type SharedConfig, sharedKey, stackFileName } from "../../config/index.ts";
 import { type Problem, problemIf } from "../../config/problems.ts";
@@ -82,7 +82,7 @@ export function versionProblems(
         return [{ ...problem, path: "release", value: `${name}, with ${parts[part]} ${version}` }];
       const path = `${sharedKey}.releases.${name}.${part}`;
       const isPublishedOnly = version !== shared.releases[name]?.[part];
-      const hint = `stack "${sharedStack}" has published it; to publish the version in the file: pulumi up -s ${sharedStack}`;
+      const hint = `stack "${sharedStack}" has published it; to publish the version in the file: ${cli("pulumi")} up -s ${sharedStack}`;
       return [
         { ...problem, file: stackFileName(sharedStack), path, value: version, ...(isPublishedOnly ? { hint } : {}) },
       ];
@@ -160,7 +160,7 @@ export function releaseWarnings(
     .map((key) => (typeof after[key] === "string" ? `${key} ${before[key]} -> ${after[key]}` : key));
   if (changes.length === 0) return [];
   return [
-    `release "${name}" has changes that stack "${sharedStack}" has not published (${changes.join(", ")}); after \`pulumi up -s ${sharedStack}\`, the next \`up\` of this cluster applies them to all nodes`,
+    `release "${name}" has changes that stack "${sharedStack}" has not published (${changes.join(", ")}); after \`${cli("pulumi")} up -s ${sharedStack}\`, the next \`up\` of this cluster applies them to all nodes`,
   ];
 }
 

@@ -1,7 +1,7 @@
 /** Finds planned VM IDs that are already used on the Proxmox hosts. Pure functions. */
 
 import { isDeepStrictEqual } from "node:util";
-import { orrery } from "../../config/command-name.ts";
+import { cli, orrery } from "../../config/command-name.ts";
 import type { ClusterConfig, Problem } from "../../config/index.ts";
 import type { Deployed, NodePlan } from "../../facts/facts.ts";
 import { identifiersOf, vmIdOf } from "../../machines/nodes/node-identities.ts";
@@ -30,8 +30,8 @@ export function vmsOf({ nodes }: Pick<Deployed, "nodes">): Guest[] {
   );
 }
 
-export const wrongBackendHint =
-  "`pulumi whoami --verbose` shows the backend in use; log in to the one that has the state, " +
+export const wrongBackendHint = (): string =>
+  `\`${cli("pulumi")} whoami --verbose\` shows the backend in use; log in to the one that has the state, ` +
   `rebuild a lost state with \`${orrery("import")}\`, ` +
   "or delete the VMs on their hosts if they are not needed";
 
@@ -79,7 +79,7 @@ export function takenVmProblems(
     // The secrets of a cluster are created before its VMs, so a state without secrets cannot belong to them.
     const names = unknown.map(({ name }) => name).join(", ");
     const message = `the VMs of this cluster exist (${names}), but the state of its stack is empty: wrong backend?`;
-    return [{ path: "", message, hint: wrongBackendHint }];
+    return [{ path: "", message, hint: wrongBackendHint() }];
   }
   const byId = new Map(guests.map((guest) => [guest.vmId, guest]));
   return nodes.flatMap((node): Problem[] => {
@@ -141,7 +141,7 @@ export function lostVmWarnings(nodes: NodePlan[], guests: Guest[], deployed: Dep
   return nodes.flatMap(({ name, vm }) =>
     vm && deployed.nodes.get(name)?.vmId === vm.vmId && !existing.has(vm.vmId)
       ? [
-          `VM ${vm.vmId} of ${name} ${lostVm}; if it was deleted, run \`pulumi refresh -s ${stack}\`, then \`up\` creates it again`,
+          `VM ${vm.vmId} of ${name} ${lostVm}; if it was deleted, run \`${cli("pulumi")} refresh -s ${stack}\`, then \`up\` creates it again`,
         ]
       : [],
   );
@@ -159,7 +159,7 @@ export function movedVmWarnings(nodes: NodePlan[], guests: Guest[], deployed: De
         ? ""
         : `; \`up\` can then move it to ${vm.host}, unless \`overrides.${overrideKey(node)}.host\` is ${guest.host}`;
     return [
-      `VM ${vmId} of ${name} was moved from ${host} to ${guest.host}, and Pulumi cannot change it there; run \`pulumi refresh -s ${stack}\`${next}`,
+      `VM ${vmId} of ${name} was moved from ${host} to ${guest.host}, and Pulumi cannot change it there; run \`${cli("pulumi")} refresh -s ${stack}\`${next}`,
     ];
   });
 }

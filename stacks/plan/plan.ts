@@ -1,7 +1,9 @@
 /** Plans a cluster stack: everything that is known before the first resource is registered. */
+
 import { relative } from "node:path";
 import { type AddonPlan, machineRequirements, planAddons } from "../../catalogue/plan/addon-plan.ts";
 import { dataProblems } from "../../catalogue/plan/fixed-settings.ts";
+import { cli } from "../../config/command-name.ts";
 import { minorOf } from "../../config/compatibility.ts";
 import {
   type ClusterConfig,
@@ -307,7 +309,7 @@ function releaseProblems(config: ClusterConfig, shared: SharedConfig, published?
     path: "release",
     value: config.release,
     message: "is not published yet",
-    hint: "deploy the shared stack first: pulumi up -s shared",
+    hint: `deploy the shared stack first: ${cli("pulumi")} up -s shared`,
   });
 }
 

@@ -1,3 +1,4 @@
+import { cli } from "../../config/command-name.ts";
 import { clusterKey, stackFileName } from "../../config/load.ts";
 import { secretReferences } from "../../config/plain-secrets.ts";
 import type { Problem } from "../../config/problems.ts";
@@ -53,6 +54,6 @@ export function missingSecrets(expected: Expected[], stack: string, present: str
     path: `orrery:${configKey}`,
     message: `is missing, and ${neededBy.join(" and ")} ${neededBy.length > 1 ? "need" : "needs"} it`,
     allowed: description,
-    hint: `pulumi config set --secret orrery:${configKey} --stack ${stack}`,
+    hint: `${cli("pulumi")} config set --secret orrery:${configKey} --stack ${stack}`,
   }));
 }

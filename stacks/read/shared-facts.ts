@@ -1,4 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
+import { cli } from "../../config/command-name.ts";
 import type { SharedFacts } from "../../facts/facts.ts";
 
 /**
@@ -14,7 +15,7 @@ export async function readShared(whileMissing?: SharedFacts): Promise<SharedFact
   );
   if (releases === undefined || images === undefined) {
     if (whileMissing) return whileMissing;
-    throw new pulumi.RunError(`stack "${name}" has no outputs; deploy it first: pulumi up -s shared`);
+    throw new pulumi.RunError(`stack "${name}" has no outputs; deploy it first: ${cli("pulumi")} up -s shared`);
   }
   return { releases, images, sdn };
 }

@@ -1,7 +1,9 @@
 /** Finds the clusters that use the stack `shared`: they boot its images and use its SDN zone. */
+
 import * as pulumi from "@pulumi/pulumi";
 import { outputsOf } from "../../components/network/api-resources.ts";
 import type { SdnObject } from "../../components/network/sdn-objects.ts";
+import { cli } from "../../config/command-name.ts";
 import type { ClusterConfig, SharedConfig, StackFiles } from "../../config/index.ts";
 import { settingsIn } from "../../facts/api-settings.ts";
 import { types } from "../../facts/resource-types.ts";
@@ -39,7 +41,7 @@ export async function refuseForeignVms(clusters: Clusters, stacks: readonly stri
   ];
   if (names.length === 0) return;
   throw new pulumi.RunError(
-    `VMs of clusters exist (${names.join(", ")}), but the state of stack "${sharedStack}" is empty: wrong backend? ${wrongBackendHint}`,
+    `VMs of clusters exist (${names.join(", ")}), but the state of stack "${sharedStack}" is empty: wrong backend? ${wrongBackendHint()}`,
   );
 }
 
@@ -80,7 +82,7 @@ export async function refuseLostResources(
     if (unknown.length > 0) users.push({ stack: "<stack>", names: unknown });
     if (users.length === 0) continue;
     const names = users.flatMap((user) => user.names).join(", ");
-    const commands = users.map(({ stack }) => `pulumi up -s ${stack}`).join(", ");
+    const commands = users.map(({ stack }) => `${cli("pulumi")} up -s ${stack}`).join(", ");
     const remedy =
       what === "network" && isRenamed
         ? `restore \`sdn.zone: ${zone.resourceId}\``

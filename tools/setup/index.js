@@ -1,6 +1,7 @@
 import path from "node:path";
 import { dependenciesTask } from "./dependencies.js";
 import { refuseInTests } from "./in-tests.js";
+import { planKubectl } from "./kubectl.js";
 import { planNode } from "./node.js";
 import { isCompiled, projectFolder, toolsFolder } from "./places.js";
 import { runTasks } from "./progress.js";
@@ -20,7 +21,7 @@ export async function setUpNode(env, signal) {
 }
 
 /**
- * Installs the Pulumi CLI and `talosctl`, and reports progress. Quick and silent if nothing is missing.
+ * Installs the Pulumi CLI, `talosctl` and `kubectl`, and reports progress. Quick and silent if nothing is missing.
  * @param {NodeJS.ProcessEnv} env
  * @param {AbortSignal} signal stops builds and downloads
  * @param {string[]} stackFolders folders with the stack files that will be used
@@ -29,7 +30,7 @@ export async function setUpNode(env, signal) {
  */
 export async function setUpTools(env, signal, stackFolders, forLab) {
   await runAll(await planTools(env, stackFolders, forLab), env, signal);
-  return environmentWithTools(env);
+  return environmentWithTools(env, stackFolders);
 }
 
 /**
@@ -44,11 +45,13 @@ export async function isMissingTools(env, stackFolders, forLab) {
 /**
  * Returns the environment in which the installed tools are found.
  * @param {NodeJS.ProcessEnv} env
+ * @param {string[]} stackFolders
  * @returns {Promise<NodeJS.ProcessEnv>}
  */
-export async function environmentWithTools(env) {
+export async function environmentWithTools(env, stackFolders) {
+  const withKubectl = withPath(env, planKubectl(env, stackFolders).folder);
   const { folder } = await planPulumi(env);
-  return { ...withPath(env, folder), ORRERY_TOOLS: toolsFolder(env), PULUMI_SKIP_UPDATE_CHECK: "true" };
+  return { ...withPath(withKubectl, folder), ORRERY_TOOLS: toolsFolder(env), PULUMI_SKIP_UPDATE_CHECK: "true" };
 }
 
 /**
@@ -57,7 +60,8 @@ export async function environmentWithTools(env) {
  * @param {boolean} [forLab]
  */
 async function planTools(env, stackFolders, forLab) {
-  return [(await planPulumi(env)).task, ...planTalosctl(env, stackFolders, forLab)];
+  const kubectl = forLab ? undefined : planKubectl(env, stackFolders).task;
+  return [(await planPulumi(env)).task, ...planTalosctl(env, stackFolders, forLab), kubectl];
 }
 
 /**

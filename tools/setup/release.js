@@ -25,10 +25,23 @@ const answerMs = 5_000;
 export async function downloadAsset({ repository, tag, name, checksums }, target, env, signal) {
   const site = (env.ORRERY_GITHUB || "https://github.com").replace(/\/$/, "");
   const release = `${site}/${repository}/releases/download/${tag}`;
-  const list = await get(`${release}/${checksums}`, signal);
-  const expected = list && checksumOf(await list.text(), name);
+  const checksum = { url: `${release}/${checksums}`, read: (/** @type {string} */ list) => checksumOf(list, name) };
+  return downloadVerified(`${release}/${name}`, checksum, target, signal);
+}
+
+/**
+ * Like {@link downloadAsset}, for any site.
+ * @param {string} url
+ * @param {{ url: string, read: (text: string) => string | undefined }} checksum file with the SHA-256 sum
+ * @param {string} target
+ * @param {AbortSignal} signal
+ * @returns {Promise<boolean>}
+ */
+export async function downloadVerified(url, checksum, target, signal) {
+  const list = await get(checksum.url, signal);
+  const expected = list && checksum.read(await list.text());
   if (!expected) return false;
-  const file = await get(`${release}/${name}`, signal);
+  const file = await get(url, signal);
   if (!file?.body) return false;
 
   mkdirSync(path.dirname(target), { recursive: true });
@@ -46,7 +59,7 @@ export async function downloadAsset({ repository, tag, name, checksums }, target
     const found = hash.digest("hex");
     if (found !== expected) {
       throw new SetupError(
-        `${release}/${name} has the checksum ${found}, but the release lists ${expected}; the file was deleted: run the command again`,
+        `${url} has the checksum ${found}, but the release lists ${expected}; the file was deleted: run the command again`,
       );
     }
     renameSync(temporary, target);

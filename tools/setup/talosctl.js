@@ -7,7 +7,7 @@ import { executable, isCompiled, talosctlBinary, toolModule, toolsFolder } from 
 import { findOnPath, isRunnable, versionOf } from "./programs.js";
 import { downloadAsset } from "./release.js";
 import { SetupError } from "./run-quietly.js";
-import { talosVersionsIn } from "./versions.js";
+import { versionsIn } from "./versions.js";
 
 /** @import { Task } from "./progress.js" */
 
@@ -107,14 +107,14 @@ function moduleOf(version) {
  * @param {string[]} folders with stack files
  */
 export function requiredVersions(folders) {
-  return [...new Set(folders.flatMap((folder) => talosVersionsIn(sharedFileIn(folder))))].sort();
+  return [...new Set(folders.flatMap((folder) => versionsIn("talos", sharedFileIn(folder))))].sort();
 }
 
 /**
  * Returns the text of the shared stack file. It is empty if the file cannot be read, which the program reports.
  * @param {string} folder
  */
-function sharedFileIn(folder) {
+export function sharedFileIn(folder) {
   try {
     return readFileSync(path.join(folder, "Pulumi.shared.yaml"), "utf8");
   } catch {

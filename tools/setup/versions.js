@@ -25,15 +25,16 @@ export function isAtLeast(version, required) {
 }
 
 /**
- * Returns the Talos versions in a stack file. Parses lines with `talos:`, because no YAML library is installed yet.
+ * Returns the versions in a stack file. Parses the lines with a key, because no YAML library is installed yet.
+ * @param {"talos" | "kubernetes"} key
  * @param {string} text content of `Pulumi.shared.yaml`
  * @returns {string[]} with leading v, without duplicates, sorted
  */
-export function talosVersionsIn(text) {
+export function versionsIn(key, text) {
   const found = new Set();
-  const setting = /(?:^|[\s{,])["']?talos["']?\s*:\s*["']?v?(\d+\.\d+\.\d+(?:-[a-z]+\.\d+)?)/gi;
+  const setting = /(?:^|[\s{,])["']?(talos|kubernetes)["']?\s*:\s*["']?v?(\d+\.\d+\.\d+(?:-[a-z]+\.\d+)?)/gi;
   for (const match of text.replace(/(^|\s)#.*/g, "").matchAll(setting)) {
-    found.add(`v${match[1]}`);
+    if (match[1]?.toLowerCase() === key) found.add(`v${match[2]}`);
   }
   return [...found].sort();
 }

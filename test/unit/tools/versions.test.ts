@@ -5,7 +5,7 @@ import { describe, it } from "mocha";
 import { nodePackage, nodeVersions, oldestNode, planNode } from "../../../tools/setup/node.js";
 import { exampleFolder, pinnedNode, pinnedPulumi, projectFolder, toolModule } from "../../../tools/setup/places.js";
 import { requiredVersions } from "../../../tools/setup/talosctl.js";
-import { isAtLeast, talosVersionsIn, versionIn } from "../../../tools/setup/versions.js";
+import { isAtLeast, versionIn, versionsIn } from "../../../tools/setup/versions.js";
 
 describe("versions", () => {
   for (const { text, version } of [
@@ -46,12 +46,12 @@ describe("versions", () => {
         talos: v1.11.5
       # talos: v1.10.0
 `;
-    assert.deepEqual(talosVersionsIn(text), ["v1.11.5", "v1.12.0"]);
+    assert.deepEqual(versionsIn("talos", text), ["v1.11.5", "v1.12.0"]);
   });
 
   it("finds versions without v, and in braces", () => {
     const text = "a:\n  talos: 1.13.9\nb: { kubernetes: 1.34.1, talos: v1.12.4 } # talos: v1.11.0";
-    assert.deepEqual(talosVersionsIn(text), ["v1.12.4", "v1.13.9"]);
+    assert.deepEqual(versionsIn("talos", text), ["v1.12.4", "v1.13.9"]);
   });
 });
 

@@ -141,7 +141,7 @@ describe("fleet/command-line/parser", function () {
 
   it("has a help text for each command, regardless of other arguments", async () => {
     for (const { name, command } of await loadCommands()) {
-      assert.equal(await parse(`${name} a b c --unknown -h`), undefined);
+      assert.equal(await parse(command.passesOn ? `${name} -h` : `${name} a b c --unknown -h`), undefined);
       assert.match(generalHelp(), new RegExp(`^  ${name} `, "m"));
       const help = commandHelp(name, "summary", command);
       assert.ok(help.startsWith(`Usage: npm run fleet -- ${name} `), help);

@@ -1,0 +1,24 @@
+import { useExecInHints } from "../../config/command-name.ts";
+import { findOnPath } from "../../tools/setup/programs.js";
+import { useLocalBackend } from "../backend/local-backend.ts";
+import { projectFolder } from "../project/folders.ts";
+import { useSavedAccess } from "../project/saved-access.ts";
+import type { ProjectRequest } from "./arguments.ts";
+import type { Command } from "./command.ts";
+import { installTools } from "./install-tools.ts";
+
+/** Gives this process the site's backend, credentials and tools, before a command runs. */
+export async function prepare(request: Partial<ProjectRequest>, tools?: Command["tools"]): Promise<void> {
+  if (request.lab || tools === "none" || tools === "lab") return installTools(request, tools);
+  const project = projectFolder(request);
+  const shell = { ...process.env };
+  useLocalBackend(project);
+  useSavedAccess(project);
+  const hasSettings = Object.entries(process.env).some(([name, value]) => shell[name] !== value);
+  await installTools(request, tools);
+  const worksInShell = (tool: string) => {
+    const file = findOnPath(tool, shell);
+    return file !== undefined && file === findOnPath(tool, process.env) && !(tool === "pulumi" && hasSettings);
+  };
+  useExecInHints(["pulumi", "kubectl", "talosctl"].filter((tool) => !worksInShell(tool)));
+}
