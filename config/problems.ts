@@ -1,5 +1,5 @@
 import { printable } from "./printable.ts";
-import { canContainSecret, redacted } from "./secret-text.ts";
+import { canContainSecret, redacted, withoutJoinedSecrets } from "./secret-text.ts";
 
 export interface Problem {
   /** Path in the object, such as `workers.gpu.suffixes[1]`. Empty for the object itself or the whole file. */
@@ -42,7 +42,9 @@ export function describe(problem: Problem): string {
   const hint = isSecret && found.length > 3 ? problem.hint?.replaceAll(found, "[secret]") : problem.hint;
   const details = [facts.join(", "), hint ?? ""].filter((detail) => detail !== "").join("; ");
   const place = [problem.file, problem.path].filter(Boolean).join(": ");
-  return printable(`${place ? `${place}: ` : ""}${problem.message}${details ? ` (${details})` : ""}`);
+  return printable(
+    withoutJoinedSecrets(`${place ? `${place}: ` : ""}${problem.message}${details ? ` (${details})` : ""}`),
+  );
 }
 
 /** Returns the problem as a list, which is empty if the condition is false. */

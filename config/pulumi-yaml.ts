@@ -64,7 +64,12 @@ function tokenProblem(text: string): Finding | undefined {
       return { offset: at, message: `has a directive, ${cannot}`, hint: "remove the line" };
     }
     if (token.startsWith("&") && !/^&[\w-]+$/.test(token)) {
-      return { offset: at, message: `has the anchor ${token}, ${cannot}`, allowed: 'letters, digits, "-" and "_"' };
+      return {
+        offset: at,
+        message: `has an anchor with special characters, ${cannot}`,
+        allowed: 'letters, digits, "-" and "_"',
+        hint: "put text that starts with & in quotes",
+      };
     }
   }
   return undefined;

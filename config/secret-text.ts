@@ -35,6 +35,13 @@ export function redacted(text: string): string {
     .replace(tokenOfProxmox, "$1[secret]");
 }
 
+/** Hides the rest of quoted texts such as `"password:abc"`. Without a space after the colon, a value is part of its key. */
+export function withoutJoinedSecrets(message: string): string {
+  return message.replace(/"([\w-]+)([:=])(?:\\.|[^"\\])+/g, (text, key: string, sign: string) =>
+    canContainSecret(key) ? `"${key}${sign}[secret]` : text,
+  );
+}
+
 function withoutKnownForms(text: string): string {
   return secretForms.some((form) => form.test(text))
     ? "[secret]"

@@ -2,17 +2,10 @@
  * Reads and writes the YAML of stack files. The Pulumi CLI rewrites a whole file when it adds a key, and keeps the style of
  * each value. Source: github.com/pulumi/pulumi, v3.279.0: sdk/go/common/util/yamlutil/edit.go.
  */
-import {
-  Document,
-  isCollection,
-  isScalar,
-  parse,
-  parseDocument,
-  type ScalarTag,
-  type ToStringOptions,
-  visit,
-} from "yaml";
+
+import { Document, isCollection, isScalar, parseDocument, type ScalarTag, type ToStringOptions, visit } from "yaml";
 import { leavesOf } from "./leaves.ts";
+import { parseYaml } from "./yaml-errors.ts";
 
 /** Characters that the library writes as they are, but that the CLI rejects or reads as line breaks. */
 const needsEscape = /[\x7f-\x9f\u2028\u2029\ufeff\ufffe\uffff]/g;
@@ -29,8 +22,8 @@ export function restoredYaml(text: string): string {
 }
 
 /** Merge keys are resolved here: written again, they would be keys like others. */
-export function parseStackYaml(text: string): ReturnType<typeof parse> {
-  return parse(restoredYaml(text), { merge: true });
+export function parseStackYaml(text: string): ReturnType<typeof parseYaml> {
+  return parseYaml(restoredYaml(text), { merge: true });
 }
 
 /** If text in single quotes ends with a line break, the CLI puts the closing quote in column 1, which YAML 1.2 forbids. */

@@ -1,9 +1,10 @@
-import { type Document, isMap, isScalar, type Node, parseAllDocuments, visit, type YAMLParseError } from "yaml";
+import { type Document, isMap, isScalar, type Node, parseAllDocuments, visit, type YAMLError } from "yaml";
 import { describeCharacter, oddCharacters } from "./characters.ts";
 import { exceededLimit, type Finding } from "./limits.ts";
 import type { Problem } from "./problems.ts";
 import { unreadableForPulumi } from "./pulumi-yaml.ts";
 import { restoredYaml } from "./stack-yaml.ts";
+import { yamlReason } from "./yaml-errors.ts";
 
 interface YamlText {
   /** Undefined for an empty file or if there are problems. */
@@ -78,10 +79,10 @@ function aliasProblems(document: Document.Parsed, text: string): Problem[] {
       const target = anchors.get(node.source);
       const path = placeOf(text, node.range?.[0]);
       if (!target) {
-        const message = `*${node.source} refers to an anchor that does not exist`;
-        problems.push({ path, message, hint: `put it in quotes if it is text: "*${node.source}"` });
+        const message = "YAML reads a value that starts with * as an alias, and no anchor has this name";
+        problems.push({ path, message, hint: "put the value in quotes if it is text" });
       } else if (ancestors.includes(target)) {
-        problems.push({ path, message: `*${node.source} refers to the value that it is in` });
+        problems.push({ path, message: "this alias refers to the value that it is in" });
       }
     },
   });
@@ -112,7 +113,7 @@ function syntaxProblems(document: Document.Parsed, text: string): Problem[] {
   return [
     ...duplicateKeys(document, text),
     ...document.errors.slice(0, 1).map((error) => syntaxProblem(error, text)),
-    ...tags.map(({ pos }) => tagProblem(pos, text)),
+    ...tags.map((warning) => syntaxProblem(warning, text)),
   ];
 }
 
@@ -134,7 +135,10 @@ function duplicateKeys(document: Document.Parsed, text: string): Problem[] {
   return problems;
 }
 
-function syntaxProblem({ code, message, pos: [start] }: YAMLParseError, text: string): Problem {
+/** Quotes no value, because it can be a secret. */
+function syntaxProblem(error: YAMLError, text: string): Problem {
+  const { code, message } = error;
+  const [start] = error.pos;
   const path = placeOf(text, start);
   const rest = text.slice(start).split("\n")[0] ?? "";
   switch (code) {
@@ -143,7 +147,8 @@ function syntaxProblem({ code, message, pos: [start] }: YAMLParseError, text: st
     case "BAD_SCALAR_START":
       return { path, message: `a value cannot start with ${rest[0]}`, hint: "put the value in quotes" };
     case "BLOCK_AS_IMPLICIT_KEY":
-      if (/^(cluster|shared):/.test(rest)) return { path, message: "has a space before it", allowed: `orrery:${rest}` };
+      if (/^(cluster|shared):/.test(rest))
+        return { path, message: "has a space before it", allowed: `orrery:${rest.split(":")[0]}:` };
       return {
         path,
         message: "a second colon is in this value, or the next line is indented too far",
@@ -162,18 +167,11 @@ function syntaxProblem({ code, message, pos: [start] }: YAMLParseError, text: st
         };
       }
       return { path, message: "is indented differently from the keys above it", allowed: "the same indentation" };
+    case "TAG_RESOLVE_FAILED":
+      return { path, message: yamlReason(error), hint: "put the whole value in quotes" };
+    case "BAD_DQ_ESCAPE":
+      return { path, message: yamlReason(error), hint: "use single quotes, or write the backslash twice" };
     default:
-      return { path, message: `is not valid YAML: ${withoutPlace(message)}`, hint: "put text in quotes" };
+      return { path, message: `is not valid YAML: ${yamlReason(error)}`, hint: "put text in quotes" };
   }
-}
-
-function tagProblem([start, end]: [number, number], text: string): Problem {
-  const tag = text.slice(start, end);
-  return { path: placeOf(text, start), message: `YAML reads ${tag} as a tag`, hint: "put the whole value in quotes" };
-}
-
-/** Removes the position and the line that the library adds, because the line can contain a secret. */
-function withoutPlace(message: string): string {
-  const [line = message] = message.split("\n");
-  return line.replace(/ at line \d+, column \d+:?$/, "").replace(/: ".*$/, "");
 }

@@ -1,7 +1,10 @@
 /** Edits the user's kubeconfig or talosconfig, and keeps its comments and all other entries. */
+
 import { existsSync, lstatSync, mkdirSync, readFileSync, realpathSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { type Document, isMap, parseDocument } from "yaml";
+import { documentContent } from "../../config/yaml-errors.ts";
+import { messageOf } from "../../facts/message.ts";
 import { writeAtomically } from "../../machines/tools/write-atomically.ts";
 import { UsageError } from "../command-line/arguments.ts";
 
@@ -25,10 +28,12 @@ function requireRegular(path: string): void {
 export function readConfig(path: string): Document {
   requireRegular(path);
   const document = parseDocument(existsSync(path) ? readFileSync(path, "utf8") : "");
-  const [error] = document.errors;
-  if (!error && (document.toJS() === null || isMap(document.contents))) return document;
-  const reason = error ? `invalid YAML in line ${error.linePos?.[0].line}` : "expected keys and values";
-  throw new UsageError(`cannot read ${path}: ${reason}; repair the file, or move it away`);
+  try {
+    if (documentContent(document) === null || isMap(document.contents)) return document;
+    throw new Error("expected keys and values");
+  } catch (error) {
+    throw new UsageError(`cannot read ${path}: ${messageOf(error)}; repair the file, or move it away`);
+  }
 }
 
 /** Applies `merge` to a file, which only its owner can read afterwards. A file that loses an entry is copied first. */

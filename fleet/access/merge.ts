@@ -1,5 +1,7 @@
 /** Merges the credentials of clusters into a kubeconfig and a talosconfig. */
-import { type Document, isMap, isSeq, parse } from "yaml";
+
+import { type Document, isMap, isSeq } from "yaml";
+import { parseYaml } from "../../config/yaml-errors.ts";
 import type { Merged } from "./config-file.ts";
 
 export interface Access {
@@ -29,7 +31,7 @@ export function mergeKubeconfig(
     if (!document.has(key)) document.set(key, value);
   }
   return clusters.flatMap(({ name, kubeconfig, oidc }): Merged[] => {
-    const source = parse(kubeconfig, { prettyErrors: false });
+    const source = parseYaml(kubeconfig);
     // Tenants can write the Secret of their cluster, so commands and paths in it are not copied.
     const server = pick(source?.clusters?.[0]?.cluster, "server", authority);
     const admin = pick(source?.users?.[0]?.user, "client-certificate-data", "client-key-data");
@@ -62,7 +64,7 @@ export function mergeTalosconfig(document: Document, clusters: readonly Access[]
   if (!document.get("contexts")) document.set("contexts", document.createNode({}));
   return clusters.flatMap(({ name: context, talosconfig }): Merged[] => {
     if (talosconfig === undefined) return [];
-    const source = parse(talosconfig, { prettyErrors: false });
+    const source = parseYaml(talosconfig);
     const fields = pick(source?.contexts?.[source.context], "endpoints", "nodes", "ca", "crt", "key");
     const known: Fields | undefined = document.toJS().contexts[context] ?? undefined;
     const isTaken = known !== undefined && known.ca !== fields.ca;

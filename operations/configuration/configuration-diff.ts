@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { isObject } from "../../config/is-object.ts";
 import { joinPath, pathOf } from "../../config/problems.ts";
+import { documentContent } from "../../config/yaml-errors.ts";
 import { folded } from "../../machines/config/forms/fold.ts";
 import { parseConfiguration } from "../../machines/config/talos-yaml.ts";
 
@@ -24,13 +25,7 @@ export function documentsOf(text: string): Documents {
 
 /** @throws Error without the text, which can contain secrets */
 export function parseDocuments(text: string): Documents {
-  return parseConfiguration(text)
-    .map((document) => {
-      const [error] = "errors" in document ? document.errors : [];
-      if (error) throw new Error(error.message);
-      return "toJS" in document ? document.toJS() : undefined;
-    })
-    .filter(isObject);
+  return parseConfiguration(text).map(documentContent).filter(isObject);
 }
 
 const withOlderKeys = new WeakMap<Documents, Documents>();

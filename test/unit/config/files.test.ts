@@ -192,12 +192,12 @@ describe("stack files", () => {
     {
       name: "an unquoted star",
       content: `${good}    domain: *.example.net`,
-      says: 'line 5, column 13: *.example.net refers to an anchor that does not exist (put it in quotes if it is text: "*.example.net")',
+      says: "line 5, column 13: YAML reads a value that starts with * as an alias, and no anchor has this name (put the value in quotes if it is text)",
     },
     {
       name: "an alias of itself",
       content: `${good}    labels: &all { a: *all }`,
-      says: "line 5, column 23: *all refers to the value that it is in",
+      says: "line 5, column 23: this alias refers to the value that it is in",
     },
     {
       name: "aliases that expand without end",
@@ -207,7 +207,7 @@ describe("stack files", () => {
     {
       name: "an unquoted exclamation mark",
       content: `${good}    purpose: !system_disk`,
-      says: "line 5, column 14: YAML reads !system_disk as a tag (put the whole value in quotes)",
+      says: "line 5, column 14: YAML reads a value that starts with ! as a tag (put the whole value in quotes)",
     },
     {
       name: "a merge conflict",

@@ -101,7 +101,7 @@ describe("stack files as people write them", () => {
     [
       "a dot in an anchor",
       cluster("owner: &a.b c"),
-      `line 5, column 12: has the anchor &a.b, ${cannot} (expected letters, digits, "-" and "_")`,
+      `line 5, column 12: has an anchor with special characters, ${cannot} (expected letters, digits, "-" and "_"; put text that starts with & in quotes)`,
     ],
     [
       "a huge value",

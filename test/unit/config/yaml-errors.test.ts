@@ -1,0 +1,56 @@
+import assert from "node:assert/strict";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { checkCluster } from "../../../config/check-value.ts";
+import { parseManifests } from "../../../config/manifest-files.ts";
+import { withPatchesRead } from "../../../config/patch-sources.ts";
+import { describe as sentence } from "../../../config/problems.ts";
+import { parseStackYaml } from "../../../config/stack-yaml.ts";
+import { readYaml } from "../../../config/yaml-text.ts";
+import { readConfig } from "../../../fleet/access/config-file.ts";
+import { parseDocuments } from "../../../operations/configuration/configuration-diff.ts";
+
+describe("an unquoted password that is not valid YAML", () => {
+  const starts = [..."*&!|>%@`\"'{}[],?", "!!", "!<", "| ", '"\\U', "a: "];
+  const texts = starts.flatMap((start) =>
+    ["", '"', "!x", ".x"].map((end) => `config:\n  password: ${start}Hunter2${end}\n`),
+  );
+  let folder: string;
+  before(() => {
+    folder = mkdtempSync(join(tmpdir(), "orrery-yaml-"));
+  });
+  after(() => rmSync(folder, { recursive: true }));
+
+  it("is not shown if the space after its colon is missing", () => {
+    for (const machine of ["{ password:Hunter2 }", "{ apiToken=Hunter2 }", "password:*Hunter2"]) {
+      const { content } = readYaml(`id: 1\nrelease: stable\nmachine: ${machine}`);
+      const text = checkCluster(content, "Pulumi.sol.yaml", "sol").problems.map(sentence).join();
+      assert.ok(text.includes("[secret]") && !text.includes("Hunt"), text);
+    }
+  });
+
+  const readers: Record<string, (text: string) => unknown> = {
+    "a stack file": (text) => readYaml(text).problems,
+    "the copy of a stack file": (text) => void parseStackYaml(text),
+    "a patch": (text) => withPatchesRead({ machine: { patches: [text] } }, () => ({})).problems,
+    "a manifest": (text) => parseManifests(text, "app.yaml").problem,
+    "a machine configuration": (text) => void parseDocuments(text),
+    "a kubeconfig": (text) => {
+      writeFileSync(join(folder, "config"), text);
+      readConfig(join(folder, "config"));
+    },
+  };
+  for (const [what, read] of Object.entries(readers)) {
+    it(`is not in the error about ${what}`, async () => {
+      const messages = await Promise.all(
+        texts.map((text) => Promise.resolve(text).then(read).then(JSON.stringify, String)),
+      );
+      assert.match(messages.join(), /YAML/);
+      assert.deepEqual(
+        messages.filter((message) => message?.includes("Hunt")),
+        [],
+      );
+    });
+  }
+});
