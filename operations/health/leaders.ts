@@ -49,7 +49,7 @@ export async function waitForLeaders(
 ): Promise<void> {
   if (!requireReady) return;
   const leaders = new Leaders(leaving);
-  const check = reporting("checking the leaders", progress, () => leaders.reasons(tools));
+  const check = reporting("waiting for the leader election", progress, () => leaders.reasons(tools));
   await requireWithin(Math.max(healthTimeoutSeconds, leastSeconds), check);
 }
 

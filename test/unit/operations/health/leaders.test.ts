@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { Leaders } from "../../../../operations/health/leaders.ts";
+import { normalPhase } from "../../../../operations/health/normal-phases.ts";
 
 describe("the check of the leaders", () => {
   /** Returns the reasons after each of these processes has been seen with the lease, which it has not renewed. */
@@ -18,6 +19,10 @@ describe("the check of the leaders", () => {
 
   it("does not blame a process that has held the lease before a reboot", async () => {
     assert.equal(await reasonsAfter("node11_a", "node11_a", "node11_b"), "no scheduler has worked as leader yet");
+  });
+
+  it("is shown as progress while no process has failed", async () => {
+    assert.equal(normalPhase(await reasonsAfter("node11_a")), "the scheduler is taking over");
   });
 
   it("names a process that has taken the lease and lost it", async () => {
