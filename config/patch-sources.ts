@@ -1,7 +1,7 @@
 /** Reads patches that a stack file names as files or contains as text, so that all later checks see their documents. */
 import { type Document, isPair, isScalar, parseAllDocuments, visit } from "yaml";
 import { isObject } from "./is-object.ts";
-import { type Problem, pathOf } from "./problems.ts";
+import { type Problem, pathOf, problemIf } from "./problems.ts";
 import { sitePath } from "./site-files.ts";
 import { documentProblems } from "./yaml-text.ts";
 
@@ -36,6 +36,22 @@ export function withPatchesRead(cluster: unknown, read: PatchReader): { value: u
     });
   }
   return { value, problems };
+}
+
+/** Returns a warning for each patch without settings, such as a file that only has comments. */
+export function emptyPatches(cluster: unknown): Problem[] {
+  return patchLists(cluster).flatMap(({ parent, path }) =>
+    (parent[String(path.at(-1))] as unknown[]).flatMap((entry, index) =>
+      problemIf(
+        [entry].flat().every((document) => Object.keys(document as Plain).length === 0),
+        {
+          path: pathOf([...path, index]),
+          message: "is empty and has no effect",
+          hint: "add settings to the patch or its file, or remove it from the list",
+        },
+      ),
+    ),
+  );
 }
 
 function patchLists(cluster: unknown): { parent: Plain; path: PropertyKey[] }[] {

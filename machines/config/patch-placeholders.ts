@@ -20,9 +20,6 @@ export function patchPlaceholderProblems(place: string, patch: Plain): Problem[]
 }
 
 export function patchWarnings({ path: place, content }: { path: string; content: Plain }): Finding[] {
-  if (Object.keys(content).length === 0) {
-    return [{ path: place, message: "is empty and has no effect", hint: "fill or remove it", isWarning: true }];
-  }
   return variablesIn(place, content).flatMap(({ path, found, isFree }) =>
     isFree ? { path, message: `contains ${found}, which reaches the node as it is`, hint, isWarning: true } : [],
   );

@@ -1,6 +1,8 @@
 /** Checks the machine configurations that the patches of a stack file produce. */
+
 import { parseAllDocuments } from "yaml";
 import { orrery } from "../../../config/command-name.ts";
+import { emptyPatches } from "../../../config/patch-sources.ts";
 import { describe, type Problem } from "../../../config/problems.ts";
 import type { ClusterFacts, NodePlan } from "../../../facts/facts.ts";
 import { folded } from "../forms/fold.ts";
@@ -67,7 +69,8 @@ export function checkConfigurations(context: PatchContext, reported: readonly Pr
   }));
   // An imported cluster had its DNS before it had a stack file.
   const provided = [...config.provided, ...(config.kept ? [dnsService] : [])];
-  return checkCandidates(candidates, (patches, role) => mergedPatches(patches, context, role), provided);
+  const checked = checkCandidates(candidates, (patches, role) => mergedPatches(patches, context, role), provided);
+  return { ...checked, warnings: [...checked.warnings, ...emptyPatches(config).map(describe)] };
 }
 
 export function generationOf(facts: ClusterFacts, { role }: NodePlan): Generation {

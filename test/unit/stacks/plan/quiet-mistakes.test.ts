@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, utimesSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
+import { checkCluster } from "../../../../config/check-value.ts";
 import { foldersOf } from "../../../../fleet/project/folders.ts";
 import { select } from "../../../../fleet/run/stack-selection.ts";
 import { clusterFiles } from "../../../../fleet/summary/cluster-files.ts";
-import { patchWarnings } from "../../../../machines/config/patch-placeholders.ts";
 import { planCluster } from "../../../../stacks/plan/plan.ts";
 import { problemLines } from "../../../support/problem-lines.ts";
 import { externalNetwork, sharedValue, testCluster, testShared } from "../../../support/site.ts";
@@ -50,8 +50,13 @@ describe("mistakes that a schema alone accepts", () => {
   });
 
   it("warns of an empty patch", () => {
-    const [warning] = patchWarnings({ path: "machine.patches[0]", content: {} });
-    assert.deepEqual([warning?.message, warning?.isWarning], ["is empty and has no effect", true]);
+    for (const text of ["", "# later\n", "---\n---\n", "{}\n---\n{}\n", "[]"]) {
+      const value = { id: 101, release: "stable", nodes: { patches: ["@empty.yaml"] } };
+      const { config } = checkCluster(value, "Pulumi.sol.yaml", "sol", undefined, () => ({ text }));
+      assert.deepEqual(planCluster("sol", { shared: testShared(), clusters: { sol: config } }).patchWarnings, [
+        "nodes.patches[0]: is empty and has no effect (add settings to the patch or its file, or remove it from the list)",
+      ]);
+    }
   });
 
   it("reports the ID of another cluster in the file that was changed, even if its cluster is deployed", () => {
