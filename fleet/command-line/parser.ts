@@ -64,9 +64,12 @@ export function generalHelp(): string {
   for (const [name, { group, summary }] of commandTable) parser.command(name).summary(summary).helpGroup(`${group}:`);
   return `${parser.helpInformation()}
 Exit codes:
-  0  success
-  1  an operation failed
-  2  the command line or a stack file is invalid; nothing was started
+  0    success
+  1    an operation failed
+  2    the command line or a stack file is invalid, or a credential is missing;
+       nothing was started
+  3    drift has found differences
+  130  Ctrl-C has stopped a command that deploys nothing, such as backup
 
 For the options of a command, run ${orrery("<command> --help")}
 `;
@@ -139,5 +142,5 @@ function checkValue(key: string, { choices }: Option, value: string, words: stri
 
 /** Shells complete the names of stack files, so these are accepted for their stacks. */
 function stackNameOf(word: string): string {
-  return word.replace(/^Pulumi\.(.+)\.yaml$/, "$1");
+  return word.replace(/^Pulumi\.(.+)\.ya?ml$/, "$1");
 }
