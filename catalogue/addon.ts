@@ -94,6 +94,11 @@ export interface Addon<Settings extends z.ZodType = z.ZodType> {
   retired?: string;
   /** Returns warnings about settings that are valid, but probably do not work. @default none */
   warnings?: (facts: ClusterFacts, settings: z.output<Settings>) => string[];
+  /**
+   * Like `check`, for values that a deployed cluster can already have. It then gets a warning instead of a refusal. The
+   * `value` of each problem is searched for in its chart values. @default none
+   */
+  hazards?: (facts: ClusterFacts, settings: z.output<Settings>) => Problem[];
   /** Schema of `addons.<name>.settings` in the stack file. */
   settings: Settings;
   /** Settings for the documentation and the tests, for entries with required settings. @default none */
@@ -222,6 +227,8 @@ export interface AddonPlan extends Omit<AddonTemplate, "selector" | "skipsDownst
   workloads: Workload[];
   /** @default none */
   warnings?: string[];
+  /** With paths below `orrery:cluster`. @default none */
+  hazards?: Problem[];
   /** Whether dependent add-ons wait until it is ready. */
   awaited: boolean;
   timeoutSeconds: number;

@@ -33,3 +33,6 @@ export function issuerProblems(facts: ClusterFacts, { issuer }: LoginSettings): 
     { path: "login.issuer", message: "is needed, because the API server has no issuer", hint: "or set machine.oidc" },
   ];
 }
+
+/** Path that clients append to the URL of an issuer. */
+export const discoveryPath = /\/\.well-known\/openid-configuration\/?$/;

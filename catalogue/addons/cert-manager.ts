@@ -5,7 +5,8 @@ import { chartVersionFor, defineAddon, deployments, type KubernetesObject, type 
 import { authorityNeed } from "../common-needs.ts";
 import { budgetValues, replicaSettings, replicasOf, spreadOverNodes } from "../placement.ts";
 import { gatewayApiNeed, gatewayNeed } from "../routes.ts";
-import { appRoleAccess, appRoleProblems, appRoleSettings, vaultSecrets } from "./openbao/app-role.ts";
+import { missingPathWarnings } from "../url-paths.ts";
+import { appRoleAccess, appRoleProblems, appRoleSettings, vaultSecrets, vaultUrlWarnings } from "./openbao/app-role.ts";
 import { kubernetesLogin, loginAccount, tokenRequester, vaultAuthority } from "./openbao/vault-login.ts";
 
 const vault = appRoleSettings.extend({
@@ -47,6 +48,10 @@ export default defineAddon({
   namespace: { name: namespace, podSecurity: "restricted" },
   settings,
   example: { acme: { email: "admin@example.net", solver: { type: "cloudflare" } } },
+  warnings: (_, { acme, vault: server }) => [
+    ...missingPathWarnings("acme.server", acme?.server, "/directory"),
+    ...vaultUrlWarnings("vault.url", server?.url),
+  ],
   check: (_, { vault: server, gatewayApi, acme }, others) => [
     ...(server ? appRoleProblems(server) : []),
     ...(gatewayApi ? [] : gatewayProblems(acme, others?.["envoy-gateway"])),

@@ -2,6 +2,7 @@ import { z } from "zod";
 import { certificateName } from "../../config/values.ts";
 import { defineAddon, type Problem, secretPlaceholder } from "../addon.ts";
 import { disruptionBudgetOf, replicaSettings, replicasOf } from "../placement.ts";
+import { forbiddenPathProblems } from "../url-paths.ts";
 
 const settings = replicaSettings.extend({
   /** Account ID at Cloudflare. */
@@ -47,6 +48,8 @@ export default defineAddon({
     tunnelId: "6ff42ae2-765d-4adf-8112-31c55c1551ef",
     ingress: [{ hostname: "*.example.net", service: "https://public.envoy-gateway-system.svc:443" }],
   },
+  hazards: (_, { ingress }) =>
+    ingress.flatMap(({ service }, index) => targetProblems(`ingress[${index}].service`, service)),
   check: (_, { ingress }, others) => {
     const envoy = others?.["envoy-gateway"] as { gateway?: { name: string; issuer: string } } | undefined;
     const own = envoy?.gateway?.name;
@@ -108,4 +111,11 @@ function withServerName(rule: z.output<typeof settings>["ingress"][number]) {
   const { hostname, service, originRequest } = rule;
   if (!gatewayIn(service)) return rule;
   return { ...rule, originRequest: { originServerName: hostname.replace("*", name), ...originRequest } };
+}
+
+/** Source: ingress/ingress.go of cloudflared. A single word can be a built-in service, such as `hello_world`. */
+function targetProblems(path: string, service: string): Problem[] {
+  if (/^(unix(\+tls)?:|http_status:|[a-z_-]+$)/.test(service)) return [];
+  if (service.includes("://")) return forbiddenPathProblems(path, service, "cloudflared");
+  return [{ path, value: service, message: "has no scheme", allowed: 'a URL such as "http://app.apps.svc:8080"' }];
 }

@@ -1,6 +1,7 @@
 import { z } from "zod";
 import { defineAddon } from "../addon.ts";
 import { externalDnsEntry, externalDnsSettings, externalDnsSources, externalDnsValues } from "../external-dns.ts";
+import { extraPathWarnings } from "../url-paths.ts";
 
 const settings = externalDnsSettings.extend({
   /**
@@ -35,6 +36,7 @@ export default defineAddon({
   movable: true,
   settings,
   example: { url: "http://pihole.example.net" },
+  warnings: (_, { url }) => extraPathWarnings("url", url, /\/(admin|api)(\/.*)?$/),
   check: (_, { policy, domains }) => {
     if (policy !== "sync" || domains) return [];
     const message = "also deletes records that were created by hand, currently in the whole domain of the cluster";

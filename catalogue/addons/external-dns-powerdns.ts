@@ -1,6 +1,7 @@
 import { z } from "zod";
 import { defineAddon } from "../addon.ts";
 import { externalDnsEntry, externalDnsSettings, externalDnsSources, externalDnsValues } from "../external-dns.ts";
+import { extraPathWarnings } from "../url-paths.ts";
 
 const settings = externalDnsSettings.extend({
   /** URL of the PowerDNS API: `https://dns.example.net:8081`. */
@@ -32,6 +33,7 @@ export default defineAddon({
   ],
   settings,
   example: { url: "https://dns.example.net:8081" },
+  warnings: (_, { url }) => extraPathWarnings("url", url, /\/api(\/v1(\/.*)?|\/)?$/),
   values: (facts, chosen) => ({
     ...externalDnsValues(name, provider, facts, chosen),
     extraArgs: {

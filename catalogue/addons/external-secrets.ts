@@ -9,7 +9,7 @@ import {
 } from "../addon.ts";
 import { authorityNeed } from "../common-needs.ts";
 import { budgetValues, replicaSettings, replicasOf, spreadOverNodes } from "../placement.ts";
-import { appRoleAccess, appRoleProblems, appRoleSettings, vaultSecrets } from "./openbao/app-role.ts";
+import { appRoleAccess, appRoleProblems, appRoleSettings, vaultSecrets, vaultUrlWarnings } from "./openbao/app-role.ts";
 import { kubernetesLogin, loginAccount, vaultAuthority } from "./openbao/vault-login.ts";
 
 const infisical = z.strictObject({
@@ -53,6 +53,7 @@ export default defineAddon({
   movable: true,
   settings,
   example: { infisical: { clientId: "a1b2c3", project: "platform", environment: "prod" } },
+  warnings: (_, { vault: server }) => vaultUrlWarnings("vault.url", server?.url),
   check: (_, { vault: server }) => (server ? appRoleProblems(server) : []),
   values: (facts, chosen) => {
     const replicas = replicasOf(facts, chosen.replicas);

@@ -9,6 +9,7 @@ import {
   secretPlaceholder,
 } from "../addon.ts";
 import { sshProblems, usesSsh } from "../git-access.ts";
+import { missingPathWarnings } from "../url-paths.ts";
 
 const settings = z.strictObject({
   /**
@@ -58,6 +59,7 @@ export default defineAddon({
   namespace: { name: namespace, podSecurity: "restricted" },
   settings,
   example: { repository: { url: "https://git.example.net/clusters.git", username: "flux" } },
+  warnings: (_, { repository }) => missingPathWarnings("repository.url", repository?.url, "/clusters.git"),
   check: (_, { repository }, __, existingSecrets = false) =>
     repository ? sshProblems("flux", repository.url, "identity and known_hosts", existingSecrets) : [],
   values: (_, { imageAutomation }) => {

@@ -80,6 +80,10 @@ export default defineAddon({
     url: "https://pve01.example.net:8006/api2/json",
     storageClasses: [{ name: "fast", storage: "rbd-vm" }],
   },
+  warnings: (_, { url }) =>
+    /\/api2\/json\/?$/.test(withApiPath(url))
+      ? []
+      : ["settings.url: does not end with /api2/json, the path of the API"],
   check: ({ nodes, clusterApi }, { storageClasses }) => [
     // The management cluster labels the nodes of a downstream cluster.
     ...(clusterApi || nodes.some(({ vm }) => vm) ? [] : [noHosts]),

@@ -5,6 +5,7 @@ import { nodesForPods } from "../../facts/scheduling.ts";
 import { type ClusterFacts, defineAddon, type NodePlan, type Problem, type Values } from "../addon.ts";
 import { classProblems, storageClass } from "../common-needs.ts";
 import { tolerationsOf } from "../placement.ts";
+import { expressionProblems } from "../regular-expressions.ts";
 
 const settings = z.strictObject({
   /** Disks for Ceph. All data on them is lost. */
@@ -63,6 +64,7 @@ export default defineAddon({
   namespace: { name: namespace, podSecurity: "privileged" },
   settings,
   example: { disks: { by: "path", filter: "^/dev/disk/by-path/.*-scsi-0:0:0:1$" } },
+  hazards: (_, { disks }) => (disks.by === "path" ? expressionProblems("disks.filter", disks.filter) : []),
   check,
   values: (facts, chosen) => ({
     operatorNamespace: namespace,

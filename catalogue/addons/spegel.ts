@@ -1,6 +1,7 @@
 import { z } from "zod";
 import { containerdPatch } from "../../machines/config/containerd.ts";
 import { defineAddon } from "../addon.ts";
+import { forbiddenPathProblems } from "../url-paths.ts";
 
 const settings = z.strictObject({
   /** Registries whose images nodes share: `https://docker.io`. @default all */
@@ -25,6 +26,8 @@ export default defineAddon({
   // If a node's first address is IPv6, only the host port works: for the node port, this version omits the brackets
   // around the address (main.go, configurationCommand). The chart already sets the priority system-node-critical,
   // requests and tolerations for all nodes.
+  hazards: (_, { registries }) =>
+    registries.flatMap((url, index) => forbiddenPathProblems(`registries[${index}]`, url, "Spegel")),
   values: (_, { registries }) => ({
     spegel: {
       // Registry folder that Talos configures for containerd; the chart's default is read-only.

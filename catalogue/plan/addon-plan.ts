@@ -175,7 +175,11 @@ function settingsProblems(
   facts: ClusterFacts,
   configured: Values,
 ): Problem[] {
-  return (addon.check?.(facts, settings, configured, existingSecrets) ?? []).map((problem) => ({
+  return inSettings(addon, addon.check?.(facts, settings, configured, existingSecrets));
+}
+
+function inSettings(addon: Addon, problems: readonly Problem[] = []): Problem[] {
+  return problems.map((problem) => ({
     ...problem,
     path: ["addons", addon.name, "settings", problem.path].filter(Boolean).join("."),
   }));
@@ -231,7 +235,9 @@ function planAddon(
     version: typeof version === "function" ? version(facts) : String(version),
   };
   const warnings = [...(addon.retired ? [addon.retired] : []), ...(addon.warnings?.(facts, settings) ?? [])];
+  const hazards = inSettings(addon, addon.hazards?.(facts, settings));
   return {
+    ...(hazards.length > 0 ? { hazards } : {}),
     ...(warnings.length > 0 ? { warnings } : {}),
     name: addon.name,
     description: addon.description,

@@ -24,6 +24,19 @@ export function requestedExtensions(release: Extensions, node: Pick<NodePlan, "s
   return [...new Set([...(isInherited ? inherited : []), ...ownExtensions(node)])].sort();
 }
 
+/** Reports extensions that one list has twice. The second entry usually stands for another one. */
+export function repeatedExtensions(config: ClusterConfig): Problem[] {
+  return settingsPlaces(config, []).flatMap(({ path, settings: { extensions = [] } }) =>
+    extensions.flatMap((name, index) =>
+      problemIf(extensions.indexOf(name) < index, {
+        path: `${path}.extensions[${index}]`,
+        message: `lists the extension ${name} again`,
+        allowed: "each extension once",
+      }),
+    ),
+  );
+}
+
 /** Reports extensions that an image cannot contain, and exclusions that have no effect. */
 export function extensionProblems(config: ClusterConfig, release: Release | undefined): Problem[] {
   if (!release) return [];

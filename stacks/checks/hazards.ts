@@ -1,21 +1,27 @@
 /** Settings that do harm. A run that would introduce one is refused, and a cluster that already has it gets a warning. */
 
 import type { AddonPlan, ClusterFacts } from "../../catalogue/addon.ts";
+import { catalogue } from "../../catalogue/addons/index.ts";
 import { backupAddon, exampleKey, exampleKeyProblem } from "../../catalogue/addons/talos-backup/backup-store.ts";
+import { discoveryPath } from "../../catalogue/login.ts";
 import type { ClusterConfig, SharedConfig } from "../../config/index.ts";
 import { leavesOf } from "../../config/leaves.ts";
-import { type Problem, pathOf } from "../../config/problems.ts";
+import { type Problem, pathOf, problemIf, uniqueByPath } from "../../config/problems.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import type { Deployed } from "../../facts/facts.ts";
 import { types } from "../../facts/resource-types.ts";
 import { stackingEntries } from "../../machines/config/checks/link-selectors.ts";
 import { stackPatches } from "../../machines/config/stack-patches.ts";
+import { repeatedExtensions } from "../../machines/nodes/node-extensions.ts";
+import { addonPaths } from "../plan/downstream/addons.ts";
+import { isNewValue } from "./addon-hazards.ts";
 
 interface Planned {
   facts: ClusterFacts;
   addons: readonly AddonPlan[];
   config: ClusterConfig;
   shared: SharedConfig;
+  downstream?: { addons: Record<string, readonly AddonPlan[]> };
 }
 
 export interface Hazard {
@@ -36,10 +42,20 @@ export function splitHazards(hazards: readonly Hazard[]): { refused: Problem[]; 
 export function hazardsOf(plan: Planned, deployed: Deployed | undefined, ofNewCluster: Problem[]): Hazard[] {
   const isNew = deployed?.nodes.size === 0;
   return [
-    ...[...ofNewCluster, ...conditionProblems(plan), ...downstreamKeyProblems(plan)].map((problem) => ({
+    ...[
+      ...ofNewCluster,
+      ...conditionProblems(plan),
+      ...issuerProblems(plan),
+      ...repeatedExtensions(plan.config),
+      ...downstreamKeyProblems(plan),
+      ...downstreamAddonProblems(plan),
+    ].map((problem) => ({
       problem,
       isNew,
     })),
+    ...plan.addons.flatMap((addon) =>
+      (addon.hazards ?? []).map((problem) => ({ problem, isNew: isNewValue(addon, problem.value, deployed) })),
+    ),
     ...backupKeyHazards(plan, deployed),
     ...threadHazards(plan, deployed),
     ...vlanHazards(plan, deployed),
@@ -53,6 +69,23 @@ function conditionProblems({ config }: Planned): Problem[] {
     const allowed = "only the type of a condition, such as Available";
     return { path, value: condition, message: "is not the type of a condition", allowed };
   });
+}
+
+function issuerProblems({ config }: Planned): Problem[] {
+  const value = config.machine.oidc?.issuerUrl;
+  const [found] = value?.match(discoveryPath) ?? [];
+  const message = "is the URL of the issuer's discovery document";
+  return problemIf(found, { path: "machine.oidc.issuerUrl", value, message, hint: `remove ${found}` });
+}
+
+function downstreamAddonProblems({ config, downstream }: Planned): Problem[] {
+  if (!config.downstream || !downstream) return [];
+  const places = addonPaths(config.downstream, catalogue());
+  return uniqueByPath(
+    Object.entries(downstream.addons).flatMap(([name, addons]) =>
+      addons.flatMap(({ hazards = [] }) => hazards.map(places(name).relocate)),
+    ),
+  );
 }
 
 /** The state does not show what Git delivers to downstream clusters. */

@@ -13,8 +13,9 @@ import {
 } from "../../addon.ts";
 import { serverSideDiff } from "../../delivery/argocd.ts";
 import { sshProblems } from "../../git-access.ts";
-import { issuerName, issuerOf, issuerProblems, loginSettings, secretOfClient } from "../../login.ts";
+import { discoveryPath, issuerName, issuerOf, issuerProblems, loginSettings, secretOfClient } from "../../login.ts";
 import { budgetValues, replicasOf } from "../../placement.ts";
+import { extraPathWarnings, missingPathWarnings } from "../../url-paths.ts";
 import { clusterApps } from "./cluster-apps.ts";
 
 const login = loginSettings.extend({
@@ -79,6 +80,10 @@ export default defineAddon({
   namespace: { name: namespace, podSecurity: "restricted" },
   settings,
   example: { repository: { url: "https://git.example.net/clusters.git", username: "argocd" } },
+  warnings: (_, { repository, login: wanted }) => [
+    ...missingPathWarnings("repository.url", repository.url, "/clusters.git"),
+    ...extraPathWarnings("login.issuer", wanted?.issuer, discoveryPath),
+  ],
   check: (facts, { login: wanted, repository: { url, username, layout } }, _, existingSecrets = false) => [
     ...problemIf(layout === "downstream" && !facts.clusterApi, {
       path: "repository.layout",

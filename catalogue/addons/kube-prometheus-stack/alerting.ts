@@ -4,9 +4,11 @@
  * `api_url_file`, `auth_password_file`, `inhibit_rules`; the operator mounts the Secrets of `alertmanagerSpec.secrets`
  * below /etc/alertmanager/secrets.
  */
+
 import { z } from "zod";
 import { either } from "../../../config/suggest.ts";
 import { type ExpectedSecret, type Problem, secretPlaceholder, type Values } from "../../addon.ts";
+import { expressionProblems } from "../../regular-expressions.ts";
 
 const receiver = z.discriminatedUnion("type", [
   z.strictObject({
@@ -151,4 +153,17 @@ function receiverOf(name: string, to: Receiver): Values {
 
 function secretName(receiverName: string): string {
   return `alertmanager-${receiverName}`;
+}
+
+/** Commas outside of quotes separate several matchers. Source: pkg/labels/parse.go of Alertmanager. */
+export function matcherProblems({ routes }: AlertSettings): Problem[] {
+  return routes.flatMap(({ matchers }, route) =>
+    matchers.flatMap((text, index) =>
+      (text.match(/("(\\.|[^"\\])*"|[^,])+/gs) ?? []).flatMap((matcher) => {
+        const [, , escaped = ""] = /^\w+\s*[=!]~\s*("?)(.*)\1$/s.exec(matcher.trim()) ?? [];
+        const expression = escaped.replace(/\\(["\\])/g, "$1");
+        return expressionProblems(`alerts.routes[${route}].matchers[${index}]`, expression, text);
+      }),
+    ),
+  );
 }

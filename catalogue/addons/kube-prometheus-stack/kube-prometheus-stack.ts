@@ -13,11 +13,12 @@ import {
   type Workload,
 } from "../../addon.ts";
 import { missingHost, storageNeed } from "../../common-needs.ts";
-import { issuerProblems } from "../../login.ts";
+import { discoveryPath, issuerProblems } from "../../login.ts";
 import { mergeValues } from "../../merge.ts";
 import { canMoveReplicas, replicasOf } from "../../placement.ts";
 import { gatewayNeed } from "../../routes.ts";
-import { alertProblems, alertSecrets, alertSettings, alertValues } from "./alerting.ts";
+import { extraPathWarnings, missingPathWarnings } from "../../url-paths.ts";
+import { alertProblems, alertSecrets, alertSettings, alertValues, matcherProblems } from "./alerting.ts";
 import { grafanaLoginSettings, grafanaSecrets, grafanaValues } from "./grafana.ts";
 import { metricsReceiver, missingClusterAlert, receiverSettings, reportersSecret } from "./metrics-receiver.ts";
 import {
@@ -86,6 +87,14 @@ export default defineAddon({
   namespace: { name: namespace, podSecurity: "privileged" },
   movable: true,
   settings,
+  hazards: (_, { alerts }) => (alerts ? matcherProblems(alerts) : []),
+  warnings: (_, { report, login: wanted }) => [
+    ...missingPathWarnings("report.url", report?.url, "/api/v1/write"),
+    ...extraPathWarnings("login.issuer", wanted?.issuer, discoveryPath),
+    ...Object.entries(wanted?.endpoints ?? {}).flatMap(([name, url]) =>
+      missingPathWarnings(`login.endpoints.${name}`, url, `/oauth/${name}`),
+    ),
+  ],
   check: (facts, { report, alerts, receive: taken, login: wanted, replicas }) => [
     ...problemIf(replicas > nodesForPods(facts), {
       path: "replicas",

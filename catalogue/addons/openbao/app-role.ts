@@ -1,5 +1,6 @@
 import { z } from "zod";
 import { type ExpectedSecret, type Problem, secretPlaceholder, type Values } from "../../addon.ts";
+import { extraPathWarnings } from "../../url-paths.ts";
 import { vaultAuthority } from "./vault-login.ts";
 
 /**
@@ -75,4 +76,9 @@ function appRoleSecret(namespace: string): ExpectedSecret {
     namespace,
     keys: { "secret-id": secretPlaceholder },
   };
+}
+
+/** Clients append `/v1`, and the web interface is below `/ui`. */
+export function vaultUrlWarnings(setting: string, url: string | undefined): string[] {
+  return extraPathWarnings(setting, url, /\/(v1|ui)(\/.*)?$/);
 }

@@ -1,6 +1,6 @@
 import type { z } from "zod";
 import { type ClusterFacts, defineAddon, type KubernetesObject } from "../../addon.ts";
-import { appRoleProblems, appRoleSettings } from "./app-role.ts";
+import { appRoleProblems, appRoleSettings, vaultUrlWarnings } from "./app-role.ts";
 import { openbaoPrivileges } from "./server.ts";
 import { clusterGrant, kubernetesLogin, tokenReviewers, vaultAuthority } from "./vault-login.ts";
 
@@ -29,6 +29,7 @@ export default defineAddon({
   movable: true,
   settings,
   example: { url: "https://bao.example.net:8200" },
+  warnings: (_, { url }) => vaultUrlWarnings("url", url),
   check: (_, chosen) => appRoleProblems(chosen, ""),
   objects: (facts, chosen) => [
     { apiVersion: "v1", kind: "ServiceAccount", metadata },

@@ -34,6 +34,23 @@ describe("harmful settings", () => {
   };
   const backup = (settings: unknown) => ({ addons: { "talos-backup": { settings } } });
 
+  it("include values with which an add-on does not start, unless the cluster already has them", () => {
+    const spegel = (url: string) => ({ addons: { spegel: { settings: { registries: [url] } } } });
+    const [wrong, right] = [spegel("https://docker.io/v2"), spegel("https://docker.io")];
+    for (const before of [deployedIn({}), running({}), running(right)]) {
+      assert.equal(verdict(wrong, before), "refuses addons.spegel.settings.registries[0]");
+    }
+    assert.equal(verdict(wrong, running(wrong)), "warns");
+    assert.equal(verdict(right, running(wrong)), "");
+  });
+
+  it("include an extension twice in a list, and a discovery document as issuer", () => {
+    const oidc = { issuerUrl: "https://id.example.net/.well-known/openid-configuration", clientId: "k8s" };
+    const changes = { nodes: { extensions: ["siderolabs/crun", "siderolabs/crun"] }, machine: { oidc } };
+    assert.equal(verdict(changes, deployedIn({})), "refuses machine.oidc.issuerUrl,refuses nodes.extensions[1]");
+    assert.equal(verdict(changes, running(changes)), "warns,warns");
+  });
+
   it("include the example key, unless the cluster already uses it", () => {
     const [example, own] = [backup(talosBackup.example), backup(ownBackupSettings)];
     for (const before of [deployedIn({}), running({}), running(own)]) {

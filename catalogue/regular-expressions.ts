@@ -1,0 +1,28 @@
+/** Checks regular expressions for programs in Go. Source: github.com/google/re2/wiki/Syntax. */
+import { messageOf } from "../facts/message.ts";
+import type { Problem } from "./addon.ts";
+
+/** Quoted text, escapes, character classes, the starts of special groups, counts, and anchors. */
+const special =
+  /\\Q.*?(?:\\E|$)|\\[pPx]\{[^}]*\}|\\[0-7]{2}|\\.|\[\^?\]?(?:\[:\^?\w+:\]|\\.|[^\]\\])*\]|\(\?(?:[imsU-]*[:)]|P?<\w+>|<?[=!])|\{0\d|,0\d|[$^]/gs;
+
+/** @param value of the setting, if the expression is only a part of it */
+export function expressionProblems(path: string, expression: string, value = expression): Problem[] {
+  try {
+    RegExp(expression.replace(special, inJavaScript));
+    return [];
+  } catch (error) {
+    const reason = messageOf(error).replace(/^.*: /s, "").toLowerCase();
+    const hint = reason === "nothing to repeat" ? { hint: "write .* for any text" } : {};
+    const message = `has an invalid regular expression: ${reason}`;
+    return [{ path, value, message, allowed: "the syntax of RE2", ...hint }];
+  }
+}
+
+/** Returns a token with the same structure, but not the same meaning. @throws Error if only JavaScript has the token */
+function inJavaScript(token: string): string {
+  if (/^\(\?<?[=!]/.test(token)) throw new Error("lookahead and lookbehind are not supported");
+  if (/^\\(?![afnrtvxAbBzdDsSwWpPQC])[1-9A-Za-z]$/.test(token)) throw new Error("unsupported escape or backreference");
+  if (/^\(.*[:>]$/.test(token)) return "(";
+  return /^\[[\w-]+\]$/.test(token) ? token : "x";
+}

@@ -1,0 +1,29 @@
+/** Checks the paths of URLs in settings. A proxy can serve an API at any path, so most results are only warnings. */
+import { describe, type Problem, problemIf } from "../config/problems.ts";
+
+/** Returns the path as it is written: `new URL` adds a slash, and cannot read `git@host:path`. */
+function pathIn(url: string): string {
+  return url.replace(/^([a-z][\w+]*:\/\/[^/?#]*|git@[^:/]*:?)/i, "").replace(/[?#].*/s, "");
+}
+
+/** Warns of a URL that only names a server. @param example of a path */
+export function missingPathWarnings(setting: string, url: string | undefined, example: string): string[] {
+  if (url === undefined || /[^/]/.test(pathIn(url))) return [];
+  return [
+    describe({ path: `settings.${setting}`, value: url, message: "has no path", allowed: `a path such as ${example}` }),
+  ];
+}
+
+/** Warns of a URL that ends with the path of a web interface, or with one that its client appends. */
+export function extraPathWarnings(setting: string, url: string | undefined, extra: RegExp): string[] {
+  const [found] = pathIn(url ?? "").match(extra) ?? [];
+  if (found === undefined) return [];
+  const message = "is not the base URL to which the client appends its paths";
+  return [describe({ path: `settings.${setting}`, value: url, message, hint: `remove ${found}` })];
+}
+
+/** Reports a URL with a path for a program that does not start with one, even if it is only a slash. */
+export function forbiddenPathProblems(path: string, url: string, program: string): Problem[] {
+  const message = `has a path, with which ${program} does not start`;
+  return problemIf(pathIn(url) !== "", { path, value: url, message, hint: `remove ${pathIn(url)} from its end` });
+}

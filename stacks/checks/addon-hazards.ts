@@ -1,0 +1,14 @@
+/** Compares the hazards that add-ons report with the deployed cluster. */
+import type { AddonPlan } from "../../catalogue/addon.ts";
+import { leavesOf } from "../../config/leaves.ts";
+import type { Deployed } from "../../facts/facts.ts";
+
+/** Returns whether the state shows that an add-on does not have a value yet. It does not show what Git delivers. */
+export function isNewValue({ name, values, fromGit }: AddonPlan, value: unknown, deployed?: Deployed): boolean {
+  if (!deployed) return false;
+  if (deployed.nodes.size === 0) return true;
+  const isIn = (tree: unknown) => leavesOf(tree).some(({ leaf }) => leaf === value);
+  if (fromGit || !isIn(values)) return false;
+  const running = deployed.chartOf?.(name);
+  return running ? !isIn(running.values) : !deployed.urns?.some((urn) => urn.includes(name));
+}
