@@ -125,8 +125,8 @@ function values(facts: ClusterFacts, { host, gateway, ...chosen }: Settings): Va
           Org: {
             Name: cluster,
             Human: { UserName: "admin", PasswordChangeRequired: true },
-            // Without the token, no login works. By default, it expires at the end of 2028, and nothing renews it.
-            LoginClient: { Pat: { ExpirationDate: "9999-12-31T23:59:59Z" } },
+            Machine: { MachineKey: { ...noExpiry }, Pat: { ...noExpiry } },
+            LoginClient: { Pat: { ...noExpiry } },
           },
         },
       },
@@ -159,9 +159,17 @@ function values(facts: ClusterFacts, { host, gateway, ...chosen }: Settings): Va
       ...(addresses.podSubnets[0]?.includes(":") ? { env: [{ name: "HOSTNAME", value: "::" }] } : {}),
       gateway: { httpRoute: route },
     },
-    gateway: { httpRoute: route, grpcRoute: route },
+    // This route also carries gRPC, because the service uses HTTP/2. The chart's GRPCRoute would match the same requests,
+    // and a gateway may accept only one kind of route for a host name.
+    gateway: { httpRoute: route },
   };
 }
+
+/**
+ * The chart's credentials expire at the end of 2028, and nothing renews them. No login would work after that, and the
+ * set-up of a new instance would fail, because Zitadel refuses a date in the past.
+ */
+const noExpiry = { ExpirationDate: "9999-12-31T23:59:59Z" };
 
 const jobResources = { requests: { cpu: "100m", memory: "128Mi" }, limits: { memory: "512Mi" } };
 

@@ -29,7 +29,7 @@ describe("catalogue: zitadel", () => {
     const gateway = { name: "public", namespace: "gateways" };
     const configured = { settings: { gateway, host: "id.example.net" } };
     const { values } = planned("luna", "zitadel", configured, others, ["gateway:gateways/public"]);
-    for (const part of [at(values, "gateway", "grpcRoute"), at(values, "login", "gateway", "httpRoute")]) {
+    for (const part of [at(values, "gateway", "httpRoute"), at(values, "login", "gateway", "httpRoute")]) {
       assert.deepEqual(part, { enabled: true, parentRefs: [gateway], hostnames: ["id.example.net"] });
     }
     assert.equal(at(values, "zitadel", "configmapConfig", "ExternalDomain"), "id.example.net");

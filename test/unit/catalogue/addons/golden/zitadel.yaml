@@ -61,6 +61,11 @@ sol:
             Human:
               UserName: admin
               PasswordChangeRequired: true
+            Machine:
+              MachineKey:
+                ExpirationDate: 9999-12-31T23:59:59Z
+              Pat:
+                ExpirationDate: 9999-12-31T23:59:59Z
             LoginClient:
               Pat:
                 ExpirationDate: 9999-12-31T23:59:59Z
@@ -144,14 +149,6 @@ sol:
             - auth.example.net
     gateway:
       httpRoute:
-        enabled: true
-        parentRefs:
-          - name: public
-            namespace: envoy-gateway-system
-            port: 443
-        hostnames:
-          - auth.example.net
-      grpcRoute:
         enabled: true
         parentRefs:
           - name: public
