@@ -6,6 +6,7 @@ import type { AddonPlan } from "../addon.ts";
 import { catalogue } from "../addons/index.ts";
 import { movedProblems } from "./addon-namespaces.ts";
 import { classChanges } from "./chart-classes.ts";
+import { shrunkDatabases } from "./database-sizes.ts";
 import { namespacesOf } from "./namespaces.ts";
 
 /**
@@ -16,6 +17,7 @@ export function dataProblems(deployed: Deployed, addons: readonly AddonPlan[]): 
   return [
     ...movedProblems(deployed, addons, catalogue()),
     ...valueProblems(deployed, addons),
+    ...shrunkDatabases(deployed, addons),
     ...sharedNamespaces(deployed, addons),
   ];
 }

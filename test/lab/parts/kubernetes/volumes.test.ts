@@ -92,4 +92,13 @@ describe("volumes of the lab's Kubernetes", () => {
     assert.deepEqual(phases("persistentvolumeclaims"), []);
     assert.deepEqual(phases("persistentvolumes"), []);
   });
+
+  it("of a database cannot become smaller", async () => {
+    await install("cloudnative-pg");
+    const database = { apiVersion: "postgresql.cnpg.io/v1", kind: "Cluster", metadata: { name: "orders" } };
+    const resize = (size: string) => rig.kubernetes.api("luna").apply({ ...database, spec: { storage: { size } } });
+    resize("900Mi");
+    resize("1Gi");
+    assert.throws(() => resize("1G"), /can't shrink existing storage from 1Gi to 1G$/);
+  });
 });

@@ -10,6 +10,7 @@ describe("settings of add-ons with data", () => {
   const repository = { url: "https://git.example.net/clusters.git" };
   const others = {
     ...storage,
+    "cloudnative-pg": true,
     "rook-ceph": true,
     "snapshot-controller": true,
     "cert-manager": true,
@@ -36,10 +37,13 @@ describe("settings of add-ons with data", () => {
     newValues = {},
   ): string[] {
     const addons = plan(name, before, delivery, oldValues);
-    const values = addons.find((addon) => addon.name === name)?.values;
+    const { values, objectsBefore = [] } = addons.find((addon) => addon.name === name) ?? {};
     const installed = engineObjectsOf(addons, factsOf("sol")).get(name)?.objects ?? [{ name, values }];
     const prefix = "urn:pulumi:sol::orrery::orrery:index:PlatformAddons$kubernetes:any:Kind::sol";
-    const state = installed.map((outputs, index) => [`${prefix}-${index}`, { type: "any", outputs }]);
+    const state = [...installed, ...objectsBefore].map((outputs, index) => [
+      `${prefix}-${index}`,
+      { type: "any", outputs },
+    ]);
     const deployed = deployedIn(Object.fromEntries(state));
     return dataProblems(deployed, plan(name, after, next, newValues)).map(({ path, message }) => `${path}: ${message}`);
   }
@@ -52,6 +56,14 @@ describe("settings of add-ons with data", () => {
       assert.deepEqual(change("minio", {}, { driveGiB: 200 }, delivery), []);
     });
   }
+
+  it("can only enlarge the volumes of a database", () => {
+    assert.deepEqual(change("zitadel", {}, { database: { storageGiB: 9 } }), [
+      "addons.zitadel: the volumes of the database zitadel/zitadel-database cannot become smaller",
+    ]);
+    assert.deepEqual(change("zitadel", {}, { database: { storageGiB: 100 } }), []);
+    assert.deepEqual(change("zitadel", {}, {}), []);
+  });
 
   it("cannot change together with the delivery, if a StatefulSet has the volumes", () => {
     const problem =

@@ -1,0 +1,17 @@
+/**
+ * The validating webhook of CloudNativePG.
+ * Source: github.com/cloudnative-pg/cloudnative-pg, v1.30.0: internal/webhook/v1/cluster_webhook.go.
+ */
+import { bytesOf } from "../../catalogue/plan/database-sizes.ts";
+import type { KubernetesObject } from "../talos/interface.ts";
+import { ApiError } from "./errors.ts";
+
+/** @throws ApiError if the object is a database whose volumes would become smaller */
+export function validateDatabase(object: KubernetesObject, before: KubernetesObject | undefined): void {
+  if (object.apiVersion !== "postgresql.cnpg.io/v1" || object.kind !== "Cluster" || !before) return;
+  const [from, to] = [before.spec.storage?.size, object.spec.storage?.size];
+  if (bytesOf(to) < bytesOf(from)) {
+    const problem = `spec.storage: can't shrink existing storage from ${from} to ${to}`;
+    throw new ApiError("Invalid", `Cluster "${object.metadata.name}" is invalid: ${problem}`);
+  }
+}
