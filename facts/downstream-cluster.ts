@@ -39,6 +39,8 @@ export interface DownstreamCluster {
   selection: { labels: Record<string, string>; annotations: Record<string, string> };
   /** Annotations for its registration in Argo CD. @default not registered */
   registered?: Record<string, string>;
+  /** True if it runs the add-on argocd-agent. @default false */
+  hasAgent?: true;
   /** Login to its Kubernetes API. @default none */
   oidc?: ClusterConfig["machine"]["oidc"];
   /** Requirements of its add-ons for the machine configuration. */

@@ -4,7 +4,7 @@ import { clusterApiMachines } from "../../machines/infrastructures.ts";
 import type { ReplaceRequest } from "../../operations/downstream/replace-request.ts";
 import { type AutoscalerPlan, autoscaler, autoscalerApplication } from "./autoscaler.ts";
 import { clusterObject, healthCheck, machineDeployment } from "./cluster-api.ts";
-import { registration } from "./registration.ts";
+import { agentLabel, registration } from "./registration.ts";
 import { controlPlane, workerConfig } from "./talos.ts";
 
 /** Time to move pods and delete a VM, in addition to the time that a new machine needs to start. */
@@ -88,7 +88,8 @@ export function planDownstreamCluster(args: DownstreamCluster): DownstreamPlan {
   const deployment = machineDeployment(args, bootstrap, infrastructure.workerTemplate);
   const scaler = autoscaler(args);
   const cluster = clusterObject(args, infrastructure.cluster, planes);
-  const { name, registered, config } = args;
+  const { name, registered, hasAgent, config } = args;
+  const labels = { ...cluster.metadata.labels, ...(hasAgent ? { [agentLabel]: name } : {}) };
   const { replace: machines, startTimeoutSeconds } = config;
   const timeoutSeconds = startTimeoutSeconds + deletionSeconds;
   return {
@@ -97,7 +98,7 @@ export function planDownstreamCluster(args: DownstreamCluster): DownstreamPlan {
     ...(machines.length > 0 ? { replace: { cluster: name, machines, timeoutSeconds } } : {}),
     secrets: [infrastructure.secret],
     cluster,
-    registration: registered ? registration(name, cluster.metadata.labels ?? {}, registered) : [],
+    registration: registered ? registration(name, labels, registered) : [],
     steps: [
       [infrastructure.cluster, infrastructure.controlPlaneTemplate, infrastructure.workerTemplate, bootstrap],
       [planes],

@@ -12,6 +12,12 @@ import type { KubernetesObject } from "../../facts/facts.ts";
 const engineNamespace = "argocd";
 const reader = "downstream-clusters";
 
+/**
+ * The principal does not register an agent whose cluster already has a Secret, and refuses its applications unless that
+ * Secret has this label. Source: github.com/argoproj-labs/argocd-agent, v0.8.1: principal/registration, principal/event.go.
+ */
+export const agentLabel = "argocd-agent.argoproj-labs.io/agent-name";
+
 /** Service account with which external-secrets reads kubeconfigs. Each cluster grants it access to its own. */
 export function kubeconfigReader(): KubernetesObject {
   return { apiVersion: "v1", kind: "ServiceAccount", metadata: { name: reader, namespace: engineNamespace } };

@@ -28,7 +28,7 @@ export function agentCertificate(
   secretName: string,
   issuer: string,
   dnsName: string,
-  usages = ["server auth", "client auth"],
+  { usages = ["server auth", "client auth"], days = 90 }: { usages?: string[]; days?: number } = {},
 ): KubernetesObject {
   return {
     apiVersion: "cert-manager.io/v1",
@@ -39,7 +39,7 @@ export function agentCertificate(
       commonName: dnsName,
       dnsNames: [dnsName],
       usages,
-      duration: "2160h",
+      duration: `${24 * days}h`,
       renewBefore: "720h",
       privateKey: { algorithm: "RSA", size: 4096 },
       issuerRef: { group: "cert-manager.io", kind: "ClusterIssuer", name: issuer },

@@ -32,6 +32,7 @@ export default defineAddon({
   sources: [
     "https://github.com/argoproj-labs/argocd-agent, acb60cd (chart 0.3.2, v0.8.1): install/helm-repo/argocd-agent-principal: values.yaml, templates/",
     "https://github.com/argoproj-labs/argocd-agent, acb60cd: docs/configuration/tls-certificates.md, docs/user-guide/self-registration.md, .github/workflows/release-principal-chart.yaml: chart in oci://ghcr.io/argoproj-labs/argocd-agent",
+    "https://github.com/argoproj-labs/argocd-agent, v0.8.1: principal/listen.go, event.go, registration/, internal/tlsutil/kubernetes.go",
   ],
   chart: { repository: "oci://ghcr.io/argoproj-labs/argocd-agent", name: "argocd-agent-principal", version: "0.3.2" },
   namespace: { name: namespace },
@@ -51,13 +52,18 @@ export default defineAddon({
       // Agents connect from outside and are identified by the names in their certificates.
       listen: { host: "" },
       tls: { clientCert: { require: true, matchSubject: true }, server: { rootCaSecretName: agentAuthority.name } },
-      // One namespace for each agent, created when the agent first connects.
+      // One namespace for each agent, which the principal only creates for autonomous agents.
       allowedNamespaces: "*",
       namespaceCreate: { enable: true },
       resourceProxy: { enabled: true, ca: { secretName: sharedClient } },
       // Only Argo CD itself can use it, and only if configured to.
       redisProxy: { enabled: false },
-      additionalArgs: ["--enable-self-cluster-registration", `--self-registration-client-cert-secret=${sharedClient}`],
+      additionalArgs: [
+        "--enable-self-cluster-registration",
+        `--self-registration-client-cert-secret=${sharedClient}`,
+        // Agents ping every 50 seconds. By default, gRPC disconnects idle clients that ping more often than every 5 minutes.
+        "--keepalive-min-interval=30s",
+      ],
     },
   }),
   // The applications of an agent are in its namespace, which Argo CD hides by default. The parameter
@@ -68,7 +74,8 @@ export default defineAddon({
     agentCertificate(serverSecret, issuer, host ?? `argocd-agent.${domain}`),
     // Traffic between Argo CD and the principal stays in the cluster.
     agentCertificate(proxySecret, "cluster-ca", "argocd-agent-resource-proxy"),
-    agentCertificate(sharedClient, "cluster-ca", sharedClient),
+    // The principal copies it into the Secret of each agent's cluster once, and never updates that copy.
+    agentCertificate(sharedClient, "cluster-ca", sharedClient, { days: 3650 }),
   ],
   objects: (facts, { host }) => [publicService(facts, host ?? `argocd-agent.${facts.domain}`)],
   needs: (_, { issuer }) => [
@@ -87,7 +94,7 @@ export default defineAddon({
 const tokenKey: ExpectedSecret = {
   configKey: "argocdAgentTokenKey",
   random: "rsa",
-  description: "private key that signs the tokens of agents: openssl genrsa 4096",
+  description: "RSA key in PKCS #8 that signs the tokens of agents: openssl genpkey -algorithm RSA",
   name: "argocd-agent-jwt",
   namespace,
   keys: { "jwt.key": secretPlaceholder },

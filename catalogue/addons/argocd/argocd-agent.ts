@@ -50,7 +50,9 @@ export default defineAddon({
     priorityClassName: "system-cluster-critical",
     resources: { requests: { cpu: "50m", memory: "128Mi" }, limits: { memory: "512Mi" } },
   }),
-  objectsBefore: ({ name: cluster }, { issuer }) => [agentCertificate(clientSecret, issuer, cluster, ["client auth"])],
+  objectsBefore: ({ name: cluster }, { issuer }) => [
+    agentCertificate(clientSecret, issuer, cluster, { usages: ["client auth"] }),
+  ],
   needs: (_, { issuer }) => [
     { capability: "crd:cert-manager.io" },
     issuerNeed(issuer, "issuer"),

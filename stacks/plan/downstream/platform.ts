@@ -33,7 +33,7 @@ export interface PlatformTarget
   labels: Record<string, string>;
 }
 
-export type PlatformPart = Pick<DownstreamCluster, "registered" | "selection" | "requirements">;
+export type PlatformPart = Pick<DownstreamCluster, "registered" | "hasAgent" | "selection" | "requirements">;
 
 export interface Platform {
   /** Add-ons of each cluster, with placeholders for values that differ between clusters. */
@@ -75,6 +75,7 @@ export function planPlatform(targets: readonly PlatformTarget[], config: Cluster
     const isPushed = appsOf(target.config, downstream) === "push";
     parts[target.name] = {
       ...(downstream.platform === "argocd" || isPushed ? { registered } : {}),
+      ...(addons.some(({ name }) => name === "argocd-agent") ? { hasAgent: true } : {}),
       selection: { labels: selecting, annotations: downstreamValues(facts, downstream.crossplane) },
       requirements: machineRequirements(addons),
     };

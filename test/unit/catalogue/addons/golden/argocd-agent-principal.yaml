@@ -39,6 +39,7 @@ sol:
       additionalArgs:
         - --enable-self-cluster-registration
         - --self-registration-client-cert-secret=argocd-agent-shared-client
+        - --keepalive-min-interval=30s
   objectsBefore:
     - apiVersion: cert-manager.io/v1
       kind: Certificate
@@ -97,7 +98,7 @@ sol:
         usages:
           - server auth
           - client auth
-        duration: 2160h
+        duration: 87600h
         renewBefore: 720h
         privateKey:
           algorithm: RSA
@@ -138,7 +139,7 @@ sol:
         ca.crt: "{value}"
     - configKey: argocdAgentTokenKey
       random: rsa
-      description: "private key that signs the tokens of agents: openssl genrsa 4096"
+      description: "RSA key in PKCS #8 that signs the tokens of agents: openssl genpkey -algorithm RSA"
       name: argocd-agent-jwt
       namespace: argocd
       keys:

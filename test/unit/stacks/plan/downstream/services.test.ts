@@ -71,6 +71,13 @@ describe("services of downstream clusters", () => {
     assert.deepEqual(steps(all), steps({}));
   });
 
+  it("name the agent of a cluster that is also registered for its platform", () => {
+    const registration = (apps: string) =>
+      JSON.stringify(planned({ vault: true, platform: "argocd", apps }).downstream?.clusters[0]?.registration);
+    assert.match(registration("agent"), /"argocd-agent.argoproj-labs.io\/agent-name":"media"/);
+    assert.doesNotMatch(registration("push"), /agent-name/);
+  });
+
   it("have a name for each resource of Pulumi, which does not contain the namespace", () => {
     const labels = withLabels("proxmox-csi", "openbao-injector", "monitoring", "fluxcd").clusters.media.labels;
     const clusters = {
