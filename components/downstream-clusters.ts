@@ -7,6 +7,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { archivePath } from "../catalogue/charts/archive.ts";
 import type { ExpectedSecret, KubernetesObject } from "../facts/facts.ts";
 import { types } from "../facts/resource-types.ts";
+import { type GroupProvider, providerOn } from "../machines/proxmox/group-providers.ts";
 import { type MachineTemplate, vmTemplateArguments } from "../machines/proxmox/vm-template.ts";
 import { replaceProgram } from "../operations/downstream/replace-request.ts";
 import { type AutoscalerPlan, autoscalerChart } from "./downstream-clusters/autoscaler.ts";
@@ -31,6 +32,8 @@ export interface DownstreamClustersArgs extends DownstreamObjects {
   /** Add-ons whose namespaces and kinds the services use. @default none */
   servicesAfter?: pulumi.Resource[];
   wait: boolean;
+  /** Providers of hosts with different endpoints. @default the provider of the component reaches all hosts */
+  groups?: readonly GroupProvider[];
 }
 
 /**
@@ -60,6 +63,7 @@ export class DownstreamClusters extends pulumi.ComponentResource {
   private createTemplate(template: MachineTemplate, previous: pulumi.Resource[]): pulumi.Resource {
     return new VmLegacy(`${this.name}-template-${template.name}`, vmTemplateArguments(template), {
       parent: this,
+      ...providerOn(this.args, template.host),
       // Proxmox VE does not reserve the next free VM ID, so two templates at the same time could get the same one.
       dependsOn: previous,
       // It is replaced if the first host changes. Cluster API does not clone while two templates have the same tags.

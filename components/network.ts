@@ -5,6 +5,8 @@ import * as pulumi from "@pulumi/pulumi";
 import type { RouterConfig } from "../config/index.ts";
 import type { AddressPlan, NodePlan, SharedFacts } from "../facts/facts.ts";
 import { types } from "../facts/resource-types.ts";
+import { clientOf } from "../machines/proxmox/group-access.ts";
+import type { GroupProvider, WithGroups } from "../machines/proxmox/group-providers.ts";
 import { previewHook, refusalHook, whenKnown } from "../operations/hooks/hooks.ts";
 import type { ApiContext } from "./network/api-resources.ts";
 import { foreignGroup, securityGroup } from "./network/firewall.ts";
@@ -14,7 +16,7 @@ import type { VyosPlan } from "./network/router-vyos.ts";
 import { planSdn, type SdnPlan } from "./network/sdn.ts";
 import { SdnResources } from "./network/sdn-resources.ts";
 
-export interface NetworkArgs {
+export interface NetworkArgs extends WithGroups {
   addresses: AddressPlan;
   /** All nodes, which are neighbors in the router configuration. */
   nodes: NodePlan[];
@@ -55,7 +57,7 @@ export class Network extends pulumi.ComponentResource {
   readonly securityGroup?: string;
   /** Configuration for routers that this program does not manage. */
   readonly routerConfiguration: RouterConfiguration;
-  private readonly group?: { rules: number; resource: GroupLegacy };
+  private readonly group?: { rules: number; resources: GroupLegacy[] };
 
   constructor(name: string, args: NetworkArgs, opts?: pulumi.ComponentResourceOptions) {
     super(types.network, name, {}, opts);
@@ -75,7 +77,7 @@ export class Network extends pulumi.ComponentResource {
         [this.configureRouter(`${name}-downstream-router`, downstream, downstream.plan, router)]
       : [];
 
-    this.ready = [...applied, ...(group ? [group.resource] : []), ...router];
+    this.ready = [...applied, ...(group?.resources ?? []), ...router];
     this.securityGroup = group?.name;
     this.group = group;
     this.routerConfiguration = routerConfiguration(facts);
@@ -160,8 +162,8 @@ export class Network extends pulumi.ComponentResource {
    */
   async requireRules(): Promise<void> {
     if (!this.group || pulumi.runtime.isDryRun()) return;
-    const rules = (await whenKnown(this.group.resource.rules)) ?? [];
-    if (rules.length === this.group.rules) return;
+    const lists = await Promise.all(this.group.resources.map(({ rules }) => whenKnown(rules)));
+    if (lists.every((rules) => rules?.length === this.group?.rules)) return;
     throw new pulumi.RunError(
       `the security group ${this.securityGroup} already existed with other rules; run \`up\` again to update them`,
     );
@@ -169,9 +171,19 @@ export class Network extends pulumi.ComponentResource {
 
   private createSecurityGroup(name: string, args: NetworkArgs) {
     const group = securityGroup(args.addresses, args.managementRanges, args.nodes);
-    const api = args.proxmox?.api;
-    const beforeCreate = api ? [refusalHook("foreign-security-group", () => foreignGroup(api, group))] : [];
-    const resource = new GroupLegacy(`${name}-security-group`, group, { parent: this, hooks: { beforeCreate } });
-    return { name: group.name, rules: group.rules.length, resource };
+    const all: readonly GroupProvider[] = args.groups?.length ? args.groups : [{ hosts: [], suffix: "" }];
+    const used = all.filter(
+      ({ hosts }) => all.length === 1 || args.nodes.some(({ vm }) => hosts.includes(vm?.host ?? "")),
+    );
+    const resources = used.map(({ hosts, suffix, provider }) => {
+      const api = args.proxmox && clientOf(args.proxmox.api, hosts[0]);
+      const beforeCreate = api ? [refusalHook(`foreign-security-group${suffix}`, () => foreignGroup(api, group))] : [];
+      return new GroupLegacy(`${name}-security-group${suffix}`, group, {
+        parent: this,
+        provider,
+        hooks: { beforeCreate },
+      });
+    });
+    return { name: group.name, rules: group.rules.length, resources };
   }
 }

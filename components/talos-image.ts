@@ -8,6 +8,7 @@ import type { Release, SharedConfig } from "../config/index.ts";
 import { httpFactoryOf } from "../facts/factory-mirror.ts";
 import type { PublishedImage } from "../facts/facts.ts";
 import { types } from "../facts/resource-types.ts";
+import { providerOn, type WithGroups } from "../machines/proxmox/group-providers.ts";
 import type { ImageRecords } from "./talos-image/image-checksums.ts";
 import { imagerImage, isoUrl } from "./talos-image/image-names.ts";
 import {
@@ -18,7 +19,7 @@ import {
   unusableReason,
 } from "./talos-image/image-plan.ts";
 import { type ImagerBuild, imagerScript } from "./talos-image/imager.ts";
-import { formerLocations } from "./talos-image/locations.ts";
+import { formerLocations, imageLocations } from "./talos-image/locations.ts";
 import { type Schematic, schematicYaml } from "./talos-image/schematic.ts";
 
 /**
@@ -32,7 +33,7 @@ const sameFile = {
 
 const publicFactory = "https://factory.talos.dev";
 
-export interface TalosImageArgs {
+export interface TalosImageArgs extends WithGroups {
   /** Name of the release, for messages. */
   releaseName: string;
   release: Release;
@@ -95,10 +96,11 @@ export class TalosImage extends pulumi.ComponentResource {
     return { host, provider: new Provider(`${name}-${host}`, { imageFactoryUrl: url.origin }, { parent: this }) };
   }
 
-  private publish(name: string, args: TalosImageArgs, { locations, ...image }: ImagePlan): pulumi.Output<string>[] {
+  private publish(name: string, args: TalosImageArgs, image: ImagePlan): pulumi.Output<string>[] {
     const source = args.release.image;
     const exists = (location: string) => args.records?.exists(`${name}-${location}`) === true;
-    const former = formerLocations(args.proxmox, locations, exists);
+    const locations = imageLocations(args.proxmox, args.groups);
+    const former = formerLocations(args.proxmox, locations, exists, args.groups);
     const plan = { ...image, locations: [...locations, ...former] };
     if (source.source === "factory") {
       const { made, resource } = this.register(name, plan.schematic, plan.published.schematic);
@@ -152,7 +154,7 @@ export class TalosImage extends pulumi.ComponentResource {
 
   private download(
     name: string,
-    { release, records }: TalosImageArgs,
+    { release, records, groups }: TalosImageArgs,
     factory: string,
     plan: ImagePlan,
     schematic: SchematicResource,
@@ -173,7 +175,7 @@ export class TalosImage extends pulumi.ComponentResource {
         overwriteUnmanaged: true,
         ...(checksum && { checksum, checksumAlgorithm: checksum.apply((value) => value && "sha256") }),
       };
-      const opts = { ...sameFile, parent: this, dependsOn: schematic };
+      const opts = { ...sameFile, parent: this, dependsOn: schematic, ...providerOn({ groups }, location.through) };
       return new File(`${name}-${location.name}`, args, opts).id;
     });
   }
@@ -196,7 +198,7 @@ export class TalosImage extends pulumi.ComponentResource {
     path: string,
     plan: ImagePlan,
     dependsOn: pulumi.Resource,
-    { beforeUpload }: TalosImageArgs,
+    { beforeUpload, groups }: TalosImageArgs,
   ) {
     return plan.locations.map((location) => {
       const args = {
@@ -208,7 +210,8 @@ export class TalosImage extends pulumi.ComponentResource {
       // After a refresh on a machine without the built file, the provider would delete the uploaded one.
       const ignoreChanges = [...sameFile.ignoreChanges, "sourceFile.changed"];
       const opts = { ...sameFile, ignoreChanges, parent: this, dependsOn, hooks: { beforeCreate: beforeUpload } };
-      return new FileLegacy(`${name}-${location.name}`, args, opts).id;
+      return new FileLegacy(`${name}-${location.name}`, args, { ...opts, ...providerOn({ groups }, location.through) })
+        .id;
     });
   }
 }

@@ -1,5 +1,6 @@
 /** Rules between values of the shared configuration: names must exist, and versions must be compatible. */
 import { kubernetesRange, minorsAhead, supportedTalos } from "./compatibility.ts";
+import { hostGroups, separation } from "./host-groups.ts";
 import { type Problem, pathOf, problemIf } from "./problems.ts";
 import { type Release, type SharedConfig, usesProxmox } from "./shared.ts";
 import { either, suggestion } from "./suggest.ts";
@@ -10,6 +11,7 @@ export function sharedProblems(shared: SharedConfig): Problem[] {
   return [
     ...(usesProxmox(shared) ? storageProblems(shared) : proxmoxProblems(shared)),
     ...hostProblems(shared),
+    ...groupProblems(shared),
     ...vnetProblems(shared.sdn),
     ...accessProblems(shared),
     ...Object.entries(shared.releases).flatMap(([name, release]) => releaseProblems(name, release)),
@@ -79,6 +81,28 @@ function hostProblems({ proxmox, sdn }: SharedConfig): Problem[] {
       ? []
       : unknownName("sdn.primaryExitNode", sdn.primaryExitNode, "exit node", sdn.exitNodes);
   return [...addressProblems(proxmox.hosts), ...mappings, ...exits, ...primary];
+}
+
+function groupProblems({ proxmox, sdn }: SharedConfig): Problem[] {
+  const separate = separation(proxmox, Object.keys(proxmox.hosts));
+  const isInsecure = (host: string) => proxmox.hosts[host]?.insecure ?? proxmox.insecure;
+  return [
+    ...problemIf(sdn && separate, {
+      path: "sdn",
+      message: `needs all hosts in one Proxmox cluster, but ${separate}`,
+      hint: "remove it, and use the network mode vlan or external",
+    }),
+    ...hostGroups(proxmox).flatMap(({ hosts: [first = "", ...rest] }) =>
+      rest.flatMap((host) =>
+        problemIf(isInsecure(host) !== isInsecure(first), {
+          path: pathOf(["proxmox", "hosts", host, "insecure"]),
+          value: isInsecure(host),
+          message: `differs from the setting of ${first}, which has the same endpoint`,
+          allowed: String(isInsecure(first)),
+        }),
+      ),
+    ),
+  ];
 }
 
 /** Settings with which hosts would lose their connections. */

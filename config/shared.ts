@@ -2,6 +2,7 @@ import { z } from "zod";
 import { officialExtensionName } from "./node.ts";
 import {
   apiUrl,
+  bridgeName,
   cidr,
   dnsLabel,
   dnsName,
@@ -103,6 +104,22 @@ export const releaseSchema = z.strictObject({
 });
 
 const hostSchema = z.strictObject({
+  /**
+   * API endpoint of a standalone host, or of its Proxmox cluster: [standalone-hosts.md](standalone-hosts.md).
+   * @default the shared `endpoint`
+   */
+  endpoint: apiUrl.optional(),
+  /** Skips verification of the certificate of its endpoint. @default the shared `insecure` */
+  insecure: z.boolean().optional(),
+  /**
+   * Bridge that replaces `network.bridge` of all clusters on this host. A map replaces only the bridges that it names:
+   * `{ vmbr0: vmbr1 }`. @default the bridge of each cluster
+   */
+  bridge: z
+    .union([bridgeName, z.record(bridgeName, bridgeName)], {
+      error: 'a bridge such as "vmbr1", or a map such as { vmbr0: vmbr1 }',
+    })
+    .optional(),
   /** Storage for VM disks. @default the shared `diskStorage` */
   diskStorage: z.string().optional(),
   /** Storage for boot images. @default the shared `imageStorage` */
@@ -116,7 +133,7 @@ const hostSchema = z.strictObject({
 });
 
 const storageSchema = z.strictObject({
-  /** True if all hosts see the same files. An image is then stored once. @default false */
+  /** True if all hosts of a Proxmox cluster see the same files. An image is then stored once. @default false */
   shared: z.boolean().default(false),
   /** Content types of the storage in Proxmox VE. */
   content: z.array(z.enum(["images", "iso", "import", "snippets"])).min(1),
@@ -236,7 +253,7 @@ const proxmoxSchema = z.strictObject({
         .refine((maps) => new Set(maps.map(({ host }) => host)).size === maps.length, "each host once"),
     )
     .default({}),
-  /** API endpoint; the environment variable PROXMOX_VE_ENDPOINT takes precedence. */
+  /** API endpoint of hosts without their own; the environment variable PROXMOX_VE_ENDPOINT takes precedence. */
   endpoint: apiUrl.optional(),
   /** Skips verification of the API's certificate. @default false */
   insecure: z.boolean().default(false),
@@ -244,7 +261,7 @@ const proxmoxSchema = z.strictObject({
 
 /** Schema of `orrery:shared` in `Pulumi.shared.yaml`. */
 export const sharedSchema = z.strictObject({
-  /** The Proxmox VE cluster. Leave it out if all nodes are bare-metal machines. @default none */
+  /** The hosts of Proxmox VE. Leave it out if all nodes are bare-metal machines. @default none */
   proxmox: proxmoxSchema.default({
     hosts: {},
     storages: {},

@@ -98,3 +98,8 @@ export function linkLocalAddress({ macAddress }: Pick<NodePlan, "macAddress">): 
   ].map(([high = 0, low = 0]) => ((high << 8) | low).toString(16));
   return parseRange(`fe80::${groups.join(":")}`).cidr.replace("/128", "");
 }
+
+/** Returns the bridge of the cluster's VMs on a host. */
+export function bridgeOf({ bridge, hostBridges }: AddressPlan, host = ""): string {
+  return hostBridges?.[host] ?? bridge;
+}

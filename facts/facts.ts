@@ -45,6 +45,8 @@ export interface AddressPlan {
   loopbackRanges: string[];
   /** Bridge for the VMs: the name of the VNet in mode `sdn`. */
   bridge: string;
+  /** Other names of the bridge, by host. @default none */
+  hostBridges?: Record<string, string>;
   /** 802.1Q tag on the bridge; undefined in mode `sdn` and on untagged networks. */
   vlanId?: number;
   mtu: number;

@@ -8,6 +8,7 @@ import type { Problem } from "../config/problems.ts";
 import type { DownstreamCluster } from "../facts/downstream-cluster.ts";
 import type { DeployedDownstream, ExpectedSecret, KubernetesObject, NodePlan, PublishedImage } from "../facts/facts.ts";
 import type { PatchContext } from "./config/types.ts";
+import type { WithGroups } from "./proxmox/group-providers.ts";
 
 /** Machines of a cluster whose nodes this program plans. */
 export interface OwnMachines {
@@ -29,7 +30,7 @@ export interface MachineDescription {
 }
 
 /** Everything that machines are created from, except for the node. */
-export interface MachineContext extends Omit<PatchContext, "requirements"> {
+export interface MachineContext extends Omit<PatchContext, "requirements">, WithGroups {
   image: PublishedImage;
   /** Security group of the machines; undefined while the firewall is disabled. */
   securityGroup?: string;

@@ -1,24 +1,41 @@
 import { Provider } from "@muhlba91/pulumi-proxmoxve/provider.js";
 import * as pulumi from "@pulumi/pulumi";
+import { hostGroups } from "../config/host-groups.ts";
 import { type SharedConfig, usesProxmox } from "../config/index.ts";
-import { stackVariables } from "../machines/proxmox/credentials.ts";
+import { groupVariables, isTokenKey, stackVariables, tokenSource } from "../machines/proxmox/credentials.ts";
+import { commonProvider, hostList, type NamedGroup } from "../machines/proxmox/stored-groups.ts";
 
 /** Provider of Proxmox VE; empty if all nodes are bare-metal machines. */
 export type ProxmoxProvider = { proxmoxve?: pulumi.ProviderResource };
 
-/**
- * Creates the provider of Proxmox VE from the stack file. It reads credentials from environment variables
- * (`PROXMOX_VE_API_TOKEN`, ...) itself. Those of the stack are its inputs, and the state stores them encrypted.
- */
+/** Creates the provider of a site whose hosts all have the same endpoint. */
 export function proxmoxProvider(shared: SharedConfig): ProxmoxProvider {
-  if (!usesProxmox(shared)) return {};
-  const own = stackVariables(process.env, pulumi.runtime.allConfig(), shared.proxmox.endpoint);
-  const provider = new Provider("proxmox", {
-    endpoint: process.env.PROXMOX_VE_ENDPOINT || shared.proxmox.endpoint || own.PROXMOX_VE_ENDPOINT,
-    apiToken: own.PROXMOX_VE_API_TOKEN,
-    username: own.PROXMOX_VE_USERNAME,
-    password: own.PROXMOX_VE_PASSWORD,
-    insecure: shared.proxmox.insecure || undefined,
-  });
-  return { proxmoxve: provider };
+  const [group] = hostGroups(shared.proxmox);
+  return group && usesProxmox(shared) ? { proxmoxve: groupProvider(shared, { ...group, name: commonProvider }) } : {};
+}
+
+/**
+ * Creates the provider for a group of hosts. It reads credentials from environment variables
+ * (`PROXMOX_VE_API_TOKEN`, ...) itself. Those of the stack are its inputs, and the state stores them encrypted.
+ * @param listed hosts that the state records for it. @default none
+ */
+export function groupProvider(
+  { proxmox }: SharedConfig,
+  group: NamedGroup,
+  listed?: string[],
+): pulumi.ProviderResource {
+  const own = stackVariables(process.env, pulumi.runtime.allConfig(), proxmox.endpoint);
+  const env = { ...process.env, ...own };
+  const source = tokenSource(group, env);
+  const credentials = source
+    ? { apiToken: own[source] }
+    : { apiToken: own.PROXMOX_VE_API_TOKEN, username: own.PROXMOX_VE_USERNAME, password: own.PROXMOX_VE_PASSWORD };
+  const args = {
+    endpoint: groupVariables(proxmox, group, env).PROXMOX_VE_ENDPOINT,
+    ...credentials,
+    insecure: group.insecure || undefined,
+    ssh: listed && hostList(listed),
+  };
+  const opts = source && !isTokenKey(source) ? { envVarMappings: { [source]: "PROXMOX_VE_API_TOKEN" } } : {};
+  return new Provider(group.name, args, opts);
 }

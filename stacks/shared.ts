@@ -11,9 +11,10 @@ import type { SharedConfig } from "../config/index.ts";
 import { httpFactoryOf } from "../facts/factory-mirror.ts";
 import type { PublishedImage } from "../facts/facts.ts";
 import { ProxmoxApi } from "../machines/proxmox/api.ts";
+import type { GroupProvider } from "../machines/proxmox/group-providers.ts";
 import { DeployedStack } from "../operations/guards/deployed-stack.ts";
 import type { Outputs } from "./options.ts";
-import { proxmoxProvider } from "./proxmox-provider.ts";
+import { connectGroups, type ProxmoxGroups } from "./proxmox-groups.ts";
 import { clusterFirewall } from "./shared/firewall.ts";
 import { imagesToKeep, otherFactories, type PreviousImages } from "./shared/images.ts";
 import { evpnZone } from "./shared/sdn.ts";
@@ -25,11 +26,12 @@ import { evpnZone } from "./shared/sdn.ts";
  */
 export async function shared(
   config: SharedConfig,
-  { proxmoxve } = proxmoxProvider(config),
+  connected?: ProxmoxGroups,
   project?: Omit<DeployedImages, "installers"> & { folder: string; usedFiles: readonly string[] },
   context: ApiContext = { api: new ProxmoxApi(config.proxmox), state: {}, deployed: new DeployedStack() },
 ): Promise<Outputs> {
-  const opts = { provider: proxmoxve };
+  const { groups, former } = connected ?? (await connectGroups(config, context.state));
+  const opts = { provider: groups[0]?.provider };
 
   const previous = await previousImages();
   const { current, retired } = imagesToKeep(config, previous, project?.usedFiles);
@@ -39,8 +41,16 @@ export async function shared(
   const beforeUpload = project && [uploadGuard(context.api, project.folder)];
   const ready: Record<string, pulumi.Output<PublishedImage>> = {};
   for (const [name, { releaseName, release }] of Object.entries({ ...current, ...retired })) {
-    const args = { releaseName, release, use: "publish", proxmox: config.proxmox, records, beforeUpload } as const;
-    ready[name] = new TalosImage(`talos-${name}`, args, { providers: proxmoxve ? [proxmoxve] : [] }).ready;
+    const args = {
+      releaseName,
+      release,
+      use: "publish",
+      proxmox: config.proxmox,
+      groups,
+      records,
+      beforeUpload,
+    } as const;
+    ready[name] = new TalosImage(`talos-${name}`, args).ready;
   }
   for (const [name, image] of Object.entries(otherFactories(config, current))) {
     // Without hosts, it only registers the schematic.
@@ -49,8 +59,12 @@ export async function shared(
   }
 
   const zone = evpnZone(config, context, opts);
-  clusterFirewall(config, context, opts);
-  hardwareMappings(config, opts);
+  for (const group of groups.length + former.length > 0 ? groups : [{ hosts: [], suffix: "" }]) {
+    clusterFirewall(config, { ...context, api: context.api.of(group.hosts[0]) }, group);
+    hardwareMappings(config, group);
+  }
+  const disabled = { ...config, firewall: { ...config.firewall, enabled: false } };
+  for (const { api, suffix } of former) clusterFirewall(disabled, { ...context, api }, { hosts: [], suffix });
 
   // The output only exists once all images do, because other stacks use them.
   const images = pulumi.all(Object.values(ready)).apply(() => pinnedImages(config, published, records));
@@ -113,14 +127,15 @@ async function previousImages(): Promise<PreviousImages> {
 }
 
 /** Creates resource mappings: names for devices of the hosts, so that VMs can use them without root's password. */
-function hardwareMappings({ proxmox }: SharedConfig, provider: pulumi.CustomResourceOptions): void {
+function hardwareMappings({ proxmox }: SharedConfig, { hosts, suffix, provider }: GroupProvider): void {
   // After a failed creation, the comment tells a mapping from an administrator's. Earlier releases set none.
   const comment = "created by Orrery";
-  const opts = { ...provider, ignoreChanges: ["comment"] };
-  for (const [name, maps] of Object.entries(proxmox.pciMappings)) {
-    new Pci(`mapping-${name}`, { name, comment, maps: maps.map(({ host, ...map }) => ({ node: host, ...map })) }, opts);
-  }
-  for (const [name, maps] of Object.entries(proxmox.usbMappings)) {
-    new Usb(`mapping-${name}`, { name, comment, maps: maps.map(({ host, ...map }) => ({ node: host, ...map })) }, opts);
-  }
+  const opts = { provider, ignoreChanges: ["comment"] };
+  const inGroup = <T extends { host: string }>(mappings: Record<string, T[]>) =>
+    Object.entries(mappings).flatMap(([name, all]) => {
+      const maps = all.filter(({ host }) => hosts.includes(host)).map(({ host, ...map }) => ({ node: host, ...map }));
+      return maps.length > 0 ? { name, comment, maps } : [];
+    });
+  for (const args of inGroup(proxmox.pciMappings)) new Pci(`mapping-${args.name}${suffix}`, args, opts);
+  for (const args of inGroup(proxmox.usbMappings)) new Usb(`mapping-${args.name}${suffix}`, args, opts);
 }

@@ -1,4 +1,5 @@
 import type { SharedConfig } from "../../config/index.ts";
+import type { GroupProvider } from "../../machines/proxmox/group-providers.ts";
 
 /** A location that stores an image: a host's own storage, or a storage that several hosts share. */
 export interface ImageLocation {
@@ -10,12 +11,15 @@ export interface ImageLocation {
   hosts: string[];
 }
 
-/** Returns the locations that need a copy of a boot image: one for each shared storage, and one for each other host. */
-export function imageLocations(proxmox: SharedConfig["proxmox"]): ImageLocation[] {
+/** Returns the locations that need a copy of a boot image: one for each shared storage of a group, and one for each other host. */
+export function imageLocations(
+  proxmox: SharedConfig["proxmox"],
+  groups: readonly GroupProvider[] = [],
+): ImageLocation[] {
   const locations = new Map<string, ImageLocation>();
   for (const host of Object.keys(proxmox.hosts).sort()) {
     const storage = proxmox.hosts[host]?.imageStorage ?? proxmox.imageStorage;
-    const name = proxmox.storages[storage]?.shared ? storage : `${storage}-${host}`;
+    const name = proxmox.storages[storage]?.shared ? sharedName(storage, host, groups) : `${storage}-${host}`;
     const known = locations.get(name);
     if (known) known.hosts.push(host);
     else locations.set(name, { name, storage, through: host, hosts: [host] });
@@ -32,11 +36,23 @@ export function formerLocations(
   proxmox: SharedConfig["proxmox"],
   current: readonly ImageLocation[],
   exists: (name: string) => boolean,
+  groups: readonly GroupProvider[] = [],
 ): ImageLocation[] {
   const hosts = Object.keys(proxmox.hosts);
   const possible = Object.keys(proxmox.storages).flatMap((storage) => [
-    { name: storage, storage, through: hosts[0] ?? "", hosts },
+    ...[...Map.groupBy(hosts, (host) => sharedName(storage, host, groups))].map(([name, members]) => ({
+      name,
+      storage,
+      through: members[0] ?? "",
+      hosts: members,
+    })),
     ...hosts.map((host) => ({ name: `${storage}-${host}`, storage, through: host, hosts: [host] })),
   ]);
   return possible.filter(({ name }) => !current.some((location) => location.name === name) && exists(name));
+}
+
+/** The name differs from that for a local storage of the host after which the group is named. */
+function sharedName(storage: string, host: string, groups: readonly GroupProvider[]): string {
+  const suffix = groups.find(({ hosts }) => hosts.includes(host))?.suffix;
+  return suffix ? `${storage}-shared${suffix}` : storage;
 }

@@ -1,14 +1,13 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { type SharedConfig, stackFileName } from "../../config/index.ts";
+import type { ProxmoxServer } from "../../config/host-groups.ts";
+import { stackFileName } from "../../config/index.ts";
 import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
-import { hasCredentials, stackVariables, type Variables } from "../../machines/proxmox/credentials.ts";
+import { stackVariables, type Variables } from "../../machines/proxmox/credentials.ts";
 import type { Engine } from "../engine/engine.ts";
 import { hasProxmoxKeys } from "../project/stack-secrets.ts";
 
-export type ProxmoxServer = Pick<SharedConfig["proxmox"], "endpoint" | "insecure">;
-
-/** Returns a client with the credentials that the provider of a stack uses. @throws Error if there are none */
+/** Returns a client with the credentials that the provider of a stack uses. */
 export async function proxmoxOf(engine: Engine, stack: string, server: ProxmoxServer): Promise<ProxmoxApi> {
   let config: Variables = {};
   if (hasProxmoxKeys(readFileSync(join(engine.folders.work, stackFileName(stack)), "utf8"))) {
@@ -18,8 +17,6 @@ export async function proxmoxOf(engine: Engine, stack: string, server: ProxmoxSe
     config = Object.fromEntries(Object.entries(values).map(([key, { value }]) => [key, value]));
   }
   const env = { ...process.env, ...stackVariables(process.env, config, server.endpoint) };
-  if (!hasCredentials(env)) throw new Error("PROXMOX_VE_API_TOKEN is not set");
-  if (!env.PROXMOX_VE_ENDPOINT && !server.endpoint) throw new Error("PROXMOX_VE_ENDPOINT is not set");
   // Imported on demand, because it loads the Pulumi SDK.
   return new (await import("../../machines/proxmox/api.ts")).ProxmoxApi(server, env);
 }

@@ -1,14 +1,15 @@
 /** Collects the records of conditions for the commands: the state, the marks of the VMs, and the file of a restore. */
 import { join } from "node:path";
+import type { ProxmoxServer } from "../../config/host-groups.ts";
 import type { Deployed } from "../../facts/facts.ts";
 import { messageOf } from "../../facts/message.ts";
 import { VmControl } from "../../machines/proxmox/vm-control.ts";
-import type { Inventory } from "../../machines/proxmox/vm-inventory.ts";
+import { gapIn, type Inventory } from "../../machines/proxmox/vm-inventory.ts";
 import { readProgress, restoreRecordIn } from "../../operations/backup/restore-record.ts";
 import { type Condition, conditionsOf } from "../../operations/conditions/conditions.ts";
 import { type Action, refusalOf } from "../../operations/conditions/table.ts";
 import { withCurrentMarks } from "../../stacks/read/live-vms.ts";
-import { type ProxmoxServer, proxmoxOf } from "../access/proxmox.ts";
+import { proxmoxOf } from "../access/proxmox.ts";
 import { fleetCommand, type ProjectRequest } from "../command-line/arguments.ts";
 import type { Engine, EngineStack } from "../engine/engine.ts";
 import { resourcesOf } from "../state/format.ts";
@@ -57,7 +58,7 @@ export class ConditionReader {
    */
   async read(stack: EngineStack | undefined, warn: (text: string) => void = () => {}): Promise<Condition[]> {
     if (!stack) return [];
-    const deployed = await this.withMarks(stack).catch((error: unknown) => {
+    const deployed = await this.withMarks(stack, warn).catch((error: unknown) => {
       warn(`cannot check whether cluster ${stack.name} is in maintenance or shut down: ${messageOf(error)}`);
       return stack.deployed;
     });
@@ -67,11 +68,14 @@ export class ConditionReader {
     return conditionsOf(stack.name, records, (words) => fleetCommand(words, [], this.place));
   }
 
-  private async withMarks({ name, deployed }: EngineStack): Promise<Deployed> {
+  private async withMarks({ name, deployed }: EngineStack, warn: (text: string) => void): Promise<Deployed> {
     if (![...deployed.nodes.values()].some(({ vmId }) => vmId !== undefined)) return deployed;
     const { engine, server } = this;
     const vms = server instanceof VmControl ? server : new VmControl(await proxmoxOf(engine, name, server));
     this.inventory ??= vms.inventory();
-    return withCurrentMarks(deployed, vms, await this.inventory);
+    const inventory = await this.inventory;
+    const gaps = [...deployed.nodes.values()].flatMap(({ host }) => (host && gapIn(inventory, host)) || []);
+    for (const gap of new Set(gaps)) warn(gap);
+    return withCurrentMarks(deployed, vms, inventory);
   }
 }

@@ -6,6 +6,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { clusterSchema } from "../../config/cluster.ts";
 import { orrery } from "../../config/command-name.ts";
+import { migrationObstacle } from "../../config/host-groups.ts";
 import { stackFileName } from "../../config/load.ts";
 import { ConfigError, describe } from "../../config/problems.ts";
 import { suggestion } from "../../config/suggest.ts";
@@ -13,7 +14,7 @@ import { messageOf } from "../../facts/message.ts";
 import { podsOnControlPlanes } from "../../facts/scheduling.ts";
 import { withPatchedScheduling } from "../../machines/config/patched-scheduling.ts";
 import { ProxmoxApi } from "../../machines/proxmox/api.ts";
-import { hasCredentials, stackVariables } from "../../machines/proxmox/credentials.ts";
+import { stackVariables, type Variables } from "../../machines/proxmox/credentials.ts";
 import { VmControl } from "../../machines/proxmox/vm-control.ts";
 import type { Inventory } from "../../machines/proxmox/vm-inventory.ts";
 import type { Condition } from "../../operations/conditions/conditions.ts";
@@ -84,6 +85,9 @@ export async function withClusters<T>(
         return undefined;
       });
     }
+    for (const { name, problem } of first.inventory?.hosts ?? []) {
+      if (problem) log(`warning: host ${name} cannot be read: ${problem}`);
+    }
     const known = shared ? hosts : (first.inventory?.hosts.map(({ name }) => name) ?? []);
     const found = [...stored].map(([stack, state]) => {
       const sources = { stack, state, plan: plans.get(stack), hosts: known };
@@ -152,11 +156,15 @@ function clusterOf(
   const config = files.configOf(name);
   const planned = plan?.facts.nodes ?? [];
   const listed =
-    state?.nodes ?? planned.map(({ name, vm }) => ({ name, vmId: vm?.vmId, address: "", role: undefined }));
+    state?.nodes ??
+    planned.map(({ name, vm }) => ({ name, vmId: vm?.vmId, host: undefined, address: "", role: undefined }));
   const nodes = listed.map((node): HostedNode => {
     const wanted = planned.find((each) => each.name === node.name);
     const role = node.role ?? wanted?.role ?? "worker";
-    const { hosts = all } = (role === "worker" ? config?.workers[wanted?.pool ?? ""] : config?.controlPlanes) ?? {};
+    const { hosts: ofPool = all } =
+      (role === "worker" ? config?.workers[wanted?.pool ?? ""] : config?.controlPlanes) ?? {};
+    const { shared } = files;
+    const hosts = ofPool.filter((host) => !shared || !migrationObstacle(shared.proxmox, [node.host ?? host, host]));
     const address = node.address || (wanted?.addresses[0] ?? "");
     // A program that only uses the components never has the outputs that tell a finished `up`.
     return { ...node, role, hosts, address, ...(config || state?.summary ? {} : { isUnfinished: false }) };
@@ -190,26 +198,17 @@ function connect(
   stacks: string[],
   { skipped }: UsableFiles,
   { project, work }: Folders,
-): Pick<ProxmoxApi, "call" | "run"> {
+): ProxmoxApi {
   const folder = skipped.length > 0 ? work : project;
   const texts = [sharedStack, ...stacks].flatMap((stack) => {
     const path = join(folder, stackFileName(stack));
     return existsSync(path) ? [[stack, readFileSync(path, "utf8")]] : [];
   });
-  let api: Promise<ProxmoxApi> | undefined;
-  const open = () => {
-    api ??= stackConfig({ texts: Object.fromEntries(texts), files: { shared: { proxmox } } }, folder).then((config) => {
-      const env = { ...process.env, ...stackVariables(process.env, config, proxmox.endpoint) };
-      if (!hasCredentials(env)) throw new Error("PROXMOX_VE_API_TOKEN is not set");
-      if (!env.PROXMOX_VE_ENDPOINT && !proxmox.endpoint) throw new Error("PROXMOX_VE_ENDPOINT is not set");
-      return new ProxmoxApi(proxmox, env);
-    });
-    return api;
-  };
-  return {
-    call: async (...args) => (await open()).call(...args),
-    run: async (...args) => (await open()).run(...args),
-  };
+  let config: Promise<Variables> | undefined;
+  return new ProxmoxApi(proxmox, async () => {
+    config ??= stackConfig({ texts: Object.fromEntries(texts), files: { shared: { proxmox } } }, folder);
+    return { ...process.env, ...stackVariables(process.env, await config, proxmox.endpoint) };
+  });
 }
 
 export function requireKnown(what: string, name: string, known: string[]): void {

@@ -2,9 +2,11 @@
 import { existsSync, readdirSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { stringify } from "yaml";
+import type { ProxmoxServer } from "../../config/host-groups.ts";
 import { messageOf } from "../../facts/message.ts";
 import { types } from "../../facts/resource-types.ts";
 import { chainOf, nameOf } from "../../facts/urn.ts";
+import { storedGroups } from "../../machines/proxmox/stored-groups.ts";
 import type { HostedNode } from "../../operations/hosts/hosted-cluster.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { runCli } from "../engine/cli.ts";
@@ -28,8 +30,8 @@ export interface StoredCluster {
   hasDownstream: boolean;
   /** Of the last successful `up`. @default none has succeeded */
   summary?: ClusterSummary;
-  /** Settings of the provider. */
-  proxmox: { endpoint?: string; insecure: boolean };
+  /** Settings of the providers. */
+  proxmox: ProxmoxServer;
 }
 
 /** Absent cluster and error: the stack is not deployed. */
@@ -119,11 +121,11 @@ function clusterIn({ name: stack, deployed, opened, engine }: EngineStack, state
   const byName = (type: string) => new Map(ownResources(state, type).map((each) => [nameOf(each.urn), each]));
   const [vms, configurations] = [byName(types.vm), byName(types.configurationApply)];
   const order = (name: string) => (summary?.nodes.findIndex((node) => node.name === name) ?? -1) >>> 0;
-  const nodes = [...deployed.nodes].map(([name, { vmId, role, address }]) => {
+  const nodes = [...deployed.nodes].map(([name, { vmId, host, role, address }]) => {
     const tags = vms.get(name)?.outputs?.tags;
     const tagged = (["controlplane", "worker"] as const).find((each) => Array.isArray(tags) && tags.includes(each));
     return {
-      ...{ name, vmId, role: role ?? roleIn(configurations.get(name)) ?? tagged },
+      ...{ name, vmId, host, role: role ?? roleIn(configurations.get(name)) ?? tagged },
       address: address ?? summary?.nodes.find((node) => node.name === name)?.addresses[0] ?? "",
       ...(role === undefined ? { isUnfinished: true } : {}),
     };
@@ -131,6 +133,9 @@ function clusterIn({ name: stack, deployed, opened, engine }: EngineStack, state
   const [first] = deployed.nodes.values();
   const resources = resourcesOf(state);
   const { endpoint, insecure } = resources.findLast(({ type }) => type === types.proxmoxProvider)?.inputs ?? {};
+  const hosts = storedGroups(resources).flatMap((group) =>
+    group.listsHosts ? group.hosts.map((host) => [host, group]) : [],
+  );
   return {
     tag: deployed.clusterNames[0] ?? stack,
     id: first?.number?.clusterId ?? (first?.vmId === undefined ? undefined : Math.floor(first.vmId / 1000)),
@@ -138,7 +143,11 @@ function clusterIn({ name: stack, deployed, opened, engine }: EngineStack, state
     nodes: nodes.sort((a, b) => order(a.name) - order(b.name) || a.name.localeCompare(b.name)),
     hasDownstream: resources.some(({ type }) => type === types.downstreamClusters),
     summary,
-    proxmox: { endpoint: typeof endpoint === "string" ? endpoint : undefined, insecure: String(insecure) === "true" },
+    proxmox: {
+      hosts: Object.fromEntries(hosts),
+      endpoint: typeof endpoint === "string" ? endpoint : undefined,
+      insecure: String(insecure) === "true",
+    },
   };
 }
 

@@ -2,7 +2,7 @@
 
 import type { Problem, SharedConfig } from "../../config/index.ts";
 import { parseStackYaml } from "../../config/stack-yaml.ts";
-import { credentialKeys, endpointKey, type Variables } from "../../machines/proxmox/credentials.ts";
+import { credentialKeys, endpointKey, isTokenKey, type Variables } from "../../machines/proxmox/credentials.ts";
 import { credentialProblems } from "../../stacks/plan/credentials.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import { expectedSecrets, missingSecrets } from "../../stacks/plan/secrets.ts";
@@ -16,7 +16,7 @@ export function usesEsc(text: string): boolean {
 /** Returns whether the configuration of a stack can have settings for the connection to Proxmox VE. */
 export function hasProxmoxKeys(text: string): boolean {
   const keys: string[] = [...Object.values(credentialKeys), endpointKey];
-  return usesEsc(text) || configKeys(text).some((key) => keys.includes(key));
+  return usesEsc(text) || configKeys(text).some((key) => keys.includes(key) || isTokenKey(key));
 }
 
 export function secretProblems(stack: string, text: string, plan: ClusterPlan): Problem[] {

@@ -1,4 +1,6 @@
 /** Selects the host of each virtual node and the storages of its disks. */
+
+import { migrationObstacle } from "../../config/host-groups.ts";
 import { type ClusterConfig, type SharedConfig, unknownName } from "../../config/index.ts";
 import type { Problem } from "../../config/problems.ts";
 import type { Deployed } from "../../facts/facts.ts";
@@ -18,9 +20,10 @@ type Node = Pick<Member, "name" | "derivedName" | "role" | "pool" | "suffix">;
 export function controlPlaneHosts(
   members: readonly Member[],
   { controlPlanes, overrides }: ClusterConfig,
-  { hosts }: Proxmox,
+  proxmox: Proxmox,
   deployed: Deployed["nodes"] = new Map(),
 ): ReadonlyMap<string, string> {
+  const { hosts } = proxmox;
   const names = (controlPlanes.hosts ?? Object.keys(hosts)).filter((name) => hosts[name]);
   const virtual = members.filter(({ role, metal }) => role === "controlplane" && !metal);
   const most = Math.ceil(virtual.length / names.length);
@@ -31,7 +34,8 @@ export function controlPlaneHosts(
   for (const member of virtual.toSorted((a, b) => isMoved(a) - isMoved(b))) {
     const { name } = member;
     const host = homeOf(deployed.get(name)) ?? "";
-    if (!overrides[overrideKey(member)]?.host && names.includes(host) && hasSpace(host)) placed.set(name, host);
+    const stays = hasSpace(host) || migrationObstacle(proxmox, names) !== undefined;
+    if (!overrides[overrideKey(member)]?.host && names.includes(host) && stays) placed.set(name, host);
   }
   if (placed.size === 0) return placed;
   for (const member of virtual) {
@@ -114,7 +118,12 @@ export function poolHostProblems(config: ClusterConfig, proxmox: Proxmox): Probl
 }
 
 /** Reports control planes that would share a host although another one has fewer, unless each has its host set. */
-export function sharedHostProblems(placed: readonly Placed[], config: ClusterConfig, proxmox: Proxmox): Problem[] {
+export function sharedHostProblems(
+  placed: readonly Placed[],
+  config: ClusterConfig,
+  proxmox: Proxmox,
+  deployed?: Deployed["nodes"],
+): Problem[] {
   const controlPlanes = placed.filter(({ member }) => member.role === "controlplane");
   if (controlPlanes.every(({ member }) => config.overrides[overrideKey(member)]?.host)) return [];
   const hosts = config.controlPlanes.hosts ?? Object.keys(proxmox.hosts);
@@ -122,6 +131,8 @@ export function sharedHostProblems(placed: readonly Placed[], config: ClusterCon
   return Object.entries(Object.groupBy(controlPlanes, ({ host }) => host)).flatMap(
     ([host, group = []]): Problem | [] => {
       if (group.length <= most) return [];
+      const isDeployed = group.every(({ member }) => deployed?.get(member.name)?.host === host);
+      if (isDeployed && migrationObstacle(proxmox, hosts)) return [];
       const names = group.map(({ member }) => member.name);
       return {
         path: `overrides.${group.map(({ member }) => overrideKey(member)).at(-1)}.host`,

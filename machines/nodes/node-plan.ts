@@ -67,7 +67,7 @@ export function planNodes(
     ),
     ...virtualPoolProblems(members, shared.proxmox),
     ...poolHostProblems(config, shared.proxmox),
-    ...sharedHostProblems(virtual, config, shared.proxmox),
+    ...sharedHostProblems(virtual, config, shared.proxmox, deployed),
     ...sharedDeviceProblems(virtual, config, shared.proxmox),
     ...settingsProblems(config, shared, members, addresses),
     ...uniqueByPath(nodes.flatMap((node) => smallSubnetProblems(config, node))),

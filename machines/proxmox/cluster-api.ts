@@ -7,6 +7,7 @@
  * tags).
  */
 
+import { separation } from "../../config/host-groups.ts";
 import { type DownstreamConfig, type SharedConfig, unknownName } from "../../config/index.ts";
 import { type Problem, problemIf } from "../../config/problems.ts";
 import type { DownstreamCluster } from "../../facts/downstream-cluster.ts";
@@ -114,6 +115,13 @@ export function proxmoxProblems(downstream: DownstreamConfig, { proxmox }: Share
     ),
   ];
   if (unknown.length > 0) return unknown;
+  const separate = separation(proxmox, hosts);
+  if (separate) {
+    const message = `Cluster API uses one endpoint, but ${separate}`;
+    return [
+      { path: "downstream.proxmox.hosts", value: hosts, message, allowed: "one host, or hosts of one Proxmox cluster" },
+    ];
+  }
   const [first = ""] = hosts;
   const images = proxmox.hosts[first]?.imageStorage ?? proxmox.imageStorage;
   const local = [...new Set([storage, images])].filter((name) => proxmox.storages[name]?.shared === false);

@@ -13,6 +13,11 @@ export function isManaged({ vm, settings }: NodePlan): boolean {
   return vm !== undefined && Boolean(settings.ha);
 }
 
+/** Returns a host of the Proxmox cluster that has all nodes with `ha`. */
+export function haHost(nodes: readonly NodePlan[]): string | undefined {
+  return nodes.find(isManaged)?.vm?.host;
+}
+
 export function idOf({ vm }: NodePlan): string {
   return `vm:${vm?.vmId}`;
 }

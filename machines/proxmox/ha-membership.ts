@@ -6,6 +6,7 @@
  * github.com/proxmox/pve-ha-manager, 5.2.0: src/PVE/HA/Config.pm (`delete_service_from_config`).
  */
 import type { ProxmoxApi } from "./api.ts";
+import { type Client, clientOf } from "./group-access.ts";
 import { VmControl } from "./vm-control.ts";
 
 type Rule = { rule: string; type: string; resources: string } & Record<string, unknown>;
@@ -31,33 +32,34 @@ export class HaMembership {
     this.lastMove = promise;
     await earlier;
     try {
+      const api = clientOf(this.api, vm.host);
       const id = `vm:${vmId}`;
-      const { failback = 1 } = await this.api.call<{ failback?: number }>("GET", `/cluster/ha/resources/${id}`);
-      const rules = (await this.rules()).filter(({ resources }) => resources.split(",").includes(id));
-      return () => this.restore(id, Number(failback) > 0, rules).finally(resolve);
+      const { failback = 1 } = await api.call<{ failback?: number }>("GET", `/cluster/ha/resources/${id}`);
+      const rules = (await this.rules(api)).filter(({ resources }) => resources.split(",").includes(id));
+      return () => this.restore(api, id, Number(failback) > 0, rules).finally(resolve);
     } catch (error) {
       resolve();
       throw error;
     }
   }
 
-  private async restore(id: string, failsBack: boolean, rules: readonly Rule[]): Promise<void> {
-    if (!failsBack) await this.api.call("PUT", `/cluster/ha/resources/${id}`, { failback: "0" });
-    const current = await this.rules();
+  private async restore(api: Client, id: string, failsBack: boolean, rules: readonly Rule[]): Promise<void> {
+    if (!failsBack) await api.call("PUT", `/cluster/ha/resources/${id}`, { failback: "0" });
+    const current = await this.rules(api);
     for (const before of rules) {
       const { rule, type } = before;
       const members = current.find((each) => each.rule === rule)?.resources.split(",");
       if (members?.includes(id)) continue;
       const resources = [...(members ?? []), id].join();
       const options = ruleOptions.flatMap((key) => (before[key] ? [[key, String(before[key])]] : []));
-      if (members) await this.api.call("PUT", `/cluster/ha/rules/${rule}`, { type, resources });
-      else await this.api.call("POST", "/cluster/ha/rules", { ...Object.fromEntries(options), resources });
+      if (members) await api.call("PUT", `/cluster/ha/rules/${rule}`, { type, resources });
+      else await api.call("POST", "/cluster/ha/rules", { ...Object.fromEntries(options), resources });
     }
   }
 
   /** Proxmox VE 8 has no rules. */
-  private rules(): Promise<Rule[]> {
-    return this.api.call<Rule[]>("GET", "/cluster/ha/rules").catch((error: Error) => {
+  private rules(api: Client): Promise<Rule[]> {
+    return api.call<Rule[]>("GET", "/cluster/ha/rules").catch((error: Error) => {
       if (/: 501 /.test(error.message)) return [];
       throw error;
     });

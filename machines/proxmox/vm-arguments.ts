@@ -1,6 +1,6 @@
 import type { VmLegacyArgs } from "@muhlba91/pulumi-proxmoxve/vmLegacy.js";
 import type { Release } from "../../config/index.ts";
-import { additionalMacAddress } from "../../facts/addressing.ts";
+import { additionalMacAddress, bridgeOf } from "../../facts/addressing.ts";
 import type { ClusterFacts, NodePlan, VmPlan } from "../../facts/facts.ts";
 import type { NodeImage } from "../../facts/node-image.ts";
 import type { MachineContext } from "../infrastructure.ts";
@@ -81,7 +81,7 @@ export function vmArguments(context: MachineContext, node: NodePlan, vm: VmPlan)
     bootOrders: ["scsi0", bootDrive],
     networkDevices: [
       {
-        bridge: addresses.bridge,
+        bridge: bridgeOf(addresses, vm.host),
         macAddress: node.macAddress?.toUpperCase(),
         mtu: addresses.mtu,
         firewall,

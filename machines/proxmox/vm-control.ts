@@ -5,7 +5,8 @@
  */
 import { requireWithin, tryUntil, waitUntil } from "../wait.ts";
 import type { ProxmoxApi } from "./api.ts";
-import { type Inventory, type ListedGuest, readInventory } from "./vm-inventory.ts";
+import { type Client, clientOf } from "./group-access.ts";
+import { gapIn, type Inventory, isSameVm, type KnownVm, type ListedGuest, readInventory } from "./vm-inventory.ts";
 import { type Marks, marksIn, tagsIn, withMarks } from "./vm-marks.ts";
 
 export interface VmAddress {
@@ -43,7 +44,7 @@ const reactionSeconds = 120;
 const migrationSeconds = 7200;
 
 export class VmControl {
-  readonly api: Pick<ProxmoxApi, "call" | "run">;
+  readonly api: Client & Pick<ProxmoxApi, "run">;
 
   constructor(api: VmControl["api"]) {
     this.api = api;
@@ -63,12 +64,14 @@ export class VmControl {
   }
 
   /** Returns false if the credentials are known to lack the privilege for starting a VM. */
-  async mayStart({ vmId }: Pick<VmAddress, "vmId">): Promise<boolean> {
+  async mayStart({ vmId, host }: KnownVm): Promise<boolean> {
     const path = `/vms/${vmId}`;
-    return this.api.call<Record<string, object>>("GET", `/access/permissions?${new URLSearchParams({ path })}`).then(
-      (answer) => "VM.PowerMgmt" in (answer[path] ?? {}),
-      () => true,
-    );
+    return clientOf(this.api, host)
+      .call<Record<string, object>>("GET", `/access/permissions?${new URLSearchParams({ path })}`)
+      .then(
+        (answer) => "VM.PowerMgmt" in (answer[path] ?? {}),
+        () => true,
+      );
   }
 
   /** Returns all settings. Unlike `config`, which the provider reads, it tells pending values from applied ones. */
@@ -140,8 +143,8 @@ export class VmControl {
   }
 
   /** Returns whether a shutdown uses the power button if the guest agent does not run. Before 8.4, it can wait in vain. */
-  async detectsStoppedAgent(): Promise<boolean> {
-    const { release } = await this.api.call<{ release: string }>("GET", "/version");
+  async detectsStoppedAgent(host: string): Promise<boolean> {
+    const { release } = await clientOf(this.api, host).call<{ release: string }>("GET", "/version");
     return Number.parseFloat(release) >= 8.4;
   }
 
@@ -170,17 +173,18 @@ export class VmControl {
    * After failed starts, the manager for high availability accepts no request for a VM until it is disabled, which stops
    * one that runs. The next start enables it. Source: github.com/proxmox/pve-ha-manager: src/PVE/HA/Manager.pm.
    */
-  async disableAfterHaError({ vmId }: Pick<VmAddress, "vmId">): Promise<void> {
-    const hasError = async () => (await this.locate({ vmId })).haState === "error";
+  async disableAfterHaError({ vmId, host }: KnownVm): Promise<void> {
+    const hasError = async () => (await this.locate({ vmId, host })).haState === "error";
     if (!(await hasError())) return;
-    await this.api.call("PUT", `/cluster/ha/resources/vm:${vmId}`, { state: "disabled" });
+    await clientOf(this.api, host).call("PUT", `/cluster/ha/resources/vm:${vmId}`, { state: "disabled" });
     await requireWithin(reactionSeconds, async () => ((await hasError()) ? [`VM ${vmId} is in the state error`] : []));
   }
 
-  /** @throws Error if the VM no longer exists */
-  async locate({ vmId }: Pick<VmAddress, "vmId">) {
-    const guest = (await this.inventory()).guests.find((each) => each.vmId === vmId);
-    if (!guest) throw new Error(`VM ${vmId} no longer exists`);
+  /** @throws Error if the VM no longer exists, or if its endpoint is down */
+  async locate(vm: KnownVm) {
+    const inventory = await readInventory(clientOf(this.api, vm.host));
+    const guest = inventory.guests.find((each) => isSameVm(each, vm));
+    if (!guest) throw new Error(gapIn(inventory) ?? `VM ${vm.vmId} no longer exists`);
     return guest;
   }
 

@@ -6,7 +6,7 @@
  */
 import type { ProxmoxApi } from "./api.ts";
 import type { VmAddress, VmConfig } from "./vm-control.ts";
-import { readInventory } from "./vm-inventory.ts";
+import { isSameVm, readInventory } from "./vm-inventory.ts";
 
 export const bootDrive = "ide0";
 export const noImage = "none";
@@ -66,11 +66,11 @@ export class VmDrives {
  * @param resources outputs of all resources in the states
  */
 export async function filesInDrivesOf(resources: readonly object[], api?: Pick<ProxmoxApi, "call">): Promise<string[]> {
-  const stored = resources as { vmId?: number; cdrom?: { fileId?: string; interface?: string } }[];
+  const stored = resources as { vmId?: number; nodeName?: string; cdrom?: { fileId?: string; interface?: string } }[];
   const vms = stored.filter(({ cdrom }) => cdrom);
   const inventory = api && vms.length > 0 ? await readInventory(api).catch(() => undefined) : undefined;
-  const files = vms.map(async ({ vmId, cdrom = {} }) => {
-    const guest = inventory?.guests.find((each) => each.vmId === vmId);
+  const files = vms.map(async ({ vmId, nodeName: host, cdrom = {} }) => {
+    const guest = inventory?.guests.find((each) => isSameVm(each, { vmId, host }));
     const file = api && guest && (await fileIn(api, guest, cdrom.interface ?? bootDrive).catch(() => undefined));
     return file ?? cdrom.fileId ?? [];
   });

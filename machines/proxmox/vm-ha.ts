@@ -9,7 +9,8 @@ import type { NodePlan } from "../../facts/facts.ts";
 import type { MachineContext } from "../infrastructure.ts";
 import { waitUntil } from "../wait.ts";
 import { ProxmoxApi } from "./api.ts";
-import { ApartRule, apartRuleName, idOf, isManaged, keptApart } from "./ha-apart-rule.ts";
+import { providerOn } from "./group-providers.ts";
+import { ApartRule, apartRuleName, haHost, idOf, isManaged, keptApart } from "./ha-apart-rule.ts";
 import { currentState, haSettings, requireState } from "./ha-state.ts";
 import { isHeld } from "./vm-holds.ts";
 
@@ -46,7 +47,7 @@ export function createHighAvailability(
 ): pulumi.Resource[] {
   const { facts, shared, deployed } = context;
   const comment = `cluster ${facts.name}, managed by Orrery`;
-  const api = new ProxmoxApi(shared.proxmox);
+  const api = new ProxmoxApi(shared.proxmox).of(haHost(facts.nodes));
   const adopt = new pulumi.ResourceHook(`${facts.name}-ha-leftover`, ({ newInputs = {} }) =>
     deleteLeftover(api, newInputs),
   );
@@ -72,6 +73,7 @@ export function createHighAvailability(
       { resourceId: idOf(node), ...settings, state },
       {
         ...{ parent, dependsOn: vm, hooks: { beforeCreate: [adopt], beforeUpdate: [keep] } },
+        ...providerOn(context, node.vm?.host),
         // Another state alone causes no update. An update needs the current one instead of the stored one.
         ignoreChanges: changed.has(node.name) ? [] : ["state"],
       },
@@ -102,7 +104,7 @@ function createRules(
     const dependsOn = [...nodes.flatMap((node) => resources.get(node) ?? []), ...(hosts ? [] : rules)];
     const args = { rule: name, comment, resources: nodes.map(idOf), ...kind };
     const hooks = { beforeCreate: [wait, adopt, ...fit], beforeUpdate: fit };
-    rules.push(new Harule(name, args, { parent, dependsOn, hooks }));
+    rules.push(new Harule(name, args, { parent, dependsOn, hooks, ...providerOn(context, haHost(nodes)) }));
   }
   return rules;
 }

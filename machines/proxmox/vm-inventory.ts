@@ -3,7 +3,8 @@
  * Source: github.com/proxmox/pve-manager: PVE/API2/Cluster.pm (`resources`) and PVE/API2Tools.pm. Hosts and tags are
  * current. Names, status and sizes are up to ten seconds old, and are missing for the guests of a silent host.
  */
-import type { ProxmoxApi } from "./api.ts";
+import { messageOf } from "../../facts/message.ts";
+import type { Client } from "./group-access.ts";
 import { type Marks, marksIn, tagsIn } from "./vm-marks.ts";
 
 export interface ListedHost {
@@ -11,6 +12,8 @@ export interface ListedHost {
   /** `online`, `offline`, or `unknown` if it reports no statistics. */
   status: string;
   freeMiB: number;
+  /** Error of its endpoint. The host then counts as offline, and its guests are unknown. @default none */
+  problem?: string;
 }
 
 export interface ListedGuest extends Marks {
@@ -26,6 +29,8 @@ export interface ListedGuest extends Marks {
   lock?: string;
   /** State in the manager for high availability, such as `started` or `migrate`. @default not managed */
   haState?: string;
+  /** Hosts of its Proxmox cluster. Other groups can use the same ID. @default all hosts */
+  group?: string[];
 }
 
 export interface Inventory {
@@ -44,7 +49,49 @@ interface Resource {
   hastate?: string;
 }
 
-export async function readInventory(api: Pick<ProxmoxApi, "call">): Promise<Inventory> {
+/** @throws Error if no endpoint can be read */
+export async function readInventory(api: Client): Promise<Inventory> {
+  const { groups = [] } = api;
+  if (groups.length < 2) return readGroup(api);
+  const parts = await Promise.all(
+    groups.map(async (client): Promise<Inventory> => {
+      try {
+        const { hosts, guests } = await readGroup(client);
+        const group = hosts.map(({ name }) => name);
+        const missing = client.hosts.filter((host) => !group.includes(host));
+        if (missing.length === client.hosts.length) throw new Error(`its endpoint only has ${group.join(", ")}`);
+        return { hosts, guests: guests.map((guest) => ({ ...guest, group })) };
+      } catch (error) {
+        return { hosts: client.hosts.map((name) => silentHost(name, messageOf(error))), guests: [] };
+      }
+    }),
+  );
+  const hosts = parts.flatMap((part) => part.hosts);
+  if (hosts.every(({ problem }) => problem)) throw new Error(hosts[0]?.problem);
+  return { hosts, guests: parts.flatMap((part) => part.guests) };
+}
+
+export function silentHost(name: string, problem: string): ListedHost {
+  return { name, status: "offline", freeMiB: 0, problem };
+}
+
+/** A VM, with a host that it has been on. Without one, all groups are searched. */
+export interface KnownVm {
+  vmId?: number;
+  host?: string;
+}
+
+export function isSameVm({ vmId, group }: ListedGuest, vm: KnownVm): boolean {
+  return vmId === vm.vmId && (vm.host === undefined || (group?.includes(vm.host) ?? true));
+}
+
+/** Returns why an inventory lacks the guests of a host; undefined if it has them. @param host @default any */
+export function gapIn({ hosts }: Inventory, host?: string): string | undefined {
+  const silent = hosts.find(({ name, problem }) => problem && name === (host ?? name));
+  return silent && `host ${silent.name} cannot be read: ${silent.problem}`;
+}
+
+async function readGroup(api: Client): Promise<Inventory> {
   const [nodes, resources] = await Promise.all([
     api.call<{ node: string; status: string; maxmem?: number; mem?: number }[]>("GET", "/nodes"),
     api.call<Resource[]>("GET", "/cluster/resources?type=vm"),
@@ -73,9 +120,9 @@ export function unavailableHosts({ hosts, guests }: Inventory): Map<string, stri
 }
 
 /** Returns the VM of a node; undefined if it does not exist, or if another machine has taken its ID. */
-export function vmOfNode({ guests }: Inventory, cluster: string, node: { name: string; vmId?: number }) {
+export function vmOfNode({ guests }: Inventory, cluster: string, node: KnownVm & { name: string }) {
   return guests.find(
-    ({ vmId, isVm, name = node.name, tags }) =>
-      vmId === node.vmId && isVm && (name === node.name || tags.includes(cluster)),
+    (guest) =>
+      isSameVm(guest, node) && guest.isVm && ((guest.name ?? node.name) === node.name || guest.tags.includes(cluster)),
   );
 }

@@ -6,15 +6,18 @@ import { RunError } from "@pulumi/pulumi";
 import { removalSteps } from "../../facts/adding-again.ts";
 import type { NodePlan } from "../../facts/facts.ts";
 import type { MachineContext } from "../infrastructure.ts";
+import { providerOn } from "./group-providers.ts";
 import { importedArguments } from "./imported-vm.ts";
 import { vmArguments } from "./vm-arguments.ts";
 import { emptied } from "./vm-changes.ts";
 import { heldInputs, isHeld, reachableHost } from "./vm-holds.ts";
 
-export function createVm(node: NodePlan, context: MachineContext, opts: pulumi.CustomResourceOptions): VmLegacy {
+export function createVm(node: NodePlan, context: MachineContext, common: pulumi.CustomResourceOptions): VmLegacy {
   const { vm: plan } = node;
   if (!plan) throw new Error(`${node.name} has no plan for a VM`);
   const before = context.deployed?.nodes.get(node.name);
+  // The plan of a destroy can name a host in another group.
+  const opts = { ...common, ...providerOn(context, before?.host ?? plan.host) };
   const nodeName = reachableHost(node.name, plan.host, context.deployed);
   // After a maintenance, the VM returns to its planned host.
   const host = isHeld(before) ? plan.host : nodeName;
@@ -51,19 +54,19 @@ export function createVm(node: NodePlan, context: MachineContext, opts: pulumi.C
   const { securityGroup } = context;
   if (!securityGroup) return vm;
   const target = { nodeName: host, vmId: plan.vmId };
-  const { parent } = opts;
+  const { parent, provider } = opts;
   // The rules come first, because the options drop all other traffic. Both are deleted before the VM: if its deletion
   // failed, the provider would refuse to create rules that still exist.
   const rules = new RulesLegacy(
     node.name,
     { ...target, rules: [{ securityGroup, comment: "what may reach the nodes" }] },
-    { parent, dependsOn: vm },
+    { parent, provider, dependsOn: vm },
   );
   // Does not filter addresses, because Proxmox does not know loopbacks, the virtual IP and pods.
   new OptionsLegacy(
     node.name,
     { ...target, enabled: true, inputPolicy: "DROP", outputPolicy: "ACCEPT", ipfilter: false, ndp: true, radv: false },
-    { parent, dependsOn: [vm, rules] },
+    { parent, provider, dependsOn: [vm, rules] },
   );
   return vm;
 }

@@ -1,5 +1,6 @@
 /** Checks whether Proxmox VE and Ceph can lose a host, and whether a host is as healthy as before its update. */
 import { Ceph, type CephHealth } from "../../machines/proxmox/ceph.ts";
+import { clientOf } from "../../machines/proxmox/group-access.ts";
 import { HostControl } from "../../machines/proxmox/host-control.ts";
 import type { VmControl } from "../../machines/proxmox/vm-control.ts";
 
@@ -26,8 +27,8 @@ export class HostHealth {
   private readonly host: string;
 
   constructor({ api }: VmControl, host: string) {
-    this.hosts = new HostControl(api);
-    this.ceph = new Ceph(api);
+    this.hosts = new HostControl(clientOf(api, host));
+    this.ceph = new Ceph(clientOf(api, host));
     this.host = host;
   }
 

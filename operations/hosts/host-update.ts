@@ -1,6 +1,7 @@
 /** Updates one host: empties it, runs the user's command, waits until it is healthy, and returns its nodes. */
 import { orrery } from "../../config/command-name.ts";
 import type { VmControl } from "../../machines/proxmox/vm-control.ts";
+import { isSameVm } from "../../machines/proxmox/vm-inventory.ts";
 import { stoppedBy } from "../../machines/tools/run-tool.ts";
 import { tryUntil } from "../../machines/wait.ts";
 import { reporting } from "../health/progress.ts";
@@ -189,7 +190,7 @@ export class HostUpdate {
     // The list shows a start up to ten seconds later.
     await tryUntil(async () => {
       const { guests } = await this.options.vms.inventory();
-      stopped = others.filter(({ vmId }) => guests.some((each) => each.vmId === vmId && each.status !== "running"));
+      stopped = others.filter((other) => guests.some((each) => isSameVm(each, other) && each.status !== "running"));
       return stopped.map(({ name }) => name);
     }, 20);
     return stopped;

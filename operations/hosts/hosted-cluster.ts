@@ -1,6 +1,6 @@
 /** A running cluster together with its VMs, for the commands that act on hosts. */
 import type { VmControl } from "../../machines/proxmox/vm-control.ts";
-import { type Inventory, type ListedGuest, vmOfNode } from "../../machines/proxmox/vm-inventory.ts";
+import { gapIn, type Inventory, type ListedGuest, vmOfNode } from "../../machines/proxmox/vm-inventory.ts";
 import { requireWithin } from "../../machines/wait.ts";
 import { Operation, type OperationOptions, type RunningCluster } from "../clients/cluster-tools.ts";
 import { ClusterLock } from "../guards/cluster-lock.ts";
@@ -12,6 +12,8 @@ import { Tolerance } from "../health/tolerance.ts";
 export interface HostedNode extends GateNode {
   /** Absent for bare metal. */
   vmId?: number;
+  /** Host in the state, which tells the endpoint of its VM. @default unknown */
+  host?: string;
   /** Hosts that its VM can run on. @default none */
   hosts?: readonly string[];
   /** Whether no `up` has succeeded since it was created. @default false */
@@ -61,8 +63,9 @@ export class HostOperation extends Operation<HostedCluster> {
 
   /** Reads the VMs again. @throws Error if the node's VM no longer exists */
   protected async vmOf(node: HostedNode): Promise<ListedGuest> {
-    const vm = vmOfNode(await this.options.vms.inventory(), this.options.tag, node);
-    if (!vm) throw new Error(`VM ${node.vmId} of ${node.name} no longer exists`);
+    const inventory = await this.options.vms.inventory();
+    const vm = vmOfNode(inventory, this.options.tag, node);
+    if (!vm) throw new Error(gapIn(inventory, node.host) ?? `VM ${node.vmId} of ${node.name} no longer exists`);
     return vm;
   }
 

@@ -68,14 +68,14 @@ export async function planMaintenance(
 
 /** Returns the running guests that are not nodes of the clusters. */
 export function otherGuests(clusters: readonly HostedCluster[], inventory: Inventory): OtherGuest[] {
-  const own = new Set(accountedVms(clusters, inventory).map(({ vm }) => vm.vmId));
+  const own = new Set(accountedVms(clusters, inventory).map(({ vm }) => vm));
   return inventory.guests
-    .filter(({ vmId, status }) => !own.has(vmId) && status !== "stopped")
+    .filter((guest) => !own.has(guest) && guest.status !== "stopped")
     .map(({ vmId, name = "", host }) => ({ vmId, name, host }));
 }
 
 export function requireOnline(host: string, { hosts }: Inventory): void {
-  const { status } = hosts.find(({ name }) => name === host) ?? {};
+  const { status, problem } = hosts.find(({ name }) => name === host) ?? {};
   if (status === undefined) throw new Error(`Proxmox VE has no host ${host}`);
-  if (status === "offline") throw new Error(`host ${host} is offline`);
+  if (status === "offline") throw new Error(`host ${host} is offline${problem ? `: ${problem}` : ""}`);
 }

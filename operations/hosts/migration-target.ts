@@ -25,6 +25,7 @@ export class MigrationTargets {
 
   /** @param avoided hosts of the nodes that should not fail together with this one, once for each node */
   async choose({ node, vm }: PlacedNode, avoided: readonly string[]): Promise<Destination> {
+    if (vm.group?.length === 1) return { reason: "its host is in no Proxmox cluster" };
     const [config, preconditions] = await Promise.all([this.vms.config(vm), this.vms.preconditions(vm)]);
     const tie = tieOf(vm.vmId, config, preconditions);
     if (tie) return { reason: tie };
@@ -32,7 +33,7 @@ export class MigrationTargets {
     const free = (host: string) => this.freeMiB.get(host) ?? 0;
     const crowd = (host: string) => avoided.filter((each) => each === host).length;
     const candidates = (node.hosts ?? [])
-      .filter((host) => host !== vm.host && this.freeMiB.has(host))
+      .filter((host) => host !== vm.host && this.freeMiB.has(host) && (vm.group?.includes(host) ?? true))
       .sort((a, b) => crowd(a) - crowd(b) || free(b) - free(a));
     const reasons: string[] = [];
     for (const host of candidates) {

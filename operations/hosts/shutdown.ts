@@ -4,7 +4,7 @@
  */
 import { messageOf } from "../../facts/message.ts";
 import type { Stop } from "../../machines/proxmox/vm-control.ts";
-import type { Inventory, ListedGuest } from "../../machines/proxmox/vm-inventory.ts";
+import { gapIn, type Inventory, type ListedGuest } from "../../machines/proxmox/vm-inventory.ts";
 import { ClusterTools } from "../clients/cluster-tools.ts";
 import { LockedError } from "../guards/cluster-lock.ts";
 import { downstreamMachines, explainRefusal, readCredentials, roleHint } from "./downstream-machines.ts";
@@ -64,7 +64,9 @@ export async function shutDownClusters(
   }
   for (const step of [1, 2]) await Promise.all(all.map((each) => each.stop(step)));
   const targets = all.flatMap((each) => each.targets);
-  const unseen = inventory ? [] : clusters.filter(({ management }) => management);
+  const unseen = clusters.filter(
+    ({ management }) => management && (!inventory || gapIn(inventory, management.hosts[0])),
+  );
   return {
     off: targets.flatMap(({ node, result }) => (typeof result === "string" ? node.name : [])),
     lostPower: targets.flatMap(({ node, result }) => (result === "lost power" ? node.name : [])),
@@ -80,7 +82,7 @@ export async function shutDownClusters(
 
 class Shutdown extends HostOperation {
   readonly targets: Target[];
-  private readonly hasInventory: boolean;
+  private readonly inventory?: Inventory;
   private readonly timeoutSeconds: number;
   /** Credentials by downstream cluster. */
   private readonly talosconfigs = new Map<string, Promise<string>>();
@@ -88,7 +90,7 @@ class Shutdown extends HostOperation {
 
   constructor(options: HostedCluster, inventory: Inventory | undefined, timeoutSeconds: number) {
     super(options, "shutdown");
-    this.hasInventory = inventory !== undefined;
+    this.inventory = inventory;
     this.timeoutSeconds = timeoutSeconds;
     const placed = inventory ? placedNodes(options, inventory) : [];
     const machines = inventory ? downstreamMachines(options, inventory) : [];
@@ -169,7 +171,8 @@ class Shutdown extends HostOperation {
       });
     }
     if (node.address !== "" && (await stopWithTalos(node, options))) return "clean";
-    if (node.vmId !== undefined && !this.hasInventory) throw new Error("neither Proxmox VE nor the node answers");
+    const isUnseen = !this.inventory || gapIn(this.inventory, node.host);
+    if (node.vmId !== undefined && isUnseen) throw new Error("neither Proxmox VE nor the node answers");
     log(`${node.name} does not answer, and counts as off`);
     return "clean";
   }

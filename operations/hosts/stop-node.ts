@@ -35,7 +35,7 @@ export async function stopVm(node: NodeAddress, vm: ListedGuest, options: StopOp
     );
   if (await vms.isRunning(vm)) {
     // High availability starts a VM again that has stopped itself, but cannot stop one that is locked.
-    if (isManaged(vm) && !vm.lock) await ask((talosctl) => preferPowerButton(node, talosctl, vms));
+    if (isManaged(vm) && !vm.lock) await ask((talosctl) => preferPowerButton(node, talosctl, vms, vm.host));
     else if (await ask((talosctl) => forceShutdown(node, talosctl))) {
       if (!(await vms.hasStoppedWithin(vm, timeoutSeconds))) {
         await vms.cutPower(vm);
@@ -63,8 +63,13 @@ export function stopWithTalos(node: NodeAddress, options: StopOptions): Promise<
 }
 
 /** Stops the guest agent until the next boot, so that Proxmox VE presses the power button instead. */
-export async function preferPowerButton(node: NodeAddress, talosctl: Talosctl, vms: VmControl): Promise<void> {
-  if (!(await vms.detectsStoppedAgent())) return;
+export async function preferPowerButton(
+  node: NodeAddress,
+  talosctl: Talosctl,
+  vms: VmControl,
+  host: string,
+): Promise<void> {
+  if (!(await vms.detectsStoppedAgent(host))) return;
   await talosctl.call(node, ["service", "ext-qemu-guest-agent", "stop"], request).catch((error: unknown) => {
     if (!/not defined/.test(messageOf(error))) throw error;
   });

@@ -84,7 +84,7 @@ export class BootImages extends Operation<BootImagesOptions> {
     const inventory = own.length > 0 ? await readInventory(api).catch(() => undefined) : undefined;
     if (!inventory) return [];
     return own.flatMap(({ name, vm }) => {
-      const guest = vmOfNode(inventory, cluster.name, { name, vmId: vm?.vmId });
+      const guest = vmOfNode(inventory, cluster.name, { name, vmId: vm?.vmId, host: vm?.host });
       const isOffline = inventory.hosts.some((host) => host.name === guest?.host && host.status === "offline");
       return !guest || guest.maintainedHost || isOffline ? [] : { node: name, vmId: guest.vmId, host: guest.host };
     });

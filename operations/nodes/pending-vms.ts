@@ -31,7 +31,7 @@ export async function findPendingVms(
   const inventory = nodes.some(({ vm }) => vm) ? await vms.inventory().catch(() => undefined) : undefined;
   if (!inventory) return [];
   const found = nodes.map(async ({ name, vm }): Promise<PendingVm[]> => {
-    const guest = vmOfNode(inventory, cluster, { name, vmId: vm?.vmId });
+    const guest = vmOfNode(inventory, cluster, { name, vmId: vm?.vmId, host: vm?.host });
     const isOffline = inventory.hosts.some((host) => host.name === guest?.host && host.status === "offline");
     if (!guest || guest.maintainedHost || isOffline) return [];
     const settings = await vms.settings(guest);
@@ -52,10 +52,10 @@ export function describePending({ node, keys, isRestarted }: PendingVm, stack: s
 }
 
 /** Drains a node, and restarts its VM with the pending changes. */
-export function restartVm(gate: Gate, vms: VmControl, node: string, vm: Pick<VmAddress, "vmId">): Promise<void> {
+export function restartVm(gate: Gate, vms: VmControl, node: string, vm: VmAddress): Promise<void> {
   const restart = async ({ talosctl }: Tools, address: NodeAddress) => {
     // A second drain by Talos would wait for pods that tolerate the cordon. A node that does not answer restarts anyway.
-    await preferPowerButton(address, talosctl, vms).catch(() => {});
+    await preferPowerButton(address, talosctl, vms, vm.host).catch(() => {});
     await vms.restart(await vms.locate(vm));
   };
   return gate.restart(node, "was restarted", restart, true);

@@ -4,6 +4,7 @@ import { downstreamData } from "../../catalogue/plan/lost-volumes.ts";
 import { cli } from "../../config/command-name.ts";
 import { type ClusterConfig, type Problem, problemIf, uniqueByPath } from "../../config/index.ts";
 import { addAgainHint, removalSteps } from "../../facts/adding-again.ts";
+import { bridgeOf } from "../../facts/addressing.ts";
 import type { AddressPlan, Deployed, DeployedNode, NodePlan } from "../../facts/facts.ts";
 import { familyOf } from "../../facts/ranges.ts";
 import { types } from "../../facts/resource-types.ts";
@@ -76,9 +77,13 @@ function keeps(path: string, value: unknown, before: unknown, reason: string): P
 }
 
 /** The first node with another network would lose its connection to the others. */
-function networkProblems(deployed: Deployed, { bridge, vlanId, mode }: AddressPlan): Problem[] {
-  const networks = [...deployed.nodes.values()].flatMap(({ network }) => (network ? [network] : []));
-  const before = networks.find((network) => network.bridge !== bridge || network.vlanId !== vlanId);
+function networkProblems(deployed: Deployed, plan: AddressPlan): Problem[] {
+  const { vlanId, mode } = plan;
+  const { network: before, host } =
+    [...deployed.nodes.values()].find(
+      ({ network, host }) => network && (network.bridge !== bridgeOf(plan, host) || network.vlanId !== vlanId),
+    ) ?? {};
+  const bridge = bridgeOf(plan, host);
   return problemIf(before, {
     path: "network",
     value: `${mode}: ${networkName({ bridge, vlanId })}`,

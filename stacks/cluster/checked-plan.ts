@@ -59,7 +59,7 @@ export async function checkedPlan(
   }
   const { held, canaries } = pause ?? {};
   const published = held?.published ?? available;
-  const existing = { published, isHeld: held !== undefined, guests };
+  const existing = { published, isHeld: held !== undefined, guests, groups: args.groups };
   const isPreview = pulumi.runtime.isDryRun();
   const next = published.releases[own?.release ?? ""];
   const running = destroying ? deployed : await withRunningVersions(deployed, next, isPreview);

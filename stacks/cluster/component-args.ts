@@ -59,6 +59,7 @@ export function networkArgs(plan: CheckedPlan): NetworkArgs {
     managementRanges: shared.firewall.managementRanges,
     firewall: shared.firewall.enabled,
     hostAddresses: Object.values(shared.proxmox.hosts).flatMap(({ addresses }) => addresses),
+    groups: plan.groups,
     proxmox: { ...apiContext, controller: shared.sdn?.controller },
     ...(router ? { router: { config: router, privateKey } } : {}),
     ...(downstream && downstreamRouter
@@ -78,6 +79,7 @@ export function talosArgs(plan: CheckedPlan, image: TalosImage, network: Network
     facts,
     config,
     shared,
+    groups: plan.groups,
     image: image.image,
     metalInstallers: image.metalInstallers,
     vmInstallers: image.vmInstallers,
@@ -115,7 +117,7 @@ export function platformArgs(plan: CheckedPlan, talos: TalosCluster): PlatformAd
  * can still contain clusters.
  */
 export function downstreamArgs(
-  { facts, addons, downstream, secrets, deployedStack }: CheckedPlan,
+  { facts, addons, downstream, secrets, deployedStack, groups }: CheckedPlan,
   { network, talos, platform }: Omit<Components, "image">,
 ): DownstreamClustersArgs | undefined {
   const removal = removalHooks(facts.name, {
@@ -128,6 +130,7 @@ export function downstreamArgs(
   if (!downstream) return undefined;
   return {
     ...downstream,
+    groups,
     removal,
     secrets,
     kubernetes: platform.kubernetes,

@@ -4,6 +4,7 @@ import type { Leftovers } from "../../machines/proxmox/leftovers.ts";
 import type { DeployedStack } from "../../operations/guards/deployed-stack.ts";
 import type { ConditionGuard } from "../guards/condition-guard.ts";
 import type { ProgramOptions } from "../options.ts";
+import type { ConnectedGroup } from "../proxmox-groups.ts";
 import type { ProxmoxProvider } from "../proxmox-provider.ts";
 
 /** Purpose of the run, and the state of the stack before it. */
@@ -18,5 +19,7 @@ export interface ClusterRun
   /** State of the stack, for hooks that must detect replacements. */
   deployedStack: DeployedStack;
   conditions: ConditionGuard;
+  /** Provider of resources that belong to no host. */
   providers: ProxmoxProvider;
+  groups: ConnectedGroup[];
 }

@@ -2,6 +2,7 @@
 import type { StackFiles } from "../../config/index.ts";
 import type { Deployed, SharedFacts } from "../../facts/facts.ts";
 import { ProxmoxApi } from "../../machines/proxmox/api.ts";
+import { silentHost } from "../../machines/proxmox/vm-inventory.ts";
 import { type Guest, hasVms, vmsOf } from "../checks/vm-id-conflicts.ts";
 import { hiddenVms, listGuests } from "../read/guests.ts";
 import { withLiveVms } from "../read/live-vms.ts";
@@ -23,19 +24,24 @@ export async function readSurroundings(
   files: StackFiles,
   {
     deployed,
-    providers,
+    groups,
     afterShared,
     afterRefresh,
-  }: Pick<ClusterRun, "deployed" | "providers" | "afterShared" | "afterRefresh">,
+  }: Pick<ClusterRun, "deployed" | "groups" | "afterShared" | "afterRefresh">,
 ): Promise<Surroundings> {
   const usesHosts = hasVms(files.clusters[stack], stack) || vmsOf(deployed).length > 0;
   const [outputs, listed] = await Promise.all([
     readShared(afterShared ? { releases: {}, images: {} } : undefined),
-    usesHosts ? listGuests(providers.proxmoxve, deployed.nodes) : [],
+    usesHosts ? listGuests(groups, deployed.nodes) : [],
   ]);
   const api = new ProxmoxApi(files.shared.proxmox);
-  const guests = listed.length > 0 ? listed : await hiddenVms(api, deployed);
-  const live = await withLiveVms(deployed, listed, Object.keys(files.shared.proxmox.hosts), api);
+  const isListed = (host = "") => listed.some((guest) => api.of(guest.host) === api.of(host));
+  const unlisted = new Map([...deployed.nodes].filter(([, { host }]) => !isListed(host)));
+  const guests = [...listed, ...(await hiddenVms(api, { nodes: unlisted }))];
+  const silent = groups.flatMap(({ hosts, silence }) =>
+    silence ? hosts.map((host) => silentHost(host, silence)) : [],
+  );
+  const live = await withLiveVms(deployed, listed, Object.keys(files.shared.proxmox.hosts), api, silent);
   const { releases } = files.shared;
   const sdn = outputs.sdn ?? (files.shared.sdn && { zone: files.shared.sdn.zone, mtu: files.shared.sdn.mtu });
   const available = afterShared

@@ -14,7 +14,7 @@ import { cluster } from "../cluster.ts";
 import { sharedStack } from "../names.ts";
 import type { Outputs, ProgramOptions } from "../options.ts";
 import { problemsOfOthers } from "../plan/plan.ts";
-import { proxmoxProvider } from "../proxmox-provider.ts";
+import { connectGroups } from "../proxmox-groups.ts";
 import { clusterOutputsIn, recordOf } from "../read/cluster-outputs.ts";
 import { deployedIn, isEmpty, scriptsIn } from "../read/deployed.ts";
 import { writtenConfig } from "../read/stack-config.ts";
@@ -24,6 +24,7 @@ import {
   problemOfUsers,
   refuseForeignVms,
   refuseLostResources,
+  refuseUsedGroups,
 } from "../shared/dependent-clusters.ts";
 import { refuseForeignController } from "../shared/foreign-controller.ts";
 import { refusedReleases } from "../shared/refused-releases.ts";
@@ -40,9 +41,10 @@ export async function guardedStack(stack: string, files: StackFiles, options: Pr
   const ignored = ignoredSettings(stack, pulumi.runtime.allConfig(), (name) => writtenConfig(folder, name));
   for (const warning of ignored) pulumi.log.warn(warning);
   const resources = collectResources();
-  const providers = proxmoxProvider(files.shared);
-  const proxmox = { provider: providers.proxmoxve, api: new ProxmoxApi(files.shared.proxmox) };
   const state = await readOwnState();
+  const proxmox = { ...(await connectGroups(files.shared, state)), api: new ProxmoxApi(files.shared.proxmox) };
+  const { groups } = proxmox;
+  const providers = groups[0] ? { proxmoxve: groups[0].provider } : {};
   const conditions = new ConditionGuard(stack, state, { destroying, importing });
   await conditions.checkState(new VmControl(proxmox.api));
   if (importing) keepNodesUnchanged(importing.controlPlane);
@@ -65,6 +67,7 @@ export async function guardedStack(stack: string, files: StackFiles, options: Pr
   if (stack === sharedStack) {
     if (isEmpty(state)) await refuseForeignVms(files.clusters, clusterStacksIn(folder), proxmox);
     if (!destroying) {
+      await refuseUsedGroups(files, proxmox);
       await refuseLostResources(state, files, proxmox);
       if (!importing) await refuseForeignController(files.shared, apiContext);
       warnOfClusters(files);
@@ -73,7 +76,7 @@ export async function guardedStack(stack: string, files: StackFiles, options: Pr
     }
     const kept = await keepUnknownImages(files, proxmox);
     const usedFiles = kept.retiredImages === "remove" ? await neededFiles(files.clusters, proxmox) : [];
-    outputs = await shared(kept, providers, { folder, urns, builds, destroying, usedFiles }, apiContext);
+    outputs = await shared(kept, proxmox, { folder, urns, builds, destroying, usedFiles }, apiContext);
   } else {
     const clusters = config ? { ...files.clusters, [stack]: { ...config, protect } } : files.clusters;
     const args = {
@@ -88,6 +91,7 @@ export async function guardedStack(stack: string, files: StackFiles, options: Pr
       afterRefresh: options.afterRefresh,
       folder,
       providers,
+      groups,
       emptiedNode,
       importing,
       own,

@@ -1,10 +1,16 @@
 /** Checks the credentials for Proxmox VE. */
-import { type Problem, problemIf, type SharedConfig, usesProxmox } from "../../config/index.ts";
+
+import { type HostGroup, hostGroups } from "../../config/host-groups.ts";
+import { type Problem, problemIf, type SharedConfig, uniqueByPath, usesProxmox } from "../../config/index.ts";
 import {
   credentialKeys,
   endpointKey,
+  groupVariables,
   hasCredentials,
   stackVariables,
+  tokenKey,
+  tokenSource,
+  usualTokenVariable,
   type Variables,
 } from "../../machines/proxmox/credentials.ts";
 
@@ -14,13 +20,18 @@ import {
  */
 export function credentialProblems(settings: Variables, shared: SharedConfig): Problem[] {
   if (!usesProxmox(shared)) return [];
-  const own = stackVariables(settings, settings, shared.proxmox.endpoint);
-  const env = { ...settings, ...own };
+  return uniqueByPath(hostGroups(shared.proxmox).flatMap((group) => groupProblems(settings, shared, group)));
+}
+
+function groupProblems(settings: Variables, { proxmox }: SharedConfig, group: HostGroup): Problem[] {
+  const own = stackVariables(settings, settings, proxmox.endpoint);
+  const env = groupVariables(proxmox, group, { ...settings, ...own });
   const keys = { ...credentialKeys, PROXMOX_VE_ENDPOINT: endpointKey };
   const sourceOf = (name: keyof typeof keys) => (name in own ? keys[name] : name);
+  const secret = group.endpoint ? tokenKey(group.hosts[0] ?? "") : keys.PROXMOX_VE_API_TOKEN;
   const { PROXMOX_VE_ENDPOINT: endpoint, PROXMOX_VE_API_TOKEN: token, PROXMOX_VE_USERNAME: username } = env;
   return [
-    ...problemIf(!endpoint && !shared.proxmox.endpoint, {
+    ...problemIf(!endpoint, {
       path: "PROXMOX_VE_ENDPOINT",
       message: "environment variable is missing",
       allowed: "the URL of any host, such as https://pve01.example.net:8006",
@@ -33,13 +44,13 @@ export function credentialProblems(settings: Variables, shared: SharedConfig): P
       allowed: "a URL with https://, without path and password",
     }),
     ...problemIf(!hasCredentials(env), {
-      path: "PROXMOX_VE_API_TOKEN",
+      path: usualTokenVariable(group),
       message: "environment variable is missing",
       allowed: "a token such as orrery@pve!pulumi=<uuid>",
-      hint: `or set PROXMOX_VE_USERNAME and PROXMOX_VE_PASSWORD, or in each stack the secret ${keys.PROXMOX_VE_API_TOKEN}`,
+      hint: `or set PROXMOX_VE_USERNAME and PROXMOX_VE_PASSWORD, or in each stack the secret ${secret}`,
     }),
     ...problemIf(token && !/^[^@\s'"=]+@[^!\s]+![^=\s]+=[^\s'"=]+$/.test(token), {
-      path: sourceOf("PROXMOX_VE_API_TOKEN"),
+      path: tokenSource(group, env) ?? sourceOf("PROXMOX_VE_API_TOKEN"),
       message: "does not look like a token",
       allowed: "user@realm!token=<uuid>, without quotes and without PVEAPIToken=",
     }),

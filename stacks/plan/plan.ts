@@ -27,6 +27,7 @@ import { withPatchedScheduling } from "../../machines/config/patched-scheduling.
 import { repeatedSettings } from "../../machines/config/repeated-settings.ts";
 import { keptIssuer } from "../../machines/config/token-issuer.ts";
 import { planNodes } from "../../machines/nodes/node-plan.ts";
+import type { WithGroups } from "../../machines/proxmox/group-providers.ts";
 import { addressChangeProblems } from "../checks/address-changes.ts";
 import { downstreamMachineProblems } from "../checks/downstream-machines.ts";
 import { fixedDiskProblems, takenDiskProblems } from "../checks/fixed-disks.ts";
@@ -34,6 +35,7 @@ import { fixedSettingProblems, removedClusterProblems, removedRouterProblems } f
 import { hazardsOf, splitHazards } from "../checks/hazards.ts";
 import { importedDeviceProblems } from "../checks/imported-devices.ts";
 import { networkPluginProblems, uninstalledPluginProblems } from "../checks/network-plugin.ts";
+import { moveProblems, oneGroupProblems } from "../checks/separate-hosts.ts";
 import { interfaceProblems, replacementProblems, versionProblems } from "../checks/version-changes.ts";
 import { type Guest, takenVmProblems } from "../checks/vm-id-conflicts.ts";
 import { addonStorageProblems } from "./addon-storages.ts";
@@ -68,7 +70,7 @@ export interface ClusterPlan {
 }
 
 /** Facts that a plan is compared with, in addition to the stack files. Missing ones are not compared. */
-export interface Existing {
+export interface Existing extends WithGroups {
   /** Outputs of the stack `shared`. Their releases override those of the file, because images exist for them. */
   published?: SharedFacts;
   /** Whether the published release is the one that the cluster runs, because it waits for another cluster. @default false */
@@ -179,6 +181,7 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
   const fixed = deployed ? fixedSettingProblems(deployed, config, addresses.plan, nodes) : [];
   const keepsItsId = deployed !== undefined && deployed.nodes.size > 0 && fixed.length === 0;
   const hasOwnId = !Object.entries(site.clusters).some(([name, { id }]) => name !== stack && id === config.id);
+  const moves = deployed ? moveProblems(nodes, shared.proxmox, deployed, existing.groups) : [];
   let problems = [
     ...releaseProblems(config, site.shared, published),
     ...(deployed
@@ -191,7 +194,8 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
     ...nodeProblems,
     ...(nodeProblems.length === 0 ? canaryProblems(config, nodes) : []),
     ...fixed,
-    ...(deployed ? fixedDiskProblems(deployed, config, nodes) : []),
+    ...moves,
+    ...(deployed && moves.length === 0 ? fixedDiskProblems(deployed, config, nodes) : []),
     ...(deployed ? takenDiskProblems(stack, deployed, config, nodes) : []),
     ...(deployed ? importedDeviceProblems(stack, deployed, config, nodes) : []),
     ...(deployed ? removedClusterProblems(deployed, config) : []),
@@ -233,6 +237,14 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
     problems.push(...addressChangeProblems(deployed, config, facts));
   const { addons: planned, problems: addonProblems } = planAddons(config, facts, undefined, target);
   problems.push(...addonProblems, ...referenceProblems(config, planned));
+  problems.push(
+    ...oneGroupProblems(
+      config,
+      shared.proxmox,
+      nodes,
+      planned.map(({ name }) => name),
+    ),
+  );
   if (deployed) problems.push(...dataProblems(deployed, planned));
   // The plan lacks invalid add-ons.
   if (deployed && addonProblems.length === 0) problems.push(...uninstalledPluginProblems(deployed, config, planned));

@@ -5,26 +5,39 @@ import * as pulumi from "@pulumi/pulumi";
 import type { Deployed } from "../../facts/facts.ts";
 import { messageOf } from "../../facts/message.ts";
 import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
+import { clientOf } from "../../machines/proxmox/group-access.ts";
 import { type Guest, vmsOf } from "../checks/vm-id-conflicts.ts";
+import type { ConnectedGroup } from "../proxmox-groups.ts";
 
 /**
  * Reads all VMs and containers from Proxmox. A provider that creates a VM with an existing ID can take it over, so
  * existing IDs must be known before anything is changed.
- * @param provider undefined if there are no VMs
- * @param nodes of the deployed cluster. The provider does not list the VMs of hosts that are offline. @default none
+ * @param nodes of the deployed cluster, whose VMs count as present where they cannot be listed. @default all endpoints
+ * must answer
  * @throws pulumi.RunError with the provider's message if Proxmox is not available
  */
-export async function listGuests(
-  provider?: pulumi.ProviderResource,
-  nodes: Deployed["nodes"] = new Map(),
-): Promise<Guest[]> {
-  if (!provider) return [];
+export async function listGuests(groups: readonly ConnectedGroup[], nodes?: Deployed["nodes"]): Promise<Guest[]> {
+  const deployed = nodes ? vmsOf({ nodes }) : [];
+  const lists = groups.map(async (group) => {
+    const isElsewhere = ({ host }: Guest) => groups.some((other) => other !== group && other.hosts.includes(host));
+    const own = deployed.filter((vm) => !isElsewhere(vm));
+    if (group.silence && !nodes) throw new pulumi.RunError(group.silence);
+    if (group.silence) return own;
+    // Each group has its own IDs, so a guest with the ID of a node in another group is not that node.
+    const otherIds = deployed.filter(isElsewhere).map(({ vmId }) => vmId);
+    return (await guestsOf(group, own)).filter((guest) => !isElsewhere(guest) && !otherIds.includes(guest.vmId));
+  });
+  return (await Promise.all(lists)).flat();
+}
+
+/** The provider does not list the VMs of hosts that are offline. */
+async function guestsOf({ provider }: ConnectedGroup, deployed: Guest[]): Promise<Guest[]> {
   try {
     const [{ vms }, { containers }] = await Promise.all([
       getVmsLegacy({}, { provider }),
       getContainersLegacy({}, { provider }),
     ]);
-    const missing = vmsOf({ nodes }).filter(({ vmId }) => !vms.some((vm) => vm.vmId === vmId));
+    const missing = deployed.filter(({ vmId }) => !vms.some((vm) => vm.vmId === vmId));
     const hosts = missing.length > 0 ? await getNodesLegacy({ provider }) : undefined;
     return [
       ...missing.filter(({ host }) => hosts?.onlines[hosts.names.indexOf(host)] === false),
@@ -48,10 +61,12 @@ export async function listGuests(
  */
 export async function hiddenVms(api: Pick<ProxmoxApi, "call">, deployed: Pick<Deployed, "nodes">): Promise<Guest[]> {
   const found = vmsOf(deployed).map((vm) =>
-    api.call("GET", `/cluster/nextid?vmid=${vm.vmId}`).then(
-      () => [],
-      () => [vm],
-    ),
+    clientOf(api, vm.host)
+      .call("GET", `/cluster/nextid?vmid=${vm.vmId}`)
+      .then(
+        () => [],
+        () => [vm],
+      ),
   );
   return (await Promise.all(found)).flat();
 }

@@ -2,30 +2,39 @@
 import type { Deployed, DeployedNode } from "../../facts/facts.ts";
 import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import type { VmControl } from "../../machines/proxmox/vm-control.ts";
-import { type Inventory, readInventory, unavailableHosts } from "../../machines/proxmox/vm-inventory.ts";
+import {
+  gapIn,
+  type Inventory,
+  isSameVm,
+  type ListedHost,
+  readInventory,
+  unavailableHosts,
+} from "../../machines/proxmox/vm-inventory.ts";
 import { marksIn } from "../../machines/proxmox/vm-marks.ts";
 import { type Guest, vmsOf } from "../checks/vm-id-conflicts.ts";
 
 /**
  * @param guests as the provider lists them, which leaves out those of offline hosts. They suffice for a new cluster, and
  * if only the provider can reach the API
+ * @param silent hosts whose endpoints are down
  */
 export async function withLiveVms(
   deployed: Deployed,
   guests: readonly Guest[],
   hosts: readonly string[],
   api: Pick<ProxmoxApi, "call">,
+  silent: ListedHost[] = [],
 ): Promise<Deployed> {
   const read = vmsOf(deployed).length > 0 ? await readInventory(api).catch(() => undefined) : undefined;
   // The provider has asked the host itself, whose answer is more recent.
   const runs = (id: number) => guests.some(({ vmId, isOff }) => vmId === id && !isOff);
-  return withInventory(deployed, read ?? inventoryOf(guests, hosts), runs);
+  return withInventory(deployed, read ?? { ...inventoryOf(guests, hosts), hosts: silent }, runs);
 }
 
 /** Needs no provider. Asks the hosts which VMs run, because the status in an inventory can be ten seconds old. */
 export async function withCurrentMarks(deployed: Deployed, vms: VmControl, inventory: Inventory): Promise<Deployed> {
-  const vmIds = new Set(vmsOf(deployed).map(({ vmId }) => vmId));
-  const own = inventory.guests.filter(({ vmId }) => vmIds.has(vmId));
+  const known = vmsOf(deployed);
+  const own = inventory.guests.filter((guest) => known.some((vm) => isSameVm(guest, vm)));
   if (!own.some(({ maintainedHost, isShutDown }) => maintainedHost || isShutDown)) return deployed;
   const isOnline = (host: string) => inventory.hosts.some((each) => each.name === host && each.status !== "offline");
   const running = await Promise.all(
@@ -37,7 +46,10 @@ export async function withCurrentMarks(deployed: Deployed, vms: VmControl, inven
 /** @param runs returns whether the VM with an ID runs */
 function withInventory(deployed: Deployed, inventory: Inventory, runs: (vmId: number) => boolean): Deployed {
   const nodes = [...deployed.nodes].map(([name, node]): [string, DeployedNode] => {
-    const guest = inventory.guests.find(({ vmId }) => vmId === node.vmId);
+    if (node.host !== undefined && gapIn(inventory, node.host)) {
+      return [name, { ...node, live: { host: node.host, isOffline: true, isRunning: false, isShutDown: false } }];
+    }
+    const guest = inventory.guests.find((each) => isSameVm(each, node));
     if (!guest) return [name, node];
     const { host, maintainedHost } = guest;
     const isOffline = inventory.hosts.some((each) => each.name === host && each.status === "offline");

@@ -9,8 +9,9 @@ import { settingsIn } from "../../facts/api-settings.ts";
 import { types } from "../../facts/resource-types.ts";
 import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { filesInDrivesOf } from "../../machines/proxmox/vm-drive.ts";
-import { type Guest, nodesWithVms, wrongBackendHint } from "../checks/vm-id-conflicts.ts";
+import { type Guest, nodesWithVms, vmsOf, wrongBackendHint } from "../checks/vm-id-conflicts.ts";
 import { sharedStack } from "../names.ts";
+import type { ConnectedGroup, ProxmoxGroups } from "../proxmox-groups.ts";
 import { deployedIn, isEmpty, type State } from "../read/deployed.ts";
 import { listGuests } from "../read/guests.ts";
 import { readStateOf } from "../read/read-state.ts";
@@ -19,8 +20,7 @@ import { ownVmsIn } from "./own-vms.ts";
 export type Clusters = Record<string, ClusterConfig>;
 
 export interface Proxmox {
-  /** Undefined if the site has no hosts. */
-  provider?: pulumi.ProviderResource;
+  groups: readonly ConnectedGroup[];
   api: Pick<ProxmoxApi, "call">;
 }
 
@@ -33,7 +33,7 @@ const fileTypes: string[] = [types.uploadedFile, types.downloadedFile];
  */
 export async function refuseForeignVms(clusters: Clusters, stacks: readonly string[], proxmox: Proxmox): Promise<void> {
   if (stacks.length === 0) return;
-  const guests = await listGuests(proxmox.provider);
+  const guests = await listGuests(proxmox.groups);
   const others = guests.filter(({ tags = [] }) => tags.some((tag) => stacks.includes(tag) && !(tag in clusters)));
   const names = [
     ...Object.entries(clusters).flatMap(([stack, config]) => nodesWithVms(config, config.name ?? stack, guests)),
@@ -71,7 +71,7 @@ export async function refuseLostResources(
   };
   for (const [what, removed] of Object.entries(losses)) {
     if (removed.length === 0) continue;
-    const guests = (await listGuests(proxmox.provider)).filter(({ host }) => removed.includes(host));
+    const guests = (await listGuests(proxmox.groups)).filter(({ host }) => removed.includes(host));
     const users = Object.entries(clusters)
       .filter(([, { network }]) => what !== "network" || network.mode === "sdn")
       .map(([stack, config]) => ({ stack, names: nodesWithVms(config, config.name ?? stack, guests) }))
@@ -89,6 +89,18 @@ export async function refuseLostResources(
         : `deploy their clusters first, which moves them: ${commands}`;
     throw new pulumi.RunError(
       `VMs on ${[...new Set(removed)].join(", ")} would lose their ${what} (${names}); ${remedy}`,
+    );
+  }
+}
+
+/** Keeps the images and the firewall of a group that has left the stack file while clusters have VMs there. */
+export async function refuseUsedGroups({ clusters, shared }: StackFiles, { former }: ProxmoxGroups): Promise<void> {
+  const removed = former.flatMap(({ api }) => api.hosts).filter((host) => !shared.proxmox.hosts[host]);
+  for (const stack of removed.length > 0 ? Object.keys(clusters) : []) {
+    const vms = vmsOf(deployedIn(await readStateOf(stack))).filter(({ host }) => removed.includes(host));
+    if (vms.length === 0) continue;
+    throw new pulumi.RunError(
+      `${vms[0]?.host} is no longer in proxmox.hosts, but still has the VMs of ${vms.map(({ name }) => name).join(", ")}; add it again until these nodes are removed`,
     );
   }
 }
@@ -121,7 +133,7 @@ export async function keepUnknownImages({ shared, clusters }: StackFiles, proxmo
 /** Finds deployed clusters, and the VMs of those without a stack file. */
 async function findUsers(clusters: Clusters, proxmox: Proxmox) {
   const stacks = Object.keys(clusters).sort();
-  const [guests, ...states] = await Promise.all([listGuests(proxmox.provider), ...stacks.map(readStateOf)]);
+  const [guests, ...states] = await Promise.all([listGuests(proxmox.groups), ...stacks.map(readStateOf)]);
   const users = stacks.filter((_, index) => !isEmpty(states[index] ?? {}));
   const names = users.flatMap((stack) => namesOf(stack, clusters[stack]));
   return { users, unknownVms: await unknownVmsIn(guests, names, proxmox) };

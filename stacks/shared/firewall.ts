@@ -2,6 +2,8 @@ import * as pulumi from "@pulumi/pulumi";
 import { type ApiContext, ApiResources, type ChangePlan } from "../../components/network/api-resources.ts";
 import type { SharedConfig } from "../../config/index.ts";
 import { canonicalAddress, nthSubnet, parseRange } from "../../facts/ranges.ts";
+import type { GroupProvider } from "../../machines/proxmox/group-providers.ts";
+import { firewallName } from "../../machines/proxmox/stored-groups.ts";
 import {
   enablingPlan,
   type FirewallSettings,
@@ -17,17 +19,16 @@ import { FirewallRequests, type HostRule } from "./firewall/requests.ts";
 
 type Settings = FirewallSettings & { isEnabled: boolean };
 
-const name = "data-center-firewall";
-
 /**
  * Enables the firewall of the data center, which also enables the firewall of every host. It does not use the provider,
  * which writes all options, replaces all members of an IP set, and deletes rules by their former position.
  */
-export function clusterFirewall(config: SharedConfig, context: ApiContext, opts: pulumi.CustomResourceOptions): void {
+export function clusterFirewall(config: SharedConfig, context: ApiContext, { suffix, provider }: GroupProvider): void {
+  const name = `${firewallName}${suffix}`;
   const settings = firewallSettings(config);
-  const former = formerFirewall(context, settings.ranges);
+  const former = suffix ? undefined : formerFirewall(context, settings.ranges);
   const requests = new FirewallRequests(context.api);
-  const resources = new ApiResources<Settings>("firewall", context, (wanted, deployed) =>
+  const resources = new ApiResources<Settings>(`firewall${suffix}`, context, (wanted, deployed) =>
     planFirewall(requests, wanted, deployed, deployed ? undefined : former),
   );
   // The former resources have this hook in the state.
@@ -35,7 +36,7 @@ export function clusterFirewall(config: SharedConfig, context: ApiContext, opts:
   const deployed = resources.deployed(name);
   // They leave the state with the next change, so that a preview of an unchanged stack shows none.
   const isRetained = !deployed || (settings.isEnabled && JSON.stringify(deployed) === JSON.stringify(settings));
-  const dependsOn = isRetained ? retainFormerResources(context, opts) : [];
+  const dependsOn = isRetained && !suffix ? retainFormerResources(context, { provider }) : [];
   if (settings.isEnabled || dependsOn.length > 0) resources.add(name, settings, { dependsOn });
 }
 

@@ -1,4 +1,6 @@
 /** Plans the addresses of a cluster: derived from its ID, or configured in the stack file for mode `external`. */
+
+import { bridgeOn } from "../../../config/host-groups.ts";
 import type { ClusterConfig, NetworkConfig, SharedConfig } from "../../../config/index.ts";
 import { hasOtherCni } from "../../../config/network-plugin.ts";
 import { type Problem, problemIf } from "../../../config/problems.ts";
@@ -135,13 +137,21 @@ function attachment(
   id: number,
   network: NetworkConfig,
   shared: SharedConfig,
-): Pick<AddressPlan, "bridge" | "vlanId" | "mtu" | "sdn"> {
+): Pick<AddressPlan, "bridge" | "hostBridges" | "vlanId" | "mtu" | "sdn"> {
   if (network.mode === "sdn") {
     const sdn = { vnet: `vnet${id}`, vni: 10_000 + id, snat: network.snat };
     return { bridge: sdn.vnet, mtu: shared.sdn?.mtu ?? 1450, sdn };
   }
   const vlanId = network.mode === "vlan" ? (network.vlanId ?? id) : network.vlanId;
-  return { bridge: network.bridge, mtu: network.mtu, ...(vlanId === undefined ? {} : { vlanId }) };
+  const renamed = Object.keys(shared.proxmox.hosts)
+    .map((host) => [host, bridgeOn(shared.proxmox, host, network.bridge)])
+    .filter(([, bridge]) => bridge !== network.bridge);
+  return {
+    bridge: network.bridge,
+    ...(renamed.length > 0 ? { hostBridges: Object.fromEntries(renamed) } : {}),
+    mtu: network.mtu,
+    ...(vlanId === undefined ? {} : { vlanId }),
+  };
 }
 
 /** Larger shares are not counted, because another network plugin can assign its own ranges. */

@@ -46,16 +46,21 @@ async function checked(
   vms: object[],
   deployed: string[] = [],
 ): Promise<string | undefined> {
-  const { result } = await runMocked(() => check({ provider: new Provider("proxmox", {}), api }), {}, "shared", {
-    "proxmoxve:index/getVmsLegacy:getVmsLegacy": () => ({ vms }),
-    "proxmoxve:index/getContainersLegacy:getContainersLegacy": () => ({ containers: [] }),
-    "pulumi:pulumi:readStackResourceOutputs": ({ stackName }) => {
-      const stack = String(stackName).split("/").at(-1) ?? "";
-      // Error of the engine in the format of gRPC.
-      if (!deployed.includes(stack)) throw Object.assign(new Error(), { details: `unknown stack "${stackName}"` });
-      return { outputs: { "urn:pulumi:x": { type: "talos:machine/secrets:Secrets", outputs: { cdrom } } } };
+  const { result } = await runMocked(
+    () => check({ groups: [{ hosts: [], suffix: "", provider: new Provider("proxmox", {}) }], api }),
+    {},
+    "shared",
+    {
+      "proxmoxve:index/getVmsLegacy:getVmsLegacy": () => ({ vms }),
+      "proxmoxve:index/getContainersLegacy:getContainersLegacy": () => ({ containers: [] }),
+      "pulumi:pulumi:readStackResourceOutputs": ({ stackName }) => {
+        const stack = String(stackName).split("/").at(-1) ?? "";
+        // Error of the engine in the format of gRPC.
+        if (!deployed.includes(stack)) throw Object.assign(new Error(), { details: `unknown stack "${stackName}"` });
+        return { outputs: { "urn:pulumi:x": { type: "talos:machine/secrets:Secrets", outputs: { cdrom } } } };
+      },
     },
-  });
+  );
   return result;
 }
 

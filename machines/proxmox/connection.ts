@@ -1,0 +1,117 @@
+/** Requests to one endpoint of Proxmox VE, with the settings of its provider. */
+
+import type { HostGroup, ProxmoxServer } from "../../config/host-groups.ts";
+import { messageOf } from "../../facts/message.ts";
+import { useSystemNetwork } from "../tools/system-network.js";
+import { groupVariables, missingVariable, type Variables } from "./credentials.ts";
+
+type Headers = Record<string, string>;
+export type Reply = Record<string, unknown>;
+export type Method = "GET" | "POST" | "PUT" | "DELETE";
+
+/** A host that is off often refuses no connection. */
+const connectMs = 10_000;
+
+/** Source: pve.proxmox.com/wiki/Proxmox_VE_API. */
+export class Connection {
+  private readonly group: HostGroup;
+  private readonly env: Variables;
+  private headers?: Promise<Headers>;
+
+  /** @throws Error if the endpoint or the credentials are missing */
+  constructor(server: ProxmoxServer, group: HostGroup, env: Variables) {
+    const missing = missingVariable(server, group, env);
+    if (missing) throw new Error(`${missing} is not set`);
+    this.group = group;
+    this.env = groupVariables(server, group, env);
+  }
+
+  async reply(method: Method, path: string, parameters?: Record<string, string>): Promise<Reply> {
+    this.headers ??= this.authenticate().catch((error: unknown) => {
+      // The host can still be starting. Proxmox VE delays and counts rejected logins.
+      if (isSilence(error)) this.headers = undefined;
+      throw error;
+    });
+    return this.send(method, path, await this.headers, new URLSearchParams(parameters).toString());
+  }
+
+  private async authenticate(): Promise<Headers> {
+    const { env } = this;
+    if (env.PROXMOX_VE_API_TOKEN) return { authorization: `PVEAPIToken=${env.PROXMOX_VE_API_TOKEN}` };
+    const given = { ticket: env.PROXMOX_VE_AUTH_TICKET, CSRFPreventionToken: env.PROXMOX_VE_CSRF_PREVENTION_TOKEN };
+    const login = { username: env.PROXMOX_VE_USERNAME ?? "", password: env.PROXMOX_VE_PASSWORD ?? "" };
+    const { ticket = "", CSRFPreventionToken = "" } = given.ticket
+      ? given
+      : ((await this.send("POST", "/access/ticket", {}, new URLSearchParams(login).toString())).data as typeof given);
+    return { cookie: `PVEAuthCookie=${encodeURIComponent(ticket)}`, CSRFPreventionToken };
+  }
+
+  private send(method: string, path: string, headers: Headers, body = ""): Promise<Reply> {
+    const { PROXMOX_VE_ENDPOINT, PROXMOX_VE_INSECURE, ORRERY_PROXMOX_MIRROR } = this.env;
+    const endpoint = ORRERY_PROXMOX_MIRROR || PROXMOX_VE_ENDPOINT || "";
+    const own = this.group.endpoint && new URL(this.group.endpoint).host;
+    const url = new URL(`${endpoint.replace(/\/$/, "")}/api2/json${path}`);
+    // `import` would evaluate all exports of the module, including another HTTP client.
+    const { request } =
+      url.protocol === "http:" ? process.getBuiltinModule("node:http") : process.getBuiltinModule("node:https");
+    // The provider also trusts the system's authorities, which usually include that of the hosts.
+    if (url.protocol === "https:") useSystemNetwork();
+    const options = {
+      method,
+      headers: {
+        ...headers,
+        ...(own ? { host: own } : {}),
+        ...(body ? { "content-type": "application/x-www-form-urlencoded" } : {}),
+      },
+      rejectUnauthorized: !this.group.insecure && !/^(1|true)$/i.test(PROXMOX_VE_INSECURE ?? ""),
+      timeout: connectMs,
+    };
+    return new Promise((resolve, reject) => {
+      const fail = (reason: string) =>
+        reject(new Error(`Proxmox VE${own ? ` at ${own}` : ""}: ${method} ${path}: ${reason}`));
+      const sent = request(url, options, (response) => {
+        const chunks: Buffer[] = [];
+        response.on("data", (chunk) => chunks.push(chunk));
+        response.on("end", () => {
+          const text = Buffer.concat(chunks).toString("utf8");
+          const { statusCode, statusMessage = "" } = response;
+          if (statusCode !== 200) return fail(`${statusCode} ${reasonOf(statusMessage, text)}`);
+          try {
+            return resolve({ ...JSON.parse(text) });
+          } catch {
+            return fail("the response is not from the API of Proxmox VE");
+          }
+        });
+        response.on("error", (error) => fail(error.message));
+      });
+      // This limit replaces the first one once the connection exists.
+      sent.setTimeout(30_000);
+      sent.on("timeout", () => sent.destroy(new Error("no response")));
+      sent.on("error", (error) => fail(error.message || String((error as NodeJS.ErrnoException).code)));
+      sent.end(body);
+    });
+  }
+}
+
+/**
+ * Returns the reason of an error, with that for each rejected parameter. Only newer versions repeat the status message in
+ * the body, and a reverse proxy can replace it.
+ */
+function reasonOf(statusMessage: string, body: string): string {
+  let reply: { message?: unknown; errors?: object } | null = null;
+  try {
+    reply = JSON.parse(body);
+  } catch {
+    // Errors of the HTTP server have no JSON.
+  }
+  const parameters = Object.entries(reply?.errors ?? {}).map(([name, reason]) => `${name}: ${String(reason).trim()}`);
+  const message = typeof reply?.message === "string" ? reply.message : statusMessage;
+  return `${message} ${parameters.sort().join("; ")}`.replace(/\s+/g, " ").trim();
+}
+
+/** Returns whether an endpoint is down. A rejected token or certificate is a mistake that no waiting corrects. */
+export function isSilence(error: unknown): boolean {
+  return /\b(ECONN\w+|E\w+UNREACH|EHOSTDOWN|ETIMEDOUT|ENOTFOUND|EAI_AGAIN|EPIPE)\b|no response|socket (hang up|disconnected)|: (50[234]|59\d) /.test(
+    messageOf(error),
+  );
+}

@@ -1,0 +1,53 @@
+/** Reaches the groups of hosts, some of which can be down. */
+import { messageOf } from "../../facts/message.ts";
+import type { ProxmoxApi } from "./api.ts";
+import { isSilence } from "./connection.ts";
+
+/** A client. Without `of` and `groups`, it has one endpoint. */
+export type Client = Pick<ProxmoxApi, "call"> & Partial<Pick<ProxmoxApi, "of" | "groups">>;
+
+/** Returns the client for requests that concern the whole group of a host. */
+export function clientOf<T extends Client>(api: T, host: string | undefined): T | ProxmoxApi {
+  return api.of?.(host) ?? api;
+}
+
+export interface EndpointCheck {
+  /** Errors of the endpoints that are down, by host. */
+  silent: Map<string, string>;
+  /** All hosts of each endpoint that answers, by the first host of its group. */
+  members: Map<string, string[]>;
+  /** Mistakes in the endpoints or the tokens. */
+  problems: string[];
+}
+
+/** Asks each endpoint for its hosts. At the wrong endpoint, the provider would take all VMs for deleted. */
+export async function checkEndpoints({ groups }: ProxmoxApi): Promise<EndpointCheck> {
+  const result: EndpointCheck = { silent: new Map(), members: new Map(), problems: [] };
+  const ask = async (group: ProxmoxApi) => {
+    try {
+      const listed = (await group.reply("GET", "/nodes")).data as { node: string }[];
+      return [{ hosts: group.hosts, found: listed.map(({ node }) => node).sort() }];
+    } catch (error) {
+      if (isSilence(error)) for (const host of group.hosts) result.silent.set(host, messageOf(error));
+      else result.problems.push(`cannot use the endpoint of ${group.hosts.join(", ")}: ${messageOf(error)}`);
+      return [];
+    }
+  };
+  const answers = (await Promise.all(groups.map(ask))).flat();
+  const complete = answers.filter(({ hosts, found }) => hosts.every((host) => found.includes(host)));
+  for (const { hosts, found } of answers) {
+    result.members.set(hosts[0] ?? "", found);
+    const missing = hosts.find((host) => !found.includes(host));
+    const [twin] = complete.find((other) => other.found.join() === found.join())?.hosts ?? [];
+    if (missing) {
+      result.problems.push(
+        `the endpoint of ${missing} has no host with this name, only ${found.join(", ")}; correct the name or the endpoint of proxmox.hosts.${missing} in Pulumi.shared.yaml`,
+      );
+    } else if (twin !== hosts[0]) {
+      result.problems.push(
+        `${twin} and ${hosts[0]} are in one Proxmox cluster; give all its hosts the same endpoint in proxmox.hosts in Pulumi.shared.yaml`,
+      );
+    }
+  }
+  return result;
+}
