@@ -2,6 +2,7 @@ import type { Addon } from "../catalogue/addon.ts";
 import { catalogue } from "../catalogue/addons/index.ts";
 import { ownAddons } from "../catalogue/plan/own-addons.ts";
 import { schematicId, schematicOf } from "../components/talos-image/schematic.ts";
+import { bridgeOn, type HostGroup, hostGroups } from "../config/host-groups.ts";
 import type { ClusterConfig, Release, SharedConfig } from "../config/index.ts";
 import type { NodePlan } from "../facts/facts.ts";
 import { stackPatches } from "../machines/config/stack-patches.ts";
@@ -15,6 +16,8 @@ import { factoryRouter, type RouterState } from "./vyos/router.ts";
 
 /** Initial state of the data center. */
 export interface Site extends Pick<ProxmoxState, "hosts" | "storages" | "bridges" | "clonesAnywhere"> {
+  /** @default all hosts are in one Proxmox cluster */
+  groups?: HostGroup[];
   /** Resource pools. @default none */
   pools?: string[];
   /** Bare-metal machines, already booted from their boot image unless they boot from the network. */
@@ -43,6 +46,7 @@ export function siteOf(files: { shared: SharedConfig; clusters: Record<string, C
   const clusters = Object.values(files.clusters);
   const clonePools = clusters.map(({ downstream }) => downstream?.proxmox?.pool);
   return {
+    groups: hostGroups(proxmox),
     hosts: Object.fromEntries(
       Object.entries(proxmox.hosts).map(([name, host]) => [
         name,
@@ -50,6 +54,9 @@ export function siteOf(files: { shared: SharedConfig; clusters: Record<string, C
           threads: host.threads ?? defaults.threads,
           memoryMiB: host.memoryMiB ?? defaults.memoryMiB,
           devices: devicesOf(files.shared, name),
+          ...(host.bridge
+            ? { bridges: clusters.flatMap((each) => bridgesOf(each, (bridge) => bridgeOn(proxmox, name, bridge))) }
+            : {}),
         },
       ]),
     ),
@@ -59,7 +66,7 @@ export function siteOf(files: { shared: SharedConfig; clusters: Record<string, C
         { shared, content, sizeGiB: defaults.storageGiB },
       ]),
     ),
-    bridges: [...new Set(["vmbr0", ...clusters.flatMap(bridgesOf)])].sort(),
+    bridges: [...new Set(["vmbr0", ...clusters.flatMap((each) => bridgesOf(each))])].sort(),
     pools: [...new Set([proxmox.pool, ...clonePools].filter((pool) => typeof pool === "string"))],
     ...(clonePools.includes(false) ? { clonesAnywhere: true } : {}),
     repositories: [...new Set(clusters.flatMap(repositoriesOf))].sort(),
@@ -75,10 +82,13 @@ export function siteOf(files: { shared: SharedConfig; clusters: Record<string, C
   };
 }
 
-function bridgesOf({ network, nodes, controlPlanes, workers, overrides }: ClusterConfig): string[] {
+function bridgesOf(
+  { network, nodes, controlPlanes, workers, overrides }: ClusterConfig,
+  renamed = (bridge: string) => bridge,
+): string[] {
   const settings = [nodes, controlPlanes, ...Object.values(workers), ...Object.values(overrides)];
   const additional = settings.flatMap(({ networkDevices = [] }) => networkDevices.map(({ bridge }) => bridge));
-  return [...("bridge" in network ? [network.bridge] : []), ...additional];
+  return [...("bridge" in network ? [renamed(network.bridge)] : []), ...additional];
 }
 
 function repositoriesOf({ addons }: ClusterConfig): string[] {

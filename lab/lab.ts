@@ -9,6 +9,7 @@ import { realKubectl } from "./kubernetes/real-cluster.ts";
 import { openClusters } from "./open-clusters.ts";
 import type { LabProvider } from "./protocol/provider.ts";
 import { serveProvider } from "./protocol/serve.ts";
+import { hostTokens } from "./proxmox/endpoints.ts";
 import { endpoint, openProxmox } from "./proxmox/open.ts";
 import { openRest } from "./proxmox/rest.ts";
 import { createPulumiHome } from "./pulumi-home.ts";
@@ -107,6 +108,7 @@ async function openParts(world: World, { folder, site, kubeconfig }: LabOptions,
     PATH: [kubeconfig && realKubectl(folder), toolsFolder, process.env.PATH].filter(Boolean).join(delimiter),
     ORRERY_PROXMOX_MIRROR: rest.url,
     PROXMOX_VE_API_TOKEN: proxmox.apiToken,
+    ...hostTokens(dataCenter.state),
     PROXMOX_VE_ENDPOINT: endpoint,
     PULUMI_DISABLE_AUTOMATIC_PLUGIN_ACQUISITION: String(!kubeconfig),
   };

@@ -83,12 +83,12 @@ async function formerGroup(old: StoredGroup, { proxmox }: SharedConfig, resource
       `${hosts} is no longer in proxmox.hosts, but still has the VMs of ${vms.join(", ")}; add it again until these nodes are removed, or ${lost}`,
     );
   }
-  if (placed.length > 0) {
-    await api.call("GET", "/version").catch(({ message }: Error) => {
-      throw new pulumi.RunError(
-        `${hosts} is no longer in proxmox.hosts, but its boot images cannot be deleted: ${message}; keep it running with its token for this \`up\`, or ${lost}`,
-      );
-    });
+  const { silent, problems } = await checkEndpoints(api);
+  const [reason] = [...silent.values(), ...problems];
+  if (reason && placed.length > 0) {
+    throw new pulumi.RunError(
+      `${hosts} is no longer in proxmox.hosts, but its boot images cannot be deleted (${reason.replace(/; correct .*/, "")}); keep it running with its token for this \`up\`, or ${lost}`,
+    );
   }
   return { suffix, api };
 }

@@ -55,6 +55,7 @@ const groups: Record<string, Record<string, Line>> = {
     backup: ["save an encrypted snapshot of etcd", () => import("../commands/backup.ts")],
     drill: ["test the newest backup in a temporary etcd", () => import("../commands/drill.ts")],
     restore: ["restore etcd from a snapshot", () => import("../commands/restore.ts")],
+    "forget-host": ["remove a lost standalone host from the states", () => import("../commands/forget-host.ts")],
     replace: ["recreate a broken node", () => import("../commands/replace.ts")],
     rotate: ["replace the certificate authority of Talos or Kubernetes", () => import("../commands/rotate.ts")],
   },

@@ -9,7 +9,7 @@ import { tokenScript } from "../tokens/script.ts";
 const ownToken = "orrery@pve!pulumi";
 
 export default defineCommand({
-  details: `Reads only the stack files, and needs no credentials. Run the script as root on one host of Proxmox VE. It creates the
+  details: `Reads only the stack files, and needs no credentials. Run the script as root on one host of each endpoint. It creates the
 pools, roles, users and tokens that the stack files use, keeps those that exist, and prints the secrets of new tokens.`,
   tools: "none",
   options: {

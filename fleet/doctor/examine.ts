@@ -1,9 +1,10 @@
 /** Checks before the first `up` what would otherwise fail halfway. */
 import { cli } from "../../config/command-name.ts";
+import { hostGroups, type ProxmoxServer } from "../../config/host-groups.ts";
 import { usesProxmox } from "../../config/index.ts";
 import { messageOf } from "../../facts/message.ts";
 import { ProxmoxApi } from "../../machines/proxmox/api.ts";
-import { hasCredentials, stackVariables, type Variables } from "../../machines/proxmox/credentials.ts";
+import { hasCredentials, stackVariables, tokenVariable, type Variables } from "../../machines/proxmox/credentials.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { credentialProblems } from "../../stacks/plan/credentials.ts";
 import type { FleetRequest } from "../command-line/arguments.ts";
@@ -14,9 +15,9 @@ import { hasProxmoxKeys, secretProblems, usesEsc } from "../project/stack-secret
 import { type Selection, select } from "../run/stack-selection.ts";
 import { checkAddresses, probeInLab } from "./addresses.ts";
 import { type Access, checkClusters } from "./clusters.ts";
-import { checkDataCenter, withoutApi } from "./data-center.ts";
+import { withoutApi } from "./data-center.ts";
 import { type CheckResult, error, findingOf, type Get, resultOf, skipped } from "./findings.ts";
-import { accountOf } from "./needs.ts";
+import { checkGroups } from "./groups.ts";
 import { type Probes, realProbes } from "./probes.ts";
 import { withoutSteps, withSteps } from "./steps.ts";
 import { checkBackend, checkTools, pulumiJson } from "./workstation.ts";
@@ -71,7 +72,7 @@ function secretReader(texts: Selection["texts"], folder: string): Access["secret
   };
 }
 
-type ProxmoxChecks = Awaited<ReturnType<typeof checkDataCenter>> & { api?: Access["api"] };
+type ProxmoxChecks = Awaited<ReturnType<typeof checkGroups>> & { api?: Access["api"] };
 
 async function checkProxmox(selection: Selection, folder: string): Promise<ProxmoxChecks> {
   const { shared } = selection.files;
@@ -86,24 +87,26 @@ async function checkProxmox(selection: Selection, folder: string): Promise<Proxm
   const problems = credentialProblems({ ...config, ...process.env }, shared);
   if (problems.length > 0) return { results: withoutApi(problems.map(findingOf)) };
   const env = { ...process.env, ...stackVariables(process.env, config, shared.proxmox.endpoint) };
-  const clientWith = (variables: Variables): Get => {
-    const client = new ProxmoxApi(shared.proxmox, { ...env, ...variables });
+  const api = new ProxmoxApi(shared.proxmox, env);
+  const get: Get = (path) => api.call("GET", path);
+  const login = (token: string, host?: string): Get => {
+    const [first = ""] = api.of(host).hosts;
+    const client = new ProxmoxApi(shared.proxmox, { ...env, [tokenVariable(first)]: token }).of(first);
     return (path) => client.call("GET", path);
   };
-  const get = clientWith({});
-  const login = (token: string) => clientWith({ PROXMOX_VE_API_TOKEN: token });
-  const { results, guests } = await checkDataCenter(selection, get, accountOf(env));
+  const { results, guests } = await checkGroups(selection, api, env);
   return guests ? { results, guests, api: { get, login, guests } } : { results };
 }
 
 /** Returns the configuration of the first stack that can have credentials, unless the environment has all settings. */
 export async function stackConfig(
-  { texts, files }: { texts: Selection["texts"]; files: { shared: { proxmox: { endpoint?: string } } } },
+  { texts, files }: { texts: Selection["texts"]; files: { shared: { proxmox: ProxmoxServer } } },
   folder: string,
 ): Promise<Variables> {
   const [stack] = Object.entries(texts).find(([, text]) => hasProxmoxKeys(text)) ?? [];
   const hasEndpoint = process.env.PROXMOX_VE_ENDPOINT || files.shared.proxmox.endpoint;
-  if (stack === undefined || (hasEndpoint && hasCredentials(process.env))) return {};
+  const hasOwn = hostGroups(files.shared.proxmox).some(({ endpoint }) => endpoint);
+  if (stack === undefined || (!hasOwn && hasEndpoint && hasCredentials(process.env))) return {};
   return configOf(stack, folder);
 }
 

@@ -5,6 +5,7 @@
  * github.com/proxmox/pve-storage: src/PVE/API2/Storage/Status.pm (`index`).
  */
 import { suggestion } from "../../config/index.ts";
+import { bridgeOf } from "../../facts/addressing.ts";
 import { messageOf } from "../../facts/message.ts";
 import { type HostInterface, mtuOf } from "../../machines/proxmox/vm-changes.ts";
 import { error, type Finding, type Get, type Planned, type PlannedVm, warning } from "./findings.ts";
@@ -130,7 +131,7 @@ export async function checkStorages({ files }: Planned, get: Get, online: string
 }
 
 export async function checkBridges(
-  { plans }: Planned,
+  { plans, files }: Planned,
   get: Get,
   online: string[],
   vms: PlannedVm[],
@@ -140,7 +141,7 @@ export async function checkBridges(
       .filter((vm) => vm.host === host)
       .flatMap(({ node, plan: { facts } }) => [
         // The cluster's stack creates its VNet.
-        ...(facts.addresses.sdn ? [] : [facts.addresses]),
+        ...(facts.addresses.sdn ? [] : [{ ...facts.addresses, bridge: bridgeOf(facts.addresses, host) }]),
         ...(node.settings.networkDevices ?? []),
       ]);
     for (const plan of Object.values(plans)) {
@@ -149,6 +150,8 @@ export async function checkBridges(
       if (network && hasMachines) cards.push(network);
     }
     if (cards.length === 0) return [];
+    const own = files.shared.proxmox.hosts[host];
+    const setting = `bridge in the cluster's stack file${own?.endpoint || own?.bridge ? `, or proxmox.hosts.${host}.bridge` : ""}`;
     // Only the second list has VNets, and only the first one the ports of bridges.
     const [interfaces, bridges] = await Promise.all([
       get<Bridge[]>(`/nodes/${host}/network`),
@@ -157,7 +160,7 @@ export async function checkBridges(
     return cards.flatMap(({ bridge: name, vlanId, mtu = 0 }): Finding | [] => {
       const bridge = bridges.find(({ iface }) => iface === name);
       if (!bridge) {
-        const fix = correct("bridge in the cluster's stack file", name, bridges.map(({ iface }) => iface).sort());
+        const fix = correct(setting, name, bridges.map(({ iface }) => iface).sort());
         return error(`bridge ${name} does not exist on ${host}, or the credentials have no privileges for it`, fix);
       }
       if (!bridge.active) return error(`bridge ${name} is not active on ${host}`, `run \`ifreload -a\` on ${host}`);

@@ -1,5 +1,6 @@
 /** Compares the privileges of the credentials with those that the stack files need: docs/privileges.md. */
 import { orrery } from "../../config/command-name.ts";
+import { bridgeOf } from "../../facts/addressing.ts";
 import { shellWord } from "../../facts/shell-word.ts";
 import type { Guest } from "../../stacks/checks/vm-id-conflicts.ts";
 import { error, type Get, type Planned, plannedVms } from "./findings.ts";
@@ -159,16 +160,18 @@ function hostNeeds({ files: { shared } }: Planned): Need[] {
 
 function networkNeeds(planned: Planned): Need[] {
   const { sdn, firewall } = planned.files.shared;
-  const ofCards = plannedVms(planned).flatMap(({ node, plan: { facts } }) =>
-    [facts.addresses, ...(node.settings.networkDevices ?? [])].map(({ bridge, vlanId }): Need => {
-      const zone = bridge === facts.addresses.sdn?.vnet ? sdn?.zone : "localnetwork";
-      return {
-        privileges: ["SDN.Use"],
-        paths: [`/sdn/zones/${zone}/${bridge}${vlanId === undefined ? "" : `/${vlanId}`}`],
-        purpose: `connect VMs to ${bridge}`,
-        grant: ["/sdn", "OrreryNetworks"],
-      };
-    }),
+  const ofCards = plannedVms(planned).flatMap(({ node, host, plan: { facts } }) =>
+    [{ ...facts.addresses, bridge: bridgeOf(facts.addresses, host) }, ...(node.settings.networkDevices ?? [])].map(
+      ({ bridge, vlanId }): Need => {
+        const zone = bridge === facts.addresses.sdn?.vnet ? sdn?.zone : "localnetwork";
+        return {
+          privileges: ["SDN.Use"],
+          paths: [`/sdn/zones/${zone}/${bridge}${vlanId === undefined ? "" : `/${vlanId}`}`],
+          purpose: `connect VMs to ${bridge}`,
+          grant: ["/sdn", "OrreryNetworks"],
+        };
+      },
+    ),
   );
   return [
     ...ofCards,

@@ -12,8 +12,8 @@ import type { Probes } from "./probes.ts";
 import { documentedRoles, volumePrivileges } from "./roles.ts";
 import { inStep } from "./steps.ts";
 
-/** Returns a client with another token: `user@realm!token=<secret>`. */
-export type Login = (token: string) => Get;
+/** Returns a client for the endpoint of a host, with another token: `user@realm!token=<secret>`. */
+export type Login = (token: string, host?: string) => Get;
 
 /** Returns the tokens that the pods of a cluster use, each with the key of its secret. */
 export function tokensOf(plan: ClusterPlan): { key: string; account: string; needs: Need[] }[] {
@@ -50,7 +50,8 @@ export async function checkTokens(
             ),
           ]
         : Promise.reject(reason);
-    const permissions = new Permissions(login(`${account}=${secret}`), account);
+    const host = key === "proxmoxCsiToken" ? plan.facts.nodes.find(({ vm }) => vm)?.vm?.host : placeOf(plan).hosts[0];
+    const permissions = new Permissions(login(`${account}=${secret}`, host), account);
     findings.push(...(await permissions.check(needs).catch(rejected)));
   }
   return findings.map((finding) => inStep("tokens", finding));

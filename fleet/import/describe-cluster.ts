@@ -56,7 +56,7 @@ export function describeKeys(
   const [releaseName, release] = releaseFor(nodes, files, wanted);
   const running = String(settingAt(first.main, "cluster.clusterName"));
   const name = clusterName.safeParse(running).success ? running : stack;
-  const { network, warnings } = describeNetwork(nodes);
+  const { network, warnings } = describeNetwork(nodes, files.shared.proxmox);
   const entries = nodes.map((node) => ({
     ...describeNode(node, needsOwnLinks(node, network)),
     ...describeImage(node, release),

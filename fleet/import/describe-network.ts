@@ -1,4 +1,6 @@
 /** Derives `network` of a stack file from running nodes. Pure functions. */
+
+import { bridgeOn, type ProxmoxServer } from "../../config/host-groups.ts";
 import { canonicalAddress, familyOf, nthAddress, parseRange } from "../../facts/ranges.ts";
 import { listAt, type Plain, settingAt } from "../../machines/config/stack-patches.ts";
 import { writtenDocuments } from "../../operations/import/differences.ts";
@@ -62,14 +64,24 @@ export function locateNodes({ nodes, peers }: DiscoveredCluster, vms: ExistingVm
 }
 
 /** @param nodes with a control plane first @throws Error if they are not in one network */
-export function describeNetwork(nodes: [FoundNode, ...FoundNode[]]): { network: Network; warnings: string[] } {
+export function describeNetwork(
+  nodes: [FoundNode, ...FoundNode[]],
+  proxmox: ProxmoxServer,
+): { network: Network; warnings: string[] } {
   const [first] = nodes;
   const { addresses, mtu } = first.link;
+  const vms = nodes.filter(({ vm }) => vm);
+  // Hosts can have their own names for the bridge of the cluster.
+  const renamed = Object.values(proxmox.hosts ?? {}).flatMap(({ bridge }) =>
+    typeof bridge === "object" ? Object.keys(bridge) : [],
+  );
+  const common = [...vms.flatMap(({ vm, link }) => deviceOf(vm, link)?.bridge ?? []), ...renamed].find((name) =>
+    vms.every(({ vm, link }) => bridgeOn(proxmox, vm?.host ?? "", name) === deviceOf(vm, link)?.bridge),
+  );
   const attachment = ({ vm, link }: FoundNode) => {
     const { bridge, vlanId } = deviceOf(vm, link) ?? {};
-    return { bridge, vlanId };
+    return { bridge: common ?? bridge, vlanId };
   };
-  const vms = nodes.filter(({ vm }) => vm);
   requireSame(
     vms,
     "bridge or VLAN",

@@ -49,8 +49,8 @@ export async function describeNewStack(
   const api = new ProxmoxApi(files.shared.proxmox, process.env);
   const guests = hasHosts ? await listedGuests(api) : [];
   const nodes = locateNodes(cluster, request.metal ? [] : await runningVms(api, guests));
-  const vmIds = nodes.flatMap(({ vm }) => vm?.vmId ?? []);
-  if (!request.dryRun) await requireVmAccess(files.shared, vmIds);
+  const vms = nodes.flatMap(({ vm }) => vm ?? []);
+  if (!request.dryRun) await requireVmAccess(files.shared, vms);
   const taken = new Set([
     ...Object.values(files.clusters).map(({ id }) => id),
     ...guests.map(({ vmid }) => Math.floor(vmid / 1000)),

@@ -103,8 +103,8 @@ async function importStacks(run: ImportRun): Promise<ImportResult> {
 
   const plan = select(folders.project, { verb: "up", stacks: [name], lab: request.lab }).plans[name];
   if (!plan) throw new Error(`${stackFileName(name)} has no cluster`);
-  const vmIds = plan.facts.nodes.flatMap(({ vm }) => vm?.vmId ?? []);
-  if (!isNew && !request.dryRun) await requireVmAccess(files.shared, vmIds);
+  const vms = plan.facts.nodes.flatMap(({ vm }) => vm ?? []);
+  if (!isNew && !request.dryRun) await requireVmAccess(files.shared, vms);
   log(`${name}: reading the nodes`);
   const planned = plan.facts.nodes.map(({ name, role, addresses: [address = ""] }) => ({ name, role, address }));
   const survey = await surveyCluster({ ...access, talos: plan.facts.release.talos }, planned, stackFileName(name));

@@ -1,18 +1,29 @@
 /** Checks before an import that the provider will be allowed to read the VMs. */
+
+import { type HostGroup, hostGroups } from "../../config/host-groups.ts";
 import type { SharedConfig } from "../../config/index.ts";
 import { ProxmoxApi } from "../../machines/proxmox/api.ts";
+import { groupVariables } from "../../machines/proxmox/credentials.ts";
+import type { VmAddress } from "../../machines/proxmox/vm-control.ts";
 import { type Get, resultOf } from "../doctor/findings.ts";
 import { accountOf, type Need, Permissions } from "../doctor/needs.ts";
 import { listedGuests } from "./existing-vms.ts";
 
 const purpose = "read the disks of VMs";
 
-/** @param vmIds of the nodes; they do not have to exist @throws Error with the commands that grant what is missing */
-export async function requireVmAccess({ proxmox }: SharedConfig, vmIds: number[]): Promise<void> {
-  if (vmIds.length === 0) return;
+/** @param vms of the nodes; they do not have to exist @throws Error with the commands that grant what is missing */
+export async function requireVmAccess({ proxmox }: SharedConfig, vms: VmAddress[]): Promise<void> {
   const api = new ProxmoxApi(proxmox, process.env);
+  for (const group of hostGroups(proxmox)) {
+    const vmIds = vms.filter(({ host }) => api.of(host) === api.of(group.hosts[0])).map(({ vmId }) => vmId);
+    if (vmIds.length > 0) await requireInGroup(proxmox, group, vmIds);
+  }
+}
+
+async function requireInGroup(proxmox: SharedConfig["proxmox"], group: HostGroup, vmIds: number[]): Promise<void> {
+  const api = new ProxmoxApi(proxmox, process.env, [group]);
   const get: Get = (path) => api.call("GET", path);
-  const permissions = new Permissions(get, accountOf(process.env));
+  const permissions = new Permissions(get, accountOf(groupVariables(proxmox, group, process.env)));
   const vms = (await listedGuests(api)).filter(({ type, vmid }) => type === "qemu" && vmIds.includes(vmid));
   const { pool } = proxmox;
   const inPool = pool === undefined ? [] : [`/pool/${pool}`];
@@ -29,7 +40,12 @@ export async function requireVmAccess({ proxmox }: SharedConfig, vmIds: number[]
   const { findings } = resultOf("", [...outside, ...(await permissions.check(needs))]);
   if (findings.length === 0) return;
   const lines = findings.flatMap(({ message, fix }) => [`  ${message}`, `    fix: ${fix}`]);
-  throw new Error(["the VMs cannot be imported yet; run the fixes on a host, then import again", ...lines].join("\n"));
+  throw new Error(
+    [
+      `the VMs cannot be imported yet; run the fixes on ${group.endpoint ? group.hosts[0] : "a host"}, then import again`,
+      ...lines,
+    ].join("\n"),
+  );
 }
 
 /**

@@ -62,7 +62,13 @@ export function viewOf({ stacks }: Pick<FleetOutcome, "stacks">, nowMs: number):
     isOff === true || hosts.some(({ name, state }) => name === host && state === "offline");
   const clusters = stacks
     .filter((stack) => stack !== shared)
-    .map((stack) => clusterOf(stack, new Map(guests.map((guest) => [guest.vmId, guest])), isOff))
+    .map((stack) =>
+      clusterOf(
+        stack,
+        Map.groupBy(guests, ({ vmId }) => vmId),
+        isOff,
+      ),
+    )
     .sort((a, b) => a.name.localeCompare(b.name, "en", { numeric: true }));
   const downstream = clusters.flatMap(({ name: parent, details }) =>
     (details?.planned.downstream ?? []).map(({ name, vmIds: [first, last] = [0, 0] }) => {
@@ -76,7 +82,7 @@ export function viewOf({ stacks }: Pick<FleetOutcome, "stacks">, nowMs: number):
     }),
   );
   const nodes = [...clusters, ...downstream].flatMap((cluster) => cluster.nodes.filter(isDeployed));
-  const vmIds = new Set(nodes.map(({ vmId }) => vmId));
+  const places = new Set(nodes.map(({ vmId, host }) => `${host} ${vmId}`));
   // A VM can be migrated to a host that is not in the stack file.
   const unlisted = new Set(nodes.flatMap(({ host }) => (hosts.some(({ name }) => name === host) ? [] : (host ?? []))));
   const notes = shared ? notesOf(shared) : [];
@@ -84,20 +90,22 @@ export function viewOf({ stacks }: Pick<FleetOutcome, "stacks">, nowMs: number):
   return {
     ...{ nowMs, clusters, downstream, notes },
     hosts: [...hosts, ...[...unlisted].sort().map((name) => ({ name, state: "unknown" as const, addresses: [] }))],
-    others: guests.filter(({ vmId }) => !vmIds.has(vmId)),
+    others: guests.filter(({ vmId, host }) => !places.has(`${host} ${vmId}`)),
   };
 }
 
 function clusterOf(
   stack: StackOutcome,
-  guests: Map<number | undefined, GuestStatus>,
+  guests: Map<number | undefined, GuestStatus[]>,
   isOff: (guest: { host?: string; isOff?: true }) => boolean,
 ): ClusterView {
   const { details, conditions = [] } = stack;
   const summary = stack.summary?.kind === "cluster" ? stack.summary : undefined;
   const inFile = new Map(details?.planned.nodes.map((node) => [node.name, node]));
   const deployed = (summary?.nodes ?? []).map((node): NodeView => {
-    const [guest, plan] = [guests.get(node.vmId), inFile.get(node.name)];
+    // Hosts with different endpoints can use the same ID.
+    const withId = guests.get(node.vmId) ?? [];
+    const [guest, plan] = [withId.find(({ host }) => host === node.host) ?? withId[0], inFile.get(node.name)];
     inFile.delete(node.name);
     const absence = plannedAbsence(conditions, node.name);
     return {

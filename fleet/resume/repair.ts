@@ -8,7 +8,6 @@ import {
   type PendingOperation,
   resourcesOf,
   withResources,
-  withValues,
 } from "../state/format.ts";
 import { asCreated } from "../state/private-fields.ts";
 import { withoutLostDisks } from "./vm-disks.ts";
@@ -106,21 +105,6 @@ export function removeForeignObjects(
       .map((each) => known.find(({ urn, id: old }) => urn === each.urn && old === each.id) ?? each);
   }
   return { state: withResources(after, resources), refused };
-}
-
-/**
- * Returns a state whose provider connects to another endpoint of Proxmox VE; undefined if it already does. A refresh uses
- * the endpoint in the state, whose host can be lost.
- * Source: github.com/pulumi/pulumi, v3.259.0: pkg/resource/deploy/deployment_executor.go (`refresh`).
- */
-export function withEndpoint(exported: ExportedState, endpoint?: string): ExportedState | undefined {
-  const resources = resourcesOf(exported);
-  const provider = resources.find(({ type }) => type === types.proxmoxProvider);
-  if (!provider || !endpoint || provider.inputs?.endpoint === endpoint) return undefined;
-  return withResources(
-    exported,
-    resources.map((each) => (each === provider ? withValues(each, { endpoint }) : each)),
-  );
 }
 
 /** A security group whose rules were not all created exists under its name instead of its temporary ID. */

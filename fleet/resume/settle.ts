@@ -1,11 +1,13 @@
 import { rmSync } from "node:fs";
+import type { ProxmoxServer } from "../../config/host-groups.ts";
 import { marksOf } from "../../facts/lost-objects.ts";
 import { isOfFamily } from "../../facts/resource-types.ts";
 import type { EngineStack, OperationOptions } from "../engine/engine.ts";
 import { type DeploymentResource, type ExportedState, resourcesOf, withResources } from "../state/format.ts";
+import { requireRightEndpoints, withEndpoints } from "./endpoints.ts";
 import { breakStaleLocks } from "./locks.ts";
 import { readNotes, withNotes, writeNotes } from "./pending-creations.ts";
-import { type Repair, removeForeignObjects, repair, withEndpoint, withUnfinishedInstall } from "./repair.ts";
+import { type Repair, removeForeignObjects, repair, withUnfinishedInstall } from "./repair.ts";
 import { withoutLostDisks } from "./vm-disks.ts";
 
 /** Resolved operations of an interrupted run, by URN. */
@@ -21,16 +23,20 @@ const nothing: Settled = { adopted: [], cleared: [], refused: [] };
 /**
  * Prepares a stack after a killed run: removes the lock of the ended process, and searches for objects that may have
  * been created but not recorded.
- * @param configured endpoint of Proxmox VE in the stack file, which the environment overrides
+ * @param server endpoints of Proxmox VE in the stack file. @default that of the environment
  */
-export async function settle(stack: EngineStack, options: OperationOptions, configured?: string): Promise<Settled> {
+export async function settle(
+  stack: EngineStack,
+  options: OperationOptions,
+  server: ProxmoxServer = { insecure: false },
+): Promise<Settled> {
   await breakStaleLocks(stack);
-  const endpoint = process.env.PROXMOX_VE_ENDPOINT || configured;
+  await requireRightEndpoints(stack, server);
   const notes = readNotes(stack.notesFile);
-  if (notes.length === 0 && isSettled(repair(stack.opened)) && !withEndpoint(stack.opened, endpoint)) return nothing;
+  if (notes.length === 0 && isSettled(repair(stack.opened)) && !withEndpoints(stack.opened, server)) return nothing;
   // Another run may have finished in the meantime, so the state is read again.
   const exported = await stack.state.read();
-  const moved = withEndpoint(exported, endpoint);
+  const moved = withEndpoints(exported, server);
   const before = withNotes(moved ?? exported, notes);
   // An import removes interrupted operations. Those are resolved with the new endpoint.
   if (moved && isSettled(repair(before))) await stack.state.replace(exported, moved);

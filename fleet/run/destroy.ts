@@ -14,7 +14,7 @@ export async function destroy(run: StackRun): Promise<void> {
   const stack = await engine.open(run.stack);
   run.outcome.result = "absent";
   if (!stack) return;
-  run.note(await settle(stack, opening, selection.files.shared.proxmox.endpoint));
+  run.note(await settle(stack, opening, selection.files.shared.proxmox));
   const resources = resourcesOf(await stack.state.read());
   if (resources.length === 0) return;
   // The program runs during a destroy and requires all secrets, including new ones.

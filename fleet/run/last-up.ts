@@ -7,6 +7,7 @@
 import { existsSync, globSync, readFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import { chartsFolder } from "../../catalogue/charts/archive.ts";
+import { tokenVariable } from "../../machines/proxmox/credentials.ts";
 import { imagesFolder, sha256 } from "../../machines/tools/checksums.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import type { EngineStack } from "../engine/engine.ts";
@@ -119,7 +120,11 @@ async function fingerprintOf({ fleet, stack: name }: StackRun, state: ExportedSt
  */
 function credentialScope(): string[] {
   const { PROXMOX_VE_ENDPOINT = "", PROXMOX_VE_USERNAME = "", PROXMOX_VE_API_TOKEN = "" } = process.env;
-  return [PROXMOX_VE_ENDPOINT, PROXMOX_VE_USERNAME, PROXMOX_VE_API_TOKEN.split("=")[0] ?? ""];
+  const ofHosts = Object.keys(process.env)
+    .filter((name) => name.startsWith(tokenVariable("")))
+    .sort();
+  const tokens = [PROXMOX_VE_API_TOKEN, ...ofHosts.map((name) => `${name} ${process.env[name]}`)];
+  return [PROXMOX_VE_ENDPOINT, PROXMOX_VE_USERNAME, ...tokens.map((token) => token.split("=")[0] ?? "")];
 }
 
 /** Returns the variables that the SDK of the Kubernetes provider adds to its inputs. */

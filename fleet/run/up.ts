@@ -40,7 +40,7 @@ export async function up(run: StackRun): Promise<void> {
   if (replacedNode !== undefined) requireAllowed("replace", await run.readConditions(stack), [replacedNode]);
   if (request.refresh) requireAllowed("up --refresh", await run.readConditions(stack));
   if (request.exclusive) await takeOver(stack);
-  run.note(await settle(stack, opening, selection.files.shared.proxmox.endpoint));
+  run.note(await settle(stack, opening, selection.files.shared.proxmox));
   if (request.lab && plan) await setLabSecrets(run.stack, folders, plan);
   if (plan) run.outcome.leftToGit = await leftToGit(stack, plan);
 

@@ -2,6 +2,8 @@
  * Hosts and their guests for `status --json`.
  * Sources: github.com/proxmox/pve-manager: PVE/API2/Nodes.pm (`index`) and Cluster.pm (`resources`).
  */
+
+import { hostGroups } from "../../config/host-groups.ts";
 import { type SharedConfig, usesProxmox } from "../../config/index.ts";
 import { messageOf } from "../../facts/message.ts";
 import type { Get } from "../doctor/findings.ts";
@@ -32,7 +34,7 @@ export interface DataCenter {
   hosts: HostStatus[];
   /** Those that the credentials can see. */
   guests: GuestStatus[];
-  /** Reason why Proxmox VE was not read. The hosts are then those of the stack file. */
+  /** Reason why an endpoint was not read. Its hosts are then those of the stack file. */
   problem?: string;
 }
 
@@ -48,9 +50,25 @@ interface Resource {
 
 const inMiB = (bytes?: number) => (bytes ? Math.round(bytes / 1024 ** 2) : undefined);
 
-/** @param connect returns the API; its errors and those of the API become the `problem` */
-export async function readDataCenter(shared: SharedConfig, connect: () => Promise<Get>): Promise<DataCenter> {
+/** @param connect returns the API of a host; its errors and those of the API become the `problem` */
+export async function readDataCenter(
+  shared: SharedConfig,
+  connect: (host?: string) => Promise<Get>,
+): Promise<DataCenter> {
   if (!usesProxmox(shared)) return { hosts: [], guests: [] };
+  const parts = await Promise.all(hostGroups(shared.proxmox).map(({ hosts }) => readGroup(() => connect(hosts[0]))));
+  const problem = parts.flatMap((part) => part.problem ?? []).join("; ");
+  return {
+    hosts: hostsOf(
+      shared,
+      parts.flatMap(({ hosts }) => hosts),
+    ),
+    guests: parts.flatMap(({ guests }) => guests).sort((a, b) => a.vmId - b.vmId),
+    ...(problem ? { problem } : {}),
+  };
+}
+
+async function readGroup(connect: () => Promise<Get>): Promise<Omit<DataCenter, "hosts"> & { hosts: Host[] }> {
   try {
     const get = await connect();
     const [hosts, resources] = await Promise.all([
@@ -63,9 +81,9 @@ export async function readDataCenter(shared: SharedConfig, connect: () => Promis
         ...{ vmId: vmid, name, host: node, cores: maxcpu, memoryMiB: inMiB(maxmem) },
         ...(status === "stopped" ? { isOff: true as const } : {}),
       }));
-    return { hosts: hostsOf(shared, hosts), guests: guests.sort((a, b) => a.vmId - b.vmId) };
+    return { hosts, guests };
   } catch (error) {
-    return { hosts: hostsOf(shared, []), guests: [], problem: messageOf(error) };
+    return { hosts: [], guests: [], problem: messageOf(error) };
   }
 }
 

@@ -10,7 +10,7 @@ import { readDataCenter } from "./data-center.ts";
 export async function addDetails(run: StackRun, stack: EngineStack | undefined, outputs: StackOutputs): Promise<void> {
   const { outcome, plan, fleet } = run;
   if (run.stack === sharedStack) {
-    outcome.dataCenter = await readDataCenter(fleet.selection.files.shared, () => connect(run));
+    outcome.dataCenter = await readDataCenter(fleet.selection.files.shared, (host) => connect(run, host));
   }
   if (!plan) return;
   const summary = outcome.summary?.kind === "cluster" ? outcome.summary : undefined;
@@ -22,7 +22,7 @@ export async function addDetails(run: StackRun, stack: EngineStack | undefined, 
   outcome.details = clusterDetails(plan, { summary, ...releases, kubeconfig, talosconfig }, Date.now());
 }
 
-export async function connect({ fleet: { engine, selection } }: StackRun): Promise<Get> {
+export async function connect({ fleet: { engine, selection } }: StackRun, host?: string): Promise<Get> {
   const api = await proxmoxOf(engine, sharedStack, selection.files.shared.proxmox);
-  return (path) => api.call("GET", path);
+  return (path) => api.of(host).call("GET", path);
 }

@@ -3,7 +3,10 @@
  * Source: github.com/proxmox/pve-access-control, 9.1.1: src/PVE/CLI/pveum.pm, src/PVE/API2/{ACL,Role,User}.pm (`add` fails
  * with "already exists"), src/PVE/AccessControl.pm (`roles`: an entry replaces the roles that its user inherits).
  */
+
+import { hostGroups } from "../../config/host-groups.ts";
 import { shellWord } from "../../facts/shell-word.ts";
+import { usualTokenVariable } from "../../machines/proxmox/credentials.ts";
 import { type Planned, plannedVms } from "../doctor/findings.ts";
 import { poolsOf } from "../doctor/hosts.ts";
 import type { Need } from "../doctor/needs.ts";
@@ -43,9 +46,10 @@ const newest = [Number.POSITIVE_INFINITY];
 
 /** @param account Orrery's own token: `user@realm!name` */
 export function tokenScript(planned: Planned, account: string): string {
-  const { diskStorage } = planned.files.shared.proxmox;
+  const { diskStorage, hosts } = planned.files.shared.proxmox;
+  const storages = unique([diskStorage, ...Object.values(hosts).flatMap((host) => host.diskStorage ?? [])]);
   // An import reads VMs before a stack file has them.
-  const toImport = plannedVms(planned).length > 0 ? [] : creationNeeds(planned, newest, "/vms", [diskStorage]);
+  const toImport = plannedVms(planned).length > 0 ? [] : creationNeeds(planned, newest, "/vms", storages);
   const tokens = [
     { account, needs: [...ownNeeds(planned, newest), ...toImport] },
     ...Object.values(planned.plans).flatMap(tokensOf),
@@ -56,6 +60,7 @@ export function tokenScript(planned: Planned, account: string): string {
   const roles = rolesOf(needsOf(tokens));
   const parts = [
     [header],
+    groupNotes(planned),
     unique(poolsOf(planned).flatMap(withParents)).map((pool) => `create pveum pool add ${shellWord(pool)}`),
     Object.entries(documentedRoles)
       .filter(([role]) => roles.includes(role))
@@ -70,6 +75,15 @@ export function tokenScript(planned: Planned, account: string): string {
     ),
   ];
   return `${parts.flatMap((lines) => (lines.length > 0 ? lines.join("\n") : [])).join("\n\n")}\n`;
+}
+
+function groupNotes({ files }: Planned): string[] {
+  const groups = hostGroups(files.shared.proxmox);
+  if (groups.length < 2) return [];
+  return [
+    "# Each endpoint has its own tokens. Run this on each of these hosts, and put Orrery's token into its variable:",
+    ...groups.map((group) => `#   ${group.hosts[0]}: ${usualTokenVariable(group)}`),
+  ];
 }
 
 /** Returns a command for each path, parents first. It repeats the roles of the parents, which it would otherwise hide. */

@@ -71,6 +71,8 @@ export interface LabProvider {
    * contain their instance, so it is found by the stack in the URN.
    */
   configure?(config: Properties, context: { urn: string }): Promise<void>;
+  /** Runs each call with the configuration of the instance that has received it. @default all instances are alike */
+  within?<T>(config: Properties, work: () => T): T;
   resources: Record<string, ResourceType>;
   /** Returns resource types that cannot be listed in advance, by token. @default none */
   otherResources?(token: string): ResourceType | undefined;

@@ -38,11 +38,14 @@ export async function serveProvider(provider: LabProvider, world: Calls) {
   const server = new grpc.Server({ "grpc.max_receive_message_length": -1, "grpc.max_send_message_length": -1 });
   const handlers = handlersOf(provider);
   const implementation: Record<string, grpc.handleUnaryCall<Message, Message>> = {};
+  // The engine opens a connection for each instance.
+  const configs = new Map<string, Properties>();
   for (const [name, handler] of Object.entries(handlers)) {
     implementation[name] = (call, callback) => {
-      const run = observed.has(name)
-        ? observe(provider.name, name, call.request, world, handler)
-        : handler(call.request);
+      if (name === "configure" && provider.within) configs.set(call.getPeer(), read(call.request.getArgs()).properties);
+      const work = () =>
+        observed.has(name) ? observe(provider.name, name, call.request, world, handler) : handler(call.request);
+      const run = provider.within?.(configs.get(call.getPeer()) ?? {}, work) ?? work();
       run.then(
         (answer) => callback(null, answer),
         (error: unknown) => callback(toServiceError(error)),

@@ -1,4 +1,5 @@
 import type { World } from "../world/world.ts";
+import { isDown, visible } from "./endpoints.ts";
 import { ProxmoxError } from "./errors.ts";
 import { emptyProxmox, type HostState, type ProxmoxState, type StorageState } from "./state.ts";
 import { taskRunner } from "./tasks.ts";
@@ -15,6 +16,11 @@ export class DataCenter {
     this.runTask = taskRunner(world);
   }
 
+  /** The part that the endpoint of the current request knows. */
+  get visible(): ProxmoxState {
+    return visible(this.state);
+  }
+
   /**
    * Executes a REST API call. It is counted as `proxmox.<method> <path>` and can be affected by injected faults.
    * @param route method and path with placeholders, such as `POST /nodes/{node}/qemu`
@@ -22,6 +28,7 @@ export class DataCenter {
   async call<T>(route: string, subject: string, work: () => T | Promise<T>): Promise<T> {
     const call = { provider: "proxmox", operation: route, token: "", subject };
     await this.world.enter(call);
+    if (isDown(this.state)) throw new Error(`failed to perform HTTP request ${route}: connect: no route to host`);
     const answer = await work();
     if (!route.startsWith("GET ")) this.world.touch();
     await this.world.leave(call);
@@ -30,7 +37,7 @@ export class DataCenter {
 
   /** @throws ProxmoxError if the host does not exist or is offline */
   host(name: string): HostState {
-    const host = this.state.hosts[name];
+    const host = this.visible.hosts[name];
     if (!host)
       throw new ProxmoxError(596, `hostname lookup '${name}' failed - failed to get address info for: ${name}`);
     if (this.state.offlineHosts?.includes(name)) throw new ProxmoxError(595, "No route to host");

@@ -54,8 +54,8 @@ export async function replaceRules(dataCenter: DataCenter, list: RuleList, rules
  * Source: github.com/proxmox/pve-firewall, src/PVE/Firewall.pm (`maxLength` of `source`).
  * @throws ProxmoxError if the rule refers to a missing group, or its list of ranges is too long
  */
-function validateRule({ state }: DataCenter, { securityGroup: group, source = "" }: Properties): void {
-  if (group && !state.securityGroups[group]) throw new ProxmoxError(500, `no such security group '${group}'`);
+function validateRule({ visible }: DataCenter, { securityGroup: group, source = "" }: Properties): void {
+  if (group && !visible.securityGroups[group]) throw new ProxmoxError(500, `no such security group '${group}'`);
   if (source.length > 512) {
     const reason = "source: value may only be 512 characters long";
     throw new ProxmoxError(400, `Parameter verification failed. (${reason})`);

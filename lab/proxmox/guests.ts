@@ -18,7 +18,7 @@ export function guestFunctions(dataCenter: DataCenter): Record<string, ProviderF
       return { nodeName: host, vmId: Number(vmId), name, status: "running", tags: [], template: false };
     });
   const hosts: ProviderFunction = async () => {
-    const names = await dataCenter.call("GET /nodes", "", () => Object.keys(state.hosts).sort());
+    const names = await dataCenter.call("GET /nodes", "", () => Object.keys(dataCenter.visible.hosts).sort());
     return { result: { id: "nodes", names, onlines: names.map((name) => !state.offlineHosts?.includes(name)) } };
   };
   return Object.fromEntries([
@@ -40,7 +40,7 @@ function lister(
   const list: ProviderFunction = async (args) => {
     const failures = [...checkInputs(token, args), ...unsupported(args, ["filters", "nodeName", "tags"])];
     if (failures.length > 0) return { failures };
-    const hosts = await dataCenter.call("GET /nodes", "", () => Object.keys(dataCenter.state.hosts).sort());
+    const hosts = await dataCenter.call("GET /nodes", "", () => Object.keys(dataCenter.visible.hosts).sort());
     const found: object[] = [];
     for (const host of hosts.filter((name) => !dataCenter.state.offlineHosts?.includes(name))) {
       const all = await dataCenter.call(`GET /nodes/{node}/${kind}`, host, guests);

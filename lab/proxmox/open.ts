@@ -4,6 +4,7 @@ import type { CheckFailure, LabProvider } from "../protocol/provider.ts";
 import { loadSchema } from "../schema/check-inputs.ts";
 import type { MachinePower } from "../talos/interface.ts";
 import type { DataCenter } from "./datacenter.ts";
+import { addEndpoints, atEndpoint } from "./endpoints.ts";
 import { guestFunctions } from "./guests.ts";
 import { fileResources } from "./resources/files.ts";
 import { firewallResources } from "./resources/firewall.ts";
@@ -22,6 +23,7 @@ export type Proxmox = ReturnType<typeof openProxmox>;
 export function openProxmox(dataCenter: DataCenter, site: Site, power: MachinePower) {
   const { state, world } = dataCenter;
   const { hosts, storages, bridges, pools = [], clonesAnywhere = false } = site;
+  addEndpoints(state, site.groups ?? []);
   Object.assign(state, structuredClone({ hosts: { ...state.hosts, ...hosts }, storages, bridges, pools }));
   state.clonesAnywhere = clonesAnywhere;
   world.touch();
@@ -30,8 +32,9 @@ export function openProxmox(dataCenter: DataCenter, site: Site, power: MachinePo
     name: "proxmoxve",
     version: loadSchema("proxmoxve").version,
     checkConfig,
+    within: (config, work) => atEndpoint(state, URL.parse(String(config.endpoint))?.host, work),
     async configure({ apiToken: token }) {
-      if (token !== undefined && !isUnknown(token) && token !== state.apiToken) {
+      if (token !== undefined && !isUnknown(token) && token !== dataCenter.visible.apiToken) {
         throw new Error("received an HTTP 401 response - Reason: invalid token value!");
       }
     },

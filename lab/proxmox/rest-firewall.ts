@@ -5,6 +5,7 @@
 import { sha256 } from "../../machines/tools/checksums.ts";
 import type { Properties } from "../protocol/properties.ts";
 import type { DataCenter } from "./datacenter.ts";
+import { dataCenterScope } from "./endpoints.ts";
 import { ProxmoxError } from "./errors.ts";
 import { prune, scopeOf, storedRange } from "./firewall.ts";
 import type { FirewallScope } from "./state.ts";
@@ -21,19 +22,19 @@ const optionNames: Parameters = {
 /** @param path below `/cluster/firewall/` */
 export async function respondFirewall(dataCenter: DataCenter, method: string, path: string, parameters: Parameters) {
   const [part = "", name = "", member = ""] = path.split("/").map(decodeURIComponent);
-  const { firewall, securityGroups } = dataCenter.state;
+  const { firewall, securityGroups } = dataCenter.visible;
   if (method === "GET" && part === "groups") {
     return Object.entries(securityGroups).map(([group, { comment }]) => ({ group, comment }));
   }
-  if (method === "GET") return read(firewall.cluster ?? { rules: [], ipsets: {} }, part, name);
+  if (method === "GET") return read(firewall[dataCenterScope()] ?? { rules: [], ipsets: {} }, part, name);
   await dataCenter.call(`${method} /cluster/firewall/${part}`, name, () => {
-    const scope = scopeOf(dataCenter, "cluster");
+    const scope = scopeOf(dataCenter, dataCenterScope());
     if (part === "options") setOptions(scope, parameters);
     else if (part === "rules") changeRules(scope, method, Number(name), parameters);
     else if (name === "") writeSet(scope, parameters);
     else changeSet(scope, method, name, member, parameters);
-    dataCenter.world.record("firewall.change", "cluster", { ...scope.options });
-    prune(dataCenter, "cluster");
+    dataCenter.world.record("firewall.change", dataCenterScope(), { ...scope.options });
+    prune(dataCenter, dataCenterScope());
   });
   return null;
 }

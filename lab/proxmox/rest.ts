@@ -7,6 +7,7 @@ import { type LoopbackServer, serveHttp } from "../loopback.ts";
 import type { Properties } from "../protocol/properties.ts";
 import { privilegesOn } from "./access.ts";
 import type { DataCenter } from "./datacenter.ts";
+import { atEndpoint, isDown } from "./endpoints.ts";
 import { ProxmoxError, rejected, TaskError } from "./errors.ts";
 import { scopeOf } from "./firewall.ts";
 import { respondHa } from "./ha.ts";
@@ -34,7 +35,9 @@ export async function openRest(dataCenter: DataCenter, vms: VirtualMachines): Pr
       const exitstatus = failedTasks.get(decodeURIComponent(upid));
       const data = exitstatus
         ? { status: "stopped", exitstatus }
-        : await respond(dataCenter, vms, request).catch(asTask);
+        : await atEndpoint(dataCenter.state, request.headers.host, () => respond(dataCenter, vms, request)).catch(
+            asTask,
+          );
       const [, host = ""] = /\/nodes\/([^/]+)\/network(\?|$)/.exec(request.url ?? "") ?? [];
       response.writeHead(200).end(JSON.stringify({ data, changes: dataCenter.state.sdn.pendingInterfaces?.[host] }));
     } catch (error) {
@@ -48,7 +51,7 @@ export async function openRest(dataCenter: DataCenter, vms: VirtualMachines): Pr
 
 async function respond(dataCenter: DataCenter, vms: VirtualMachines, request: IncomingMessage): Promise<unknown> {
   const { method, url = "", headers } = request;
-  if (headers.authorization !== `PVEAPIToken=${dataCenter.state.apiToken}`) {
+  if (!isDown(dataCenter.state) && headers.authorization !== `PVEAPIToken=${dataCenter.visible.apiToken}`) {
     throw new ProxmoxError(401, "Authentication failed!");
   }
   const { pathname, searchParams } = new URL(url, "http://lab");
@@ -56,14 +59,15 @@ async function respond(dataCenter: DataCenter, vms: VirtualMachines, request: In
   if (wrongId) throw rejected({ vmid: `type check ('integer') failed - got '${wrongId}'` });
   const ofHosts = await respondHosts(vms, request);
   if (ofHosts !== undefined) return ofHosts;
-  const listed = method === "GET" ? inventory(dataCenter.state, pathname, searchParams) : undefined;
+  const listed = method === "GET" ? inventory(dataCenter.visible, pathname, searchParams) : undefined;
   if (listed !== undefined) return listed;
   const [, ha] = pathname.split("/cluster/ha/");
   if (ha) return respondHa(dataCenter.state, method, ha, await text(request));
   const network = await respondNetwork(dataCenter, request);
   if (network !== undefined) return network;
   if (/^\/api2\/json\/nodes\/[^/]+\/network$/.test(pathname)) {
-    return dataCenter.state.bridges.map((iface) => ({ iface, type: "bridge", active: 1, mtu: bridgeMtu }));
+    const { bridges = dataCenter.state.bridges } = dataCenter.state.hosts[pathname.split("/").at(-2) ?? ""] ?? {};
+    return bridges.map((iface) => ({ iface, type: "bridge", active: 1, mtu: bridgeMtu }));
   }
   const [, reader, storage] = /^\/api2\/json\/nodes\/([^/]+)\/storage\/([^/]+)\/content$/.exec(pathname) ?? [];
   if (method === "GET" && reader && storage) return listFiles(dataCenter, reader, storage);
@@ -76,7 +80,7 @@ async function respond(dataCenter: DataCenter, vms: VirtualMachines, request: In
     return upidOf(place, Number(vmid));
   }
   const vmId = Number(id);
-  if (dataCenter.state.vms[vmId]?.host !== host) {
+  if (dataCenter.visible.vms[vmId]?.host !== host) {
     throw new ProxmoxError(500, `Configuration file 'nodes/${host}/qemu-server/${id}.conf' does not exist`);
   }
   const vm = dataCenter.state.vms[vmId] as VmState;

@@ -116,7 +116,7 @@ function needingIpv6Route(applied: Record<string, SdnObject>): Record<string, st
 
 /** Returns whether a bridge exists on the host: a configured one, or an applied VNet. */
 export function hasBridge(dataCenter: DataCenter, host: string, bridge: string): boolean {
-  if (dataCenter.state.bridges.includes(bridge)) return true;
+  if ((dataCenter.state.hosts[host]?.bridges ?? dataCenter.state.bridges).includes(bridge)) return true;
   return isInZone(dataCenter, host, bridge) && !dataCenter.state.sdn.skipped?.[host]?.[bridge];
 }
 

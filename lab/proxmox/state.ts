@@ -4,6 +4,8 @@ import type { Properties } from "../protocol/properties.ts";
 export interface HostState {
   threads: number;
   memoryMiB: number;
+  /** @default the common ones */
+  bridges?: string[];
   /** @default that of all other hosts */
   cpuModel?: string;
   /** PCI devices by address, such as `0000:00:02.0`, and USB devices by port, such as `1-8.2`. */
@@ -102,6 +104,10 @@ export interface ProxmoxState {
   /** `user@realm!token=secret` */
   apiToken: string;
   hosts: Record<string, HostState>;
+  /** Further installations of Proxmox VE, by name. @default all hosts are in one cluster */
+  separate?: Record<string, { hosts: string[] } & Pick<ProxmoxState, "securityGroups" | "pciMappings" | "usbMappings">>;
+  /** Names of installations, by host and port. @default none */
+  endpoints?: Record<string, string>;
   /** @default none */
   offlineHosts?: string[];
   /** By host. @default no host has rebooted */
@@ -177,5 +183,10 @@ export function emptyProxmox(): ProxmoxState {
 /** Returns the key of a file: one for shared storages, and one per host for others. */
 export function fileKey(state: ProxmoxState, host: string, volumeId: string): string {
   const storage = volumeId.split(":")[0] ?? "";
-  return state.storages[storage]?.shared ? volumeId : `${host}/${volumeId}`;
+  const place = state.storages[storage]?.shared ? installationOf(state, host) : host;
+  return place ? `${place}/${volumeId}` : volumeId;
+}
+
+export function installationOf({ separate = {} }: ProxmoxState, host: string): string {
+  return Object.keys(separate).find((name) => separate[name]?.hosts.includes(host)) ?? "";
 }

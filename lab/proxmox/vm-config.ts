@@ -2,6 +2,7 @@ import type { Properties } from "../protocol/properties.ts";
 import type { MachineHardware } from "../talos/interface.ts";
 import { pluggedDisks } from "./csi-volumes.ts";
 import type { DataCenter } from "./datacenter.ts";
+import { mappingsOn } from "./endpoints.ts";
 import type { VmState, VolumeState } from "./state.ts";
 import { findFile } from "./storage.ts";
 
@@ -54,7 +55,9 @@ export function detectedHardware(dataCenter: DataCenter, vm: VmState): MachineHa
 
 function pciIds({ state }: DataCenter, { config, host }: VmState): string[] {
   return (config.hostpcis ?? []).flatMap(({ mapping }: Properties) =>
-    (state.pciMappings[mapping]?.maps ?? []).flatMap(({ node, id }: Properties) => (node === host ? String(id) : [])),
+    (mappingsOn(state, host).pciMappings[mapping]?.maps ?? []).flatMap(({ node, id }: Properties) =>
+      node === host ? String(id) : [],
+    ),
   );
 }
 

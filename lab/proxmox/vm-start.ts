@@ -1,5 +1,6 @@
 import type { Properties } from "../protocol/properties.ts";
 import type { DataCenter } from "./datacenter.ts";
+import { mappingsOn } from "./endpoints.ts";
 import { bridgesOf, hasBridge } from "./sdn.ts";
 import type { VmState } from "./state.ts";
 import { hasImage } from "./storage.ts";
@@ -74,7 +75,7 @@ function assertDevices(dataCenter: DataCenter, vm: VmState, neighbors: VmState[]
  * src/PVE/Mapping/USB.pm (`assert_valid`).
  */
 function assertUsbDevice(dataCenter: DataCenter, host: string, name: string): void {
-  const all: Properties[] = dataCenter.state.usbMappings?.[name]?.maps ?? [];
+  const all: Properties[] = mappingsOn(dataCenter.state, host).usbMappings?.[name]?.maps ?? [];
   const maps = all.filter(({ node }) => node === host);
   const [map] = maps;
   if (!map) throw new Error(`USB device mapping not found for '${name}'`);
@@ -90,7 +91,7 @@ function assertUsbDevice(dataCenter: DataCenter, host: string, name: string): vo
 }
 
 function mappedDevice(dataCenter: DataCenter, host: string, name: string): string {
-  const mapping = dataCenter.state.pciMappings[name];
+  const mapping = mappingsOn(dataCenter.state, host).pciMappings[name];
   if (!mapping) throw new Error(`pci '${name}' not found`);
   const map = mapping.maps?.find(({ node }: Properties) => node === host);
   if (!map) throw new Error(`PCI device mapping not found for '${name}' on node '${host}'`);

@@ -57,7 +57,7 @@ export function openVirtualMachines(dataCenter: DataCenter, power: MachinePower)
   }
 
   function locate(vmId: number): Promise<VmState | undefined> {
-    return dataCenter.call("GET /cluster/resources", `vm/${vmId}`, () => state.vms[vmId]);
+    return dataCenter.call("GET /cluster/resources", `vm/${vmId}`, () => dataCenter.visible.vms[vmId]);
   }
 
   /** Returns the configuration file, including pending changes. */

@@ -57,6 +57,7 @@ export const rowsOf: Record<string, readonly Action[]> = {
   credentials: ["credentials"],
   shutdown: ["always"],
   "power-on": ["always"],
+  "forget-host": ["always"],
   resume: ["always"],
   import: ["always"],
   status: ["always"],

@@ -6,7 +6,7 @@ import type { Deployed, UpgradeTimes, Versions } from "../../facts/facts.ts";
 import { leavesCluster, messageOf } from "../../facts/message.ts";
 import type { MachineContext } from "../../machines/infrastructure.ts";
 import { ProxmoxApi } from "../../machines/proxmox/api.ts";
-import { ApartRule } from "../../machines/proxmox/ha-apart-rule.ts";
+import { ApartRule, haHost } from "../../machines/proxmox/ha-apart-rule.ts";
 import { HaMembership } from "../../machines/proxmox/ha-membership.ts";
 import { VmDrives } from "../../machines/proxmox/vm-drive.ts";
 import { whileAnswering } from "../../machines/tools/patience.ts";
@@ -190,7 +190,7 @@ export class NodeHooks {
       deployedNode: (node) => this.args.deployed?.nodes.get(node),
       site: { stack: this.stack, storages: shared.proxmox.storages },
       drives: new VmDrives(this.proxmox),
-      apartRule: new ApartRule(this.proxmox, facts.name),
+      apartRule: new ApartRule(this.proxmox.of(haHost(facts.nodes)), facts.name),
       haMembership: new HaMembership(this.proxmox),
       configOf: ({ host, vmId }) => this.proxmox.call("GET", `/nodes/${host}/qemu/${vmId}/config`),
       bootImageOn: (host) => image.fileIds[host],

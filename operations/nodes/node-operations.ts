@@ -126,10 +126,11 @@ export class NodeOperations {
     const leaving = nodes.find((each) => each.name === node);
     if (!leaving || node !== this.args.emptiedNode) return false;
     await refuseLostVolumes(node, this.args.facts.nodes, this.options);
-    await refuseLocked(node, vmId, this.args.proxmox);
+    const api = this.args.proxmox.of(this.args.deployed.nodes.get(node)?.host);
+    await refuseLocked(node, vmId, api);
     const removal = this.removalFrom(nodes.filter((each) => each !== leaving));
     await removal.leave({ ...leaving, keepsRunning: false, isReplaced: true });
-    await stopEmptied(leaving, vmId, this.args.proxmox, this.options);
+    await stopEmptied(leaving, vmId, api, this.options);
     return true;
   }
 

@@ -2,7 +2,7 @@ import type * as pulumi from "@pulumi/pulumi";
 import { uncheckedNodes } from "../../facts/message.ts";
 import type { MachineContext } from "../../machines/infrastructure.ts";
 import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
-import { ApartRule, keptApart } from "../../machines/proxmox/ha-apart-rule.ts";
+import { ApartRule, haHost, keptApart } from "../../machines/proxmox/ha-apart-rule.ts";
 import { VmControl } from "../../machines/proxmox/vm-control.ts";
 import { whileAnswering } from "../../machines/tools/patience.ts";
 import { type Absence, describeAbsence } from "../health/absence.ts";
@@ -90,7 +90,7 @@ export class RolloutEnd {
   /** Enforces the rule that was suspended for a move, and returns its nodes. A preview only reports them. */
   private async finishMoves({ options }: NodeOperations): Promise<string[]> {
     const { name, nodes } = this.args.facts;
-    const [rule, members] = [new ApartRule(this.args.proxmox, name), keptApart(nodes)];
+    const [rule, members] = [new ApartRule(this.args.proxmox.of(haHost(nodes)), name), keptApart(nodes)];
     if (members.length === 0 || !(await rule.isSuspended())) return [];
     if (this.args.isPreview) {
       options.log("the rule that keeps the control planes on different hosts is disabled: `up` enables it");

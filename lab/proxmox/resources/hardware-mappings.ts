@@ -11,15 +11,15 @@ export function mappingResources(dataCenter: DataCenter): [string, ResourceType]
   const pciPath = /^[a-f0-9]{4,}:[a-f0-9]{2}:[a-f0-9]{2}(\.[a-f0-9])?$/;
   const usbPath = /^\d+-\d+(\.\d+)*$/;
   return [
-    mapping(dataCenter, "pci:Pci", state.pciMappings, pciPath),
-    mapping(dataCenter, "usb:Usb", state.usbMappings, usbPath),
+    mapping(dataCenter, "pci:Pci", () => dataCenter.visible.pciMappings, pciPath),
+    mapping(dataCenter, "usb:Usb", () => dataCenter.visible.usbMappings ?? {}, usbPath),
   ];
 }
 
 function mapping(
   dataCenter: DataCenter,
   type: string,
-  all: Record<string, Properties>,
+  all: () => Record<string, Properties>,
   path: RegExp,
 ): [string, ResourceType] {
   const id = z.string().regex(/^[0-9A-Fa-f]{4}:[0-9A-Fa-f]{4}$/, "<vendor>:<device>");
@@ -30,7 +30,7 @@ function mapping(
       name: z.string().regex(/^[a-zA-Z][a-zA-Z0-9_-]+$/, "letters, digits, - and _"),
       maps: z.array(withSome({ id, path: z.string().regex(path, "the address of a device") })).optional(),
     }),
-    all: () => all,
+    all,
     stored(inputs) {
       for (const { node } of (inputs.maps ?? []) as Properties[]) dataCenter.host(String(node));
       return inputs;

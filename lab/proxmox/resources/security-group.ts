@@ -46,9 +46,9 @@ export function securityGroup(dataCenter: DataCenter): [string, ResourceType] {
     async create(inputs) {
       const name = String(inputs.name);
       const found = await dataCenter.call(`POST ${route}`, name, () => {
-        const known = dataCenter.state.securityGroups[name];
+        const known = dataCenter.visible.securityGroups[name];
         if (!known) {
-          dataCenter.state.securityGroups[name] = { comment: inputs.comment as string | undefined, rules: [] };
+          dataCenter.visible.securityGroups[name] = { comment: inputs.comment as string | undefined, rules: [] };
         }
         return known;
       });
@@ -67,7 +67,7 @@ export function securityGroup(dataCenter: DataCenter): [string, ResourceType] {
     },
     async read(id, inputs) {
       return dataCenter.call(`GET ${route}`, id, () => {
-        const group = dataCenter.state.securityGroups[id];
+        const group = dataCenter.visible.securityGroups[id];
         if (!group) return undefined;
         const current = { ...inputs, name: id, comment: group.comment, rules: group.rules };
         return { id, inputs: current, outputs: withPositions(current) };
@@ -81,17 +81,17 @@ export function securityGroup(dataCenter: DataCenter): [string, ResourceType] {
       return withPositions(news);
     },
     async delete(id) {
-      if (!dataCenter.state.securityGroups[id]) return;
+      if (!dataCenter.visible.securityGroups[id]) return;
       await replaceRules(dataCenter, listOf(id), []);
       await dataCenter.call(`DELETE ${route}/{group}`, id, () => {
-        delete dataCenter.state.securityGroups[id];
+        delete dataCenter.visible.securityGroups[id];
       });
     },
   });
 }
 
 function existing(dataCenter: DataCenter, name: string): { comment?: string; rules: Properties[] } {
-  const group = dataCenter.state.securityGroups[name];
+  const group = dataCenter.visible.securityGroups[name];
   if (!group) throw new ProxmoxError(500, `no such security group '${name}'`);
   return group;
 }

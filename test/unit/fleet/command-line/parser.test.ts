@@ -45,6 +45,7 @@ const released = [
   "maintain h --dry-run --no-migration -y --lab --json --folder f",
   "resume h --lab --json --folder f",
   "shutdown a b -y --force --timeout 5 --lab --json --folder f",
+  "forget-host a b -y --lab --json --folder f",
   "power-on a b -y --lab --json --folder f",
   "credentials a alice --role admin --hours 2 --lab --json --folder f",
   "support a --to new-bundle.txt --lab --json --folder f",

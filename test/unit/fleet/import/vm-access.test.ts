@@ -16,7 +16,10 @@ async function fixes(config: object, granted: Record<string, string[]>): Promise
   const before = process.env;
   process.env = { ...before, ORRERY_PROXMOX_MIRROR: server.url, PROXMOX_VE_API_TOKEN: "a@pve!b=secret" };
   try {
-    const message = await requireVmAccess(testShared(), [800, 801]).then(() => "", String);
+    const message = await requireVmAccess(
+      testShared(),
+      [800, 801].map((vmId) => ({ vmId, host: "pve01" })),
+    ).then(() => "", String);
     return message.match(/(?<=fix: ).*/g) ?? (message ? [message] : []);
   } finally {
     process.env = before;

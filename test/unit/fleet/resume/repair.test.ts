@@ -3,7 +3,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { identityOf } from "../../../../facts/lost-objects.ts";
 import type { EngineStack } from "../../../../fleet/engine/engine.ts";
-import { repair, withEndpoint } from "../../../../fleet/resume/repair.ts";
+import { withEndpoints } from "../../../../fleet/resume/endpoints.ts";
+import { repair } from "../../../../fleet/resume/repair.ts";
 import { settle } from "../../../../fleet/resume/settle.ts";
 import type { DeploymentResource, ExportedState } from "../../../../fleet/state/format.ts";
 import { MemoryStack } from "../../../support/memory-state.ts";
@@ -162,8 +163,9 @@ describe("fleet/resume: repair", () => {
       version: "8",
     });
     const state = stateOf([provider, vm], []);
-    assert.equal(withEndpoint(state, "https://pve01:8006"), undefined);
-    const [moved, ...others] = withEndpoint(state, "https://pve02:8006")?.deployment?.resources ?? [];
+    assert.equal(withEndpoints(state, { endpoint: "https://pve01:8006", insecure: false }), undefined);
+    const [moved, ...others] =
+      withEndpoints(state, { endpoint: "https://pve02:8006", insecure: false })?.deployment?.resources ?? [];
     assert.deepEqual([moved?.inputs, others], [{ endpoint: "https://pve02:8006", version: "8" }, [vm]]);
   });
 
@@ -175,7 +177,10 @@ describe("fleet/resume: repair", () => {
         refresh: async () => {},
       });
       const options = { onEvent: () => {}, signal: AbortSignal.timeout(1000) };
-      const { adopted } = await settle(stack as unknown as EngineStack, options, "https://pve02:8006");
+      const { adopted } = await settle(stack as unknown as EngineStack, options, {
+        endpoint: "https://pve02:8006",
+        insecure: false,
+      });
       return [stack.stored.deployment?.resources?.[0]?.inputs?.endpoint, adopted];
     };
     assert.deepEqual(await settled([[vm, "creating"]]), ["https://pve02:8006", [vm.urn]]);

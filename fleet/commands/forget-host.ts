@@ -1,0 +1,28 @@
+import { fleetCommand } from "../command-line/arguments.ts";
+import { commonOptions, defineCommand } from "../command-line/command.ts";
+
+export default defineCommand({
+  names: "<hosts...>",
+  details: `Removes the VMs, images and settings of a standalone host, or of a whole Proxmox cluster, from the states of all stacks.
+The next \`up\` creates its nodes again with empty disks, so the host must stay off. It refuses a host that answers.`,
+  options: {
+    yes: { type: "boolean", short: "y", description: "do not ask for confirmation" },
+    ...commonOptions,
+  },
+  async run({ names: hosts, options }) {
+    const [{ confirm, openTerminal }, { report }, { forgetHosts }] = await Promise.all([
+      import("../command-line/terminal.ts"),
+      import("../command-line/result.ts"),
+      import("../hosts/forget-hosts.ts"),
+    ]);
+    const what = (vms: string[]) => `${hosts.join(", ")}${vms.length > 0 ? ` with the VMs of ${vms.join(", ")}` : ""}`;
+    const ask = (vms: string[]) => confirm(`This removes ${what(vms)} from all states.`, "forget");
+    const request = { ...options, hosts, confirm: options.yes || options.lab ? undefined : ask };
+    return report(options.json, forgetHosts(request, openTerminal(options)), ({ stacks, vms }) =>
+      [
+        stacks.length > 0 ? `forgotten: ${what(vms)}` : `no state has ${what([])}`,
+        `remove lost hosts from the stack files, then run ${fleetCommand("up", [], options)}`,
+      ].join("\n"),
+    );
+  },
+});

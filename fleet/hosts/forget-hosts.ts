@@ -1,0 +1,139 @@
+/** `forget-host`: the way out if a whole group of hosts is lost, so that no endpoint can confirm that its VMs are gone. */
+import { orrery } from "../../config/command-name.ts";
+import { groupOf, hostGroups, type ProxmoxServer } from "../../config/host-groups.ts";
+import { ConfigError } from "../../config/problems.ts";
+import { types } from "../../facts/resource-types.ts";
+import { nameOf, providerReference } from "../../facts/urn.ts";
+import { ProxmoxApi } from "../../machines/proxmox/api.ts";
+import { isSilence } from "../../machines/proxmox/connection.ts";
+import {
+  firewallName,
+  hostOf,
+  nameGroups,
+  type StoredGroup,
+  storedGroups,
+  suffixOf,
+} from "../../machines/proxmox/stored-groups.ts";
+import { sharedStack } from "../../stacks/names.ts";
+import { type ProjectRequest, UsageError } from "../command-line/arguments.ts";
+import type { Terminal } from "../command-line/terminal.ts";
+import type { EngineStack } from "../engine/engine.ts";
+import { withEngine } from "../engine/with-engine.ts";
+import { foldersOf, projectFolder } from "../project/folders.ts";
+import { requireRightEndpoints } from "../resume/endpoints.ts";
+import { breakStaleLocks } from "../resume/locks.ts";
+import { readNotes, writeNotes } from "../resume/pending-creations.ts";
+import { type DeploymentResource, type ExportedState, resourcesOf, without } from "../state/format.ts";
+import { requireKnown } from "./hosted-clusters.ts";
+import { listStacks, timeLimit } from "./stored-clusters.ts";
+import { usableFiles } from "./usable-files.ts";
+
+export interface ForgetRequest extends ProjectRequest {
+  hosts: string[];
+  /** @default accepted */
+  confirm?: (vms: string[]) => Promise<boolean>;
+}
+
+interface Loss {
+  stack: EngineStack;
+  state: ExportedState;
+  isLost: (resource: DeploymentResource) => boolean;
+}
+
+/** Only changes states. @throws UsageError or Error before the first one changes, if a host is not lost */
+export async function forgetHosts(
+  request: ForgetRequest,
+  { options }: Terminal,
+): Promise<{ stacks: string[]; vms: string[] }> {
+  const { hosts, confirm } = request;
+  const { shared, clusters, skipped, problems, stacks } = usableFiles(foldersOf(projectFolder(request), request.lab));
+  if (!shared) throw new ConfigError(problems);
+  return withEngine(request, { ...options, skipped, files: { shared, clusters } }, async (engine) => {
+    const known = new Set(Object.keys(shared.proxmox.hosts));
+    const losses: Loss[] = [];
+    for (const name of new Set([...stacks, ...(await listStacks(engine, timeLimit(undefined))), sharedStack])) {
+      const stack = await engine.open(name);
+      if (!stack) continue;
+      const state = await stack.state.read();
+      const stored = storedGroups(resourcesOf(state));
+      for (const host of stored.flatMap((group) => group.hosts)) known.add(host);
+      const named = stored.filter((group) => group.hosts.some((host) => hosts.includes(host)));
+      const tests = await Promise.all(named.map((group) => lossOf(group, { stack, state }, hosts, shared.proxmox)));
+      if (tests.length > 0) losses.push({ stack, state, isLost: (resource) => tests.some((test) => test(resource)) });
+    }
+    for (const host of hosts) requireKnown("host", host, [...known]);
+    const lost = losses.flatMap(({ state, isLost }) => resourcesOf(state).filter(isLost));
+    const vms = lost
+      .filter(({ type }) => type === types.vm)
+      .map(({ urn }) => nameOf(urn))
+      .sort();
+    if (confirm && lost.length > 0 && !(await confirm(vms))) throw new Error("not confirmed; nothing was changed");
+    for (const loss of losses) await forget(loss);
+    return { stacks: losses.map(({ stack }) => stack.name), vms };
+  });
+}
+
+async function lossOf(
+  group: StoredGroup,
+  { stack, state }: Omit<Loss, "isLost">,
+  hosts: string[],
+  server: ProxmoxServer,
+): Promise<Loss["isLost"]> {
+  const resources = resourcesOf(state);
+  const groups = nameGroups(hostGroups(server), storedGroups(resources));
+  const current = groups.find(({ name }) => name === group.name);
+  const others = new Set([...group.hosts, ...(current?.hosts ?? [])].filter((host) => !hosts.includes(host)));
+  if (others.size > 0) {
+    throw new UsageError(
+      `${hosts.join(", ")} has the same endpoint as ${[...others].join(", ")}; name all hosts if their whole Proxmox cluster is lost, or see docs/recovery.md#a-host-is-lost`,
+    );
+  }
+  const { urn = "" } =
+    resources.find((each) => each.type === types.proxmoxProvider && nameOf(each.urn) === group.name) ?? {};
+  const isOwn = (each: DeploymentResource) =>
+    String(each.provider).startsWith(providerReference({ urn })) ||
+    (each.type === types.localCommand && nameOf(each.urn) === `${firewallName}${suffixOf(group)}`);
+  if (!current && group.hosts.some((host) => groupOf(server, host))) {
+    // A host that joins a Proxmox cluster keeps its files, and loses the settings of its data center.
+    await requireRightEndpoints(stack, server);
+    return (each) => isOwn(each) && hostOf(each) === undefined;
+  }
+  const endpoint = current?.endpoint ?? group.endpoint;
+  // A new host can have the address of the lost one.
+  if (groups.some((other) => other !== current && other.endpoint === endpoint))
+    await requireRightEndpoints(stack, server);
+  else await requireSilence({ ...group, endpoint });
+  return (each) => each.urn === urn || isOwn(each);
+}
+
+/** Any answer counts, so the request needs no valid token. */
+async function requireSilence(group: StoredGroup): Promise<void> {
+  const env = { ORRERY_PROXMOX_MIRROR: process.env.ORRERY_PROXMOX_MIRROR, PROXMOX_VE_API_TOKEN: "none" };
+  if (
+    await new ProxmoxApi({ insecure: group.insecure }, env, [group])
+      .call("GET", "/version")
+      .then(() => false, isSilence)
+  )
+    return;
+  throw new Error(
+    `${group.hosts.join(", ")} is not lost, because ${group.endpoint} answers; if it was installed again, run \`${orrery("up --refresh")}\``,
+  );
+}
+
+async function forget({ stack, state, isLost }: Loss): Promise<void> {
+  await breakStaleLocks(stack);
+  const { deployment } = without(
+    state,
+    resourcesOf(state)
+      .filter(isLost)
+      .map(({ urn }) => urn),
+  );
+  const pending = deployment?.pending_operations?.filter(({ resource }) => !isLost(resource));
+  const notes = readNotes(stack.notesFile);
+  if (notes.length > 0)
+    writeNotes(
+      stack.notesFile,
+      notes.filter(({ resource }) => !isLost(resource)),
+    );
+  await stack.state.replace(state, { ...state, deployment: { ...deployment, pending_operations: pending } });
+}

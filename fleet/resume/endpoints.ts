@@ -1,0 +1,45 @@
+/**
+ * Keeps the providers in a state connected to their hosts. A refresh uses the endpoint in the state, whose host can be lost.
+ * Source: github.com/pulumi/pulumi, v3.259.0: pkg/resource/deploy/deployment_executor.go (`refresh`) and
+ * providers/registry.go (`GetEnvironmentVariableMappings`).
+ */
+import { isDeepStrictEqual } from "node:util";
+import { hostGroups, type ProxmoxServer } from "../../config/host-groups.ts";
+import { types } from "../../facts/resource-types.ts";
+import { nameOf } from "../../facts/urn.ts";
+import { groupVariables, tokenSource, type Variables } from "../../machines/proxmox/credentials.ts";
+import { checkEndpoints } from "../../machines/proxmox/group-access.ts";
+import { nameGroups, storedGroups } from "../../machines/proxmox/stored-groups.ts";
+import { proxmoxOf } from "../access/proxmox.ts";
+import type { EngineStack } from "../engine/engine.ts";
+import { type Bag, type ExportedState, resourcesOf, withResources, withValues } from "../state/format.ts";
+
+/** @throws Error if an endpoint leads to other hosts, where a refresh would take all VMs for deleted */
+export async function requireRightEndpoints(stack: EngineStack, server: ProxmoxServer): Promise<void> {
+  const hadOwn = storedGroups(resourcesOf(stack.opened)).some(({ listsHosts }) => listsHosts);
+  if (!hostGroups(server).some(({ endpoint, hosts }) => endpoint || (hadOwn && hosts.length > 0))) return;
+  const { problems } = await checkEndpoints(await proxmoxOf(stack.engine, stack.name, server));
+  if (problems.length > 0) throw new Error(problems.join("\n"));
+}
+
+/** Returns a state whose providers have the current endpoints and token variables; undefined if they already do. */
+export function withEndpoints(
+  exported: ExportedState,
+  server: ProxmoxServer,
+  env: Variables = process.env,
+): ExportedState | undefined {
+  const before = resourcesOf(exported);
+  const groups = nameGroups(hostGroups(server), storedGroups(before));
+  const resources = before.map((each) => {
+    const group = each.type === types.proxmoxProvider && groups.find(({ name }) => name === nameOf(each.urn));
+    if (!group) return each;
+    const endpoint = groupVariables(server, group, env).PROXMOX_VE_ENDPOINT;
+    const moved = endpoint && endpoint !== each.inputs?.endpoint ? withValues(each, { endpoint }) : each;
+    const source = tokenSource(group, env);
+    const internal = (each.inputs?.__internal ?? {}) as Bag;
+    const envVarMappings = source && { [source]: "PROXMOX_VE_API_TOKEN" };
+    if (!envVarMappings || isDeepStrictEqual(internal.envVarMappings, envVarMappings)) return moved;
+    return { ...moved, inputs: { ...moved.inputs, __internal: { ...internal, envVarMappings } } };
+  });
+  return resources.some((each, index) => each !== before[index]) ? withResources(exported, resources) : undefined;
+}
