@@ -51,7 +51,7 @@ export function usualTokenVariable({ endpoint, hosts: [first = ""] }: HostGroup)
 export function missingVariable(server: ProxmoxServer, group: HostGroup, env: Variables): string | undefined {
   const own = groupVariables(server, group, env);
   if (!hasCredentials(own)) return usualTokenVariable(group);
-  return own.PROXMOX_VE_ENDPOINT ? undefined : "PROXMOX_VE_ENDPOINT";
+  return own.PROXMOX_VE_ENDPOINT || env.ORRERY_PROXMOX_MIRROR ? undefined : "PROXMOX_VE_ENDPOINT";
 }
 
 export function hasCredentials(env: Variables): boolean {

@@ -18,19 +18,35 @@ describe("groups of hosts", () => {
     const server = await serveHttp(({ url = "", headers }, response) => {
       const nodes = members.map((node) => ({ node, status: "online" }));
       const guests = [{ type: "qemu", vmid: 100, name: "wk", node: members[0] }];
-      const data = url.endsWith("/nodes") ? nodes : url.includes("resources") ? guests : `${members} ${headers.authorization}`;
+      const data = url.endsWith("/nodes")
+        ? nodes
+        : url.includes("resources")
+          ? guests
+          : `${members} ${headers.authorization}`;
       response.end(JSON.stringify({ data }));
     });
     open.push(server);
     return { endpoint: server.url };
   }
-  const client = (hosts, env = {}) => new ProxmoxApi({ insecure: false, hosts }, { PROXMOX_VE_API_TOKEN: "common", ...env });
+  const client = (hosts, env = {}) =>
+    new ProxmoxApi({ insecure: false, hosts }, { PROXMOX_VE_API_TOKEN: "common", ...env });
 
   it("sends each request to the endpoint of its host, with the token of its group", async () => {
     const room = await host("a", "a-2");
-    const secrets = stackVariables({}, { "orrery:proxmoxToken-a": "unused", "orrery:proxmoxToken-b": "secret\n" }, undefined);
-    const api = client({ a: room, "a-2": { endpoint: `${room.endpoint}/` }, b: await host("b"), c: await host("c") }, { ...secrets, PROXMOX_VE_API_TOKEN_A_2: "variable" });
-    assert.deepEqual(await Promise.all(["a", "b", "c"].map((name) => api.call("GET", `/nodes/${name}/status`))), ["a,a-2 PVEAPIToken=variable", "b PVEAPIToken=secret", "c PVEAPIToken=common"]);
+    const secrets = stackVariables(
+      {},
+      { "orrery:proxmoxToken-a": "unused", "orrery:proxmoxToken-b": "secret\n" },
+      undefined,
+    );
+    const api = client(
+      { a: room, "a-2": { endpoint: `${room.endpoint}/` }, b: await host("b"), c: await host("c") },
+      { ...secrets, PROXMOX_VE_API_TOKEN_A_2: "variable" },
+    );
+    assert.deepEqual(await Promise.all(["a", "b", "c"].map((name) => api.call("GET", `/nodes/${name}/status`))), [
+      "a,a-2 PVEAPIToken=variable",
+      "b PVEAPIToken=secret",
+      "c PVEAPIToken=common",
+    ]);
     await assert.rejects(api.call("PUT", "/cluster/sdn"), /names no host/);
   });
 
@@ -48,12 +64,16 @@ describe("groups of hosts", () => {
   it("reports the endpoint of another host, and two endpoints of one Proxmox cluster", async () => {
     const problems = async (hosts) => (await checkEndpoints(client(hosts))).problems.join();
     assert.match(await problems({ a: await host("b") }), /^the endpoint of a has no host with this name, only b;/);
-    assert.match(await problems({ a: await host("a", "b"), b: await host("b", "a") }), /^a and b are in one Proxmox cluster/);
+    assert.match(
+      await problems({ a: await host("a", "b"), b: await host("b", "a") }),
+      /^a and b are in one Proxmox cluster/,
+    );
     assert.equal(await problems({ a: await host("a"), b: await host("b", "a") }), "");
   });
 
   it("keeps the provider of a group whose endpoint and first host change", () => {
-    const names = (hosts, ...stored) => nameGroups(hostGroups({ insecure: false, hosts }), stored).map(({ name }) => name);
+    const names = (hosts, ...stored) =>
+      nameGroups(hostGroups({ insecure: false, hosts }), stored).map(({ name }) => name);
     const [one, two] = [{ endpoint: "https://one" }, { endpoint: "https://two" }];
     assert.deepEqual(names({ a: one, b: {} }), ["proxmox-a", "proxmox"]);
     assert.deepEqual(names({ a: one, b: two }, { name: "proxmox", hosts: ["b"] }), ["proxmox-a", "proxmox"]);

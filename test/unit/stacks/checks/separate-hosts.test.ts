@@ -18,27 +18,47 @@ describe("a plan for hosts with different endpoints", () => {
   };
 
   it("refuses a migration, and plans none to spread control planes", () => {
-    assert.match(problems({ overrides: { xwk01: { host: "pve2" } } }, { xwk01: "pve1" }), /xwk01 cannot migrate from pve1 to pve2/);
+    assert.match(
+      problems({ overrides: { xwk01: { host: "pve2" } } }, { xwk01: "pve1" }),
+      /xwk01 cannot migrate from pve1 to pve2/,
+    );
     assert.equal(problems({ controlPlanes: { count: 3 } }, { xcp01: "pve1", xcp02: "pve1", xcp03: "pve1" }), "");
   });
 
   it("names what needs one Proxmox cluster", () => {
-    assert.match(problems({ controlPlanes: { count: 1, ha: { replicated: true } } }), /ha: needs hosts of one Proxmox cluster/);
-    const addons = { "proxmox-csi": { settings: { url: "https://pve1.example.net:8006", storageClasses: [{ name: "zfs", storage: "local-zfs" }] } } };
+    assert.match(
+      problems({ controlPlanes: { count: 1, ha: { replicated: true } } }),
+      /ha: needs hosts of one Proxmox cluster/,
+    );
+    const addons = {
+      "proxmox-csi": {
+        settings: { url: "https://pve1.example.net:8006", storageClasses: [{ name: "zfs", storage: "local-zfs" }] },
+      },
+    };
     assert.equal(problems({ addons }), "");
     assert.match(problems({ addons, workers: { wk: { count: 2 } } }), /proxmox-csi: uses one endpoint/);
-    assert.match(text(sharedProblems({ ...shared, sdn: { exitNodes: [] } })), /sdn: needs all hosts in one Proxmox cluster/);
+    assert.match(
+      text(sharedProblems({ ...shared, sdn: { exitNodes: [] } })),
+      /sdn: needs all hosts in one Proxmox cluster/,
+    );
     assert.match(text(proxmoxProblems({}, shared)), /Cluster API uses one endpoint/);
   });
 
   it("stores an image once in each group with a shared storage", () => {
     const proxmox = { ...shared.proxmox, storages: { local: { shared: true } } };
-    const groups = [{ hosts: ["pve1"], suffix: "" }, { hosts: ["pve2"], suffix: "-pve2" }];
-    assert.deepEqual(imageLocations(proxmox, groups).map(({ name }) => name), ["local", "local-shared-pve2"]);
+    const groups = [
+      { hosts: ["pve1"], suffix: "" },
+      { hosts: ["pve2"], suffix: "-pve2" },
+    ];
+    assert.deepEqual(
+      imageLocations(proxmox, groups).map(({ name }) => name),
+      ["local", "local-shared-pve2"],
+    );
   });
 
   it("names the missing token of a host, and needs no common endpoint", () => {
-    const paths = (env) => credentialProblems({ PROXMOX_VE_API_TOKEN_PVE1: "a@pve!b=c", ...env }, shared).map(({ path }) => path);
+    const paths = (env) =>
+      credentialProblems({ PROXMOX_VE_API_TOKEN_PVE1: "a@pve!b=c", ...env }, shared).map(({ path }) => path);
     assert.deepEqual(paths({}), ["PROXMOX_VE_API_TOKEN_PVE2"]);
     assert.deepEqual(paths({ "orrery:proxmoxToken-pve2": "no token" }), ["orrery:proxmoxToken-pve2"]);
     assert.deepEqual(paths({ "orrery:proxmoxToken-pve2": "a@pve!b=d" }), []);
