@@ -2,7 +2,7 @@
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { checkFile, readPatchFile, sharedFile } from "./check-file.ts";
-import { checkCluster, clusterKey, sharedKey } from "./check-value.ts";
+import { type Checked, checkCluster, clusterKey, sharedKey } from "./check-value.ts";
 import { type ClusterConfig, clusterSchema } from "./cluster.ts";
 import { netbootStackProblems } from "./netboot.ts";
 import { ConfigError, locate, type Problem } from "./problems.ts";
@@ -89,6 +89,13 @@ export function checkStackFiles(folder: string, given?: GivenCluster): CheckedSt
   return checked;
 }
 
+/** @param folder with the files that the cluster names */
+export function checkGiven({ stack, value }: GivenCluster, folder: string): Checked<ClusterConfig> {
+  const readPatch = (name: string) => readPatchFile(join(folder, name));
+  const readChart = (name: string) => readChartFolder(join(folder, name));
+  return checkCluster(value, stackFileName(stack), stack, undefined, readPatch, readChart);
+}
+
 function addGiven(checked: CheckedStackFiles, { stack, value }: GivenCluster, folder: string): void {
   const file = stackFileName(stack);
   if (stack in checked.clusters) {
@@ -96,9 +103,7 @@ function addGiven(checked: CheckedStackFiles, { stack, value }: GivenCluster, fo
     checked.problems.push({ file, path: "config", message: "defines the same cluster as the program", hint });
     return;
   }
-  const readPatch = (name: string) => readPatchFile(join(folder, name));
-  const readChart = (name: string) => readChartFolder(join(folder, name));
-  const { config, problems } = checkCluster(value, file, stack, undefined, readPatch, readChart);
+  const { config, problems } = checkGiven({ stack, value }, folder);
   checked.problems.push(...problems);
   checked.missingClusters.delete(stack);
   if (config) checked.clusters[stack] = config;

@@ -4,6 +4,8 @@ export const types = {
   proxmoxProvider: "pulumi:providers:proxmoxve",
   talosProvider: "pulumi:providers:talos",
 
+  /** Parent of the following five in a user's own program. */
+  cluster: "orrery:index:Cluster",
   network: "orrery:index:Network",
   talosImage: "orrery:index:TalosImage",
   talosCluster: "orrery:index:TalosCluster",

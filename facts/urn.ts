@@ -1,5 +1,5 @@
 /** Reads and builds URNs: `urn:pulumi:<stack>::<project>::<type of the parent>$<type>::<name>`. */
-import { isOfFamily } from "./resource-types.ts";
+import { isOfFamily, types } from "./resource-types.ts";
 
 export interface StackName {
   project: string;
@@ -41,11 +41,21 @@ export function resourceOf(urn: string): string {
 }
 
 /**
- * Returns whether a resource is inside a component that has no parent.
+ * Returns the URN that a part of a `Cluster` has without this component and its parents. Compare these, because a run
+ * can move the parts: the state then has their old URNs, and hooks get the new ones.
+ */
+export function withoutCluster(urn: string): string {
+  const chain = chainOf(urn);
+  const index = chain.slice(0, -1).indexOf(types.cluster);
+  return index < 0 ? urn : urnOf(stackOf(urn), chain.slice(index + 1), nameOf(urn));
+}
+
+/**
+ * Returns whether a resource is inside a component that has no parent other than `Cluster`.
  * @param type of the resource. @default any
  */
 export function isPartOf(urn: string, component: string, type?: string): boolean {
-  const [first, ...rest] = chainOf(urn);
+  const [first, ...rest] = chainOf(withoutCluster(urn));
   return first === component && rest.length > 0 && (type === undefined || rest.at(-1) === type);
 }
 

@@ -1,37 +1,35 @@
 import * as pulumi from "@pulumi/pulumi";
-import type { z } from "zod";
-import type { clusterSchema } from "../config/index.ts";
+import { types } from "../facts/resource-types.ts";
+import { hintsOfRun, useProgramHints } from "../operations/hooks/hints.ts";
+import { readOwnState } from "../operations/hooks/read-state.ts";
 import { holdProgram } from "../operations/sdk-patches/held-program.ts";
+import { isProtected } from "../operations/sdk-patches/inherited-options.ts";
 import { plainArguments } from "./cluster/arguments.ts";
+import type { ClusterArgs } from "./cluster-args.ts";
+import { type ClusterOptions, optionProblem, providerWarnings } from "./cluster-options.ts";
 import { sharedStack } from "./names.ts";
 import type { Outputs, OwnProgram } from "./options.ts";
 import { runInSite, type SiteOptions } from "./site-run.ts";
 
-/** The content of `orrery:cluster` in a stack file: docs/configuration.md. Only plain values, no outputs. */
-export type ClusterArgs = z.input<typeof clusterSchema>;
-
-interface ClusterOptions extends SiteOptions {
-  /** @internal Set by `program`, which awaits the outputs and returns them as those of the stack. */
-  isWholeProgram?: boolean;
-}
-
 type Components = Parameters<OwnProgram["onComponents"]>[0];
 
-/** Stacks that have a cluster, by their root resources. */
-const taken = new WeakSet<object>();
+/** Stops the cluster of a stack, by the stack's root resource. */
+const claims = new WeakMap<object, AbortController>();
 
 /**
  * A whole cluster in your own program: image, network, nodes and add-ons, with all checks and guards. A stack has one
  * cluster. Its hosts and releases come from `Pulumi.shared.yaml` and the stack `shared`.
  *
- * It is not a resource itself, so its resources have the same URNs as with `program`, and a stack can change between both.
+ * It finds its resources in the state, so it needs no aliases for another parent, or to take over from `program`.
  * @example
- * const luna = new Cluster("luna", { id: 102, release: "stable", network: { mode: "vlan" } });
+ * ```ts
+ * const luna = new Cluster("luna", { id: 102, release: "stable", network: { mode: "vlan" } }, { protect: true });
  * const provider = new kubernetes.Provider("apps", { kubeconfig: luna.kubeconfig });
- * new kubernetes.core.v1.Namespace("shop", {}, { provider, dependsOn: luna.ready });
+ * new kubernetes.core.v1.Namespace("shop", {}, { provider, dependsOn: luna });
+ * ```
  */
-export class Cluster {
-  /** All outputs of a cluster stack, once the nodes have changed. The commands of `orrery` need them as stack outputs. */
+export class Cluster extends pulumi.ComponentResource {
+  /** All outputs of a cluster stack, once the nodes have changed. Without arguments, return them for `orrery up`. */
   readonly outputs: Promise<Outputs>;
 
   private readonly created = Promise.withResolvers<Components>();
@@ -39,9 +37,13 @@ export class Cluster {
   /**
    * @param name of the cluster; without `args`, that of the stack
    * @param args @default `orrery:cluster` of the stack file
+   * @throws pulumi.RunError if the stack cannot have this cluster, or an option is not supported
    */
-  constructor(name: string, args?: ClusterArgs, { isWholeProgram = false, ...site }: ClusterOptions = {}) {
-    this.outputs = isWholeProgram ? runInSite(site) : this.deploy(name, args, site);
+  constructor(name: string, args?: ClusterArgs, { folder, transforms, ...opts }: ClusterOptions = {}) {
+    const signal = claimStack(name, args, opts);
+    super(types.cluster, name, {}, { ...opts, aliases: [...(opts.aliases ?? []), storedUrn()] });
+    for (const warning of providerWarnings(this)) pulumi.log.warn(warning, this);
+    this.outputs = this.deploy(name, args, { folder, transforms }, signal);
   }
 
   /** Administrator's kubeconfig; secret. */
@@ -63,28 +65,64 @@ export class Cluster {
     return Promise.race([this.created.promise, this.outputs.then(() => this.created.promise)]);
   }
 
-  private async deploy(name: string, args: ClusterArgs | undefined, site: SiteOptions): Promise<Outputs> {
+  /** The SDK waits for this before it turns a dependency on the component into dependencies on its children. */
+  protected override async initialize(): Promise<void> {
+    // `super` calls it before the fields exist.
+    await Promise.resolve();
+    await this.components();
+  }
+
+  private async deploy(
+    name: string,
+    args: ClusterArgs | undefined,
+    site: SiteOptions,
+    signal: AbortSignal,
+  ): Promise<Outputs> {
     const hold = holdProgram();
+    if (args) useProgramHints();
     try {
-      claimStack(name, args);
       const cluster = args && plainArguments({ name, ...args });
-      return await runInSite(site, { cluster, onComponents: this.created.resolve, onRegistered: hold.release });
+      const onComponents = (components: Components): void => {
+        // The checks have passed. Commands read the arguments instead of a stack file, also if this run fails later.
+        this.registerOutputs(cluster ? { arguments: pulumi.secret(JSON.stringify(cluster)) } : {});
+        this.created.resolve(components);
+      };
+      const own = { component: this, protect: isProtected(this), signal, cluster };
+      return await runInSite(site, { ...own, onComponents, onRegistered: hold.release });
     } catch (error) {
-      // After a program has returned, the SDK prints the stack trace of every error.
-      if (pulumi.RunError.isInstance(error)) error.stack = error.message;
+      if (pulumi.RunError.isInstance(error)) {
+        error.message = hintsOfRun()(error.message);
+        // After a program has returned, the SDK prints the stack trace of every error.
+        error.stack = error.message;
+      }
       hold.fail(error);
       throw error;
     }
   }
 }
 
-/** @throws pulumi.RunError if the current stack cannot have this cluster */
-function claimStack(name: string, args?: ClusterArgs): void {
+/** Returns the URN of the component in the state, or an alias without effect. The run reports an unreadable state. */
+async function storedUrn(): Promise<pulumi.URN | pulumi.Alias> {
+  const resources = await readOwnState().then(Object.entries, () => []);
+  return resources.find(([, { type }]) => type === types.cluster)?.[0] ?? {};
+}
+
+/**
+ * @returns a signal that a further cluster aborts, because an error of the program does not end work that has begun
+ * @throws pulumi.RunError if the current stack cannot have this cluster
+ */
+function claimStack(name: string, args: ClusterArgs | undefined, opts: pulumi.ComponentResourceOptions): AbortSignal {
   const stack = pulumi.getStack();
   const root = pulumi.runtime.getStackResource() ?? {};
   const refusal = (reason: string): Error => new pulumi.RunError(`Cluster "${name}": ${reason}`);
+  const first = claims.get(root);
+  first?.abort(refusal(`the stack "${stack}" already has a cluster; use one stack for each`));
+  first?.signal.throwIfAborted();
   if (stack === sharedStack) throw refusal(`the stack "${sharedStack}" cannot have a cluster; return program() for it`);
-  if (taken.has(root)) throw refusal(`the stack "${stack}" already has a cluster; use one stack for each`);
   if (!args && name !== stack) throw refusal(`without arguments, the name must be that of the stack, "${stack}"`);
-  taken.add(root);
+  const problem = optionProblem(opts);
+  if (problem) throw refusal(problem);
+  const claim = new AbortController();
+  claims.set(root, claim);
+  return claim.signal;
 }

@@ -4,12 +4,14 @@ import { PlatformAddons } from "../components/platform-addons.ts";
 import { TalosCluster } from "../components/talos-cluster.ts";
 import { TalosImage } from "../components/talos-image.ts";
 import type { StackFiles } from "../config/index.ts";
+import { types } from "../facts/resource-types.ts";
 import { canaryImages } from "./cluster/canary-images.ts";
 import { checkedPlan } from "./cluster/checked-plan.ts";
 import { ciliumOrder } from "./cluster/cilium-order.ts";
 import { downstreamArgs, imageArgs, networkArgs, platformArgs, talosArgs } from "./cluster/component-args.ts";
 import { netbootOrder } from "./cluster/netboot-order.ts";
 import { clusterOutputs } from "./cluster/outputs.ts";
+import { placementOf } from "./cluster/placement.ts";
 import type { ClusterRun } from "./cluster/run.ts";
 import { readSurroundings } from "./cluster/surroundings.ts";
 import type { Outputs } from "./options.ts";
@@ -20,31 +22,31 @@ export async function cluster(stack: string, files: StackFiles, args: ClusterRun
   // An import expects VMs that the state does not have.
   const plan = await checkedPlan(stack, files, args.importing ? { ...surroundings, guests: [] } : surroundings, args);
   const { name } = plan.facts;
-  const opts = { providers: { ...args.providers } };
+  const place = await placementOf(name, args);
   const order = ciliumOrder(plan);
   const netboot = netbootOrder(stack, plan);
 
-  const image = new TalosImage(name, imageArgs(plan), opts);
-  const canaries = canaryImages(plan, surroundings.available, opts);
-  const network = new Network(name, networkArgs(plan), opts);
+  const image = new TalosImage(name, imageArgs(plan), place(types.talosImage));
+  const canaries = canaryImages(plan, surroundings.available, place);
+  const network = new Network(name, networkArgs(plan), place(types.network));
   if (!plan.destroying && !plan.importing) await network.requireRules();
   const talos = new TalosCluster(
     name,
     { ...talosArgs(plan, image, network), ...order.forNodes, ...netboot.forNodes, canaries },
-    opts,
+    place(types.talosCluster),
   );
   const platform = new PlatformAddons(
     name,
     { ...platformArgs(plan, talos), ...order.forAddons(talos) },
     // Deleting the cluster also deletes everything that runs in it.
-    { dependsOn: talos.ready, deletedWith: talos },
+    { ...place(types.platformAddons), dependsOn: talos.ready, deletedWith: talos },
   );
   order.resolve(platform);
   netboot.resolve(platform);
-  args.own?.onComponents({ talos, platform });
 
   const downstream = downstreamArgs(plan, { network, talos, platform });
-  if (downstream) new DownstreamClusters(name, downstream, opts);
+  if (downstream) new DownstreamClusters(name, downstream, place(types.downstreamClusters));
+  args.own?.onComponents({ talos, platform });
 
   return clusterOutputs(plan, { image, network, talos, platform }, canaries);
 }

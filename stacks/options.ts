@@ -41,6 +41,12 @@ export interface Purpose {
 
 /** Connects a run with a `Cluster` in the user's own program. */
 export interface OwnProgram {
+  /** Parent of the cluster's components. */
+  component: pulumi.Resource;
+  /** Whether the component has the option `protect`. */
+  protect: boolean;
+  /** Is aborted if the cluster must not be deployed. */
+  signal: AbortSignal;
   /** Arguments of the cluster. @default those in the stack file */
   cluster?: unknown;
   /** Is called as soon as the components exist. */

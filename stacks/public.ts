@@ -15,7 +15,9 @@ export {
   type StackFiles,
   sharedSchema,
 } from "../config/index.ts";
-export { Cluster, type ClusterArgs } from "./cluster-component.ts";
+export type { ClusterArgs } from "./cluster-args.ts";
+export { Cluster } from "./cluster-component.ts";
+export type { ClusterOptions } from "./cluster-options.ts";
 export type { Outputs, Transform } from "./options.ts";
 export { type ClusterPlan, planCluster } from "./plan/plan.ts";
 export { program } from "./site-program.ts";

@@ -1,18 +1,13 @@
 import * as pulumi from "@pulumi/pulumi";
 import { readOwnState } from "../operations/hooks/read-state.ts";
-import { Cluster } from "./cluster-component.ts";
 import { fleetRun } from "./fleet-run.ts";
-import { sharedStack } from "./names.ts";
 import type { Outputs } from "./options.ts";
 import { isEmpty } from "./read/deployed.ts";
 import { runInSite, type SiteOptions } from "./site-run.ts";
 
 /** Runs the program of the current stack, `shared` or a cluster, and returns the stack's outputs. */
 export async function program(options: SiteOptions = {}): Promise<Outputs> {
-  const stack = pulumi.getStack();
-  const outputs = await (stack === sharedStack
-    ? runInSite(options)
-    : new Cluster(stack, undefined, { ...options, isWholeProgram: true }).outputs);
+  const outputs = await runInSite(options);
   return fleetRun.getStore() || !pulumi.runtime.isDryRun() ? outputs : shortened(outputs);
 }
 

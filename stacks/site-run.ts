@@ -36,9 +36,16 @@ export async function runInSite(
 
 /** Only inputs and `ignoreChanges` can change. The other options contain the hooks and the order that guard a cluster. */
 function asTransformation(transform: Transform): pulumi.ResourceTransformation {
+  let hasWarned = false;
   return ({ type, name, props, opts }) => {
     const result = transform({ type, name, stack: pulumi.getStack(), props });
     if (!result) return undefined;
+    if (!hasWarned && (result instanceof Promise || "opts" in result)) {
+      hasWarned = true;
+      pulumi.log.warn(
+        "a function in `transforms` has returned a promise or `opts`, which Orrery ignores; return `props` or `ignoreChanges`",
+      );
+    }
     const ignoreChanges = [...(opts.ignoreChanges ?? []), ...(result.ignoreChanges ?? [])];
     return { props: { ...props, ...result.props }, opts: { ...opts, ignoreChanges } };
   };

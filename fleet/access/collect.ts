@@ -6,6 +6,7 @@ import { withEngine } from "../engine/with-engine.ts";
 import type { Folders } from "../project/folders.ts";
 import type { RunOptions } from "../run/run-options.ts";
 import { select } from "../run/stack-selection.ts";
+import { addStoredClusters } from "../run/stored-selection.ts";
 import { clusterFiles } from "../summary/cluster-files.ts";
 import type { Access } from "./merge.ts";
 import { readClusters } from "./read-cluster.ts";
@@ -16,25 +17,27 @@ export async function collectAccess(
   request: Pick<FleetRequest, "stacks" | "lab" | "folder">,
   options: RunOptions,
 ): Promise<{ found: Access[]; problems: string[] }> {
-  const { files } = select(folders.project, { ...request, verb: "status" });
+  const selection = select(folders.project, { ...request, verb: "status", readsStates: true });
+  const { files } = selection;
   if (request.stacks.includes("shared")) throw new UsageError("shared is not a cluster");
-  const names = request.stacks.length > 0 ? [...new Set(request.stacks)] : Object.keys(files.clusters);
   const found: Access[] = [];
   const problems: string[] = [];
   await withEngine(request, { ...options, files }, async (engine) => {
+    await addStoredClusters(engine, selection, request.stacks);
+    const names = selection.stacks.filter((name) => name !== "shared");
     for (const [stack, { summary, error }] of await readClusters(engine, names)) {
       const config = files.clusters[stack];
       if (error) problems.push(`cannot read stack ${stack}: ${messageOf(error)}`);
       else if (!summary && request.stacks.includes(stack)) problems.push(`cluster ${stack} is not deployed`);
-      if (!config || !summary) continue;
+      if (!summary) continue;
       const paths = clusterFiles(folders, stack);
       const [kubeconfig, talosconfig] = [
         readFileSync(paths.kubeconfig, "utf8"),
         readFileSync(paths.talosconfig, "utf8"),
       ];
-      const { oidc } = config.machine;
+      const oidc = config?.machine.oidc;
       found.push({ name: stack, kubeconfig, talosconfig, oidc });
-      if (!config.downstream) continue;
+      if (!config?.downstream) continue;
       const children = await readChildren(paths.kubeconfig).catch((error) => ({
         found: [],
         problems: [`cannot list the downstream clusters of ${stack}: ${messageOf(error)}`],

@@ -23,6 +23,7 @@ import { ConditionReader, requireAllowed } from "../conditions/condition-reader.
 import type { EngineStack } from "../engine/engine.ts";
 import { withEngine } from "../engine/with-engine.ts";
 import { projectFolder } from "../project/folders.ts";
+import { emptyFileHint, readSettings, withHintsFor, withoutSettings } from "../project/program-clusters.ts";
 import { machineSecretsIn } from "../rotation/state-edits.ts";
 import { select } from "../run/stack-selection.ts";
 import { resourcesOf } from "../state/format.ts";
@@ -48,17 +49,19 @@ interface ClusterRequest extends ProjectRequest {
   action?: Action | ((stack: EngineStack) => Action);
 }
 
-/** Returns the clusters whose stack file enables scheduled snapshots. If the files have errors, their states decide. */
+/** Returns the clusters whose stack file enables scheduled snapshots. States decide for programs and for invalid files. */
 export async function clustersWithStore(request: ProjectRequest, { options }: Terminal): Promise<string[]> {
   const project = projectFolder(request);
+  const found: string[] = [];
+  let undecided = clusterStacksIn(project);
   try {
-    const { plans } = select(project, { ...request, verb: "status", stacks: [] });
-    return Object.keys(plans).filter((name) => plans[name]?.addons.some((addon) => addon.name === backupAddon));
+    const { plans, withoutCluster } = select(project, { ...request, verb: "status", stacks: [] });
+    found.push(...Object.keys(plans).filter((name) => plans[name]?.addons.some((addon) => addon.name === backupAddon)));
+    undecided = [...withoutCluster.keys()];
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
   }
-  const found: string[] = [];
-  for (const name of clusterStacksIn(project)) {
+  for (const name of undecided) {
     const hasJob = withStoredCluster(name, request, { options, log() {} }, async ({ hasJob }) => hasJob);
     // The caller reports a stack that cannot be read.
     if (await hasJob.catch(() => true)) found.push(name);
@@ -67,7 +70,7 @@ export async function clustersWithStore(request: ProjectRequest, { options }: Te
 }
 
 /**
- * Like {@link withStoredCluster}, with the settings of the cluster's stack file.
+ * Like {@link withStoredCluster}, with the settings of the cluster's stack file, or those that its program has stored.
  * @throws ConfigError if that file has errors
  */
 export async function withCluster<T>(
@@ -78,9 +81,13 @@ export async function withCluster<T>(
 ): Promise<T | undefined> {
   const project = projectFolder(request);
   requireCluster(project, name);
-  const { cluster: config, problems } = checkFile(join(project, stackFileName(name)), stackFileName(name));
-  if (!config || problems.length > 0) throw new ConfigError(problems);
-  return withStoredCluster(name, request, terminal, (found) => work({ ...found, config }));
+  const { cluster, missingCluster, problems } = checkFile(join(project, stackFileName(name)), stackFileName(name));
+  if (problems.length > 0) throw new ConfigError(problems);
+  return withStoredCluster(name, request, terminal, async (found) => {
+    const config = cluster ?? (await readSettings(found.stack));
+    if (!config) throw new ConfigError(missingCluster ? [withoutSettings(missingCluster, name)] : []);
+    return work({ ...found, config });
+  });
 }
 
 /**
@@ -141,6 +148,10 @@ export async function withStoredCluster<T>(
       identity: () => identityOf(stack),
       log,
     });
+  }).catch((error: unknown) => {
+    const message = withHintsFor(project, name, messageOf(error));
+    if (error instanceof Error && message !== messageOf(error)) error.message = message;
+    throw error;
   });
 }
 
@@ -157,7 +168,7 @@ export function requireCluster(project: string, name: string): void {
     name === sharedStack
       ? `"${name}" is not a cluster`
       : `unknown stack "${name}": ${stackFileName(name)} does not exist`;
-  const hint = suggestion(name, known);
+  const hint = suggestion(name, known) ?? (name === sharedStack ? undefined : emptyFileHint);
   throw new UsageError(`${problem}; available: ${known.join(", ")}${hint ? `; ${hint}` : ""}`);
 }
 

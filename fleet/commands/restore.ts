@@ -1,5 +1,6 @@
 import { orrery } from "../../config/command-name.ts";
 import { commonOptions, defineCommand } from "../command-line/command.ts";
+import { projectFolder } from "../project/folders.ts";
 
 export default defineCommand({
   names: "<cluster>",
@@ -24,13 +25,14 @@ export default defineCommand({
     ...commonOptions,
   },
   async run({ names: [cluster = ""], options }) {
-    const [{ openTerminal }, { noSnapshot, restore }, { interruptible, report }] = await Promise.all([
+    const [{ openTerminal }, { noSnapshot, restore }, { interruptible, report }, { withHintsFor }] = await Promise.all([
       import("../command-line/terminal.ts"),
       import("../backup/commands.ts"),
       import("../command-line/result.ts"),
+      import("../project/program-clusters.ts"),
     ]);
+    const next = withHintsFor(projectFolder(options), cluster, orrery(`up ${cluster} --refresh`));
     const work = restore(cluster, options, interruptible(openTerminal(options)));
-    const next = orrery(`up ${cluster} --refresh`);
     return report(options.json, work, ({ snapshot, continued }) => {
       if (continued) {
         return (

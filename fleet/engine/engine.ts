@@ -13,9 +13,9 @@ import { projectSettings } from "../project/project-settings.ts";
 import { userAgent } from "../resume/cloud-locks.ts";
 import { removeTornSidecars } from "../resume/sidecars.ts";
 import { deployedOf } from "../state/deployed.ts";
-import type { Bag, ExportedState } from "../state/format.ts";
+import { type Bag, type ExportedState, outputsIn, recordedOutputs } from "../state/format.ts";
 import { type Lock, locksIn } from "../state/locks.ts";
-import { plainOutputs } from "../state/secrets.ts";
+import { plainOutputs, revealed } from "../state/secrets.ts";
 import { type ReadOptions, StackState } from "../state/stack-state.ts";
 import { StateFolder } from "../state/state-folder.ts";
 import { backendFolder, runCli } from "./cli.ts";
@@ -255,6 +255,7 @@ export class EngineStack {
   }
 
   async outputs(): Promise<StackOutputs> {
+    if (recordedOutputs(this.opened)) return revealed(outputsIn(await this.export({ showSecrets: true })));
     return readOutputs(this.name, this.engine.folders.work, await this.engine.connect());
   }
 

@@ -29,6 +29,7 @@ import { stackConfig } from "../doctor/examine.ts";
 import type { Engine } from "../engine/engine.ts";
 import { withEngine } from "../engine/with-engine.ts";
 import { type Folders, foldersOf, projectFolder } from "../project/folders.ts";
+import { missingCluster, withoutSettings } from "../project/program-clusters.ts";
 import { clusterFiles } from "../summary/cluster-files.ts";
 import type { ClusterSummary } from "../summary/stack-summary.ts";
 import { listStacks, readStoredClusters, type StoredCluster, timeLimit } from "./stored-clusters.ts";
@@ -43,6 +44,8 @@ export interface ClustersRequest extends ProjectRequest {
   withoutState?: boolean;
   /** Time for reading the states, in seconds. The reading is abandoned and can keep the process alive. @default unlimited */
   stateSeconds?: number;
+  /** Refuses a cluster of a program that has stored no arguments, instead of using defaults. @default false */
+  needsSettings?: boolean;
 }
 
 /** A deployed cluster. It has no summary if its state was not read, or if no `up` has succeeded. */
@@ -73,6 +76,11 @@ export async function withClusters<T>(
   const settings = { ...options, skipped, files: shared && { shared, clusters: files.clusters } };
   return withEngine(request, settings, async (engine) => {
     const stored = await readDeployed(engine, request, files, log);
+    for (const [stack, state] of stored) {
+      if (state?.config) files.clusters[stack] ??= state.config;
+      const missing = request.needsSettings && !state?.config && missingCluster(folders.project, stack);
+      if (missing) throw new ConfigError([withoutSettings(missing, stack)]);
+    }
     const plans = new Map([...stored.keys()].map((stack) => [stack, files.planOf(stack)]));
     for (const problem of new Set(problems.map(describe))) log(`warning: ${problem}`);
     const server = shared?.proxmox ?? [...stored.values()].find((each) => each?.proxmox.endpoint)?.proxmox;

@@ -39,9 +39,15 @@ export async function rebootNodes(
   const rebooted: string[] = [];
   let chosen = request.nodes;
   // Nothing is urgent here, and the gate needs the health checks of the stack files.
-  select(projectFolder(request), { verb: "status", stacks: cluster ? [cluster] : [], lab: request.lab });
+  select(projectFolder(request), {
+    verb: "status",
+    stacks: cluster ? [cluster] : [],
+    lab: request.lab,
+    readsStates: true,
+  });
+  const wanted = { ...request, clusters: cluster ? [cluster] : [], needsSettings: cluster !== undefined };
   try {
-    await withClusters({ ...request, clusters: cluster ? [cluster] : [] }, { options, log }, async (clusters, vms) => {
+    await withClusters(wanted, { options, log }, async (clusters, vms) => {
       const inventory = host === undefined && !powerCycle ? undefined : await locateVms(vms, request, log);
       // The nodes of a cluster are unknown during its import.
       for (const each of cluster ? clusters : []) requireAllowed("reboot", await each.conditions());

@@ -2,6 +2,7 @@
 import { existsSync, readdirSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { stringify } from "yaml";
+import type { ClusterConfig } from "../../config/cluster.ts";
 import type { ProxmoxServer } from "../../config/host-groups.ts";
 import { messageOf } from "../../facts/message.ts";
 import { types } from "../../facts/resource-types.ts";
@@ -11,6 +12,7 @@ import type { HostedNode } from "../../operations/hosts/hosted-cluster.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { runCli } from "../engine/cli.ts";
 import type { Engine, EngineStack } from "../engine/engine.ts";
+import { settingsIn } from "../project/program-clusters.ts";
 import { withValidCredentials } from "../rotation/expired.ts";
 import { runSteps } from "../run/schedule.ts";
 import { type Bag, type ExportedState, outputsIn, resourcesOf } from "../state/format.ts";
@@ -28,6 +30,8 @@ export interface StoredCluster {
   /** The role of a node is unknown if only its secrets tell it, and those cannot be read. */
   nodes: (Omit<HostedNode, "role"> & Partial<Pick<HostedNode, "role">>)[];
   hasDownstream: boolean;
+  /** Arguments of a `Cluster` in a program. @default none, or they cannot be decrypted */
+  config?: ClusterConfig;
   /** Of the last successful `up`. @default none has succeeded */
   summary?: ClusterSummary;
   /** Settings of the providers. */
@@ -85,7 +89,7 @@ export async function readStoredClusters(
       warn(`warning: using the credentials of ${name} on this machine: ${messageOf(error)}`);
       return stack.opened;
     });
-    return clusterIn(stack, state);
+    return { ...clusterIn(stack, state), config: settingsIn(state, stack) };
   };
   const store = async (name: string) => {
     const result = await read(name).then(

@@ -13,6 +13,7 @@ export interface UsableFiles {
   problems: Problem[];
   /** Stacks with a file other than `shared`. */
   stacks: string[];
+  /** The functions below also use clusters that the caller adds. */
   clusters: Record<string, ClusterConfig>;
   /** Invalid files that must not replace their copies in the engine's working directory. */
   skipped: string[];
@@ -29,7 +30,8 @@ export function usableFiles({ project, work }: Folders): UsableFiles {
   const isValid = (version: { problems: Problem[] }) => version.problems.length === 0;
   const usable = (file: string) =>
     [read(project, file)].find(isValid) ?? [read(work, file), read(work, `${file}.aside`, file)].find(isValid);
-  const configOf = (stack: string) => usable(stackFileName(stack))?.cluster;
+  const clusters: UsableFiles["clusters"] = Object.create(null);
+  const configOf = (stack: string) => clusters[stack] ?? usable(stackFileName(stack))?.cluster;
   const skipped = stackFilesIn(project).filter((file) => {
     const { problems: own, shared, cluster } = read(project, file);
     // Without an earlier copy, a file that can be parsed still provides its credentials.
@@ -37,7 +39,6 @@ export function usableFiles({ project, work }: Folders): UsableFiles {
   });
   const shared = usable(sharedFile)?.shared;
   const stacks = clusterStacksIn(project);
-  const clusters: UsableFiles["clusters"] = Object.create(null);
   for (const stack of stacks) {
     const config = configOf(stack);
     if (config) clusters[stack] = config;

@@ -91,7 +91,7 @@ export async function buildState(run: Import): Promise<string[]> {
 
 /** Returns whether a stack has resources, and no import of it is unfinished. */
 export function isComplete(state: ExportedState = {}): boolean {
-  const found = resourcesOf(state).map(({ type }) => type);
+  const found = resourcesOf(state).flatMap(({ type }) => (type === types.cluster ? [] : type));
   return found.some((type) => !isOfFamily(type, "pulumi")) && !found.includes(types.unfinishedImport);
 }
 

@@ -87,6 +87,8 @@ export class Tracker {
   private readonly effects = new Map<string, string>();
   private readonly values = new Map<string, string[]>();
   private outputsDiffer = false;
+  /** Whether the cluster has got another parent. */
+  private hasMoved = false;
 
   /** @param expected number of resources, from a preview */
   constructor(expected = 0) {
@@ -132,7 +134,7 @@ export class Tracker {
   }
 
   get unchanged(): boolean {
-    return this.changed.size === 0 && !this.outputsDiffer;
+    return this.changed.size === 0 && !this.outputsDiffer && !this.hasMoved;
   }
 
   private begin(step: Step): void {
@@ -147,6 +149,7 @@ export class Tracker {
       this.outputs = step.new?.outputs;
       this.outputsDiffer = JSON.stringify(step.old?.outputs ?? {}) !== JSON.stringify(step.new?.outputs ?? {});
     }
+    if (step.type === types.talosCluster && step.old && step.new && step.old.urn !== step.new.urn) this.hasMoved = true;
     // New settings of a provider must reach the state, because refreshes and deletions read them there.
     const isProviderUpdate = step.op === "update" && isOfFamily(step.type, "provider");
     if (!isCustom(step) && !isProviderUpdate) return;

@@ -8,6 +8,7 @@ import { imagesFolder, pinnedImages } from "../../machines/tools/checksums.ts";
 import { repositoryPart } from "../../stacks/plan/git-repository.ts";
 import { planCluster } from "../../stacks/plan/plan.ts";
 import type { RenderRequest } from "../command-line/arguments.ts";
+import { withoutPlan } from "../project/program-clusters.ts";
 import { rejectHarmfulCommit } from "./harmful-commits.ts";
 import {
   filesToKeep,
@@ -37,8 +38,10 @@ export interface Rendered extends Written {
  * @throws ConfigError with all problems of the stack files
  */
 export function renderStack({ stack, to, takenBack = false }: RenderRequest, project: string): Rendered {
-  const { shared, clusters, problems } = checkStackFiles(project);
+  const { shared, clusters, problems, missingClusters } = checkStackFiles(project);
   if (!shared || problems.length > 0) throw new ConfigError(problems);
+  const missing = missingClusters.get(stack);
+  if (missing) throw new ConfigError([withoutPlan(missing)]);
   const images = join(project, imagesFolder);
   const folder = resolve(to);
   const planWith = (releases: SharedConfig, downstreamAccess = {}) => {

@@ -60,7 +60,9 @@ export class StoredRotation {
   save(record: RotationRecord, credentials?: Credentials): Promise<void> {
     const { crt } = this.authority(record.api);
     return this.write(record, (resource) =>
-      credentials && resource.type === types.stack ? withClient(resource, crt, credentials) : resource,
+      credentials && (resource.type === types.stack || resource.type === types.deletionGuard)
+        ? withClient(resource, crt, credentials)
+        : resource,
     );
   }
 

@@ -22,6 +22,8 @@ export interface StackOutcome {
   comparison?: Comparison;
   /** Whether the engine did not run, because nothing has changed since the last `up`. @default false */
   upToDate?: true;
+  /** Whether a program defines the cluster instead of its stack file; only in a status. @default false */
+  definedByProgram?: true;
   unchangedResources: number;
   warnings: string[];
   /** Existing resources that were adopted, because a run was interrupted or the response to their creation was lost. */

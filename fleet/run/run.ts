@@ -1,5 +1,6 @@
 import { existsSync } from "node:fs";
 import { netbootServers } from "../../config/netboot.ts";
+import { withProgramHints } from "../../config/program-hints.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { type FleetRequest, fleetCommand, type Verb } from "../command-line/arguments.ts";
 import { ConditionReader } from "../conditions/condition-reader.ts";
@@ -18,6 +19,7 @@ import { type FleetRun, StackRun } from "./stack-run.ts";
 import { select } from "./stack-selection.ts";
 import { status } from "./status.ts";
 import type { Stop } from "./stop.ts";
+import { addStoredClusters } from "./stored-selection.ts";
 import { up } from "./up.ts";
 
 const verbs: Record<Verb, (run: StackRun) => Promise<void>> = { up, preview, destroy, status };
@@ -43,6 +45,7 @@ export async function runFleet(
     // A problem of the backend ends the command, instead of failing each stack.
     await engine.connect();
     if (request.verb === "up" || request.verb === "preview") await checkNewClusters(engine, selection);
+    if (request.verb === "status") await addStoredClusters(engine, selection, request.stacks);
     const steps = orderOf(request.verb, selection.stacks);
     const display = options.display(steps.flat());
     try {
@@ -75,7 +78,7 @@ export async function runFleet(
  */
 function selectFrom(source: string, request: FleetRequest, { work }: Folders) {
   try {
-    return { source, selection: select(source, request), warnings: [] };
+    return { source, selection: select(source, { ...request, readsStates: request.verb === "status" }), warnings: [] };
   } catch (error) {
     const { verb, stacks } = request;
     if (verb !== "destroy" || stacks.length === 0 || stacks.includes(sharedStack) || !existsSync(work)) throw error;
@@ -138,6 +141,11 @@ async function runStack(run: StackRun): Promise<boolean> {
     outcome.moves = [...own, ...downstreamMovesOf(stack, outcome.changes)];
   }
   outcome.warnings.unshift(...run.warnings);
+  if (fleet.selection.withoutCluster.has(stack)) {
+    outcome.definedByProgram = true;
+    outcome.warnings = outcome.warnings.map((text) => withProgramHints(text, stack));
+    for (const condition of outcome.conditions ?? []) condition.next = withProgramHints(condition.next, stack);
+  }
   fleet.display.finish(stack, lineOf(outcome));
   return outcome.result !== "failed";
 }

@@ -8,6 +8,7 @@ import { type ClusterPlan, checkCluster, problemsOfOthers } from "../../stacks/p
 import { sidesOf } from "../../stacks/plan/site.ts";
 import { type FleetRequest, UsageError } from "../command-line/arguments.ts";
 import { foldersOf } from "../project/folders.ts";
+import { emptyFileHint, withoutPlan } from "../project/program-clusters.ts";
 import { environmentProblems, secretProblems } from "../project/stack-secrets.ts";
 import { clusterFiles } from "../summary/cluster-files.ts";
 
@@ -20,9 +21,14 @@ export interface Selection {
   texts: Record<string, string>;
   /** Reasons why a request for all stacks skips some stack files. */
   skipped: string[];
+  /** Requested stacks whose files have no cluster, with that problem. A program can define it. */
+  withoutCluster: Map<string, Problem>;
 }
 
-type SelectionRequest = Pick<FleetRequest, "verb" | "stacks" | "lab" | "only">;
+type SelectionRequest = Pick<FleetRequest, "verb" | "stacks" | "lab" | "only"> & {
+  /** Whether the caller reads the clusters that programs define from their states. @default false */
+  readsStates?: boolean;
+};
 
 /**
  * Finds the stacks of a request and validates all stack files before anything is started.
@@ -32,8 +38,17 @@ type SelectionRequest = Pick<FleetRequest, "verb" | "stacks" | "lab" | "only">;
 export function select(project: string, request: SelectionRequest): Selection {
   const checked = checkStackFiles(project);
   const clusters = Object.keys(checked.clusters);
-  const problems = [...checked.problems, ...request.stacks.flatMap((name) => checked.missingClusters.get(name) ?? [])];
-  const stacks = stacksOf(request, clusters, problems);
+  const isNamed = request.stacks.length > 0;
+  const withoutCluster = new Map(
+    [...checked.missingClusters].filter(([name]) => !isNamed || request.stacks.includes(name)),
+  );
+  const problems = [...checked.problems];
+  if (isNamed && !request.readsStates) problems.push(...[...withoutCluster.values()].map(withoutPlan));
+  const stacks = stacksOf(
+    request,
+    [...clusters, ...(request.readsStates ? checked.missingClusters.keys() : [])],
+    problems,
+  );
   const plans: Record<string, ClusterPlan> = {};
   // The lab has its own secrets, and `status` does not run the program.
   const needsSecrets = !request.lab && request.verb !== "status";
@@ -55,8 +70,8 @@ export function select(project: string, request: SelectionRequest): Selection {
     const readable = stacks.filter((name) => name === sharedStack || name in checked.clusters);
     const texts = Object.fromEntries(readable.map((stack) => [stack, textOf(project, stack)]));
     if (needsSecrets) problems.push(...environmentProblems(process.env, checked.shared, Object.values(texts)));
-    const skipped = request.stacks.length === 0 ? [...checked.missingClusters.keys()].map(skippedFile) : [];
-    if (problems.length === 0) return { files, stacks, plans, texts, skipped };
+    const skipped = request.readsStates ? [] : [...withoutCluster.keys()].map(skippedFile);
+    if (problems.length === 0) return { files, stacks, plans, texts, skipped, withoutCluster };
     problems.push(...problemsOfOthers(stacks, files));
   }
   throw new ConfigError(problems);
@@ -71,7 +86,7 @@ function stacksOf(request: SelectionRequest, clusters: string[], problems: Probl
     const file = stackFileName(stack);
     const way =
       request.verb === "destroy" ? `destroying a cluster requires its stack file; restore ${file}` : undefined;
-    const hint = suggestion(stack, known) ?? way;
+    const hint = suggestion(stack, known) ?? (request.readsStates ? emptyFileHint : way);
     throw new UsageError(
       `unknown stack "${stack}": ${file} does not exist; available: ${known.join(", ")}${hint ? `; ${hint}` : ""}`,
     );
@@ -81,7 +96,7 @@ function stacksOf(request: SelectionRequest, clusters: string[], problems: Probl
   return [...new Set(withShared ? [sharedStack, ...request.stacks] : request.stacks)];
 }
 
-function skippedFile(stack: string): string {
+export function skippedFile(stack: string): string {
   return `skipped stack ${stack}, because ${stackFileName(stack)} has no ${clusterKey}; restore it, or use pulumi for this stack if your program defines its cluster`;
 }
 

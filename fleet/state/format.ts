@@ -1,5 +1,6 @@
 /** The format of `pulumi stack export`, and pure functions that read and change it. */
 import { types } from "../../facts/resource-types.ts";
+import { completedRecord } from "./early-record.ts";
 
 /** A property map in an exported state. Secrets are encrypted objects. */
 export type Bag = Record<string, unknown>;
@@ -43,9 +44,18 @@ export function hasPendingOperations({ deployment }: ExportedState): boolean {
   return (deployment?.pending_operations ?? []).length > 0;
 }
 
-/** Returns the outputs of the stack, with secrets as they are in the state. */
+/** Returns the outputs that a `Cluster` has recorded, because its program chooses those of the stack; undefined without one. */
+export function recordedOutputs(state: ExportedState): Bag | undefined {
+  const { outputs = {} } = resourcesOf(state).find(({ type }) => type === types.deletionGuard) ?? {};
+  return "nodes" in outputs ? outputs : undefined;
+}
+
+/** Returns the outputs of the stack or of its `Cluster`, with secrets as they are in the state. */
 export function outputsIn(state: ExportedState): Bag {
-  return resourcesOf(state).find(({ type }) => type === types.stack)?.outputs ?? {};
+  const stack = resourcesOf(state).find(({ type }) => type === types.stack)?.outputs ?? {};
+  const record = recordedOutputs(state);
+  if (!record) return stack;
+  return "talosconfig" in record ? record : completedRecord(record, stack, resourcesOf(state));
 }
 
 /** Removes resources from a state, with the dependencies of other resources on them. */

@@ -17,7 +17,11 @@ export function nextSteps(outcome: FleetOutcome, folder: string): string[] {
   const clusters = outcome.stacks.flatMap((stack) => (stack.summary?.kind === "cluster" ? [stack] : []));
   const first = clusters[0];
   if (first?.summary?.kind !== "cluster") return [];
-  const change = `change Pulumi.${first.stack}.yaml, then: ${fleetCommand("preview", [first.stack], outcome)}`;
+  // `pulumi` does not use the lab.
+  const inProgram = `change your program${outcome.lab ? "" : `, then: pulumi preview -s ${first.stack}`}`;
+  const change = first.definedByProgram
+    ? inProgram
+    : `change Pulumi.${first.stack}.yaml, then: ${fleetCommand("preview", [first.stack], outcome)}`;
   if (outcome.lab) {
     // These commands do not support --only.
     const place = { ...outcome, only: false };

@@ -6,6 +6,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { apiPathOf, isOwnReply } from "../../facts/lost-objects.ts";
 import { types } from "../../facts/resource-types.ts";
+import { withoutCluster } from "../../facts/urn.ts";
 import type { ProxmoxApi } from "./api.ts";
 import { isEmptied } from "./vm-changes.ts";
 
@@ -36,7 +37,7 @@ export class Leftovers {
 
   /** @param urns of all resources in the state; without any, nothing is left from an interrupted run */
   constructor(urns: readonly string[], api: ProxmoxApi) {
-    this.urns = new Set(urns);
+    this.urns = new Set(urns.map(withoutCluster));
     this.api = api;
     const clear = new pulumi.ResourceHook("leftovers", (args) => this.clear(args));
     const renew = new pulumi.ResourceHook("system-disk", async (args) => {
@@ -67,7 +68,7 @@ export class Leftovers {
 
   private async clear({ urn, name, type, newInputs = {} }: pulumi.ResourceHookArgs): Promise<void> {
     // Replacements have other IDs.
-    if (this.urns.size === 0 || this.urns.has(urn)) return;
+    if (this.urns.size === 0 || this.urns.has(withoutCluster(urn))) return;
     if (type === types.vm) return this.deleteVm(name);
     // The rules of the data center also belong to other tools.
     if (type === types.firewallRules && newInputs.vmId === undefined) return;

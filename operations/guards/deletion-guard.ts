@@ -4,6 +4,7 @@ import { Command } from "@pulumi/command/local/command.js";
 import * as pulumi from "@pulumi/pulumi";
 import { types } from "../../facts/resource-types.ts";
 import { fullTypeOf, nameOf } from "../../facts/urn.ts";
+import { hintsOfRun } from "../hooks/hints.ts";
 import { hookLog, refusalHook, whenRegistered } from "../hooks/hooks.ts";
 import type { DeployedStack } from "./deployed-stack.ts";
 
@@ -83,7 +84,7 @@ export class DeletionGuard extends pulumi.ComponentResource {
       "whole-stack",
       {
         delete: 'echo "$REFUSAL"; exit 1',
-        environment: { REFUSAL: `nothing was deleted: ${partialDestroy}` },
+        environment: { REFUSAL: `nothing was deleted: ${hintsOfRun()(partialDestroy)}` },
         logging: "none",
         addPreviousOutputInEnv: false,
       },

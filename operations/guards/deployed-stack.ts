@@ -1,6 +1,6 @@
 import type * as pulumi from "@pulumi/pulumi";
 import { types } from "../../facts/resource-types.ts";
-import { fullTypeOf, nameOf } from "../../facts/urn.ts";
+import { fullTypeOf, nameOf, withoutCluster } from "../../facts/urn.ts";
 import { refusalHook } from "../hooks/hooks.ts";
 
 /**
@@ -30,7 +30,7 @@ export class DeployedStack {
   /** @param urns of all resources in the state */
   constructor(urns: readonly string[] = [], isDestroyed = false) {
     this.isDestroyed = isDestroyed;
-    this.urns = new Set(urns);
+    this.urns = new Set(urns.map(withoutCluster));
     this.hasGuard = hasGuard(urns);
   }
 
@@ -57,7 +57,7 @@ export class DeployedStack {
     atPreview: "fails" | "warns" = "warns",
   ): pulumi.ResourceHook {
     const problemOf = async ({ urn, newInputs }: pulumi.ResourceHookArgs) =>
-      this.urns.has(urn) ? reasonOf((newInputs ?? {}) as Record<string, unknown>) : undefined;
+      this.urns.has(withoutCluster(urn)) ? reasonOf((newInputs ?? {}) as Record<string, unknown>) : undefined;
     return refusalHook(name, problemOf, atPreview);
   }
 }

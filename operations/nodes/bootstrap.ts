@@ -55,7 +55,7 @@ async function ensureEtcd(
       `cluster ${request.cluster} was bootstrapped before, but none of its control planes is a member of its etcd cluster:\n` +
         `${missing.map((line) => `  ${line}`).join("\n")}\n` +
         "start the control planes that existed before, then run `up` again; if they are lost, " +
-        "revert the changes of the stack file, and restore the cluster (docs/recovery.md#all-control-planes-are-lost)",
+        "revert your changes, and restore the cluster (docs/recovery.md#all-control-planes-are-lost)",
     );
   }
   if (missing.length > 0) throw new Error(notAvailable(request.cluster, missing));

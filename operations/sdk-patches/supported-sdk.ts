@@ -32,6 +32,7 @@ const ofEveryProgram: Reliance[] = [
   { file: "runtime/index.js", name: "waitForRPCs", code: [/settings\.rpcDone/] },
   { file: "runtime/stack.js", name: "Stack", code: [/this\.outputs = /] },
   { file: "runtime/stack.js", name: "runInPulumiStack", code: [/\.outputs\.promise\(\)/] },
+  { file: "resource.js", name: "Resource", code: [/parent\??\.__transformations/, /this\.__protect = /] },
 ];
 
 const ofInlinePrograms: Reliance[] = [

@@ -1,17 +1,18 @@
-import type * as pulumi from "@pulumi/pulumi";
 import type { TalosClusterArgs } from "../../components/talos-cluster.ts";
 import { withoutDigest } from "../../components/talos-image/image-names.ts";
 import { planImage } from "../../components/talos-image/image-plan.ts";
 import { TalosImage } from "../../components/talos-image.ts";
 import type { SharedFacts } from "../../facts/facts.ts";
+import { types } from "../../facts/resource-types.ts";
 import type { CheckedPlan } from "./checked-plan.ts";
 import { imageArgs } from "./component-args.ts";
+import type { Placement } from "./placement.ts";
 
 /** Creates the installers that the canaries get from the new release; undefined without canaries. */
 export function canaryImages(
   plan: CheckedPlan,
   available: SharedFacts,
-  opts: pulumi.ComponentResourceOptions,
+  place: Placement,
 ): TalosClusterArgs["canaries"] {
   if (!plan.canaries) return undefined;
   const { nodes, release, facts } = plan.canaries;
@@ -23,7 +24,8 @@ export function canaryImages(
   ];
   const installer = pinned.find((each) => withoutDigest(each) === published.installer) ?? published.installer;
   const args = { ...imageArgs({ ...plan, facts }), published: { ...published, installer } };
-  const image = new TalosImage(`${facts.name}-canaries`, args, opts);
+  const name = `${facts.name}-canaries`;
+  const image = new TalosImage(name, args, place(types.talosImage, name));
   const own = { ...image.metalInstallers, ...image.vmInstallers };
   return { nodes, release, installers: Object.fromEntries(nodes.map((node) => [node, own[node] ?? installer])) };
 }

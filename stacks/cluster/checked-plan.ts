@@ -6,6 +6,7 @@ import type { SharedFacts } from "../../facts/facts.ts";
 import type { UnfinishedVm } from "../../machines/proxmox/leftovers.ts";
 import { exposedWarnings } from "../../operations/backup/exposed-snapshots.ts";
 import { rejectUnlessDestroyed } from "../../operations/guards/rejection.ts";
+import { hookLog } from "../../operations/hooks/hooks.ts";
 import { withRunningVersions } from "../../operations/nodes/deployed-nodes.ts";
 import { type PlannedCanaries, pauseAtCanaries, returnProblem } from "../checks/canaries.ts";
 import { checkJoiningControlPlanes } from "../checks/joining-control-planes.ts";
@@ -87,14 +88,15 @@ export async function checkedPlan(
     await checkJoiningControlPlanes(stack, plan, deployed, args.emptiedNode);
   }
   if (!destroying) {
+    const warn = hookLog("warn");
     const hazards = args.importing ? [] : await checkLiveHazards(stack, plan, deployed, isPreview);
-    for (const warning of hazards) pulumi.log.warn(warning);
+    for (const warning of hazards) warn(warning);
     const start = isPreview ? undefined : (vm: UnfinishedVm) => leftovers.start(vm);
     leftovers.vms = await checkRunningNodes(stack, plan, deployed, guests, start);
     const found = { published, guests, deployed, unfinished: leftovers.vms, heldBecause: held?.reason };
     const snapshots = join(folder, ".orrery", "snapshots");
     const exposed = await exposedWarnings({ stack, cluster: plan.facts.name }, snapshots, deployed.hasPublicSnapshots);
-    for (const warning of [...clusterWarnings(stack, plan, found), ...exposed]) pulumi.log.warn(warning);
+    for (const warning of [...clusterWarnings(stack, plan, found), ...exposed]) warn(warning);
     await provideCharts(plan, folder);
   }
   return {

@@ -7,15 +7,16 @@ import { Leftovers } from "../../machines/proxmox/leftovers.ts";
 import { VmControl } from "../../machines/proxmox/vm-control.ts";
 import { collectResources, DeletionGuard } from "../../operations/guards/deletion-guard.ts";
 import { DeployedStack } from "../../operations/guards/deployed-stack.ts";
-import { whenRegistered } from "../../operations/hooks/hooks.ts";
+import { hookLog, whenRegistered } from "../../operations/hooks/hooks.ts";
 import { readOwnState } from "../../operations/hooks/read-state.ts";
 import { ignoredSettings } from "../checks/ignored-settings.ts";
+import { recordOf } from "../cluster/record.ts";
 import { cluster } from "../cluster.ts";
 import { sharedStack } from "../names.ts";
 import type { Outputs, ProgramOptions } from "../options.ts";
 import { problemsOfOthers } from "../plan/plan.ts";
 import { connectGroups } from "../proxmox-groups.ts";
-import { clusterOutputsIn, recordOf } from "../read/cluster-outputs.ts";
+import { clusterOutputsIn } from "../read/cluster-outputs.ts";
 import { deployedIn, isEmpty, scriptsIn } from "../read/deployed.ts";
 import { writtenConfig } from "../read/stack-config.ts";
 import {
@@ -39,9 +40,12 @@ import { keepNodesUnchanged } from "./running-import.ts";
 export async function guardedStack(stack: string, files: StackFiles, options: ProgramOptions): Promise<Outputs> {
   const { folder, destroying = false, afterShared = false, unprotected = false, emptiedNode, importing, own } = options;
   const ignored = ignoredSettings(stack, pulumi.runtime.allConfig(), (name) => writtenConfig(folder, name));
-  for (const warning of ignored) pulumi.log.warn(warning);
+  for (const warning of ignored) hookLog("warn")(warning);
   const resources = collectResources();
   const state = await readOwnState();
+  // The checks can need what the component depends on.
+  if (own) await whenRegistered([own.component]);
+  own?.signal.throwIfAborted();
   const proxmox = { ...(await connectGroups(files.shared, state)), api: new ProxmoxApi(files.shared.proxmox) };
   const { groups } = proxmox;
   const providers = groups[0] ? { proxmoxve: groups[0].provider } : {};
@@ -51,11 +55,13 @@ export async function guardedStack(stack: string, files: StackFiles, options: Pr
   const urns = Object.keys(state);
   const builds = scriptsIn(state);
   const config = files.clusters[stack];
-  const protect = config?.protect === true && !unprotected;
+  const protect = (config?.protect === true || own?.protect === true) && !unprotected;
   const problem = async () => {
     if (stack === sharedStack) return problemOfUsers(files.clusters, proxmox);
     if (!protect) return conditions.destroyProblem;
-    return `${stack} is protected and was not destroyed; to destroy it, set \`protect: false\` in ${stackFileName(stack)} first`;
+    const settings = own?.cluster === undefined ? stackFileName(stack) : "the arguments of Cluster";
+    const place = own?.protect ? "the options of Cluster" : settings;
+    return `${stack} is protected and was not destroyed; to destroy it, set \`protect: false\` in ${place} first`;
   };
   const refusal = destroying ? await problem() : undefined;
   if (refusal !== undefined) throw new pulumi.RunError(refusal);

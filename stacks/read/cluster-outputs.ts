@@ -12,11 +12,7 @@ export function clusterOutputsIn(state: State): Values {
   if ("nodes" in recorded) return recorded;
   const stack = outputsOf(types.stack);
   // The stack of an own program can be older than its cluster, and use the same names.
-  return Object.values(state).some(({ type }) => isOfFamily(type, "talos", "orrery")) ? stack : {};
-}
-
-/** Returns the outputs that the next run reads. */
-export function recordOf(outputs: Values): Values {
-  const names = ["nodes", "release", "endpoint", "addons", "upgradeTimes", "canaries"];
-  return Object.fromEntries(Object.entries(outputs).filter(([name]) => names.includes(name)));
+  return Object.values(state).some(({ type }) => isOfFamily(type, "talos", "orrery") && type !== types.cluster)
+    ? stack
+    : {};
 }

@@ -15,9 +15,9 @@ import { clusterOutputsIn } from "./cluster-outputs.ts";
 
 export type { State };
 
-/** Returns whether a state contains only the stack itself and its providers. */
+/** Returns whether a state contains only the stack itself, its providers, and the `Cluster` of a refused run. */
 export function isEmpty(state: State): boolean {
-  return Object.values(state).every(({ type }) => isOfFamily(type, "pulumi"));
+  return Object.values(state).every(({ type }) => isOfFamily(type, "pulumi") || type === types.cluster);
 }
 
 export function scriptsIn(state: State): Record<string, string> {

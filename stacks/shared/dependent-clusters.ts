@@ -116,7 +116,8 @@ export async function problemOfUsers(clusters: Clusters, proxmox: Proxmox): Prom
   const { users, unknownVms } = await findUsers(clusters, proxmox);
   if (unknownVms.length > 0) users.push(`clusters without a stack file (VMs ${unknownVms.join(", ")})`);
   if (users.length === 0) return undefined;
-  const files = unknownVms.length > 0 ? "restore the missing stack files, then " : "";
+  const files =
+    unknownVms.length > 0 ? "restore the missing stack files unless a program defines their clusters, then " : "";
   return `stack "${sharedStack}" is used by ${users.join(", ")}; ${files}destroy these clusters first`;
 }
 

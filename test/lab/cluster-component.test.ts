@@ -106,6 +106,26 @@ describe("Cluster in a user's own program", () => {
     assert.equal(vms(), 5);
   });
 
+  it("changes no node if the program has a second cluster", async () => {
+    const mark = site.mark();
+    const call = (name) =>
+      `new Cluster("${name}", ${JSON.stringify({ ...args, machine: {} })}, { folder: import.meta.dirname });`;
+    const entry = runnable(`import { Cluster } from "orrery";\n${call("luna")}${call("sol")}console.log("continued");`);
+    const { code, output } = await pulumiCli(site, ["up", "-s", "luna", "--yes", "--skip-preview"], {
+      entry,
+      env: (lab) => lab,
+    });
+    assert.notEqual(code, 0);
+    assert.match(output, /Cluster "sol": the stack "luna" already has a cluster/);
+    assert.doesNotMatch(output, /continued|hook|\n\s+at /);
+    const errors = await up(async () => {
+      new Cluster("luna", { ...args, machine: {} }, { folder });
+      new Cluster("sol", args, { folder });
+    });
+    assert.match(errors.join(), /already has a cluster/);
+    assert.deepEqual(site.recordsSince(mark, "node.reboot"), []);
+  });
+
   it("knows the deployed release without outputs of the stack", async () => {
     site.edit("shared", ({ releases }) => Object.assign(releases.stable, { kubernetes: "1.36.3" }));
     await site.succeed("up shared");
@@ -122,13 +142,17 @@ describe("Cluster in a user's own program", () => {
     await assert.rejects(site.succeed("destroy shared --yes"), /is used by clusters without a stack file/);
   });
 
-  it("is named by a command for all stacks, which skips it", async () => {
-    const [shared, ...others] = (await site.run("status")).stacks;
-    assert.deepEqual(others, []);
+  it("is shown by status, and skipped by the commands that run the program", async () => {
+    writeFileSync(join(site.folder, "Pulumi.shop.yaml"), "config: {}\n");
+    const { shared, luna, ...others } = await site.succeed("status");
+    assert.deepEqual([luna?.summary?.kind, luna?.warnings, others], ["cluster", [], {}]);
     assert.equal(
       shared?.warnings.at(-1),
-      "skipped stack luna, because Pulumi.luna.yaml has no orrery:cluster; restore it, or use pulumi for this stack if your program defines its cluster",
+      "skipped stack shop, because Pulumi.shop.yaml has no orrery:cluster; restore it, or use pulumi for this stack if your program defines its cluster",
     );
+    await assert.rejects(site.run("status shop"), /orrery:cluster is missing .*run pulumi up -s shop/);
+    rmSync(join(site.folder, "Pulumi.shop.yaml"));
+    await assert.rejects(site.run("up luna"), /only pulumi can plan and deploy it: docs\/site\.md/);
     assert.doesNotMatch((await site.succeed("status shared")).shared?.warnings.join() ?? "", /skipped/);
   });
 
@@ -146,7 +170,11 @@ describe("Cluster in a user's own program", () => {
   it("has the same resources as the same cluster in a stack file", async () => {
     writeFileSync(join(site.folder, "Pulumi.luna.yaml"), stringify({ config: { "orrery:cluster": args } }));
     const { luna } = await site.succeed("up luna --only");
-    assert.deepEqual(luna?.changes, []);
+    // The text of its refusal names the stack file again.
+    assert.deepEqual(
+      luna?.changes.map(({ operation, urn }) => `${operation} ${urn.split("::").at(-1)}`),
+      ["update whole-stack"],
+    );
     assert.equal(luna?.summary?.kind, "cluster");
   });
 });

@@ -86,7 +86,7 @@ describe("three clusters in the lab", () => {
       stacks.map(({ failure }) => [failure?.causes[0]?.message, failure?.state]),
       [
         [
-          'stack "shared" is used by luna, sol, clusters without a stack file (VMs terracp01, terrawk01, terrawk02); restore the missing stack files, then destroy these clusters first',
+          'stack "shared" is used by luna, sol, clusters without a stack file (VMs terracp01, terrawk01, terrawk02); restore the missing stack files unless a program defines their clusters, then destroy these clusters first',
           "nothing was changed",
         ],
       ],

@@ -86,7 +86,7 @@ describe("bootstrap", () => {
         "  solcp02: talosctl service etcd on solcp02 (10.0.0.12) failed: rpc error: code = Unavailable desc = no route to host\n" +
         "  solcp03: it has not joined yet\n" +
         "start the control planes that existed before, then run `up` again; if they are lost, " +
-        "revert the changes of the stack file, and restore the cluster (docs/recovery.md#all-control-planes-are-lost)",
+        "revert your changes, and restore the cluster (docs/recovery.md#all-control-planes-are-lost)",
     });
     assert.deepEqual(tools.calls(bootstraps), []);
   });

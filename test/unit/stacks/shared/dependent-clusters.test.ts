@@ -78,7 +78,7 @@ describe("clusters that use the stack shared", () => {
   it("are found by their VMs if their stack files are missing", async () => {
     assert.equal(
       await problem([lunacp01, terracp01, vm(100, "web")], ["luna"]),
-      'stack "shared" is used by luna, clusters without a stack file (VMs terracp01); restore the missing stack files, then destroy these clusters first',
+      'stack "shared" is used by luna, clusters without a stack file (VMs terracp01); restore the missing stack files unless a program defines their clusters, then destroy these clusters first',
     );
   });
 

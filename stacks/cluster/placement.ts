@@ -1,0 +1,45 @@
+import * as pulumi from "@pulumi/pulumi";
+import { orrery } from "../../config/command-name.ts";
+import { types } from "../../facts/resource-types.ts";
+import { chainOf, nameOf, withoutCluster } from "../../facts/urn.ts";
+import { whenKnown } from "../../operations/hooks/hooks.ts";
+import { inheritLateTransformations } from "../../operations/sdk-patches/inherited-options.ts";
+import type { ClusterRun } from "./run.ts";
+
+/** Returns the options of one of the cluster's components. @param name @default that of the cluster */
+export type Placement = (type: string, name?: string) => pulumi.ComponentResourceOptions;
+
+/**
+ * Places the components in the user's `Cluster`, or directly in the stack. Each gets its URN in the state as an alias,
+ * which its children inherit. A cluster can therefore move into a `Cluster`, out of it, and with it to another parent.
+ * Source: github.com/pulumi/pulumi, pkg/resource/deploy: step_generator.go (`generateAliases`; `isTargetedForUpdate`
+ * ignores aliases), snapshot.go (`NormalizeURNReferences` also moves the children that a failed run has not reached).
+ */
+export async function placementOf(cluster: string, run: ClusterRun): Promise<Placement> {
+  const { own, deployed, providers, importing, emptiedNode } = run;
+  // An import writes URNs without a parent.
+  const parent = importing ? undefined : own?.component;
+  const parents = parent ? chainOf(await whenKnown(parent.urn)) : [];
+  const earlierUrns = (type: string, name: string) =>
+    deployed.urns.filter(
+      (urn) =>
+        nameOf(urn) === name &&
+        chainOf(withoutCluster(urn)).join() === type &&
+        chainOf(urn).join() !== [...parents, type].join(),
+    );
+  if (emptiedNode !== undefined && earlierUrns(types.talosCluster, cluster).length > 0) {
+    const command = orrery(`up ${pulumi.getStack()}`);
+    throw new pulumi.RunError(
+      `cannot replace ${emptiedNode} while the cluster moves to another parent in the state; run ${command} first`,
+    );
+  }
+  own?.signal.throwIfAborted();
+  if (parent) inheritLateTransformations(parent);
+  return (type, name = cluster) => ({
+    parent,
+    providers: { ...providers },
+    aliases: earlierUrns(type, name),
+    // The deletion guard protects the cluster. If every resource were protected, no node or add-on could be removed.
+    ...(own?.protect ? { protect: false } : {}),
+  });
+}

@@ -1,0 +1,23 @@
+import * as pulumi from "@pulumi/pulumi";
+import type { Outputs } from "../options.ts";
+
+const plain = [
+  "nodes",
+  "release",
+  "endpoint",
+  "addons",
+  "upgradeTimes",
+  "canaries",
+  "purpose",
+  "owner",
+  "contacts",
+  "tokenIssuer",
+  "downstream",
+];
+const secret = ["kubeconfig", "talosconfig", "backupStore"];
+
+/** Returns the outputs that the next run and the commands read. Values from a state are no longer marked as secret. */
+export function recordOf(outputs: Outputs): Outputs {
+  const known = Object.entries(outputs).filter(([name]) => plain.includes(name) || secret.includes(name));
+  return Object.fromEntries(known.map(([name, value]) => [name, secret.includes(name) ? pulumi.secret(value) : value]));
+}

@@ -1,0 +1,27 @@
+import assert from "node:assert/strict";
+import { orrery } from "../../../config/command-name.ts";
+import { withProgramHints } from "../../../config/program-hints.ts";
+
+describe("hints for a cluster with arguments", () => {
+  const run = (words: string) => `run ${orrery()} ${words}`;
+
+  it("name the program and the Pulumi CLI", () => {
+    const cases = {
+      "Pulumi.luna.yaml: orrery:cluster.id: is taken": "arguments of Cluster: id: is taken",
+      "remove the node from the stack file and run `up`": "remove the node from your program and run `up`",
+      [run("up luna --only --refresh")]: "run pulumi refresh -s luna && pulumi up -s luna",
+      [run("up luna --folder site, then wait")]: "run pulumi up -s luna, then wait",
+      [run("destroy luna")]: "run pulumi destroy -s luna --run-program",
+    };
+    for (const [given, wanted] of Object.entries(cases)) assert.equal(withProgramHints(given, "luna"), wanted);
+  });
+
+  it("keep other stacks, other commands, and the lab", () => {
+    for (const text of [
+      "the stack file of `shared` lacks it",
+      ...["up luna-2", "up shared", "restore luna", "up luna --lab"].map(run),
+    ]) {
+      assert.equal(withProgramHints(text, "luna"), text);
+    }
+  });
+});
