@@ -41,7 +41,7 @@ export function indexedPart<S extends z.ZodType>(schema: S, value: unknown): z.o
  * @param key that their paths start with. @default none
  */
 export function withWrittenIndexes(problems: readonly Problem[], part: object | undefined, key = ""): Problem[] {
-  const entries = (part as { [omitted]?: PropertyKey[][] } | undefined)?.[omitted] ?? [];
+  const entries = entriesOf(part);
   return problems.map((problem) => {
     const path = entries.reduceRight((moved, entry) => {
       const inner = pathOf(entry.slice(0, -1));
@@ -52,6 +52,15 @@ export function withWrittenIndexes(problems: readonly Problem[], part: object | 
     }, problem.path);
     return { ...problem, path };
   });
+}
+
+/** Returns the paths of the invalid list entries that an indexed part omits. */
+export function omittedEntries(part: object): string[] {
+  return entriesOf(part).map(pathOf);
+}
+
+function entriesOf(part: object | undefined): PropertyKey[][] {
+  return (part as { [omitted]?: PropertyKey[][] } | undefined)?.[omitted] ?? [];
 }
 
 /** Sorts the deepest and last paths first, because removing a list's entry moves those after it. */

@@ -158,7 +158,7 @@ function rangeProblems(own: Side, other: Side, shared: SharedConfig): Problem[] 
         allowed: "ranges that no other stack uses",
       })),
   );
-  return rangesIn === rangesOf ? problems : uniqueByPath(problems);
+  return uniqueByPath(problems);
 }
 
 /** Returns whether two clusters are on the same existing network, where each only has some of the addresses. */

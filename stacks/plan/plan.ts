@@ -48,6 +48,7 @@ import { memoryProblems } from "./host-capacity.ts";
 import { planNodeImages } from "./images/node-images.ts";
 import { netbootProblems, withNetbootMachines } from "./netboot.ts";
 import { planAddresses } from "./network/addresses.ts";
+import { withoutRangeEffects } from "./network/range-causes.ts";
 import { routerProblems } from "./network/router-access.ts";
 import { routerAsnProblems } from "./network/router-asn.ts";
 import type { Site } from "./site.ts";
@@ -294,7 +295,7 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
   if (deployed && published) problems.push(...downstreamMachineProblems(deployed, plan));
   return {
     plan: { ...plan, ...names, ...(tolerated.length > 0 ? { tolerated } : {}) },
-    problems: locate(problems, file, clusterKey),
+    problems: locate(withoutRangeEffects(problems, addresses.problems, config), file, clusterKey),
   };
 }
 

@@ -74,10 +74,12 @@ export function addonPaths({ clusters, addons: common }: DownstreamConfig, entri
         };
         const text = hint
           ?.replace(/\baddons\.([a-z0-9-]+)/g, (_, name: string) => `${prefixIn(name)}.${name}`)
-          .replace(/(?<=to )provided\b/g, "downstream.provided");
+          .replace(/(?<=to )provided\b/g, "downstream.provided")
+          .replace(/(?<=(true|false) in )addons\b/g, alone);
+        const other = /^labels\b/.test(path) ? `${pathOf(["downstream", "clusters", cluster])}.${path}` : path;
         return {
           ...problem,
-          path: below === undefined ? path : pathBelow(below),
+          path: below === undefined ? other : pathBelow(below),
           ...(text === undefined ? {} : { hint: text }),
         };
       },

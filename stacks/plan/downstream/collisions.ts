@@ -1,6 +1,6 @@
 /** Checks for conflicts of downstream clusters with other stacks. Pure functions over all stack files. */
 
-import { type DownstreamConfig, type Problem, pathOf, problemIf } from "../../../config/index.ts";
+import { type DownstreamConfig, type Problem, pathOf, problemIf, uniqueByPath } from "../../../config/index.ts";
 import type { DownstreamAddresses } from "../../../facts/downstream-cluster.ts";
 import { overlap, parseRange } from "../../../facts/ranges.ts";
 import { planDownstreamAddresses } from "../network/downstream.ts";
@@ -46,15 +46,17 @@ function downstreamOf({ config: { downstream } }: Side): DownstreamConfig | unde
 
 /** Returns the same conflicts as problems of the other cluster. */
 function besideDownstream(own: Side, { network }: DownstreamConfig, stack: string): Problem[] {
-  const ranges = rangesOf(own).flatMap(({ path, what, range }) =>
-    networkRanges
-      .filter((key) => overlap(range, parseRange(network[key])))
-      .map((key) => ({
-        path,
-        value: path === "id" ? own.config.id : range.cidr,
-        message: `${what} ${range.cidr} overlap downstream.network.${key} ${network[key]} of stack ${stack}`,
-        allowed: path === "id" ? "another ID" : "ranges that no other stack uses",
-      })),
+  const ranges = uniqueByPath(
+    rangesOf(own).flatMap(({ path, what, range }) =>
+      networkRanges
+        .filter((key) => overlap(range, parseRange(network[key])))
+        .map((key) => ({
+          path,
+          value: path === "id" ? own.config.id : range.cidr,
+          message: `${what} ${range.cidr} overlap downstream.network.${key} ${network[key]} of stack ${stack}`,
+          allowed: path === "id" ? "another ID" : "ranges that no other stack uses",
+        })),
+    ),
   );
   const place = sharedPlace(network, own);
   if (place === undefined) return ranges;

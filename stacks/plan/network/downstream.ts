@@ -20,6 +20,7 @@ export function planDownstreamAddresses({ clusters, network }: DownstreamConfig)
 } {
   const problems = networkProblems(network);
   const plans: Record<string, DownstreamAddresses> = {};
+  const missing: Problem[] = [];
   const byId = new Map<number, string>();
   for (const [name, cluster] of Object.entries(clusters)) {
     const path = pathOf(["downstream", "clusters", name]);
@@ -44,9 +45,10 @@ export function planDownstreamAddresses({ clusters, network }: DownstreamConfig)
     }
     const plan = addressesOf(name, cluster.id, network);
     if (plan) plans[name] = plan;
-    else problems.push(missingBlock(path, cluster.id, network));
+    else missing.push(missingBlock(path, cluster.id, network));
   }
-  return { plans, problems };
+  // Ranges with a block for the largest ID also have the others.
+  return { plans, problems: [...problems, ...missing.sort((a, b) => Number(a.value) - Number(b.value)).slice(-1)] };
 }
 
 function addressesOf(name: string, id: number, network: DownstreamConfig["network"]): DownstreamAddresses | undefined {

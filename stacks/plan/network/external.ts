@@ -1,5 +1,5 @@
 import type { NetworkConfig } from "../../../config/index.ts";
-import { type Problem, pathOf } from "../../../config/problems.ts";
+import { type Problem, pathOf, problemIf } from "../../../config/problems.ts";
 import type { Family } from "../../../facts/facts.ts";
 import { contains, familyOf, overlap, parseRange, type Range } from "../../../facts/ranges.ts";
 import type { NodeShares } from "../../../machines/config/node-masks.ts";
@@ -11,40 +11,72 @@ interface Named {
   range: Range;
 }
 
+const linkLocal = "fe80::/10";
+
 const familyNames: Record<Family, string> = { ipv6: "IPv6", ipv4: "IPv4" };
 
 /** Paths of problems are relative to `orrery:cluster`. */
 export function externalProblems(network: ExternalNetwork, shares: NodeShares, hasOtherCni: boolean): Problem[] {
-  return [
-    ...familyProblems(network, hasOtherCni),
+  const problems = [
     ...specialProblems(network),
-    ...gatewayProblems(network),
     ...balancerProblems(network),
-    ...(network.vip ? vipProblems({ ...network, vip: network.vip }) : []),
-    ...primaryProblems(network),
     ...named(network, "podSubnets").flatMap((pods) => podProblems(pods, shares[pods.range.family])),
     ...named(network, "serviceSubnets").flatMap(serviceProblems),
-    ...overlapProblems(network),
+  ];
+  // All other values are compared with the node subnets.
+  const ofSubnets = nodeSubnetProblems(network);
+  if (ofSubnets.length > 0) return [...ofSubnets, ...problems];
+  return [
+    ...familyProblems(network, hasOtherCni),
+    ...gatewayProblems(network),
+    ...(network.vip ? vipProblems({ ...network, vip: network.vip }) : []),
+    ...primaryProblems(network),
+    ...problems,
+    ...overlapProblems(network, problems),
   ];
 }
 
-/** Returns ranges of one cluster that overlap. Load balancers can be in a node subnet, where they are announced. */
-function overlapProblems(network: ExternalNetwork): Problem[] {
+/** If neither a gateway nor the VIP is in the node subnets, the subnet is more likely wrong than both of them. */
+function nodeSubnetProblems(network: ExternalNetwork): Problem[] {
+  const { vip, gateways, nodeSubnets } = network;
+  const gateway = vip && gateways.find((address) => familyOf(address) === familyOf(vip));
+  const isOutside = (address: string) =>
+    ![...nodeSubnets, linkLocal].some((cidr) => contains(parseRange(cidr), parseRange(address)));
+  return problemIf(vip && gateway && isOutside(vip) && isOutside(gateway), {
+    path: "network.nodeSubnets",
+    value: nodeSubnets,
+    message: `contains neither the gateway ${gateway} nor the VIP ${vip}`,
+    hint: "correct the subnet, or network.gateways and network.vip",
+  });
+}
+
+/**
+ * Returns ranges of one cluster that overlap. Load balancers can be in a node subnet, where they are announced.
+ * @param reported problems, whose ranges are not compared
+ */
+function overlapProblems(network: ExternalNetwork, reported: readonly Problem[]): Problem[] {
   const nodes = named(network, "nodeSubnets");
   const balancers = named(network, "loadBalancerRanges");
   const all = [...nodes, ...named(network, "podSubnets"), ...named(network, "serviceSubnets"), ...balancers];
-  return all.flatMap((one, index) =>
-    all.slice(index + 1).flatMap((other) => {
-      const announced = nodes.includes(one) && balancers.includes(other) && contains(one.range, other.range);
-      if (announced || !overlap(one.range, other.range)) return [];
-      return {
-        path: other.path,
-        value: other.range.cidr,
-        message: `overlaps ${one.range.cidr} of ${one.path}`,
-        allowed: "ranges that do not overlap",
-      };
-    }),
+  const collide = (one: Named, other: Named) =>
+    overlap(one.range, other.range) &&
+    !(nodes.includes(one) && balancers.includes(other) && contains(one.range, other.range));
+  const left = all.filter(({ path }) => !reported.some((problem) => problem.path === path));
+  const pairs = left.flatMap((one, index) =>
+    left.slice(index + 1).flatMap((other) => (collide(one, other) ? [[other, one] as const] : [])),
   );
+  const [first] = pairs;
+  if (!first) return [];
+  // Of two ranges, the wrong one is that with more overlaps, or else the later one.
+  const count = (each: Named) => pairs.filter((pair) => pair.includes(each)).length;
+  const [wrong, right] = count(first[1]) > count(first[0]) ? [first[1], first[0]] : first;
+  const problem = {
+    path: wrong.path,
+    value: wrong.range.cidr,
+    message: `overlaps ${right.range.cidr} of ${right.path}`,
+    allowed: "ranges that do not overlap",
+  };
+  return [problem, ...overlapProblems(network, [...reported, problem])];
 }
 
 function named(
@@ -111,7 +143,7 @@ function gatewayProblems(network: ExternalNetwork): Problem[] {
     const path = pathOf(["network", "gateways", index]);
     if (subnet && isEdge(subnet, gateway)) return [edgeProblem(path, gateway, subnet)];
     // A link-local address of a router is valid on every network.
-    if (!subnet || [subnet, parseRange("fe80::/10")].some((range) => contains(range, parseRange(gateway)))) return [];
+    if (!subnet || [subnet, parseRange(linkLocal)].some((range) => contains(range, parseRange(gateway)))) return [];
     return [{ path, value: gateway, message: "is outside its node subnet", allowed: `an address in ${subnet.cidr}` }];
   });
 }
@@ -142,7 +174,8 @@ function vipProblems(network: ExternalNetwork & { vip: string }): Problem[] {
   if (gateway)
     return [{ path, value: network.vip, message: "is the address of the gateway", allowed: "a free address" }];
   const taken = network.loadBalancerRanges.find((cidr) => contains(parseRange(cidr), vip));
-  if (!taken) return [];
+  // A range that also contains the gateway is reported itself.
+  if (!taken || network.gateways.some((address) => contains(parseRange(taken), parseRange(address)))) return [];
   return [{ path, value: network.vip, message: `is in the load-balancer range ${taken}`, allowed: "a free address" }];
 }
 

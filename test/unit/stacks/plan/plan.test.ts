@@ -100,9 +100,6 @@ describe("planCluster", () => {
       clusters: { sol: { id: 101, network: { ...externalNetwork, podSubnets: ["10.102.0.0/16"] } }, luna: { id: 102 } },
       says: [
         'network.podSubnets[0]: pods overlap nodes 10.102.0.0/24 of stack luna (found "10.102.0.0/16", expected ranges that no other stack uses)',
-        'network.podSubnets[0]: pods overlap pods 10.102.128.0/17 of stack luna (found "10.102.0.0/16", expected ranges that no other stack uses)',
-        'network.podSubnets[0]: pods overlap services 10.102.96.0/24 of stack luna (found "10.102.0.0/16", expected ranges that no other stack uses)',
-        'network.podSubnets[0]: pods overlap load balancers 10.102.27.0/24 of stack luna (found "10.102.0.0/16", expected ranges that no other stack uses)',
       ],
     },
     {

@@ -28,6 +28,30 @@ function problemsOf(downstream: unknown, changes: Record<string, unknown> = {}):
 }
 
 describe("downstream clusters of a stack", () => {
+  it("have the problems of their labels at their own path", () => {
+    const withLabels = (labels: object, more = {}) =>
+      problemsOf({ proxmox, clusters: { media: { id: 1, labels, ...more } } });
+    assert.deepEqual(withLabels({ "cert-manger": "true" }), [
+      'downstream.clusters.media.labels.cert-manger: does not select the add-on cert-manager (found "true"; write cert-manager: "true"; to keep the label without the add-on, set cert-manager: false in downstream.clusters.media.addons)',
+    ]);
+    assert.deepEqual(withLabels({ "cert-manger": "true" }, { addons: { "cert-manager": false } }), []);
+    assert.match(withLabels({ "cert-manager": "yes" }).join(), /^downstream\.clusters\.media\.labels\.cert-manager: /);
+  });
+
+  it("have one problem for a wrong range", () => {
+    const clusters = { media: { id: 1 }, dev: { id: 3 } };
+    for (const clusterRange of ["10.0.0.0/8", "172.16.0.0/16"]) {
+      const problems = problemsOf({ proxmox, clusters, network: { clusterRange } });
+      assert.equal(problems.length, 1, problems.join("\n"));
+    }
+  });
+
+  it("have the hazards of their add-ons at their own path", () => {
+    const spegel = { settings: { registries: ["https://docker.io/"] } };
+    const { tolerated } = planCluster("sol", filesOf({ proxmox, clusters: { media: { id: 1, addons: { spegel } } } }));
+    assert.equal(tolerated?.[0]?.path, "downstream.clusters.media.addons.spegel.settings.registries[0]");
+  });
+
   for (const { kubeRoute, made, provided, problem } of [
     {
       kubeRoute: "ingress",

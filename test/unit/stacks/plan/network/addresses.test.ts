@@ -217,7 +217,6 @@ describe("planAddresses", () => {
       of: ipv4Only,
       says: [
         'network.loadBalancerRanges[0]: contains the gateway 192.168.1.1 (found "192.168.1.0/28", expected addresses that nothing else uses)',
-        'network.vip: is in the load-balancer range 192.168.1.0/28 (found "192.168.1.10", expected a free address)',
       ],
     },
     {
@@ -232,8 +231,6 @@ describe("planAddresses", () => {
       of: ipv4Only,
       says: [
         'network.loadBalancerRanges[0]: contains the gateway 192.168.1.1 (found "192.168.0.0/22", expected addresses that nothing else uses)',
-        'network.vip: is in the load-balancer range 192.168.0.0/22 (found "192.168.1.10", expected a free address)',
-        'network.loadBalancerRanges[0]: overlaps 192.168.1.0/24 of network.nodeSubnets[0] (found "192.168.0.0/22", expected ranges that do not overlap)',
       ],
     },
     {

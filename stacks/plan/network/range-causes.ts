@@ -1,0 +1,30 @@
+/** A wrong range fails many comparisons. The user only needs the first one. */
+import type { ClusterConfig } from "../../../config/index.ts";
+import type { Problem } from "../../../config/problems.ts";
+import { omittedEntries } from "../../../config/valid-part.ts";
+
+const rangePath = /\bnetwork\.(node|pod|service|loadBalancer|cluster)(Subnet|Range)s?(\[\d+\])?$/;
+const nodeSubnetPath = /^network\.nodeSubnets/;
+const nodeAddressPath = /^(metal|overrides)\b.*\.addresses\[\d+\]$/;
+const comparedPath = /^network\.(\w+Subnets|loadBalancerRanges|gateways|vip|primaryFamily)/;
+
+/**
+ * Removes the problems that follow from a range that is already reported.
+ * @param problems with paths below `orrery:cluster`, unless they name another file
+ * @param ofNetwork those of them that the plan of the addresses has found
+ */
+export function withoutRangeEffects(
+  problems: readonly Problem[],
+  ofNetwork: readonly Problem[],
+  config: ClusterConfig,
+): Problem[] {
+  // The schema has reported an invalid entry. Without it, its list seems to lack an address family.
+  const isIncomplete = omittedEntries(config).some((path) => /^network\.(\w+Subnets|gateways)\[/.test(path));
+  const hasWrongSubnet = isIncomplete || ofNetwork.some(({ path }) => nodeSubnetPath.test(path));
+  return problems.filter(({ file, path }, index) => {
+    if ((isIncomplete && comparedPath.test(path)) || (hasWrongSubnet && nodeAddressPath.test(path))) return false;
+    const isSame = (other: Problem) =>
+      other.file === file && (other.path.startsWith(path) || path.startsWith(`${other.path}[`));
+    return !rangePath.test(path) || problems.findIndex(isSame) === index;
+  });
+}
