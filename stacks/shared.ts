@@ -17,6 +17,7 @@ import type { Outputs } from "./options.ts";
 import { connectGroups, type ProxmoxGroups } from "./proxmox-groups.ts";
 import { clusterFirewall } from "./shared/firewall.ts";
 import { imagesToKeep, otherFactories, type PreviousImages } from "./shared/images.ts";
+import { checkRepeatedEntries } from "./shared/repeated-entries.ts";
 import { evpnZone } from "./shared/sdn.ts";
 
 /**
@@ -34,6 +35,8 @@ export async function shared(
   const opts = { provider: groups[0]?.provider };
 
   const previous = await previousImages();
+  if (!project?.destroying)
+    await checkRepeatedEntries(config, previous.releases as SharedConfig["releases"] | undefined);
   const { current, retired } = imagesToKeep(config, previous, project?.usedFiles);
   const published = Object.values((previous.images ?? {}) as Record<string, PublishedImage>);
   const installers = published.map(({ installer }) => installer);

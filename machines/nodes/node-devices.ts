@@ -77,9 +77,11 @@ export function deviceUses(placed: readonly Placed[], config: ClusterConfig, pro
  */
 export function competesWith(use: DeviceUse, other: DeviceUse): boolean {
   if (use.device.kind !== other.device.kind || use.host !== other.host) return false;
-  const isPci = use.device.kind === "PCI";
-  const isSame = (a: string, b: string) => a === b || (isPci && (a.startsWith(`${b}.`) || b.startsWith(`${a}.`)));
-  return use.paths.every((path) => other.paths.some((each) => isSame(path, each)));
+  return use.paths.every((path) => other.paths.some((each) => isSameDevice(use.device.kind, path, each)));
+}
+
+export function isSameDevice(kind: DeviceUse["device"]["kind"], a: string, b: string): boolean {
+  return a === b || (kind === "PCI" && (a.startsWith(`${b}.`) || b.startsWith(`${a}.`)));
 }
 
 /** Reports devices that are used more often than a host has them, by several nodes or by one. */
