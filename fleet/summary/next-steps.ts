@@ -23,7 +23,7 @@ export function nextSteps(outcome: FleetOutcome, folder: string): string[] {
     ? inProgram
     : `change Pulumi.${first.stack}.yaml, then: ${fleetCommand("preview", [first.stack], outcome)}`;
   if (outcome.lab) {
-    // These commands do not support --only.
+    // `status` does not support --only.
     const place = { ...outcome, only: false };
     const status = outcome.verb === "status" ? [] : [fleetCommand("status", [], place)];
     // The lab's kubectl reads the data of the current checkout.
@@ -31,7 +31,7 @@ export function nextSteps(outcome: FleetOutcome, folder: string): string[] {
       outcome.folder === undefined
         ? [`${shortPath(kubectl, folder)} --kubeconfig ${shortPath(first.summary.kubeconfig, folder)} get pods -A`]
         : [];
-    return [change, ...look, ...status, fleetCommand("destroy", [first.stack], place)];
+    return [change, ...look, ...status];
   }
   return [
     `kubectl --kubeconfig ${shortPath(first.summary.kubeconfig, folder)} get pods -A`,

@@ -134,7 +134,6 @@ describe("fleet/summary", () => {
     assert.deepEqual(next({}, { result: "changed", summary }), [
       "npm run fleet -- preview luna --only --lab",
       "npm run fleet -- status --lab",
-      "npm run fleet -- destroy luna --lab",
     ]);
   });
 
@@ -144,8 +143,8 @@ describe("fleet/summary", () => {
       renderOutcome(outcomeOf(stack, extra), "/p").split("next steps:\n")[1]?.trimEnd().split("\n");
     const commands = next({})?.map((line) => line.trim());
     assert.match(commands?.[1] ?? "", /lab\/bin\/kubectl --kubeconfig .orrery\/lab\/luna\/kubeconfig get pods -A$/);
-    assert.equal(commands?.length, 4);
-    assert.equal(next({ folder: "/p" })?.length, 3, "the lab of another folder is not used");
+    assert.equal(commands?.length, 3);
+    assert.equal(next({ folder: "/p" })?.length, 2, "the lab of another folder is not used");
     assert.match(next({ lab: false })?.[0] ?? "", /^ {2}kubectl --kubeconfig /);
     assert.equal(
       next({ lab: false })?.[1],
