@@ -60,7 +60,7 @@ export function checkStackFiles(folder: string, given?: GivenCluster): CheckedSt
   const checked: CheckedStackFiles = {
     clusters: Object.create(null),
     created: Object.create(null),
-    problems: misnamedFiles(folder),
+    problems: misnamedFiles(folder).map(({ file, right }) => ({ file, path: "", message: `must be called ${right}` })),
     missingClusters: new Map(),
   };
   for (const file of stackFilesIn(folder)) {
@@ -74,7 +74,11 @@ export function checkStackFiles(folder: string, given?: GivenCluster): CheckedSt
     }
   }
   if (given) addGiven(checked, given, folder);
-  if (!checked.shared && !checked.problems.some(({ file }) => file === sharedFile)) {
+  if (
+    !checked.shared &&
+    !checked.problems.some(({ file }) => file === sharedFile) &&
+    !renameHint(folder, stackOf(sharedFile))
+  ) {
     checked.problems.push({
       file: sharedFile,
       path: "",
@@ -132,12 +136,18 @@ function predecessorProblems(clusters: Record<string, ClusterConfig>): Problem[]
 }
 
 /** Pulumi does not read stack files with another spelling: `Pulumi.luna.yml`, `pulumi.luna.yaml`, `Pulumi.luna.yaml.txt`. */
-function misnamedFiles(folder: string): Problem[] {
+function misnamedFiles(folder: string): { file: string; right: string }[] {
   return readdirSync(folder).flatMap((file) => {
     const [, stack] = file.match(/^pulumi[._-]([^.].*?)\.ya?ml(?:\.txt)?$/i) ?? [];
     const right = stack && stackFileName(stack);
-    return right === undefined || right === file ? [] : [{ file, path: "", message: `must be called ${right}` }];
+    return right === undefined || right === file ? [] : [{ file, right }];
   });
+}
+
+/** Returns the next step for a stack whose file has another spelling; undefined without such a file. */
+export function renameHint(folder: string, stack: string): string | undefined {
+  const found = misnamedFiles(folder).find(({ right }) => right === stackFileName(stack));
+  return found && `rename ${found.file} to ${found.right}`;
 }
 
 export function stackFilesIn(folder: string): string[] {

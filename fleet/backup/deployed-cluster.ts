@@ -2,12 +2,13 @@
  * Access to a deployed cluster and its snapshots. The Pulumi program does not run, and no state changes. The state has
  * everything, so errors in stack files must not prevent a backup.
  */
+
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { backupAddon } from "../../catalogue/addons/talos-backup/backup-store.ts";
 import { checkFile } from "../../config/check-file.ts";
 import type { ClusterConfig } from "../../config/index.ts";
-import { checkStackFiles, clusterStacksIn, stackFileName } from "../../config/load.ts";
+import { checkStackFiles, clusterStacksIn, renameHint, stackFileName } from "../../config/load.ts";
 import { ConfigError } from "../../config/problems.ts";
 import { suggestion } from "../../config/suggest.ts";
 import { messageOf } from "../../facts/message.ts";
@@ -168,7 +169,8 @@ export function requireCluster(project: string, name: string): void {
     name === sharedStack
       ? `"${name}" is not a cluster`
       : `unknown stack "${name}": ${stackFileName(name)} does not exist`;
-  const hint = suggestion(name, known) ?? (name === sharedStack ? undefined : emptyFileHint);
+  const hint =
+    renameHint(project, name) ?? suggestion(name, known) ?? (name === sharedStack ? undefined : emptyFileHint);
   throw new UsageError(`${problem}; available: ${known.join(", ")}${hint ? `; ${hint}` : ""}`);
 }
 

@@ -1,6 +1,6 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { checkStackFiles, clusterKey, type StackFiles, stackFileName } from "../../config/load.ts";
+import { checkStackFiles, clusterKey, renameHint, type StackFiles, stackFileName } from "../../config/load.ts";
 import { ConfigError, type Problem } from "../../config/problems.ts";
 import { suggestion } from "../../config/suggest.ts";
 import { sharedStack } from "../../stacks/names.ts";
@@ -45,6 +45,7 @@ export function select(project: string, request: SelectionRequest): Selection {
   const problems = [...checked.problems];
   if (isNamed && !request.readsStates) problems.push(...[...withoutCluster.values()].map(withoutPlan));
   const stacks = stacksOf(
+    project,
     request,
     [...clusters, ...(request.readsStates ? checked.missingClusters.keys() : [])],
     problems,
@@ -77,7 +78,7 @@ export function select(project: string, request: SelectionRequest): Selection {
   throw new ConfigError(problems);
 }
 
-function stacksOf(request: SelectionRequest, clusters: string[], problems: Problem[]): string[] {
+function stacksOf(project: string, request: SelectionRequest, clusters: string[], problems: Problem[]): string[] {
   const known = [sharedStack, ...clusters];
   // The stack may exist if a file cannot be read; the file's problems are reported instead.
   const invalidFiles = problems.map(({ file }) => file);
@@ -86,7 +87,7 @@ function stacksOf(request: SelectionRequest, clusters: string[], problems: Probl
     const file = stackFileName(stack);
     const way =
       request.verb === "destroy" ? `destroying a cluster requires its stack file; restore ${file}` : undefined;
-    const hint = suggestion(stack, known) ?? (request.readsStates ? emptyFileHint : way);
+    const hint = renameHint(project, stack) ?? suggestion(stack, known) ?? (request.readsStates ? emptyFileHint : way);
     throw new UsageError(
       `unknown stack "${stack}": ${file} does not exist; available: ${known.join(", ")}${hint ? `; ${hint}` : ""}`,
     );
