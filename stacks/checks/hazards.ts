@@ -15,6 +15,7 @@ import { stackPatches } from "../../machines/config/stack-patches.ts";
 import { repeatedExtensions } from "../../machines/nodes/node-extensions.ts";
 import { addonPaths } from "../plan/downstream/addons.ts";
 import { isNewValue } from "./addon-hazards.ts";
+import { volumeOwnerHazards } from "./volume-owner.ts";
 
 interface Planned {
   facts: ClusterFacts;
@@ -59,6 +60,7 @@ export function hazardsOf(plan: Planned, deployed: Deployed | undefined, ofNewCl
     ...backupKeyHazards(plan, deployed),
     ...threadHazards(plan, deployed),
     ...vlanHazards(plan, deployed),
+    ...volumeOwnerHazards(plan, deployed),
   ];
 }
 

@@ -9,6 +9,7 @@ import { networkPluginWarnings } from "../checks/network-plugin.ts";
 import { postponedWarnings } from "../checks/unavailable-hosts.ts";
 import { addonWarnings, releaseWarnings } from "../checks/version-changes.ts";
 import { type Guest, lostVmWarnings, movedVmWarnings, templateWarnings } from "../checks/vm-id-conflicts.ts";
+import { volumeOwnerWarnings } from "../checks/volume-owner.ts";
 import { networkWarnings } from "../plan/network/warnings.ts";
 import type { ClusterPlan } from "../plan/plan.ts";
 
@@ -42,6 +43,7 @@ export function clusterWarnings(stack: string, plan: ClusterPlan, found: Found):
     ...schedulingWarnings(deployed, config, facts.nodes),
     ...networkPluginWarnings(deployed, config),
     ...templateWarnings(downstream?.templates ?? [], guests, deployed),
+    ...volumeOwnerWarnings(plan, guests),
     ...unfinished.map(
       ({ name }) => `the VM of ${name} was left by an interrupted \`up\` and contains no data; \`up\` creates it again`,
     ),
