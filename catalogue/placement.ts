@@ -65,6 +65,13 @@ export function spreadOverNodes(matchLabels: Record<string, string>): Record<str
   ];
 }
 
+/** Talos' cloud controller manager needs the network and DNS to remove this taint from new nodes. */
+export const uninitializedToleration = {
+  key: "node.cloudprovider.kubernetes.io/uninitialized",
+  operator: "Exists",
+  effect: "NoSchedule",
+};
+
 /** Toleration for the taint of control planes that accept only system pods. */
 export const controlPlaneToleration = {
   key: "node-role.kubernetes.io/control-plane",

@@ -1,6 +1,12 @@
 import { z } from "zod";
 import { defineAddon } from "../addon.ts";
-import { canMoveReplicas, controlPlaneToleration, replicasOf, spreadOverNodes } from "../placement.ts";
+import {
+  canMoveReplicas,
+  controlPlaneToleration,
+  replicasOf,
+  spreadOverNodes,
+  uninitializedToleration,
+} from "../placement.ts";
 
 const settings = z.strictObject({
   /** Replicas of the server. @default 2, or 1 if the cluster has only one node */
@@ -14,13 +20,6 @@ const settings = z.strictObject({
  * whose selector cannot change, and updates it without downtime. The same happens in reverse if the add-on is disabled.
  */
 const label = { "k8s-app": "kube-dns" };
-
-/** Talos' cloud controller manager needs DNS to remove this taint from new nodes. */
-const uninitializedToleration = {
-  key: "node.cloudprovider.kubernetes.io/uninitialized",
-  operator: "Exists",
-  effect: "NoSchedule",
-};
 
 /** Sorts addresses as Talos does, because the first address of a Service cannot change. */
 function ipv4First(addresses: readonly string[]): string[] {

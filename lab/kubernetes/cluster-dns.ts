@@ -3,7 +3,8 @@
  * Talos' cloud controller manager removes it, and the manager finds Talos' API by a name in the cluster's DNS.
  * Source: github.com/siderolabs/talos-cloud-controller-manager, v1.12.0: docs/deploy/cloud-controller-manager.yml (no
  * host network); github.com/cilium/cilium, v1.19.5: install/kubernetes/cilium/templates/hubble-relay (finds its peers by
- * name, no tolerations, `maxUnavailable: 1`); helm.sh/helm, pkg/kube/ready.go (`deploymentReady`).
+ * name, no tolerations, `maxUnavailable: 1`); helm.sh/helm, pkg/kube/ready.go (`deploymentReady`);
+ * github.com/cilium/cilium/pull/41098 (tolerations of the operator).
  */
 import { parse } from "yaml";
 import type { Values, Workload } from "../../catalogue/addon.ts";
@@ -37,6 +38,9 @@ export function isInitialized(api: ClusterApi): boolean {
 
 /** Returns why the pods of a workload wait for the cluster's DNS; undefined if they do not. */
 export function dnsBlockerOf(api: ClusterApi, workload: WorkloadState): string | undefined {
+  if (workload.lacksOperator && workload.readyAtMs === undefined && api.state.bootstrap?.hasCloudProvider) {
+    return "Still waiting for Cilium Operator to register CRDs";
+  }
   if (!workload.hostNetwork && !workload.toleratesUninitialized && !isInitialized(api)) {
     return `node(s) had untolerated taint {${uninitialized}: true}`;
   }
@@ -44,16 +48,22 @@ export function dnsBlockerOf(api: ClusterApi, workload: WorkloadState): string |
 }
 
 /** Returns the properties of a chart's workload that matter before the cluster has DNS. */
-export function dnsTraitsOf({ name }: Workload, values: Values): Partial<WorkloadState> {
-  const tolerations = (values.tolerations ?? []) as Yaml[];
-  if (tolerations.some(({ key, operator }) => key === uninitialized || (!key && operator === "Exists"))) {
-    return { toleratesUninitialized: true };
+export function dnsTraitsOf({ name }: Workload, values: Values, version: string): Partial<WorkloadState> {
+  if (name === "cilium") {
+    const tolerations = valueAt(values, ["operator", "tolerations"]);
+    const operatorRuns = tolerations ? tolerates(tolerations) : !/^1\.18\.[01]$/.test(version);
+    return operatorRuns ? {} : { lacksOperator: true };
   }
+  if (tolerates(values.tolerations ?? [])) return { toleratesUninitialized: true };
   const [, part] = /^hubble-(relay|ui)$/.exec(name) ?? [];
   if (!part) return {};
   const replicas = valueAt(values, ["hubble", part, "replicas"]) ?? 1;
   const unavailable = valueAt(values, ["hubble", part, "updateStrategy", "rollingUpdate", "maxUnavailable"]) ?? 1;
   return { needsDns: part === "relay", isOptional: Number(replicas) <= Number(unavailable) };
+}
+
+function tolerates(tolerations: unknown): boolean {
+  return (tolerations as Yaml[]).some(({ key, operator }) => key === uninitialized || (!key && operator === "Exists"));
 }
 
 /** Returns whether Helm stops waiting for a workload: it does not wait for pods that can be unavailable. */

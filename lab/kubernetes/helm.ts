@@ -171,7 +171,7 @@ export function applyChart(
       needsSecrets,
       ...kept,
       readyAtMs,
-      ...dnsTraitsOf(workload, values),
+      ...dnsTraitsOf(workload, values, chart.version),
     };
   }
   const from = workloads.find(({ name }) => name === chart.definitionsFrom);

@@ -13,6 +13,8 @@ export interface WorkloadState {
   needsDns?: boolean;
   /** Whether its pods run on nodes that the cloud provider has not initialized. @default false */
   toleratesUninitialized?: boolean;
+  /** Whether its first start needs an operator that does not run on such nodes. @default false */
+  lacksOperator?: boolean;
   /** Whether all of its pods can be unavailable in a rollout. @default false */
   isOptional?: boolean;
   /** Time when its pods are ready; absent if they cannot start. */

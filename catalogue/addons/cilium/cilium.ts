@@ -3,6 +3,7 @@ import { minorNumber } from "../../../config/compatibility.ts";
 import { problemIf } from "../../../config/problems.ts";
 import { valueAt } from "../../../config/schema-tree.ts";
 import { type ClusterFacts, defineAddon, deployments, type Values } from "../../addon.ts";
+import { controlPlaneToleration, uninitializedToleration } from "../../placement.ts";
 import { gatewayApiNeed } from "../../routes.ts";
 import { announcementSettings, announcements, announcesOnLink, speaksBgp } from "./announcements.ts";
 
@@ -118,10 +119,22 @@ function values(facts: ClusterFacts, chosen: z.output<typeof settings>): Values 
       rollOutPods: true,
       resources: { requests: { cpu: "20m", memory: "128Mi" } },
       podDisruptionBudget: { enabled: operators > 1, maxUnavailable: 1 },
+      ...operatorTolerations(facts),
     },
     // Restarts the agents when their settings change.
     rollOutCiliumPods: true,
   };
+}
+
+/**
+ * In two versions of the chart, the operator does not tolerate the taint of a cloud provider, and agents wait for it.
+ * Source: github.com/cilium/cilium/pull/41098.
+ */
+function operatorTolerations({ clusterApi, release }: ClusterFacts): Values {
+  if (!clusterApi || !["1.18.0", "1.18.1"].includes(release.cilium)) return {};
+  const notReady = ["node.kubernetes.io/not-ready", "node.cilium.io/agent-not-ready"];
+  const others = notReady.map((key) => ({ key, operator: "Exists" }));
+  return { tolerations: [controlPlaneToleration, uninitializedToleration, ...others] };
 }
 
 /**

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { testShared } from "../../../support/site.ts";
 import { SiteRig } from "./site-rig.ts";
 
 describe("the first start of a downstream cluster", () => {
@@ -8,11 +9,14 @@ describe("the first start of a downstream cluster", () => {
   });
   afterEach(() => rig.git.remove());
 
-  async function start(addons: object): Promise<void> {
-    await rig.up({
-      addons: { "cert-manager": true, "cluster-api-operator": true, sveltos: true },
-      downstream: { proxmox: { url: "https://pve01.example.net:8006" }, clusters: { media: { id: 1, addons } } },
-    });
+  async function start(addons: object, shared = testShared()): Promise<void> {
+    await rig.up(
+      {
+        addons: { "cert-manager": true, "cluster-api-operator": true, sveltos: true },
+        downstream: { proxmox: { url: "https://pve01.example.net:8006" }, clusters: { media: { id: 1, addons } } },
+      },
+      shared,
+    );
     await rig.pass(900);
   }
   const hubble = (values: object) => ({ coredns: true, cilium: { values: { hubble: values } } });
@@ -31,6 +35,18 @@ describe("the first start of a downstream cluster", () => {
       assert.ok(rig.inside("media").runs("Deployment.apps/kube-system/hubble-relay"));
     });
   }
+
+  it("finishes with a version of Cilium whose operator does not tolerate the taint by default", async () => {
+    const shared = testShared();
+    shared.releases.stable.cilium = "1.18.1";
+    await start({}, shared);
+    assert.equal(rig.readyMachines("media"), 3);
+  });
+
+  it("never finishes if Cilium's operator does not tolerate the taint of the cloud provider", async () => {
+    await start({ cilium: { values: { operator: { tolerations: [] } } } });
+    assert.equal(rig.readyMachines("media"), 0);
+  });
 
   it("never finishes if CoreDNS does not tolerate the taint of the cloud provider", async () => {
     await start({ coredns: { values: { tolerations: [] } } });

@@ -47,13 +47,13 @@ export class SiteRig {
     this.api = this.clusters.api("sol");
   }
 
-  static plan(config: Record<string, unknown>): ClusterPlan {
-    return planCluster("sol", { shared: testShared(), clusters: { sol: testCluster(config) } });
+  static plan(config: Record<string, unknown>, shared = testShared()): ClusterPlan {
+    return planCluster("sol", { shared, clusters: { sol: testCluster(config) } });
   }
 
   /** Applies what `up` applies for the stack file. */
-  async up(config: Record<string, unknown>): Promise<ClusterPlan> {
-    const plan = SiteRig.plan(config);
+  async up(config: Record<string, unknown>, shared = testShared()): Promise<ClusterPlan> {
+    const plan = SiteRig.plan(config, shared);
     for (const { name, namespace, chart, values, secrets, objectsBefore, objects } of plan.addons) {
       const labels = namespace.podSecurity && { "pod-security.kubernetes.io/enforce": namespace.podSecurity };
       this.namespace(namespace.name, labels);
