@@ -1,14 +1,19 @@
 import { existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { orrery } from "../../config/command-name.ts";
 import { stackFilesIn } from "../../config/load.ts";
 import { writeAtomically } from "../../machines/tools/write-atomically.ts";
+import { createLocalBackend, localBackendOf, newBackendUrl } from "../backend/local-backend.ts";
+import { backendUrl, hasLogin } from "../backend/login.ts";
 import { UsageError } from "../command-line/arguments.ts";
 import { defineCommand, exitCodes, type Option } from "../command-line/command.ts";
-import { type Answers, askAtTerminal, completeAnswers, questions } from "../init/answers.ts";
-import { missingIgnores, moduleManifest, requireNodeProject } from "../init/existing-project.ts";
+import { type Answers, questions } from "../init/answers.ts";
+import { withDialog } from "../init/dialog.ts";
+import { missingIgnores, moduleManifest, requireLocalState, requireNodeProject } from "../init/existing-project.ts";
+import { nextSteps } from "../init/next-steps.ts";
 import { renovateFiles } from "../init/renovate.ts";
+import { entryText, projectText } from "../init/templates.ts";
 import { githubWorkflows } from "../init/workflows.ts";
+import { authoritiesFile, saveToken, tokensFile } from "../project/saved-access.ts";
 
 const answerOptions = Object.fromEntries(
   Object.entries(questions).map(([name, { description, value, suggest }]) => {
@@ -21,34 +26,77 @@ const answerOptions = Object.fromEntries(
 ) as Record<keyof Answers, Option & { type: "string" }>;
 
 export default defineCommand({
-  details:
-    "At a terminal, it asks for the values that you do not give as options. It never overwrites a file: in a folder with\nstack files, it only adds what is missing.",
+  details: `Reads the hosts, storages and bridges from Proxmox VE, and proposes a cluster that fits them. To find free addresses, it
+opens one connection to port 50000 of each candidate. The defaults below apply without an endpoint.
+
+At a terminal, it asks for the login and for the values that you do not give as options. Otherwise, it logs in with
+PROXMOX_VE_API_TOKEN_<HOST>, PROXMOX_VE_API_TOKEN, or PROXMOX_VE_USERNAME and PROXMOX_VE_PASSWORD.
+
+It never overwrites a file: in a folder with stack files, it only adds what is missing.`,
   tools: "none",
   options: {
     name: { type: "string", value: "name", description: "name of the Pulumi project (default: that of the folder)" },
+    endpoint: {
+      type: "string",
+      value: "addresses",
+      multiple: true,
+      description: "each standalone host and one host of each Proxmox cluster, or none (default: PROXMOX_VE_ENDPOINT)",
+    },
+    fingerprint: {
+      type: "string",
+      value: "sha256",
+      multiple: true,
+      description: "trust the host that has this certificate",
+    },
+    insecure: { type: "boolean", description: "never verify the certificates of the hosts" },
+    "create-token": {
+      type: "boolean",
+      description: "use an administrator's login to create a pool, a user and an API token",
+    },
     ...answerOptions,
+    backend: {
+      type: "string",
+      choices: ["local", "login"],
+      description: "keep the state in ~/.orrery/sites, or in the backend of your Pulumi login",
+    },
     ci: { type: "string", choices: ["github"], description: "also write workflows for review, deployment and drift" },
     yes: { type: "boolean", short: "y", description: "use the defaults instead of asking" },
     folder: { type: "string", value: "path", description: "folder of the project (default: the current one)" },
   },
-  async run({ options: { name, ci, yes, folder: place, ...given } }) {
-    const { projectFiles, stackFilesFor } = await import("../init/new-site.ts");
+  async run({ options: { name, backend, ci, yes, folder: place, ...others } }) {
+    const { endpoint, fingerprint, insecure, "create-token": createsToken, ...given } = others;
+    const { interview } = await import("../init/interview.ts");
+    const { projectName } = await import("../init/new-site.ts");
     const folder = resolve(place ?? ".");
     if (existsSync(folder) && !statSync(folder).isDirectory())
       throw new UsageError(`--folder ${place} is not a folder`);
     requireNodeProject(folder);
     const [existing] = existsSync(folder) ? stackFilesIn(folder) : [];
-    const [unused] = Object.entries(given).find(([, value]) => value !== undefined) ?? [];
+    const access = { endpoint, fingerprint, insecure, "create-token": createsToken };
+    const unused = firstGiven({ ...given, ...access });
     if (existing && unused)
       throw new UsageError(`--${unused} has no effect, because ${existing} exists; edit the stack files`);
-    if (name !== undefined && existsSync(join(folder, "Pulumi.yaml")))
-      throw new UsageError("--name has no effect, because Pulumi.yaml exists");
-    const files = projectFiles(folder, name, existing !== undefined);
+    const hasProject = existsSync(join(folder, "Pulumi.yaml"));
+    const ofProject = firstGiven({ name, backend });
+    if (hasProject && ofProject) throw new UsageError(`--${ofProject} has no effect, because Pulumi.yaml exists`);
+    if (backend === "local") requireLocalState(folder, ci !== undefined);
+    const project = projectName(folder, name, existing !== undefined);
     const manifest = moduleManifest(folder);
     const asks = process.stdin.isTTY && !yes;
-    const answers = existing ? undefined : await (asks ? askAtTerminal(given) : completeAnswers(given));
+    const site = existing ? undefined : await withDialog(asks, (dialog) => interview(given, access, dialog));
+    // A script can log in after `init`, and a backend in the project file would override that.
+    const isNewUser =
+      site && (asks || site.isConnected) && !hasProject && !ci && !backendUrl(folder) && !hasLogin(folder);
+    const url = (backend ? backend === "local" : isNewUser) ? newBackendUrl(project) : undefined;
+    if (url) createLocalBackend(url);
     const workflows = ci ? githubWorkflows() : {};
-    Object.assign(files, answers && stackFilesFor(answers), renovateFiles(folder), workflows);
+    const files = {
+      "Pulumi.yaml": projectText(project, url),
+      "index.ts": entryText,
+      ...site?.files,
+      ...renovateFiles(folder),
+      ...workflows,
+    };
 
     const lines = Object.entries(files).map(([file, text]) => {
       if (existsSync(join(folder, file))) return `kept     ${file}`;
@@ -58,9 +106,16 @@ export default defineCommand({
     lines.push(
       ...amend(folder, ".gitignore", missingIgnores(folder), "a"),
       ...amend(folder, "package.json", manifest, "w"),
+      ...amend(folder, authoritiesFile, site?.authorities, "a"),
     );
-    if (answers) lines.push(...nextSteps(answers));
+    const tokens = Object.entries(site?.tokens ?? {});
+    for (const [variable, token] of tokens) saveToken(folder, variable, token);
+    if (tokens.length > 0) lines.push(`created  ${tokensFile}`);
+    if (site || url) lines.push(...nextSteps(folder, site));
     if (ci) lines.push("", "The workflows need a runner, secrets and environments: node_modules/orrery/docs/ci.md");
+    if (ci && localBackendOf(folder)) {
+      lines.push("They cannot reach the state on this machine, so move it first: node_modules/orrery/docs/state.md");
+    }
     if (Object.entries(workflows).some(([file, text]) => readFileSync(join(folder, file), "utf8") !== text)) {
       lines.push(
         "The kept workflows differ from those of this version: node_modules/orrery/docs/ci.md#update-the-workflows",
@@ -79,19 +134,6 @@ function amend(folder: string, file: string, text: string | undefined, flag: "a"
   return [`${verb}  ${file}`];
 }
 
-function nextSteps({ cluster }: Answers): string[] {
-  return [
-    "",
-    "Try it in the lab, a simulated data center:",
-    `  ${orrery("start")}`,
-    "",
-    "Deploy it on your hosts (node_modules/orrery/docs/first-cluster.md describes the token and the network):",
-    `  ${orrery("tokens")} | ssh root@<host> sh`,
-    "  export PROXMOX_VE_ENDPOINT=https://<host>:8006 PROXMOX_VE_API_TOKEN='<user>!<token>=<secret>'",
-    `  ${orrery("setup")}`,
-    "  pulumi login",
-    `  pulumi stack init shared && pulumi stack init ${cluster}`,
-    `  ${orrery("doctor")}`,
-    `  ${orrery(`up ${cluster}`)}`,
-  ];
+function firstGiven(options: Record<string, string | string[] | boolean | undefined>): string | undefined {
+  return Object.keys(options).find((key) => [options[key]].flat().some(Boolean));
 }

@@ -44,7 +44,7 @@ export async function checkGroups(
 }
 
 /** Returns what the stack files plan on the hosts of a group. */
-function partOf({ files, plans }: Planned, { hosts }: HostGroup): Planned {
+export function partOf({ files, plans }: Planned, { hosts }: Pick<HostGroup, "hosts">): Planned {
   const { proxmox } = files.shared;
   const mapped = <T extends { host: string }>(mappings: Record<string, T[]>) =>
     Object.fromEntries(Object.entries(mappings).filter(([, maps]) => maps.some(({ host }) => hosts.includes(host))));

@@ -1,14 +1,19 @@
-import { createInterface } from "node:readline/promises";
 import { Address4 } from "ip-address";
 import { UsageError } from "../command-line/arguments.ts";
+import type { Ask } from "./dialog.ts";
+import { addressIn } from "./free-addresses.ts";
 
-interface Question {
+export interface Question {
   /** Text at the terminal and in the help. */
   description: string;
   /** Placeholder in the help. */
   value: string;
-  /** Returns the default; undefined if the earlier answers make the question unnecessary. */
-  suggest: (earlier: Answers) => string | undefined;
+  /** Returns the default; empty if there is none, and undefined if the earlier answers make the question unnecessary. */
+  suggest: (earlier: Answers) => string | undefined | Promise<string>;
+  /** Reason why there can be no default. */
+  unknown?: string;
+  /** Options without which the question is unnecessary. @default "--network <range>" */
+  requires?: string;
   /** Returns what is allowed, if the answer is not. The stack files' schemas check everything else. */
   check?: (answer: string, earlier: Answers) => string | undefined;
 }
@@ -27,9 +32,16 @@ type QuestionName =
   | "bridge"
   | "network"
   | "gateway"
-  | "vip";
+  | "dhcp"
+  | "vip"
+  | "addresses";
 
-export const questions: Record<QuestionName, Question> = {
+export type Questions = Record<QuestionName, Question>;
+
+const onlyWithHosts = { suggest: () => undefined, requires: "--endpoint and an existing network" };
+
+/** The questions with the defaults that apply without a connection to the hosts. */
+export const questions: Questions = {
   hosts: { description: "names of the Proxmox VE hosts", value: "names", suggest: () => "pve01,pve02,pve03" },
   "image-storage": { description: "storage for boot images", value: "name", suggest: () => "local" },
   "disk-storage": { description: "storage for the disks of VMs", value: "name", suggest: () => "local-lvm" },
@@ -68,17 +80,30 @@ export const questions: Record<QuestionName, Question> = {
         ? undefined
         : "vlan, or an IPv4 range such as 192.168.1.0/24",
   },
-  gateway: { description: "gateway of the existing range", value: "address", suggest: (each) => addressIn(each, 1) },
+  gateway: {
+    description: "gateway of the existing range",
+    value: "address",
+    suggest: (each) => defaultAddress(each, 1),
+  },
+  dhcp: {
+    description: "addresses that your DHCP server gives out (first-last), or none",
+    value: "ranges",
+    ...onlyWithHosts,
+  },
   vip: {
     description: "free address in the existing range, for the Kubernetes API",
     value: "address",
-    suggest: (earlier) => addressIn(earlier, 10),
+    suggest: (earlier) => defaultAddress(earlier, 10),
+  },
+  addresses: {
+    description: "free addresses for the nodes, control planes first",
+    value: "addresses",
+    ...onlyWithHosts,
   },
 };
 
-function addressIn({ network = "vlan" }: Answers, number: number): string | undefined {
-  if (network === "vlan") return undefined;
-  return Address4.fromBigInt(new Address4(network).startAddress().bigInt() + BigInt(number)).correctForm();
+function defaultAddress({ network = "vlan" }: Answers, number: number): string | undefined {
+  return network === "vlan" ? undefined : addressIn(network, number);
 }
 
 /** Splits a list with commas or spaces. */
@@ -86,46 +111,35 @@ export function listOf(answer = ""): string[] {
   return answer === "none" ? [] : [...new Set(answer.split(/[\s,]+/).filter(Boolean))];
 }
 
-/** Asks one question, and returns the typed line. */
-export type Ask = (text: string) => Promise<string>;
+/** Returns the value of a host in an answer such as `local-lvm,pve02=tank`. */
+export function valueOn(host: string, answer: string | undefined): string {
+  const parts = listOf(answer);
+  const own = parts.find((part) => part.startsWith(`${host}=`));
+  return own?.slice(host.length + 1) ?? parts.find((part) => !part.includes("=")) ?? "";
+}
 
 /**
  * Completes the options of the command line with answers or, without `ask`, with defaults.
  * @throws UsageError for an option with a wrong value
  */
-export async function completeAnswers(given: Answers, ask?: Ask): Promise<Answers> {
+export async function completeAnswers(given: Answers, ask?: Ask, all: Questions = questions): Promise<Answers> {
   const answers: Answers = {};
-  for (const [name, { description, suggest, check }] of Object.entries(questions) as [QuestionName, Question][]) {
-    const suggested = suggest(answers);
+  for (const [name, question] of Object.entries(all) as [QuestionName, Question][]) {
+    const { description, suggest, check, requires = "--network <range>", unknown } = question;
+    const suggested = await suggest(answers);
     let answer = given[name]?.trim();
-    if (suggested === undefined && answer !== undefined) throw new UsageError(`--${name} requires --network <range>`);
+    if (suggested === undefined && answer !== undefined) throw new UsageError(`--${name} requires ${requires}`);
     if (suggested === undefined) continue;
+    if (!ask) answer ??= suggested;
+    if (answer === "" && suggested === "") throw new UsageError(`--${name} is required, because ${unknown}`);
     let allowed = answer === undefined ? undefined : check?.(answer, answers);
     if (allowed) throw new UsageError(`--${name} must be ${allowed}, got "${answer}"`);
     while (answer === undefined || allowed) {
       const text = allowed ? `  must be ${allowed}` : description.replace(/^./, (first) => first.toUpperCase());
-      answer = (await ask?.(`${text} [${suggested}]: `))?.trim() || suggested;
+      answer = (await ask?.(`${text} ${suggested ? `[${suggested}]` : `(${unknown})`}: `))?.trim() || suggested;
       allowed = check?.(answer, answers);
     }
     answers[name] = answer;
   }
   return answers;
-}
-
-/** @throws UsageError if the user ends the input */
-export async function askAtTerminal(given: Answers): Promise<Answers> {
-  const prompt = createInterface({ input: process.stdin, output: process.stderr });
-  // Unlike `question`, this keeps lines that were pasted before their question.
-  const lines = prompt[Symbol.asyncIterator]();
-  try {
-    return await completeAnswers(given, async (text) => {
-      prompt.setPrompt(text);
-      prompt.prompt();
-      const { done, value } = await lines.next();
-      if (done) throw new UsageError("init was cancelled; nothing was written");
-      return value;
-    });
-  } finally {
-    prompt.close();
-  }
 }

@@ -1,6 +1,7 @@
 /** Reads the files of other tools that `init` extends, and refuses projects that it would break. */
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { stackFilesIn } from "../../config/load.ts";
 import { messageOf } from "../../facts/message.ts";
 import { UsageError } from "../command-line/arguments.ts";
 import { projectSettings } from "../project/project-settings.ts";
@@ -12,6 +13,22 @@ export function requireNodeProject(folder: string): void {
   const name = (typeof runtime === "string" ? runtime : runtime?.name) ?? "nodejs";
   if (name === "nodejs") return;
   throw new UsageError(`Pulumi.yaml has the runtime "${name}", but Orrery needs nodejs; use an empty folder`);
+}
+
+/** @throws UsageError if a new local backend could become the second one of the site */
+export function requireLocalState(folder: string, hasCi: boolean): void {
+  if (hasCi) throw new UsageError("--backend local cannot be used with --ci, because the workflows need the state too");
+  if (process.env.PULUMI_BACKEND_URL)
+    throw new UsageError("--backend local cannot be used while PULUMI_BACKEND_URL is set");
+  const isEncrypted = (file: string) =>
+    /^(encryptionsalt|secretsprovider):|\bsecure:/m.test(textOf(join(folder, file)));
+  const trace =
+    [".orrery/work", "vendor/images"].find((path) => existsSync(join(folder, path))) ??
+    (existsSync(folder) ? stackFilesIn(folder) : []).find(isEncrypted);
+  if (!trace) return;
+  throw new UsageError(
+    `--backend local would start an empty state, but ${trace} shows that the site has used a backend; omit the option`,
+  );
 }
 
 /** Returns the text to append to `.gitignore`, which is empty if the file has all lines. */

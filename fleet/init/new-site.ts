@@ -5,8 +5,10 @@ import { readStackFiles, stackFileName } from "../../config/load.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { planCluster } from "../../stacks/plan/plan.ts";
 import { UsageError } from "../command-line/arguments.ts";
+import type { Planned } from "../doctor/findings.ts";
 import type { Answers } from "./answers.ts";
-import { clusterText, entryText, projectText, sharedText } from "./templates.ts";
+import { type Layout, typedLayout } from "./layout.ts";
+import { clusterText, sharedText } from "./templates.ts";
 
 /** Texts by path, relative to the project. */
 export type Files = Record<string, string>;
@@ -15,24 +17,33 @@ export type Files = Record<string, string>;
  * Returns the stack files for the answers.
  * @throws ConfigError if the cluster could not be deployed with them
  */
-export function stackFilesFor(answers: Answers): Files {
+export function stackFilesFor(answers: Answers, layout: Layout = typedLayout(answers)): Files {
   const { cluster = "" } = answers;
-  const files = { [stackFileName(sharedStack)]: sharedText(answers), [stackFileName(cluster)]: clusterText(answers) };
-  const folder = mkdtempSync(join(tmpdir(), "orrery-init-"));
-  try {
-    for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
-    planCluster(cluster, readStackFiles(folder));
-  } finally {
-    rmSync(folder, { recursive: true, force: true });
-  }
+  const files = {
+    [stackFileName(sharedStack)]: sharedText(answers, layout),
+    [stackFileName(cluster)]: clusterText(answers, layout),
+  };
+  plannedSite(files, cluster);
   return files;
 }
 
+/** Plans stack files that are not written yet. */
+export function plannedSite(texts: Files, cluster: string): Planned {
+  const folder = mkdtempSync(join(tmpdir(), "orrery-init-"));
+  try {
+    for (const [name, text] of Object.entries(texts)) writeFileSync(join(folder, name), text);
+    const files = readStackFiles(folder);
+    return { files, plans: { [cluster]: planCluster(cluster, files) } };
+  } finally {
+    rmSync(folder, { recursive: true, force: true });
+  }
+}
+
 /**
- * Returns the project file and the entry point.
+ * Returns the name of the Pulumi project.
  * @param hasStacks true for stack files from a copy of Orrery's repository, whose state belongs to the project `orrery`
  */
-export function projectFiles(folder: string, name: string | undefined, hasStacks: boolean): Files {
+export function projectName(folder: string, name: string | undefined, hasStacks: boolean): string {
   if (name !== undefined && !/^[\w.-]{1,100}$/.test(name)) {
     throw new UsageError(`--name must have up to 100 letters, digits, hyphens, underscores and dots, got "${name}"`);
   }
@@ -40,5 +51,5 @@ export function projectFiles(folder: string, name: string | undefined, hasStacks
     .replace(/[^\w.-]+/g, "-")
     .slice(0, 100);
   const fallback = hasStacks || !/\w/.test(ofFolder) ? "orrery" : ofFolder;
-  return { "Pulumi.yaml": projectText(name ?? fallback), "index.ts": entryText };
+  return name ?? fallback;
 }

@@ -1,5 +1,6 @@
 import { stringify } from "yaml";
-import { type Answers, listOf } from "./answers.ts";
+import type { Answers } from "./answers.ts";
+import type { Layout } from "./layout.ts";
 
 /** Versions of the release in a new site. They are those of the example in the repository. */
 export const firstRelease = { talos: "v1.14.1", kubernetes: "1.35.12", cilium: "1.20.5", gatewayApi: "1.6.1" };
@@ -19,7 +20,7 @@ function text(value = ""): string {
   return /^[a-z][\w-]*$/i.test(value) ? stringify(value, { version: "1.1" }).trim() : JSON.stringify(value);
 }
 
-export function projectText(name: string): string {
+export function projectText(name: string, backend?: string): string {
   return `name: ${text(name)}
 description: Kubernetes clusters on Talos Linux, deployed with Orrery
 runtime:
@@ -28,27 +29,42 @@ runtime:
     # Node.js 22.19 or newer runs index.ts directly.
     typescript: false
 main: index.ts
-`;
+${backend ? `# Back up this folder and the passphrase next to it: node_modules/orrery/docs/state.md\nbackend:\n  url: ${backend}\n` : ""}`;
 }
 
-export function sharedText(answers: Answers): string {
-  const { "image-storage": images = "", "disk-storage": disks = "", pool } = answers;
-  const storages = [...new Set([images, disks])].map((name) => {
-    const content = [...(name === images ? ["iso"] : []), ...(name === disks ? ["images"] : [])];
-    const isShared = listOf(answers["shared-storages"]).includes(name);
-    return `        ${text(name)}: { shared: ${isShared}, content: [${content.join(", ")}] }`;
-  });
-  const hosts = listOf(answers.hosts).map((host) => `\n        ${text(host)}: {}`);
+/** Returns a value in one line: `{ count: 3, hosts: [a, b] }`. */
+function inline(value: unknown): string {
+  if (Array.isArray(value)) return `[${value.map(inline).join(", ")}]`;
+  if (typeof value === "string") return addressText(value);
+  if (typeof value !== "object" || value === null) return String(value);
+  const entries = entriesOf(value);
+  return entries.length === 0 ? "{}" : `{ ${entries.join(", ")} }`;
+}
+
+/** Returns the entries of an object, each in a new line. */
+function block(value: object, indentation: number): string {
+  return entriesOf(value)
+    .map((entry) => `\n${" ".repeat(indentation)}${entry}`)
+    .join("");
+}
+
+function entriesOf(value: object): string[] {
+  return Object.entries(value).flatMap(([key, each]) => (each === undefined ? [] : `${text(key)}: ${inline(each)}`));
+}
+
+export function sharedText({ pool }: Answers, layout: Layout): string {
+  const { server = {}, hosts, storages, imageStorage: images, diskStorage: disks, nameServers = [] } = layout;
+  const dns =
+    nameServers.length > 0 ? `\n    # Name servers of the nodes.\n    dns: ${inline({ servers: nameServers })}\n` : "";
   return `${schemaLine}
 config:
   orrery:shared:
-    proxmox:
-      hosts:${hosts.join("") || " {}"}
-      storages:
-${storages.join("\n")}
+    proxmox:${block(server, 6)}
+      hosts:${block(hosts, 8) || " {}"}
+      storages:${block(storages, 8)}
       imageStorage: ${text(images)}
       diskStorage: ${text(disks)}
-${pool === "none" ? "" : `      # Resource pool of the VMs. It must exist.\n      pool: ${text(pool)}\n`}
+${pool === "none" ? "" : `      # Resource pool of the VMs. It must exist.\n      pool: ${text(pool)}\n`}${dns}
     # A release is a set of versions that were tested together. Every cluster names one.
     releases:
       stable:
@@ -62,20 +78,19 @@ ${pool === "none" ? "" : `      # Resource pool of the VMs. It must exist.\n    
 `;
 }
 
-export function clusterText(answers: Answers): string {
-  // With fewer hosts, one of them would have the majority of three control planes anyway.
-  const count = listOf(answers.hosts).length < 3 ? 1 : 3;
+export function clusterText(answers: Answers, layout: Layout): string {
+  const overrides = block(layout.overrides ?? {}, 6);
   return `${schemaLine}
 config:
   orrery:cluster:
     id: ${answers.id}
     release: stable
 
-${networkText(answers)}
+${networkText(answers, layout)}
 
-    controlPlanes: { count: ${count} }
+    controlPlanes: ${inline(layout.controlPlanes)}
     workers:
-      wk: { count: ${Math.max(count, 2)} }
+      wk: ${inline(layout.workers)}${overrides && `\n    overrides:${overrides}`}
 
     # Every cluster also has Cilium and the Gateway API. node_modules/orrery/docs/add-ons.md lists all add-ons.
     addons:
@@ -85,16 +100,16 @@ ${networkText(answers)}
 `;
 }
 
-function networkText({ id, bridge, network = "vlan", gateway, vip }: Answers): string {
+function networkText({ id, network = "vlan", gateway, vip }: Answers, { link, workers }: Layout): string {
   if (network === "vlan") {
     return `    # Your router must have 10.${id}.0.254/24 and fd00:${id}::fffe/64 in VLAN ${id}.
-    network: { mode: vlan, bridge: ${text(bridge)} }`;
+    network: ${inline({ mode: "vlan", ...link })}`;
   }
   const isInTen = network.startsWith("10.");
-  return `    # Control planes get the addresses from number 11 of the range, and workers those from number 21. They must be free.
+  return `    # Control planes get the addresses from number 11 of the range, and workers those from number ${workers.firstSuffix ?? 21},
+    # unless overrides has others. They must be free, and outside the range of DHCP.
     network:
-      mode: external
-      bridge: ${text(bridge)}
+      mode: external${block(link, 6)}
       nodeSubnets: [${network}]
       gateways: [${addressText(gateway)}]
       vip: ${addressText(vip)}

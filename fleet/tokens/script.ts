@@ -42,7 +42,7 @@ has() {
 }`;
 
 /** The version of the hosts is unknown. Newer versions check more privileges. */
-const newest = [Number.POSITIVE_INFINITY];
+export const newest = [Number.POSITIVE_INFINITY];
 
 /** @param account Orrery's own token: `user@realm!name` */
 export function tokenScript(planned: Planned, account: string): string {
@@ -86,16 +86,29 @@ function groupNotes({ files }: Planned): string[] {
   ];
 }
 
-/** Returns a command for each path, parents first. It repeats the roles of the parents, which it would otherwise hide. */
 function grants(user: string, needs: Need[]): string[] {
-  const grant = (path: string, some: Need[], propagates: boolean) => {
-    if (some.length === 0) return [];
+  return entriesOf(needs).flatMap(({ path, roles, privileges, propagates }) => {
     const [who, where] = [user, path].map(shellWord);
-    const privileges = unique(some.flatMap((need) => documentedRoles[need.grant[1]] ?? need.privileges));
     return [
       `has ${who} ${where} ${propagates ? "1" : "."} ${privileges.join(" ")} ||`,
-      `  pveum acl modify ${where} --users ${who} --roles ${rolesOf(some).join(",")}${propagates ? "" : " --propagate 0"}`,
+      `  pveum acl modify ${where} --users ${who} --roles ${roles.join(",")}${propagates ? "" : " --propagate 0"}`,
     ];
+  });
+}
+
+/** An entry of the access control list, with the privileges for which it exists. */
+interface Entry {
+  path: string;
+  roles: string[];
+  privileges: string[];
+  propagates: boolean;
+}
+
+/** Returns an entry for each path, parents first. It repeats the roles of the parents, which it would otherwise hide. */
+export function entriesOf(needs: Need[]): Entry[] {
+  const grant = (path: string, some: Need[], propagates: boolean): Entry[] => {
+    const privileges = unique(some.flatMap((need) => documentedRoles[need.grant[1]] ?? need.privileges));
+    return some.length === 0 ? [] : [{ path, roles: rolesOf(some), privileges, propagates }];
   };
   return unique(needs.map((need) => need.grant[0]))
     .sort()
@@ -118,7 +131,7 @@ function rolesOf(needs: Need[]): string[] {
 }
 
 /** Returns `a` and `a/b` for `a/b`. */
-function withParents(path: string): string[] {
+export function withParents(path: string): string[] {
   return path.split("/").map((_, index, parts) => parts.slice(0, index + 1).join("/"));
 }
 

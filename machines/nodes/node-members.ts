@@ -17,7 +17,7 @@ export interface Member extends Pick<NodePlan, "name" | "hostName" | "derivedNam
 }
 
 export const controlPlaneRange = { first: 11, last: 20 } as const;
-const workerRange = { first: 21, last: 253 } as const;
+export const workerRange = { first: 21, last: 253 } as const;
 
 const reservedPools = new Set(["cp", "metal"]);
 
@@ -124,7 +124,7 @@ function metalMember(metal: MetalNode, clusterName: string, path: string): Membe
   };
 }
 
-function nodeName(clusterName: string, pool: string, suffix: number, first: number): string {
+export function nodeName(clusterName: string, pool: string, suffix: number, first: number): string {
   return `${clusterName}${pool}${String(suffix - first + 1).padStart(2, "0")}`;
 }
 

@@ -16,6 +16,7 @@ const connectMs = 10_000;
 export class Connection {
   private readonly group: HostGroup;
   private readonly env: Variables;
+  private readonly certificate?: string;
   private headers?: Promise<Headers>;
 
   /** @throws Error if the endpoint or the credentials are missing */
@@ -23,6 +24,7 @@ export class Connection {
     const missing = missingVariable(server, group, env);
     if (missing) throw new Error(`${missing} is not set`);
     this.group = group;
+    this.certificate = server.certificate;
     this.env = groupVariables(server, group, env);
   }
 
@@ -64,6 +66,7 @@ export class Connection {
         ...(body ? { "content-type": "application/x-www-form-urlencoded" } : {}),
       },
       rejectUnauthorized: !this.group.insecure && !/^(1|true)$/i.test(PROXMOX_VE_INSECURE ?? ""),
+      ...(this.certificate ? { ca: this.certificate, allowPartialTrustChain: true } : {}),
       timeout: connectMs,
     };
     return new Promise((resolve, reject) => {

@@ -15,7 +15,7 @@ import type { Target } from "./target.ts";
 const schematicToken = "talos:imageFactory/schematic:Schematic";
 
 /** Variables of the lab that would hide the real hosts, provider or Image Factory. */
-const simulated = /^(PROXMOX_VE_|ORRERY_(PROXMOX|IMAGE)_MIRROR|PULUMI_(HOME|DISABLE_AUTOMATIC))/;
+export const simulated = /^(PROXMOX_VE_|ORRERY_(PROXMOX|IMAGE)_MIRROR|PULUMI_(HOME|DISABLE_AUTOMATIC))/;
 
 export type Environment = Awaited<ReturnType<typeof openEnvironment>>;
 
@@ -65,7 +65,7 @@ export async function openEnvironment(folder: string, target: Target) {
 }
 
 /** Also registers schematics with the factory from which the hosts download. */
-function withRealFactory(talos: LabProvider, factory: string): LabProvider {
+export function withRealFactory(talos: LabProvider, factory: string): LabProvider {
   const schematics = talos.resources[schematicToken];
   const create: typeof schematics.create = async (inputs, context) => {
     const { ok, status } = await fetch(new URL("/schematics", factory), { method: "POST", body: inputs.schematic });

@@ -16,7 +16,7 @@ import { parse } from "yaml";
 import { readStackFiles } from "../../../../config/load.ts";
 import { completeAnswers } from "../../../../fleet/init/answers.ts";
 import { missingIgnores, moduleManifest, requireNodeProject } from "../../../../fleet/init/existing-project.ts";
-import { projectFiles, stackFilesFor } from "../../../../fleet/init/new-site.ts";
+import { projectName, stackFilesFor } from "../../../../fleet/init/new-site.ts";
 import { renovateFiles, renovateRules } from "../../../../fleet/init/renovate.ts";
 import { firstRelease } from "../../../../fleet/init/templates.ts";
 import { exampleFolder, projectFolder } from "../../../../tools/setup/places.js";
@@ -83,8 +83,8 @@ describe("fleet/init", function () {
   }
 
   it("names the project after its folder, unless the stacks come from a fork", () => {
-    assert.equal(parse(projectFiles("/home/My Clusters", undefined, false)["Pulumi.yaml"]).name, "My-Clusters");
-    assert.equal(parse(projectFiles("/home/My Clusters", undefined, true)["Pulumi.yaml"]).name, "orrery");
+    assert.equal(projectName("/home/My Clusters", undefined, false), "My-Clusters");
+    assert.equal(projectName("/home/My Clusters", undefined, true), "orrery");
   });
 
   function write(file: string, text = ""): void {

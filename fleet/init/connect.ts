@@ -1,0 +1,103 @@
+/** Logs in to the endpoints of a new site. */
+import { messageOf } from "../../facts/message.ts";
+import { ProxmoxApi } from "../../machines/proxmox/api.ts";
+import { hasCredentials, tokenVariable, type Variables } from "../../machines/proxmox/credentials.ts";
+import { UsageError } from "../command-line/arguments.ts";
+import type { Get } from "../doctor/findings.ts";
+import { accountOf } from "../doctor/needs.ts";
+import { authorityOf, confirmCertificate, obstacleOf, readCertificate } from "./certificates.ts";
+import { agrees, type Dialog } from "./dialog.ts";
+
+export interface Session {
+  endpoint: string;
+  api: ProxmoxApi;
+  get: Get;
+  /** `user@realm`, or `user@realm!token`. */
+  account: string;
+  /** With its secret; undefined after a login with a password. */
+  token?: string;
+  /** Whether later commands skip the verification of the certificate. */
+  insecure: boolean;
+  /** Certificate that later commands must trust, in addition to those of the system. */
+  authority?: string;
+}
+
+export interface Trust {
+  fingerprints: string[];
+  insecure: boolean;
+}
+
+/** Returns the URL for a name, an address, or a URL of the web interface; undefined for anything else. */
+export function endpointOf(text: string): string | undefined {
+  const hasScheme = text.includes("://");
+  const url = URL.parse(hasScheme ? text : `https://${text}`);
+  if (url?.protocol !== "https:" || url.username || url.password || /[!=]/.test(url.host)) return undefined;
+  if (!/^\/(api2\/json\/?)?$/.test(url.pathname)) return undefined;
+  if (!hasScheme && !/:\d+(\/|$)/.test(text)) url.port = "8006";
+  return url.origin;
+}
+
+export async function connect(endpoint: string, trust: Trust, env: Variables, dialog: Dialog): Promise<Session> {
+  const { certificate, isTrusted } = await readCertificate(endpoint);
+  const skipVerification = async (reason: string): Promise<true> => {
+    const problem = `Orrery cannot verify the certificate of ${endpoint}: ${reason}`;
+    if (await agrees(dialog, `${problem}. Continue without verification instead?`, "no")) return true;
+    throw new UsageError(`${problem}, or pass --insecure`);
+  };
+  let { insecure } = trust;
+  const obstacle = isTrusted || insecure ? undefined : obstacleOf(endpoint, certificate);
+  if (obstacle) insecure = await skipVerification(obstacle);
+  const isPinned = !isTrusted && !insecure;
+  if (isPinned || (!isTrusted && trust.fingerprints.length > 0)) {
+    await confirmCertificate(endpoint, certificate, trust.fingerprints, dialog);
+  }
+  const server = { endpoint, insecure, ...(isPinned ? { certificate: certificate.toString() } : {}) };
+
+  // The API only reports the name of the host after the login.
+  const names = [/^CN=([\w-]+)/m.exec(certificate.subject)?.[1], /^https:\/\/([a-z][\w-]*)/.exec(endpoint)?.[1]];
+  const variables = names.flatMap((name) => (name ? tokenVariable(name) : []));
+  const session = await logIn(server, variables, env, dialog);
+  const authority = isPinned ? await authorityOf(certificate, session.get) : undefined;
+  if (isPinned && !authority) insecure = await skipVerification("its authority is unknown; add it to this machine");
+  return { endpoint, ...session, insecure, authority };
+}
+
+/** @param variables that can have the token of this endpoint alone */
+async function logIn(
+  server: Pick<Session, "endpoint" | "insecure">,
+  variables: string[],
+  env: Variables,
+  dialog: Dialog,
+) {
+  const { endpoint } = server;
+  const token = [...variables, "PROXMOX_VE_API_TOKEN"].map((name) => env[name]).find(Boolean);
+  const given: Variables = { ...env, PROXMOX_VE_API_TOKEN: token };
+  for (let attempt = 1; ; attempt += 1) {
+    const credentials = attempt === 1 && hasCredentials(given) ? given : await askForLogin(endpoint, dialog);
+    if (!credentials) {
+      const names = [...variables.slice(0, 1), "PROXMOX_VE_API_TOKEN"].join(" or ");
+      throw new UsageError(`${endpoint} needs a login; set ${names}, or PROXMOX_VE_USERNAME and PROXMOX_VE_PASSWORD`);
+    }
+    const api = new ProxmoxApi(server, { ...credentials, PROXMOX_VE_ENDPOINT: endpoint });
+    const get: Get = (path) => api.call("GET", path);
+    const refusal = await get("/version").then(() => undefined, messageOf);
+    if (!refusal) return { api, get, account: accountOf(credentials), token: credentials.PROXMOX_VE_API_TOKEN };
+    if (!/: 40[01] /.test(refusal)) throw new Error(`${endpoint}: ${refusal}`);
+    const problem = credentials.PROXMOX_VE_API_TOKEN
+      ? `${endpoint} rejects the token; check its ID and its secret (user@realm!name=<secret>)`
+      : `${endpoint} rejects the user or the password; a user with a second factor must use an API token`;
+    if (!dialog.ask || attempt === 3) throw new Error(problem);
+    dialog.tell(`  ${problem}`);
+  }
+}
+
+async function askForLogin(endpoint: string, { ask }: Dialog): Promise<Variables | undefined> {
+  if (!ask) return undefined;
+  const name = (await ask(`User, or ID of an API token, for ${endpoint} [root@pam]: `)).trim() || "root@pam";
+  if (/!.*=/.test(name)) return { PROXMOX_VE_API_TOKEN: name };
+  if (name.includes("!")) return { PROXMOX_VE_API_TOKEN: `${name}=${(await ask("Secret (hidden): ", true)).trim()}` };
+  return {
+    PROXMOX_VE_USERNAME: name.includes("@") ? name : `${name}@pam`,
+    PROXMOX_VE_PASSWORD: await ask("Password (hidden, and not saved): ", true),
+  };
+}

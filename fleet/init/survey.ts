@@ -1,0 +1,157 @@
+/**
+ * Reads what an endpoint offers. The API refuses none of the lists, but omits the size of a host without `Sys.Audit`,
+ * storages without `Datastore.Audit`, bridges without `SDN.Audit`, guests without `VM.Audit` and pools without `Pool.Audit`.
+ * Source: github.com/proxmox/pve-manager: PVE/API2/{Nodes,Network,Cluster,Pool}.pm; github.com/proxmox/pve-storage:
+ * src/PVE/API2/Storage/Status.pm.
+ */
+import { isIPv4 } from "node:net";
+import { Address4 } from "ip-address";
+import { shellWord } from "../../facts/shell-word.ts";
+import { type HostInterface, mtuOf } from "../../machines/proxmox/vm-changes.ts";
+import type { Get } from "../doctor/findings.ts";
+import type { Host } from "../doctor/hosts.ts";
+import { Permissions } from "../doctor/needs.ts";
+import type { Session } from "./connect.ts";
+
+export interface FoundStorage {
+  name: string;
+  content: string[];
+  /** Content that the credentials can create. */
+  writable: string[];
+  isShared: boolean;
+  freeGiB: number;
+}
+
+/** A bridge, with the IPv4 network that its host has on it or on one of its VLANs. */
+export interface FoundNetwork {
+  bridge: string;
+  mtu: number;
+  range?: string;
+  gateway?: string;
+  vlanId?: number;
+}
+
+export interface FoundHost {
+  name: string;
+  endpoint: string;
+  /** Tells it from another host with its name. */
+  identity: string;
+  threads: number;
+  freeMiB: number;
+  storages: FoundStorage[];
+  /** The one with the default route is first, and those without an address are last. */
+  networks: FoundNetwork[];
+  nameServers: string[];
+}
+
+export interface Survey {
+  hosts: FoundHost[];
+  /** Hosts that are not online. */
+  absent: string[];
+  vmIds: number[];
+  pools: string[];
+  /** Addresses in the configurations of hosts and guests, with their users. Guests that are off answer no probe. */
+  addresses: [address: string, user: string][];
+}
+
+interface Interface extends HostInterface {
+  active?: 0 | 1;
+  cidr?: string;
+  cidr6?: string;
+  gateway?: string;
+  "vlan-id"?: string | number;
+  "vlan-raw-device"?: string;
+  ovs_bridge?: string;
+  ovs_tag?: string | number;
+}
+
+/** @throws Error if the credentials cannot read the hosts */
+export async function survey({ endpoint, get, account }: Session): Promise<Survey> {
+  const permissions = new Permissions(get, account);
+  const all = (await get<Host[]>("/nodes")).sort((a, b) => a.node.localeCompare(b.node, "en", { numeric: true }));
+  const hosts: FoundHost[] = [];
+  const addresses: Survey["addresses"] = [];
+  for (const { node: name, maxcpu, maxmem = 0, mem = 0 } of all.filter(({ status }) => status === "online")) {
+    const interfaces = await get<Interface[]>(`/nodes/${name}/network`);
+    const [networks, storages] = [networksOf(interfaces), await readStorages(name, get, permissions)];
+    if (!maxcpu || (networks.length === 0 && storages.length === 0)) throw new Error(unreadable(name, account));
+    const { dns1, dns2, dns3 } = await get<Record<string, string>>(`/nodes/${name}/dns`);
+    // Only the host itself reaches a local resolver, and that of Tailscale.
+    const nameServers = [dns1, dns2, dns3].flatMap((each = "") =>
+      isIPv4(each) && !/^(127\.|169\.254\.|100\.100\.100\.100$)/.test(each) ? each : [],
+    );
+    const identity = interfaces
+      .flatMap(({ cidr, cidr6 }) => cidr ?? cidr6 ?? [])
+      .sort()
+      .join();
+    hosts.push({
+      name,
+      endpoint,
+      identity,
+      threads: maxcpu,
+      freeMiB: (maxmem - mem) / 2 ** 20,
+      storages,
+      networks,
+      nameServers,
+    });
+    for (const server of nameServers) addresses.push([server, "a name server"]);
+    for (const { cidr } of interfaces) if (cidr) addresses.push([cidr.replace(/\/.*/, ""), `host ${name}`]);
+  }
+  if (hosts.length === 0)
+    throw new Error(`no host of ${endpoint} sends its status; run \`systemctl restart pvestatd\` there`);
+  const absent = all.filter(({ status }) => status !== "online").map(({ node }) => node);
+  const guests = await get<{ type: string; vmid: number; node: string }[]>("/cluster/resources?type=vm");
+  for (const { type, vmid, node } of guests.filter(({ node }) => !absent.includes(node))) {
+    // The guest can have been moved or deleted since the list was read.
+    const config = await get<object>(`/nodes/${node}/${type}/${vmid}/config`).catch(() => ({}));
+    for (const [key, value] of Object.entries(config)) {
+      const [, address] = /(?:^|,)ip=([\d.]+)\//.exec(String(value)) ?? [];
+      if (address && /^(ipconfig|net)\d+$/.test(key)) addresses.push([address, `guest ${vmid} on ${node}`]);
+    }
+  }
+  const pools = (await get<{ poolid: string }[]>("/pools")).map(({ poolid }) => poolid);
+  return { hosts, absent, vmIds: guests.map(({ vmid }) => vmid), pools, addresses };
+}
+
+function unreadable(host: string, account: string): string {
+  const [user = "", token] = account.split("!");
+  const who = `--users ${shellWord(user)}${token ? ` --tokens ${shellWord(account)}` : ""}`;
+  const cause = token ? " (a token with privilege separation does not have those of its user)" : "";
+  return `${account} has no privileges to read host ${host}${cause}; log in as an administrator, or run this on the host: pveum acl modify / ${who} --roles PVEAuditor`;
+}
+
+async function readStorages(host: string, get: Get, permissions: Permissions): Promise<FoundStorage[]> {
+  type Storage = { storage: string; content: string; enabled?: 0 | 1; active?: 0 | 1; shared?: 0 | 1; avail?: number };
+  const privileges = { iso: "Datastore.AllocateTemplate", images: "Datastore.AllocateSpace" };
+  const found: FoundStorage[] = [];
+  for (const { storage: name, content, enabled, active, shared, avail = 0 } of await get<Storage[]>(
+    `/nodes/${host}/storage`,
+  )) {
+    if (!enabled || !active) continue;
+    const missing = await permissions.missing(Object.values(privileges), `/storage/${name}`);
+    const writable = Object.entries(privileges).flatMap(([kind, privilege]) =>
+      missing.includes(privilege) ? [] : kind,
+    );
+    found.push({ name, content: content.split(","), writable, isShared: shared === 1, freeGiB: avail / 2 ** 30 });
+  }
+  return found.sort((a, b) => a.name.localeCompare(b.name));
+}
+
+function networksOf(interfaces: Interface[]): FoundNetwork[] {
+  const bridges = interfaces.filter(({ type, active }) => active && /^(bridge|OVSBridge)$/.test(type ?? ""));
+  const networks = interfaces.flatMap((each): FoundNetwork | [] => {
+    const [parent = "", tag] = each.iface.split(".");
+    const bridge = each["vlan-raw-device"] ?? each.ovs_bridge ?? parent;
+    if (!bridges.some(({ iface }) => iface === bridge)) return [];
+    const mtu = mtuOf(bridge, interfaces);
+    if (!each.cidr || !Address4.isValid(each.cidr)) return bridges.includes(each) ? { bridge, mtu } : [];
+    const address = new Address4(each.cidr);
+    const vlanId = bridges.includes(each)
+      ? 0
+      : Number(each["vlan-id"] ?? each.ovs_tag ?? tag ?? /^vlan(\d+)$/.exec(parent)?.[1]);
+    const range = `${address.startAddress().correctForm()}/${address.subnetMask}`;
+    return { bridge, mtu, range, gateway: each.gateway, vlanId: vlanId || undefined };
+  });
+  const rank = ({ gateway, range }: FoundNetwork) => (gateway ? 0 : range ? 1 : 2);
+  return networks.sort((a, b) => rank(a) - rank(b) || a.bridge.localeCompare(b.bridge));
+}

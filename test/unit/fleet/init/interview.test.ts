@@ -1,0 +1,150 @@
+import assert from "node:assert/strict";
+import { plannedVms } from "../../../../fleet/doctor/findings.ts";
+import { clusterSize } from "../../../../fleet/init/cluster-size.ts";
+import { endpointOf } from "../../../../fleet/init/connect.ts";
+import { interview } from "../../../../fleet/init/interview.ts";
+import { plannedSite } from "../../../../fleet/init/new-site.ts";
+import { fakeHost, fingerprint, token } from "./fake-host.ts";
+
+describe("init with endpoints", function () {
+  this.timeout(60_000);
+  let hosts: Awaited<ReturnType<typeof fakeHost>>[];
+  beforeEach(async () => {
+    hosts = [await fakeHost("one")];
+  });
+  afterEach(() => {
+    for (const host of hosts) host.close();
+  });
+
+  /** No address is probed: `answering` replaces the network. */
+  async function init({ given = {}, options = {}, env = { PROXMOX_VE_API_TOKEN: token }, ask, answering = /^$/ } = {}) {
+    const access = { endpoint: hosts.map(({ url }) => url), fingerprint: [fingerprint], ...options };
+    const site = await interview(given, access, { ask, tell() {} }, env, async (address) => answering.test(address));
+    const planned = plannedSite(site.files, "luna");
+    const vms = plannedVms(planned).map(({ host, node, disks }) => `${host} ${node.addresses} ${disks[0].storage}`);
+    return { ...site, vms, shared: planned.files.shared, luna: planned.files.clusters.luna };
+  }
+  const changes = () => hosts.flatMap(({ requests }) => requests.filter((each) => !each.startsWith("GET")));
+
+  it("only reads with a token, and avoids the addresses and IDs of other machines", async () => {
+    hosts[0].replies["/cluster/resources"] = [{ type: "lxc", vmid: 102011, node: "one" }];
+    hosts[0].replies["/nodes/one/lxc/102011/config"] = { net0: "name=eth0,ip=192.0.2.10/24" };
+    const { vms, shared, luna, tokens, steps, authorities } = await init({ answering: /\.(12|21|23)$/ });
+    assert.deepEqual(vms, ["one 192.0.2.13 local-lvm", "one 192.0.2.22 local-lvm", "one 192.0.2.24 local-lvm"]);
+    assert.deepEqual([luna.id, luna.network.vip, luna.network.gateways], [103, "192.0.2.11", ["192.0.2.254"]]);
+    const { endpoint, insecure, pool, imageStorage } = shared.proxmox;
+    assert.deepEqual([endpoint, insecure, pool, imageStorage], [hosts[0].url, false, undefined, "local"]);
+    assert.deepEqual([shared.dns.servers, tokens, steps, changes()], [["192.0.2.53"], {}, [], []]);
+    assert.match(authorities, /^-----BEGIN CERTIFICATE/);
+  });
+
+  it("spans standalone hosts outside the range of DHCP, each with a token for its own storage", async () => {
+    hosts.push(await fakeHost("two", { bridge: "vmbr1", disks: "tank", cidr: "192.0.2.3/24" }));
+    const { vms, shared, tokens } = await init({
+      given: { dhcp: "192.0.2.6-192.0.2.200" },
+      options: { "create-token": true },
+    });
+    assert.deepEqual(vms, ["one 192.0.2.202 local-lvm", "one 192.0.2.203 local-lvm", "two 192.0.2.204 tank"]);
+    assert.partialDeepStrictEqual(shared.proxmox.hosts.two, { endpoint: hosts[1].url, bridge: "vmbr1" });
+    assert.deepEqual(tokens, {
+      PROXMOX_VE_API_TOKEN_ONE: "orrery@pve!pulumi2=of-one",
+      PROXMOX_VE_API_TOKEN_TWO: "orrery@pve!pulumi2=of-two",
+    });
+    assert.deepEqual(hosts[1].requests.join().match(/(?<=acl path=\/storage\/)[\w-]+/g), ["local", "tank"]);
+  });
+
+  it("uses the VLAN in which a host has its address", async () => {
+    hosts[0].replies["/nodes/one/network"] = [
+      { iface: "vmbr0", type: "bridge", active: 1, mtu: "1400" },
+      { iface: "vmbr0.7", type: "vlan", active: 1, cidr: "192.0.2.130/28", gateway: "192.0.2.129" },
+    ];
+    assert.partialDeepStrictEqual((await init()).luna.network, {
+      vlanId: 7,
+      mtu: 1400,
+      nodeSubnets: ["192.0.2.128/28"],
+    });
+  });
+
+  it("asks again after a wrong secret, and saves a typed token", async () => {
+    const secrets = ["wrong", "right"];
+    const ask = async (text: string, isSecret: boolean) =>
+      isSecret ? secrets.shift() : ({ Does: "yes", User: "root@pam!setup", Crea: "no" }[text.slice(0, 4)] ?? "");
+    const { tokens } = await init({ ask, env: {}, options: { fingerprint: [] } });
+    assert.deepEqual([tokens, changes()], [{ PROXMOX_VE_API_TOKEN: token }, []]);
+  });
+
+  it("names the steps for a token that can only read, and for variables that would win", async () => {
+    hosts[0].privileges.splice(0, Infinity, "Sys.Audit");
+    const { steps } = await init({ env: { PROXMOX_VE_API_TOKEN: token, PROXMOX_VE_ENDPOINT: "https://127.0.0.1:1" } });
+    assert.equal(steps[0], "unset PROXMOX_VE_ENDPOINT");
+    assert.match(steps[1], /tokens \| ssh root@127.0.0.1 sh$/);
+    assert.match(steps[2], /^export PROXMOX_VE_API_TOKEN=/);
+  });
+
+  for (const given of [[], ["AB:CD"]]) {
+    it(`sends no credentials with the fingerprints [${given}]`, async () => {
+      await assert.rejects(
+        init({ options: { fingerprint: given } }),
+        new RegExp(`has the fingerprint ${fingerprint};`),
+      );
+      assert.deepEqual(hosts[0].requests, []);
+    });
+  }
+
+  it("needs one endpoint of a Proxmox cluster, and refuses two hosts with one name", async () => {
+    hosts.push(await fakeHost("one"));
+    assert.equal((await init()).shared.proxmox.endpoint, hosts[0].url);
+    hosts.push(await fakeHost("one", { cidr: "192.0.2.3/24" }));
+    await assert.rejects(init(), /both have a host named one/);
+  });
+
+  it("proposes no network that only some hosts have", async () => {
+    hosts.push(await fakeHost("two", { cidr: "198.51.100.3/24" }));
+    await assert.rejects(init(), /--network is required, because the bridges have no common IPv4 network/);
+  });
+
+  for (const [given, message] of [
+    [{ hosts: "two" }, /--hosts must be some of one,/],
+    [{ "disk-storage": "local" }, /\(one has local-lvm, nas\), got "local"/],
+    [{ bridge: "vmbr0,tow=vmbr1" }, /--bridge must be a bridge/],
+    [{ vip: "192.0.2.2" }, /192.0.2.2 belongs to host one/],
+    [{ dhcp: "100-200" }, /--dhcp must be none, unknown, or/],
+    [{ dhcp: "192.0.2.1-192.0.2.252" }, /--addresses is required, because init has found too few/],
+    [{ addresses: "192.0.2.30" }, /--addresses must be 3 free addresses/],
+    [{ pool: "a b" }, /proxmox\.pool/],
+  ]) {
+    it(`refuses ${JSON.stringify(given)} before it changes a host`, async () => {
+      await assert.rejects(init({ given, options: { "create-token": true } }), message);
+      assert.deepEqual(changes(), []);
+    });
+  }
+
+  it("accepts a name, and the URL of the web interface", () => {
+    const typed = ["pve", "pve:443", "https://pve:8006/#v1:0", "http://pve", "root@pam!a=secret", "pve/x"];
+    assert.deepEqual(typed.map(endpointOf), [
+      "https://pve:8006",
+      "https://pve",
+      "https://pve:8006",
+      undefined,
+      undefined,
+      undefined,
+    ]);
+  });
+
+  it("chooses a size that fits", () => {
+    const size = (memoryGiB: number[], disks = { name: "lvm", freeGiB: 500 }) =>
+      Object.values(
+        clusterSize(memoryGiB.map((free, index) => ({ name: "abcd"[index], threads: 2, freeMiB: free * 1024, disks }))),
+      )
+        .map(({ hosts, cores, memoryMiB, diskGiB }) =>
+          hosts.length > 0 ? `${hosts.join("")} ${cores} ${memoryMiB} ${diskGiB}` : "-",
+        )
+        .join(", ");
+    assert.equal(size([2, 30, 30, 30]), "bcd 2 4096 32, bcd 2 8192 64");
+    assert.equal(size([30, 30, 30], { name: "ceph", freeGiB: 130, isShared: true }), "abc 2 4096 20, abc 2 8192 20");
+    assert.equal(size([14]), "a 2 4096 32, aa 2 4096 64");
+    assert.equal(size([3, 4]), "b 2 3072 32, a 2 2048 64");
+    assert.equal(size([4]), "a 2 3072 32, -");
+    assert.throws(() => size([2]), /3072 MiB of free memory .* but a has 2, 2048 MiB/);
+  });
+});
