@@ -1,5 +1,5 @@
 /** Hints for a cluster that a program defines with arguments. It has no settings in a stack file, and `pulumi` deploys it. */
-import { orrery } from "./command-name.ts";
+import { cli, orrery } from "./command-name.ts";
 
 export const programCommandsPage = "docs/site.md#commands-for-a-cluster-with-arguments";
 
@@ -14,7 +14,7 @@ export function withProgramHints(message: string, stack: string): string {
     .replace(command, (line, verb: string, options: string) => {
       // The same line with `pulumi` would change the real cluster.
       if (options.includes("--lab")) return line;
-      const refresh = options.includes("--refresh") ? `pulumi refresh -s ${stack} && ` : "";
-      return `${refresh}pulumi ${verb} -s ${stack}${verb === "destroy" ? " --run-program" : ""}`;
+      const refresh = options.includes("--refresh") ? `${cli("pulumi")} refresh -s ${stack} && ` : "";
+      return `${refresh}${cli("pulumi")} ${verb} -s ${stack}${verb === "destroy" ? " --run-program" : ""}`;
     });
 }

@@ -1,5 +1,5 @@
 /** Checks the access that pods have to Proxmox VE: the tokens of Cluster API and of the add-on proxmox-csi. */
-import { orrery } from "../../config/command-name.ts";
+import { cli, orrery } from "../../config/command-name.ts";
 import { messageOf } from "../../facts/message.ts";
 import { shellWord } from "../../facts/shell-word.ts";
 import { withAccess } from "../../machines/proxmox/cluster-api-access.ts";
@@ -46,7 +46,7 @@ export async function checkTokens(
         ? [
             error(
               `Proxmox VE rejects the token ${account} with the secret in orrery:${key}`,
-              `run the script of \`${orrery("tokens")}\` on a host; if the token exists and its secret is lost, first run \`pveum user token remove ${user} ${name}\`; then store the secret: pulumi config set --secret orrery:${key} --stack ${stack}`,
+              `run the script of \`${orrery("tokens")}\` on a host; if the token exists and its secret is lost, first run \`pveum user token remove ${user} ${name}\`; then store the secret: ${cli("pulumi")} config set --secret orrery:${key} --stack ${stack}`,
             ),
           ]
         : Promise.reject(reason);

@@ -1,7 +1,9 @@
 /** Clusters that a program defines with `new Cluster(name, args)`. Their states have the settings instead of a stack file. */
+
 import { join } from "node:path";
 import { checkFile } from "../../config/check-file.ts";
 import type { ClusterConfig } from "../../config/cluster.ts";
+import { cli } from "../../config/command-name.ts";
 import { checkGiven, stackFileName } from "../../config/load.ts";
 import type { Problem } from "../../config/problems.ts";
 import { programCommandsPage, withProgramHints } from "../../config/program-hints.ts";
@@ -36,7 +38,7 @@ export async function readSettings(stack: EngineStack): Promise<ClusterConfig | 
 
 /** Adds the ways out to the problem of a file without a cluster, for a command that also accepts stored settings. */
 export function withoutSettings(missing: Problem, stack: string): Problem {
-  const hint = `restore it; if your program defines the cluster, run pulumi up -s ${stack}, which stores its arguments in the state`;
+  const hint = `restore it; if your program defines the cluster, run ${cli("pulumi")} up -s ${stack}, which stores its arguments in the state`;
   return { ...missing, hint };
 }
 

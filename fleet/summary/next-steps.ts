@@ -1,5 +1,6 @@
 import { isAbsolute, relative } from "node:path";
 import { fileURLToPath } from "node:url";
+import { cli } from "../../config/command-name.ts";
 import { fleetCommand } from "../command-line/arguments.ts";
 import type { FleetOutcome } from "../run/outcome.ts";
 
@@ -34,9 +35,9 @@ export function nextSteps(outcome: FleetOutcome, folder: string): string[] {
     return [change, ...look, ...status];
   }
   return [
-    `kubectl --kubeconfig ${shortPath(first.summary.kubeconfig, folder)} get pods -A`,
+    `${cli("kubectl")} --kubeconfig ${shortPath(first.summary.kubeconfig, folder)} get pods -A`,
     // The talosconfig names no nodes.
-    `talosctl --talosconfig ${shortPath(first.summary.talosconfig, folder)} -n ${first.summary.nodes[0]?.addresses[0]} dashboard`,
+    `${cli("talosctl")} --talosconfig ${shortPath(first.summary.talosconfig, folder)} -n ${first.summary.nodes[0]?.addresses[0]} dashboard`,
     change,
   ];
 }
