@@ -18,6 +18,8 @@
  *   CENTER: firewall, SDN, high availability and users. Create the other token for stack files that have `sdn`, `ha`
  *   and the firewall.
  * - `ORRERY_PROXMOX_REBOOT` is a command for `update-hosts --run`. It enables the tests that REBOOT THE HOSTS.
+ * - `ORRERY_PROXMOX_OTHER_ENDPOINT`, `ORRERY_PROXMOX_OTHER_TOKEN` and `ORRERY_PROXMOX_OTHER_BRIDGE` describe a host outside
+ *   of this Proxmox cluster. They enable the file `standalone`.
  * - `ORRERY_TEST_LOGS=fleet` shows the progress of the fleet program.
  */
 import { globSync } from "node:fs";

@@ -14,7 +14,7 @@ interface Seen {
 
 export class Nodes {
   private readonly target: Target;
-  private readonly power: MachinePower;
+  readonly power: MachinePower;
   private readonly seen = new Map<number, Seen>();
   private last: Promise<void> = Promise.resolve();
   private next?: Promise<void>;

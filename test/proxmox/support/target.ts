@@ -38,7 +38,7 @@ export async function guestsOf({ api, firstVmId, lastVmId }: Target): Promise<Op
   return all.filter(({ vmid }) => vmid >= firstVmId && vmid <= lastVmId).sort((a, b) => a.vmid - b.vmid);
 }
 
-async function discover(env: NodeJS.ProcessEnv): Promise<Target> {
+export async function discover(env: NodeJS.ProcessEnv): Promise<Target> {
   const { PROXMOX_VE_ENDPOINT: endpoint = "", PROXMOX_VE_API_TOKEN: token, ORRERY_PROXMOX_ADMIN_TOKEN: admin } = env;
   if (!/^https:\/\/[^/@]+\/?$/.test(endpoint) || !token) {
     throw new Error("set PROXMOX_VE_ENDPOINT, such as https://pve01.example.net:8006, and PROXMOX_VE_API_TOKEN");
