@@ -3,7 +3,7 @@
 import type { HostGroup, ProxmoxServer } from "../../config/host-groups.ts";
 import { messageOf } from "../../facts/message.ts";
 import { useSystemNetwork } from "../tools/system-network.js";
-import { groupVariables, missingVariable, type Variables } from "./credentials.ts";
+import { groupVariables, hasCredentials, usualTokenVariable, type Variables } from "./credentials.ts";
 
 type Headers = Record<string, string>;
 export type Reply = Record<string, unknown>;
@@ -21,11 +21,11 @@ export class Connection {
 
   /** @throws Error if the endpoint or the credentials are missing */
   constructor(server: ProxmoxServer, group: HostGroup, env: Variables) {
-    const missing = missingVariable(server, group, env);
-    if (missing) throw new Error(`${missing} is not set`);
     this.group = group;
     this.certificate = server.certificate;
     this.env = groupVariables(server, group, env);
+    if (!hasCredentials(this.env)) throw new Error(`${usualTokenVariable(group)} is not set`);
+    if (!this.env.PROXMOX_VE_ENDPOINT && !env.ORRERY_PROXMOX_MIRROR) throw new Error("PROXMOX_VE_ENDPOINT is not set");
   }
 
   async reply(method: Method, path: string, parameters?: Record<string, string>): Promise<Reply> {

@@ -47,13 +47,6 @@ export function usualTokenVariable({ endpoint, hosts: [first = ""] }: HostGroup)
   return endpoint ? tokenVariable(first) : "PROXMOX_VE_API_TOKEN";
 }
 
-/** Returns the first variable that a group needs and lacks. */
-export function missingVariable(server: ProxmoxServer, group: HostGroup, env: Variables): string | undefined {
-  const own = groupVariables(server, group, env);
-  if (!hasCredentials(own)) return usualTokenVariable(group);
-  return own.PROXMOX_VE_ENDPOINT || env.ORRERY_PROXMOX_MIRROR ? undefined : "PROXMOX_VE_ENDPOINT";
-}
-
 export function hasCredentials(env: Variables): boolean {
   const hasPassword = env.PROXMOX_VE_USERNAME && env.PROXMOX_VE_PASSWORD;
   const hasTicket = env.PROXMOX_VE_AUTH_TICKET && env.PROXMOX_VE_CSRF_PREVENTION_TOKEN;

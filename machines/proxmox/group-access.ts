@@ -2,6 +2,7 @@
 import { messageOf } from "../../facts/message.ts";
 import type { ProxmoxApi } from "./api.ts";
 import { isSilence } from "./connection.ts";
+import { tokenVariable } from "./credentials.ts";
 
 /** A client. Without `of` and `groups`, it has one endpoint. */
 export type Client = Pick<ProxmoxApi, "call"> & Partial<Pick<ProxmoxApi, "of" | "groups">>;
@@ -29,7 +30,10 @@ export async function checkEndpoints({ groups }: ProxmoxApi): Promise<EndpointCh
       return [{ hosts: group.hosts, found: listed.map(({ node }) => node).sort() }];
     } catch (error) {
       if (isSilence(error)) for (const host of group.hosts) result.silent.set(host, messageOf(error));
-      else result.problems.push(`cannot use the endpoint of ${group.hosts.join(", ")}: ${messageOf(error)}`);
+      else
+        result.problems.push(
+          `cannot use the endpoint of ${group.hosts.join(", ")}: ${messageOf(error)}${tokenHint(error, group)}`,
+        );
       return [];
     }
   };
@@ -50,4 +54,9 @@ export async function checkEndpoints({ groups }: ProxmoxApi): Promise<EndpointCh
     }
   }
   return result;
+}
+
+/** A group without its own token has tried the common one. */
+function tokenHint(error: unknown, { hosts: [first = ""] }: ProxmoxApi): string {
+  return /: 401 /.test(messageOf(error)) ? `; check the endpoint, and set its token in ${tokenVariable(first)}` : "";
 }

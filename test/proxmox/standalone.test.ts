@@ -6,7 +6,11 @@ import { openRelay, type Relay } from "./support/relay.ts";
 import { siteOfSuite, target } from "./support/suite.ts";
 import { discover, guestsOf, type Target } from "./support/target.ts";
 
-const { ORRERY_PROXMOX_OTHER_ENDPOINT: endpoint, ORRERY_PROXMOX_OTHER_TOKEN: token = "", ORRERY_PROXMOX_OTHER_BRIDGE: bridge } = process.env;
+const {
+  ORRERY_PROXMOX_OTHER_ENDPOINT: endpoint,
+  ORRERY_PROXMOX_OTHER_TOKEN: token = "",
+  ORRERY_PROXMOX_OTHER_BRIDGE: bridge,
+} = process.env;
 
 (endpoint ? describe : describe.skip)("a cluster on two hosts that know nothing of each other", () => {
   const site = siteOfSuite();
@@ -16,15 +20,26 @@ const { ORRERY_PROXMOX_OTHER_ENDPOINT: endpoint, ORRERY_PROXMOX_OTHER_TOKEN: tok
     relay = await openRelay(other, () => nodes.follow());
     const { diskStorage, imageStorage } = other;
     site.edit("shared", ({ proxmox }) => {
-      for (const { name, shared } of [diskStorage, imageStorage]) proxmox.storages[name] = { shared, content: ["iso", "images"] };
-      proxmox.hosts[host] = { endpoint: relay.url, bridge: other.bridge, diskStorage: diskStorage.name, imageStorage: imageStorage.name };
+      for (const { name, shared } of [diskStorage, imageStorage])
+        proxmox.storages[name] = { shared, content: ["iso", "images"] };
+      proxmox.hosts[host] = {
+        endpoint: relay.url,
+        bridge: other.bridge,
+        diskStorage: diskStorage.name,
+        imageStorage: imageStorage.name,
+      };
     });
   }
   const worker = (part: string) => other.api.get(`/nodes/${host}/qemu/${other.firstVmId + 21}/${part}`);
   const processes = async () => [(await site.vm(11)).status.pid, (await worker("status/current")).pid];
 
   before(async () => {
-    other = await discover({ ...process.env, PROXMOX_VE_ENDPOINT: endpoint, PROXMOX_VE_API_TOKEN: token, ORRERY_PROXMOX_BRIDGE: bridge });
+    other = await discover({
+      ...process.env,
+      PROXMOX_VE_ENDPOINT: endpoint,
+      PROXMOX_VE_API_TOKEN: token,
+      ORRERY_PROXMOX_BRIDGE: bridge,
+    });
     [host] = other.hosts;
     nodes = new Nodes(other, site.environment.nodes.power);
     site.environment.env[tokenVariable(host)] = token;

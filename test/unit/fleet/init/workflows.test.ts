@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
 import { runInNewContext } from "node:vm";
 import { parse } from "yaml";
-import { githubWorkflows } from "../../../../fleet/init/workflows.ts";
+import { githubWorkflows, withHostTokens } from "../../../../fleet/init/workflows.ts";
 
 const [deploy, nightly, review] = ["deploy", "nightly", "review"].map((name) =>
   parse(githubWorkflows()[`.github/workflows/orrery-${name}.yml`]),
@@ -14,6 +15,20 @@ describe("the settings of the workflows", () => {
     const context = { github: { event_name: event }, vars, needs: { shared, staging: { result: staging } } };
     return runInNewContext(deploy.jobs.production.if, { ...context, cancelled: () => false, fromJSON: JSON.parse });
   }
+
+  it("pass on the token of each endpoint", () => {
+    const shared = readFileSync(
+      new URL("../../../lab/cases/standalone-hosts/Pulumi.shared.yaml", import.meta.url),
+      "utf8",
+    );
+    for (const text of Object.values(withHostTokens(githubWorkflows(), shared))) {
+      assert.match(
+        JSON.stringify(parse(text)),
+        /"PROXMOX_VE_API_TOKEN_PVE2":"\$\{\{ secrets.PROXMOX_VE_API_TOKEN_PVE2 \}\}"/,
+      );
+    }
+    assert.deepEqual(withHostTokens(githubWorkflows(), "config: ["), githubWorkflows());
+  });
 
   it("deploy production after a manual start, and after a push only on request", () => {
     assert.equal(deploysProduction("push"), false);
