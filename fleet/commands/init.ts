@@ -12,7 +12,7 @@ import { missingIgnores, moduleManifest, requireLocalState, requireNodeProject }
 import { nextSteps } from "../init/next-steps.ts";
 import { renovateFiles } from "../init/renovate.ts";
 import { entryText, projectText } from "../init/templates.ts";
-import { githubWorkflows } from "../init/workflows.ts";
+import { githubWorkflows, withHostTokens } from "../init/workflows.ts";
 import { authoritiesFile, saveToken, tokensFile } from "../project/saved-access.ts";
 
 const answerOptions = Object.fromEntries(
@@ -89,7 +89,9 @@ It never overwrites a file: in a folder with stack files, it only adds what is m
       site && (asks || site.isConnected) && !hasProject && !ci && !backendUrl(folder) && !hasLogin(folder);
     const url = (backend ? backend === "local" : isNewUser) ? newBackendUrl(project) : undefined;
     if (url) createLocalBackend(url);
-    const workflows = ci ? githubWorkflows() : {};
+    const shared = join(folder, "Pulumi.shared.yaml");
+    const sharedText = site?.files["Pulumi.shared.yaml"] ?? (existsSync(shared) ? readFileSync(shared, "utf8") : "");
+    const workflows = ci ? withHostTokens(githubWorkflows(), sharedText) : {};
     const files = {
       "Pulumi.yaml": projectText(project, url),
       "index.ts": entryText,
