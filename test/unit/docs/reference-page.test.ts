@@ -8,7 +8,8 @@ const read = (file: string): string => readFileSync(join(root, file), "utf8");
 const reference = read("docs/reference.md");
 
 function variablesIn(text: string): string[] {
-  return text.match(/\b(ORRERY|PROXMOX_VE)_[A-Z_]+/g) ?? [];
+  // The name of a host can follow that of the token.
+  return text.match(/\b(ORRERY|PROXMOX_VE)_(API_TOKEN_|[A-Z_]+)/g) ?? [];
 }
 
 describe("docs/reference.md", () => {
