@@ -92,12 +92,12 @@ const {
       Does: "yes",
       User: user,
       Password: password,
-      "ID of": String(target.id),
+      "ID of the": String(target.id),
     };
     const screen = await type(init, (question) =>
       question.includes("must be")
         ? "\x03"
-        : (Object.entries(answers).find(([start]) => question.startsWith(start))?.[1] ?? ""),
+        : (Object.entries(answers).find(([words]) => question.includes(words))?.[1] ?? ""),
     );
     const tokens = Object.values(savedTokens(site));
     hosts = addresses
