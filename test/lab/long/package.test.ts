@@ -14,6 +14,7 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
+import { localBackendOf } from "../../../fleet/backend/local-backend.ts";
 import { projectFolder } from "../../../tools/setup/places.js";
 import { TestSite } from "../support/site.ts";
 
@@ -69,14 +70,19 @@ describe("the installed package", function () {
       assert.equal(existsSync(tools), false);
     });
 
-    it("deploys the platform in the lab after the first step of its page", () => {
+    it("deploys the platform in the lab after the first two steps of its page", () => {
       const own = install("platform", join(root, tarball));
       const page = readFileSync(join(own, "node_modules/orrery/docs/platform.md"), "utf8");
       const lines = page.split("\n").filter((line) => /^(cp -r node_modules|npx orrery init)/.test(line));
       assert.equal(lines.length, 2);
       for (const line of lines) run(own, ["sh", "-c", line]);
-      orrery(own, "start sol");
-      assert.match(orrery(own, "status sol --lab"), /dev: add-ons delivered:[^:]*capsule-proxy/);
+      const backend = localBackendOf(own) ?? assert.fail("the site has no local backend");
+      try {
+        orrery(own, "start sol");
+        assert.match(orrery(own, "status sol --lab"), /dev: add-ons delivered:[^:]*capsule-proxy/);
+      } finally {
+        rmSync(backend, { recursive: true });
+      }
     });
 
     it("contains the scripts for pods", () => {
