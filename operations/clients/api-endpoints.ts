@@ -1,6 +1,7 @@
 import { ToolError, ToolTimeout } from "../../machines/tools/run-tool.ts";
 import { isConnectionError, reasonOf } from "../../machines/tools/tool-errors.ts";
 import type { Kubectl } from "./kubectl.ts";
+import type { NodeAddress } from "./talosctl.ts";
 
 /**
  * Returns the flags of kubectl for the API server of one control plane.
@@ -16,12 +17,13 @@ export function serverFlags(address: string): string[] {
  * follows etcd, so it stays on a control plane whose API server is down.
  */
 export class ApiEndpoints {
-  /** Flags for each address. */
-  private readonly all: string[][];
-  private lastAnswered: string[] = [];
+  private readonly controlPlanes: readonly NodeAddress[];
+  /** Undefined stands for the endpoint. */
+  private lastAnswered?: NodeAddress;
 
-  constructor(controlPlanes: string[]) {
-    this.all = [this.lastAnswered, ...controlPlanes.map(serverFlags)];
+  /** @param controlPlanes whose addresses can change during a run */
+  constructor(controlPlanes: readonly NodeAddress[]) {
+    this.controlPlanes = controlPlanes;
   }
 
   /** Returns a kubectl that tries the other addresses after a connection error, unless a command names its server. */
@@ -29,10 +31,10 @@ export class ApiEndpoints {
     return async (...args) => {
       if (args.includes("--server")) return kubectl(...args);
       let first: unknown;
-      for (const flags of new Set([this.lastAnswered, ...this.all])) {
+      for (const node of new Set([this.lastAnswered, undefined, ...this.controlPlanes])) {
         try {
-          const output = await kubectl(...args, ...flags);
-          this.lastAnswered = flags;
+          const output = await kubectl(...args, ...(node ? serverFlags(node.address) : []));
+          this.lastAnswered = node;
           return output;
         } catch (error) {
           if (!isUnreachable(error)) throw error;

@@ -48,9 +48,9 @@ export class Operation<Options extends { cluster: RunningCluster }> {
   protected readonly options: Options;
   protected readonly tools: ClusterTools;
 
-  constructor(options: Options) {
+  constructor(options: Options, tools: ClusterTools = new ClusterTools(options.cluster)) {
     this.options = options;
-    this.tools = new ClusterTools(options.cluster);
+    this.tools = tools;
   }
 }
 
@@ -70,7 +70,7 @@ export class ClusterTools {
   constructor(cluster: RunningCluster, signal?: AbortSignal) {
     this.cluster = cluster;
     this.signal = signal;
-    this.endpoints = new ApiEndpoints(controlPlanesOf(cluster.nodes).map(({ address }) => address));
+    this.endpoints = new ApiEndpoints(controlPlanesOf(cluster.nodes));
   }
 
   /** Runs `work` with the tools, and deletes the files with credentials afterwards. */

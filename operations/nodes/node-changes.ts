@@ -24,8 +24,6 @@ import {
 } from "./find-machine.ts";
 
 export interface NodeChangesOptions extends OperationOptions, GateOptions {
-  /** The gate that all changes of the run share. @default a new one */
-  gate?: Gate;
   /** Restores absent nodes first, because the cluster may not tolerate another one. @default they stay absent */
   rejoin?: (change: "machines" | "configurations") => Promise<void>;
   /** Upgrades the cluster to the versions of its new configurations, once in a run. @default no upgrade */
@@ -35,7 +33,8 @@ export interface NodeChangesOptions extends OperationOptions, GateOptions {
 }
 
 export class NodeChanges extends Operation<NodeChangesOptions> {
-  private readonly gate = this.options.gate ?? new Gate(this.options);
+  /** Shares the tools, so that it checks a node with the same kubeconfig before and after a change. */
+  readonly gate: Gate = new Gate(this.options, this.tools);
   /** Machines always change one at a time. */
   private readonly machines = new Lock();
   /** Starts the next change of a machine, by the node whose machine is changing. */

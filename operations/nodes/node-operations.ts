@@ -10,7 +10,7 @@ import { ConfigurationPreview, type ConfigurationPreviewOptions } from "../confi
 import { refuseLostVolumes } from "../guards/system-disk.ts";
 import type { Created } from "../health/absence.ts";
 import { DiskGate } from "../health/disk-gate.ts";
-import { Gate } from "../health/gate.ts";
+import type { Gate } from "../health/gate.ts";
 import type { GateNode } from "../health/health.ts";
 import { whenKnown } from "../hooks/hooks.ts";
 import type { SnapshotOptions } from "../upgrade/snapshot.ts";
@@ -83,9 +83,9 @@ export class NodeOperations {
     const { endpoint, vip } = facts.addresses;
     const rejoin = (change: "machines" | "configurations") => this.rejoin.runBefore(change);
     const upgrade = () => this.upgrade.run();
-    this.gate = new Gate(options);
     this.diskGate = new DiskGate({ ...options, rejoin });
-    this.changes = new NodeChanges({ ...options, gate: this.gate, rejoin, upgrade, isUpgrade });
+    this.changes = new NodeChanges({ ...options, rejoin, upgrade, isUpgrade });
+    this.gate = this.changes.gate;
     this.upgrade = this.createUpgrade();
     this.moves = new AddressMoves({ ...options, deployed, gate: this.gate, changes: this.changes, rejoin });
     this.arrival = new Arrival({ ...options, created, beforeRepair });

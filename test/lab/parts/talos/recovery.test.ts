@@ -21,7 +21,7 @@ describe("reboots of nodes with replicas", () => {
   }
   const gate = (options: Partial<GateOptions> = {}) =>
     new Gate({ ...rig.options, healthTimeoutSeconds: 300, storageChecks: true, ...options });
-  const changes = () => new NodeChanges({ ...rig.options, gate: gate() });
+  const changes = () => new NodeChanges({ ...rig.options, healthTimeoutSeconds: 300, storageChecks: true });
   const timeOf = (kind: string, node: string) =>
     rig.lab.records(kind).findLast(({ subject }) => subject === node)?.atMs;
   const metadata = { name: "main", namespace: "data", labels: { app: "shop" } };

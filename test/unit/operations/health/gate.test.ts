@@ -117,6 +117,13 @@ describe("gate for changes to running nodes", () => {
     await assert.rejects(gate(moving).before("solwk01"), /solwk02 is not ready/);
   });
 
+  it("checks a changed node with the kubeconfig from before its change", async () => {
+    const through = gate();
+    await through.before("solcp01");
+    for (const { address } of nodes) tools.answer(address, "kubeconfig -", fails("connection refused"));
+    await through.after("solcp01");
+  });
+
   it("allows a change without a reboot, and does not evict pods", async () => {
     const through = gate();
     await through.before("solwk01");
