@@ -27,28 +27,18 @@ export async function readCluster(engine: Engine, name: string): Promise<ReadClu
   return { stack, summary };
 }
 
-/**
- * Returns the results by name, in the order of the names. A stack that cannot be read does not stop the others.
- * @param limit rejects when the time is over; the stacks that were read until then keep their results
- */
+/** Returns the results by name, in the order of the names. A stack that cannot be read does not stop the others. */
 export async function readClusters(
   engine: Engine,
   names: string[],
-  limit: Promise<never> = new Promise(() => {}),
 ): Promise<Map<string, { summary?: ClusterSummary; error?: unknown }>> {
   const results = new Map(names.map((name) => [name, {}]));
-  let isOver = false;
-  const ended = limit.catch((error: unknown) => {
-    isOver = true;
-    return { error };
-  });
-  const resultOf = (name: string) =>
-    readCluster(engine, name).then(
+  const read = async (name: string) => {
+    const result = await readCluster(engine, name).then(
       (found) => ({ summary: found?.summary }),
       (error: unknown) => ({ error }),
     );
-  const read = async (name: string) => {
-    results.set(name, await (isOver ? ended : Promise.race([ended, resultOf(name)])));
+    results.set(name, result);
     return true;
   };
   await runSteps([names], parallel, read, () => {});

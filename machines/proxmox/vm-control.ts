@@ -241,6 +241,6 @@ export function pendingKeys(settings: readonly Setting[]): string[] {
   return settings.flatMap((setting) => (isPending(setting) ? setting.key : [])).sort();
 }
 
-function pathOf({ host, vmId }: VmAddress): string {
+export function pathOf({ host, vmId }: VmAddress): string {
   return `/nodes/${host}/qemu/${vmId}`;
 }

@@ -5,7 +5,7 @@
  * running VM; `vmstatus`) and src/PVE/QemuMigrate.pm ("local cdrom image").
  */
 import type { ProxmoxApi } from "./api.ts";
-import type { VmAddress, VmConfig } from "./vm-control.ts";
+import { pathOf, type VmAddress, type VmConfig } from "./vm-control.ts";
 import { isSameVm, readInventory } from "./vm-inventory.ts";
 
 export const bootDrive = "ide0";
@@ -81,8 +81,4 @@ async function fileIn(api: Pick<ProxmoxApi, "call">, vm: VmAddress, drive: strin
   const config = await api.call<VmConfig>("GET", `${pathOf(vm)}/config?current=1`);
   const [file, ...options] = String(config[drive]).split(",");
   return options.includes("media=cdrom") ? file : undefined;
-}
-
-function pathOf({ host, vmId }: VmAddress): string {
-  return `/nodes/${host}/qemu/${vmId}`;
 }

@@ -104,8 +104,8 @@ export class Talosctl {
   }
 
   /** @throws ToolError also on a learner */
-  async etcdMembers(node: NodeAddress, options = quick): Promise<EtcdMember[]> {
-    const { stdout } = await this.call(node, ["etcd", "members"], options);
+  async etcdMembers(node: NodeAddress): Promise<EtcdMember[]> {
+    const { stdout } = await this.call(node, ["etcd", "members"], quick);
     return parseTable(stdout).map((row) => ({
       id: row.ID ?? "",
       hostname: row.HOSTNAME ?? "",

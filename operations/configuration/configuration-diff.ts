@@ -77,8 +77,8 @@ export function changesOf(
  * Returns the paths of all differences between two values, including nested ones in objects and in lists of the same
  * length.
  */
-export function changedPaths(before: unknown, after: unknown, path: readonly PropertyKey[] = []): string[] {
-  return differences(before, after, path).map((each) => pathOf(each.path));
+export function changedPaths(before: unknown, after: unknown): string[] {
+  return differences(before, after, []).map((each) => pathOf(each.path));
 }
 
 function differences(before: unknown, after: unknown, path: readonly PropertyKey[]): Difference[] {
