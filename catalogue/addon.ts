@@ -3,7 +3,7 @@ import { minorNumber } from "../config/compatibility.ts";
 import type { Problem } from "../config/problems.ts";
 import type { ClusterFacts, ExpectedSecret, KubernetesObject, MachineRequirement } from "../facts/facts.ts";
 import type { Chart } from "./charts/archive.ts";
-import { type DeprecatedFields, withCurrentFields } from "./deprecated-fields.ts";
+import { type DeprecatedFields, withCurrentFields } from "./plan/addon-fields.compat.ts";
 
 export type { Problem } from "../config/problems.ts";
 export type { ClusterFacts, ExpectedSecret, KubernetesObject, MachineRequirement, NodePlan } from "../facts/facts.ts";

@@ -10,13 +10,14 @@ import type { Secrets } from "@pulumiverse/talos/machine/secrets.js";
 import type { Canaries } from "../../facts/canaries.ts";
 import type { ClusterFacts, Deployed, MachineRequirement, NodePlan } from "../../facts/facts.ts";
 import { generationOf } from "../../machines/config/checks/index.ts";
+import { earlierForms } from "../../machines/config/earlier-forms.compat.ts";
 import { documentForm, hasDocuments, olderForm } from "../../machines/config/forms/versions.ts";
 import { nodeConfiguration } from "../../machines/config/node-configuration.ts";
-import { clusterPatches, earlierForms } from "../../machines/config/patches.ts";
+import { clusterPatches } from "../../machines/config/patches.ts";
 import { defaultTimeServer } from "../../machines/config/time-servers.ts";
 import type { MachineContext } from "../../machines/infrastructure.ts";
 import { resolveTexts, type SecretKeys } from "../secrets/secret-references.ts";
-import { appliedConfiguration } from "./applied-configuration.ts";
+import { appliedConfiguration } from "./applied-configuration.compat.ts";
 
 export interface ConfigurationArgs extends MachineContext {
   /** Installers of bare-metal machines by node name. @default that of the release */

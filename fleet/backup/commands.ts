@@ -14,7 +14,8 @@ import type { Terminal } from "../command-line/terminal.ts";
 import { projectFolder } from "../project/folders.ts";
 import { backupStatus } from "./backup-status.ts";
 import { notDeployed, type StoredCluster, withCluster, withStoredCluster } from "./deployed-cluster.ts";
-import { findSnapshot, keyFileWarnings, readIdentities } from "./snapshot-source.ts";
+import { keyFileWarnings } from "./key-file.compat.ts";
+import { findSnapshot, readIdentities } from "./snapshot-source.ts";
 
 /** Value of `--from` for a cluster that starts empty. */
 export const noSnapshot = "none";

@@ -3,7 +3,7 @@ import { existsSync, readFileSync, statSync } from "node:fs";
 import { join, resolve } from "node:path";
 import type { PrivateFolder } from "../../machines/tools/private-folder.ts";
 import type { BackupOptions } from "../../operations/backup/backup.ts";
-import { exposedWarning } from "../../operations/backup/exposed-snapshots.ts";
+import { exposedWarning } from "../../operations/backup/exposed-snapshots.compat.ts";
 import { hasPublicPassword } from "../../operations/backup/snapshot-file.ts";
 import { UsageError } from "../command-line/arguments.ts";
 
@@ -45,14 +45,6 @@ export async function findSnapshot(
   const file = await write("download", "");
   await store.download(found.name, file);
   return { ...found, file };
-}
-
-/** Returns a warning if the private key is where earlier versions of the manual created it. */
-export function keyFileWarnings(project: string): string[] {
-  if (!existsSync(join(project, "backup-key.txt"))) return [];
-  return [
-    "backup-key.txt is in the project; move it to your password manager, and create a new key if it was committed",
-  ];
 }
 
 /** Returns the private keys in a file from `age-keygen`, or in the variable ORRERY_BACKUP_KEY. */

@@ -1,5 +1,5 @@
+import { deployedIn } from "../backend/deployed-stacks.ts";
 import { hasLogin } from "../backend/login.ts";
-import { deployedIn } from "../backend/relative-paths.ts";
 import { fleetCommand } from "../command-line/arguments.ts";
 import { defineCommand } from "../command-line/command.ts";
 import {

@@ -1,6 +1,6 @@
 /** Lists what the first `up` after an import changes on the nodes. */
 import { messageOf } from "../../facts/message.ts";
-import { earlierForms } from "../../machines/config/patches.ts";
+import { earlierForms } from "../../machines/config/earlier-forms.compat.ts";
 import { keptIssuerIn } from "../../machines/config/token-issuer.ts";
 import type { PatchForm } from "../../machines/config/types.ts";
 import { parseDocuments } from "../../operations/configuration/configuration-diff.ts";

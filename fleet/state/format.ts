@@ -1,6 +1,6 @@
 /** The format of `pulumi stack export`, and pure functions that read and change it. */
 import { types } from "../../facts/resource-types.ts";
-import { completedRecord } from "./early-record.ts";
+import { completedRecord } from "./early-record.compat.ts";
 
 /** A property map in an exported state. Secrets are encrypted objects. */
 export type Bag = Record<string, unknown>;

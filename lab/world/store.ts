@@ -1,7 +1,7 @@
 import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { writeAtomically } from "../../machines/tools/write-atomically.ts";
-import { migrate } from "./migrate.ts";
+import { migrate } from "./migrate.compat.ts";
 import type { WorldState } from "./state.ts";
 
 export type Store = ReturnType<typeof openStore>;

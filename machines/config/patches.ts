@@ -23,13 +23,7 @@ import { isWritten, type PlacedPatch, type Plain, stackPatches, volumePath } fro
 import { featuresPatch, installPatch, selectedDiskPatch, sysctlsPatch, watchdogPatch } from "./system.ts";
 import { timeServersOf } from "./time-servers.ts";
 import { tokenIssuerPatches } from "./token-issuer.ts";
-import type { Patch, PatchContext, PatchForm } from "./types.ts";
-
-/** The patches of earlier versions of Orrery, the newest first. Installed nodes keep them until they change. */
-export const earlierForms: readonly PatchForm[] = [
-  { acceptsAdvertisements: true },
-  { acceptsAdvertisements: true, isFirstForm: true },
-];
+import type { Patch, PatchContext } from "./types.ts";
 
 /** Returns a function for the patches of a node, as YAML. Common patches are only formatted once. */
 export function clusterPatches(context: PatchContext): (node: NodePlan, installer: string) => string[] {

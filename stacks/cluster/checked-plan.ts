@@ -4,7 +4,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { ConfigError, clusterKey, locate, type StackFiles, stackFileName } from "../../config/index.ts";
 import type { SharedFacts } from "../../facts/facts.ts";
 import type { UnfinishedVm } from "../../machines/proxmox/leftovers.ts";
-import { exposedWarnings } from "../../operations/backup/exposed-snapshots.ts";
+import { exposedWarnings } from "../../operations/backup/exposed-snapshots.compat.ts";
 import { rejectUnlessDestroyed } from "../../operations/guards/rejection.ts";
 import { hookLog } from "../../operations/hooks/hooks.ts";
 import { withRunningVersions } from "../../operations/nodes/deployed-nodes.ts";

@@ -4,18 +4,12 @@ import type { SharedConfig } from "../../config/index.ts";
 import { canonicalAddress, nthSubnet, parseRange } from "../../facts/ranges.ts";
 import type { GroupProvider } from "../../machines/proxmox/group-providers.ts";
 import { firewallName } from "../../machines/proxmox/stored-groups.ts";
-import {
-  enablingPlan,
-  type FirewallSettings,
-  type FormerFirewall,
-  ownPrefix,
-  restoringPlan,
-  takeOver,
-} from "./firewall/changes.ts";
+import { enablingPlan, type FirewallSettings, ownPrefix, restoringPlan } from "./firewall/changes.ts";
 import type { DormantRules } from "./firewall/dormant-rules.ts";
-import { formerFirewall, retainFormerResources } from "./firewall/former-resources.ts";
+import { formerFirewall, retainFormerResources } from "./firewall/former-resources.compat.ts";
 import { isOn } from "./firewall/options.ts";
 import { FirewallRequests, type HostRule } from "./firewall/requests.ts";
+import { type FormerFirewall, takeOver } from "./firewall/take-over.compat.ts";
 
 type Settings = FirewallSettings & { isEnabled: boolean };
 

@@ -66,6 +66,12 @@ describe("what was written against an earlier release", () => {
     assert.deepEqual(gpuNodes(facts, undefined, []), []);
   });
 
+  it("an add-on file finds the helpers that have moved to the folder of an add-on", async () => {
+    for (const name of ["app-role", "vault-login", "cilium-announcements", "gateway-api-version"]) {
+      assert.notDeepEqual(Object.keys(await import(`../../catalogue/${name}.ts`)), [], name);
+    }
+  });
+
   it("a script finds `letGo` in the JSON document", () => {
     const outcome = emptyOutcome("luna");
     outcome.leftToGit = ["urn:1"];

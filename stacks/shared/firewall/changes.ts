@@ -18,8 +18,8 @@ import {
 import { type Firewall, type FirewallRequests, type HostRule, isSameRule } from "./requests.ts";
 
 export const ownPrefix = "orrery: ";
-const savedSet = "orrery-options";
-const memberComment = `${ownPrefix}firewall.managementRanges`;
+export const savedSet = "orrery-options";
+export const memberComment = `${ownPrefix}firewall.managementRanges`;
 
 export interface FirewallSettings extends Policy {
   /** Members of the IP set `management`. */
@@ -27,34 +27,6 @@ export interface FirewallSettings extends Policy {
   /** Rules that the hosts need unless the policy is ACCEPT. */
   rules: HostRule[];
   hasZone: boolean;
-}
-
-/** Firewall that the provider's resources of an earlier release have deployed. */
-export interface FormerFirewall extends Policy {
-  ranges: string[];
-  hasRules: boolean;
-}
-
-/** Gives the entries of an earlier release their comments. Returns the changes, and the firewall after them. */
-export function takeOver(requests: FirewallRequests, found: Firewall, former: FormerFirewall) {
-  const changes: Change[] = [];
-  const members = found.members.map(({ cidr, comment }) => {
-    if (comment || !former.ranges.includes(cidr)) return { cidr, comment };
-    changes.push({ text: `~ comment of ${cidr}`, apply: () => requests.commentMember(cidr, memberComment) });
-    return { cidr, comment: memberComment };
-  });
-  const rules = found.rules.map((rule) => {
-    const isFormer = rule.action === "ACCEPT" && /^(host \S+|exit of the EVPN zone)$/.test(rule.comment ?? "");
-    if (!former.hasRules || !isFormer) return rule;
-    const comment = `${ownPrefix}${rule.comment}`;
-    changes.push({ text: `~ comment of ${ruleText(rule)}`, apply: () => requests.changeRule(rule, { comment }) });
-    return { ...rule, comment };
-  });
-  const { enable, policy_in } = found.options;
-  const own = { enable, policy_in: former.inputPolicy ?? policy_in };
-  const saved = parseSaved(found.sets[savedSet]) ?? { before: { enable, policy_in: "unknown" }, own };
-  changes.push(...save(requests, found, saved));
-  return { changes, firewall: { ...found, members, rules, sets: { ...found.sets, [savedSet]: savedText(saved) } } };
 }
 
 /** Adds entries before the policy can need them, and removes others afterwards. */
@@ -126,7 +98,7 @@ function setOptions(requests: FirewallRequests, now: Options, next: Options): Ch
   return lines.length > 0 ? [{ text: lines.join("\n"), apply: () => requests.setOptions(next) }] : [];
 }
 
-function save(requests: FirewallRequests, { sets }: Firewall, saved: SavedOptions): Change[] {
+export function save(requests: FirewallRequests, { sets }: Firewall, saved: SavedOptions): Change[] {
   const comment = savedText(saved);
   if (sets[savedSet] === comment) return [];
   // Proxmox VE refuses to create it if an administrator has a set with this name.
@@ -170,6 +142,6 @@ function memberText(range: string): string {
   return `${range} in the IP set management`;
 }
 
-function ruleText({ source, iface }: HostRule): string {
+export function ruleText({ source, iface }: HostRule): string {
   return `rule that accepts ${source ?? iface}`;
 }

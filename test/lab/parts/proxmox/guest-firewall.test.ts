@@ -5,8 +5,8 @@ import { openRest } from "../../../../lab/proxmox/rest.ts";
 import type { FirewallScope } from "../../../../lab/proxmox/state.ts";
 import type { FaultRule } from "../../../../lab/world/faults.ts";
 import { ProxmoxApi } from "../../../../machines/proxmox/api.ts";
-import type { FormerFirewall } from "../../../../stacks/shared/firewall/changes.ts";
 import { FirewallRequests } from "../../../../stacks/shared/firewall/requests.ts";
+import type { FormerFirewall } from "../../../../stacks/shared/firewall/take-over.compat.ts";
 import { planFirewall } from "../../../../stacks/shared/firewall.ts";
 import { newDataCenter } from "./data-center.ts";
 

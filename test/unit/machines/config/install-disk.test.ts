@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import * as pulumi from "@pulumi/pulumi";
 import { parse } from "yaml";
-import { appliedConfiguration } from "../../../../components/talos-cluster/applied-configuration.ts";
+import { appliedConfiguration } from "../../../../components/talos-cluster/applied-configuration.compat.ts";
 import type { DeployedNode } from "../../../../facts/facts.ts";
 import { clusterPatches } from "../../../../machines/config/patches.ts";
 import { sha256 } from "../../../../machines/tools/checksums.ts";

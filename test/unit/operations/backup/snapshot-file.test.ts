@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { zstdCompressSync } from "node:zlib";
 import { generateX25519Identity, identityToRecipient } from "age-encryption";
 import { sha256 } from "../../../../machines/tools/checksums.ts";
-import { exposedWarnings } from "../../../../operations/backup/exposed-snapshots.ts";
+import { exposedWarnings } from "../../../../operations/backup/exposed-snapshots.compat.ts";
 import { identityOf, passwordOf } from "../../../../operations/backup/identity.ts";
 import { decrypt, encrypt } from "../../../../operations/backup/snapshot-file.ts";
 import { keepSnapshot } from "../../../../operations/upgrade/snapshot.ts";

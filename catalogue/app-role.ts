@@ -1,0 +1,2 @@
+/** @deprecated Import from `addons/openbao/app-role.ts`. */
+export * from "./addons/openbao/app-role.ts";

@@ -1,0 +1,2 @@
+/** @deprecated Import from `addons/cilium/announcements.ts`. */
+export * from "./addons/cilium/announcements.ts";

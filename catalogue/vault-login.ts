@@ -1,0 +1,2 @@
+/** @deprecated Import from `addons/openbao/vault-login.ts`. */
+export * from "./addons/openbao/vault-login.ts";
