@@ -28,15 +28,16 @@ import { evpnZone } from "./shared/sdn.ts";
 export async function shared(
   config: SharedConfig,
   connected?: ProxmoxGroups,
-  project?: Omit<DeployedImages, "installers"> & { folder: string; usedFiles: readonly string[] },
+  project?: Omit<DeployedImages, "installers"> & { folder: string; usedFiles: readonly string[]; isImport?: boolean },
   context: ApiContext = { api: new ProxmoxApi(config.proxmox), state: {}, deployed: new DeployedStack() },
 ): Promise<Outputs> {
   const { groups, former } = connected ?? (await connectGroups(config, context.state));
   const opts = { provider: groups[0]?.provider };
 
   const previous = await previousImages();
-  if (!project?.destroying)
-    await checkRepeatedEntries(config, previous.releases as SharedConfig["releases"] | undefined);
+  // An import rebuilds a lost state, so clusters already run these releases.
+  const running = project?.isImport ? config.releases : (previous.releases as SharedConfig["releases"] | undefined);
+  if (!project?.destroying) await checkRepeatedEntries(config, running);
   const { current, retired } = imagesToKeep(config, previous, project?.usedFiles);
   const published = Object.values((previous.images ?? {}) as Record<string, PublishedImage>);
   const installers = published.map(({ installer }) => installer);

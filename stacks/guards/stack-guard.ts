@@ -71,18 +71,24 @@ export async function guardedStack(stack: string, files: StackFiles, options: Pr
   const leftovers = new Leftovers(isEmpty(state) ? [] : urns, apiContext.api);
   let outputs: Outputs;
   if (stack === sharedStack) {
-    if (isEmpty(state)) await refuseForeignVms(files.clusters, clusterStacksIn(folder), proxmox);
+    const stacks = clusterStacksIn(folder);
+    if (isEmpty(state)) await refuseForeignVms(files.clusters, stacks, proxmox);
     if (!destroying) {
-      await refuseUsedGroups(files, proxmox);
+      await refuseUsedGroups(files, proxmox, stacks);
       await refuseLostResources(state, files, proxmox);
       if (!importing) await refuseForeignController(files.shared, apiContext);
       warnOfClusters(files);
       const refused = await refusedReleases(state, files);
       if (refused) pulumi.log.warn(refused);
     }
-    const kept = await keepUnknownImages(files, proxmox);
-    const usedFiles = kept.retiredImages === "remove" ? await neededFiles(files.clusters, proxmox) : [];
-    outputs = await shared(kept, proxmox, { folder, urns, builds, destroying, usedFiles }, apiContext);
+    const kept = await keepUnknownImages(files, proxmox, stacks);
+    const usedFiles = kept.retiredImages === "remove" ? await neededFiles(files.clusters, proxmox, stacks) : [];
+    outputs = await shared(
+      kept,
+      proxmox,
+      { folder, urns, builds, destroying, usedFiles, isImport: importing !== undefined },
+      apiContext,
+    );
   } else {
     const clusters = config ? { ...files.clusters, [stack]: { ...config, protect } } : files.clusters;
     const args = {

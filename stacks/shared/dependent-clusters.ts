@@ -94,15 +94,31 @@ export async function refuseLostResources(
 }
 
 /** Keeps the images and the firewall of a group that has left the stack file while clusters have VMs there. */
-export async function refuseUsedGroups({ clusters, shared }: StackFiles, { former }: ProxmoxGroups): Promise<void> {
+export async function refuseUsedGroups(
+  { clusters, shared }: StackFiles,
+  { former }: ProxmoxGroups,
+  stacks: readonly string[],
+): Promise<void> {
   const removed = former.flatMap(({ api }) => api.hosts).filter((host) => !shared.proxmox.hosts[host]);
-  for (const stack of removed.length > 0 ? Object.keys(clusters) : []) {
-    const vms = vmsOf(deployedIn(await readStateOf(stack))).filter(({ host }) => removed.includes(host));
+  if (removed.length === 0) return;
+  const states = await Promise.all(Object.keys(clusters).map(readStateOf));
+  for (const state of [...states, ...(await statesOfPrograms(clusters, stacks))]) {
+    const vms = vmsOf(deployedIn(state)).filter(({ host }) => removed.includes(host));
     if (vms.length === 0) continue;
     throw new pulumi.RunError(
       `${vms[0]?.host} is no longer in proxmox.hosts, but still has the VMs of ${vms.map(({ name }) => name).join(", ")}; add it again until these nodes are removed`,
     );
   }
+}
+
+/**
+ * Reads the stacks whose files have no cluster, because a program can define it. Such a stack can also be unrelated and
+ * have other keys, so one that cannot be read counts as empty.
+ * @param stacks all cluster stacks with a file
+ */
+function statesOfPrograms(clusters: Clusters, stacks: readonly string[]): Promise<State[]> {
+  const others = stacks.filter((stack) => !(stack in clusters));
+  return Promise.all(others.map((stack) => readStateOf(stack).catch(() => ({}))));
 }
 
 function deployedZone(state: State): { resourceId?: string; nodes?: string[] } {
@@ -122,22 +138,30 @@ export async function problemOfUsers(clusters: Clusters, proxmox: Proxmox): Prom
 }
 
 /** Keeps the boot images of former releases if VMs without a stack file can have them in their drives. */
-export async function keepUnknownImages({ shared, clusters }: StackFiles, proxmox: Proxmox): Promise<SharedConfig> {
-  const { unknownVms } = shared.retiredImages === "remove" ? await findUsers(clusters, proxmox) : { unknownVms: [] };
+export async function keepUnknownImages(
+  { shared, clusters }: StackFiles,
+  proxmox: Proxmox,
+  stacks: readonly string[],
+): Promise<SharedConfig> {
+  if (shared.retiredImages !== "remove") return shared;
+  const ofPrograms = (await statesOfPrograms(clusters, stacks))
+    .map(deployedIn)
+    .flatMap(({ clusterNames, downstream }) => [...clusterNames, ...(downstream?.keys() ?? [])]);
+  const { unknownVms } = await findUsers(clusters, proxmox, ofPrograms);
   if (unknownVms.length === 0) return shared;
   pulumi.log.warn(
-    `boot images of former releases are kept, because VMs of clusters without a stack file can need them to start (${unknownVms.join(", ")}); to delete the images, restore the missing stack files first`,
+    `boot images of former releases are kept, because VMs of clusters without a stack file can need them to start (${unknownVms.join(", ")}); to delete the images, restore the missing stack files first; if a program defines a cluster, its file only needs the line \`config: {}\``,
   );
   return { ...shared, retiredImages: "keep" };
 }
 
-/** Finds deployed clusters, and the VMs of those without a stack file. */
-async function findUsers(clusters: Clusters, proxmox: Proxmox) {
+/** Finds deployed clusters, and the VMs of those without a stack file. @param known names of further clusters */
+async function findUsers(clusters: Clusters, proxmox: Proxmox, known: readonly string[] = []) {
   const stacks = Object.keys(clusters).sort();
   const [guests, ...states] = await Promise.all([listGuests(proxmox.groups), ...stacks.map(readStateOf)]);
   const users = stacks.filter((_, index) => !isEmpty(states[index] ?? {}));
   const names = users.flatMap((stack) => namesOf(stack, clusters[stack]));
-  return { users, unknownVms: await unknownVmsIn(guests, names, proxmox) };
+  return { users, unknownVms: await unknownVmsIn(guests, [...names, ...known], proxmox) };
 }
 
 /** The names of a cluster and its downstream clusters are tags of their VMs. */
@@ -152,15 +176,19 @@ function unknownVmsIn(guests: readonly Guest[], known: readonly string[], { api 
 }
 
 /** Returns the boot images in drives, and those that new and replaced VMs need while their cluster keeps its release. */
-export async function neededFiles(clusters: Clusters, proxmox: Proxmox): Promise<string[]> {
+export async function neededFiles(clusters: Clusters, proxmox: Proxmox, stacks: readonly string[]): Promise<string[]> {
   const waiting = Object.entries(clusters).filter(([, { after, rollout }]) => after || rollout.canaries?.length);
   const states = await Promise.all(waiting.map(([stack]) => readStateOf(stack)));
-  const kept = states.flatMap((state) => Object.values(deployedIn(state).release?.published?.fileIds ?? {}));
-  return [...kept, ...(await filesInDrives(clusters, proxmox))];
+  // Only its program knows whether such a cluster waits.
+  const ofPrograms = await statesOfPrograms(clusters, stacks);
+  const kept = [...states, ...ofPrograms].flatMap((state) =>
+    Object.values(deployedIn(state).release?.published?.fileIds ?? {}),
+  );
+  return [...kept, ...(await filesInDrives(clusters, proxmox, ofPrograms))];
 }
 
-async function filesInDrives(clusters: Clusters, { api }: Proxmox): Promise<string[]> {
+async function filesInDrives(clusters: Clusters, { api }: Proxmox, others: readonly State[] = []): Promise<string[]> {
   const states = await Promise.all(Object.keys(clusters).map(readStateOf));
-  const resources = states.flatMap((state) => Object.values(state).map(({ outputs }) => outputs));
+  const resources = [...states, ...others].flatMap((state) => Object.values(state).map(({ outputs }) => outputs));
   return filesInDrivesOf(resources, api);
 }

@@ -11,11 +11,13 @@ import { imagerRelease, release, sharedConfig } from "../components/talos-image/
 
 const sdn = { exitNodes: ["pve01"], primaryExitNode: "pve01", routeTargetImport: "65000:1" };
 
-function run(config: SharedConfig, previous: Record<string, unknown> = {}) {
-  return runMocked(() => shared(config), {
+function run(config: SharedConfig, previous: Record<string, unknown> = {}, project?: Parameters<typeof shared>[2]) {
+  const outputs: Parameters<typeof runMocked>[1] = {
     "talos:imageFactory/schematic:Schematic": ({ schematic }) => ({ id: sha256(String(schematic)) }),
     "pulumi:pulumi:StackReference": () => ({ state: { outputs: previous, secretOutputNames: [] } }),
-  });
+  };
+  // With a project, only a preview downloads no images.
+  return runMocked(() => shared(config, undefined, project), outputs, "shared", {}, project !== undefined);
 }
 
 function sha256(text: string): string {
@@ -30,6 +32,16 @@ function imageNames(config: SharedConfig): Record<string, string> {
 }
 
 describe("stack shared", () => {
+  it("refuses a repeated extension, except in the import of a lost state", async () => {
+    const crun = { name: "siderolabs/crun" };
+    const config = { ...sharedConfig(), releases: { stable: { ...release(), extensions: [crun, crun] } } };
+    const isRefused = async (isImport: boolean) => {
+      const project = { folder: import.meta.dirname, urns: [], builds: {}, destroying: false, usedFiles: [], isImport };
+      return (await run(config, {}, project)).resources.some(({ name }) => name === "extensions");
+    };
+    assert.deepEqual([await isRefused(false), await isRefused(true)], [true, false]);
+  });
+
   it("uses the endpoint in the stack file if the environment contains none", async () => {
     const before = process.env.PROXMOX_VE_ENDPOINT;
     const config = sharedConfig({ proxmox: { ...sharedConfig().proxmox, endpoint: "https://pve01.example.net:8006" } });

@@ -2,12 +2,16 @@ import assert from "node:assert/strict";
 import { Provider } from "@muhlba91/pulumi-proxmoxve/provider.js";
 import { describe, it } from "mocha";
 import { messageOf } from "../../../../facts/message.ts";
+import { types } from "../../../../facts/resource-types.ts";
+import { urnOf } from "../../../../facts/urn.ts";
 import {
   keepUnknownImages,
+  neededFiles,
   type Proxmox,
   problemOfUsers,
   refuseForeignVms,
   refuseLostResources,
+  refuseUsedGroups,
 } from "../../../../stacks/shared/dependent-clusters.ts";
 import { runMocked } from "../../../support/mocks.ts";
 import { testCluster, testShared } from "../../../support/site.ts";
@@ -40,6 +44,14 @@ const api = {
 const cdrom = { fileId: "local:iso/talos.iso" };
 const clusters = { luna: testCluster({ id: 102 }, "luna"), sol: testCluster({ id: 101 }) };
 
+const urnInApp = (name: string, ...chain: string[]) =>
+  urnOf({ project: "orrery", stack: "app" }, [types.cluster, types.talosCluster, ...chain], name);
+/** State of the stack `app`, whose program defines the cluster terra. */
+const ofProgram = {
+  [urnInApp("terra")]: { type: types.talosCluster, outputs: {} },
+  [urnInApp("terracp01", types.vm)]: { type: types.vm, outputs: { vmId: 103_011, nodeName: "attic", cdrom } },
+};
+
 /** Runs a check with these VMs and these deployed stacks. */
 async function checked(
   check: (proxmox: Proxmox) => Promise<string | undefined>,
@@ -57,6 +69,7 @@ async function checked(
         const stack = String(stackName).split("/").at(-1) ?? "";
         // Error of the engine in the format of gRPC.
         if (!deployed.includes(stack)) throw Object.assign(new Error(), { details: `unknown stack "${stackName}"` });
+        if (stack === "app") return { outputs: ofProgram };
         return { outputs: { "urn:pulumi:x": { type: "talos:machine/secrets:Secrets", outputs: { cdrom } } } };
       },
     },
@@ -85,9 +98,28 @@ describe("clusters that use the stack shared", () => {
   it("keep the images of former releases if their stack files are missing", async () => {
     const files = { shared: testShared({ retiredImages: "remove" }), clusters };
     const images = (...vms: object[]) =>
-      checked(async (proxmox) => (await keepUnknownImages(files, proxmox)).retiredImages, vms, ["luna"]);
+      checked(async (proxmox) => (await keepUnknownImages(files, proxmox, ["luna"])).retiredImages, vms, ["luna"]);
     assert.equal(await images(lunacp01, vm(100, "web"), foreign), "remove");
     assert.equal(await images(lunacp01, terracp01), "keep");
+  });
+
+  it("only keep the images that they need if a program defines them", async () => {
+    const files = { shared: testShared({ retiredImages: "remove" }), clusters };
+    const images = async (proxmox: Proxmox) => {
+      const { retiredImages } = await keepUnknownImages(files, proxmox, ["app"]);
+      return [retiredImages, ...(await neededFiles(clusters, proxmox, ["app"]))].join();
+    };
+    assert.equal(await checked(images, [terracp01], ["app"]), `remove,${cdrom.fileId}`);
+    assert.equal(await checked(images, [terracp01]), "keep");
+  });
+
+  it("keep a host with its own endpoint if a program defines them", async () => {
+    const groups = { former: [{ api: { hosts: ["attic"] } }] };
+    const check = () => refuseUsedGroups({ shared: testShared(), clusters }, groups, ["app"]);
+    await assert.rejects(
+      checked(check, [], ["app"]),
+      /attic is no longer in proxmox.hosts, but still has the VMs of terracp01/,
+    );
   });
 
   it("do not include destroyed ones, or those of other tools", async () => {
