@@ -31,7 +31,7 @@ export default defineCommand({
       import("../command-line/result.ts"),
       import("../project/program-clusters.ts"),
     ]);
-    const next = withHintsFor(projectFolder(options), cluster, orrery(`up ${cluster} --refresh`));
+    const next = withHintsFor(projectFolder(options), cluster, orrery(`up ${cluster} --refresh`), true);
     const work = restore(cluster, options, interruptible(openTerminal(options)));
     return report(options.json, work, ({ snapshot, continued }) => {
       if (continued) {

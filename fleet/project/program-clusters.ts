@@ -54,8 +54,8 @@ export function missingCluster(project: string, stack: string): Problem | undefi
 }
 
 /** Adapts the hints of a message to the place where a cluster is defined. */
-export function withHintsFor(project: string, stack: string, message: string): string {
-  return missingCluster(project, stack) ? withProgramHints(message, stack) : message;
+export function withHintsFor(project: string, stack: string, message: string, isRunning = false): string {
+  return missingCluster(project, stack) ? withProgramHints(message, stack, isRunning) : message;
 }
 
 /** For a stack that has no file, as in Pulumi Cloud without any configuration. */

@@ -9,16 +9,31 @@ describe("hints for a cluster with arguments", () => {
     const cases = {
       "Pulumi.luna.yaml: orrery:cluster.id: is taken": "arguments of Cluster: id: is taken",
       "remove the node from the stack file and run `up`": "remove the node from your program and run `up`",
-      [run("up luna --only --refresh")]: "run pulumi refresh -s luna && pulumi up -s luna",
+      [run("up luna --only --refresh")]: "run pulumi refresh -s luna --target '**$proxmoxve:**' && pulumi up -s luna",
+      "set it inside orrery:cluster in the stack file": "set it in the arguments of Cluster",
       [run("up luna --folder site, then wait")]: "run pulumi up -s luna, then wait",
       [run("destroy luna")]: "run pulumi destroy -s luna --run-program",
     };
     for (const [given, wanted] of Object.entries(cases)) assert.equal(withProgramHints(given, "luna"), wanted);
   });
 
+  it("refresh the add-ons only if Kubernetes runs", () => {
+    assert.equal(
+      withProgramHints(run("up luna --refresh"), "luna", true),
+      "run pulumi refresh -s luna && pulumi up -s luna",
+    );
+  });
+
+  it("say once that a command cannot read the arguments", () => {
+    const hint = withProgramHints(run("replace luna lunawk01"), "luna");
+    assert.match(hint, /lunawk01; `replace` cannot read the arguments of Cluster, so see docs/);
+    assert.equal(withProgramHints(hint, "luna"), hint);
+  });
+
   it("keep other stacks, other commands, and the lab", () => {
     for (const text of [
       "the stack file of `shared` lacks it",
+      "set it inside orrery:shared in the stack file",
       ...["up luna-2", "up shared", "restore luna", "up luna --lab"].map(run),
     ]) {
       assert.equal(withProgramHints(text, "luna"), text);
