@@ -1,7 +1,10 @@
 /** The objects of examples/platform, for servers on loopback. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
+import type { AddonPlan, Values } from "../../catalogue/addon.ts";
+import { mergeValues } from "../../catalogue/merge.ts";
 import { repositoryObjects } from "../../components/downstream-clusters/cluster-plan.ts";
+import type { ClusterConfig } from "../../config/index.ts";
 import { readStackFiles } from "../../config/load.ts";
 import type { KubernetesObject } from "../../facts/facts.ts";
 import { planCluster } from "../../stacks/plan/plan.ts";
@@ -14,6 +17,13 @@ export const sol = planCluster("sol", readStackFiles(folder));
 export const downstream = sol.downstream ?? assert.fail();
 /** Objects for downstream clusters in the management cluster. */
 export const managementObjects = repositoryObjects(downstream);
+
+/** Returns the add-ons of the management cluster with more keys below `addons`. */
+export function addonsWith(addons: Values): readonly AddonPlan[] {
+  const site = readStackFiles(folder);
+  const config = mergeValues(site.clusters.sol ?? assert.fail(), { addons }) as ClusterConfig;
+  return planCluster("sol", { ...site, clusters: { sol: config } }).addons;
+}
 
 export function named<T extends { name: string }>(all: readonly T[] | undefined, name: string): T {
   return all?.find((each) => each.name === name) ?? assert.fail(name);

@@ -51,8 +51,9 @@ export class Servers {
   }
 
   apply(...items: object[]): void {
+    // The server refuses unknown fields. For its own check, kubectl would download the schemas of all kinds.
     this.run(
-      ["kubectl", "apply", "--server-side", "-f", "-"],
+      ["kubectl", "apply", "--server-side", "--validate=false", "-f", "-"],
       {},
       JSON.stringify({ apiVersion: "v1", kind: "List", items }),
     );
