@@ -4,12 +4,13 @@
  * providers/registry.go (`GetEnvironmentVariableMappings`).
  */
 import { isDeepStrictEqual } from "node:util";
+import { orrery } from "../../config/command-name.ts";
 import { hostGroups, type ProxmoxServer } from "../../config/host-groups.ts";
 import { types } from "../../facts/resource-types.ts";
 import { nameOf } from "../../facts/urn.ts";
 import { groupVariables, tokenSource, type Variables } from "../../machines/proxmox/credentials.ts";
 import { checkEndpoints } from "../../machines/proxmox/group-access.ts";
-import { nameGroups, storedGroups } from "../../machines/proxmox/stored-groups.ts";
+import { hostOf, nameGroups, storedGroups } from "../../machines/proxmox/stored-groups.ts";
 import { proxmoxOf } from "../access/proxmox.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import { type Bag, type ExportedState, resourcesOf, withResources, withValues } from "../state/format.ts";
@@ -20,6 +21,20 @@ export async function requireRightEndpoints(stack: EngineStack, server: ProxmoxS
   if (!hostGroups(server).some(({ endpoint, hosts }) => endpoint || (hadOwn && hosts.length > 0))) return;
   const { problems } = await checkEndpoints(await proxmoxOf(stack.engine, stack.name, server));
   if (problems.length > 0) throw new Error(problems.join("\n"));
+}
+
+/** @throws Error if a host has left its group with its VMs, which a refresh would not find at the old endpoint */
+export function requireSameGroups({ name: stack, opened }: EngineStack, server: ProxmoxServer): void {
+  const resources = resourcesOf(opened);
+  const groups = nameGroups(hostGroups(server), storedGroups(resources));
+  for (const vm of resources.filter(({ type }) => type === types.vm)) {
+    const host = hostOf(vm) ?? "";
+    const old = groups.find(({ name }) => String(vm.provider).split("::").at(-2) === name);
+    if (!old || !server.hosts?.[host] || old.hosts.includes(host)) continue;
+    throw new Error(
+      `the state still has the VMs of ${host} at the endpoint of ${old.hosts.join(", ")}; run \`${orrery(`up ${stack}`)}\` first`,
+    );
+  }
 }
 
 /** Returns a state whose providers have the current endpoints and token variables; undefined if they already do. */

@@ -13,6 +13,7 @@ import { deployedIn } from "../../stacks/read/deployed.ts";
 import { requireAllowed } from "../conditions/condition-reader.ts";
 import type { EngineStack, OperationOptions, StackOutputs } from "../engine/engine.ts";
 import { setLabSecrets } from "../lab/random-secrets.ts";
+import { requireSameGroups } from "../resume/endpoints.ts";
 import { leftToGit } from "../resume/git-managed.ts";
 import { handBack, takeOver } from "../resume/runner-tag.ts";
 import { settle, settleFailed } from "../resume/settle.ts";
@@ -41,6 +42,7 @@ export async function up(run: StackRun): Promise<void> {
   if (request.refresh) requireAllowed("up --refresh", await run.readConditions(stack));
   if (request.exclusive) await takeOver(stack);
   run.note(await settle(stack, opening, selection.files.shared.proxmox));
+  if (request.refresh || replacedNode !== undefined) requireSameGroups(stack, selection.files.shared.proxmox);
   if (request.lab && plan) await setLabSecrets(run.stack, folders, plan);
   if (plan) run.outcome.leftToGit = await leftToGit(stack, plan);
 

@@ -134,3 +134,27 @@ describe("standalone hosts in the lab", () => {
     assert.deepEqual(traces(), []);
   });
 });
+
+describe("a host that leaves its Proxmox cluster in the lab", () => {
+  const site = new TestSite([]);
+  after(() => site.remove());
+
+  it("keeps its VMs", async () => {
+    cpSync(join(import.meta.dirname, "../cases/standalone-hosts"), site.folder, { recursive: true });
+    const setHosts = (pve1: object) =>
+      site.edit("shared", ({ proxmox }: Open) => Object.assign(proxmox.hosts, { pve1, pve2: {} }));
+    setHosts({});
+    site.edit("x", (config) => Object.assign(config, { workers: { wk: { count: 1, hosts: ["pve2"] } } }));
+    await site.succeed("up");
+    const mark = site.mark();
+    setHosts({ endpoint: "https://pve1.example.net:8006" });
+    const { stacks } = await site.run("up x --only --refresh");
+    assert.match(JSON.stringify(stacks[0]?.failure), /the state still has the VMs of pve1 at the endpoint of pve2/);
+    await site.succeed("up");
+    assert.equal((await site.succeed("up x --only --refresh")).x?.result, "unchanged");
+    assert.deepEqual(
+      site.recordsSince(mark).filter(({ kind }) => kind.startsWith("vm.")),
+      [],
+    );
+  });
+});
