@@ -62,7 +62,7 @@ jobs:
       fail-fast: false
       matrix:
         include:
-          - { file: admission, programs: "" }
+          - { file: admission }
           - { file: argocd, programs: argocd kustomize }
           - { file: autoscaler, programs: capi cluster-autoscaler }
           - { file: bucket }
