@@ -18,7 +18,9 @@ export function writeStoredCommands(project: string, compiled: string = import.m
     const before = existsSync(target) ? readFileSync(target, "utf8") : header;
     if (before === text) continue;
     if (!before.startsWith(header)) {
-      throw new Error(`${target} is left from a copy of Orrery; delete the copied folders, as docs/site.md describes`);
+      throw new Error(
+        `${target} is left from a copy of Orrery; delete the copied folders, as docs/update-orrery.md#move-from-a-fork describes`,
+      );
     }
     mkdirSync(dirname(target), { recursive: true });
     writeAtomically(join(dirname(target), ".gitignore"), "*\n", 0o644);

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import type { FileBackend } from "../engine/cli.ts";
 import { deployedIn } from "./deployed-stacks.ts";
 
-const manual = "docs/fleet.md#a-state-in-a-relative-folder";
+const manual = "docs/update-orrery.md#a-state-in-a-relative-folder";
 
 /** @throws Error if both places have deployed stacks */
 export function chooseBackend(own: FileBackend, earlier: FileBackend, warn: (text: string) => void): FileBackend {

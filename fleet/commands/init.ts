@@ -120,7 +120,7 @@ It never overwrites a file: in a folder with stack files, it only adds what is m
     }
     if (Object.entries(workflows).some(([file, text]) => readFileSync(join(folder, file), "utf8") !== text)) {
       lines.push(
-        "The kept workflows differ from those of this version: node_modules/orrery/docs/ci.md#update-the-workflows",
+        "The kept workflows differ from those of this version: node_modules/orrery/docs/update-orrery.md#update-the-workflows",
       );
     }
     process.stdout.write(`${lines.join("\n")}\n`);
