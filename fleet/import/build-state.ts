@@ -171,7 +171,7 @@ function unreadable({ cluster }: Import, resources: DeploymentResource[]): strin
 }
 
 /** Removes the mark, and corrects what the program could not know. */
-function completed(state: ExportedState, nodes: RunningNode[], planned: DeploymentResource[]): ExportedState {
+export function completed(state: ExportedState, nodes: RunningNode[], planned: DeploymentResource[]): ExportedState {
   const lowest = (part: "talos" | "kubernetes") => nodes.map((node) => node[part]).sort(compareVersions)[0];
   const resources = resourcesOf(state).map((each) => {
     if (isPartOf(each.urn, types.talosCluster, types.localCommand)) {
@@ -186,7 +186,9 @@ function completed(state: ExportedState, nodes: RunningNode[], planned: Deployme
         initErrors: ["it was imported"],
       };
     }
-    if (each.type !== types.stack || nodes.length === 0) return each;
+    // A `Cluster` records its outputs in the deletion guard.
+    const hasRelease = each.type === types.stack || (each.type === types.deletionGuard && each.outputs?.release);
+    if (!hasRelease || nodes.length === 0) return each;
     // If the nodes run other versions than the release, this is the state of an interrupted upgrade.
     const release = { ...(each.outputs?.release as Bag), talos: lowest("talos"), kubernetes: lowest("kubernetes") };
     return { ...each, outputs: { ...each.outputs, release } };
