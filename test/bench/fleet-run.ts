@@ -1,14 +1,11 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { globSync, readFileSync, rmSync, statSync } from "node:fs";
-import { join, resolve } from "node:path";
+import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import type { FleetOutcome } from "../../fleet/run/outcome.ts";
-import { nodeFlags } from "../../tools/node-flags.js";
 import { TreeMemory } from "./processes.ts";
 import type { Scenario } from "./scenario.ts";
-
-const project = resolve(import.meta.dirname, "../..");
 
 export interface FleetRun {
   wallMs: number;
@@ -18,7 +15,7 @@ export interface FleetRun {
 }
 
 /**
- * Runs `fleet <command> --lab --json` in the scenario's folder.
+ * Runs `orrery <command> --lab --json` in the scenario's folder.
  * @throws Error with the program's output if it fails
  */
 export async function runFleet(
@@ -27,10 +24,10 @@ export async function runFleet(
   stacks: string[],
   env: Record<string, string> = {},
 ): Promise<FleetRun> {
-  const args = [...nodeFlags, join(project, "fleet/main.ts"), verb, ...stacks];
+  const args = ["node_modules/.bin/orrery", verb, ...stacks];
   const started = performance.now();
-  const child = spawn(process.execPath, [...args, "--lab", "--json", "--yes", "--folder", scenario.folder], {
-    cwd: project,
+  const child = spawn(process.execPath, [...args, "--lab", "--json", "--yes"], {
+    cwd: scenario.folder,
     stdio: ["ignore", "pipe", "pipe"],
     env: { ...process.env, ...env },
   });
@@ -43,7 +40,7 @@ export async function runFleet(
   const peakMiB = memory.close();
   process.off("exit", stop);
   if (code !== 0)
-    throw new Error(`fleet ${verb} ${stacks.join(" ")} exited with code ${code}:\n${errors}${output.slice(-4000)}`);
+    throw new Error(`orrery ${verb} ${stacks.join(" ")} exited with code ${code}:\n${errors}${output.slice(-4000)}`);
   return { wallMs, peakMiB, outcome: JSON.parse(output) };
 }
 

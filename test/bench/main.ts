@@ -3,11 +3,12 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
+import { install, pack, useShellEnvironment } from "./installation.ts";
 import { type Measurement, measure } from "./measure.ts";
 import { resultText, writePage } from "./page.ts";
 import { measurePlainPreview } from "./plain-preview.ts";
 
-const help = `Measures the program in the lab. Takes about fifteen minutes on two cores.
+const help = `Measures the packed package in sites in the lab. Takes about fifteen minutes on two cores.
 
 Usage
   npm run bench [-- options]
@@ -18,6 +19,7 @@ Options
   --clusters <list>     numbers of clusters (default 3,10,100)
   --cluster-nodes <n>   nodes of each of these clusters (default 1)
   --runs <n>            number of runs; the result is the median (default 3)
+  --package <tarball>   measures this package instead of the repository; writes no page
   --keep                keeps the folder with stack files, state and lab data
   --no-page             does not write docs/benchmarks.md
   --help                show this text`;
@@ -29,6 +31,7 @@ const { values } = parseArgs({
     clusters: { type: "string", default: "3,10,100" },
     "cluster-nodes": { type: "string", default: "1" },
     runs: { type: "string", default: "3" },
+    package: { type: "string" },
     keep: { type: "boolean" },
     "no-page": { type: "boolean" },
     help: { type: "boolean", short: "h" },
@@ -51,14 +54,20 @@ async function run(): Promise<void> {
   const nodes: Measurement[] = [];
   const clusters: Measurement[] = [];
   try {
-    const plainPreview = quick ? undefined : await measurePlainPreview(join(folder, "plain"), runs);
-    if (!quick && !plainPreview) print("skipped plain `pulumi preview`: pulumi-language-nodejs is not on the PATH");
+    const tarball = values.package && resolve(process.env.INIT_CWD ?? "", values.package);
+    const hasPage = !quick && !tarball && !values["no-page"];
+    useShellEnvironment();
+    print("installing the package");
+    install(folder, tarball || pack(folder));
+    print("plain `pulumi preview`");
+    const plainPreview = await measurePlainPreview(join(folder, "plain"), runs);
     // Results are kept even if a later size fails.
     const keep = () => {
-      const results = { nodes, clusters, plainPreview };
-      if (!quick && !values["no-page"]) writePage(resolve(import.meta.dirname, "../../docs/benchmarks.md"), results);
+      const results = { nodes, clusters, plainPreview, tarball };
+      if (hasPage) writePage(resolve(import.meta.dirname, "../../docs/benchmarks.md"), results);
       return results;
     };
+    keep();
     for (const count of quick ? [6] : list(values.nodes)) {
       nodes.push(await one(folder, { clusters: 1, nodes: count }, runs));
       keep();

@@ -1,7 +1,7 @@
 import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { cpus, totalmem } from "node:os";
-import { aimsTable, linesOf, type Results, sizesTable } from "./report.ts";
+import { aimsTable, cpuTable, linesOf, type Results, sizesTable } from "./report.ts";
 
 const begin = "<!-- results: begin -->";
 const end = "<!-- results: end -->";
@@ -19,10 +19,12 @@ export function writePage(file: string, results: Results): void {
 export function resultText(results: Results): string {
   const machine = `${cpus().length} cores, ${Math.round(totalmem() / 2 ** 30)} GiB of memory, Node.js ${process.versions.node}`;
   const commit = spawnSync("git", ["rev-parse", "--short", "HEAD"], { cwd: import.meta.dirname, encoding: "utf8" });
+  const own = commit.status === 0 ? `at commit ${commit.stdout.trim()}` : "this repository";
   return [
-    `Measured ${commit.status === 0 ? `at commit ${commit.stdout.trim()} ` : ""}on ${machine}.`,
+    `Measured ${results.tarball ?? own} on ${machine}.`,
     "## Aims",
     aimsTable(linesOf(results)),
+    ...(results.plainPreview ? ["## CPU time of a plain preview", cpuTable(results.plainPreview)] : []),
     "## Sizes",
     sizesTable([...results.nodes, ...results.clusters]),
   ].join("\n\n");

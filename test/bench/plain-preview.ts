@@ -1,35 +1,46 @@
 import { execFile } from "node:child_process";
-import { mkdirSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { promisify } from "node:util";
 import { readStackFiles } from "../../config/load.ts";
-import { addProgram } from "../../lab/add-program.ts";
 import { type Lab, openLab, siteOf } from "../../lab/lab.ts";
 import { findOnPath } from "../../tools/setup/programs.js";
+import { serveLanguageHost } from "../lab/support/language-host.ts";
 import { median } from "./numbers.ts";
+import { cpuTimeIn } from "./processes.ts";
 import { writeScenario } from "./scenario.ts";
 
-/** Median durations of `pulumi preview` without changes. */
+/** CPU time of one `pulumi` command, in milliseconds. */
+export interface CpuParts {
+  /** The Pulumi CLI and its language host. */
+  engine: number;
+  /** The Node.js process of the program. */
+  node: number;
+  /** The lab, which stands in for the plugins. */
+  plugins: number;
+  /** Processes that the program starts, such as `talosctl`. */
+  tools: number;
+}
+
+/** Medians of `pulumi preview` without changes. */
 export interface PlainPreview {
   nodes: number;
-  programMs: number;
-  /** The same project with a program that only loads Pulumi's SDK. */
-  emptyMs: number;
+  program: CpuParts;
+  /** The same site with a program that only loads Pulumi's SDK. */
+  empty: CpuParts;
+  /** Whether Pulumi's own language host ran. A CLI that set-up has built lacks it. */
+  hasLanguageHost: boolean;
 }
 
 const nodes = 5;
+const hasLanguageHost = findOnPath("pulumi-language-nodejs", process.env) !== undefined;
 
-/**
- * Measures the Pulumi CLI itself, with the lab's providers.
- * @returns undefined without Pulumi's language host, which a CLI that set-up has built lacks
- */
-export async function measurePlainPreview(folder: string, runs: number): Promise<PlainPreview | undefined> {
-  if (!findOnPath("pulumi-language-nodejs", process.env)) return undefined;
+/** Measures the Pulumi CLI itself in a site, with the lab's providers. */
+export async function measurePlainPreview(folder: string, runs: number): Promise<PlainPreview> {
   const empty = `${folder}-empty`;
   const [stack = ""] = writeScenario(folder, 1, nodes).stacks;
   writeScenario(empty, 1, nodes);
-  for (const each of [folder, empty]) addProgram(each);
   writeFileSync(join(empty, "index.ts"), 'import "@pulumi/pulumi";\n');
   const before = process.cwd();
   // The lab's providers read the charts in the project's folder.
@@ -38,29 +49,50 @@ export async function measurePlainPreview(folder: string, runs: number): Promise
   try {
     for (const name of ["shared", stack]) await deploy(lab, folder, name);
     await deploy(lab, empty, stack);
-    const [programs, empties]: [number[], number[]] = [[], []];
+    const [programs, empties]: [CpuParts[], CpuParts[]] = [[], []];
     for (let run = 0; run < runs; run += 1) {
-      programs.push(await pulumi(lab, folder, "preview", "--expect-no-changes", "--stack", stack));
-      empties.push(await pulumi(lab, empty, "preview", "--expect-no-changes", "--stack", stack));
+      programs.push(await runProgram(lab, folder, ["preview", "--expect-no-changes", "--stack", stack]));
+      empties.push(await runProgram(lab, empty, ["preview", "--expect-no-changes", "--stack", stack]));
     }
-    return { nodes, programMs: median(programs), emptyMs: median(empties) };
+    return { nodes, program: medians(programs), empty: medians(empties), hasLanguageHost };
   } finally {
     await lab.close();
     process.chdir(before);
   }
 }
 
-async function deploy(lab: Lab, folder: string, stack: string): Promise<void> {
-  mkdirSync(join(folder, "state"), { recursive: true });
-  await pulumi(lab, folder, "stack", "init", stack, "--secrets-provider", lab.secretsProvider);
-  await pulumi(lab, folder, "up", "--yes", "--skip-preview", "--stack", stack);
+function medians(runs: CpuParts[]): CpuParts {
+  const of = (part: keyof CpuParts) => median(runs.map((run) => run[part]));
+  return { engine: of("engine"), node: of("node"), plugins: of("plugins"), tools: of("tools") };
 }
 
-/** Runs the Pulumi CLI, and returns its duration in milliseconds. */
-async function pulumi(lab: Lab, folder: string, ...args: string[]): Promise<number> {
+async function deploy(lab: Lab, folder: string, stack: string): Promise<void> {
+  mkdirSync(join(folder, "state"), { recursive: true });
+  await pulumi(folder, environment(lab, folder), ["stack", "init", stack, "--secrets-provider", lab.secretsProvider]);
+  await runProgram(lab, folder, ["up", "--yes", "--skip-preview", "--stack", stack]);
+}
+
+async function runProgram(lab: Lab, folder: string, args: string[]): Promise<CpuParts> {
+  const record = `${folder}.cpu`;
+  rmSync(record, { force: true });
+  const recorder = `--import=${import.meta.resolve("./record-cpu.js")}`;
+  const env = { ...environment(lab, folder), NODE_OPTIONS: recorder, ORRERY_BENCH_CPU: record };
+  const host = hasLanguageHost ? undefined : await serveLanguageHost(join(folder, "index.ts"), env);
+  const read = (file: string) => cpuTimeIn(readFileSync(file, "utf8"));
+  const before = read("/proc/self/stat");
+  await pulumi(folder, env, host ? [...args, "--client", host.address] : args).finally(() => host?.close());
+  const after = read("/proc/self/stat");
+  const { ownMs: node, childrenMs: tools } = read(record);
+  const engine = after.childrenMs - before.childrenMs - node - tools;
+  if (engine <= 0) throw new Error("the Pulumi CLI did not wait for its language host, so its CPU time is incomplete");
+  return { engine, node, plugins: after.ownMs - before.ownMs, tools };
+}
+
+function environment(lab: Lab, folder: string): NodeJS.ProcessEnv {
   const backend = pathToFileURL(join(folder, "state")).href;
-  const env = { ...process.env, ...lab.env, PULUMI_BACKEND_URL: backend, PULUMI_SKIP_UPDATE_CHECK: "1" };
-  const started = performance.now();
-  await promisify(execFile)("pulumi", [...args, "--non-interactive"], { cwd: folder, env, maxBuffer: 2 ** 27 });
-  return performance.now() - started;
+  return { ...process.env, ...lab.env, PULUMI_BACKEND_URL: backend, PULUMI_SKIP_UPDATE_CHECK: "1" };
+}
+
+async function pulumi(cwd: string, env: NodeJS.ProcessEnv, args: string[]): Promise<void> {
+  await promisify(execFile)("pulumi", [...args, "--non-interactive"], { cwd, env, maxBuffer: 2 ** 27 });
 }

@@ -41,9 +41,23 @@ function tree(root: number): number[] {
 }
 
 function parentOf(pid: number): number | undefined {
-  // The program's name is in parentheses and can contain spaces.
-  const fields = readProc(pid, "stat")?.split(") ").at(-1)?.split(" ");
-  return fields ? Number(fields[1]) : undefined;
+  const stat = readProc(pid, "stat");
+  return stat ? fieldsOf(stat)[1] : undefined;
+}
+
+/** Returns the CPU time in a `/proc/<pid>/stat`: of the process, and of all descendants that were waited for. */
+export function cpuTimeIn(stat: string): { ownMs: number; childrenMs: number } {
+  const tickMs = 10;
+  const [user = 0, system = 0, childrenUser = 0, childrenSystem = 0] = fieldsOf(stat).slice(11);
+  return { ownMs: (user + system) * tickMs, childrenMs: (childrenUser + childrenSystem) * tickMs };
+}
+
+/** Returns the fields after the program's name, which is in parentheses and can contain spaces. */
+function fieldsOf(stat: string): number[] {
+  return stat
+    .slice(stat.lastIndexOf(") ") + 2)
+    .split(" ")
+    .map(Number);
 }
 
 function proportionalKiB(pid: number): number {

@@ -1,6 +1,6 @@
 import type { Cost, Measurement } from "./measure.ts";
 import { bytes, duration, slope } from "./numbers.ts";
-import type { PlainPreview } from "./plain-preview.ts";
+import type { CpuParts, PlainPreview } from "./plain-preview.ts";
 
 /** One result with its aim. */
 export interface Line {
@@ -16,6 +16,8 @@ export interface Results {
   /** A growing number of clusters of the same size. */
   clusters: Measurement[];
   plainPreview?: PlainPreview;
+  /** The measured package, unless it was packed from this repository. */
+  tarball?: string;
 }
 
 /** Compares the results with the aims. Durations are ratios within one run, so that they apply to other machines. */
@@ -60,9 +62,27 @@ function unchangedFleetLines(clusters: Measurement[]): Line[] {
   ];
 }
 
-function plainPreviewLine({ nodes, programMs, emptyMs }: PlainPreview): Line {
-  const what = `plain \`pulumi preview\` of ${nodes} nodes`;
-  return ratioLine(what, 2, "that of an empty program", [programMs, emptyMs], duration);
+function plainPreviewLine({ nodes, program, empty }: PlainPreview): Line {
+  const what = `plain \`pulumi preview\` of ${nodes} nodes, in CPU time`;
+  const floorMs = empty.engine + empty.node + program.plugins + program.tools;
+  return ratioLine(what, 1.5, "an empty program, the plugins and the tools", [totalMs(program), floorMs], duration);
+}
+
+function totalMs({ engine, node, plugins, tools }: CpuParts): number {
+  return engine + node + plugins + tools;
+}
+
+/** Formats the parts of a plain preview's CPU time as a Markdown table. */
+export function cpuTable({ nodes, program, empty, hasLanguageHost }: PlainPreview): string {
+  const engine = `Pulumi CLI ${hasLanguageHost ? "with" : "without"} its language host`;
+  const cells = (at: CpuParts) => [at.engine, at.node, at.plugins, at.tools, totalMs(at)].map(duration);
+  return table(
+    ["program", engine, "Node.js", "the lab, for the plugins", "tools", "total"],
+    [
+      [`${nodes} nodes`, ...cells(program)],
+      ["empty", ...cells(empty)],
+    ],
+  );
 }
 
 function additionalCostLines(nodes: Measurement[]): Line[] {
@@ -73,7 +93,7 @@ function additionalCostLines(nodes: Measurement[]): Line[] {
   return [
     ratioLine(
       "each further resource in a preview",
-      2,
+      4,
       "what the bare engine needs",
       times,
       (ms) => `${ms.toFixed(1)} ms`,

@@ -1,13 +1,14 @@
-import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { parse, stringify } from "yaml";
 import { imageLocations } from "../../components/talos-image/locations.ts";
 import { sharedSchema } from "../../config/index.ts";
+import { entryText, projectText } from "../../fleet/init/templates.ts";
 
 const project = resolve(import.meta.dirname, "../..");
 const stackFiles = join(project, "examples", "fleet");
 
-/** A project folder with generated stack files. */
+/** A site with generated stack files. */
 export interface Scenario {
   folder: string;
   /** Cluster stacks, without `shared`. */
@@ -17,13 +18,16 @@ export interface Scenario {
 }
 
 /**
- * Writes stack files for `clusters` clusters with `nodes` nodes each into an empty folder. Uses the example's shared
- * file and minimal cluster files, as a user would.
+ * Writes a site for `clusters` clusters with `nodes` nodes each, with the example's shared file and minimal cluster files.
+ * @param folder in the folder in which the package is installed
  */
 export function writeScenario(folder: string, clusters: number, nodes: number): Scenario {
   rmSync(folder, { recursive: true, force: true });
   mkdirSync(folder, { recursive: true });
-  cpSync(join(project, "Pulumi.yaml"), join(folder, "Pulumi.yaml"));
+  writeFileSync(join(folder, "Pulumi.yaml"), projectText("orrery"));
+  writeFileSync(join(folder, "index.ts"), entryText);
+  for (const name of ["package.json", "package-lock.json"]) cpSync(join(folder, "..", name), join(folder, name));
+  symlinkSync("../node_modules", join(folder, "node_modules"));
   const shared = sharedFile();
   writeFileSync(join(folder, "Pulumi.shared.yaml"), stringify(shared));
   const stacks = Array.from({ length: clusters }, (_, index) => `c${String(index + 1).padStart(3, "0")}`);
