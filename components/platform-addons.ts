@@ -13,6 +13,7 @@ import { valueAt } from "../config/schema-tree.ts";
 import { annotated } from "../facts/annotated.ts";
 import { groupOf } from "../facts/facts.ts";
 import { types } from "../facts/resource-types.ts";
+import { withShortTraces } from "../machines/tools/short-traces.ts";
 import { DeployedStack } from "../operations/guards/deployed-stack.ts";
 import { whenKnown } from "../operations/hooks/hooks.ts";
 import { KubernetesResource } from "./downstream-clusters/kubernetes-object.ts";
@@ -68,7 +69,7 @@ export class PlatformAddons extends pulumi.ComponentResource {
     this.handed = engineObjectsOf(args.addons, args.facts);
 
     this.createNamespaces();
-    for (const addon of args.addons) this.apply(addon);
+    for (const addon of args.addons) withShortTraces(() => this.apply(addon));
     if (!this.applied.has("cilium")) this.retainCiliumObjects();
 
     this.registerOutputs({});

@@ -12,6 +12,7 @@ import { types } from "../facts/resource-types.ts";
 import { formOfNew } from "../machines/config/forms/versions.ts";
 import { machinesOf } from "../machines/infrastructures.ts";
 import { protectVms } from "../machines/proxmox/proxmox.ts";
+import { withShortTraces } from "../machines/tools/short-traces.ts";
 import { type IdentitySecrets, passwordOf } from "../operations/backup/identity.ts";
 import type { StoreAccess } from "../operations/backup/store.ts";
 import { DeployedStack } from "../operations/guards/deployed-stack.ts";
@@ -111,9 +112,9 @@ export class TalosCluster extends pulumi.ComponentResource {
       machineOf: (node) => this.machines.get(node),
       isMachineReplaced: (node) => this.machines.has(node) && !guard.registered.has(node),
     });
-    this.createMachines(args, secrets, hooks.machine, guard);
+    withShortTraces(() => this.createMachines(args, secrets, hooks.machine, guard));
     const haRules = protectVms(args, this.machines, this);
-    this.configureNodes(args, secrets, configurations, hooks);
+    withShortTraces(() => this.configureNodes(args, secrets, configurations, hooks));
     const bootstrap = this.bootstrap(args, hooks);
 
     this.kubeconfig = this.createKubeconfig(args, secrets, bootstrap);

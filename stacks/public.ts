@@ -1,4 +1,6 @@
 /** Exports of the package `orrery`. */
+import "./compile-cache.ts";
+
 export * from "../catalogue/public.ts";
 export { DownstreamClusters, type DownstreamClustersArgs } from "../components/downstream-clusters.ts";
 export { Network, type NetworkArgs } from "../components/network.ts";

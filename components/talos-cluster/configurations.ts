@@ -14,6 +14,7 @@ import { earlierForms } from "../../machines/config/earlier-forms.compat.ts";
 import { documentForm, hasDocuments, olderForm } from "../../machines/config/forms/versions.ts";
 import { nodeConfiguration } from "../../machines/config/node-configuration.ts";
 import { clusterPatches } from "../../machines/config/patches.ts";
+import { SimilarNodes } from "../../machines/config/similar-nodes.ts";
 import { defaultTimeServer } from "../../machines/config/time-servers.ts";
 import type { MachineContext } from "../../machines/infrastructure.ts";
 import { resolveTexts, type SecretKeys } from "../secrets/secret-references.ts";
@@ -47,6 +48,7 @@ export function renderConfigurations(args: ConfigurationArgs, cluster: Cluster):
   // Without `deployed`, any node can be one that must keep its time server.
   const shared = deployed ? args.shared : { ...args.shared, ntpServers: args.shared.ntpServers ?? [defaultTimeServer] };
   const forms = [{}, ...earlierForms].map((form) => clusterPatches({ ...args, shared, requirements, ...form }));
+  const similar = new SimilarNodes();
   const configurations = facts.nodes.map((node) => {
     const own = args.canaries?.installers[node.name] ?? metalInstallers?.[node.name] ?? vmInstallers?.[node.name];
     const installer = pulumi.output(own ?? image.installer);
@@ -63,20 +65,24 @@ export function renderConfigurations(args: ConfigurationArgs, cluster: Cluster):
     const ofProvider = (facts.configurationVersion ? [second, first] : []).map(
       (patches) => () => formerText(facts, node, patches(), cluster),
     );
-    const earlier = [() => withTalosctl(facts, node, second(), cluster), ...ofProvider];
-    return [node.name, appliedConfiguration(before, withTalosctl(facts, node, current(), cluster), earlier)] as const;
+    const generate = (patches: Patches) => withTalosctl(facts, node, patches, cluster, similar);
+    const earlier = [() => generate(second()), ...ofProvider];
+    return [node.name, appliedConfiguration(before, generate(current()), earlier)] as const;
   });
   return new Map(configurations.map(([name, text]) => [name, pulumi.secret(text)]));
 }
 
-function withTalosctl(facts: ClusterFacts, node: NodePlan, patches: Patches, cluster: Cluster) {
+function withTalosctl(facts: ClusterFacts, node: NodePlan, patches: Patches, cluster: Cluster, similar: SimilarNodes) {
   return pulumi.all([cluster.secrets.machineSecrets, patches]).apply(async ([secrets, texts]) => {
     // A program can have planned the facts without the state.
-    const { firstTalos = documentForm } = await cluster.state;
+    const { firstTalos = documentForm, nodes } = await cluster.state;
     const configurationVersion = facts.configurationVersion ?? (firstTalos === documentForm ? firstTalos : olderForm);
     // The provider and `additionalSecretOutputs` both mark the value as secret, and the SDK only removes one mark.
     const plain = pulumi.runtime.unwrapRpcSecret(secrets);
-    return nodeConfiguration(generationOf({ ...facts, configurationVersion }, node), plain, texts);
+    const appliedHash = nodes.get(node.name)?.configurationHash;
+    return similar.configuration({ role: node.role, patches: texts, appliedHash }, () =>
+      nodeConfiguration(generationOf({ ...facts, configurationVersion }, node), plain, texts),
+    );
   });
 }
 

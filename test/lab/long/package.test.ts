@@ -85,6 +85,11 @@ describe("the installed package", function () {
       }
     });
 
+    it("enables a compile cache for a site's program", () => {
+      const code = 'require("orrery"); require("node:module").getCompileCacheDir()';
+      assert.match(run(folder, [process.execPath, "--print", code]), /home lab\/node_modules\/orrery\//);
+    });
+
     it("contains the scripts for pods", () => {
       const scripts = (cwd: string) => globSync("{catalogue,components}/**/*.sh", { cwd }).sort();
       assert.deepEqual(scripts(join(folder, "node_modules/orrery/dist")), scripts(projectFolder));
