@@ -8,6 +8,7 @@ import { apiPathOf, isOwnReply } from "../../facts/lost-objects.ts";
 import { types } from "../../facts/resource-types.ts";
 import { withoutCluster } from "../../facts/urn.ts";
 import type { ProxmoxApi } from "./api.ts";
+import { requireKeptVolumes } from "./pod-volumes.ts";
 import { isEmptied } from "./vm-changes.ts";
 
 /** A VM without a configuration of Talos, and therefore without data. */
@@ -44,7 +45,10 @@ export class Leftovers {
       await this.disableFirewall(args);
       await this.renewDisk(args);
     });
-    const replace = new pulumi.ResourceHook("missing-vm", ({ oldOutputs = {} }) => this.replaceMissing(oldOutputs));
+    const replace = new pulumi.ResourceHook("missing-vm", async ({ oldOutputs = {} }) => {
+      await this.replaceMissing(oldOutputs);
+      await requireKeptVolumes(api, oldOutputs);
+    });
     const filter = new pulumi.ResourceHook("vm-firewall", (args) => this.enableFirewall(args));
     const hooksOf: Record<string, Partial<Record<"beforeUpdate" | "beforeDelete", pulumi.ResourceHook>>> = {
       [types.vm]: { beforeUpdate: renew, beforeDelete: replace },

@@ -6,6 +6,7 @@ import type { NodeImage } from "../../facts/node-image.ts";
 import type { MachineContext } from "../infrastructure.ts";
 import { guestAgent } from "../nodes/extension-services.ts";
 import { releaseExtensions } from "../nodes/node-extensions.ts";
+import { volumeOwnerId } from "./pod-volumes.ts";
 import { bootDrive } from "./vm-drive.ts";
 
 /** Returns the hardware of all VMs with Talos, including templates. */
@@ -105,6 +106,7 @@ export function vmArguments(context: MachineContext, node: NodePlan, vm: VmPlan)
     migrate: true,
     // Talos ignores a shutdown request without an agent. A removed node has already been drained.
     stopOnDestroy: true,
+    ...(vm.vmId === volumeOwnerId ? { deleteUnreferencedDisksOnDestroy: false } : {}),
   };
 }
 

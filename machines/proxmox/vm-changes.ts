@@ -84,6 +84,7 @@ export function isEmptied({ started, timeoutShutdownVm }: Record<string, unknown
 /** Properties that can change while a VM runs. */
 const changedInPlace = [
   "cdrom",
+  "deleteUnreferencedDisksOnDestroy",
   "description",
   "disks",
   "migrate",

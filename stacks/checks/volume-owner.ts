@@ -1,10 +1,8 @@
-/**
- * The volumes of proxmox-csi belong to a VM ID. Proxmox VE deletes them with a guest that has this ID, if the request has
- * `destroy-unreferenced-disks`. The provider sets it by default.
- */
+/** Reports guests with the VM ID that the volumes of proxmox-csi belong to. */
 import type { AddonPlan, ClusterFacts } from "../../catalogue/addon.ts";
 import type { Problem } from "../../config/problems.ts";
 import type { Deployed } from "../../facts/facts.ts";
+import { volumeOwnerId as ownerId } from "../../machines/proxmox/pod-volumes.ts";
 import type { Guest } from "./vm-id-conflicts.ts";
 
 interface Planned {
@@ -13,7 +11,6 @@ interface Planned {
   downstream?: { addons: Record<string, readonly AddonPlan[]> };
 }
 
-const ownerId = 9999;
 const danger = `has the VM ID ${ownerId}, so its deletion can delete all volumes of proxmox-csi`;
 const byHand = 'only delete it by hand, without "Destroy unreferenced disks", and while it has no volume of a pod';
 
@@ -22,7 +19,9 @@ export function volumeOwnerHazards(plan: Planned, deployed?: Deployed): { proble
   const node = plan.facts.nodes.find(({ vm }) => vm?.vmId === ownerId);
   if (!node || !hasVolumes(plan)) return [];
   const isNew = deployed !== undefined && !node.isKept && deployed.nodes.get(node.name)?.vmId !== ownerId;
-  const hint = isNew ? "choose another vmId" : `if the VM exists, ${byHand}; otherwise, choose another vmId`;
+  const hint = isNew
+    ? "choose another vmId"
+    : "if the VM exists, run `up` once before you remove the node, so that its removal keeps them; otherwise, choose another vmId";
   return [{ problem: { path: "", message: `${node.name} ${danger}`, hint }, isNew }];
 }
 

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { RulesLegacy } from "@muhlba91/pulumi-proxmoxve/firewall/rulesLegacy.js";
+import { VmLegacy } from "@muhlba91/pulumi-proxmoxve/vmLegacy.js";
 import * as pulumi from "@pulumi/pulumi";
 import { describe, it } from "mocha";
 import { types } from "../../../../facts/resource-types.ts";
@@ -31,6 +32,28 @@ describe("Leftovers", () => {
     const ofVm = await requestsBefore(types.firewallRules, { nodeName: "pve01", vmId: 102_011, rules: [] });
     assert.deepEqual(ofVm, ["GET /nodes/pve01/qemu/102011/firewall/rules"]);
     assert.deepEqual(await requestsBefore(types.firewallRules, { rules: [] }), []);
+  });
+
+  it("deletes no VM together with the volumes of pods", async () => {
+    const volid = "lvm:vm-9999-pvc-1";
+    const replies = { pending: [], storage: [{ storage: "lvm", active: 1 }], content: [{ volid }] };
+    const call = async (_: string, path: string) => replies[path.replace(/.*\/|\?.*/g, "")];
+    const hooks: pulumi.ResourceHook[] = [];
+    const program = async () => {
+      new Leftovers([], { call } as ProxmoxApi);
+      pulumi.runtime.registerStackTransformation(({ opts }) => void hooks.push(...(opts.hooks?.beforeDelete ?? [])));
+      new VmLegacy("vm", { nodeName: "a" });
+    };
+    await runMocked(() => pulumi.runtime.runInPulumiStack(program));
+    const remove = async (vmId: number, deleteUnreferencedDisksOnDestroy: boolean) =>
+      hooks.at(-1).callback({ oldOutputs: { nodeName: "a", vmId, deleteUnreferencedDisksOnDestroy } });
+    await remove(9999, false);
+    await assert.rejects(remove(9999, true), /qm destroy 9999/);
+    replies.content = [{ volid: "lvm:vm-9999-disk-0" }];
+    await remove(9999, true);
+    replies.pending = [{ key: "unused0", value: volid }];
+    await assert.rejects(remove(9999, false), /remove the lines unused0/);
+    await remove(9998, true);
   });
 
   const rule = { pos: 0, type: "group", action: "luna", comment: "nodes", enable: 1 };

@@ -6,7 +6,7 @@ import { describe as describeProblem } from "../../../../config/index.ts";
 import type { MachineContext } from "../../../../machines/infrastructure.ts";
 import { planNodes } from "../../../../machines/nodes/node-plan.ts";
 import { vmArguments } from "../../../../machines/proxmox/vm-arguments.ts";
-import { devicesDiffer } from "../../../../machines/proxmox/vm-changes.ts";
+import { devicesDiffer, hardwareDiffers } from "../../../../machines/proxmox/vm-changes.ts";
 import { haRules } from "../../../../machines/proxmox/vm-ha.ts";
 import { parseCluster } from "../../../support/parse.ts";
 import { problemLines } from "../../../support/problem-lines.ts";
@@ -28,6 +28,17 @@ describe("options of VMs", () => {
     const config = clusterConfig(value);
     return planNodes(config, shared, addressPlan(config, "x")).problems.map(describeProblem);
   }
+
+  it("keep unreferenced disks only for the ID of the volumes of pods, without a restart", () => {
+    const context = contextOf({});
+    const [node] = context.facts.nodes;
+    const [owner, other] = [9999, 9998].map((vmId) => vmArguments(context, node, { ...node.vm, vmId }));
+    assert.deepEqual(
+      [owner.deleteUnreferencedDisksOnDestroy, "deleteUnreferencedDisksOnDestroy" in other],
+      [false, false],
+    );
+    assert.equal(hardwareDiffers({ ...owner, deleteUnreferencedDisksOnDestroy: true }, owner), false);
+  });
 
   it("have keys, and hints for groups and for other options", () => {
     const lines = (value: object) => problemLines(() => parseCluster(value, "Pulumi.x.yaml", "x"));

@@ -1,0 +1,38 @@
+/**
+ * The volumes of proxmox-csi belong to a VM ID. Proxmox VE deletes them with a VM that has this ID: always those in its
+ * configuration, including unused ones, and all others with `destroy-unreferenced-disks`, which is the provider's default.
+ * Source: github.com/proxmox/qemu-server, src/PVE/QemuServer.pm (`destroy_vm`).
+ */
+import { cli } from "../../config/command-name.ts";
+import type { ProxmoxApi } from "./api.ts";
+import { isPodVolume } from "./vm-changes.ts";
+import type { Setting } from "./vm-control.ts";
+
+export const volumeOwnerId = 9999;
+
+/** @param vm as the state has it, which decides how it is deleted. @throws Error if that would delete volumes of pods */
+export async function requireKeptVolumes(api: Pick<ProxmoxApi, "call">, vm: Record<string, unknown>): Promise<void> {
+  const { nodeName: host, vmId, name, deleteUnreferencedDisksOnDestroy } = vm;
+  if (vmId !== volumeOwnerId) return;
+  const refusal = `VM ${vmId} of ${name} was not deleted, because Proxmox VE would also delete volumes of proxmox-csi`;
+  const settings = await api.call<Setting[]>("GET", `/nodes/${host}/qemu/${vmId}/pending`);
+  const keys = settings.flatMap(({ key, value, pending }) => ([value, pending].some(isPodVolume) ? key : []));
+  if (keys.length > 0) {
+    throw new Error(
+      `${refusal}; on ${host}, stop it and remove the lines ${keys.join(", ")} from /etc/pve/qemu-server/${vmId}.conf, then run the command again`,
+    );
+  }
+  if (deleteUnreferencedDisksOnDestroy === false) return;
+  const path = `/nodes/${host}/storage`;
+  const storages = await api.call<{ storage: string; active?: number }[]>("GET", `${path}?content=images&enabled=1`);
+  for (const { storage } of storages.filter(({ active }) => active)) {
+    const volumes = await api.call<{ volid: string }[]>(
+      "GET",
+      `${path}/${storage}/content?content=images&vmid=${vmId}`,
+    );
+    if (!volumes.some(({ volid }) => isPodVolume(volid))) continue;
+    throw new Error(
+      `${refusal}; run \`qm stop ${vmId} && qm destroy ${vmId}\` on ${host}, which keeps them, then \`${cli("pulumi")} refresh\` for this stack and the command again`,
+    );
+  }
+}
