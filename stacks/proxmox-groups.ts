@@ -63,15 +63,14 @@ export async function connectGroups(shared: SharedConfig, state: State): Promise
 }
 
 /** @throws pulumi.RunError if the resources of the group cannot be deleted in order */
-async function formerGroup(old: StoredGroup, { proxmox }: SharedConfig, resources: Resource[]) {
+export async function formerGroup(old: StoredGroup, { proxmox }: SharedConfig, resources: Resource[]) {
   const [suffix, hosts] = [suffixOf(old), old.hosts.join(", ")];
   const api = new ProxmoxApi({ insecure: old.insecure }, undefined, [old]);
   const placed = resources.filter((each) => old.hosts.includes(hostOf(each) ?? ""));
   const forget = `\`${orrery(`forget-host ${old.hosts.join(" ")}`)}\``;
   if (old.hosts.some((host) => proxmox.hosts[host])) {
     // Its old provider now reaches the other group, whose objects have the same names.
-    const ofGroups = resources.filter((each) => (isOfFamily(each.type, "proxmox") ? !hostOf(each) : isFirewall(each)));
-    if (!ofGroups.some(({ urn }) => nameOf(urn).endsWith(suffix))) return { suffix, api };
+    if (!resources.some((each) => isOfGroup(each, suffix))) return { suffix, api };
     throw new pulumi.RunError(
       `${hosts} had an own endpoint, and the state still has its firewall or its mappings; run ${forget}, then \`up\` again`,
     );
@@ -93,6 +92,10 @@ async function formerGroup(old: StoredGroup, { proxmox }: SharedConfig, resource
   return { suffix, api };
 }
 
-function isFirewall({ type, urn }: Resource): boolean {
-  return type === types.localCommand && nameOf(urn).startsWith(firewallName);
+/** Returns whether a resource is the firewall, a security group or a mapping of the group with a suffix, which can be empty. */
+function isOfGroup({ type, urn, outputs }: Resource, suffix: string): boolean {
+  const name = nameOf(urn);
+  if (type === types.securityGroup) return name.endsWith(`-security-group${suffix}`);
+  if (type === types.localCommand) return name === `${firewallName}${suffix}`;
+  return isOfFamily(type, "proxmox") && name === `mapping-${outputs.name}${suffix}`;
 }

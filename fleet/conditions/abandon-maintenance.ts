@@ -1,5 +1,6 @@
 /** `resume --abandon`: the way out of a maintenance whose host or nodes do not return. */
 import { messageOf } from "../../facts/message.ts";
+import { gapIn } from "../../machines/proxmox/vm-inventory.ts";
 import { accountedVms } from "../../operations/hosts/stray-vms.ts";
 import type { ProjectRequest } from "../command-line/arguments.ts";
 import type { Terminal } from "../command-line/terminal.ts";
@@ -13,6 +14,12 @@ import { withClusters } from "../hosts/hosted-clusters.ts";
 export function abandonMaintenance({ host, ...place }: ProjectRequest & { host: string }, terminal: Terminal) {
   return withClusters({ ...place, withoutState: true }, terminal, async (found, vms) => {
     const inventory = await vms.inventory();
+    const gap = gapIn(inventory, host);
+    if (gap) {
+      throw new Error(
+        `${gap}; its VMs keep their marks. If it is lost, see docs/standalone-hosts.md#a-standalone-host-is-lost`,
+      );
+    }
     const marked = found.flatMap((each) =>
       accountedVms([each], inventory)
         .filter(({ vm }) => vm.maintainedHost?.toLowerCase() === host.toLowerCase())

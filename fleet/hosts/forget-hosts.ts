@@ -1,11 +1,12 @@
 /** `forget-host`: the way out if a whole group of hosts is lost, so that no endpoint can confirm that its VMs are gone. */
 import { orrery } from "../../config/command-name.ts";
-import { groupOf, hostGroups, type ProxmoxServer } from "../../config/host-groups.ts";
+import { groupOf, type HostGroup, hostGroups, type ProxmoxServer } from "../../config/host-groups.ts";
 import { ConfigError } from "../../config/problems.ts";
 import { types } from "../../facts/resource-types.ts";
 import { nameOf, providerReference } from "../../facts/urn.ts";
 import { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { isSilence } from "../../machines/proxmox/connection.ts";
+import { groupVariables } from "../../machines/proxmox/credentials.ts";
 import {
   firewallName,
   hostOf,
@@ -98,26 +99,40 @@ async function lossOf(
     await requireRightEndpoints(stack, server);
     return (each) => isOwn(each) && hostOf(each) === undefined;
   }
-  const endpoint = current?.endpoint ?? group.endpoint;
+  const addressed = (each: HostGroup) => ({
+    ...each,
+    endpoint: groupVariables(server, each, process.env).PROXMOX_VE_ENDPOINT,
+  });
+  const endpoint = (current && addressed(current).endpoint) ?? group.endpoint;
+  const remaining = groups.filter((other) => !other.hosts.every((host) => hosts.includes(host))).map(addressed);
   // A new host can have the address of the lost one.
-  if (groups.some((other) => other !== current && other.endpoint === endpoint))
-    await requireRightEndpoints(stack, server);
-  else await requireSilence({ ...group, endpoint });
+  if (remaining.some((other) => other.endpoint === endpoint)) await requireRightEndpoints(stack, server);
+  else await requireLoss({ ...group, endpoint }, remaining);
   return (each) => each.urn === urn || isOwn(each);
 }
 
+/** @throws Error if the group answers, or if none of the remaining ones does: then the fault can be on this machine */
+export async function requireLoss(group: HostGroup, remaining: readonly HostGroup[]): Promise<void> {
+  const hosts = group.hosts.join(", ");
+  const [isLost, ...others] = await Promise.all([group, ...remaining].map(isSilent));
+  if (!isLost) {
+    throw new Error(
+      `${hosts} is not lost, because ${group.endpoint} answers; if it was installed again, run \`${orrery("up --refresh")}\``,
+    );
+  }
+  if (others.length > 0 && others.every(Boolean)) {
+    throw new Error(
+      `cannot tell whether ${hosts} is lost, because no other endpoint answers either; check the network of this machine, or name all lost hosts`,
+    );
+  }
+}
+
 /** Any answer counts, so the request needs no valid token. */
-async function requireSilence(group: StoredGroup): Promise<void> {
+function isSilent(group: HostGroup): Promise<boolean> {
   const env = { ORRERY_PROXMOX_MIRROR: process.env.ORRERY_PROXMOX_MIRROR, PROXMOX_VE_API_TOKEN: "none" };
-  if (
-    await new ProxmoxApi({ insecure: group.insecure }, env, [group])
-      .call("GET", "/version")
-      .then(() => false, isSilence)
-  )
-    return;
-  throw new Error(
-    `${group.hosts.join(", ")} is not lost, because ${group.endpoint} answers; if it was installed again, run \`${orrery("up --refresh")}\``,
-  );
+  return new ProxmoxApi({ insecure: group.insecure }, env, [group])
+    .call("GET", "/version")
+    .then(() => false, isSilence);
 }
 
 async function forget({ stack, state, isLost }: Loss): Promise<void> {

@@ -15,6 +15,7 @@ const storedSchema = z.object({
   finished: z.array(z.string()),
   current: z.looseObject({ host: z.string() }).optional(),
   ownsNoout: z.boolean().optional(),
+  nooutHosts: z.array(z.string()).optional(),
   holder: z.object({ machine: z.string(), pid: z.number() }).optional(),
 });
 
@@ -23,6 +24,7 @@ export class UpdateRound implements UpdateJournal {
   finished: string[] = [];
   current?: HostProgress;
   ownsNoout?: boolean;
+  nooutHosts?: string[];
   /** Hosts of all its runs. */
   private hosts: string[] = [];
   private isClaimed = false;
@@ -33,6 +35,7 @@ export class UpdateRound implements UpdateJournal {
     this.file = join(folder, "update-hosts.json");
     const stored = this.read(startsOver);
     this.ownsNoout = stored?.ownsNoout;
+    this.nooutHosts = stored?.nooutHosts;
     if (!stored || startsOver || Date.now() - Date.parse(stored.startedAt) > expiryMs) return;
     const { startedAt, hosts, finished, current } = stored;
     Object.assign(this, { startedAt, hosts, finished, current });
@@ -62,9 +65,12 @@ export class UpdateRound implements UpdateJournal {
   }
 
   save(): void {
-    const { startedAt, hosts, finished, current, ownsNoout } = this;
+    const { startedAt, hosts, finished, current, ownsNoout, nooutHosts } = this;
     const holder = this.isClaimed ? { machine: hostname(), pid: process.pid } : undefined;
-    writeAtomically(this.file, JSON.stringify({ startedAt, hosts, finished, current, ownsNoout, holder }, null, 2));
+    writeAtomically(
+      this.file,
+      JSON.stringify({ startedAt, hosts, finished, current, ownsNoout, nooutHosts, holder }, null, 2),
+    );
   }
 
   /** @throws Error if another run has the round */

@@ -23,10 +23,10 @@ export class HaMembership {
   }
 
   /** Must be called before a move. Returns the function that must be called after it, also if it has failed. */
-  async keep(vmId: number): Promise<() => Promise<void>> {
+  async keep(vmId: number, host?: string): Promise<() => Promise<void>> {
     const vms = new VmControl(this.api);
     // The provider reports a VM that cannot be read.
-    const vm = await vms.locate({ vmId }).catch(() => undefined);
+    const vm = await vms.locate({ vmId, host }).catch(() => undefined);
     if (!vm?.haState || (await vms.isRunning(vm).catch(() => true))) return async () => {};
     const [earlier, { promise, resolve }] = [this.lastMove, Promise.withResolvers<void>()];
     this.lastMove = promise;

@@ -31,14 +31,14 @@ export function downstreamRoleOf({ isVm, vmId, tags }: ListedGuest): "controlpla
 export function downstreamMachines(hosted: HostedCluster, inventory: Inventory): DownstreamMachine[] {
   const { management } = hosted;
   if (!management) return [];
-  const own = placedNodes(hosted, inventory).map(({ vm }) => vm.vmId);
+  const own = placedNodes(hosted, inventory).map(({ vm }) => vm);
   return inventory.guests.flatMap((vm) => {
     const role = downstreamRoleOf(vm);
-    if (!role || managementIdOf(vm.vmId) !== management.id || own.includes(vm.vmId)) return [];
+    if (!role || managementIdOf(vm.vmId) !== management.id || own.includes(vm)) return [];
     const { name = `VM ${vm.vmId}`, vmId, tags } = vm;
     const cluster = tags.filter((tag) => name.startsWith(`${tag}-`)).sort((a, b) => b.length - a.length)[0] ?? "";
     const address = tags.flatMap((tag) => /^ip_net0_(.+)/.exec(tag)?.[1] ?? [])[0] ?? "";
-    return { cluster, vm, node: { name, role, address, vmId, hosts: management.hosts } };
+    return { cluster, vm, node: { name, role, address, vmId, host: vm.host, hosts: management.hosts } };
   });
 }
 
@@ -106,7 +106,7 @@ export class DownstreamMoves {
     const { vms, log } = this.hosted;
     for (const step of this.steps) {
       signal.throwIfAborted();
-      const vm = await vms.locate(step);
+      const vm = await vms.locate({ vmId: step.vmId, host: this.host });
       if (vm.host === this.host) {
         log(`migrating ${step.node} to ${step.target}`);
         await vms.markMaintenance(vm, this.host, false);

@@ -1,4 +1,5 @@
 /** Starts the downstream machines of a management cluster, and waits until their clusters are healthy. */
+import { gapIn, type Inventory, isSameVm } from "../../machines/proxmox/vm-inventory.ts";
 import { requireWithin, tryUntil } from "../../machines/wait.ts";
 import { ClusterTools } from "../clients/cluster-tools.ts";
 import { withKubectl } from "../clients/kubectl.ts";
@@ -33,7 +34,11 @@ export class DownstreamStart {
   /** Never fails, because {@link finish} tries again. */
   async begin(): Promise<void> {
     if (!this.hosted.management) return;
-    const machines = await this.find().catch(() => []);
+    // If only their endpoint is down, the management cluster waits no longer than for a machine.
+    const { vms, healthTimeoutSeconds } = this.hosted;
+    const machines = await requireWithin(healthTimeoutSeconds, async () => void (await vms.inventory()))
+      .then(() => this.find(Math.min(headStartSeconds, healthTimeoutSeconds)))
+      .catch(() => []);
     await Promise.allSettled(machines.map((machine) => this.startOnce(machine, headStartSeconds)));
   }
 
@@ -43,7 +48,7 @@ export class DownstreamStart {
     if (!management) return { healthy: [], failures: [] };
     const failures: NodeFailure[] = [];
     const fail = (node: string) => (error: unknown) => void failures.push({ node, error: explainRefusal(error) });
-    const found = (await this.find().catch(fail(`downstream machines of ${own.name}`))) ?? [];
+    const found = (await this.find(healthTimeoutSeconds).catch(fail(`downstream machines of ${own.name}`))) ?? [];
     await Promise.all(found.map((each) => this.startOnce(each, healthTimeoutSeconds).catch(fail(each.node.name))));
     const hasStarted = ({ node, vm }: DownstreamMachine) =>
       vm.maintainedHost !== vm.host && !failures.some((failure) => failure.node === node.name);
@@ -55,12 +60,20 @@ export class DownstreamStart {
   }
 
   /** The hosts can still be starting. */
-  private async find(): Promise<DownstreamMachine[]> {
+  private async find(seconds: number): Promise<DownstreamMachine[]> {
     let machines: DownstreamMachine[] = [];
-    await requireWithin(this.hosted.healthTimeoutSeconds, async () => {
-      machines = downstreamMachines(this.hosted, await this.hosted.vms.inventory());
+    await requireWithin(seconds, async () => {
+      machines = downstreamMachines(this.hosted, await this.inventory());
     });
     return machines;
+  }
+
+  /** @throws Error if the endpoint of the machines is down, so that the inventory would lack them */
+  private async inventory(): Promise<Inventory> {
+    const inventory = await this.hosted.vms.inventory();
+    const gaps = this.hosted.management?.hosts.map((host) => gapIn(inventory, host)) ?? [];
+    if (gaps.length > 0 && gaps.every(Boolean)) throw new Error(gaps[0]);
+    return inventory;
   }
 
   private async startOnce({ node, vm }: DownstreamMachine, seconds: number): Promise<void> {
@@ -74,11 +87,11 @@ export class DownstreamStart {
 
   /** Counts the nodes, whose names can differ from those of their VMs. Cluster API can delete a machine meanwhile. */
   private async waitFor(cluster: string, machines: DownstreamMachine[]): Promise<void> {
-    const { vms, progress, healthTimeoutSeconds } = this.hosted;
+    const { progress, healthTimeoutSeconds } = this.hosted;
     const management = new ClusterTools(this.hosted.cluster);
     const check = reporting(`waiting for cluster ${cluster}`, progress, async () => {
-      const { guests } = await vms.inventory();
-      const wanted = machines.filter(({ vm }) => guests.some(({ vmId }) => vmId === vm.vmId)).length;
+      const { guests } = await this.inventory();
+      const wanted = machines.filter(({ vm }) => guests.some((guest) => isSameVm(guest, vm))).length;
       const kubeconfig = await readCredentials(management, cluster, "kubeconfig");
       const nodes = await withKubectl(kubeconfig, "cannot read its nodes", (kubectl) =>
         new KubernetesNodes(kubectl).nodes(),

@@ -1,5 +1,6 @@
 /** Updates one host: empties it, runs the user's command, waits until it is healthy, and returns its nodes. */
 import { orrery } from "../../config/command-name.ts";
+import { clientOf } from "../../machines/proxmox/group-access.ts";
 import type { VmControl } from "../../machines/proxmox/vm-control.ts";
 import { isSameVm } from "../../machines/proxmox/vm-inventory.ts";
 import { stoppedBy } from "../../machines/tools/run-tool.ts";
@@ -28,6 +29,8 @@ export interface UpdateJournal {
   current?: HostProgress;
   /** Whether the update has set Ceph's flag `noout`, and must therefore unset it. @default false */
   ownsNoout?: boolean;
+  /** Hosts for which it was set. Each Proxmox cluster has its own flag. @default the current host */
+  nooutHosts?: string[];
   save(): void;
 }
 
@@ -81,7 +84,7 @@ export class HostUpdate {
 
   /** Starts the update, or continues that of the journal. Returns the other guests that no longer run. */
   async run(): Promise<OtherGuest[]> {
-    const { journal, clusters, vms, log, signal } = this.options;
+    const { journal, clusters, vms, signal } = this.options;
     const { host, health } = this;
     const progress = journal.current ?? (await this.begin());
     if (progress.phase === "command") await this.runCommand(progress);
@@ -90,16 +93,24 @@ export class HostUpdate {
       const isListed = (await vms.inventory()).hosts.some(({ name, status }) => name === host && status === "online");
       return isListed ? health.reasons(progress.baseline) : ["it is not online"];
     });
-    if (journal.ownsNoout && progress.baseline.ceph) {
-      log("unsetting Ceph's flag noout");
-      await health.ceph.setNoout(false);
-      journal.ownsNoout = false;
-      journal.save();
-    }
+    if (journal.ownsNoout && progress.baseline.ceph) await this.unsetNoout();
     const resumptions = clusters.map((cluster) => new Resumption(cluster, host));
     await Resumption.runAll(resumptions, signal, () => {});
     for (const each of resumptions) await stoppedBy(signal, () => each.waitForCluster());
     return this.stoppedGuests(progress.others);
+  }
+
+  /** After `--start-over`, the flag can be that of another Proxmox cluster. */
+  private async unsetNoout(): Promise<void> {
+    const { journal, vms, log } = this.options;
+    const { nooutHosts = [this.host] } = journal;
+    const others = nooutHosts.filter((host) => clientOf(vms.api, host) !== clientOf(vms.api, this.host));
+    if (others.length === nooutHosts.length) return;
+    log("unsetting Ceph's flag noout");
+    await this.health.ceph.setNoout(false);
+    journal.nooutHosts = others;
+    journal.ownsNoout = others.length > 0;
+    journal.save();
   }
 
   private maintenance() {
@@ -124,6 +135,7 @@ export class HostUpdate {
     if (progress.baseline.ceph && !(await health.ceph.hasNoout()) && (await health.ceph.canSetFlags())) {
       log("setting Ceph's flag noout");
       journal.ownsNoout = true;
+      journal.nooutHosts = [...(journal.nooutHosts ?? []), host];
       journal.save();
       await health.ceph.setNoout(true);
     }

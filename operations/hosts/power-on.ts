@@ -70,12 +70,12 @@ export class PowerOn extends HostOperation {
   /** Tries until the timeout, because hosts and their storages can still be starting. */
   private async start(node: HostedNode, seconds = this.options.healthTimeoutSeconds): Promise<void> {
     const { vms, log, progress } = this.options;
-    const { vmId } = node;
+    const { vmId, host } = node;
     if (vmId === undefined) return log(`${node.name} is bare metal: power it on if it is off`);
     log(`starting ${node.name}`);
     const start = reporting(`waiting to start ${node.name}`, progress, async () => {
       // The name of a downstream machine is unknown while its host is silent.
-      const vm = nodesOf(this.options).includes(node) ? await this.vmOf(node) : await vms.locate({ vmId });
+      const vm = nodesOf(this.options).includes(node) ? await this.vmOf(node) : await vms.locate({ vmId, host });
       if (vm.maintainedHost === vm.host) {
         await vms.markShutdown(vm, false).catch(() => {});
         log(`${node.name} is not started, because ${vm.host} is in maintenance`);

@@ -24,11 +24,9 @@ export async function findStrayVms(
   inventory: Inventory,
   vms: VmControl,
 ): Promise<StrayVm[]> {
-  const accounted = new Set(accountedVms(clusters, inventory).map(({ vm }) => vm.vmId));
+  const accounted = new Set(accountedVms(clusters, inventory).map(({ vm }) => vm));
   const isOffline = (host: string) => inventory.hosts.some(({ name, status }) => name === host && status === "offline");
-  const candidates = inventory.guests.filter(
-    ({ vmId, isVm, host }) => isVm && !accounted.has(vmId) && !isOffline(host),
-  );
+  const candidates = inventory.guests.filter((guest) => guest.isVm && !accounted.has(guest) && !isOffline(guest.host));
   const found = candidates.map(async (vm): Promise<StrayVm[]> => {
     if (downstreamRoleOf(vm)) return [{ vm }];
     if (!vm.tags.includes("talos") || !roleOf(vm)) return [];
@@ -79,7 +77,7 @@ export function adoptedNodes(strays: readonly StrayVm[], tag: string, id: number
   return named.flatMap(({ vm, address = "" }) => {
     const role = roleOf(vm);
     if (!role || !vm.name || idOf(vm) !== (id ?? idOf(vm))) return [];
-    return { name: vm.name, role, address, vmId: vm.vmId };
+    return { name: vm.name, role, address, vmId: vm.vmId, host: vm.host };
   });
 }
 

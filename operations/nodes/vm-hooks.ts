@@ -82,7 +82,7 @@ export function vmHooks(name: string, gates: VmGates): pulumi.ResourceHookBindin
     const allowMove = async () => {
       if (old?.nodeName === next?.nodeName) return;
       await gates.apartRule.allowMove(Number(old?.vmId), String(next?.nodeName));
-      exits.push(await gates.haMembership.keep(Number(old?.vmId)));
+      exits.push(await gates.haMembership.keep(Number(old?.vmId), String(old?.nodeName)));
     };
     if (await operations.empty(node, Number(old?.vmId))) return allowMove();
     try {

@@ -1,7 +1,9 @@
 /** Finds problems of a plan that only the running nodes can show. They are only queried if the plan requires it. */
 
 import { ConfigError, clusterKey, locate, problemIf, stackFileName } from "../../config/index.ts";
-import type { Deployed } from "../../facts/facts.ts";
+import type { Deployed, NodePlan } from "../../facts/facts.ts";
+import { overrideKey } from "../../machines/nodes/node-settings.ts";
+import type { GroupProvider } from "../../machines/proxmox/group-providers.ts";
 import type { UnfinishedVm } from "../../machines/proxmox/leftovers.ts";
 import { classifyNodes } from "../../operations/nodes/deployed-nodes.ts";
 import type { ClusterPlan } from "../plan/plan.ts";
@@ -10,6 +12,7 @@ import { type Guest, unknownVms, wrongBackendHint } from "./vm-id-conflicts.ts";
 /**
  * Compares a plan with the running nodes.
  * @param start starts a VM that is off; undefined in a preview
+ * @param groups of hosts. @default all hosts have the same endpoint
  * @returns VMs that an interrupted `up` has created, but that are neither in the state nor configured
  * @throws ConfigError with all problems
  */
@@ -19,17 +22,24 @@ export async function checkRunningNodes(
   deployed: Deployed,
   guests: Guest[],
   start?: (vm: UnfinishedVm) => Promise<void>,
+  groups: readonly GroupProvider[] = [],
 ): Promise<UnfinishedVm[]> {
   const unknown = unknownVms(nodes, guests, deployed);
   if (unknown.length === 0) return [];
-  const vms = guests.filter(({ name }) => unknown.some((node) => node.name === name));
+  const vms = guests.filter(({ name, vmId }) => unknown.some((node) => node.name === name && node.vm?.vmId === vmId));
   const off = vms.filter(({ isOff }) => isOff);
+  refuseOtherGroups(stack, unknown, off, groups);
   // A preview starts no VM, and cannot ask one that is off.
   const asked = start ? unknown : unknown.filter(({ name }) => !off.some((vm) => vm.name === name));
   const found = await classifyNodes(release.talos, deployed, asked, start && (() => Promise.all(off.map(start))));
   if (!found) return [];
   const { foreign, stages } = found;
   const unfinished = vms.filter(({ name }) => (stages.get(name) ?? "maintenance") === "maintenance");
+  // `up` deletes one unfinished VM for each node, in any group.
+  const staying = vms.filter(
+    (vm) => !unfinished.includes(vm) || vms.some((other) => other !== vm && other.name === vm.name),
+  );
+  if (foreign.length === 0) refuseOtherGroups(stack, unknown, staying, groups);
   // Only nodes of a running cluster have ever had data. A node without a configuration can still have it on its other disks.
   const withData = deployed.isBootstrapped
     ? unfinished.filter(({ name }) => unknown.some((node) => node.name === name && (node.vm?.disks.length ?? 0) > 1))
@@ -49,4 +59,20 @@ export async function checkRunningNodes(
   ];
   if (problems.length > 0) throw new ConfigError(locate(problems, stackFileName(stack), clusterKey));
   return unfinished.map(({ name, vmId, host }) => ({ name, vmId, host }));
+}
+
+/** The planned group would accept the ID, so that two VMs would have the addresses of a node. */
+function refuseOtherGroups(stack: string, nodes: NodePlan[], vms: Guest[], groups: readonly GroupProvider[]): void {
+  const problems = nodes.flatMap((node) => {
+    const planned = node.vm?.host ?? "";
+    const others = groups.flatMap(({ hosts }) => (hosts.includes(planned) ? [] : hosts));
+    return vms
+      .filter(({ name, host }) => name === node.name && others.includes(host))
+      .map(({ vmId, host }) => ({
+        path: `overrides.${overrideKey(node)}.host`,
+        message: `${node.name} would be created on ${planned}, but its VM ${vmId} exists on ${host}, which has another endpoint`,
+        hint: `set it to ${host}, or delete that VM if its data is not needed`,
+      }));
+  });
+  if (problems.length > 0) throw new ConfigError(locate(problems, stackFileName(stack), clusterKey));
 }

@@ -92,7 +92,7 @@ export async function checkedPlan(
     const hazards = args.importing ? [] : await checkLiveHazards(stack, plan, deployed, isPreview);
     for (const warning of hazards) warn(warning);
     const start = isPreview ? undefined : (vm: UnfinishedVm) => leftovers.start(vm);
-    leftovers.vms = await checkRunningNodes(stack, plan, deployed, guests, start);
+    leftovers.vms = await checkRunningNodes(stack, plan, deployed, guests, start, args.groups);
     const found = { published, guests, deployed, unfinished: leftovers.vms, heldBecause: held?.reason };
     const snapshots = join(folder, ".orrery", "snapshots");
     const exposed = await exposedWarnings({ stack, cluster: plan.facts.name }, snapshots, deployed.hasPublicSnapshots);

@@ -22,12 +22,37 @@ export async function listGuests(groups: readonly ConnectedGroup[], nodes?: Depl
     const isElsewhere = ({ host }: Guest) => groups.some((other) => other !== group && other.hosts.includes(host));
     const own = deployed.filter((vm) => !isElsewhere(vm));
     if (group.silence && !nodes) throw new pulumi.RunError(group.silence);
-    if (group.silence) return own;
+    if (group.silence) return { guests: own, others: [] };
     // Each group has its own IDs, so a guest with the ID of a node in another group is not that node.
     const otherIds = deployed.filter(isElsewhere).map(({ vmId }) => vmId);
-    return (await guestsOf(group, own)).filter((guest) => !isElsewhere(guest) && !otherIds.includes(guest.vmId));
+    const found = (await guestsOf(group, own)).filter((guest) => !isElsewhere(guest));
+    const others = found.filter(({ vmId }) => otherIds.includes(vmId));
+    return { guests: found.filter((guest) => !others.includes(guest)), others };
   });
-  return (await Promise.all(lists)).flat();
+  const parts = await Promise.all(lists);
+  const guests = parts.flatMap((part) => part.guests);
+  for (const other of parts.flatMap(({ others }) => others)) {
+    const warning = checkCopy(other, deployed, guests);
+    if (warning) pulumi.log.warn(warning);
+  }
+  return guests;
+}
+
+/**
+ * Returns a warning if a guest of another group is a running copy of a node, such as one on a lost host that has returned.
+ * @throws pulumi.RunError if the node's VM was moved there, because it would count as deleted
+ */
+export function checkCopy(other: Guest, deployed: readonly Guest[], guests: readonly Guest[]): string | undefined {
+  const node = deployed.find(({ vmId, name }) => vmId === other.vmId && name === other.name);
+  if (!node) return undefined;
+  const { vmId, name, host } = node;
+  if (!guests.some((guest) => guest.vmId === vmId)) {
+    throw new pulumi.RunError(
+      `VM ${vmId} of ${name} is on ${other.host} instead of ${host}, which has another endpoint; move it back, or delete it if its data is not needed`,
+    );
+  }
+  if (other.isOff) return undefined;
+  return `VM ${vmId} on ${other.host} has the ID and the name of ${name} on ${host}; if it is a copy, stop it, because both have the same addresses`;
 }
 
 /** The provider does not list the VMs of hosts that are offline. */

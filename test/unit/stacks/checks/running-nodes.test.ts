@@ -13,6 +13,7 @@ const plan = planCluster("luna", { shared: testShared(), clusters: { luna } });
 const [cp, wk] = ["fd00:102::11", "fd00:102::21"];
 const stage = "get machinestatus -o json";
 const inStage = (name: string) => JSON.stringify({ spec: { stage: name } });
+const groups = [{ hosts: Object.keys(testShared().proxmox.hosts) }, { hosts: ["far"] }];
 const refused = fails("tls: certificate required");
 
 describe("checkRunningNodes", () => {
@@ -31,7 +32,7 @@ describe("checkRunningNodes", () => {
   ): Promise<string[]> {
     const state = { nodes: new Map(), clusterNames: ["luna"], hasSecrets: true, urns: [], ...deployed };
     try {
-      unfinished = (await checkRunningNodes("luna", wanted, state, guests, start)).map(({ name }) => name);
+      unfinished = (await checkRunningNodes("luna", wanted, state, guests, start, groups)).map(({ name }) => name);
     } catch (error) {
       assert.ok(error instanceof ConfigError, String(error));
       return error.message.split("\n").slice(1);
@@ -65,6 +66,22 @@ describe("checkRunningNodes", () => {
       assert.deepEqual(await problems({ isBootstrapped: true }, guests, undefined, plan), [
         "  Pulumi.luna.yaml: orrery:cluster: VMs without a configuration exist that the state does not have, and their data disks can contain data (lunawk01: VM 102021 on pve01) (delete the VMs on their hosts if their data is not needed, then run `up` again)",
       ]);
+    });
+
+    it("rejects one in another group of hosts, unless it is the only one and waits for a configuration", async () => {
+      tools.answer(cp, stage, refused);
+      tools.answer(cp, `${stage} --insecure`, inStage("maintenance"));
+      tools.answer(wk, stage, inStage("running"));
+      const [empty, running] = guests.map((guest) => ({ ...guest, host: "far" }));
+      const check = (found: Guest[]) => problems({ talosconfig: () => "credentials" }, found, assert.fail);
+      for (const found of [[running], [{ ...empty, isOff: true }], [empty, guests[0]]]) {
+        assert.match(String(await check(found)), /exists on far, which has another endpoint/);
+      }
+      // A namesake with another ID is neither started nor deleted.
+      assert.deepEqual(
+        [await check([{ ...guests[0], vmId: 100, isOff: true }, empty]), unfinished],
+        [[], ["lunacp01"]],
+      );
     });
 
     it("starts those that are off, except in a preview", async () => {
