@@ -54,7 +54,9 @@ export function withEndpoints(
     const internal = (each.inputs?.__internal ?? {}) as Bag;
     const envVarMappings = source && { [source]: "PROXMOX_VE_API_TOKEN" };
     if (!envVarMappings || isDeepStrictEqual(internal.envVarMappings, envVarMappings)) return moved;
-    return { ...moved, inputs: { ...moved.inputs, __internal: { ...internal, envVarMappings } } };
+    // The provider prefers a token in its arguments to the variable.
+    const { apiToken: _, ...inputs } = moved.inputs ?? {};
+    return { ...moved, inputs: { ...inputs, __internal: { ...internal, envVarMappings } } };
   });
   return resources.some((each, index) => each !== before[index]) ? withResources(exported, resources) : undefined;
 }

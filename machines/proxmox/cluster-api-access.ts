@@ -30,7 +30,8 @@ export function withAccess(
   const { proxmox } = downstream;
   if (!proxmox) return downstream;
   const pool = proxmox.pool ?? (withoutPool ? undefined : site.pool);
-  const usual = proxmox.authority ? false : unverified ? undefined : site.insecure;
+  const [host = ""] = proxmox.hosts ?? Object.keys(site.hosts);
+  const usual = proxmox.authority ? false : unverified ? undefined : (site.hosts[host]?.insecure ?? site.insecure);
   const controlPlaneNames = proxmox.controlPlaneNames ?? (hasMachineNames ? "machine" : "vm");
   return { ...downstream, proxmox: { ...proxmox, pool, controlPlaneNames, insecure: proxmox.insecure ?? usual } };
 }

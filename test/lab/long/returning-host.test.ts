@@ -11,7 +11,8 @@ describe("a standalone host that returns after forget-host in the lab", () => {
   const place = { lab: true, folder: site.folder };
   const setOffline = (offlineHosts: string[]) =>
     site.changeWorld(({ parts }) => Object.assign(parts.proxmox ?? {}, { offlineHosts }));
-  const setHost = (host: string) => site.edit("x", (config) => Object.assign(config, { overrides: { xwk01: { host } } }));
+  const setHost = (host: string) =>
+    site.edit("x", (config) => Object.assign(config, { overrides: { xwk01: { host } } }));
   after(() => site.remove());
 
   it("keeps its VM, and no other host gets a second one", async () => {
@@ -29,6 +30,9 @@ describe("a standalone host that returns after forget-host in the lab", () => {
     setHost("pve2");
     const { x } = await site.succeed("up x --only");
     assert.deepEqual(x?.summary?.kind === "cluster" && x.summary.nodes.map(({ state }) => state), ["ready", "ready"]);
-    assert.deepEqual(site.recordsSince(mark).filter(({ kind }) => /^vm\.(creat|delet|destr)/.test(kind)), []);
+    assert.deepEqual(
+      site.recordsSince(mark).filter(({ kind }) => /^vm\.(creat|delet|destr)/.test(kind)),
+      [],
+    );
   });
 });

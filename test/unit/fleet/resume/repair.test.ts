@@ -169,6 +169,14 @@ describe("fleet/resume: repair", () => {
     assert.deepEqual([moved?.inputs, others], [{ endpoint: "https://pve02:8006", version: "8" }, [vm]]);
   });
 
+  it("replaces a stored token by the variable of a host", () => {
+    const state = stateOf([resource("pulumi:providers:proxmoxve", "proxmox", { apiToken: "old" })], []);
+    const changed = withEndpoints(state, { insecure: false, hosts: { a: {} } }, { PROXMOX_VE_API_TOKEN_A: "new" });
+    assert.deepEqual(changed?.deployment?.resources?.[0]?.inputs, {
+      __internal: { envVarMappings: { PROXMOX_VE_API_TOKEN_A: "PROXMOX_VE_API_TOKEN" } },
+    });
+  });
+
   it("still adopts the objects of an interrupted run with another endpoint, although an import forgets them", async () => {
     const provider = resource("pulumi:providers:proxmoxve", "proxmox", { endpoint: "https://pve01:8006" });
     const settled = async (pending: [DeploymentResource, string][]) => {

@@ -43,6 +43,14 @@ function hostnames({ objects }: ReturnType<typeof planned>, kind: string): strin
 }
 
 describe("access of Cluster API to Proxmox VE", () => {
+  it("follows `insecure` of its hosts", () => {
+    for (const insecure of [true, false]) {
+      const hosts = Object.entries(testShared().proxmox.hosts).map(([name, host]) => [name, { ...host, insecure }]);
+      const site = { insecure: !insecure, hosts: Object.fromEntries(hosts) };
+      assert.deepEqual(planned({}, {}, site).keys, planned({ insecure }).keys);
+    }
+  });
+
   it("clones into the pool and verifies the certificate in a new stack, and in its later runs", () => {
     const first = planned();
     assert.deepEqual([first.pools, first.keys.insecure, first.warnings], [["orrery", "orrery"], "false", []]);
