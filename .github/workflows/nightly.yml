@@ -76,6 +76,7 @@ jobs:
           - { file: login }
           - { file: metrics, programs: prometheus promtool }
           - { file: openbao, programs: bao cert-manager-controller cert-manager-webhook }
+          - { file: postgres, programs: cloudnative-pg }
           - { file: resolution, packages: postgresql pdns-server pdns-backend-pgsql pdns-recursor }
           - { file: secrets, programs: bao external-secrets }
           - { file: services, programs: bao, packages: postgresql }
