@@ -3,6 +3,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { extractSync } from "tar";
 import type { StackOutcome } from "../../../fleet/run/outcome.ts";
+import { setClock } from "../support/set-clock.ts";
 import { TestSite } from "../support/site.ts";
 
 /** Events that interrupt a node or a downstream machine. */
@@ -26,20 +27,6 @@ const releases = [
   { commit: "009051c7", deleted: secondOwner },
   { commit: "28cedeac", deleted: [] },
 ];
-
-/** Sets the clock of this process to another time, from which it continues. Returns a function that restores it. */
-function setClock(timeMs: number): () => void {
-  const RealDate = Date;
-  const offsetMs = timeMs - RealDate.now();
-  const now = () => RealDate.now() + offsetMs;
-  globalThis.Date = new Proxy(RealDate, {
-    construct: (target, args) => Reflect.construct(target, args.length > 0 ? args : [now()]),
-    get: (target, key) => (key === "now" ? now : Reflect.get(target, key)),
-  });
-  return () => {
-    globalThis.Date = RealDate;
-  };
-}
 
 function namesOf(stacks: Record<string, StackOutcome>, ...operations: string[]): string[] {
   return Object.values(stacks)
