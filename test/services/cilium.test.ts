@@ -5,9 +5,6 @@
  * must contain Cilium's folder `bpf` as `cilium-bpf`.
  */
 import assert from "node:assert/strict";
-import { mkdirSync } from "node:fs";
-import { join } from "node:path";
-import { parseAllDocuments } from "yaml";
 import type { Values } from "../../catalogue/addon.ts";
 import { routerConfiguration } from "../../components/network/router.ts";
 import { readStackFiles } from "../../config/load.ts";
@@ -19,6 +16,7 @@ import { fleet } from "../support/fleet.ts";
 import { downstream, folder, named, objectOf, sol } from "./example.ts";
 import { eventually, Servers } from "./servers.ts";
 import { CiliumCluster } from "./support/cilium.ts";
+import { filledTemplate } from "./support/downstream-objects.ts";
 import { frrOfVyos, learnedRoutes, neighborAsns, startFrr } from "./support/frr.ts";
 import { Machine } from "./support/machine.ts";
 
@@ -139,15 +137,8 @@ describe("Cilium in a downstream cluster", () => {
   const site = network(addresses, worker, "eth0.40");
   const { servers, gateway, cluster } = site;
 
-  /** Fills a template of Sveltos for the cluster. Helm has the same template language and functions. */
   function filled<T>(configMap: string): T[] {
-    const [text] = Object.values(objectOf(downstream.platform, "ConfigMap", configMap).data as object);
-    mkdirSync(join(servers.folder, "filler/templates"), { recursive: true });
-    servers.file("filler/Chart.yaml", "{ apiVersion: v2, name: filler, version: 1.0.0 }");
-    servers.file("filler/templates/text.yaml", "{{ tpl .Values.text .Values }}");
-    const values = JSON.stringify({ text, Cluster: dev.cluster });
-    const output = servers.run(["helm", "template", join(servers.folder, "filler"), "--values", "-"], {}, values);
-    return parseAllDocuments(output).map((document) => document.toJS());
+    return filledTemplate(servers, objectOf(downstream.platform, "ConfigMap", configMap), dev.cluster);
   }
 
   it("connects to the router with the ASN of the cluster", async () => {

@@ -11,9 +11,8 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { awaited } from "../../components/downstream-clusters/readiness.ts";
 import { readStackFiles } from "../../config/load.ts";
-import { type KubernetesObject, secretPlaceholder } from "../../facts/facts.ts";
+import { secretPlaceholder } from "../../facts/facts.ts";
 import { vmIdRange } from "../../machines/proxmox/cluster-api.ts";
 import { talosctlPath } from "../../machines/tools/required-tools.ts";
 import { requireWithin } from "../../machines/wait.ts";
@@ -22,14 +21,15 @@ import { deleteCluster } from "../../operations/downstream/delete-cluster.ts";
 import { machinesOf } from "../../operations/downstream/machines.ts";
 import { replaceMachines } from "../../operations/downstream/replace-machines.ts";
 import { planCluster } from "../../stacks/plan/plan.ts";
-import { Client, type Open } from "../proxmox/support/client.ts";
+import { Client } from "../proxmox/support/client.ts";
 import { openRelay, type Relay } from "../proxmox/support/relay.ts";
-import { target as findTarget, guestsOf, type Target } from "../proxmox/support/target.ts";
+import { target as findTarget, type Target } from "../proxmox/support/target.ts";
 import { certificate } from "../unit/machines/proxmox/test-certificate.ts";
 import { applyAll, downstream, folder, named, replaced, sol } from "./example.ts";
 import { Servers } from "./servers.ts";
 import { startProviders } from "./support/cluster-api-providers.ts";
-import { createTemplate, ImageRecorder } from "./support/proxmox-clones.ts";
+import { assertReady, credentialsOf } from "./support/downstream-objects.ts";
+import { clonesOf, createTemplate, deleteClones, ImageRecorder } from "./support/proxmox-clones.ts";
 import { Guests } from "./support/talos-guests.ts";
 
 const { PROXMOX_VE_ENDPOINT: endpoint, ORRERY_PROXMOX_CLUSTER_API_TOKEN: token = "" } = process.env;
@@ -70,11 +70,7 @@ const timeoutSeconds = 900;
     await guests?.stop();
     relay?.close();
     try {
-      const api = new Client(`${endpoint}`, token);
-      for (const { node, vmid } of target ? await clones() : []) {
-        await api.change("POST", `/nodes/${node}/qemu/${vmid}/status/stop`);
-        await api.change("DELETE", `/nodes/${node}/qemu/${vmid}`);
-      }
+      if (target) await deleteClones(target, token);
       await deleteTemplate();
     } finally {
       await servers?.stop();
@@ -99,38 +95,16 @@ const timeoutSeconds = 900;
         [ids]: own,
         [secretPlaceholder]: secret,
       });
-    const credentials = secrets.map(({ name, namespace, labels, keys }) => ({
-      ...{ apiVersion: "v1", kind: "Secret" },
-      ...{ metadata: { name, namespace, labels }, stringData: keys },
-    }));
-    applyAll(servers, local([...credentials, cluster]));
+    applyAll(servers, local([...credentialsOf({ secrets }), cluster]));
     for (const step of local(steps)) {
       servers.apply(...step);
-      for (const object of step) await ready(object);
-    }
-  }
-
-  async function ready(object: KubernetesObject): Promise<void> {
-    const { kind, metadata } = awaited(object);
-    const conditions: string[] = JSON.parse(metadata.annotations?.["pulumi.com/waitFor"] ?? "[]");
-    if (conditions.length === 0) return;
-    const place = [kind, metadata.name, "--namespace", `${metadata.namespace}`];
-    const generation = await kubectl("get", ...place, "--output", "jsonpath={.metadata.generation}");
-    for (const condition of [`jsonpath={.status.observedGeneration}=${generation}`, ...conditions]) {
-      await eventually(async () => {
-        if (await watch(kubectl, place, condition)) return;
-        assert.fail(`${condition}: ${await kubectl("get", ...place, "--output", "jsonpath={.status}")}`);
-      });
+      for (const object of step) await eventually(() => assertReady(kubectl, object));
     }
   }
 
   /** Repeats a check until it passes, unless a guest has failed. */
   function eventually(check: () => Promise<void>): Promise<void> {
     return Promise.race([requireWithin(timeoutSeconds, check), following]);
-  }
-
-  async function clones(): Promise<Open[]> {
-    return (await guestsOf(target)).filter(({ template }) => !template);
   }
 
   async function cloudInitImages(): Promise<string[]> {
@@ -150,7 +124,7 @@ const timeoutSeconds = 900;
         machines.map(({ controlPlane, ready }) => [controlPlane, ready]),
         roles,
       );
-      assert.equal((await clones()).length, machines.length);
+      assert.equal((await clonesOf(target)).length, machines.length);
       const planes = [...guests.running.values()].filter(({ config }) => config.machine.type === "controlplane");
       assert.deepEqual([...guests.etcdOf(name).members.values()].sort(), planes.map(({ hostname }) => hostname).sort());
     });
@@ -159,7 +133,7 @@ const timeoutSeconds = 900;
   async function remove(name: string): Promise<void> {
     await deleteCluster(kubectl, { name, timeoutSeconds, report: () => {} });
     await kubectl("delete", "namespace", name, "--timeout=200s");
-    await eventually(async () => assert.deepEqual([await clones(), await cloudInitImages()], [[], []]));
+    await eventually(async () => assert.deepEqual([await clonesOf(target), await cloudInitImages()], [[], []]));
     await guests.stop();
   }
 
@@ -168,12 +142,12 @@ const timeoutSeconds = 900;
     await settled("media", 1, 2);
     const { start } = vmIdRange(target.id, 1);
     assert.deepEqual(
-      (await clones()).map(({ vmid }) => vmid),
+      (await clonesOf(target)).map(({ vmid }) => vmid),
       [start, start + 1, start + 2],
     );
     // Orrery's token cannot see the pool of the machines. That of Cluster API only reads VMs in one of the two pools.
     const api = new Client(`${endpoint}`, token);
-    for (const { node, vmid, pool: actual } of await clones()) {
+    for (const { node, vmid, pool: actual } of await clonesOf(target)) {
       assert.notEqual(actual, target.pool);
       const vm = await api.get(`/nodes/${node}/qemu/${vmid}/config`);
       const { hostname, metadata, link } = guests.running.get(vmid) ?? assert.fail();

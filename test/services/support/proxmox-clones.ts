@@ -4,8 +4,8 @@ import { pathToFileURL } from "node:url";
 import { VmLegacy } from "@muhlba91/pulumi-proxmoxve/vmLegacy.js";
 import { LocalWorkspace } from "@pulumi/pulumi/automation/index.js";
 import { type MachineTemplate, vmTemplateArguments } from "../../../machines/proxmox/vm-template.ts";
-import { Client, type Reply } from "../../proxmox/support/client.ts";
-import type { Target } from "../../proxmox/support/target.ts";
+import { Client, type Open, type Reply } from "../../proxmox/support/client.ts";
+import { guestsOf, type Target } from "../../proxmox/support/target.ts";
 
 /** Keeps the cloud-init images that pass through it, because Proxmox VE cannot download them. */
 export class ImageRecorder extends Client {
@@ -28,11 +28,17 @@ export class ImageRecorder extends Client {
 }
 
 /**
- * Creates a template with the real Pulumi provider and Orrery's token. Its boot image is empty. Returns a function that
- * deletes both.
+ * Creates a template with the real Pulumi provider and Orrery's token. Returns a function that deletes it and its boot
+ * image.
  * @param folder for Pulumi's state
+ * @param iso content of the boot image. @default one that boots nothing
  */
-export async function createTemplate(target: Target, template: MachineTemplate, folder: string) {
+export async function createTemplate(
+  target: Target,
+  template: MachineTemplate,
+  folder: string,
+  iso = new Blob([Buffer.alloc(65_536)]),
+) {
   const { api, hosts, pool, firstVmId: vmId, imageStorage, diskStorage } = target;
   const [host] = hosts;
   const name = `orrery-test-${target.id}.iso`;
@@ -40,7 +46,7 @@ export async function createTemplate(target: Target, template: MachineTemplate, 
   const storage = `/nodes/${host}/storage/${imageStorage.name}`;
   const form = new FormData();
   form.set("content", "iso");
-  form.set("filename", new Blob([Buffer.alloc(65_536)]), name);
+  form.set("filename", iso, name);
   const upload = new Response(form);
   const headers = {
     authorization: `PVEAPIToken=${api.token}`,
@@ -68,4 +74,17 @@ export async function createTemplate(target: Target, template: MachineTemplate, 
     await stack.destroy();
     await api.change("DELETE", `${storage}/content/${encodeURIComponent(fileId)}`);
   };
+}
+
+export async function clonesOf(target: Target): Promise<Open[]> {
+  return (await guestsOf(target)).filter(({ template }) => !template);
+}
+
+/** @param token that of Cluster API */
+export async function deleteClones(target: Target, token: string): Promise<void> {
+  const api = new Client(target.api.endpoint, token);
+  for (const { node, vmid } of await clonesOf(target)) {
+    await api.change("POST", `/nodes/${node}/qemu/${vmid}/status/stop`);
+    await api.change("DELETE", `/nodes/${node}/qemu/${vmid}`);
+  }
 }
