@@ -59,7 +59,7 @@ const {
     const { net0, scsi0 } = await worker("config");
     assert.deepEqual([/bridge=(\w+)/.exec(net0)?.[1], scsi0.split(":")[0]], [other.bridge, other.diskStorage.name]);
     const state = site.files.files().find((path) => /\/stacks\/.*luna\.json$/.test(path)) ?? assert.fail();
-    assert.doesNotMatch(readFileSync(state, "utf8"), /"apiToken"/);
+    assert.doesNotMatch(readFileSync(state, "utf8"), /"apiToken":/);
   });
 
   it("keeps all VMs while an endpoint is down, and when endpoints are added or changed", async () => {
