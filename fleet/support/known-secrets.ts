@@ -17,7 +17,7 @@ const shortestGuess = 8;
 
 export function secretsInEnvironment(env: NodeJS.ProcessEnv): string[] {
   const values = Object.entries(env).flatMap(([name, value = ""]) =>
-    /(TOKEN|TICKET|PASSWORD|PASSPHRASE|SECRET|_KEY(_ID)?)$/i.test(name) ? value : [],
+    /(TOKEN|TICKET|PASSWORD|PASSPHRASE|SECRET|_KEY(_ID)?)$|^PROXMOX_VE_API_TOKEN_/i.test(name) ? value : [],
   );
   const file = env.PULUMI_CONFIG_PASSPHRASE_FILE;
   if (file && statSync(file, { throwIfNoEntry: false })?.isFile()) values.push(readFileSync(file, "utf8"));

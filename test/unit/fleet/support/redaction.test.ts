@@ -59,6 +59,7 @@ cluster:
 `;
     assert.deepEqual(secretsIn({ configuration }), ["first-secret", "second-secret"]);
     assert.deepEqual(secretsInEnvironment({ PROXMOX_VE_API_TOKEN: "third", HOME: "/home/me" }), ["third"]);
+    assert.deepEqual(secretsInEnvironment({ PROXMOX_VE_API_TOKEN_PVE02: "fourth" }), ["fourth"]);
   });
 
   it("have no place in a stack file", () => {
