@@ -1,3 +1,4 @@
+import { existsSync, readdirSync } from "node:fs";
 import path from "node:path";
 import { inTests } from "./in-tests.js";
 import { executable, toolsFolder } from "./places.js";
@@ -18,13 +19,18 @@ import { versionsIn } from "./versions.js";
 export function planKubectl(env, folders) {
   const version = versionsIn("kubernetes", folders.map(sharedFileIn).join("\n")).at(-1);
   if (!version || findOnPath("kubectl", env) || env[inTests]) return {};
-  const folder = path.join(toolsFolder(env), "kubectl", version);
+  const all = path.join(toolsFolder(env), "kubectl");
+  const folder = path.join(all, version);
   const target = path.join(folder, executable("kubectl"));
   if (isRunnable(target)) return { folder };
+  // A change of the stack file must not leave a machine without Internet access without `kubectl`.
+  const other = (existsSync(all) ? readdirSync(all) : [])
+    .sort()
+    .findLast((name) => isRunnable(path.join(all, name, executable("kubectl"))));
   const site = (env.ORRERY_KUBECTL_MIRROR || "https://dl.k8s.io").replace(/\/$/, "");
   const url = `${site}/release/${version}/bin/${process.platform}/${process.arch === "x64" ? "amd64" : process.arch}/kubectl`;
   return {
-    folder,
+    folder: path.join(all, other ?? version),
     task: {
       title: `kubectl ${version}`,
       async run(report, signal) {
@@ -34,6 +40,7 @@ export function planKubectl(env, folders) {
           read: (/** @type {string} */ text) => /^[0-9a-f]{64}/.exec(text)?.[0],
         };
         if (await downloadVerified(url, checksum, target, signal)) return undefined;
+        if (other) return `is not available, so ${other} is used`;
         return "is not available; install it yourself: kubernetes.io/docs/tasks/tools";
       },
     },

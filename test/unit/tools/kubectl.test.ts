@@ -26,6 +26,11 @@ describe("set-up of kubectl", () => {
       await run();
       assert.equal(readFileSync(join(folder, "kubectl"), "utf8"), "program");
       assert.deepEqual([planKubectl(env, [home]), planKubectl({ ...env, PATH: folder }, [home])], [{ folder }, {}]);
+
+      writeFileSync(join(home, "Pulumi.shared.yaml"), "a: { kubernetes: 1.35.3 }");
+      const next = planKubectl(env, [home]);
+      assert.match(await next.task.run(() => {}, new AbortController().signal), /so v1.35.2 is used/);
+      assert.equal(next.folder, folder);
     } finally {
       close();
       rmSync(home, { recursive: true });
