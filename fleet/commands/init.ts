@@ -75,7 +75,9 @@ It never overwrites a file: in a folder with stack files, it only adds what is m
     const access = { endpoint, fingerprint, insecure, "create-token": createsToken };
     const unused = firstGiven({ ...given, ...access });
     if (existing && unused)
-      throw new UsageError(`--${unused} has no effect, because ${existing} exists; edit the stack files`);
+      throw new UsageError(
+        `--${unused} has no effect, because ${existing} exists; edit the stack files, or start a new site in an empty folder`,
+      );
     const hasProject = existsSync(join(folder, "Pulumi.yaml"));
     const ofProject = firstGiven({ name, backend });
     if (hasProject && ofProject) throw new UsageError(`--${ofProject} has no effect, because Pulumi.yaml exists`);
@@ -84,9 +86,15 @@ It never overwrites a file: in a folder with stack files, it only adds what is m
     const manifest = moduleManifest(folder);
     const asks = process.stdin.isTTY && !yes;
     const site = existing ? undefined : await withDialog(asks, (dialog) => interview(given, access, dialog));
-    // A script can log in after `init`, and a backend in the project file would override that.
+    // A script can log in after `init`, and a backend in the project file would override that. The home folder of
+    // a CI job is often deleted with the job.
     const isNewUser =
-      site && (asks || site.isConnected) && !hasProject && !ci && !backendUrl(folder) && !hasLogin(folder);
+      site &&
+      (asks || (site.isConnected && !process.env.CI)) &&
+      !hasProject &&
+      !ci &&
+      !backendUrl(folder) &&
+      !hasLogin(folder);
     const url = (backend ? backend === "local" : isNewUser) ? newBackendUrl(project) : undefined;
     if (url) createLocalBackend(url);
     const shared = join(folder, "Pulumi.shared.yaml");

@@ -54,7 +54,7 @@ export function clusterSize(all: Capacity[]): ClusterSize {
   );
   throw new Error(
     `a node needs a host with 2 threads, ${2048 + spareMiB} MiB of free memory and 10 GiB of free storage, but ${found.join("; ")}; ` +
-      "stop other guests, or choose another storage",
+      "stop other guests, limit the cache of ZFS (it counts as used memory), or choose another storage",
   );
 }
 

@@ -2,7 +2,7 @@
 import { orrery } from "../../config/command-name.ts";
 import { messageOf } from "../../facts/message.ts";
 import { shellWord } from "../../facts/shell-word.ts";
-import { hasCredentials, tokenVariable, type Variables } from "../../machines/proxmox/credentials.ts";
+import { hasCredentials, tokenSource, tokenVariable, type Variables } from "../../machines/proxmox/credentials.ts";
 import { UsageError } from "../command-line/arguments.ts";
 import { type Planned, plannedVms } from "../doctor/findings.ts";
 import { partOf } from "../doctor/groups.ts";
@@ -16,7 +16,7 @@ import { type AccessOptions, chooseEndpoints, type Endpoint, readEndpoints } fro
 import { type IsAnswering, isAnswering } from "./free-addresses.ts";
 import { foundLayout } from "./layout.ts";
 import { type Files, plannedSite, stackFilesFor } from "./new-site.ts";
-import { chosenHosts, proposals } from "./proposals.ts";
+import { chosenHosts, chosenNetworks, proposals } from "./proposals.ts";
 import type { Survey } from "./survey.ts";
 
 export interface NewSite {
@@ -50,17 +50,20 @@ export async function interview(
   // The hosts only change once the stack files are known to be valid.
   const tokens: Record<string, string> = {};
   const steps: string[] = [];
+  const replaced: string[] = [];
   for (const endpoint of used) {
     const hosts = chosenHosts(endpoint.found, answers).map(({ name }) => name);
     const variable = used.length > 1 ? tokenVariable(hosts[0] ?? "") : "PROXMOX_VE_API_TOKEN";
     const { token, step } = await tokenFor(endpoint, partOf(planned, { hosts }), dialog);
     if (step) steps.push(step);
-    if (!token) steps.push(`export ${variable}='<user>!<token>=<secret>'`);
-    else if (token !== (env[variable] || env.PROXMOX_VE_API_TOKEN)) tokens[variable] = token;
+    if (token && token === env[tokenSource({ hosts }, env) ?? "PROXMOX_VE_API_TOKEN"]) continue;
+    if (token) tokens[variable] = token;
+    else steps.push(`export ${variable}='<user>!<token>=<secret>'`);
+    replaced.push(...hosts.map(tokenVariable).filter((name) => name !== variable));
   }
   const authorities = used.map(({ authority = "" }) => authority).join("");
-  steps.unshift(...overridingVariables(used, tokens, env));
-  return { files, isConnected: true, authorities, tokens, steps, summary: summaryOf(planned, answers) };
+  steps.unshift(...overridingVariables(used, [...Object.keys(tokens), ...replaced], env));
+  return { files, isConnected: true, authorities, tokens, steps, summary: summaryOf(planned, found, answers) };
 }
 
 async function withoutHosts(given: Answers, options: AccessOptions, { ask }: Dialog): Promise<NewSite> {
@@ -122,23 +125,30 @@ async function tokenFor(
 }
 
 /** Returns a command that removes the variables which would take precedence over what `init` saves. */
-function overridingVariables(used: Endpoint[], tokens: Record<string, string>, env: Variables): string[] {
+function overridingVariables(used: Endpoint[], tokenVariables: string[], env: Variables): string[] {
   const isOther = used.length === 1 && endpointOf(env.PROXMOX_VE_ENDPOINT ?? "") !== used[0]?.endpoint;
   const names = [
     ...(isOther ? ["PROXMOX_VE_ENDPOINT"] : []),
-    ...Object.keys(tokens),
-    ...(tokens.PROXMOX_VE_API_TOKEN && hasCredentials(env) ? ["PROXMOX_VE_PASSWORD", "PROXMOX_VE_AUTH_TICKET"] : []),
+    ...tokenVariables,
+    ...(tokenVariables.includes("PROXMOX_VE_API_TOKEN") && hasCredentials(env)
+      ? ["PROXMOX_VE_PASSWORD", "PROXMOX_VE_AUTH_TICKET"]
+      : []),
   ].filter((name) => env[name]);
   return names.length > 0 ? [`unset ${names.join(" ")}`] : [];
 }
 
-function summaryOf(planned: Planned, { cluster, vip, dhcp }: Answers): string[] {
+function summaryOf(planned: Planned, found: Survey, answers: Answers): string[] {
+  const { cluster, network, vip, dhcp } = answers;
+  const isTagKnown = network === "vlan" || chosenNetworks(found, answers).some(({ range }) => range === network);
   return [
     `Cluster ${cluster}${vip ? `, with its Kubernetes API at ${vip}` : ""}:`,
     ...plannedVms(planned).map(
       ({ node, host, cores, memoryMiB, disks }) =>
         `  ${node.name}  ${node.addresses[0]}  on ${host}: ${cores} cores, ${memoryMiB} MiB, ${disks[0]?.sizeGiB} GiB on ${disks[0]?.storage}`,
     ),
+    ...(isTagKnown
+      ? []
+      : [`If ${network} needs a VLAN tag on the bridge, set network.vlanId in Pulumi.${cluster}.yaml.`]),
     ...(dhcp === "unknown" ? ["Make sure that your DHCP server does not give these addresses to other machines."] : []),
     "",
   ];

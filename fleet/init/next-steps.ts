@@ -1,3 +1,5 @@
+import { existsSync } from "node:fs";
+import { join } from "node:path";
 import { orrery } from "../../config/command-name.ts";
 import { localBackendOf } from "../backend/local-backend.ts";
 import { backendUrl, canBeCloud, hasLogin } from "../backend/login.ts";
@@ -19,6 +21,11 @@ export function nextSteps(folder: string, site: NewSite | undefined, env: NodeJS
     local
       ? `Back up ${local}: the state in it will have the keys of your clusters.`
       : "The state will be in the backend of your Pulumi login: node_modules/orrery/docs/state.md",
+    ...(local && !existsSync(join(local, "passphrase"))
+      ? [
+          "Also back up the passphrase that your environment has now: it is not in that folder, and every command needs it.",
+        ]
+      : []),
     "",
     "Deploy the cluster on your hosts:",
     ...steps.map((step) => `  ${step}`),

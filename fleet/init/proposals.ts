@@ -1,4 +1,5 @@
 /** Replaces the defaults of the questions with what the hosts have, and checks the answers against that. */
+import { Address4 } from "ip-address";
 import { type Answers, listOf, type Question, type Questions, questions, valueOn } from "./answers.ts";
 import { type ClusterSize, clusterSize } from "./cluster-size.ts";
 import { addressIn, freeAddresses, type IsAnswering, isInRange, numberIn, spanIn } from "./free-addresses.ts";
@@ -56,12 +57,14 @@ export function proposals(found: Survey, pool: string, isAnswering: IsAnswering)
     },
     bridge: perHost(found, "a bridge", ({ networks }, hosts) => {
       const ranges = hosts.flatMap((host) => host.networks.flatMap(({ range }) => range ?? []));
-      const common = networks.filter(({ range }) => range === ranges[0]);
+      const common = networks.filter(({ range }) => range === (ranges.find(isPrivate) ?? ranges[0]));
       return [...new Set([...common, ...networks].map(({ bridge }) => bridge))];
     }),
     network: {
       suggest: (earlier) => commonRange(found, earlier) ?? "",
-      unknown: "the bridges have no common IPv4 network",
+      unknown: "the bridges have no common IPv4 network with private addresses",
+      check: (network, earlier) =>
+        questions.network.check?.(network, earlier) ?? checkVlan(found, { ...earlier, network }),
     },
     gateway: {
       suggest: inRange(
@@ -82,7 +85,34 @@ function commonRange(found: Survey, answers: Answers): string | undefined {
   const ofHosts = listOf(answers.hosts)
     .map((hosts) => chosenNetworks(found, { ...answers, hosts }).flatMap(({ range }) => range ?? []))
     .filter((ranges) => ranges.length > 0);
-  return ofHosts[0]?.find((range) => ofHosts.every((ranges) => ranges.includes(range)));
+  return ofHosts[0]?.find((range) => isPrivate(range) && ofHosts.every((ranges) => ranges.includes(range)));
+}
+
+/** In the public network of a rented host, the other addresses belong to other customers. */
+function isPrivate(range: string): boolean {
+  return !new Address4(range).isGlobal();
+}
+
+/**
+ * Returns what is allowed, if VMs cannot join the VLAN in which the hosts have their addresses. For a tag on a bridge that
+ * is not VLAN aware, Proxmox VE connects that VLAN of the bridge's ports to a new bridge, so the old one no longer gets it.
+ * Source: github.com/proxmox/pve-common: src/PVE/Network.pm (`tap_plug`, `activate_bridge_vlan`).
+ */
+function checkVlan(found: Survey, answers: Answers): string | undefined {
+  const joined = listOf(answers.hosts).flatMap((host) =>
+    chosenNetworks(found, { ...answers, hosts: host })
+      .filter(({ range, vlanId }) =>
+        answers.network === "vlan" ? vlanId === Number(answers.id) : range === answers.network,
+      )
+      .map((network) => ({ host, ...network })),
+  );
+  const lost = joined.find(({ vlanId, isVlanAware }) => vlanId && !isVlanAware);
+  if (lost) {
+    return `another network (VMs in VLAN ${lost.vlanId} would disconnect ${lost.host} from it; make ${lost.bridge} VLAN aware to use it)`;
+  }
+  if (joined.every(({ vlanId }) => vlanId === joined[0]?.vlanId)) return undefined;
+  const tags = joined.map(({ host, vlanId }) => `${host} has ${vlanId ?? "none"}`).join(", ");
+  return `a network with the same VLAN tag on all hosts (${tags})`;
 }
 
 /** Returns the storages for a content, the best first. */

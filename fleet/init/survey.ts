@@ -2,7 +2,7 @@
  * Reads what an endpoint offers. The API refuses none of the lists, but omits the size of a host without `Sys.Audit`,
  * storages without `Datastore.Audit`, bridges without `SDN.Audit`, guests without `VM.Audit` and pools without `Pool.Audit`.
  * Source: github.com/proxmox/pve-manager: PVE/API2/{Nodes,Network,Cluster,Pool}.pm; github.com/proxmox/pve-storage:
- * src/PVE/API2/Storage/Status.pm.
+ * src/PVE/API2/Storage/Status.pm; github.com/proxmox/pve-cluster: src/PVE/API2/ClusterConfig.pm.
  */
 import { isIPv4 } from "node:net";
 import { Address4 } from "ip-address";
@@ -29,6 +29,7 @@ export interface FoundNetwork {
   range?: string;
   gateway?: string;
   vlanId?: number;
+  isVlanAware?: boolean;
 }
 
 export interface FoundHost {
@@ -56,6 +57,7 @@ export interface Survey {
 
 interface Interface extends HostInterface {
   active?: 0 | 1;
+  bridge_vlan_aware?: 0 | 1;
   cidr?: string;
   cidr6?: string;
   gateway?: string;
@@ -68,10 +70,14 @@ interface Interface extends HostInterface {
 /** @throws Error if the credentials cannot read the hosts */
 export async function survey({ endpoint, get, account }: Session): Promise<Survey> {
   const permissions = new Permissions(get, account);
-  const all = (await get<Host[]>("/nodes")).sort((a, b) => a.node.localeCompare(b.node, "en", { numeric: true }));
+  const all = (await get<(Host & { ssl_fingerprint?: string })[]>("/nodes")).sort((a, b) =>
+    a.node.localeCompare(b.node, "en", { numeric: true }),
+  );
   const hosts: FoundHost[] = [];
   const addresses: Survey["addresses"] = [];
-  for (const { node: name, maxcpu, maxmem = 0, mem = 0 } of all.filter(({ status }) => status === "online")) {
+  for (const { node: name, maxcpu, maxmem = 0, mem = 0, ssl_fingerprint } of all.filter(
+    ({ status }) => status === "online",
+  )) {
     const interfaces = await get<Interface[]>(`/nodes/${name}/network`);
     const [networks, storages] = [networksOf(interfaces), await readStorages(name, get, permissions)];
     if (!maxcpu || (networks.length === 0 && storages.length === 0)) throw new Error(unreadable(name, account));
@@ -80,10 +86,8 @@ export async function survey({ endpoint, get, account }: Session): Promise<Surve
     const nameServers = [dns1, dns2, dns3].flatMap((each = "") =>
       isIPv4(each) && !/^(127\.|169\.254\.|100\.100\.100\.100$)/.test(each) ? each : [],
     );
-    const identity = interfaces
-      .flatMap(({ cidr, cidr6 }) => cidr ?? cidr6 ?? [])
-      .sort()
-      .join();
+    // Hosts that use DHCP report no address, and several hosts can have one certificate.
+    const identity = [ssl_fingerprint, ...interfaces.flatMap(({ cidr, cidr6 }) => cidr ?? cidr6 ?? []).sort()].join();
     hosts.push({
       name,
       endpoint,
@@ -100,6 +104,7 @@ export async function survey({ endpoint, get, account }: Session): Promise<Surve
   if (hosts.length === 0)
     throw new Error(`no host of ${endpoint} sends its status; run \`systemctl restart pvestatd\` there`);
   const absent = all.filter(({ status }) => status !== "online").map(({ node }) => node);
+  if (absent.length > 0) addresses.push(...(await memberAddresses(get)));
   const guests = await get<{ type: string; vmid: number; node: string }[]>("/cluster/resources?type=vm");
   for (const { type, vmid, node } of guests.filter(({ node }) => !absent.includes(node))) {
     // The guest can have been moved or deleted since the list was read.
@@ -111,6 +116,17 @@ export async function survey({ endpoint, get, account }: Session): Promise<Surve
   }
   const pools = (await get<{ poolid: string }[]>("/pools")).map(({ poolid }) => poolid);
   return { hosts, absent, vmIds: guests.map(({ vmid }) => vmid), pools, addresses };
+}
+
+/** Returns the addresses that a Proxmox cluster knows of its hosts, including those that are off. */
+async function memberAddresses(get: Get): Promise<Survey["addresses"]> {
+  // Both lists need `Sys.Audit` on `/`.
+  const read = (path: string) => get<Record<string, string>[]>(path).catch(() => []);
+  return [...(await read("/cluster/status")), ...(await read("/cluster/config/nodes"))].flatMap((member) =>
+    Object.entries(member)
+      .filter(([key]) => /^(ip|ring\d_addr)$/.test(key))
+      .map(([, address]): [string, string] => [address, `host ${member.name}`]),
+  );
 }
 
 function unreadable(host: string, account: string): string {
@@ -142,7 +158,8 @@ function networksOf(interfaces: Interface[]): FoundNetwork[] {
   const networks = interfaces.flatMap((each): FoundNetwork | [] => {
     const [parent = "", tag] = each.iface.split(".");
     const bridge = each["vlan-raw-device"] ?? each.ovs_bridge ?? parent;
-    if (!bridges.some(({ iface }) => iface === bridge)) return [];
+    const device = bridges.find(({ iface }) => iface === bridge);
+    if (!device) return [];
     const mtu = mtuOf(bridge, interfaces);
     if (!each.cidr || !Address4.isValid(each.cidr)) return bridges.includes(each) ? { bridge, mtu } : [];
     const address = new Address4(each.cidr);
@@ -150,7 +167,8 @@ function networksOf(interfaces: Interface[]): FoundNetwork[] {
       ? 0
       : Number(each["vlan-id"] ?? each.ovs_tag ?? tag ?? /^vlan(\d+)$/.exec(parent)?.[1]);
     const range = `${address.startAddress().correctForm()}/${address.subnetMask}`;
-    return { bridge, mtu, range, gateway: each.gateway, vlanId: vlanId || undefined };
+    const isVlanAware = device.type === "OVSBridge" || Boolean(device.bridge_vlan_aware);
+    return { bridge, mtu, range, gateway: each.gateway, vlanId: vlanId || undefined, isVlanAware };
   });
   const rank = ({ gateway, range }: FoundNetwork) => (gateway ? 0 : range ? 1 : 2);
   return networks.sort((a, b) => rank(a) - rank(b) || a.bridge.localeCompare(b.bridge));

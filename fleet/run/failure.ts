@@ -2,6 +2,7 @@ import { cli } from "../../config/command-name.ts";
 import { lostEngine } from "../../facts/message.ts";
 import { types } from "../../facts/resource-types.ts";
 import { fullTypeOf, nameOf, resourceOf } from "../../facts/urn.ts";
+import { passphraseRemedy } from "../backend/local-backend.ts";
 import type { Tracker } from "../progress/tracker.ts";
 
 export interface Failure {
@@ -49,7 +50,7 @@ const remedies = () => [
   },
   {
     pattern: /passphrase must be set|incorrect passphrase/,
-    remedy: "set PULUMI_CONFIG_PASSPHRASE_FILE or PULUMI_CONFIG_PASSPHRASE to the passphrase of the stack's secrets",
+    remedy: passphraseRemedy(),
   },
   {
     pattern: /checksum mismatch: got .*, aborting/,

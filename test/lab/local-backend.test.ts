@@ -1,8 +1,19 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { existsSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import {
+  existsSync,
+  globSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { passphraseRemedy } from "../../fleet/backend/local-backend.ts";
 import { saveToken } from "../../fleet/project/saved-access.ts";
 import { projectFolder } from "../../tools/setup/places.js";
 
@@ -57,6 +68,17 @@ describe("a site with the local backend", function () {
   it("starts no second state", () => {
     assert.match(fleet("status", { HOME: join(home, "colleague") }), /^1 error: .* this machine does not have it/);
     assert.match(fleet("status", { PULUMI_BACKEND_URL: `file://${home}` }), /^1 error: .* would get a second state/);
+  });
+
+  it("names a way out if the stacks have another passphrase than the saved one", () => {
+    const [file] = globSync(join(home, ".orrery/sites/*/passphrase"));
+    const PULUMI_CONFIG_PASSPHRASE = readFileSync(file, "utf8").trim();
+    const hint = passphraseRemedy({ PULUMI_CONFIG_PASSPHRASE_FILE: file });
+    assert.ok(hint.includes(`rename ${file}`), hint);
+    renameSync(file, `${file}.unused`);
+    const result = fleet("exec pulumi config get orrery:key -s luna", { PULUMI_CONFIG_PASSPHRASE });
+    renameSync(`${file}.unused`, file);
+    assert.equal(result, "0 value\n");
   });
 
   it("names exec in hints", () => {

@@ -18,10 +18,11 @@ import { localBackendOf } from "../../../fleet/backend/local-backend.ts";
 import { projectFolder } from "../../../tools/setup/places.js";
 import { TestSite } from "../support/site.ts";
 
-/** The environment of a user's shell, without the variables of `npm test`. */
+/** The environment of a user's shell, without the variables of `npm test`, and without the developer's hosts and backend. */
 const env = Object.fromEntries(
   Object.entries(process.env).filter(
-    ([name]) => !/^(npm_(?!config_(registry|cache))|INIT_CWD|NODE_COMPILE_CACHE)/.test(name),
+    ([name]) =>
+      !/^(npm_(?!config_(registry|cache))|INIT_CWD|NODE_COMPILE_CACHE|PROXMOX_VE_|PULUMI_BACKEND_URL)/.test(name),
   ),
 );
 

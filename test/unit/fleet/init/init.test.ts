@@ -21,6 +21,8 @@ import { renovateFiles, renovateRules } from "../../../../fleet/init/renovate.ts
 import { firstRelease } from "../../../../fleet/init/templates.ts";
 import { exampleFolder, projectFolder } from "../../../../tools/setup/places.js";
 
+/** With an endpoint, `init` would contact the developer's own hosts. */
+const offline = { ...process.env, PROXMOX_VE_ENDPOINT: "" };
 const filesFor = async (given) => stackFilesFor(await completeAnswers(given));
 
 describe("fleet/init", function () {
@@ -122,7 +124,7 @@ describe("fleet/init", function () {
     const before = Buffer.from("node_modules/\r\ncaf\xe9", "latin1");
     writeFileSync(join(folder, "ignored"), before);
     symlinkSync("ignored", join(folder, ".gitignore"));
-    spawnSync(process.execPath, [join(projectFolder, "fleet/main.ts"), "init", "--folder", folder]);
+    spawnSync(process.execPath, [join(projectFolder, "fleet/main.ts"), "init", "--folder", folder], { env: offline });
     const added = "\n.orrery/\n*.kubeconfig\n*.talosconfig\nbackup-key.txt\n";
     assert.deepEqual(readFileSync(join(folder, "ignored")), Buffer.concat([before, Buffer.from(added)]));
     assert.equal(missingIgnores(folder), "");
@@ -143,7 +145,7 @@ describe("fleet/init", function () {
   });
 
   it("installs no tools for init, help and wrong arguments, and overwrites nothing", () => {
-    const env = { ...process.env, ORRERY_TOOLS: join(folder, "tools"), INIT_CWD: folder, PATH: "" };
+    const env = { ...offline, ORRERY_TOOLS: join(folder, "tools"), INIT_CWD: folder, PATH: "" };
     const fleet = (...args: string[]) =>
       spawnSync(process.execPath, [join(projectFolder, "tools/run.js"), "fleet/main.ts", ...args], { env }).status;
     writeFileSync(join(folder, "Pulumi.yaml"), "name: mine\n");
@@ -157,7 +159,7 @@ describe("fleet/init", function () {
 
   it("reports workflows that differ from those of this version", () => {
     const args = [join(projectFolder, "fleet/main.ts"), "init", "--ci", "github", "--folder", folder];
-    const init = () => spawnSync(process.execPath, args, { encoding: "utf8" }).stdout;
+    const init = () => spawnSync(process.execPath, args, { env: offline, encoding: "utf8" }).stdout;
     assert.doesNotMatch(init(), /differ/);
     writeFileSync(join(folder, ".github/workflows/orrery-deploy.yml"), "name: older\n");
     assert.match(

@@ -1,9 +1,15 @@
 import assert from "node:assert/strict";
+import { execFile } from "node:child_process";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { promisify } from "node:util";
 import { plannedVms } from "../../../../fleet/doctor/findings.ts";
 import { clusterSize } from "../../../../fleet/init/cluster-size.ts";
 import { endpointOf } from "../../../../fleet/init/connect.ts";
 import { interview } from "../../../../fleet/init/interview.ts";
 import { plannedSite } from "../../../../fleet/init/new-site.ts";
+import { projectFolder } from "../../../../tools/setup/places.js";
 import { fakeHost, fingerprint, token } from "./fake-host.ts";
 
 describe("init with endpoints", function () {
@@ -55,7 +61,7 @@ describe("init with endpoints", function () {
 
   it("uses the VLAN in which a host has its address", async () => {
     hosts[0].replies["/nodes/one/network"] = [
-      { iface: "vmbr0", type: "bridge", active: 1, mtu: "1400" },
+      { iface: "vmbr0", type: "bridge", active: 1, mtu: "1400", bridge_vlan_aware: 1 },
       { iface: "vmbr0.7", type: "vlan", active: 1, cidr: "192.0.2.130/28", gateway: "192.0.2.129" },
     ];
     assert.partialDeepStrictEqual((await init()).luna.network, {
@@ -63,6 +69,73 @@ describe("init with endpoints", function () {
       mtu: 1400,
       nodeSubnets: ["192.0.2.128/28"],
     });
+  });
+
+  it("refuses a VLAN that VMs would take from their host, or that only some hosts tag", async () => {
+    const bridge = { iface: "vmbr0", type: "bridge", active: 1 };
+    hosts[0].replies["/nodes/one/network"] = [bridge, { iface: "vmbr0.7", type: "vlan", cidr: "192.0.2.2/24" }];
+    for (const given of [{}, { network: "vlan", id: "7" }]) {
+      await assert.rejects(init({ given }), /VMs in VLAN 7 would disconnect one from it; make vmbr0 VLAN aware/);
+    }
+    bridge.bridge_vlan_aware = 1;
+    hosts.push(await fakeHost("two", { cidr: "192.0.2.3/24" }));
+    await assert.rejects(init(), /same VLAN tag on all hosts \(one has 7, two has none\)/);
+  });
+
+  it("says that a network which no host has gets no VLAN tag", async () => {
+    assert.match((await init({ given: { network: "198.51.100.0/24" } })).summary.join(), /set network\.vlanId/);
+    assert.doesNotMatch((await init()).summary.join(), /vlanId/);
+  });
+
+  it("proposes no public addresses, which belong to the neighbors of a rented host", async () => {
+    const interfaces = hosts[0].replies["/nodes/one/network"];
+    Object.assign(interfaces[1], { cidr: "192.0.3.2/26", gateway: "192.0.3.1" });
+    await assert.rejects(init(), /--network is required/);
+    interfaces.push({ iface: "vmbr1", type: "bridge", active: 1, cidr: "10.10.0.1/16" });
+    assert.partialDeepStrictEqual((await init()).luna.network, { bridge: "vmbr1", vip: "10.10.0.10" });
+  });
+
+  it("avoids the addresses of a host that is off", async () => {
+    const { replies } = hosts[0];
+    replies["/nodes"].push({ node: "two", status: "offline" }, { node: "three", status: "offline" });
+    replies["/cluster/status"] = [{ name: "home" }, { name: "two", ip: "192.0.2.10" }, { name: "three" }];
+    replies["/cluster/config/nodes"] = [{ name: "three", ring0_addr: "three", ring1_addr: "192.0.2.11" }];
+    assert.equal((await init()).luna.network.vip, "192.0.2.12");
+  });
+
+  it("saves no token from the variable of a host, and names that variable if it would win", async () => {
+    const env = { PROXMOX_VE_API_TOKEN: token, PROXMOX_VE_API_TOKEN_ONE: token };
+    const { steps } = await init({ env, options: { "create-token": true } });
+    assert.deepEqual(steps, ["unset PROXMOX_VE_API_TOKEN PROXMOX_VE_API_TOKEN_ONE"]);
+    const ask = async (text: string) => ({ User: token, Crea: "no" })[text.slice(0, 4)] ?? "";
+    const kept = await init({ ask, env: { PROXMOX_VE_API_TOKEN_ONE: token } });
+    assert.deepEqual([kept.tokens, kept.steps], [{}, []]);
+  });
+
+  it("tells two hosts with one name apart if DHCP gives them their addresses", async () => {
+    hosts.push(await fakeHost("one"));
+    for (const { replies, url } of hosts) {
+      replies["/nodes/one/network"] = [{ iface: "vmbr0", type: "bridge", active: 1, method: "dhcp" }];
+      replies["/nodes"][0].ssl_fingerprint = url;
+    }
+    await assert.rejects(init(), /both have a host named one/);
+  });
+
+  it("keeps no state in the home folder of a CI job, and says where the passphrase is not", async () => {
+    const HOME = mkdtempSync(join(tmpdir(), "orrery-home-"));
+    const run = async (folder: string, more: object) => {
+      // In a new VLAN, no address is probed.
+      const args = ["init", "--insecure", "--network", "vlan", "--folder", join(HOME, folder)];
+      const env = { HOME, PROXMOX_VE_ENDPOINT: hosts[0].url, PROXMOX_VE_API_TOKEN: token, ...more };
+      return (await promisify(execFile)(process.execPath, [join(projectFolder, "fleet/main.ts"), ...args], { env }))
+        .stdout;
+    };
+    try {
+      assert.match(await run("job", { CI: "true" }), /in the backend of your Pulumi login/);
+      assert.match(await run("own", { PULUMI_CONFIG_PASSPHRASE: "own" }), /Also back up the passphrase/);
+    } finally {
+      rmSync(HOME, { recursive: true });
+    }
   });
 
   it("asks again after a wrong secret, and saves a typed token", async () => {
