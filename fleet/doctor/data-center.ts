@@ -25,7 +25,7 @@ const remedies: [RegExp, string][] = [
   ],
   [
     /certificate/,
-    "add /etc/pve/pve-root-ca.pem of a host to the trusted certificates of this machine, or set proxmox.insecure: true in Pulumi.shared.yaml",
+    "add /etc/pve/pve-root-ca.pem of a host to proxmox-ca.pem in this folder (not on macOS) or to the trusted certificates of this machine, or set proxmox.insecure: true in Pulumi.shared.yaml",
   ],
 ];
 const reachEndpoint = "check the endpoint, which usually has the port 8006, and that this machine can reach it";

@@ -104,6 +104,7 @@ describe("fleet/last-up", () => {
     for (const file of [
       "catalogue/charts/archive.ts",
       "fleet/project/stack-secrets.ts",
+      "machines/proxmox/credentials.ts",
       "machines/tools/checksums.ts",
       "stacks/names.ts",
     ]) {
