@@ -1,5 +1,5 @@
 import { gzipSync } from "node:zlib";
-import { entriesSync } from "tar";
+import { Parser } from "tar";
 import { parse } from "yaml";
 import { Unavailable } from "../../machines/tools/download.ts";
 
@@ -92,8 +92,16 @@ export function readArchive(content: Buffer): { name: string; version: string } 
 /** Returns the texts of the files whose path matches; none if the content is not an archive. */
 export function filesIn(archive: Buffer, path: RegExp): string[] {
   try {
-    // The content of an entry is only available until the next one is read.
-    return Array.from(entriesSync(archive, { filter: (name) => path.test(name) }), (entry) => entry.text());
+    const files: Buffer[][] = [];
+    const parser = new Parser({ strict: true, filter: (name) => path.test(name) });
+    parser.on("entry", (entry) => {
+      const chunks: Buffer[] = [];
+      files.push(chunks);
+      entry.on("data", (chunk: Buffer) => chunks.push(chunk));
+    });
+    // The parser reads the whole buffer before it returns, and throws its errors.
+    parser.end(archive);
+    return files.map((chunks) => Buffer.concat(chunks).toString("utf8"));
   } catch {
     return [];
   }

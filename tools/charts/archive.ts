@@ -2,7 +2,7 @@
 import { mkdirSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { extractSync } from "tar";
+import { extract } from "tar";
 import { messageOf } from "../../facts/message.ts";
 import { Unavailable } from "../../machines/tools/download.ts";
 
@@ -26,7 +26,7 @@ export function withUnpacked<T>(archive: string, use: (folder: string) => T, pla
 
 function unpack(file: string, cwd: string): void {
   try {
-    extractSync({ file, cwd, strict: true });
+    extract({ sync: true, file, cwd, strict: true });
   } catch (error) {
     throw new Unavailable(`cannot unpack ${file}: ${messageOf(error)}`);
   }

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { extractSync } from "tar";
+import { extract } from "tar";
 import type { StackOutcome } from "../../../fleet/run/outcome.ts";
 import { setClock } from "../support/set-clock.ts";
 import { TestSite } from "../support/site.ts";
@@ -44,7 +44,7 @@ for (const { commit, deleted, edit } of releases) {
       site.recordsSince(mark).flatMap(({ kind, subject }) => (interruptions.test(kind) ? `${kind} ${subject}` : []));
 
     before(async () => {
-      extractSync({ file: join(import.meta.dirname, "../stored", `${commit}.tgz`), cwd: site.folder });
+      extract({ sync: true, file: join(import.meta.dirname, "../stored", `${commit}.tgz`), cwd: site.folder });
       const { manifest } = JSON.parse(site.read(".orrery/lab/state/.pulumi/stacks/orrery/sol.json")).checkpoint.latest;
       restoreClock = setClock(Date.parse(manifest.time) + 3_600_000);
       // The controllers finish the downstream clusters.
