@@ -1,5 +1,6 @@
 import { spawn } from "node:child_process";
 import { createRequire } from "node:module";
+import { dirname } from "node:path";
 import { promisify } from "node:util";
 
 const require = createRequire(import.meta.url);
@@ -18,6 +19,8 @@ type Answer = (error: null, response: unknown) => void;
  * runner in a new process. `pulumi --client <address>` uses it.
  */
 export async function serveLanguageHost(program: string, env: NodeJS.ProcessEnv) {
+  // With the runner of another installation, the program would load the SDK twice.
+  const runner = require.resolve("@pulumi/pulumi/cmd/run/index.js", { paths: [dirname(program), import.meta.dirname] });
   const server = new grpc.Server();
   const closed = new AbortController();
   const cancelled = new AbortController();
@@ -34,7 +37,7 @@ export async function serveLanguageHost(program: string, env: NodeJS.ProcessEnv)
         parallel: request.getParallel(),
         "dry-run": request.getDryrun(),
       }).map(([name, value]) => `--${name}=${value}`);
-      const child = spawn(process.execPath, [require.resolve("@pulumi/pulumi/cmd/run/index.js"), ...flags, program], {
+      const child = spawn(process.execPath, [runner, ...flags, program], {
         env: {
           ...env,
           PULUMI_CONFIG: JSON.stringify(Object.fromEntries(request.getConfigMap().entries())),
