@@ -83,7 +83,7 @@ export class Cluster extends pulumi.ComponentResource {
     try {
       const cluster = args && plainArguments({ name, ...args });
       const onComponents = (components: Components): void => {
-        // The checks have passed. Commands read the arguments instead of a stack file, also if this run fails later.
+        // The checks have passed. Commands read the arguments instead of a stack file, even if this run fails later.
         this.registerOutputs(cluster ? { arguments: pulumi.secret(JSON.stringify(cluster)) } : {});
         this.created.resolve(components);
       };

@@ -24,7 +24,7 @@ export interface Layout {
   overrides?: Record<string, { addresses: string[] }>;
 }
 
-/** Returns the layout for answers that no host has confirmed. */
+/** Returns the layout from the user's input alone, without asking a host. */
 export function typedLayout(answers: Answers): Layout {
   const { "image-storage": imageStorage = "", "disk-storage": diskStorage = "", bridge = "" } = answers;
   const storage = (name: string) => ({ name, isShared: listOf(answers["shared-storages"]).includes(name) });

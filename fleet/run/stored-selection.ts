@@ -5,7 +5,7 @@ import { hasClusterComponent, readSettings, withoutSettings } from "../project/p
 import { type Selection, skippedFile } from "./stack-selection.ts";
 
 /**
- * Completes a selection that was made with `readsStates`: adds the clusters that programs define, and skips the other
+ * Completes a selection that was created with `readsStates`: adds the clusters that programs define, and skips the other
  * stacks without a cluster.
  * @throws ConfigError if one of the named stacks has no cluster
  */

@@ -4,7 +4,7 @@ import { withProgramHints } from "../../config/program-hints.ts";
 /** Runs whose cluster has arguments, by their root resources. */
 const withArguments = new WeakSet<object>();
 
-/** Makes the messages of this run name the user's program instead of a stack file. */
+/** Changes the hints of this run, so that they name the user's program instead of a stack file. */
 export function useProgramHints(): void {
   withArguments.add(pulumi.runtime.getStackResource() ?? {});
 }

@@ -1,5 +1,5 @@
 /**
- * What happens before and after a provider changes a running node. This file decides what a change needs, and the gate
+ * The steps before and after a provider changes a running node. This file decides what a change needs, and the gate
  * decides when the cluster can afford it. docs/design.md draws the path.
  */
 import { messageOf } from "../../facts/message.ts";
