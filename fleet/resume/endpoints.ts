@@ -1,9 +1,7 @@
 /**
  * Keeps the providers in a state connected to their hosts. A refresh uses the endpoint in the state, whose host can be lost.
- * Source: github.com/pulumi/pulumi, v3.259.0: pkg/resource/deploy/deployment_executor.go (`refresh`) and
- * providers/registry.go (`GetEnvironmentVariableMappings`).
+ * Source: github.com/pulumi/pulumi, v3.259.0: pkg/resource/deploy/deployment_executor.go (`refresh`).
  */
-import { isDeepStrictEqual } from "node:util";
 import { orrery } from "../../config/command-name.ts";
 import { hostGroups, type ProxmoxServer } from "../../config/host-groups.ts";
 import { types } from "../../facts/resource-types.ts";
@@ -13,7 +11,8 @@ import { checkEndpoints } from "../../machines/proxmox/group-access.ts";
 import { hostOf, nameGroups, storedGroups } from "../../machines/proxmox/stored-groups.ts";
 import { proxmoxOf } from "../access/proxmox.ts";
 import type { EngineStack } from "../engine/engine.ts";
-import { type Bag, type ExportedState, resourcesOf, withResources, withValues } from "../state/format.ts";
+import { type ExportedState, resourcesOf, withResources, withValues } from "../state/format.ts";
+import { withTokenVariable } from "../state/private-fields.ts";
 
 /** @throws Error if an endpoint leads to other hosts, where a refresh would take all VMs for deleted */
 export async function requireRightEndpoints(stack: EngineStack, server: ProxmoxServer): Promise<void> {
@@ -51,12 +50,7 @@ export function withEndpoints(
     const endpoint = groupVariables(server, group, env).PROXMOX_VE_ENDPOINT;
     const moved = endpoint && endpoint !== each.inputs?.endpoint ? withValues(each, { endpoint }) : each;
     const source = tokenSource(group, env);
-    const internal = (each.inputs?.__internal ?? {}) as Bag;
-    const envVarMappings = source && { [source]: "PROXMOX_VE_API_TOKEN" };
-    if (!envVarMappings || isDeepStrictEqual(internal.envVarMappings, envVarMappings)) return moved;
-    // The provider prefers a token in its arguments to the variable.
-    const { apiToken: _, ...inputs } = moved.inputs ?? {};
-    return { ...moved, inputs: { ...inputs, __internal: { ...internal, envVarMappings } } };
+    return source ? withTokenVariable(moved, source) : moved;
   });
   return resources.some((each, index) => each !== before[index]) ? withResources(exported, resources) : undefined;
 }

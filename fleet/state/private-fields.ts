@@ -3,6 +3,7 @@
  * this file names those.
  */
 import { randomUUID } from "node:crypto";
+import { isDeepStrictEqual } from "node:util";
 import { isOfFamily, types } from "../../facts/resource-types.ts";
 import { type StackName, urnOf } from "../../facts/urn.ts";
 import type { Bag, DeploymentResource } from "./format.ts";
@@ -68,4 +69,17 @@ export function defaultProvider(
   const urn = urnOf(stack, [type], `default_${version.replaceAll(".", "_")}_${server.replace("://", "_/")}`);
   const inputs = { __internal: { pluginDownloadURL: server }, version };
   return { urn, type, custom: true, id: randomUUID(), inputs, outputs: { version } };
+}
+
+/**
+ * Returns a Proxmox provider that reads its token from a variable; the same object if it already does.
+ * Source: github.com/pulumi/pulumi, v3.259.0: pkg/resource/deploy/providers/registry.go (`GetEnvironmentVariableMappings`).
+ */
+export function withTokenVariable(provider: DeploymentResource, variable: string): DeploymentResource {
+  const internal = (provider.inputs?.__internal ?? {}) as Bag;
+  const envVarMappings = { [variable]: "PROXMOX_VE_API_TOKEN" };
+  if (isDeepStrictEqual(internal.envVarMappings, envVarMappings)) return provider;
+  // The provider prefers a token in its arguments to the variable.
+  const { apiToken: _, ...inputs } = provider.inputs ?? {};
+  return { ...provider, inputs: { ...inputs, __internal: { ...internal, envVarMappings } } };
 }

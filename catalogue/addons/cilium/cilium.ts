@@ -131,7 +131,7 @@ function values(facts: ClusterFacts, chosen: z.output<typeof settings>): Values 
  * Source: github.com/cilium/cilium/pull/41098.
  */
 function operatorTolerations({ clusterApi, release }: ClusterFacts): Values {
-  if (!clusterApi || !["1.18.0", "1.18.1"].includes(release.cilium)) return {};
+  if (!clusterApi || !/^1\.18\.[01]$/.test(release.cilium)) return {};
   const notReady = ["node.kubernetes.io/not-ready", "node.cilium.io/agent-not-ready"];
   const others = notReady.map((key) => ({ key, operator: "Exists" }));
   return { tolerations: [controlPlaneToleration, uninitializedToleration, ...others] };

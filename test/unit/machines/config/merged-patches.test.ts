@@ -196,6 +196,7 @@ describe("documents in patches", () => {
     );
     assert.deepEqual(findings([...patches, {}, { machine: { nodeLabels: { a: "b c" } } }]), [
       '[3]: Talos rejects it: invalid machine node labels; label value "b c" is invalid',
+      "warning: [2]: is empty and has no effect (add settings to the patch or its file, or remove it from the list)",
     ]);
   });
 
