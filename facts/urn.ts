@@ -63,3 +63,8 @@ export function isPartOf(urn: string, component: string, type?: string): boolean
 export function providerReference({ urn, id = "" }: { urn: string; id?: string }): string {
   return `${urn}::${id}`;
 }
+
+/** Returns the name of the provider in a {@link providerReference}. */
+export function providerNameOf(reference: string): string | undefined {
+  return reference.split("::").at(-2);
+}

@@ -5,7 +5,7 @@
 import { orrery } from "../../config/command-name.ts";
 import { hostGroups, type ProxmoxServer } from "../../config/host-groups.ts";
 import { types } from "../../facts/resource-types.ts";
-import { nameOf } from "../../facts/urn.ts";
+import { nameOf, providerNameOf } from "../../facts/urn.ts";
 import { groupVariables, tokenSource, type Variables } from "../../machines/proxmox/credentials.ts";
 import { checkEndpoints } from "../../machines/proxmox/group-access.ts";
 import { hostOf, nameGroups, storedGroups } from "../../machines/proxmox/stored-groups.ts";
@@ -28,7 +28,7 @@ export function requireSameGroups({ name: stack, opened }: EngineStack, server: 
   const groups = nameGroups(hostGroups(server), storedGroups(resources));
   for (const vm of resources.filter(({ type }) => type === types.vm)) {
     const host = hostOf(vm) ?? "";
-    const old = groups.find(({ name }) => String(vm.provider).split("::").at(-2) === name);
+    const old = groups.find(({ name }) => providerNameOf(String(vm.provider)) === name);
     if (!old || !server.hosts?.[host] || old.hosts.includes(host)) continue;
     throw new Error(
       `the state still has the VMs of ${host} at the endpoint of ${old.hosts.join(", ")}; run \`${orrery(`up ${stack}`)}\` first`,
