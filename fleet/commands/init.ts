@@ -40,7 +40,7 @@ It never overwrites a file: in a folder with stack files, it only adds what is m
       type: "string",
       value: "addresses",
       multiple: true,
-      description: "each standalone host and one host of each Proxmox cluster, or none (default: PROXMOX_VE_ENDPOINT)",
+      description: "each standalone host and one host of each Proxmox cluster, or none (default: ask, or none)",
     },
     fingerprint: {
       type: "string",

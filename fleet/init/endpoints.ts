@@ -25,9 +25,9 @@ export interface Endpoint extends Session {
 /** Returns the URLs to connect to; none if the user describes the hosts instead. */
 export async function chooseEndpoints(
   given: Answers,
-  { endpoint }: AccessOptions,
+  { endpoint, fingerprint, insecure, "create-token": createsToken }: AccessOptions,
   env: Variables,
-  { ask }: Dialog,
+  { ask, tell }: Dialog,
 ): Promise<string[]> {
   // The message omits the value, which can contain a password.
   const allowed = "none, or addresses such as 192.168.1.2 or https://pve01.example.net:8006";
@@ -37,6 +37,14 @@ export async function chooseEndpoints(
   };
   if (endpoint.length === 0 && (given.hosts ?? given["shared-storages"]) !== undefined) return [];
   const suggested = ((ask || hasCredentials(env)) && env.PROXMOX_VE_ENDPOINT) || "none";
+  // A script can have the variables for its later commands, and rely on files that follow from its options alone.
+  const needsHosts = [...endpoint, ...fingerprint, insecure, createsToken, given.dhcp, given.addresses].some(Boolean);
+  if (!ask && !needsHosts && suggested !== "none") {
+    tell(
+      'warning: init uses default hosts; to read yours, delete the new Pulumi*.yaml files and add --endpoint "$PROXMOX_VE_ENDPOINT"',
+    );
+    return [];
+  }
   let urls = parse(endpoint.join() || suggested);
   if (!urls) throw new UsageError(`${endpoint.length > 0 ? "--endpoint" : "PROXMOX_VE_ENDPOINT"} must be ${allowed}`);
   if (!ask || endpoint.length > 0) return urls;

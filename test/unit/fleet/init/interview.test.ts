@@ -138,6 +138,16 @@ describe("init with endpoints", function () {
     }
   });
 
+  it("gives a script the same files with and without the variables of an endpoint", async () => {
+    const options = { endpoint: [], fingerprint: [] };
+    const plain = await init({ options, env: {} });
+    for (const PROXMOX_VE_ENDPOINT of [hosts[0].url, "http://not a URL"]) {
+      const env = { PROXMOX_VE_ENDPOINT, PROXMOX_VE_API_TOKEN: token, PROXMOX_VE_INSECURE: "true" };
+      assert.deepEqual(await init({ options, env }), plain);
+    }
+    assert.deepEqual(hosts[0].requests, []);
+  });
+
   it("asks again after a wrong secret, and saves a typed token", async () => {
     const secrets = ["wrong", "right"];
     const ask = async (text: string, isSecret: boolean) =>
