@@ -1,6 +1,7 @@
 /** Unmet conditions that every healthy node passes through. As errors they name a fault, but as progress they must not. */
 import { isConnectionError } from "../../machines/tools/tool-errors.ts";
 
+/** Each entry needs a test with the check that returns its text, so that a change of the text does not go unnoticed. */
 const phases: [reason: RegExp, phase: string][] = [
   [/^no (controller manager|scheduler) .*has worked as leader yet$/, "the $1 is taking over"],
   [
@@ -17,7 +18,6 @@ const phases: [reason: RegExp, phase: string][] = [
     /^(\S+) is not ready in Kubernetes(: .*(NetworkPluginNotReady|stopped posting| yet\b).*)?$/s,
     "$1 is becoming ready",
   ],
-  [/^(.*(it does not answer|its API is not ready|has not joined))$/, "$1 yet"],
 ];
 
 /** Returns the progress text for a condition that is normal for a few minutes; undefined for all others. */

@@ -94,7 +94,7 @@ export class PowerOn extends HostOperation {
   private async waitForApi(): Promise<void> {
     const { cluster, progress, healthTimeoutSeconds } = this.options;
     const isReady = reporting(`waiting for cluster ${cluster.name}`, progress, () =>
-      this.tools.use(async ({ kubectl }) => ((await (await kubectl()).ready()) ? [] : ["its API is not ready"])),
+      this.tools.use(async ({ kubectl }) => ((await (await kubectl()).ready()) ? [] : ["its API is not ready yet"])),
     );
     await tryUntil(isReady, healthTimeoutSeconds);
   }

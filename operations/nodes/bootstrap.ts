@@ -156,7 +156,7 @@ export async function waitForVoters(
     const members = await queryControlPlanes(controlPlanes, (node) => talosctl.etcdMembers(node));
     return controlPlanes.flatMap(({ name, address }) => {
       const member = members.find((each) => each.hostname === shortName(name) || each.address === address);
-      if (!member) return [`${name} has not joined`];
+      if (!member) return [`${name} has not joined yet`];
       return member.learner ? [`${name} is still a learner`] : [];
     });
   });

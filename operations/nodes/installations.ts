@@ -66,7 +66,7 @@ export class Installations {
     if (reason === undefined && !isAwaited) return [];
     const obstacles = found ? await obstaclesOf(node, this.tools.talosctl) : [];
     if (isInstalling) this.attempts.set(node.name, obstacles.length > 0 ? { ...attempt, obstacles } : attempt);
-    const state = isInstalling ? "it is installing Talos" : found ? reason : "it does not answer";
+    const state = isInstalling ? "it is installing Talos" : found ? reason : "it does not answer yet";
     return [`${node.name}: ${[state, ...obstacles].join(", and ")}`];
   }
 

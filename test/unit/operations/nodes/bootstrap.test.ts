@@ -58,7 +58,7 @@ describe("bootstrap", () => {
     await assert.rejects(bootstrap(request, "talosconfig-secret"), {
       message:
         "cluster sol is bootstrapped, but not all control planes are voting members of etcd after 15 seconds: " +
-        "solcp02 is still a learner; solcp03 has not joined; check `talosctl logs etcd` on them, then run `up` again",
+        "solcp02 is still a learner; solcp03 has not joined yet; check `talosctl logs etcd` on them, then run `up` again",
     });
   });
 
