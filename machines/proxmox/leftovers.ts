@@ -45,9 +45,9 @@ export class Leftovers {
       await this.disableFirewall(args);
       await this.renewDisk(args);
     });
-    const replace = new pulumi.ResourceHook("missing-vm", async ({ oldOutputs = {} }) => {
+    const replace = new pulumi.ResourceHook("missing-vm", async ({ urn, oldOutputs = {} }) => {
       await this.replaceMissing(oldOutputs);
-      await requireKeptVolumes(api, oldOutputs);
+      await requireKeptVolumes(api, urn, oldOutputs);
     });
     const filter = new pulumi.ResourceHook("vm-firewall", (args) => this.enableFirewall(args));
     const hooksOf: Record<string, Partial<Record<"beforeUpdate" | "beforeDelete", pulumi.ResourceHook>>> = {

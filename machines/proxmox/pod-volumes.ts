@@ -3,15 +3,25 @@
  * configuration, including unused ones, and all others with `destroy-unreferenced-disks`, which is the provider's default.
  * Source: github.com/proxmox/qemu-server, src/PVE/QemuServer.pm (`destroy_vm`).
  */
-import { cli } from "../../config/command-name.ts";
+import { cli, orrery } from "../../config/command-name.ts";
+import { stackOf } from "../../facts/urn.ts";
 import type { ProxmoxApi } from "./api.ts";
 import { isPodVolume } from "./vm-changes.ts";
 import type { Setting } from "./vm-control.ts";
 
 export const volumeOwnerId = 9999;
 
+/** Source: github.com/proxmox/pve-access-control, src/PVE/AccessControl.pm (`remove_vm_access`). */
+export function lostGrantHint(): string {
+  return `its deletion also removes the roles on /vms/${volumeOwnerId}, so run the script of \`${orrery("tokens")}\` afterwards`;
+}
+
 /** @param vm as the state has it, which decides how it is deleted. @throws Error if that would delete volumes of pods */
-export async function requireKeptVolumes(api: Pick<ProxmoxApi, "call">, vm: Record<string, unknown>): Promise<void> {
+export async function requireKeptVolumes(
+  api: Pick<ProxmoxApi, "call">,
+  urn: string,
+  vm: Record<string, unknown>,
+): Promise<void> {
   const { nodeName: host, vmId, name, deleteUnreferencedDisksOnDestroy } = vm;
   if (vmId !== volumeOwnerId) return;
   const refusal = `VM ${vmId} of ${name} was not deleted, because Proxmox VE would also delete volumes of proxmox-csi`;
@@ -19,7 +29,7 @@ export async function requireKeptVolumes(api: Pick<ProxmoxApi, "call">, vm: Reco
   const keys = settings.flatMap(({ key, value, pending }) => ([value, pending].some(isPodVolume) ? key : []));
   if (keys.length > 0) {
     throw new Error(
-      `${refusal}; on ${host}, stop it and remove the lines ${keys.join(", ")} from /etc/pve/qemu-server/${vmId}.conf, then run the command again`,
+      `${refusal}; on ${host}, stop it and remove the lines ${keys.join(", ")} from /etc/pve/qemu-server/${vmId}.conf, then run the command again; ${lostGrantHint()}`,
     );
   }
   if (deleteUnreferencedDisksOnDestroy === false) return;
@@ -31,8 +41,10 @@ export async function requireKeptVolumes(api: Pick<ProxmoxApi, "call">, vm: Reco
       `${path}/${storage}/content?content=images&vmid=${vmId}`,
     );
     if (!volumes.some(({ volid }) => isPodVolume(volid))) continue;
+    // A refresh of all resources needs Kubernetes, which a destroy has already stopped.
+    const refresh = `${cli("pulumi")} refresh -s ${stackOf(urn).stack} --target '${urn}'`;
     throw new Error(
-      `${refusal}; run \`qm stop ${vmId} && qm destroy ${vmId}\` on ${host}, which keeps them, then \`${cli("pulumi")} refresh\` for this stack and the command again`,
+      `${refusal}; run \`qm stop ${vmId} && qm destroy ${vmId}\` on ${host}, which keeps them, then \`${refresh}\` and the command again; ${lostGrantHint()}`,
     );
   }
 }

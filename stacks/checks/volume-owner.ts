@@ -2,7 +2,7 @@
 import type { AddonPlan, ClusterFacts } from "../../catalogue/addon.ts";
 import type { Problem } from "../../config/problems.ts";
 import type { Deployed } from "../../facts/facts.ts";
-import { volumeOwnerId as ownerId } from "../../machines/proxmox/pod-volumes.ts";
+import { lostGrantHint, volumeOwnerId as ownerId } from "../../machines/proxmox/pod-volumes.ts";
 import type { Guest } from "./vm-id-conflicts.ts";
 
 interface Planned {
@@ -30,7 +30,7 @@ export function volumeOwnerWarnings(plan: Planned, guests: readonly Guest[]): st
   if (!hasVolumes(plan) || volumeOwnerHazards(plan).length > 0) return [];
   return guests
     .filter(({ vmId }) => vmId === ownerId)
-    .map(({ kind, name, host }) => `the ${kind} "${name}" on host ${host} ${danger}; ${byHand}`);
+    .map(({ kind, name, host }) => `the ${kind} "${name}" on host ${host} ${danger}; ${byHand}; ${lostGrantHint()}`);
 }
 
 function hasVolumes({ addons, downstream }: Planned): boolean {

@@ -45,10 +45,11 @@ describe("Leftovers", () => {
       new VmLegacy("vm", { nodeName: "a" });
     };
     await runMocked(() => pulumi.runtime.runInPulumiStack(program));
+    const urn = `urn:pulumi:luna::site::${types.vm}::vm`;
     const remove = async (vmId: number, deleteUnreferencedDisksOnDestroy: boolean) =>
-      hooks.at(-1).callback({ oldOutputs: { nodeName: "a", vmId, deleteUnreferencedDisksOnDestroy } });
+      hooks.at(-1).callback({ urn, oldOutputs: { nodeName: "a", vmId, deleteUnreferencedDisksOnDestroy } });
     await remove(9999, false);
-    await assert.rejects(remove(9999, true), /qm destroy 9999/);
+    await assert.rejects(remove(9999, true), /qm destroy 9999.*refresh -s luna --target 'urn:.*::vm'.* tokens`/);
     replies.content = [{ volid: "lvm:vm-9999-disk-0" }];
     await remove(9999, true);
     replies.pending = [{ key: "unused0", value: volid }];
