@@ -10,11 +10,9 @@ import { type ClusterOptions, optionProblem, providerWarnings } from "./cluster-
 import { sharedStack } from "./names.ts";
 import type { Outputs, OwnProgram } from "./options.ts";
 import { runInSite, type SiteOptions } from "./site-run.ts";
+import { claimStack } from "./stack-claim.ts";
 
 type Components = Parameters<OwnProgram["onComponents"]>[0];
-
-/** Stops the cluster of a stack, by the stack's root resource. */
-const claims = new WeakMap<object, AbortController>();
 
 /**
  * A whole cluster in your own program: image, network, nodes and add-ons, with all checks and guards. A stack has one
@@ -40,7 +38,8 @@ export class Cluster extends pulumi.ComponentResource {
    * @throws pulumi.RunError if the stack cannot have this cluster, or an option is not supported
    */
   constructor(name: string, args?: ClusterArgs, { folder, transforms, ...opts }: ClusterOptions = {}) {
-    const signal = claimStack(name, args, opts);
+    const signal = claimStack(`Cluster "${name}"`);
+    checkCall(name, args, opts);
     super(types.cluster, name, {}, { ...opts, aliases: [...(opts.aliases ?? []), storedUrn()] });
     for (const warning of providerWarnings(this)) pulumi.log.warn(warning, this);
     this.outputs = this.deploy(name, args, { folder, transforms }, signal);
@@ -87,8 +86,8 @@ export class Cluster extends pulumi.ComponentResource {
         this.registerOutputs(cluster ? { arguments: pulumi.secret(JSON.stringify(cluster)) } : {});
         this.created.resolve(components);
       };
-      const own = { component: this, protect: isProtected(this), signal, cluster };
-      return await runInSite(site, { ...own, onComponents, onRegistered: hold.release });
+      const own = { component: this, protect: isProtected(this), cluster };
+      return await runInSite(site, signal, { ...own, onComponents, onRegistered: hold.release });
     } catch (error) {
       if (pulumi.RunError.isInstance(error)) {
         error.message = hintsOfRun()(error.message);
@@ -107,22 +106,12 @@ async function storedUrn(): Promise<pulumi.URN | pulumi.Alias> {
   return resources.find(([, { type }]) => type === types.cluster)?.[0] ?? {};
 }
 
-/**
- * @returns a signal that a further cluster aborts, because an error of the program does not end work that has begun
- * @throws pulumi.RunError if the current stack cannot have this cluster
- */
-function claimStack(name: string, args: ClusterArgs | undefined, opts: pulumi.ComponentResourceOptions): AbortSignal {
+/** @throws pulumi.RunError if the current stack cannot have this cluster */
+function checkCall(name: string, args: ClusterArgs | undefined, opts: pulumi.ComponentResourceOptions): void {
   const stack = pulumi.getStack();
-  const root = pulumi.runtime.getStackResource() ?? {};
   const refusal = (reason: string): Error => new pulumi.RunError(`Cluster "${name}": ${reason}`);
-  const first = claims.get(root);
-  first?.abort(refusal(`the stack "${stack}" already has a cluster; use one stack for each`));
-  first?.signal.throwIfAborted();
   if (stack === sharedStack) throw refusal(`the stack "${sharedStack}" cannot have a cluster; return program() for it`);
   if (!args && name !== stack) throw refusal(`without arguments, the name must be that of the stack, "${stack}"`);
   const problem = optionProblem(opts);
   if (problem) throw refusal(problem);
-  const claim = new AbortController();
-  claims.set(root, claim);
-  return claim.signal;
 }

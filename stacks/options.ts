@@ -45,8 +45,6 @@ export interface OwnProgram {
   component: pulumi.Resource;
   /** Whether the component has the option `protect`. */
   protect: boolean;
-  /** Is aborted if the cluster must not be deployed. */
-  signal: AbortSignal;
   /** Arguments of the cluster. @default those in the stack file */
   cluster?: unknown;
   /** Is called as soon as the components exist. */
@@ -64,4 +62,6 @@ export interface ProgramOptions extends Purpose {
   env?: Record<string, string | undefined>;
   /** Set unless the program returns the outputs of the run as those of the stack. @default none */
   own?: OwnProgram;
+  /** Is aborted if the cluster must not be deployed. @default never */
+  signal?: AbortSignal;
 }

@@ -1,13 +1,15 @@
 import * as pulumi from "@pulumi/pulumi";
 import { readOwnState } from "../operations/hooks/read-state.ts";
 import { fleetRun } from "./fleet-run.ts";
+import { sharedStack } from "./names.ts";
 import type { Outputs } from "./options.ts";
 import { isEmpty } from "./read/deployed.ts";
 import { runInSite, type SiteOptions } from "./site-run.ts";
+import { claimStack } from "./stack-claim.ts";
 
 /** Runs the program of the current stack, `shared` or a cluster, and returns the stack's outputs. */
 export async function program(options: SiteOptions = {}): Promise<Outputs> {
-  const outputs = await runInSite(options);
+  const outputs = await runInSite(options, pulumi.getStack() === sharedStack ? undefined : claimStack("program()"));
   return fleetRun.getStore() || !pulumi.runtime.isDryRun() ? outputs : shortened(outputs);
 }
 

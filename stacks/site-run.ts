@@ -19,6 +19,7 @@ export interface SiteOptions {
 /** Prepares a site's folder, add-ons and transforms, and registers the resources of the current stack. */
 export async function runInSite(
   { folder = process.cwd(), transforms = [] }: SiteOptions,
+  signal?: AbortSignal,
   own?: OwnProgram,
 ): Promise<Outputs> {
   const run = fleetRun.getStore();
@@ -31,7 +32,7 @@ export async function runInSite(
     throw new pulumi.RunError(messageOf(error));
   }
   for (const transform of transforms) pulumi.runtime.registerStackTransformation(asTransformation(transform));
-  return stackProgram({ ...options, own });
+  return stackProgram({ ...options, own, signal });
 }
 
 /** Only inputs and `ignoreChanges` can change. The other options contain the hooks and the order that guard a cluster. */

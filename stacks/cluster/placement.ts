@@ -33,7 +33,7 @@ export async function placementOf(cluster: string, run: ClusterRun): Promise<Pla
       `cannot replace ${emptiedNode} while the cluster moves to another parent in the state; run ${command} first`,
     );
   }
-  own?.signal.throwIfAborted();
+  run.signal?.throwIfAborted();
   if (parent) inheritLateTransformations(parent);
   return (type, name = cluster) => ({
     parent,

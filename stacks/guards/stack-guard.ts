@@ -45,7 +45,7 @@ export async function guardedStack(stack: string, files: StackFiles, options: Pr
   const state = await readOwnState();
   // The checks can need what the component depends on.
   if (own) await whenRegistered([own.component]);
-  own?.signal.throwIfAborted();
+  options.signal?.throwIfAborted();
   const proxmox = { ...(await connectGroups(files.shared, state)), api: new ProxmoxApi(files.shared.proxmox) };
   const { groups } = proxmox;
   const providers = groups[0] ? { proxmoxve: groups[0].provider } : {};
@@ -107,6 +107,7 @@ export async function guardedStack(stack: string, files: StackFiles, options: Pr
       emptiedNode,
       importing,
       own,
+      signal: options.signal,
     };
     outputs = await cluster(stack, { ...files, clusters }, args);
   }

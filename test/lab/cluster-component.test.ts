@@ -126,6 +126,25 @@ describe("Cluster in a user's own program", () => {
     assert.deepEqual(site.recordsSince(mark, "node.reboot"), []);
   });
 
+  for (const calls of ["cluster(); return program(site);", "const all = program(site); cluster(); return all;"]) {
+    it(`changes no node if the program also calls program: ${calls}`, async () => {
+      const [mark, file] = [site.mark(), join(site.folder, "Pulumi.luna.yaml")];
+      const before = readFileSync(file, "utf8");
+      writeFileSync(file, stringify({ config: { "orrery:cluster": { ...args, machine: {} } } }));
+      const entry = runnable(`import { Cluster, program } from "orrery";
+        const site = { folder: import.meta.dirname };
+        const cluster = () => new Cluster("luna", undefined, site);
+        export default async () => { ${calls} };`);
+      const { code, output } = await pulumiCli(site, ["up", "-s", "luna", "--yes", "--skip-preview"], {
+        entry,
+        env: (lab) => lab,
+      }).finally(() => writeFileSync(file, before));
+      assert.notEqual(code, 0);
+      assert.match(output, /the stack "luna" already has a cluster/);
+      assert.deepEqual([site.recordsSince(mark, "node.reboot"), vms()], [[], 5]);
+    });
+  }
+
   it("knows the deployed release without outputs of the stack", async () => {
     site.edit("shared", ({ releases }) => Object.assign(releases.stable, { kubernetes: "1.36.3" }));
     await site.succeed("up shared");

@@ -1,0 +1,20 @@
+import * as pulumi from "@pulumi/pulumi";
+
+/** Stops the cluster of a stack, by the stack's root resource. */
+const claims = new WeakMap<object, AbortController>();
+
+/**
+ * Reserves the current stack for one cluster, from `Cluster` or from `program`.
+ * @returns a signal that a further cluster aborts, because an error of the program does not end work that has begun
+ * @throws pulumi.RunError if the stack already has a cluster
+ */
+export function claimStack(caller: string): AbortSignal {
+  const root = pulumi.runtime.getStackResource() ?? {};
+  const reason = `the stack "${pulumi.getStack()}" already has a cluster; call either program() or new Cluster() once in each stack`;
+  const first = claims.get(root);
+  first?.abort(new pulumi.RunError(`${caller}: ${reason}`));
+  first?.signal.throwIfAborted();
+  const claim = new AbortController();
+  claims.set(root, claim);
+  return claim.signal;
+}
