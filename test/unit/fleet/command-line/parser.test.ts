@@ -177,3 +177,9 @@ describe("fleet/command-line/parser", function () {
     assert.equal(orrery("up luna", { ORRERY_COMMAND: "npx orrery" }), "npx orrery up luna");
   });
 });
+
+describe("the general help", () => {
+  it("lists all exit codes", () => {
+    assert.deepEqual(generalHelp().match(/(?<=^ {2})\d+(?= )/gm), ["0", "1", "2", "3", "130"]);
+  });
+});
