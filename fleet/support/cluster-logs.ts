@@ -1,5 +1,6 @@
 import { stringify } from "yaml";
 import { issueCertificate } from "../../operations/access/client-certificate.ts";
+import { clusterInState } from "../../operations/clients/cluster-tools.ts";
 import { readNodeLogs } from "../../operations/nodes/node-logs.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import { authorityIn } from "../rotation/state-edits.ts";
@@ -14,10 +15,8 @@ const hourMs = 3_600_000;
  */
 export async function clusterLogs(stack: EngineStack, resources: DeploymentResource[]): Promise<[string, string][]> {
   const { name, deployed } = stack;
-  const nodes = [...deployed.nodes].flatMap(([name, { address, role = "controlplane" }]) =>
-    address ? { name, address, role } : [],
-  );
-  if (nodes.length === 0) return [];
+  const cluster = clusterInState(deployed, name);
+  if (cluster.nodes.length === 0) return [];
   const authority = authorityIn(resources, "talos");
   const reader = {
     user: "orrery:support",
@@ -27,5 +26,5 @@ export async function clusterLogs(stack: EngineStack, resources: DeploymentResou
   };
   const context = { ca: authority.crt, ...issueCertificate(authority, reader) };
   const talosconfig = stringify({ context: name, contexts: { [name]: context } });
-  return readNodeLogs({ name, talos: deployed.release?.talos ?? "", nodes, talosconfig: async () => talosconfig });
+  return readNodeLogs({ ...cluster, talosconfig: async () => talosconfig });
 }

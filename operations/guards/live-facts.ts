@@ -2,11 +2,12 @@
 import type { Deployed, KubernetesObject } from "../../facts/facts.ts";
 import { messageOf } from "../../facts/message.ts";
 import { listAt } from "../../machines/config/stack-patches.ts";
-import { ClusterTools, type Tools } from "../clients/cluster-tools.ts";
+import { ClusterTools, clusterInState, type Tools } from "../clients/cluster-tools.ts";
 import { listObjects, listType } from "../clients/kubectl.ts";
 import { localClaims } from "../clients/persistent-volumes.ts";
 import { mainDocumentOf } from "../configuration/configuration-diff.ts";
 import { resourceTypes } from "../downstream/machines.ts";
+import { controlPlanesOf } from "../health/health.ts";
 
 /** Each function returns an error if the cluster does not answer. */
 export interface LiveFacts {
@@ -34,11 +35,8 @@ interface MachineObject {
 }
 
 export function liveFacts(name: string, deployed: Deployed, timeoutSeconds: number): LiveFacts {
-  const nodes = [...deployed.nodes].flatMap(([node, { address, role = "controlplane" }]) =>
-    address === undefined || role === "worker" ? [] : { name: node, address, role },
-  );
-  const talosconfig = async () => deployed.talosconfig?.() ?? "";
-  const cluster = { name, talos: deployed.release?.talos ?? "", nodes, talosconfig };
+  const cluster = clusterInState(deployed, name);
+  const nodes = controlPlanesOf(cluster.nodes);
   const reader =
     <T>(read: (tools: Tools) => Promise<T>) =>
     () =>

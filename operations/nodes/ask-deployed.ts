@@ -1,5 +1,6 @@
 import type { Deployed } from "../../facts/facts.ts";
 import { whileAnswering } from "../../machines/tools/patience.ts";
+import { clusterInState } from "../clients/cluster-tools.ts";
 import type { NodeAddress, Talosctl } from "../clients/talosctl.ts";
 import { withTalosctl } from "./deployed-nodes.ts";
 
@@ -11,9 +12,7 @@ export async function askDeployed<T>(
   ask: (talosctl: Talosctl, node: NodeAddress) => Promise<T>,
 ): Promise<Map<string, T>> {
   const answers = new Map<string, T>();
-  const nodes = [...deployed.nodes].flatMap(([name, { address }]) =>
-    address && names.includes(name) ? { name, address } : [],
-  );
+  const nodes = clusterInState(deployed).nodes.filter(({ name }) => names.includes(name));
   if (nodes.length === 0) return answers;
   const work = (talosctl: Talosctl) =>
     Promise.allSettled(nodes.map(async (node) => answers.set(node.name, await ask(talosctl, node))));

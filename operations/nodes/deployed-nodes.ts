@@ -4,7 +4,7 @@ import type { Deployed, NodePlan, Versions } from "../../facts/facts.ts";
 import { messageOf } from "../../facts/message.ts";
 import { ToolError } from "../../machines/tools/run-tool.ts";
 import { waitUntil } from "../../machines/wait.ts";
-import { ClusterTools } from "../clients/cluster-tools.ts";
+import { ClusterTools, clusterInState } from "../clients/cluster-tools.ts";
 import type { Talosctl } from "../clients/talosctl.ts";
 import { versionsIn } from "../upgrade/node-versions.ts";
 
@@ -19,12 +19,11 @@ const healthTimeoutMs = 15_000;
  * asked if the interrupted upgrade had another goal than the next one.
  */
 export async function withRunningVersions(deployed: Deployed, next?: Versions, isPreview = false): Promise<Deployed> {
-  const { release, upgradingTo, nodes } = deployed;
+  const { release, upgradingTo } = deployed;
   if (!release || !upgradingTo || !next) return deployed;
   if (upgradingTo.talos === next.talos && upgradingTo.kubernetes === next.kubernetes) return deployed;
   const read = async (talosctl: Talosctl) => {
-    const configured = [...nodes].flatMap(([name, { address }]) => (address === undefined ? [] : { name, address }));
-    const running = configured.map(async (node): Promise<Versions> => {
+    const running = clusterInState(deployed).nodes.map(async (node): Promise<Versions> => {
       const configuration = await talosctl.machineConfiguration(node, { timeoutSeconds: 10 });
       return { talos: await talosctl.version(node), kubernetes: versionsIn(configuration).kubernetes };
     });
@@ -87,16 +86,9 @@ async function classify(nodes: NodePlan[], talosctl: Talosctl, isPreview: boolea
 }
 
 /** Returns why a cluster is not healthy; undefined if all its nodes are ready. */
-export async function healthProblem(
-  name: string,
-  { release, nodes, talosconfig }: Deployed,
-): Promise<string | undefined> {
-  const members = [...nodes].flatMap(([node, { address, role = "controlplane" }]) =>
-    address === undefined ? [] : [{ name: node, address, role }],
-  );
-  const cluster = { name, talos: release?.talos ?? "", nodes: members, talosconfig: async () => talosconfig?.() ?? "" };
+export async function healthProblem(name: string, deployed: Deployed): Promise<string | undefined> {
   try {
-    const tools = new ClusterTools(cluster, AbortSignal.timeout(healthTimeoutMs));
+    const tools = new ClusterTools(clusterInState(deployed, name), AbortSignal.timeout(healthTimeoutMs));
     const unready = await tools.use(async ({ kubectl }) =>
       (await (await kubectl()).nodes()).filter(({ ready }) => !ready).map((node) => node.name),
     );

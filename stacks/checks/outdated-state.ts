@@ -4,7 +4,9 @@ import { RunError } from "@pulumi/pulumi";
 import { cli } from "../../config/command-name.ts";
 import type { Deployed } from "../../facts/facts.ts";
 import { shortName } from "../../facts/node-names.ts";
+import { clusterInState } from "../../operations/clients/cluster-tools.ts";
 import { membersAt, ownershipOf } from "../../operations/guards/state-owner.ts";
+import { controlPlanesOf } from "../../operations/health/health.ts";
 import type { ClusterPlan } from "../plan/plan.ts";
 import type { Guest } from "./vm-id-conflicts.ts";
 
@@ -15,11 +17,8 @@ const remedy = () =>
 export async function refuseOutdatedState({ facts }: ClusterPlan, deployed: Deployed, guests: Guest[]): Promise<void> {
   const { talosconfig, isBootstrapped, nodes } = deployed;
   if (!talosconfig || !isBootstrapped) return;
-  const cluster = { name: facts.name, talos: facts.release.talos, talosconfig: async () => talosconfig() };
-  const controlPlanes = [...nodes].flatMap(([name, { address, role }]) =>
-    address === undefined || role === "worker" ? [] : { name, address },
-  );
-  const answers = await ownershipOf(cluster, controlPlanes);
+  const cluster = { ...clusterInState(deployed, facts.name), talos: facts.release.talos };
+  const answers = await ownershipOf(cluster, controlPlanesOf(cluster.nodes));
   const namesOf = (wanted: string) => [...answers].flatMap(([name, ownership]) => (ownership === wanted ? name : []));
   if (namesOf("own").length > 0) return;
   if (namesOf("foreign").length > 0) {
