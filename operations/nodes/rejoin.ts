@@ -97,13 +97,10 @@ export class Rejoin extends Operation<RejoinOptions> {
     return done;
   }
 
-  /**
-   * Finds the nodes that {@link run} will restore or report. Empty if no node answers.
-   * @param signal cancels all calls: a preview waits for all programs that it has started
-   */
-  preview(signal?: AbortSignal): Promise<Absence[]> {
+  /** Finds the nodes that {@link run} will restore or report. Empty if no node answers. */
+  preview(): Promise<Absence[]> {
     const { cluster, created } = this.options;
-    return new ClusterTools(cluster, signal).use(async (tools) => {
+    return new ClusterTools(cluster).use(async (tools) => {
       const membership = await readMembership(cluster.nodes, tools).catch(() => undefined);
       const idle = async (node: GateNode): Promise<Absence[]> =>
         (await this.idleVm(node, tools, idleSeconds.preview)) ? [{ node, remedy: "boot" }] : [];

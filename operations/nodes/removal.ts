@@ -155,11 +155,12 @@ export class Removal extends Operation<RemovalOptions> {
     return `it has the only copy of the volumes of ${claims.join(", ")}: back up the data, then delete these claims`;
   }
 
-  /** Returns why {@link leave} will refuse to remove a node because of its data. @param signal cancels all calls */
-  async preview(name: string, signal?: AbortSignal): Promise<string | undefined> {
+  /** Returns why {@link leave} will refuse to remove a node because of its data. */
+  async preview(name: string): Promise<string | undefined> {
     if (this.isPlanned(name)) return undefined;
-    const tools = new ClusterTools(this.options.cluster, signal);
-    const loss = await tools.use((each) => this.lossOf(name, each)).catch(() => undefined);
+    const loss = await new ClusterTools(this.options.cluster)
+      .use((tools) => this.lossOf(name, tools))
+      .catch(() => undefined);
     return loss && `\`up\` will not remove ${name}: ${loss}`;
   }
 

@@ -170,7 +170,7 @@ describe("nodes that come back into a cluster of the lab", () => {
     const { etcd, machines } = lab.talos.api;
     const machine = machines.get(hardware(13).key) ?? assert.fail();
     etcd.remove(etcd.at(machine) ?? assert.fail(), machine.etcd?.memberId ?? "");
-    const [absence] = await (await rejoin()).preview(new AbortController().signal);
+    const [absence] = await (await rejoin()).preview();
     assert.equal(absence?.remedy, "wipe");
     await assert.rejects((await rejoin()).run(), /node13 is not a member of etcd.* --system-labels-to-wipe EPHEMERAL/);
     assert.ok(machine.etcd);

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { RunError } from "@pulumi/pulumi";
+import { stoppedBy } from "../../../../machines/tools/run-tool.ts";
 import type { Created } from "../../../../operations/health/absence.ts";
 import type { GateNode } from "../../../../operations/health/health.ts";
 import { Rejoin } from "../../../../operations/nodes/rejoin.ts";
@@ -134,7 +135,7 @@ describe("nodes outside their cluster", () => {
   it("configures the control planes of a cluster that has lost its data, and explains how to restore it", async () => {
     tools.answer(plane.address, "etcd members", fails("x509: certificate signed by unknown authority"));
     empty(plane.address);
-    const remedies = async () => (await rejoin().preview(AbortSignal.timeout(5_000))).map(({ remedy }) => remedy);
+    const remedies = async () => (await rejoin().preview()).map(({ remedy }) => remedy);
     assert.deepEqual(await remedies(), ["configure"]);
     tools.answer(plane.address, "apply-config --insecure --file solcp01.yaml", "");
     await assert.rejects(rejoin().run(), {
@@ -169,7 +170,7 @@ describe("nodes outside their cluster", () => {
   it("cancels its calls after the preview", async () => {
     tools.answer(plane.address, "etcd members", noResponse);
     const started = performance.now();
-    assert.deepEqual(await rejoin().preview(AbortSignal.timeout(100)), []);
+    assert.deepEqual(await stoppedBy(AbortSignal.timeout(100), () => rejoin().preview()), []);
     assert.ok(performance.now() - started < 8_000, "10 seconds is the limit of the call itself");
   });
 

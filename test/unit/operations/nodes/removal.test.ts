@@ -109,7 +109,7 @@ describe("removal of nodes", () => {
   });
 
   it("reports lost volumes in a preview only for nodes that will be removed", async () => {
-    const preview = (node: string) => removal().preview(node, AbortSignal.timeout(60_000));
+    const preview = (node: string) => removal().preview(node);
     volumesOn("solwk02");
     assert.match((await preview("solwk02")) ?? "", /will not remove solwk02: it has the only copy/);
     // The deletion of a planned node is part of a destroy.
