@@ -1,6 +1,6 @@
 const server = /^( +server: )(.*)$/m;
 
-/** Returns the name or the address in the URL of a Kubernetes API, without the brackets of IPv6. */
+/** Returns the name or the address in the URL of an API, without the brackets of IPv6. */
 export function hostOfEndpoint(endpoint: string): string {
   return new URL(endpoint).hostname.replace(/^\[|\]$/g, "");
 }

@@ -6,6 +6,7 @@
 import { X509Certificate } from "node:crypto";
 import { request } from "node:https";
 import { checkServerIdentity, type TLSSocket } from "node:tls";
+import { hostOfEndpoint } from "../../facts/endpoint.ts";
 import { useSystemNetwork } from "../../machines/tools/system-network.js";
 import { UsageError } from "../command-line/arguments.ts";
 import type { Get } from "../doctor/findings.ts";
@@ -59,7 +60,7 @@ export function obstacleOf(endpoint: string, certificate: X509Certificate): stri
   if (!canSaveAuthorities()) return "this system only trusts its own authorities; add /etc/pve/pve-root-ca.pem to them";
   if (Date.parse(certificate.validTo) < Date.now())
     return "it has expired; run `pvecm updatecerts --force` on the host";
-  const name = new URL(endpoint).hostname.replace(/^\[|\]$/g, "");
+  const name = hostOfEndpoint(endpoint);
   if (!checkServerIdentity(name, certificate.toLegacyObject())) return undefined;
   return `it is not valid for ${name}; use one of its names (${certificate.subjectAltName?.replace(/DNS:|IP Address:/g, "") ?? "none"})`;
 }

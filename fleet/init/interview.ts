@@ -1,5 +1,6 @@
 /** Asks the user and the hosts for everything that a new site needs. It writes no file. */
 import { orrery } from "../../config/command-name.ts";
+import { hostOfEndpoint } from "../../facts/endpoint.ts";
 import { messageOf } from "../../facts/message.ts";
 import { shellWord } from "../../facts/shell-word.ts";
 import { hasCredentials, tokenSource, tokenVariable, type Variables } from "../../machines/proxmox/credentials.ts";
@@ -121,7 +122,7 @@ async function tokenFor(
   // The token of another user, such as one that may only read, must not get more privileges.
   const own = account.startsWith(`${ownUser}!`) ? token : undefined;
   const command = orrery(own ? `tokens --token-id ${shellWord(account)}` : "tokens");
-  return { token: own, step: `${command} | ssh root@${new URL(url).hostname.replace(/^\[|\]$/g, "")} sh` };
+  return { token: own, step: `${command} | ssh root@${hostOfEndpoint(url)} sh` };
 }
 
 /** Returns a command that removes the variables which would take precedence over what `init` saves. */

@@ -111,6 +111,10 @@ async function readGroup(api: Client): Promise<Inventory> {
   };
 }
 
+export function isHostOffline({ hosts }: Inventory, host: string): boolean {
+  return hosts.some(({ name, status }) => name === host && status === "offline");
+}
+
 /** Returns the hosts that must get no VMs, with the reason: "is offline". */
 export function unavailableHosts({ hosts, guests }: Inventory): Map<string, string> {
   return new Map([

@@ -3,6 +3,7 @@
  * v1.11.5.
  */
 
+import { hostOfEndpoint } from "../../facts/endpoint.ts";
 import { ownPartitions } from "../../machines/nodes/system-partitions.ts";
 import { talosctlProgram } from "../../machines/tools/required-tools.ts";
 import {
@@ -349,7 +350,7 @@ export function objectsIn(text: string) {
 
 function hostOf(urls: string): string {
   const [first = ""] = urls.split(",");
-  return URL.canParse(first) ? new URL(first).hostname.replace(/^\[|\]$/g, "") : "";
+  return URL.canParse(first) ? hostOfEndpoint(first) : "";
 }
 
 export function failure(what: string, node: NodeAddress, answer: ToolResult): ToolError {

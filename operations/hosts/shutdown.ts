@@ -4,7 +4,7 @@
  */
 import { messageOf } from "../../facts/message.ts";
 import type { Stop } from "../../machines/proxmox/vm-control.ts";
-import { gapIn, type Inventory, type ListedGuest } from "../../machines/proxmox/vm-inventory.ts";
+import { gapIn, type Inventory, isHostOffline, type ListedGuest } from "../../machines/proxmox/vm-inventory.ts";
 import { ClusterTools } from "../clients/cluster-tools.ts";
 import { LockedError } from "../guards/cluster-lock.ts";
 import { downstreamMachines, explainRefusal, readCredentials, roleHint } from "./downstream-machines.ts";
@@ -94,8 +94,7 @@ class Shutdown extends HostOperation {
     this.timeoutSeconds = timeoutSeconds;
     const placed = inventory ? placedNodes(options, inventory) : [];
     const machines = inventory ? downstreamMachines(options, inventory) : [];
-    const reachable = (vm?: ListedGuest) =>
-      inventory?.hosts.some(({ name, status }) => name === vm?.host && status === "offline") ? undefined : vm;
+    const reachable = (vm?: ListedGuest) => (inventory && vm && isHostOffline(inventory, vm.host) ? undefined : vm);
     const stepOf = ({ role }: HostedNode) => (role === "worker" ? 0 : 1);
     this.runningDownstream = machines.filter(({ vm }) => vm.status !== "stopped").map(({ cluster }) => cluster);
     this.targets = [

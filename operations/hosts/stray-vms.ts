@@ -1,7 +1,7 @@
 /** VMs of Orrery that no state lists: after a killed `up`, without a readable state, or of a stack that is unknown here. */
 import { isNodeDescription } from "../../machines/proxmox/vm-arguments.ts";
 import type { VmControl } from "../../machines/proxmox/vm-control.ts";
-import type { Inventory, ListedGuest } from "../../machines/proxmox/vm-inventory.ts";
+import { type Inventory, isHostOffline, type ListedGuest } from "../../machines/proxmox/vm-inventory.ts";
 import { downstreamMachines, downstreamRoleOf } from "./downstream-machines.ts";
 import { type HostedCluster, type HostedNode, nodesOf, type PlacedNode, placedNodes } from "./hosted-cluster.ts";
 
@@ -25,8 +25,9 @@ export async function findStrayVms(
   vms: VmControl,
 ): Promise<StrayVm[]> {
   const accounted = new Set(accountedVms(clusters, inventory).map(({ vm }) => vm));
-  const isOffline = (host: string) => inventory.hosts.some(({ name, status }) => name === host && status === "offline");
-  const candidates = inventory.guests.filter((guest) => guest.isVm && !accounted.has(guest) && !isOffline(guest.host));
+  const candidates = inventory.guests.filter(
+    (vm) => vm.isVm && !accounted.has(vm) && !isHostOffline(inventory, vm.host),
+  );
   const found = candidates.map(async (vm): Promise<StrayVm[]> => {
     if (downstreamRoleOf(vm)) return [{ vm }];
     if (!vm.tags.includes("talos") || !roleOf(vm)) return [];

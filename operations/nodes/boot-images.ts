@@ -4,7 +4,7 @@ import { leavesVm, messageOf } from "../../facts/message.ts";
 import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import type { VmAddress } from "../../machines/proxmox/vm-control.ts";
 import { isBootImage, noImage, VmDrives } from "../../machines/proxmox/vm-drive.ts";
-import { readInventory, vmOfNode } from "../../machines/proxmox/vm-inventory.ts";
+import { isHostOffline, readInventory, vmOfNode } from "../../machines/proxmox/vm-inventory.ts";
 import { waitUntil } from "../../machines/wait.ts";
 import { Operation, type OperationOptions } from "../clients/cluster-tools.ts";
 
@@ -85,8 +85,8 @@ export class BootImages extends Operation<BootImagesOptions> {
     if (!inventory) return [];
     return own.flatMap(({ name, vm }) => {
       const guest = vmOfNode(inventory, cluster.name, { name, vmId: vm?.vmId, host: vm?.host });
-      const isOffline = inventory.hosts.some((host) => host.name === guest?.host && host.status === "offline");
-      return !guest || guest.maintainedHost || isOffline ? [] : { node: name, vmId: guest.vmId, host: guest.host };
+      if (!guest || guest.maintainedHost || isHostOffline(inventory, guest.host)) return [];
+      return { node: name, vmId: guest.vmId, host: guest.host };
     });
   }
 }

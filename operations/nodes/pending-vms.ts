@@ -6,7 +6,7 @@ import { orrery } from "../../config/command-name.ts";
 import type { NodePlan } from "../../facts/facts.ts";
 import { leavesVm } from "../../facts/message.ts";
 import { pendingKeys, type VmAddress, type VmControl } from "../../machines/proxmox/vm-control.ts";
-import { vmOfNode } from "../../machines/proxmox/vm-inventory.ts";
+import { isHostOffline, vmOfNode } from "../../machines/proxmox/vm-inventory.ts";
 import type { Tools } from "../clients/cluster-tools.ts";
 import type { NodeAddress } from "../clients/talosctl.ts";
 import type { Gate } from "../health/gate.ts";
@@ -32,8 +32,7 @@ export async function findPendingVms(
   if (!inventory) return [];
   const found = nodes.map(async ({ name, vm }): Promise<PendingVm[]> => {
     const guest = vmOfNode(inventory, cluster, { name, vmId: vm?.vmId, host: vm?.host });
-    const isOffline = inventory.hosts.some((host) => host.name === guest?.host && host.status === "offline");
-    if (!guest || guest.maintainedHost || isOffline) return [];
+    if (!guest || guest.maintainedHost || isHostOffline(inventory, guest.host)) return [];
     const settings = await vms.settings(guest);
     const keys = pendingKeys(settings);
     if (keys.length === 0 || !(await vms.isRunning(guest))) return [];

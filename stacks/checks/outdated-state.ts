@@ -2,6 +2,7 @@
 
 import { RunError } from "@pulumi/pulumi";
 import { cli } from "../../config/command-name.ts";
+import { hostOfEndpoint } from "../../facts/endpoint.ts";
 import type { Deployed } from "../../facts/facts.ts";
 import { shortName } from "../../facts/node-names.ts";
 import { clusterInState } from "../../operations/clients/cluster-tools.ts";
@@ -34,7 +35,7 @@ export async function refuseOutdatedState({ facts }: ClusterPlan, deployed: Depl
   );
   if (!isLost && namesOf("empty").length === 0) return;
   const vms = guests.filter(({ isOff, tags = [] }) => !isOff && hasTags(tags, facts.name)).map(({ name }) => name);
-  const members = await membersAt(cluster, new URL(facts.addresses.endpoint).hostname.replace(/[[\]]/g, ""));
+  const members = await membersAt(cluster, hostOfEndpoint(facts.addresses.endpoint));
   const known = [...nodes.keys(), ...facts.nodes.map(({ name }) => name)];
   const isKnown = (name: string) => known.some((each) => each === name || shortName(each) === name);
   const others = [...new Set([...vms, ...members])].filter((name) => !isKnown(name)).sort();

@@ -5,6 +5,7 @@ import type { VmControl } from "../../machines/proxmox/vm-control.ts";
 import {
   gapIn,
   type Inventory,
+  isHostOffline,
   isSameVm,
   type ListedHost,
   readInventory,
@@ -52,7 +53,7 @@ function withInventory(deployed: Deployed, inventory: Inventory, runs: (vmId: nu
     const guest = inventory.guests.find((each) => isSameVm(each, node));
     if (!guest) return [name, node];
     const { host, maintainedHost } = guest;
-    const isOffline = inventory.hosts.some((each) => each.name === host && each.status === "offline");
+    const isOffline = isHostOffline(inventory, host);
     const isRunning = !isOffline && runs(guest.vmId);
     const isShutDown = guest.isShutDown === true && !isRunning;
     return [name, { ...node, live: { host, isOffline, isRunning, maintainedHost, isShutDown } }];

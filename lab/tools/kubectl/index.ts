@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { parse, stringify } from "yaml";
+import { hostOfEndpoint } from "../../../facts/endpoint.ts";
 import { downstreamFor } from "../../kubernetes/cluster-api/credentials.ts";
 import type { Clusters } from "../../kubernetes/clusters.ts";
 import { budgetsOf, violatesBudget, withBudgetStatus } from "../../kubernetes/disruption-budget.ts";
@@ -95,7 +96,7 @@ function reach(world: World, talos: TalosLab, call: ToolCall, parsed: Parsed): C
   }
   // The lab has no DNS and no load balancers: a server that the certificate does not name forwards to the VIP.
   const target = lastOf(parsed, "tls-server-name") ? undefined : server;
-  const refusal = talos.clusters.refusalAt?.(host, client, target && new URL(target).hostname.replace(/[[\]]/g, ""));
+  const refusal = talos.clusters.refusalAt?.(host, client, target && hostOfEndpoint(target));
   if (refusal === "Unauthorized") throw new ToolFailure("error: You must be logged in to the server (Unauthorized)");
   if (refusal) throw new ToolFailure(`Unable to connect to the server: ${refusal}`);
   const clusterId = [host, server ?? host]

@@ -1,3 +1,4 @@
+import { hostOfEndpoint } from "../../../facts/endpoint.ts";
 import type { TalosApi } from "../../talos/api.ts";
 import type { Machine } from "../../talos/state.ts";
 
@@ -42,5 +43,5 @@ export function machineStatusOf(api: TalosApi, machine: Machine) {
 export function heldVip({ etcd }: TalosApi, machine: Machine): string | undefined {
   const cluster = etcd.at(machine);
   if (!cluster || !machine.active || etcd.vipOf(cluster) !== machine.hardware.key) return undefined;
-  return machine.active.vip ?? new URL(machine.active.endpoint).hostname.replace(/^\[|\]$/g, "");
+  return machine.active.vip ?? hostOfEndpoint(machine.active.endpoint);
 }

@@ -5,6 +5,7 @@
  * use; golang.org/x/net: http/httpproxy.
  */
 import { isIP } from "node:net";
+import { hostOfEndpoint } from "../../../facts/endpoint.ts";
 import { contains, parseRange } from "../../../facts/ranges.ts";
 import { type Check, entriesAt, type Finding, findingAt, type Subject } from "./subject.ts";
 
@@ -61,7 +62,7 @@ function targetsOf({ addresses, nodes }: Subject): { target: string; used?: stri
     target: cidr,
     used: known.filter((address) => contains(parseRange(cidr), parseRange(address))),
   }));
-  const host = new URL(endpoint).hostname.replace(/^\[|\]$/g, "");
+  const host = hostOfEndpoint(endpoint);
   const isInSubnet = subnets.some(({ target }) => matches([target], host));
   const others = [...podSubnets, ...serviceSubnets, ...(isInSubnet ? [] : [host])];
   return [...subnets, ...others.map((target) => ({ target }))];
