@@ -1,18 +1,11 @@
 import { Provider } from "@muhlba91/pulumi-proxmoxve/provider.js";
 import * as pulumi from "@pulumi/pulumi";
-import { hostGroups } from "../config/host-groups.ts";
-import { type SharedConfig, usesProxmox } from "../config/index.ts";
+import type { SharedConfig } from "../config/index.ts";
 import { groupVariables, isTokenKey, stackVariables, tokenSource } from "../machines/proxmox/credentials.ts";
-import { commonProvider, hostList, type NamedGroup } from "../machines/proxmox/stored-groups.ts";
+import { hostList, type NamedGroup } from "../machines/proxmox/stored-groups.ts";
 
 /** Provider of Proxmox VE; empty if all nodes are bare-metal machines. */
 export type ProxmoxProvider = { proxmoxve?: pulumi.ProviderResource };
-
-/** Creates the provider of a site whose hosts all have the same endpoint. */
-export function proxmoxProvider(shared: SharedConfig): ProxmoxProvider {
-  const [group] = hostGroups(shared.proxmox);
-  return group && usesProxmox(shared) ? { proxmoxve: groupProvider(shared, { ...group, name: commonProvider }) } : {};
-}
 
 /**
  * Creates the provider for a group of hosts. It reads credentials from environment variables

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { proxmoxProvider } from "../../stacks/proxmox-provider.ts";
+import { Provider } from "@muhlba91/pulumi-proxmoxve/provider.js";
 import { planCluster, readStackFiles, TalosCluster } from "../../stacks/public.ts";
 import { readShared } from "../../stacks/read/shared-facts.ts";
 import { withPulumi } from "./support/automation.ts";
@@ -22,7 +22,8 @@ describe("TalosCluster in a user's own program", () => {
     const { facts, config, shared } = planCluster("luna", files);
     const image = (await readShared()).images.stable ?? assert.fail();
     const args = { facts, config, shared, image, network: [], snapshotFolder: `${site.folder}/snapshots`, ...given };
-    new TalosCluster("luna", args, { providers: proxmoxProvider(shared) });
+    const proxmoxve = new Provider("proxmox", { endpoint: process.env.PROXMOX_VE_ENDPOINT });
+    new TalosCluster("luna", args, { providers: { proxmoxve } });
   }
 
   const up = (more = {}) => withPulumi(site, "luna", (stack, options) => stack.up({ ...options, program, ...more }));

@@ -10,9 +10,9 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { promisify } from "node:util";
 import { readStackFiles } from "../../config/load.ts";
-import { addProgram } from "../../lab/add-program.ts";
 import { type Lab, openLab, siteOf } from "../../lab/lab.ts";
 import { TestSite } from "../lab/support/site.ts";
+import { addProgram } from "../support/add-program.ts";
 
 const project = join(import.meta.dirname, "../..");
 

@@ -7,25 +7,16 @@ import { type Row, type Section, sectionsOf } from "./schema-sections.ts";
 
 /** Returns the page `docs/configuration.md`, generated from the schemas and their comments. */
 export function configurationPage(root: string): string {
-  const shared = sectionsOf(sharedSchema, readComments(`${root}/config/shared.ts`, "sharedSchema"));
-  const cluster = sectionsOf(clusterSchema, readComments(`${root}/config/cluster.ts`, "clusterSchema"));
-  return `${[intro, chapter("orrery:shared", shared), chapter("orrery:cluster", cluster)].join("\n\n")}\n`;
+  const chapters = Object.entries(configurationSections(root)).map(([key, sections]) => chapter(key, sections));
+  return `${[intro, ...chapters].join("\n\n")}\n`;
 }
 
-/** Returns all keys of both types of stack files with their paths, for the test that each one has a comment. */
-export function configurationKeys(root: string): { path: string; comment: string }[] {
-  const files = [
-    { name: "orrery:shared", schema: sharedSchema, file: "shared" },
-    { name: "orrery:cluster", schema: clusterSchema, file: "cluster" },
-  ];
-  return files.flatMap(({ name, schema, file }) =>
-    sectionsOf(schema, readComments(`${root}/config/${file}.ts`, `${file}Schema`)).flatMap((section) =>
-      section.rows.map((row) => ({
-        path: [name, section.path, row.key].filter(Boolean).join(" "),
-        comment: row.comment.text || row.comment.defaultText || "",
-      })),
-    ),
-  );
+/** Returns the sections of both types of stack files, by their top-level key. */
+export function configurationSections(root: string): Record<string, Section[]> {
+  return {
+    "orrery:shared": sectionsOf(sharedSchema, readComments(`${root}/config/shared.ts`, "sharedSchema")),
+    "orrery:cluster": sectionsOf(clusterSchema, readComments(`${root}/config/cluster.ts`, "clusterSchema")),
+  };
 }
 
 /** Returns a table with an add-on's settings; empty if it has none. */

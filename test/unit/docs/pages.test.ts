@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { addonsPage } from "../../../tools/docs/addons-page.ts";
 import { conditionsPage } from "../../../tools/docs/conditions-page.ts";
-import { configurationKeys, configurationPage } from "../../../tools/docs/configuration-page.ts";
+import { configurationPage, configurationSections } from "../../../tools/docs/configuration-page.ts";
 
 const root = resolve(import.meta.dirname, "../../..");
 
@@ -14,12 +14,11 @@ describe("docs/configuration.md", () => {
   });
 
   it("describes every key", () => {
-    const silent = configurationKeys(root).filter(({ comment }) => comment === "");
-    assert.deepEqual(
-      silent.map(({ path }) => path),
-      [],
-      "keys without a comment in config/*.ts",
+    const sections = Object.values(configurationSections(root)).flat();
+    const silent = sections.flatMap(({ path, rows }) =>
+      rows.flatMap(({ key, comment }) => (comment.text || comment.defaultText ? [] : `${path} ${key}`)),
     );
+    assert.deepEqual(silent, [], "keys without a comment in config/*.ts");
   });
 });
 

@@ -1,7 +1,7 @@
 import { copyFileSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 
-const project = join(import.meta.dirname, "..");
+const project = join(import.meta.dirname, "../..");
 
 /** Adds the program to a folder with stack files, so that the Pulumi CLI can run there. */
 export function addProgram(folder: string): void {
