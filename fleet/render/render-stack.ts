@@ -3,7 +3,7 @@ import { withExistingImages } from "../../components/talos-image/late-digests.ts
 import type { SharedConfig } from "../../config/index.ts";
 import { checkStackFiles } from "../../config/load.ts";
 import { ConfigError } from "../../config/problems.ts";
-import { renderedAccess } from "../../machines/proxmox/cluster-api-access.ts";
+import { renderedAccess } from "../../machines/proxmox/cluster-api-access.compat.ts";
 import { imagesFolder, pinnedImages } from "../../machines/tools/checksums.ts";
 import { repositoryPart } from "../../stacks/plan/git-repository.ts";
 import { planCluster } from "../../stacks/plan/plan.ts";

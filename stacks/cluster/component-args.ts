@@ -9,13 +9,14 @@ import type { Network, NetworkArgs } from "../../components/network.ts";
 import type { PlatformAddons, PlatformAddonsArgs } from "../../components/platform-addons.ts";
 import type { TalosCluster, TalosClusterArgs } from "../../components/talos-cluster.ts";
 import { ImageRecords } from "../../components/talos-image/image-checksums.ts";
-import { installedMachine, type MetalMachine, planMetalInstallers } from "../../components/talos-image/image-plan.ts";
+import { installedMachine, type MetalMachine } from "../../components/talos-image/image-plan.ts";
 import type { TalosImage, TalosImageArgs } from "../../components/talos-image.ts";
-import type { ClusterFacts, Deployed } from "../../facts/facts.ts";
+import type { ClusterFacts } from "../../facts/facts.ts";
 import { withRevertedImages } from "../plan/images/reverted.ts";
 import { downstreamRouterOf, routerKey, routerOf } from "../plan/network/router-access.ts";
 import { backupStoreOf } from "./backup-store.ts";
 import type { CheckedPlan } from "./checked-plan.ts";
+import { metalInstallersIn } from "./metal-installers.compat.ts";
 
 export interface Components {
   image: TalosImage;
@@ -141,17 +142,6 @@ export function downstreamArgs(
     ],
     servicesAfter: platform.resourcesOf(...addons.map(({ name }) => name)),
   };
-}
-
-/**
- * Returns the installers of bare-metal nodes in the state. Older states do not contain them: those of existing nodes
- * had no digest.
- */
-function metalInstallersIn({ release, nodes }: Deployed, facts: ClusterFacts): string[] {
-  if (release?.since === undefined) return [];
-  if (release.published?.metalInstallers) return Object.values(release.published.metalInstallers);
-  const machines = machinesIn(facts, "metal").filter(({ name }) => nodes.has(name));
-  return planMetalInstallers(facts.release, machines).map(({ reference }) => reference);
 }
 
 function machinesIn({ nodes, release }: ClusterFacts, kind: "metal" | "vm"): MetalMachine[] {

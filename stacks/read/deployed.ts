@@ -7,7 +7,7 @@ import { endpointIn, withEndpoint } from "../../facts/endpoint.ts";
 import type { Deployed, DeployedNode, KubernetesObject, NodePlan } from "../../facts/facts.ts";
 import { isOfFamily, types } from "../../facts/resource-types.ts";
 import { isPartOf, nameOf } from "../../facts/urn.ts";
-import { deployedAccess } from "../../machines/proxmox/cluster-api-access.ts";
+import { deployedAccess } from "../../machines/proxmox/cluster-api-access.compat.ts";
 import { publicPassword } from "../../operations/backup/identity.ts";
 import type { State } from "../../operations/hooks/read-state.ts";
 import { repairedKey, revertsKey } from "../../operations/nodes/bootstrap-request.ts";

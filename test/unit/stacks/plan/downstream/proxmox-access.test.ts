@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { stringify } from "yaml";
 import { repositoryObjects } from "../../../../../components/downstream-clusters/cluster-plan.ts";
-import { deployedAccess, renderedAccess } from "../../../../../machines/proxmox/cluster-api-access.ts";
+import { deployedAccess, renderedAccess } from "../../../../../machines/proxmox/cluster-api-access.compat.ts";
 import { planCluster } from "../../../../../stacks/plan/plan.ts";
 import { deployedIn } from "../../../../../stacks/read/deployed.ts";
 import { testCluster, testShared } from "../../../../support/site.ts";
