@@ -1,6 +1,6 @@
 import { stringify } from "yaml";
 import { issueCertificate } from "../../operations/access/client-certificate.ts";
-import { clusterInState } from "../../operations/clients/cluster-tools.ts";
+import { clusterInState } from "../../operations/nodes/deployed-nodes.ts";
 import { readNodeLogs } from "../../operations/nodes/node-logs.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import { authorityIn } from "../rotation/state-edits.ts";

@@ -1,4 +1,3 @@
-import type { Deployed } from "../../facts/facts.ts";
 import { type PrivateFolder, withPrivateFolder } from "../../machines/tools/private-folder.ts";
 import { requireTools } from "../../machines/tools/required-tools.ts";
 import { controlPlanesOf, type GateNode, queryControlPlanes } from "../health/health.ts";
@@ -53,14 +52,6 @@ export class Operation<Options extends { cluster: RunningCluster }> {
     this.options = options;
     this.tools = tools;
   }
-}
-
-/** Returns the cluster in a state, with its configured nodes. One whose role is unknown counts as a control plane. */
-export function clusterInState({ release, nodes, talosconfig }: Deployed, name = ""): RunningCluster {
-  const configured = [...nodes].flatMap(([node, { address, role = "controlplane" }]) =>
-    address ? { name: node, address, role } : [],
-  );
-  return { name, talos: release?.talos ?? "", nodes: configured, talosconfig: async () => talosconfig?.() ?? "" };
 }
 
 export function nodeOf(cluster: RunningCluster, name: string): GateNode {

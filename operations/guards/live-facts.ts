@@ -2,12 +2,13 @@
 import type { Deployed, KubernetesObject } from "../../facts/facts.ts";
 import { messageOf } from "../../facts/message.ts";
 import { listAt } from "../../machines/config/stack-patches.ts";
-import { ClusterTools, clusterInState, type Tools } from "../clients/cluster-tools.ts";
+import { ClusterTools, type Tools } from "../clients/cluster-tools.ts";
 import { listObjects, listType } from "../clients/kubectl.ts";
 import { localClaims } from "../clients/persistent-volumes.ts";
 import { mainDocumentOf } from "../configuration/configuration-diff.ts";
 import { resourceTypes } from "../downstream/machines.ts";
 import { controlPlanesOf } from "../health/health.ts";
+import { clusterInState } from "../nodes/deployed-nodes.ts";
 
 /** Each function returns an error if the cluster does not answer. */
 export interface LiveFacts {

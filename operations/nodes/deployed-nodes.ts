@@ -4,7 +4,7 @@ import type { Deployed, NodePlan, Versions } from "../../facts/facts.ts";
 import { messageOf } from "../../facts/message.ts";
 import { ToolError } from "../../machines/tools/run-tool.ts";
 import { waitUntil } from "../../machines/wait.ts";
-import { ClusterTools, clusterInState } from "../clients/cluster-tools.ts";
+import { ClusterTools, type RunningCluster } from "../clients/cluster-tools.ts";
 import type { Talosctl } from "../clients/talosctl.ts";
 import { versionsIn } from "../upgrade/node-versions.ts";
 
@@ -12,6 +12,14 @@ import { versionsIn } from "../upgrade/node-versions.ts";
 const bootSeconds = 120;
 
 const healthTimeoutMs = 15_000;
+
+/** Returns the cluster in a state, with its configured nodes. One whose role is unknown counts as a control plane. */
+export function clusterInState({ release, nodes, talosconfig }: Deployed, name = ""): RunningCluster {
+  const configured = [...nodes].flatMap(([node, { address, role = "controlplane" }]) =>
+    address ? { name: node, address, role } : [],
+  );
+  return { name, talos: release?.talos ?? "", nodes: configured, talosconfig: async () => talosconfig?.() ?? "" };
+}
 
 /**
  * Returns the deployed cluster with the versions of its nodes that are farthest from the next ones: an interrupted

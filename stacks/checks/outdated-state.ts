@@ -5,9 +5,9 @@ import { cli } from "../../config/command-name.ts";
 import { hostOfEndpoint } from "../../facts/endpoint.ts";
 import type { Deployed } from "../../facts/facts.ts";
 import { shortName } from "../../facts/node-names.ts";
-import { clusterInState } from "../../operations/clients/cluster-tools.ts";
 import { membersAt, ownershipOf } from "../../operations/guards/state-owner.ts";
 import { controlPlanesOf } from "../../operations/health/health.ts";
+import { clusterInState } from "../../operations/nodes/deployed-nodes.ts";
 import type { ClusterPlan } from "../plan/plan.ts";
 import type { Guest } from "./vm-id-conflicts.ts";
 
