@@ -28,6 +28,8 @@ runtime:
   options:
     # Node.js 22.19 or newer runs index.ts directly.
     typescript: false
+    # Keeps compiled code between runs, so that the program starts faster.
+    nodeargs: --import=orrery/compile-cache
 main: index.ts
 ${backend ? `# Back up this folder and the passphrase next to it: node_modules/orrery/docs/state.md\nbackend:\n  url: ${backend}\n` : ""}`;
 }

@@ -3,6 +3,7 @@ import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { promisify } from "node:util";
+import { parse } from "yaml";
 import { readStackFiles } from "../../config/load.ts";
 import { type Lab, openLab, siteOf } from "../../lab/lab.ts";
 import { findOnPath } from "../../tools/setup/programs.js";
@@ -77,7 +78,8 @@ async function runProgram(lab: Lab, folder: string, args: string[]): Promise<Cpu
   rmSync(record, { force: true });
   const recorder = `--import=${import.meta.resolve("./record-cpu.js")}`;
   const env = { ...environment(lab, folder), NODE_OPTIONS: recorder, ORRERY_BENCH_CPU: record };
-  const host = hasLanguageHost ? undefined : await serveLanguageHost(join(folder, "index.ts"), env);
+  const nodeArgs = parse(readFileSync(join(folder, "Pulumi.yaml"), "utf8")).runtime.options.nodeargs?.split(" ");
+  const host = hasLanguageHost ? undefined : await serveLanguageHost(join(folder, "index.ts"), env, nodeArgs);
   const read = (file: string) => cpuTimeIn(readFileSync(file, "utf8"));
   const before = read("/proc/self/stat");
   await pulumi(folder, env, host ? [...args, "--client", host.address] : args).finally(() => host?.close());

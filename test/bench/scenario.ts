@@ -1,9 +1,10 @@
 import { cpSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { createRequire } from "node:module";
 import { join, resolve } from "node:path";
 import { parse, stringify } from "yaml";
 import { imageLocations } from "../../components/talos-image/locations.ts";
 import { sharedSchema } from "../../config/index.ts";
-import { entryText, projectText } from "../../fleet/init/templates.ts";
+import type * as Templates from "../../fleet/init/templates.ts";
 
 const project = resolve(import.meta.dirname, "../..");
 const stackFiles = join(project, "examples", "fleet");
@@ -24,6 +25,9 @@ export interface Scenario {
 export function writeScenario(folder: string, clusters: number, nodes: number): Scenario {
   rmSync(folder, { recursive: true, force: true });
   mkdirSync(folder, { recursive: true });
+  // The installed package can be another version than this repository.
+  const templates = join(folder, "../node_modules/orrery/dist/fleet/init/templates.js");
+  const { entryText, projectText }: typeof Templates = createRequire(import.meta.url)(templates);
   writeFileSync(join(folder, "Pulumi.yaml"), projectText("orrery"));
   writeFileSync(join(folder, "index.ts"), entryText);
   for (const name of ["package.json", "package-lock.json"]) cpSync(join(folder, "..", name), join(folder, name));

@@ -14,7 +14,9 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
+import { parse } from "yaml";
 import { localBackendOf } from "../../../fleet/backend/local-backend.ts";
+import { projectText } from "../../../fleet/init/templates.ts";
 import { projectFolder } from "../../../tools/setup/places.js";
 import { TestSite } from "../support/site.ts";
 
@@ -89,6 +91,12 @@ describe("the installed package", function () {
     it("enables a compile cache for a site's program", () => {
       const code = 'require("orrery"); require("node:module").getCompileCacheDir()';
       assert.match(run(folder, [process.execPath, "--print", code]), /home lab\/node_modules\/orrery\//);
+    });
+
+    it("enables that cache before the first module, with the arguments in a new site's Pulumi.yaml", () => {
+      const args = parse(projectText("home")).runtime.options.nodeargs.split(" ");
+      const code = 'require("node:module").getCompileCacheDir()';
+      assert.match(run(folder, [process.execPath, ...args, "--print", code]), /home lab\/node_modules\/orrery\//);
     });
 
     it("contains the scripts for pods", () => {

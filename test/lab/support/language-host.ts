@@ -18,7 +18,7 @@ type Answer = (error: null, response: unknown) => void;
  * Stands in for `pulumi-language-nodejs`, which a CLI that was built from source does not include: starts the SDK's own
  * runner in a new process. `pulumi --client <address>` uses it.
  */
-export async function serveLanguageHost(program: string, env: NodeJS.ProcessEnv) {
+export async function serveLanguageHost(program: string, env: NodeJS.ProcessEnv, nodeArgs: string[] = []) {
   // With the runner of another installation, the program would load the SDK twice.
   const runner = require.resolve("@pulumi/pulumi/cmd/run/index.js", { paths: [dirname(program), import.meta.dirname] });
   const server = new grpc.Server();
@@ -37,7 +37,7 @@ export async function serveLanguageHost(program: string, env: NodeJS.ProcessEnv)
         parallel: request.getParallel(),
         "dry-run": request.getDryrun(),
       }).map(([name, value]) => `--${name}=${value}`);
-      const child = spawn(process.execPath, [runner, ...flags, program], {
+      const child = spawn(process.execPath, [...nodeArgs, runner, ...flags, program], {
         env: {
           ...env,
           PULUMI_CONFIG: JSON.stringify(Object.fromEntries(request.getConfigMap().entries())),
