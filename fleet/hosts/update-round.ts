@@ -3,6 +3,7 @@ import { existsSync, readFileSync, rmSync } from "node:fs";
 import { hostname } from "node:os";
 import { join } from "node:path";
 import { z } from "zod";
+import { isRunning } from "../../machines/tools/is-running.ts";
 import { writeAtomically } from "../../machines/tools/write-atomically.ts";
 import type { HostProgress, UpdateJournal } from "../../operations/hosts/host-update.ts";
 
@@ -84,17 +85,9 @@ export class UpdateRound implements UpdateJournal {
       throw new Error(`${this.file} is damaged; add --start-over`);
     }
     const { machine, pid = 0 } = stored.holder ?? {};
-    if (machine === hostname() && pid !== process.pid && isAlive(pid)) {
+    if (machine === hostname() && pid !== process.pid && isRunning(pid)) {
       throw new Error(`process ${pid} is updating the hosts; wait until it has ended, or delete ${this.file} if not`);
     }
     return stored;
-  }
-}
-
-function isAlive(pid: number): boolean {
-  try {
-    return process.kill(pid, 0);
-  } catch {
-    return false;
   }
 }

@@ -1,6 +1,7 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { hostname } from "node:os";
 import { cli } from "../../config/command-name.ts";
+import { isRunning } from "../../machines/tools/is-running.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import type { Lock } from "../state/locks.ts";
 import { updateInProgress } from "./cloud-locks.ts";
@@ -61,13 +62,4 @@ export function isStale(lock: Lock): boolean {
     return !existsSync(command) || !readFileSync(command, "utf8").startsWith("pulumi");
   }
   return !isRunning(lock.pid);
-}
-
-function isRunning(pid: number): boolean {
-  try {
-    process.kill(pid, 0);
-    return true;
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code !== "ESRCH";
-  }
 }

@@ -1,5 +1,6 @@
 import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { isRunning } from "../../machines/tools/is-running.ts";
 import { writeAtomically } from "../../machines/tools/write-atomically.ts";
 import { migrate } from "./migrate.compat.ts";
 import type { WorldState } from "./state.ts";
@@ -109,14 +110,5 @@ function readOwner(file: string): string {
     return readFileSync(file, "utf8");
   } catch {
     return "";
-  }
-}
-
-function isRunning(pid: number): boolean {
-  try {
-    process.kill(pid, 0);
-    return true;
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code === "EPERM";
   }
 }
