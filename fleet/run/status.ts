@@ -15,7 +15,7 @@ import type { StackRun } from "./stack-run.ts";
 
 /** Shows the deployed stack and its differences from the stack file, without running the program. */
 export async function status(run: StackRun): Promise<void> {
-  const { engine, request, selection } = run.fleet;
+  const { engine, request } = run.fleet;
   const { folders } = engine;
   run.begin("reading");
   const stack = await engine.open(run.stack);
@@ -47,9 +47,8 @@ export async function status(run: StackRun): Promise<void> {
   await reportHandedAddons(run);
   await reportDownstreamAddons(run);
   if (run.stack === sharedStack) {
-    const clusters = Object.keys(selection.files.clusters);
     const prune = fleetCommand("images", ["--prune"], request);
-    run.outcome.warnings.push(...(await unusedImageNotices(run, clusters, outputs, prune)));
+    run.outcome.warnings.push(...(await unusedImageNotices(run, outputs, prune)));
   }
   // Imported on demand, because it loads the Pulumi SDK.
   if (request.json) await (await import("../summary/read-details.ts")).addDetails(run, stack, outputs);

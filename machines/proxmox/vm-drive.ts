@@ -62,19 +62,29 @@ export class VmDrives {
 }
 
 /**
- * Returns the files in the drives of VMs. The state only counts for a VM that cannot be read.
+ * Returns the files in the drives of VMs. The state only counts for a VM that cannot be read. Also returns the boot
+ * images of Talos VMs that are in none of the states, because a program can define a cluster without a stack file.
  * @param resources outputs of all resources in the states
  */
 export async function filesInDrivesOf(resources: readonly object[], api?: Pick<ProxmoxApi, "call">): Promise<string[]> {
   const stored = resources as { vmId?: number; nodeName?: string; cdrom?: { fileId?: string; interface?: string } }[];
   const vms = stored.filter(({ cdrom }) => cdrom);
-  const inventory = api && vms.length > 0 ? await readInventory(api).catch(() => undefined) : undefined;
+  const inventory = api && (await readInventory(api).catch(() => undefined));
   const files = vms.map(async ({ vmId, nodeName: host, cdrom = {} }) => {
     const guest = inventory?.guests.find((each) => isSameVm(each, { vmId, host }));
     const file = api && guest && (await fileIn(api, guest, cdrom.interface ?? bootDrive).catch(() => undefined));
     return file ?? cdrom.fileId ?? [];
   });
-  return (await Promise.all(files)).flat();
+  const others = (inventory?.guests ?? [])
+    .filter(
+      (guest) =>
+        guest.tags.includes("talos") && !stored.some(({ vmId, nodeName: host }) => isSameVm(guest, { vmId, host })),
+    )
+    .map(async (guest) => {
+      const file = api && (await fileIn(api, guest, bootDrive).catch(() => undefined));
+      return file && isBootImage(file) ? file : [];
+    });
+  return (await Promise.all([...files, ...others])).flat();
 }
 
 async function fileIn(api: Pick<ProxmoxApi, "call">, vm: VmAddress, drive: string): Promise<string | undefined> {

@@ -111,7 +111,8 @@ export class RolloutEnd {
   private async describeDrives({ bootImages, options }: NodeOperations): Promise<string[]> {
     const vms = await whileAnswering(async () => bootImages.findNeedless());
     const names = vms?.map(({ node }) => node) ?? [];
-    if (names.length > 0) options.log(`\`up\` takes the boot image out of ${names.join(", ")}, without a restart`);
+    if (names.length > 0)
+      options.log(`\`up\` ejects the boot image from the CD drive of ${names.join(", ")}; this needs no restart`);
     return names;
   }
 

@@ -75,7 +75,7 @@ export async function guardedStack(stack: string, files: StackFiles, options: Pr
     if (isEmpty(state)) await refuseForeignVms(files.clusters, stacks, proxmox);
     if (!destroying) {
       await refuseUsedGroups(files, proxmox, stacks);
-      await refuseLostResources(state, files, proxmox);
+      await refuseLostResources(state, files, proxmox, stacks);
       if (!importing) await refuseForeignController(files.shared, apiContext);
       warnOfClusters(files);
       const refused = await refusedReleases(state, files);

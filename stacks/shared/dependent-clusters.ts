@@ -15,6 +15,7 @@ import type { ConnectedGroup, ProxmoxGroups } from "../proxmox-groups.ts";
 import { deployedIn, isEmpty, type State } from "../read/deployed.ts";
 import { listGuests } from "../read/guests.ts";
 import { readStateOf } from "../read/read-state.ts";
+import { canKeepRelease } from "./images.ts";
 import { ownVmsIn } from "./own-vms.ts";
 
 export type Clusters = Record<string, ClusterConfig>;
@@ -54,6 +55,7 @@ export async function refuseLostResources(
   state: State,
   { clusters, shared }: StackFiles,
   proxmox: Proxmox,
+  stacks: readonly string[],
 ): Promise<void> {
   const { hosts, storages } = shared.proxmox;
   const resources = Object.values(state);
@@ -62,7 +64,8 @@ export async function refuseLostResources(
   const images = resources
     .filter(({ type, outputs }) => fileTypes.includes(type) && !hosts[String(outputs.nodeName)])
     .filter(({ outputs }) => storages[String(outputs.datastoreId)]?.shared === false);
-  const used = images.length > 0 ? await filesInDrives(clusters, proxmox) : [];
+  const used =
+    images.length > 0 ? await filesInDrives(clusters, proxmox, await statesOfPrograms(clusters, stacks)) : [];
   const losses = {
     network: (zone.nodes ?? []).filter((host) => isRenamed || !hosts[host]),
     "boot image": images
@@ -177,7 +180,7 @@ function unknownVmsIn(guests: readonly Guest[], known: readonly string[], { api 
 
 /** Returns the boot images in drives, and those that new and replaced VMs need while their cluster keeps its release. */
 export async function neededFiles(clusters: Clusters, proxmox: Proxmox, stacks: readonly string[]): Promise<string[]> {
-  const waiting = Object.entries(clusters).filter(([, { after, rollout }]) => after || rollout.canaries?.length);
+  const waiting = Object.entries(clusters).filter(([, config]) => canKeepRelease(config));
   const states = await Promise.all(waiting.map(([stack]) => readStateOf(stack)));
   // Only its program knows whether such a cluster waits.
   const ofPrograms = await statesOfPrograms(clusters, stacks);
@@ -187,7 +190,7 @@ export async function neededFiles(clusters: Clusters, proxmox: Proxmox, stacks: 
   return [...kept, ...(await filesInDrives(clusters, proxmox, ofPrograms))];
 }
 
-async function filesInDrives(clusters: Clusters, { api }: Proxmox, others: readonly State[] = []): Promise<string[]> {
+async function filesInDrives(clusters: Clusters, { api }: Proxmox, others: readonly State[]): Promise<string[]> {
   const states = await Promise.all(Object.keys(clusters).map(readStateOf));
   const resources = [...states, ...others].flatMap((state) => Object.values(state).map(({ outputs }) => outputs));
   return filesInDrivesOf(resources, api);

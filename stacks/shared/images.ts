@@ -1,5 +1,6 @@
 import { imageName } from "../../components/talos-image/image-names.ts";
 import { planImage } from "../../components/talos-image/image-plan.ts";
+import type { ClusterConfig } from "../../config/cluster.ts";
 import { type Release, releaseSchema, type SharedConfig } from "../../config/shared.ts";
 import type { ClusterFacts } from "../../facts/facts.ts";
 
@@ -46,6 +47,14 @@ export function imagesToKeep(
     }
   }
   return { current, retired };
+}
+
+/**
+ * Returns whether a cluster can stay on its deployed release, so that its new VMs need that boot image.
+ * @param config undefined if a program defines the cluster
+ */
+export function canKeepRelease(config?: ClusterConfig): boolean {
+  return !config || Boolean(config.after || config.rollout.canaries?.length);
 }
 
 /** Returns releases that share the boot image of another release, but get their installer from another Image Factory. */

@@ -161,11 +161,31 @@ describe("clusters that use the stack shared", () => {
       const { pve01: _, ...hosts } = shared.proxmox.hosts;
       const files = { shared: { ...shared, proxmox: { ...shared.proxmox, hosts } }, clusters: {} };
       const refusal = (proxmox: Proxmox) =>
-        refuseLostResources({ zone }, files, proxmox).then(() => undefined, messageOf);
+        refuseLostResources({ zone }, files, proxmox, []).then(() => undefined, messageOf);
       const message = `VMs on pve01 would lose their network (${guest.name}); deploy their clusters first, which moves them: pulumi up -s <stack>`;
       assert.equal(await checked(refusal, [guest]), isKept ? message : undefined);
     });
   }
+
+  it("keep the boot image on a removed host for a program's cluster, with or without its stack file", async () => {
+    const state = { image: { type: types.downloadedFile, outputs: { nodeName: "pve01", datastoreId: "local" } } };
+    const files = { shared: { proxmox: { hosts: {}, storages: { local: { shared: false } } } }, clusters: {} };
+    const ide0 = `local:iso/talos-v1.11.5-${"a".repeat(64)}-nocloud-amd64.iso,media=cdrom`;
+    const replies = {
+      "/nodes": [],
+      "/cluster/resources?type=vm": [{ type: "qemu", vmid: 103_011, node: "pve01", tags: "talos;terra" }],
+      "/nodes/pve01/qemu/103011/config?current=1": { ide0 },
+    };
+    const live = { call: async (method: string, path: string) => replies[path] ?? api.call(method, path) };
+    for (const [stacks, client] of [
+      [["app"], api],
+      [[], live],
+    ]) {
+      const refusal = (proxmox: Proxmox) =>
+        refuseLostResources(state, files, { ...proxmox, api: client }, stacks).then(() => "accepted", messageOf);
+      assert.match(await checked(refusal, [terracp01], stacks), /would lose their boot image \(terracp01\)/);
+    }
+  });
 
   it("keep the zone of their VMs, and boot images in the drives of VMs", async () => {
     const file = { nodeName: "pve01", datastoreId: "local" };
@@ -189,7 +209,7 @@ describe("clusters that use the stack shared", () => {
       file.datastoreId = storage;
       return checked(
         async (proxmox) => {
-          await refuseLostResources(state, files, proxmox).catch(({ message }) => assert.fail(message));
+          await refuseLostResources(state, files, proxmox, []).catch(({ message }) => assert.fail(message));
           return "accepted";
         },
         [lunacp01],
