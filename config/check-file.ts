@@ -9,7 +9,7 @@ import { isObject } from "./is-object.ts";
 import { limits } from "./limits.ts";
 import { largestPatch, type PatchReader, tooLarge } from "./patch-sources.ts";
 import type { Problem } from "./problems.ts";
-import { isPlainSecret } from "./secret-text.ts";
+import { isPlainSecret, withoutNamedSecret } from "./secret-text.ts";
 import { type SharedConfig, sharedSchema } from "./shared.ts";
 import { type ChartFolder, readChartFolder } from "./site-files.ts";
 import { suggestion } from "./suggest.ts";
@@ -191,7 +191,8 @@ function foreignSecret(key: string, value: unknown, file: string): Problem[] {
 
 /** Reports flat keys that are not secrets, because all objects except the two known ones are invalid. */
 function strayKeys(config: Record<string, unknown>, file: string): Problem[] {
-  return Object.entries(config).flatMap(([key, value]): Problem[] => {
+  return Object.entries(config).flatMap(([written, value]): Problem[] => {
+    const key = withoutNamedSecret(written);
     if (key === sharedKey || key === clusterKey || (isObject(value) && "secure" in value)) return [];
     if (!key.startsWith(`${namespace}:`)) return foreignSecret(key, value, file);
     const place = settingPlace(key.slice(namespace.length + 1));

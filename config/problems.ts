@@ -1,5 +1,6 @@
+import { isObject } from "./is-object.ts";
 import { printable } from "./printable.ts";
-import { canContainSecret, redacted, withoutJoinedSecrets } from "./secret-text.ts";
+import { canContainSecret, redacted, withoutJoinedSecrets, withoutNamedSecret } from "./secret-text.ts";
 
 export interface Problem {
   /** Path in the object, such as `workers.gpu.suffixes[1]`. Empty for the object itself or the whole file. */
@@ -39,7 +40,10 @@ export function describe(problem: Problem): string {
     problem.allowed ? `expected ${problem.allowed}` : undefined,
   ].filter((fact) => fact !== undefined);
   const found = problem.written ?? (typeof problem.value === "object" ? "" : String(problem.value ?? ""));
-  const hint = isSecret && found.length > 3 ? problem.hint?.replaceAll(found, "[secret]") : problem.hint;
+  let hint = isSecret && found.length > 3 ? problem.hint?.replaceAll(found, "[secret]") : problem.hint;
+  for (const text of [problem.value].flat()) {
+    if (typeof text === "string") hint = hint?.replaceAll(text, () => withoutNamedSecret(text));
+  }
   const details = [facts.join(", "), hint ?? ""].filter((detail) => detail !== "").join("; ");
   const place = [problem.file, problem.path].filter(Boolean).join(": ");
   return printable(
@@ -70,7 +74,7 @@ export function pathOf(segments: readonly PropertyKey[]): string {
   return segments.reduce<string>((path, segment) => {
     if (typeof segment === "number") return `${path}[${segment}]`;
     const key = String(segment);
-    if (!/^[\w-]+$/.test(key)) return `${path}[${JSON.stringify(key)}]`;
+    if (!/^[\w-]+$/.test(key)) return `${path}[${JSON.stringify(withoutNamedSecret(key))}]`;
     return path === "" ? key : `${path}.${key}`;
   }, "");
 }
@@ -95,5 +99,7 @@ function show(value: unknown): string {
 }
 
 function withoutSecrets(key: string, value: unknown): unknown {
-  return typeof value === "string" && canContainSecret(key) ? "[secret]" : value;
+  if (typeof value === "string") return canContainSecret(key) ? "[secret]" : withoutNamedSecret(value);
+  if (!isObject(value)) return value;
+  return Object.fromEntries(Object.entries(value).map(([name, each]) => [withoutNamedSecret(name), each]));
 }

@@ -42,6 +42,14 @@ export function withoutJoinedSecrets(message: string): string {
   );
 }
 
+/** Hides the rest of a user's text such as `password abc`. Without a colon, YAML reads a key and its value as one text. */
+export function withoutNamedSecret(text: string): string {
+  for (const { 0: start, 1: name = "", index } of text.matchAll(/(?<![\w./-])([\w.-]+)[:=]?\s+(?=\S)/g)) {
+    if (canContainSecret(name)) return `${text.slice(0, index)}${start}[secret]`;
+  }
+  return text;
+}
+
 function withoutKnownForms(text: string): string {
   return secretForms.some((form) => form.test(text))
     ? "[secret]"

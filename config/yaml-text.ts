@@ -3,6 +3,7 @@ import { describeCharacter, oddCharacters } from "./characters.ts";
 import { exceededLimit, type Finding } from "./limits.ts";
 import type { Problem } from "./problems.ts";
 import { unreadableForPulumi } from "./pulumi-yaml.ts";
+import { withoutNamedSecret } from "./secret-text.ts";
 import { restoredYaml } from "./stack-yaml.ts";
 import { yamlReason } from "./yaml-errors.ts";
 
@@ -125,7 +126,7 @@ function duplicateKeys(document: Document.Parsed, text: string): Problem[] {
       for (const { key } of items) {
         if (!isScalar(key) || !key.range) continue;
         const name = String(key.source ?? key.value);
-        const message = `the key ${text.slice(key.range[0], key.range[1])} is set twice in the same object`;
+        const message = `the key ${withoutNamedSecret(text.slice(key.range[0], key.range[1]))} is set twice in the same object`;
         if (seen.has(name))
           problems.push({ path: placeOf(text, key.range[0]), message, hint: "remove one of the two" });
         seen.add(name);

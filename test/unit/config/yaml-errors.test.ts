@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { checkFile } from "../../../config/check-file.ts";
 import { checkCluster } from "../../../config/check-value.ts";
 import { parseManifests } from "../../../config/manifest-files.ts";
 import { withPatchesRead } from "../../../config/patch-sources.ts";
@@ -27,6 +28,28 @@ describe("an unquoted password that is not valid YAML", () => {
       const { content } = readYaml(`id: 1\nrelease: stable\nmachine: ${machine}`);
       const text = checkCluster(content, "Pulumi.sol.yaml", "sol").problems.map(sentence).join();
       assert.ok(text.includes("[secret]") && !text.includes("Hunt"), text);
+    }
+  });
+
+  it("is not shown if its colon is missing", () => {
+    const places = [
+      "machine: @",
+      "machine: user a @",
+      "machine: { @ }",
+      "machine: { @, @ }",
+      "addons: [@]",
+      "after: { @ }",
+    ];
+    for (const line of ["password Hunter2", 'apiToken = "Hunter2"', `password ${"Hunter2".repeat(20)}`]) {
+      for (const place of [...places.map((each) => `  ${each}`), "orrery:@:"]) {
+        const file = join(folder, "Pulumi.sol.yaml");
+        writeFileSync(
+          file,
+          `config:\n  orrery:cluster:\n    id: 1\n    release: stable\n  ${place.replaceAll("@", line)}`,
+        );
+        const text = checkFile(file, "Pulumi.sol.yaml").problems.map(sentence).join();
+        assert.ok(text.includes("secret") && !text.includes("Hunt"), text);
+      }
     }
   });
 
