@@ -1,5 +1,6 @@
 import { z } from "zod";
 import { pemCertificate } from "../../config/downstream.ts";
+import { tokenIdProblems } from "../../config/token-id.ts";
 import { objectName } from "../../config/values.ts";
 import { defineAddon, type Problem, secretPlaceholder } from "../addon.ts";
 import { classProblems, storageClass as storageClassOf } from "../common-needs.ts";
@@ -84,6 +85,7 @@ export default defineAddon({
     /\/api2\/json\/?$/.test(withApiPath(url))
       ? []
       : ["settings.url: does not end with /api2/json, the path of the API"],
+  hazards: (_, { tokenId }) => tokenIdProblems("tokenId", tokenId),
   check: ({ nodes, clusterApi }, { storageClasses }) => [
     // The management cluster labels the nodes of a downstream cluster.
     ...(clusterApi || nodes.some(({ vm }) => vm) ? [] : [noHosts]),

@@ -1,4 +1,5 @@
-import { usesProxmox } from "../../config/index.ts";
+import { clusterKey, describe, locate, stackFileName, usesProxmox } from "../../config/index.ts";
+import { isTokenId, tokenIdRule } from "../../config/token-id.ts";
 import { UsageError } from "../command-line/arguments.ts";
 import { commonOptions, defineCommand, exitCodes } from "../command-line/command.ts";
 import { print } from "../command-line/terminal.ts";
@@ -18,12 +19,15 @@ pools, roles, users and tokens that the stack files use, keeps those that exist,
   },
   async run({ options: { "token-id": account = ownToken, ...options } }) {
     // The message omits the value, which can contain the secret.
-    if (!/^(?!-)[^\s:/!=,;]+@[a-z][\w.-]+![a-z][\w.-]+$/i.test(account)) {
-      throw new UsageError(`--token-id must be a token such as ${ownToken}, without its secret`);
+    if (!isTokenId(account) || /^-|[=,;]|!.*!/.test(account)) {
+      throw new UsageError(`--token-id must be a token such as ${ownToken}, without its secret (${tokenIdRule})`);
     }
     // Like `status`, it accepts missing secrets and credentials.
     const planned = select(projectFolder(options), { verb: "status", stacks: [], lab: options.lab });
-    for (const reason of planned.skipped) process.stderr.write(`warning: ${reason}\n`);
+    const wrongIds = Object.entries(planned.plans)
+      .flatMap(([stack, { tolerated = [] }]) => locate(tolerated, stackFileName(stack), clusterKey))
+      .filter(({ allowed }) => allowed === tokenIdRule);
+    for (const reason of [...planned.skipped, ...wrongIds.map(describe)]) process.stderr.write(`warning: ${reason}\n`);
     const script = usesProxmox(planned.files.shared)
       ? tokenScript(planned, account)
       : "# the stack files have no hosts of Proxmox VE\n";

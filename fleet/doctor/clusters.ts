@@ -1,10 +1,12 @@
 /** Runs the checks of each cluster that need more than Orrery's own access to Proxmox VE. */
 
 import { orrery } from "../../config/command-name.ts";
-import { clusterKey, locate, stackFileName } from "../../config/index.ts";
+import { clusterKey, locate, type Problem, sharedKey, stackFileName } from "../../config/index.ts";
 import { messageOf } from "../../facts/message.ts";
 import type { Guest } from "../../stacks/checks/vm-id-conflicts.ts";
+import { sharedStack } from "../../stacks/names.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
+import { extensionHazards, repeatedDevices } from "../../stacks/shared/repeated-entries.ts";
 import {
   type CheckResult,
   error,
@@ -57,6 +59,17 @@ export async function checkClusters(planned: Planned, { probes, api, secretOf }:
       .map(findingOf)
       .map(({ message, fix }) => severityFor(plan)(message, fix)),
   );
+  const { shared, clusters } = planned.files;
+  const isNewSite =
+    plans.length > 0 &&
+    Object.keys(clusters).every((stack) => stack in planned.plans) &&
+    plans.every(([, plan]) => severityFor(plan) === error);
+  const ofShared = (problems: Problem[], severity: typeof error) =>
+    locate(problems, stackFileName(sharedStack), sharedKey)
+      .map(findingOf)
+      .map(({ message, fix }) => severity(message, fix));
+  const extensions = extensionHazards(shared.releases, {}).map(({ problem }) => problem);
+  harmful.push(...ofShared(extensions, isNewSite ? error : warning), ...ofShared(repeatedDevices(shared), warning));
   const settings = harmful.length > 0 ? [resultOf("settings", harmful)] : [];
   const names = run("names", plans, async (plan) => {
     const known = (plan.nameWarnings ?? []).map((text) =>

@@ -60,7 +60,7 @@ export async function checkDataCenter(
     () => checkPrivileges(planned, get, account, [major, minor], guests),
     async () => [...checkHosts(planned, hosts, added), ...(await checkPools(planned, get))],
     () => checkStorages(planned, get, online, added),
-    () => checkBridges(planned, get, online, vms),
+    () => checkBridges(planned, get, online, vms, added),
     () => checkVmIds(planned, get, guests),
   ];
   const failed = (reason: unknown) => [error(messageOf(reason), "check `systemctl status pveproxy` on the hosts")];

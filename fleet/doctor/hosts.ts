@@ -7,8 +7,9 @@
 import { suggestion } from "../../config/index.ts";
 import { bridgeOf } from "../../facts/addressing.ts";
 import { messageOf } from "../../facts/message.ts";
-import { type HostInterface, mtuOf } from "../../machines/proxmox/vm-changes.ts";
+import { mtuOf } from "../../machines/proxmox/vm-changes.ts";
 import { error, type Finding, type Get, type Planned, type PlannedVm, warning } from "./findings.ts";
+import { checkVlan, type Interface, networksOf, type VmLink } from "./host-networks.ts";
 import { placeOf } from "./tokens.ts";
 
 export interface Host {
@@ -29,9 +30,7 @@ interface Storage {
   avail?: number;
 }
 
-interface Bridge extends HostInterface {
-  active?: 0 | 1;
-  bridge_vlan_aware?: 0 | 1;
+interface Bridge extends Interface {
   bridge_vids?: string;
 }
 
@@ -135,9 +134,10 @@ export async function checkBridges(
   get: Get,
   online: string[],
   vms: PlannedVm[],
+  added: PlannedVm[],
 ): Promise<Finding[]> {
   const ofHost = async (host: string): Promise<Finding[]> => {
-    const cards: { bridge: string; vlanId?: number | undefined; mtu?: number | undefined }[] = vms
+    const cards: (VmLink & { mtu?: number })[] = vms
       .filter((vm) => vm.host === host)
       .flatMap(({ node, plan: { facts } }) => [
         // The cluster's stack creates its VNet.
@@ -157,7 +157,11 @@ export async function checkBridges(
       get<Bridge[]>(`/nodes/${host}/network`),
       get<Bridge[]>(`/nodes/${host}/network?type=any_bridge`),
     ]);
-    return cards.flatMap(({ bridge: name, vlanId, mtu = 0 }): Finding | [] => {
+    const isNew = vms.every((vm) => vm.host !== host || added.includes(vm));
+    const ofVlans = cards
+      .flatMap((card) => checkVlan(host, networksOf(interfaces), card))
+      .map((finding) => (isNew ? finding : warning(finding.message, finding.fix)));
+    const ofBridges = cards.flatMap(({ bridge: name, vlanId, mtu = 0 }): Finding | [] => {
       const bridge = bridges.find(({ iface }) => iface === name);
       if (!bridge) {
         const fix = correct(setting, name, bridges.map(({ iface }) => iface).sort());
@@ -173,6 +177,7 @@ export async function checkBridges(
       const fix = `set mtu to ${limit} in the cluster's stack file, or raise that of the bridge`;
       return error(`bridge ${name} on ${host} has an MTU of ${limit}, but VMs have ${mtu}`, fix);
     });
+    return [...ofBridges, ...ofVlans];
   };
   return (await Promise.all(online.map(ofHost))).flat();
 }

@@ -1,4 +1,6 @@
 /** Logs in to the endpoints of a new site. */
+
+import { isIPv6 } from "node:net";
 import { messageOf } from "../../facts/message.ts";
 import { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { hasCredentials, tokenVariable, type Variables } from "../../machines/proxmox/credentials.ts";
@@ -18,6 +20,8 @@ export interface Session {
   token?: string;
   /** Whether later commands skip the verification of the certificate. */
   insecure: boolean;
+  /** Whether only `PROXMOX_VE_INSECURE` makes this machine accept the certificate. */
+  needsVariable: boolean;
   /** Certificate that later commands must trust, in addition to those of the system. */
   authority?: string;
 }
@@ -29,6 +33,7 @@ export interface Trust {
 
 /** Returns the URL for a name, an address, or a URL of the web interface; undefined for anything else. */
 export function endpointOf(text: string): string | undefined {
+  if (isIPv6(text)) return endpointOf(`[${text}]`);
   const hasScheme = text.includes("://");
   const url = URL.parse(hasScheme ? text : `https://${text}`);
   if (url?.protocol !== "https:" || url.username || url.password || /[!=]/.test(url.host)) return undefined;
@@ -45,21 +50,28 @@ export async function connect(endpoint: string, trust: Trust, env: Variables, di
     throw new UsageError(`${problem}, or pass --insecure`);
   };
   let { insecure } = trust;
-  const obstacle = isTrusted || insecure ? undefined : obstacleOf(endpoint, certificate);
+  // The variable belongs to one shell, and must not disable the verification for all users of the site.
+  const needsVariable =
+    !isTrusted && !insecure && trust.fingerprints.length === 0 && /^(1|true)$/i.test(env.PROXMOX_VE_INSECURE ?? "");
+  const obstacle = isTrusted || insecure || needsVariable ? undefined : obstacleOf(endpoint, certificate);
   if (obstacle) insecure = await skipVerification(obstacle);
-  const isPinned = !isTrusted && !insecure;
+  const isPinned = !isTrusted && !insecure && !needsVariable;
   if (isPinned || (!isTrusted && trust.fingerprints.length > 0)) {
     await confirmCertificate(endpoint, certificate, trust.fingerprints, dialog);
   }
-  const server = { endpoint, insecure, ...(isPinned ? { certificate: certificate.toString() } : {}) };
+  const server = {
+    endpoint,
+    insecure: insecure || needsVariable,
+    ...(isPinned ? { certificate: certificate.toString() } : {}),
+  };
 
   // The API only reports the name of the host after the login.
   const names = [/^CN=([\w-]+)/m.exec(certificate.subject)?.[1], /^https:\/\/([a-z][\w-]*)/.exec(endpoint)?.[1]];
   const variables = names.flatMap((name) => (name ? tokenVariable(name) : []));
-  const session = await logIn(server, variables, env, dialog);
+  const session = await logIn(server, variables, { ...env, PROXMOX_VE_INSECURE: undefined }, dialog);
   const authority = isPinned ? await authorityOf(certificate, session.get) : undefined;
   if (isPinned && !authority) insecure = await skipVerification("its authority is unknown; add it to this machine");
-  return { endpoint, ...session, insecure, authority };
+  return { endpoint, ...session, insecure, needsVariable, authority };
 }
 
 /** @param variables that can have the token of this endpoint alone */

@@ -63,7 +63,7 @@ export async function readEndpoints(
   env: Variables,
   dialog: Dialog,
 ): Promise<Endpoint[]> {
-  const insecure = options.insecure || /^(1|true)$/i.test(env.PROXMOX_VE_INSECURE ?? "");
+  const { insecure } = options;
   const fingerprints = listOf(options.fingerprint.join());
   const endpoints: Endpoint[] = [];
   for (const url of urls) {
@@ -104,7 +104,7 @@ function describe({ hosts, absent }: Survey): string[] {
     ...hosts.flatMap(({ name, threads, freeMiB, storages, networks }) => [
       `${name}: ${threads} threads, ${Math.floor(freeMiB / 1024)} GiB of free memory`,
       `  storages: ${storages.map(({ name, freeGiB }) => `${name} (${Math.floor(freeGiB)} GiB free)`).join(", ")}`,
-      `  bridges:  ${networks.map(({ bridge, range }) => (range ? `${bridge} (${range})` : bridge)).join(", ")}`,
+      `  bridges:  ${[...new Set(networks.map(({ bridge, range }) => (range ? `${bridge} (${range})` : bridge)))].join(", ")}`,
     ]),
     ...absent.map((name) => `${name}: not online, so it is left out`),
   ];

@@ -17,7 +17,7 @@ import { type AccessOptions, chooseEndpoints, type Endpoint, readEndpoints } fro
 import { type IsAnswering, isAnswering } from "./free-addresses.ts";
 import { foundLayout } from "./layout.ts";
 import { type Files, plannedSite, stackFilesFor } from "./new-site.ts";
-import { chosenHosts, chosenNetworks, proposals } from "./proposals.ts";
+import { chosenHosts, chosenNetworks, hasOnlyIpv6, ipv6Step, proposals } from "./proposals.ts";
 import type { Survey } from "./survey.ts";
 
 export interface NewSite {
@@ -64,7 +64,7 @@ export async function interview(
   }
   const authorities = used.map(({ authority = "" }) => authority).join("");
   steps.unshift(...overridingVariables(used, [...Object.keys(tokens), ...replaced], env));
-  return { files, isConnected: true, authorities, tokens, steps, summary: summaryOf(planned, found, answers) };
+  return { files, isConnected: true, authorities, tokens, steps, summary: summaryOf(planned, found, answers, used) };
 }
 
 async function withoutHosts(given: Answers, options: AccessOptions, { ask }: Dialog): Promise<NewSite> {
@@ -138,7 +138,8 @@ function overridingVariables(used: Endpoint[], tokenVariables: string[], env: Va
   return names.length > 0 ? [`unset ${names.join(" ")}`] : [];
 }
 
-function summaryOf(planned: Planned, found: Survey, answers: Answers): string[] {
+function summaryOf(planned: Planned, found: Survey, answers: Answers, used: Endpoint[]): string[] {
+  const unverified = used.filter(({ needsVariable }) => needsVariable).map(({ endpoint }) => endpoint);
   const { cluster, network, vip, dhcp } = answers;
   const isTagKnown = network === "vlan" || chosenNetworks(found, answers).some(({ range }) => range === network);
   return [
@@ -151,6 +152,15 @@ function summaryOf(planned: Planned, found: Survey, answers: Answers): string[] 
       ? []
       : [`If ${network} needs a VLAN tag on the bridge, set network.vlanId in Pulumi.${cluster}.yaml.`]),
     ...(dhcp === "unknown" ? ["Make sure that your DHCP server does not give these addresses to other machines."] : []),
+    ...(network === "vlan" && hasOnlyIpv6(found)
+      ? [`Unless your router has this VLAN with IPv4 and IPv6, ${ipv6Step}`]
+      : []),
+    ...(unverified.length > 0
+      ? [
+          `The certificate of ${unverified.join(", ")} was not verified, because PROXMOX_VE_INSECURE is set. The site does not store that.`,
+          "Later commands also need PROXMOX_VE_INSECURE, until you trust the hosts: node_modules/orrery/docs/first-cluster.md#certificates",
+        ]
+      : []),
     "",
   ];
 }

@@ -1,9 +1,10 @@
 /** Replaces the defaults of the questions with what the hosts have, and checks the answers against that. */
 import { Address4 } from "ip-address";
+import { checkVlan, type FoundNetwork } from "../doctor/host-networks.ts";
 import { type Answers, listOf, type Question, type Questions, questions, valueOn } from "./answers.ts";
 import { type ClusterSize, clusterSize } from "./cluster-size.ts";
 import { addressIn, freeAddresses, type IsAnswering, isInRange, numberIn, spanIn } from "./free-addresses.ts";
-import type { FoundHost, FoundNetwork, FoundStorage, Survey } from "./survey.ts";
+import type { FoundHost, FoundStorage, Survey } from "./survey.ts";
 
 export function chosenHosts({ hosts }: Survey, answers: Answers): FoundHost[] {
   return hosts.filter(({ name }) => listOf(answers.hosts).includes(name));
@@ -19,6 +20,14 @@ export function chosenNetworks(found: Survey, answers: Answers): FoundNetwork[] 
   return chosenHosts(found, answers).flatMap(({ name, networks }) =>
     networks.filter(({ bridge }) => bridge === valueOn(name, answers.bridge)),
   );
+}
+
+export const ipv6Step =
+  "put your IPv6 network into the stack file: node_modules/orrery/docs/networks.md#a-network-without-ipv4";
+
+export function hasOnlyIpv6({ hosts }: Survey): boolean {
+  const networks = hosts.flatMap((host) => host.networks);
+  return networks.some(({ isIpv6Only }) => isIpv6Only) && !networks.some(({ range }) => range);
 }
 
 export function sizeFor(found: Survey, answers: Answers): ClusterSize {
@@ -62,9 +71,11 @@ export function proposals(found: Survey, pool: string, isAnswering: IsAnswering)
     }),
     network: {
       suggest: (earlier) => commonRange(found, earlier) ?? "",
-      unknown: "the bridges have no common IPv4 network with private addresses",
+      unknown: hasOnlyIpv6(found)
+        ? `the bridges only have IPv6 addresses, and init only proposes IPv4 networks; choose vlan, then ${ipv6Step}`
+        : "the bridges have no common IPv4 network with private addresses; give an IPv4 range, or vlan for a new VLAN",
       check: (network, earlier) =>
-        questions.network.check?.(network, earlier) ?? checkVlan(found, { ...earlier, network }),
+        questions.network.check?.(network, earlier) ?? checkNetwork(found, { ...earlier, network }),
     },
     gateway: {
       suggest: inRange(
@@ -93,26 +104,15 @@ function isPrivate(range: string): boolean {
   return !new Address4(range).isGlobal();
 }
 
-/**
- * Returns what is allowed, if VMs cannot join the VLAN in which the hosts have their addresses. For a tag on a bridge that
- * is not VLAN aware, Proxmox VE connects that VLAN of the bridge's ports to a new bridge, so the old one no longer gets it.
- * Source: github.com/proxmox/pve-common: src/PVE/Network.pm (`tap_plug`, `activate_bridge_vlan`).
- */
-function checkVlan(found: Survey, answers: Answers): string | undefined {
-  const joined = listOf(answers.hosts).flatMap((host) =>
-    chosenNetworks(found, { ...answers, hosts: host })
-      .filter(({ range, vlanId }) =>
-        answers.network === "vlan" ? vlanId === Number(answers.id) : range === answers.network,
-      )
-      .map((network) => ({ host, ...network })),
+/** Returns what is allowed, if VMs cannot join the VLAN in which the hosts have their addresses. */
+function checkNetwork(found: Survey, answers: Answers): string | undefined {
+  const { network: cidr = "", id, bridge } = answers;
+  const vlanId =
+    cidr === "vlan" ? Number(id) : chosenNetworks(found, answers).find(({ range }) => range === cidr)?.vlanId;
+  const [problem] = chosenHosts(found, answers).flatMap(({ name, networks }) =>
+    checkVlan(name, networks, { bridge: valueOn(name, bridge), vlanId, nodeSubnets: [{ cidr }] }),
   );
-  const lost = joined.find(({ vlanId, isVlanAware }) => vlanId && !isVlanAware);
-  if (lost) {
-    return `another network (VMs in VLAN ${lost.vlanId} would disconnect ${lost.host} from it; make ${lost.bridge} VLAN aware to use it)`;
-  }
-  if (joined.every(({ vlanId }) => vlanId === joined[0]?.vlanId)) return undefined;
-  const tags = joined.map(({ host, vlanId }) => `${host} has ${vlanId ?? "none"}`).join(", ");
-  return `a network with the same VLAN tag on all hosts (${tags})`;
+  return problem && `another network (${problem.message}; ${problem.fix})`;
 }
 
 /** Returns the storages for a content, the best first. */

@@ -5,10 +5,9 @@
  * src/PVE/API2/Storage/Status.pm; github.com/proxmox/pve-cluster: src/PVE/API2/ClusterConfig.pm.
  */
 import { isIPv4 } from "node:net";
-import { Address4 } from "ip-address";
 import { shellWord } from "../../facts/shell-word.ts";
-import { type HostInterface, mtuOf } from "../../machines/proxmox/vm-changes.ts";
 import type { Get } from "../doctor/findings.ts";
+import { type FoundNetwork, type Interface, networksOf } from "../doctor/host-networks.ts";
 import type { Host } from "../doctor/hosts.ts";
 import { Permissions } from "../doctor/needs.ts";
 import type { Session } from "./connect.ts";
@@ -20,16 +19,6 @@ export interface FoundStorage {
   writable: string[];
   isShared: boolean;
   freeGiB: number;
-}
-
-/** A bridge, with the IPv4 network that its host has on it or on one of its VLANs. */
-export interface FoundNetwork {
-  bridge: string;
-  mtu: number;
-  range?: string;
-  gateway?: string;
-  vlanId?: number;
-  isVlanAware?: boolean;
 }
 
 export interface FoundHost {
@@ -53,18 +42,6 @@ export interface Survey {
   pools: string[];
   /** Addresses in the configurations of hosts and guests, with their users. Guests that are off answer no probe. */
   addresses: [address: string, user: string][];
-}
-
-interface Interface extends HostInterface {
-  active?: 0 | 1;
-  bridge_vlan_aware?: 0 | 1;
-  cidr?: string;
-  cidr6?: string;
-  gateway?: string;
-  "vlan-id"?: string | number;
-  "vlan-raw-device"?: string;
-  ovs_bridge?: string;
-  ovs_tag?: string | number;
 }
 
 /** @throws Error if the credentials cannot read the hosts */
@@ -151,25 +128,4 @@ async function readStorages(host: string, get: Get, permissions: Permissions): P
     found.push({ name, content: content.split(","), writable, isShared: shared === 1, freeGiB: avail / 2 ** 30 });
   }
   return found.sort((a, b) => a.name.localeCompare(b.name));
-}
-
-function networksOf(interfaces: Interface[]): FoundNetwork[] {
-  const bridges = interfaces.filter(({ type, active }) => active && /^(bridge|OVSBridge)$/.test(type ?? ""));
-  const networks = interfaces.flatMap((each): FoundNetwork | [] => {
-    const [parent = "", tag] = each.iface.split(".");
-    const bridge = each["vlan-raw-device"] ?? each.ovs_bridge ?? parent;
-    const device = bridges.find(({ iface }) => iface === bridge);
-    if (!device) return [];
-    const mtu = mtuOf(bridge, interfaces);
-    if (!each.cidr || !Address4.isValid(each.cidr)) return bridges.includes(each) ? { bridge, mtu } : [];
-    const address = new Address4(each.cidr);
-    const vlanId = bridges.includes(each)
-      ? 0
-      : Number(each["vlan-id"] ?? each.ovs_tag ?? tag ?? /^vlan(\d+)$/.exec(parent)?.[1]);
-    const range = `${address.startAddress().correctForm()}/${address.subnetMask}`;
-    const isVlanAware = device.type === "OVSBridge" || Boolean(device.bridge_vlan_aware);
-    return { bridge, mtu, range, gateway: each.gateway, vlanId: vlanId || undefined, isVlanAware };
-  });
-  const rank = ({ gateway, range }: FoundNetwork) => (gateway ? 0 : range ? 1 : 2);
-  return networks.sort((a, b) => rank(a) - rank(b) || a.bridge.localeCompare(b.bridge));
 }

@@ -8,6 +8,7 @@ import type { ClusterConfig, SharedConfig } from "../../config/index.ts";
 import { leavesOf } from "../../config/leaves.ts";
 import { type Problem, pathOf, problemIf, uniqueByPath } from "../../config/problems.ts";
 import { valueAt } from "../../config/schema-tree.ts";
+import { tokenIdProblems } from "../../config/token-id.ts";
 import type { Deployed } from "../../facts/facts.ts";
 import { types } from "../../facts/resource-types.ts";
 import { stackingEntries } from "../../machines/config/checks/link-selectors.ts";
@@ -48,6 +49,7 @@ export function hazardsOf(plan: Planned, deployed: Deployed | undefined, ofNewCl
       ...conditionProblems(plan),
       ...issuerProblems(plan),
       ...repeatedExtensions(plan.config),
+      ...tokenIdProblems("downstream.proxmox.tokenId", plan.config.downstream?.proxmox?.tokenId),
       ...downstreamKeyProblems(plan),
       ...downstreamAddonProblems(plan),
     ].map((problem) => ({

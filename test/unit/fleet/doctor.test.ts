@@ -172,6 +172,27 @@ describe("doctor", () => {
     });
   }
 
+  it("finds a VLAN that VMs would take from their host, and only warns once they exist", async () => {
+    for (const address of [{ cidr: "192.0.2.2/24" }, { cidr6: "2001:db8::2/64" }, { method: "dhcp" }]) {
+      const own = { iface: "vmbr0.101", type: "vlan", ...address };
+      const changes = { "/nodes/*/network": [...bridge(), own] };
+      assert.match(
+        (await findings(changes)).join(),
+        /^error: VMs in VLAN 101 would disconnect pve0. from it; make vmbr0 VLAN aware/,
+      );
+      const existing = { "/cluster/resources": [{ type: "qemu", vmid: 101011, node: "pve01", name: "solcp01" }] };
+      assert.match((await findings({ ...changes, ...existing })).join(), /warning: VMs in VLAN 101/);
+      assert.deepEqual(await findings({ "/nodes/*/network": [...bridge({ bridge_vlan_aware: 1 }), own] }), []);
+    }
+  });
+
+  it("warns if a host has the network of the nodes with another VLAN tag", async () => {
+    assert.match(
+      (await findings({ "/nodes/*/network": bridge({ cidr: "10.101.0.2/24" }) })).join(),
+      /^warning: pve0. has 10.101.0.0\/24 on vmbr0 without a VLAN tag, but VMs use it with the VLAN tag 101;/,
+    );
+  });
+
   it("finds used addresses and a missing route, but not the addresses of existing nodes", async () => {
     const { sol } = planned(externalNetwork).plans;
     const messages = async (answers: Record<string, Answer>, guests = []) =>

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
@@ -79,7 +79,7 @@ describe("init with endpoints", function () {
     }
     bridge.bridge_vlan_aware = 1;
     hosts.push(await fakeHost("two", { cidr: "192.0.2.3/24" }));
-    await assert.rejects(init(), /same VLAN tag on all hosts \(one has 7, two has none\)/);
+    await assert.rejects(init(), /two has .* without a VLAN tag, but VMs use it with the VLAN tag 7/);
   });
 
   it("says that a network which no host has gets no VLAN tag", async () => {
@@ -93,6 +93,34 @@ describe("init with endpoints", function () {
     await assert.rejects(init(), /--network is required/);
     interfaces.push({ iface: "vmbr1", type: "bridge", active: 1, cidr: "10.10.0.1/16" });
     assert.partialDeepStrictEqual((await init()).luna.network, { bridge: "vmbr1", vip: "10.10.0.10" });
+  });
+
+  it("only writes insecure for the option, and says that the variable is still needed", async () => {
+    const env = { PROXMOX_VE_API_TOKEN: token, PROXMOX_VE_INSECURE: "true" };
+    const { shared, summary } = await init({ env, options: { fingerprint: [] } });
+    assert.equal(shared.proxmox.insecure, false);
+    assert.match(summary.join(), /Later commands also need PROXMOX_VE_INSECURE/);
+  });
+
+  for (const insecure of [true, false]) {
+    it(`prefers ${insecure ? "--insecure" : "--fingerprint"} to that variable`, async () => {
+      const env = { PROXMOX_VE_API_TOKEN: token, PROXMOX_VE_INSECURE: "true" };
+      const { shared, summary, authorities } = await init({ env, options: { insecure } });
+      assert.deepEqual([shared.proxmox.insecure, authorities === ""], [insecure, insecure]);
+      assert.doesNotMatch(summary.join(), /INSECURE/);
+    });
+  }
+
+  it("names a way out for hosts that only have IPv6", async () => {
+    hosts[0].replies["/nodes/one/network"] = [{ iface: "vmbr0", type: "bridge", active: 1, cidr6: "2001:db8::2/64" }];
+    await assert.rejects(init(), /only have IPv6 addresses.*; choose vlan.*networks\.md#a-network-without-ipv4/);
+    const { files, summary } = await init({ given: { network: "vlan" } });
+    assert.match(summary.join(), /#a-network-without-ipv4/);
+    const page = readFileSync(join(projectFolder, "docs/networks.md"), "utf8");
+    const [, network] = /## A network without IPv4.*?```yaml\n(.*?)```/s.exec(page);
+    files["Pulumi.luna.yaml"] = files["Pulumi.luna.yaml"].replace(/ +network: .*/, network.replace(/^/gm, "    "));
+    assert.deepEqual(plannedVms(plannedSite(files, "luna"))[0].node.addresses, ["2001:db8:7::11"]);
+    assert.equal(endpointOf("2001:db8::2"), "https://[2001:db8::2]:8006");
   });
 
   it("avoids the addresses of a host that is off", async () => {

@@ -44,6 +44,36 @@ describe("harmful settings", () => {
     assert.equal(verdict(right, running(wrong)), "");
   });
 
+  it("include the ID of a token that Proxmox VE cannot have", () => {
+    const settings = { url: "https://pve01.example.net:8006", storageClasses: [{ name: "fast", storage: "lvm" }] };
+    const csi = (tokenId: string) => ({ addons: { "proxmox-csi": { settings: { ...settings, tokenId } } } });
+    for (const id of ["csi@pve!c", "csi@pve!1st", "csi@p!csi", "a/b@pve!csi", `${"a".repeat(61)}@pve!csi`]) {
+      assert.equal(verdict(csi(id), deployedIn({})), "refuses addons.proxmox-csi.settings.tokenId");
+      assert.equal(verdict(csi(id), running(csi(id))), "warns");
+    }
+    assert.equal(verdict(csi("c@pve!c1"), deployedIn({})), "");
+    const { plan } = check({});
+    const config = { ...plan.config, downstream: { proxmox: { tokenId: "capmox@pve!c" } } };
+    assert.equal(hazardsOf({ ...plan, config }, deployedIn({}), [])[0]?.problem.path, "downstream.proxmox.tokenId");
+  });
+
+  it("of the stack shared are findings of the doctor", async () => {
+    const { plan } = check({});
+    const device = [{ host: "pve01", id: "046d:c52b" }];
+    const shared = {
+      ...plan.shared,
+      proxmox: { ...plan.shared.proxmox, usbMappings: { one: device, two: device } },
+      releases: { next: { extensions: [{ name: "siderolabs/crun" }, { name: "siderolabs/crun" }] } },
+    };
+    const report = async (guests: object[]) => {
+      const planned = { files: { shared, clusters: { x: plan.config } }, plans: { x: plan } };
+      const [{ findings }] = await checkClusters(planned, { api: { guests } } as Access);
+      return findings.map(({ severity, message }) => `${severity} ${message}`).join();
+    };
+    assert.match(await report([]), /^error Pulumi.shared.yaml: .*crun again,warning .*also in the mapping one/);
+    assert.match(await report(plan.facts.nodes.map(({ name, vm }) => ({ name, ...vm }))), /^warning .*crun again/);
+  });
+
   it("include an extension twice in a list, and a discovery document as issuer", () => {
     const oidc = { issuerUrl: "https://id.example.net/.well-known/openid-configuration", clientId: "k8s" };
     const changes = { nodes: { extensions: ["siderolabs/crun", "siderolabs/crun"] }, machine: { oidc } };
