@@ -6,7 +6,7 @@ export const isInstalled: boolean = import.meta.dirname.includes(`${sep}node_mod
 /** A variable, so that it also applies to the commands that the engine starts. */
 const labHints = "ORRERY_LAB_HINTS";
 
-/** Command lines that have `--lab` already, or do not accept it. */
+/** Command lines that have `--lab` already, or do not accept it at their end. */
 const withoutLab = /^(init|exec|start|render|secrets|stages|completion)\b|--(lab|help)\b/;
 
 /**

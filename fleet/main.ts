@@ -5,11 +5,12 @@ import { keepLabInHints, orrery } from "../config/command-name.ts";
 import { ConfigError } from "../config/problems.ts";
 import { projectFolder } from "../tools/setup/places.js";
 import { SetupError } from "../tools/setup/run-quietly.js";
-import { type ProjectRequest, UsageError } from "./command-line/arguments.ts";
+import { type EngineRequest, UsageError } from "./command-line/arguments.ts";
 import { exitCodes } from "./command-line/command.ts";
 import { commandTable } from "./command-line/command-table.ts";
 import { commandHelp, generalHelp, parseCall, splitCommand, unknownCommand } from "./command-line/parser.ts";
 import { prepare } from "./command-line/prepare.ts";
+import { printError, toolNote } from "./command-line/tool-hints.ts";
 import { remedyFor } from "./run/failure.ts";
 
 // Caches compiled code between runs. Only affects modules that are loaded later, which is most of the program.
@@ -31,10 +32,15 @@ async function main(argv: string[]): Promise<number> {
     const command = await entry.load();
     const call = parseCall(name, command, rest);
     if (!call) return show(commandHelp(name, entry.summary, command));
-    const request = call.options as Partial<ProjectRequest>;
+    const request = call.options as Partial<EngineRequest>;
     if (request.lab) keepLabInHints();
     await prepare(request, command.tools);
-    return await command.run(call);
+    const code = await Promise.resolve(call)
+      .then(command.run)
+      .catch((error) => report(error, name));
+    const lab = request.lab === true || command.tools === "lab";
+    if (!request.json && !command.passesOn) process.stderr.write(await toolNote({ ...request, lab }, call.names));
+    return code;
   } catch (error) {
     return report(error, entry && name);
   }
@@ -51,7 +57,7 @@ function version(): string {
 
 function report(error: unknown, command?: string): number {
   if (error instanceof UsageError) {
-    process.stderr.write(`error: ${error.message}\nsee ${orrery(command ? `${command} --help` : "--help")}\n`);
+    printError(`error: ${error.message}\nsee ${orrery(command ? `${command} --help` : "--help")}\n`);
     return exitCodes.wrong;
   }
   if (error instanceof SetupError) {
@@ -59,12 +65,12 @@ function report(error: unknown, command?: string): number {
     return error.message === "interrupted" ? 130 : exitCodes.failed;
   }
   if (error instanceof ConfigError) {
-    process.stderr.write(`error: ${error.message}\nnothing was started\n`);
+    printError(`error: ${error.message}\nnothing was started\n`);
     return exitCodes.wrong;
   }
   const text = textOf(error);
   const remedy = remedyFor([text]);
-  process.stderr.write(`error: ${text}\n${remedy ? `next: ${remedy}, then run the command again\n` : ""}`);
+  printError(`error: ${text}\n${remedy ? `next: ${remedy}, then run the command again\n` : ""}`);
   return exitCodes.failed;
 }
 

@@ -2,15 +2,16 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { constants } from "node:os";
-import { delimiter, dirname, isAbsolute, join } from "node:path";
+import { delimiter, dirname, isAbsolute, join, resolve } from "node:path";
 import { parseArgs } from "node:util";
-import { stackFileName } from "../../config/load.ts";
+import { clusterStacksIn, readStackFiles, stackFileName } from "../../config/load.ts";
 import { talosctlProgram } from "../../machines/tools/required-tools.ts";
+import { sharedStack } from "../../stacks/names.ts";
 import { requiredVersions } from "../../tools/setup/talosctl.js";
 import { checkLocalBackend, createLocalStack } from "../backend/local-backend.ts";
 import { UsageError } from "../command-line/arguments.ts";
 import { commonOptions, defineCommand } from "../command-line/command.ts";
-import { projectFolder } from "../project/folders.ts";
+import { foldersOf, projectFolder } from "../project/folders.ts";
 
 export default defineCommand({
   names: "<program> [arguments...]",
@@ -19,26 +20,65 @@ init has saved. All words after its name are its own, and the exit code is that 
 that folder.`,
   tools: "all",
   passesOn: true,
-  options: { folder: commonOptions.folder },
+  options: {
+    stack: {
+      type: "string",
+      value: "name",
+      description: "select this stack for pulumi, and its cluster for kubectl and talosctl",
+    },
+    lab: commonOptions.lab,
+    folder: commonOptions.folder,
+  },
   async run({ names: [program = "", ...args], options }) {
+    const { stack, lab } = options;
     const project = projectFolder(options);
-    if (program === "pulumi") await preparePulumi(project, args);
-    const talosctl = requiredVersions([project]).map(talosctlProgram).findLast(isAbsolute);
-    const PATH = [...(talosctl ? [dirname(talosctl)] : []), process.env.PATH].join(delimiter);
-    const child = spawn(program, args, { cwd: options.folder, stdio: "inherit", env: { ...process.env, PATH } });
-    // A terminal also sends Ctrl-C to the program.
-    process.on("SIGINT", () => {}).on("SIGTERM", () => child.kill());
-    const [code, signal] = await once(child, "close").catch(({ code }: NodeJS.ErrnoException) => {
-      throw new UsageError(`cannot run ${program}: ${code === "ENOENT" ? "it is not on the PATH" : code}`);
-    });
-    return code ?? 128 + constants.signals[signal as NodeJS.Signals];
+    const known = [sharedStack, ...clusterStacksIn(project)];
+    if (stack !== undefined && !known.includes(stack)) {
+      throw new UsageError(
+        `unknown stack "${stack}": ${stackFileName(stack)} does not exist; available: ${known.join(", ")}`,
+      );
+    }
+    const isPulumi = program === "pulumi";
+    if (isPulumi && !lab) await preparePulumi(project, args, stack);
+    const cwd = isPulumi && lab ? foldersOf(project, lab).work : resolve(options.folder ?? ".");
+    const talosctl = lab ? undefined : requiredVersions([project]).map(talosctlProgram).findLast(isAbsolute);
+    const start = (variables: NodeJS.ProcessEnv = {}) => {
+      const PATH = [...(talosctl ? [dirname(talosctl)] : []), process.env.PATH].join(delimiter);
+      return runProgram(program, args, cwd, {
+        ...process.env,
+        ...variables,
+        ...(stack && { PULUMI_STACK: stack }),
+        PATH,
+      });
+    };
+    const cluster = isPulumi ? undefined : stack;
+    if (!lab && !cluster) return start();
+    const { withEngine } = await import("../engine/with-engine.ts");
+    const { withToolAccess } = await import("../access/tool-access.ts");
+    return withEngine(options, { files: lab ? readStackFiles(project) : undefined }, (engine) =>
+      cluster ? withToolAccess(engine, cluster, program, start) : start(),
+    );
   },
 });
 
+async function runProgram(program: string, args: string[], cwd: string, env: NodeJS.ProcessEnv): Promise<number> {
+  const child = spawn(program, args, { cwd, stdio: "inherit", env });
+  // A terminal also sends Ctrl-C to the program.
+  process.on("SIGINT", () => {}).on("SIGTERM", () => child.kill());
+  const [code, signal] = await once(child, "close").catch(({ code }: NodeJS.ErrnoException) => {
+    throw new UsageError(`cannot run ${program}: ${code === "ENOENT" ? "it is not on the PATH" : code}`);
+  });
+  return code ?? 128 + constants.signals[signal as NodeJS.Signals];
+}
+
 /** A secret must be set before the first `up`, which would create the stack. */
-async function preparePulumi(project: string, args: string[]): Promise<void> {
+async function preparePulumi(project: string, args: string[], selected?: string): Promise<void> {
   checkLocalBackend(project);
-  const { stack } = parseArgs({ args, strict: false, options: { stack: { type: "string", short: "s" } } }).values;
+  const { stack = selected } = parseArgs({
+    args,
+    strict: false,
+    options: { stack: { type: "string", short: "s" } },
+  }).values;
   if (args[0] !== "config" || typeof stack !== "string" || !existsSync(join(project, stackFileName(stack)))) return;
   await createLocalStack(project, stack);
 }

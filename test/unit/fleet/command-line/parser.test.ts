@@ -166,7 +166,7 @@ describe("fleet/command-line/parser", function () {
     const env = { ORRERY_COMMAND: "orrery" };
     keepLabInHints(env);
     for (const { name, command } of await loadCommands()) {
-      const hasLab = command.options.lab !== undefined && name !== "start";
+      const hasLab = command.options.lab !== undefined && name !== "start" && !command.passesOn;
       assert.equal(orrery(`${name} luna`, env), `orrery ${name} luna${hasLab ? " --lab" : ""}`);
     }
     assert.equal(orrery("up --lab --only", env), "orrery up --lab --only");

@@ -1,0 +1,67 @@
+/** Gives a program that `exec` runs the credentials of one cluster. */
+import { existsSync, mkdtempSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { orrery } from "../../config/command-name.ts";
+import { parseYaml } from "../../config/yaml-errors.ts";
+import { types } from "../../facts/resource-types.ts";
+import { fetchKubeconfig } from "../../operations/rotation/fetch-kubeconfig.ts";
+import { sharedStack } from "../../stacks/names.ts";
+import { UsageError } from "../command-line/arguments.ts";
+import type { Engine, EngineStack, StackOutputs } from "../engine/engine.ts";
+import { withValidCredentials } from "../rotation/expired.ts";
+import { outputsIn, resourcesOf } from "../state/format.ts";
+import { revealed } from "../state/secrets.ts";
+import { clusterFiles, writeClusterFiles } from "../summary/cluster-files.ts";
+
+/** Time for the control planes to issue a kubeconfig. */
+const answerMs = 30_000;
+
+/** Uses the files that `up` and `status` write, which need no backend. Without them, it reads the state. */
+export async function withToolAccess(
+  engine: Engine,
+  name: string,
+  program: string,
+  run: (variables: NodeJS.ProcessEnv) => Promise<number>,
+): Promise<number> {
+  if (name === sharedStack) throw new UsageError("shared is not a cluster");
+  const runWith = (files: ReturnType<typeof clusterFiles>) =>
+    run({ KUBECONFIG: files.kubeconfig, TALOSCONFIG: files.talosconfig });
+  const saved = clusterFiles(engine.folders, name);
+  if (Object.values(saved).every((file) => existsSync(file))) return runWith(saved);
+  const credentials = await storedCredentials(engine, name, program);
+  // `talosctl` needs no credentials for a node in maintenance mode.
+  if (program !== "talosctl" && !credentials.kubeconfig) {
+    throw new Error(
+      `stack ${name} has no kubeconfig yet, because none of its control planes answers; run ${orrery(`up ${name}`)}`,
+    );
+  }
+  // Other commands take the usual files as a sign that the cluster is deployed.
+  const folders = { ...engine.folders, root: mkdtempSync(join(engine.folders.root, ".exec-")) };
+  try {
+    writeClusterFiles(folders, name, credentials);
+    return await runWith(clusterFiles(folders, name));
+  } finally {
+    rmSync(folders.root, { recursive: true, force: true });
+  }
+}
+
+/** After a failed first `up`, the stack has no outputs, but its component has the talosconfig. */
+async function storedCredentials(engine: Engine, name: string, program: string): Promise<StackOutputs> {
+  const stack = await engine.open(name);
+  if (!stack) return {};
+  const state = await stack.state.read({ showSecrets: true });
+  const component = resourcesOf(state).find(({ type }) => type === types.talosCluster);
+  const { talosconfig, kubeconfig } = revealed<StackOutputs>({ ...component?.outputs, ...outputsIn(state) });
+  const valid = await withValidCredentials(stack, { talosconfig, kubeconfig });
+  if (program === "talosctl" || valid.kubeconfig || !valid.talosconfig) return valid;
+  return { ...valid, kubeconfig: await newKubeconfig(stack, String(valid.talosconfig)).catch(() => undefined) };
+}
+
+/** The endpoints of a talosconfig are the control planes. */
+async function newKubeconfig({ name, deployed }: EngineStack, talosconfig: string): Promise<string> {
+  const { context, contexts } = parseYaml(talosconfig);
+  const endpoints: string[] = contexts[context].endpoints;
+  const nodes = endpoints.map((address) => ({ name: address, address, role: "controlplane" as const }));
+  const cluster = { name, talos: deployed.release?.talos ?? "", nodes, talosconfig: async () => talosconfig };
+  return fetchKubeconfig(cluster, AbortSignal.timeout(answerMs));
+}
