@@ -9,6 +9,13 @@ import { hasProxmoxKeys } from "../project/stack-secrets.ts";
 
 /** Returns a client with the credentials that the provider of a stack uses. */
 export async function proxmoxOf(engine: Engine, stack: string, server: ProxmoxServer): Promise<ProxmoxApi> {
+  const env = await variablesOf(engine, stack, server);
+  // Imported on demand, because it loads the Pulumi SDK.
+  return new (await import("../../machines/proxmox/api.ts")).ProxmoxApi(server, env);
+}
+
+/** Returns the environment, with the credentials in the configuration of a stack. */
+export async function variablesOf(engine: Engine, stack: string, server: ProxmoxServer): Promise<Variables> {
   let config: Variables = {};
   if (hasProxmoxKeys(readFileSync(join(engine.folders.work, stackFileName(stack)), "utf8"))) {
     const values: Record<string, { value?: string }> = JSON.parse(
@@ -16,7 +23,5 @@ export async function proxmoxOf(engine: Engine, stack: string, server: ProxmoxSe
     );
     config = Object.fromEntries(Object.entries(values).map(([key, { value }]) => [key, value]));
   }
-  const env = { ...process.env, ...stackVariables(process.env, config, server.endpoint) };
-  // Imported on demand, because it loads the Pulumi SDK.
-  return new (await import("../../machines/proxmox/api.ts")).ProxmoxApi(server, env);
+  return { ...process.env, ...stackVariables(process.env, config, server.endpoint) };
 }

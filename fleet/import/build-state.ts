@@ -39,8 +39,8 @@ import { replaceSecrets } from "./secrets-state.ts";
 export interface Import {
   stack: EngineStack;
   project: string;
-  /** Undefined for the stack `shared`. */
-  cluster?: { plan: ClusterPlan; survey: Survey };
+  /** Undefined for the stack `shared`. `hosts` replace those of the plan, by node. */
+  cluster?: { plan: ClusterPlan; survey: Survey; hosts?: ReadonlyMap<string, string> };
   listGuests: () => Promise<ListedGuest[]>;
   /** Runs an operation of the engine. @throws Error with the engine's reasons */
   step: <T>(phase: string, work: (options: OperationOptions) => Promise<T>) => Promise<T>;
@@ -55,7 +55,7 @@ export async function buildState(run: Import): Promise<string[]> {
   const controlPlane = cluster?.survey.nodes.find(({ role }) => role === "controlplane");
   const running =
     cluster && controlPlane
-      ? runningCluster(name, cluster.plan, cluster.survey, importedFormat(cluster.plan, controlPlane))
+      ? runningCluster(name, cluster.plan, cluster.survey, importedFormat(cluster.plan, controlPlane), cluster.hosts)
       : [];
   const seen = await stack.state.read();
   // An `up` can have run while the nodes were read.

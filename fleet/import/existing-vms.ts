@@ -1,4 +1,5 @@
 /** Finds the VMs of running nodes on the Proxmox hosts. All requests only read. */
+import type { NodePlan } from "../../facts/facts.ts";
 import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { isPodVolume } from "../../machines/proxmox/vm-changes.ts";
 
@@ -28,6 +29,21 @@ export interface ExistingVm {
 
 export function listedGuests(api: ProxmoxApi): Promise<ListedGuest[]> {
   return api.call("GET", "/cluster/resources?type=vm");
+}
+
+/**
+ * Returns the hosts of the VMs in a site with several groups, by node. A deployed VM stays on its host when hosts
+ * are added, and only the lost state has recorded that host. The provider only searches the planned group. Omits VMs that have copies.
+ */
+export async function hostsOfVms(api: ProxmoxApi, nodes: readonly NodePlan[]): Promise<Map<string, string>> {
+  if (api.groups.length < 2) return new Map();
+  const guests = await listedGuests(api);
+  return new Map(
+    nodes.flatMap(({ name, vm }) => {
+      const [only, ...copies] = guests.filter((guest) => guest.vmid === vm?.vmId && guest.name === name);
+      return only && copies.length === 0 ? [[name, only.node]] : [];
+    }),
+  );
 }
 
 /** Returns the running VMs. A stopped copy of a VM can have its MAC address. */

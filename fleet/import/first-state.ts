@@ -25,8 +25,17 @@ export function markedStack(name: StackName): DeploymentResource[] {
 /**
  * Returns the cluster with its configured nodes. Its secrets have no values yet.
  * @param talosVersion whose format the machine configurations have
+ * @param hosts on which the program must plan VMs, by node. @default those of a new cluster
  */
-export function runningCluster(name: StackName, { facts }: ClusterPlan, survey: Survey, talosVersion: string) {
+export function runningCluster(
+  name: StackName,
+  { facts }: ClusterPlan,
+  survey: Survey,
+  talosVersion: string,
+  hosts: ReadonlyMap<string, string> = new Map(),
+) {
+  const records = nodeRecordsOf(facts, survey);
+  for (const [node, host] of hosts) records.set(node, { ...records.get(node), host });
   const documents = survey.nodes.flatMap(({ configuration }) => parseDocuments(configuration));
   const tokenIssuer = keptIssuerIn(documents, facts.addresses.endpoint);
   const cluster = {
@@ -36,7 +45,7 @@ export function runningCluster(name: StackName, { facts }: ClusterPlan, survey: 
     parent: rootOf(name),
     outputs: {
       ...(tokenIssuer ? { tokenIssuer } : {}),
-      nodes: Object.fromEntries(nodeRecordsOf(facts, survey)),
+      nodes: Object.fromEntries(records),
     },
   };
   const plugin = createRequire(import.meta.url)("@pulumiverse/talos/package.json").pulumi;

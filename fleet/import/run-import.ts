@@ -2,11 +2,15 @@
 import { readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { readStackFiles, type StackFiles, stackFileName } from "../../config/index.ts";
+import type { NodePlan } from "../../facts/facts.ts";
 import { messageOf } from "../../facts/message.ts";
 import { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { requireSecrets } from "../../operations/import/secrets-bundle.ts";
 import { discoverCluster, surveyCluster } from "../../operations/import/survey.ts";
 import { sharedStack } from "../../stacks/names.ts";
+import { checkCluster } from "../../stacks/plan/plan.ts";
+import { deployedIn } from "../../stacks/read/deployed.ts";
+import { proxmoxOf, variablesOf } from "../access/proxmox.ts";
 import { UsageError } from "../command-line/arguments.ts";
 import type { Engine } from "../engine/engine.ts";
 import { withEngine } from "../engine/with-engine.ts";
@@ -14,17 +18,18 @@ import type { LabSettings } from "../lab/enter-lab.ts";
 import { setLabSecrets } from "../lab/random-secrets.ts";
 import { Tracker } from "../progress/tracker.ts";
 import { projectFolder } from "../project/folders.ts";
+import { hasProxmoxKeys } from "../project/stack-secrets.ts";
 import { breakStaleLocks } from "../resume/locks.ts";
 import { select } from "../run/stack-selection.ts";
 import type { Stop } from "../run/stop.ts";
 import { clusterFiles, writeClusterFiles } from "../summary/cluster-files.ts";
 import { buildState, type Import, isComplete } from "./build-state.ts";
-import { listedGuests } from "./existing-vms.ts";
+import { hostsOfVms, listedGuests } from "./existing-vms.ts";
 import { firstChanges } from "./first-changes.ts";
 import { requireBootableImages } from "./first-state.ts";
 import { describeNewStack, type ImportRequest, readPatchFiles, saveNewStack } from "./new-stack.ts";
 import { readTalosconfig } from "./talos-access.ts";
-import { requireVmAccess } from "./vm-access.ts";
+import { requireAllEndpoints, requireVmAccess } from "./vm-access.ts";
 
 export interface ImportResult {
   /** Stacks that have got a state. */
@@ -101,10 +106,10 @@ async function importStacks(run: ImportRun): Promise<ImportResult> {
     if (file.files.size > 0) result.patchFiles = [...file.files.keys()];
   }
 
-  const plan = select(folders.project, { verb: "up", stacks: [name], lab: request.lab }).plans[name];
-  if (!plan) throw new Error(`${stackFileName(name)} has no cluster`);
-  const vms = plan.facts.nodes.flatMap(({ vm }) => vm ?? []);
-  if (!isNew && !request.dryRun) await requireVmAccess(files.shared, vms);
+  const written = select(folders.project, { verb: "up", stacks: [name], lab: request.lab }).plans[name];
+  if (!written) throw new Error(`${stackFileName(name)} has no cluster`);
+  const hosts = isNew || request.dryRun ? undefined : await locateVms(run, written.facts.nodes);
+  const plan = hosts?.size ? (planOn(hosts, run) ?? written) : written;
   log(`${name}: reading the nodes`);
   const planned = plan.facts.nodes.map(({ name, role, addresses: [address = ""] }) => ({ name, role, address }));
   const survey = await surveyCluster({ ...access, talos: plan.facts.release.talos }, planned, stackFileName(name));
@@ -113,7 +118,7 @@ async function importStacks(run: ImportRun): Promise<ImportResult> {
   if (!isNew) warn(...firstChanges(plan, survey.nodes));
   if (request.dryRun) return { ...result, text: readFileSync(join(folders.project, stackFileName(name)), "utf8") };
   for (const each of isComplete(shared) ? [name] : [sharedStack, name]) {
-    warn(...(await importStack(run, each, each === name ? { plan, survey } : undefined)));
+    warn(...(await importStack(run, each, each === name ? { plan, survey, hosts } : undefined)));
     result.stacks.push(each);
   }
   if (survey.silent.length > 0) {
@@ -126,11 +131,34 @@ async function importStacks(run: ImportRun): Promise<ImportResult> {
   return result;
 }
 
+/** Returns the hosts that the plan must use. @throws Error if the provider could not read a VM */
+async function locateVms({ engine, files, request }: ImportRun, nodes: NodePlan[]): Promise<Map<string, string>> {
+  const { stack } = request;
+  // The CLI only decrypts the configuration of a stack that exists.
+  if (hasProxmoxKeys(readFileSync(join(engine.folders.work, stackFileName(stack)), "utf8")))
+    await engine.openOrCreate(stack);
+  const env = await variablesOf(engine, stack, files.shared.proxmox);
+  const api = new ProxmoxApi(files.shared.proxmox, env);
+  await requireAllEndpoints(api);
+  const hosts = await hostsOfVms(api, nodes);
+  const vms = nodes.flatMap(({ name, vm }) => (vm ? { vmId: vm.vmId, host: hosts.get(name) ?? vm.host } : []));
+  await requireVmAccess(files.shared, vms, env);
+  return hosts;
+}
+
+/** Plans the cluster with its VMs on their hosts. The program reports the problems of this plan. */
+function planOn(hosts: ReadonlyMap<string, string>, { request, files }: ImportRun) {
+  const nodes = new Map([...hosts].map(([name, host]) => [name, { host }]));
+  return checkCluster(request.stack, files, { deployed: { ...deployedIn({}), nodes } }).plan;
+}
+
 async function importStack(run: ImportRun, name: string, cluster?: Import["cluster"]): Promise<string[]> {
   const { engine, files, request, stop, log } = run;
   const { folders } = engine;
   const stack = await engine.openOrCreate(name);
   await breakStaleLocks(stack);
+  const api = await proxmoxOf(engine, name, files.shared.proxmox);
+  if (!cluster) await requireAllEndpoints(api);
   if (request.lab && cluster) await setLabSecrets(name, folders, cluster.plan);
   const step: Import["step"] = async (phase, work) => {
     stop.run.throwIfAborted();
@@ -143,7 +171,7 @@ async function importStack(run: ImportRun, name: string, cluster?: Import["clust
       );
     });
   };
-  const listGuests = () => listedGuests(new ProxmoxApi(files.shared.proxmox, process.env));
+  const listGuests = () => listedGuests(api);
   const warnings = await buildState({ stack, project: engine.project, cluster, listGuests, step });
   if (cluster) writeClusterFiles(folders, name, await stack.outputs());
   return warnings;

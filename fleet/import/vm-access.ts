@@ -3,7 +3,8 @@
 import { type HostGroup, hostGroups } from "../../config/host-groups.ts";
 import type { SharedConfig } from "../../config/index.ts";
 import { ProxmoxApi } from "../../machines/proxmox/api.ts";
-import { groupVariables } from "../../machines/proxmox/credentials.ts";
+import { groupVariables, type Variables } from "../../machines/proxmox/credentials.ts";
+import { checkEndpoints } from "../../machines/proxmox/group-access.ts";
 import type { VmAddress } from "../../machines/proxmox/vm-control.ts";
 import { type Get, resultOf } from "../doctor/findings.ts";
 import { accountOf, type Need, Permissions } from "../doctor/needs.ts";
@@ -11,19 +12,39 @@ import { listedGuests } from "./existing-vms.ts";
 
 const purpose = "read the disks of VMs";
 
+/** @throws Error if one of several endpoints cannot be read, because its VMs and images would count as missing */
+export async function requireAllEndpoints(api: ProxmoxApi): Promise<void> {
+  if (api.groups.length < 2) return;
+  const { silent, problems } = await checkEndpoints(api);
+  const down = [...silent].map(
+    ([host, reason]) =>
+      `cannot import until the endpoint of ${host} answers: ${reason}; if the host is lost for good, remove it from the stack files`,
+  );
+  if (problems.length + down.length > 0) throw new Error([...problems, ...down].join("\n"));
+}
+
 /** @param vms of the nodes; they do not have to exist @throws Error with the commands that grant what is missing */
-export async function requireVmAccess({ proxmox }: SharedConfig, vms: VmAddress[]): Promise<void> {
-  const api = new ProxmoxApi(proxmox, process.env);
+export async function requireVmAccess(
+  { proxmox }: SharedConfig,
+  vms: VmAddress[],
+  env: Variables = process.env,
+): Promise<void> {
+  const api = new ProxmoxApi(proxmox, env);
   for (const group of hostGroups(proxmox)) {
     const vmIds = vms.filter(({ host }) => api.of(host) === api.of(group.hosts[0])).map(({ vmId }) => vmId);
-    if (vmIds.length > 0) await requireInGroup(proxmox, group, vmIds);
+    if (vmIds.length > 0) await requireInGroup(proxmox, group, vmIds, env);
   }
 }
 
-async function requireInGroup(proxmox: SharedConfig["proxmox"], group: HostGroup, vmIds: number[]): Promise<void> {
-  const api = new ProxmoxApi(proxmox, process.env, [group]);
+async function requireInGroup(
+  proxmox: SharedConfig["proxmox"],
+  group: HostGroup,
+  vmIds: number[],
+  env: Variables,
+): Promise<void> {
+  const api = new ProxmoxApi(proxmox, env, [group]);
   const get: Get = (path) => api.call("GET", path);
-  const permissions = new Permissions(get, accountOf(groupVariables(proxmox, group, process.env)));
+  const permissions = new Permissions(get, accountOf(groupVariables(proxmox, group, env)));
   const vms = (await listedGuests(api)).filter(({ type, vmid }) => type === "qemu" && vmIds.includes(vmid));
   const { pool } = proxmox;
   const inPool = pool === undefined ? [] : [`/pool/${pool}`];
