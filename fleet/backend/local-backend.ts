@@ -79,7 +79,7 @@ export function localBackendProblem(
   if (existsSync(join(folder, "state"))) return undefined;
   return {
     message: `the state of this site belongs in ${folder}, but this machine does not have it`,
-    fix: `restore that folder from a backup, or see ${manual} to use the site on several machines`,
+    fix: `restore that folder from a backup; if you have none, or want to use the site on several machines, see ${manual}`,
   };
 }
 
