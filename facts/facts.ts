@@ -202,6 +202,8 @@ export interface DeployedNode {
   host?: string;
   /** Host at the last successful `up`, if a refresh has stored another one since. */
   plannedHost?: string;
+  /** VM at the last successful `up`, if it has left the state since. */
+  formerVm?: { vmId: number; host: string };
   /** The VM as Proxmox VE reports it now. @default unknown */
   live?: {
     host: string;

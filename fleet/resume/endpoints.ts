@@ -5,21 +5,33 @@
 import { orrery } from "../../config/command-name.ts";
 import { hostGroups, type ProxmoxServer } from "../../config/host-groups.ts";
 import { types } from "../../facts/resource-types.ts";
-import { nameOf, providerNameOf } from "../../facts/urn.ts";
+import { isPartOf, nameOf, providerNameOf } from "../../facts/urn.ts";
 import { groupVariables, tokenSource, type Variables } from "../../machines/proxmox/credentials.ts";
 import { checkEndpoints } from "../../machines/proxmox/group-access.ts";
 import { hostOf, nameGroups, storedGroups } from "../../machines/proxmox/stored-groups.ts";
+import { misreadNodes } from "../../stacks/checks/misread-vms.ts";
 import { proxmoxOf } from "../access/proxmox.ts";
 import type { EngineStack } from "../engine/engine.ts";
-import { type ExportedState, resourcesOf, withResources, withValues } from "../state/format.ts";
+import { deployedOf } from "../state/deployed.ts";
+import { type ExportedState, resourcesOf, without, withResources, withValues } from "../state/format.ts";
 import { withTokenVariable } from "../state/private-fields.ts";
 
-/** @throws Error if an endpoint leads to other hosts, where a refresh would take all VMs for deleted */
-export async function requireRightEndpoints(stack: EngineStack, server: ProxmoxServer): Promise<void> {
+/**
+ * @param isRefresh whether all resources are about to be refreshed. The provider takes a file that it cannot read for deleted.
+ * Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: fwprovider/nodes/resource_download_file.go (`Read`).
+ * @throws Error if an endpoint leads to other hosts, where a refresh would take all VMs for deleted
+ */
+export async function requireRightEndpoints(
+  stack: EngineStack,
+  server: ProxmoxServer,
+  isRefresh = false,
+): Promise<void> {
   const hadOwn = storedGroups(resourcesOf(stack.opened)).some(({ listsHosts }) => listsHosts);
   if (!hostGroups(server).some(({ endpoint, hosts }) => endpoint || (hadOwn && hosts.length > 0))) return;
-  const { problems } = await checkEndpoints(await proxmoxOf(stack.engine, stack.name, server));
+  const { problems, silent } = await checkEndpoints(await proxmoxOf(stack.engine, stack.name, server));
   if (problems.length > 0) throw new Error(problems.join("\n"));
+  const down = [...silent].find(([host]) => resourcesOf(stack.opened).some((each) => hostOf(each) === host));
+  if (isRefresh && down) throw new Error(`cannot refresh until the endpoint of ${down[0]} answers: ${down[1]}`);
 }
 
 /** @throws Error if a host has left its group with its VMs, which a refresh would not find at the old endpoint */
@@ -34,6 +46,30 @@ export function requireSameGroups({ name: stack, opened }: EngineStack, server: 
       `the state still has the VMs of ${host} at the endpoint of ${old.hosts.join(", ")}; run \`${orrery(`up ${stack}`)}\` first`,
     );
   }
+}
+
+/** A preview cannot correct the state. @throws Error if its refresh would report objects as missing that exist */
+export async function requireReadableHosts(stack: EngineStack, server: ProxmoxServer): Promise<void> {
+  await requireRightEndpoints(stack, server, true);
+  requireSameGroups(stack, server);
+  const stored = storedGroups(resourcesOf(stack.opened));
+  for (const { name, hosts, endpoint } of nameGroups(hostGroups(server), stored)) {
+    const old = stored.find((each) => each.name === name)?.endpoint;
+    if (!endpoint || !old || URL.parse(old)?.origin === endpoint) continue;
+    throw new Error(
+      `the state still has the endpoint ${old} for ${hosts.join(", ")}; run \`${orrery(`up ${stack.name}`)}\` first`,
+    );
+  }
+}
+
+/** Returns a state without the VMs that a refresh has mistaken for those of nodes; undefined if it has none. */
+export function withoutMisreadVms(exported: ExportedState, server: ProxmoxServer): ExportedState | undefined {
+  if (hostGroups(server).length < 2) return undefined;
+  const nodes = new Map(misreadNodes(deployedOf(exported), server));
+  const urns = resourcesOf(exported)
+    .map(({ urn }) => urn)
+    .filter((urn) => isPartOf(urn, types.talosCluster, types.vm) && nodes.has(nameOf(urn)));
+  return urns.length > 0 ? without(exported, urns) : undefined;
 }
 
 /** Returns a state whose providers have the current endpoints and token variables; undefined if they already do. */

@@ -4,7 +4,7 @@ import { marksOf } from "../../facts/lost-objects.ts";
 import { isOfFamily } from "../../facts/resource-types.ts";
 import type { EngineStack, OperationOptions } from "../engine/engine.ts";
 import { type DeploymentResource, type ExportedState, resourcesOf, withResources } from "../state/format.ts";
-import { requireRightEndpoints, withEndpoints } from "./endpoints.ts";
+import { requireRightEndpoints, withEndpoints, withoutMisreadVms } from "./endpoints.ts";
 import { breakStaleLocks } from "./locks.ts";
 import { readNotes, withNotes, writeNotes } from "./pending-creations.ts";
 import { type Repair, removeForeignObjects, repair, withUnfinishedInstall } from "./repair.ts";
@@ -32,11 +32,15 @@ export async function settle(
 ): Promise<Settled> {
   await breakStaleLocks(stack);
   await requireRightEndpoints(stack, server);
+  const corrected = (state: ExportedState) => {
+    const own = withoutMisreadVms(state, server);
+    return withEndpoints(own ?? state, server) ?? own;
+  };
   const notes = readNotes(stack.notesFile);
-  if (notes.length === 0 && isSettled(repair(stack.opened)) && !withEndpoints(stack.opened, server)) return nothing;
+  if (notes.length === 0 && isSettled(repair(stack.opened)) && !corrected(stack.opened)) return nothing;
   // Another run may have finished in the meantime, so the state is read again.
   const exported = await stack.state.read();
-  const moved = withEndpoints(exported, server);
+  const moved = corrected(exported);
   const before = withNotes(moved ?? exported, notes);
   // An import removes interrupted operations. Those are resolved with the new endpoint.
   if (moved && isSettled(repair(before))) await stack.state.replace(exported, moved);

@@ -4,6 +4,7 @@ import { fleetCommand } from "../command-line/arguments.ts";
 import { requireAllowed } from "../conditions/condition-reader.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import { setLabSecrets } from "../lab/random-secrets.ts";
+import { requireReadableHosts } from "../resume/endpoints.ts";
 import { managedByGitIn } from "../resume/git-managed.ts";
 import { viewOf } from "../review/comparison.ts";
 import { expiryProblem } from "../rotation/expired.ts";
@@ -25,6 +26,7 @@ export async function preview(run: StackRun): Promise<void> {
   const stack = await engine.openOrCreate(run.stack);
   // The engine refreshes before it runs the program.
   if (request.refresh) requireAllowed("up --refresh", await run.readConditions(stack));
+  if (request.refresh) await requireReadableHosts(stack, selection.files.shared.proxmox);
   if (await isUpToDate(run, stack)) {
     run.outcome.upToDate = true;
     return;

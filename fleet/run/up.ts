@@ -9,14 +9,14 @@ import { waitForNodes } from "../../operations/health/node-states.ts";
 import { vmsOf } from "../../stacks/checks/vm-id-conflicts.ts";
 import { lostVm, sharedStack } from "../../stacks/names.ts";
 import { type ClusterPlan, checkCluster } from "../../stacks/plan/plan.ts";
-import { deployedIn } from "../../stacks/read/deployed.ts";
 import { requireAllowed } from "../conditions/condition-reader.ts";
 import type { EngineStack, OperationOptions, StackOutputs } from "../engine/engine.ts";
 import { setLabSecrets } from "../lab/random-secrets.ts";
-import { requireSameGroups } from "../resume/endpoints.ts";
+import { requireRightEndpoints, requireSameGroups, withoutMisreadVms } from "../resume/endpoints.ts";
 import { leftToGit } from "../resume/git-managed.ts";
 import { handBack, takeOver } from "../resume/runner-tag.ts";
 import { settle, settleFailed } from "../resume/settle.ts";
+import { deployedOf } from "../state/deployed.ts";
 import { resourcesOf } from "../state/format.ts";
 import { plainOutputs } from "../state/secrets.ts";
 import { clusterFiles, hasClusterFiles, writeClusterFiles } from "../summary/cluster-files.ts";
@@ -40,6 +40,7 @@ export async function up(run: StackRun): Promise<void> {
   // The program checks all other rows, but these begin with a refresh.
   if (replacedNode !== undefined) requireAllowed("replace", await run.readConditions(stack), [replacedNode]);
   if (request.refresh) requireAllowed("up --refresh", await run.readConditions(stack));
+  if (request.refresh) await requireRightEndpoints(stack, selection.files.shared.proxmox, true);
   if (request.exclusive) await takeOver(stack);
   run.note(await settle(stack, opening, selection.files.shared.proxmox));
   if (request.refresh || replacedNode !== undefined) requireSameGroups(stack, selection.files.shared.proxmox);
@@ -132,8 +133,8 @@ async function checkClusters({ fleet: { engine, selection } }: StackRun): Promis
   const { files, plans } = selection;
   const clusters = await Promise.all(
     Object.keys(files.clusters).map(async (stack) => {
-      const deployed = (await engine.open(stack))?.deployed ?? deployedIn({});
-      return { stack, deployed };
+      const state = (await engine.readState(stack)) ?? {};
+      return { stack, deployed: deployedOf(withoutMisreadVms(state, files.shared.proxmox) ?? state) };
     }),
   );
   const guests = clusters.flatMap(({ deployed }) => vmsOf(deployed));

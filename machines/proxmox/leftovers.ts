@@ -4,6 +4,8 @@
  * that were deleted too early and the system disks of emptied nodes, and disables firewalls without rules.
  */
 import * as pulumi from "@pulumi/pulumi";
+import { orrery } from "../../config/command-name.ts";
+import type { Deployed } from "../../facts/facts.ts";
 import { apiPathOf, isOwnReply } from "../../facts/lost-objects.ts";
 import { types } from "../../facts/resource-types.ts";
 import { withoutCluster } from "../../facts/urn.ts";
@@ -33,6 +35,8 @@ const cleared: string[] = [types.vm, types.firewallRules, types.subnet, types.vn
 export class Leftovers {
   /** Set them before the first VM is registered. */
   vms: readonly UnfinishedVm[] = [];
+  /** Nodes in the state before this run, and before its refresh. */
+  nodes: Deployed["nodes"] = new Map();
   private readonly urns: ReadonlySet<string>;
   private readonly api: ProxmoxApi;
 
@@ -45,7 +49,8 @@ export class Leftovers {
       await this.disableFirewall(args);
       await this.renewDisk(args);
     });
-    const replace = new pulumi.ResourceHook("missing-vm", async ({ urn, oldOutputs = {} }) => {
+    const replace = new pulumi.ResourceHook("missing-vm", async ({ urn, name, oldOutputs = {} }) => {
+      this.requireSameGroup(name, oldOutputs);
       await this.replaceMissing(oldOutputs);
       await requireKeptVolumes(api, urn, oldOutputs);
     });
@@ -68,6 +73,15 @@ export class Leftovers {
   /** Starts a VM, so that its configuration can be read. */
   start({ vmId, host }: UnfinishedVm): Promise<void> {
     return this.api.run("POST", `/nodes/${host}/qemu/${vmId}/status/start`);
+  }
+
+  /** @throws Error if the refresh of this run has read a VM with the same ID at a former endpoint */
+  private requireSameGroup(node: string, { nodeName, vmId, name }: Bag): void {
+    const host = this.nodes.get(node)?.host;
+    if (host === undefined || name === node || this.api.of(host) === this.api.of(String(nodeName))) return;
+    throw new Error(
+      `VM ${vmId} "${name}" on ${nodeName} was not deleted, because a refresh has mistaken it for that of ${node} on ${host}; continue with \`${orrery("up")}\` or \`${orrery("destroy")}\`, which correct the state`,
+    );
   }
 
   private async clear({ urn, name, type, newInputs = {} }: pulumi.ResourceHookArgs): Promise<void> {

@@ -1,6 +1,7 @@
 import { AsyncResource } from "node:async_hooks";
 import { setTimeout as sleep } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
+import { separation } from "../../config/host-groups.ts";
 import type { Canaries } from "../../facts/canaries.ts";
 import type { Deployed, UpgradeTimes, Versions } from "../../facts/facts.ts";
 import { leavesCluster, messageOf } from "../../facts/message.ts";
@@ -188,6 +189,7 @@ export class NodeHooks {
       describeDrain: async (node) => (await this.operations()).describeDrains([node]),
       isImported: (node) => facts.nodes.some((each) => each.name === node && each.vm?.isImported),
       deployedNode: (node) => this.args.deployed?.nodes.get(node),
+      areSeparate: (hosts) => separation(shared.proxmox, hosts) !== undefined,
       site: { stack: this.stack, storages: shared.proxmox.storages },
       drives: new VmDrives(this.proxmox),
       apartRule: new ApartRule(this.proxmox.of(haHost(facts.nodes)), facts.name),

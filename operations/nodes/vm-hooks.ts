@@ -4,7 +4,7 @@
  */
 
 import * as pulumi from "@pulumi/pulumi";
-import { cli } from "../../config/command-name.ts";
+import { cli, orrery } from "../../config/command-name.ts";
 import type { DeployedNode } from "../../facts/facts.ts";
 import type { ApartRule } from "../../machines/proxmox/ha-apart-rule.ts";
 import type { HaMembership } from "../../machines/proxmox/ha-membership.ts";
@@ -43,6 +43,8 @@ interface VmGates {
   isImported?: (node: string) => boolean;
   /** Returns a node with the current host of its VM. @default unknown */
   deployedNode?: (node: string) => DeployedNode | undefined;
+  /** Returns whether two hosts have different endpoints. @default none have */
+  areSeparate?: (hosts: string[]) => boolean;
   site: Parameters<typeof migrationProblem>[2];
   drives: VmDrives;
   apartRule: Pick<ApartRule, "allowMove">;
@@ -165,6 +167,11 @@ function effectOf(
 /** Returns the part of a VM that cannot change, and why; undefined if the update can succeed. */
 async function rejectionOf(node: string, old: Machine, next: Machine, gates: VmGates) {
   const { site, interfacesOf, deployedNode } = gates;
+  // No plan moves a VM to another group, but the plan does not know the result of `pulumi up --refresh`.
+  if (gates.areSeparate?.([String(old?.nodeName), String(next?.nodeName)])) {
+    const reason = `a refresh at a former endpoint has mistaken the VM "${old?.name}" on ${old?.nodeName} for it; run \`${orrery(`up ${site.stack}`)}\``;
+    return { part: "VM", reason };
+  }
   const obstacle = obstacleOf(deployedNode?.(node), site.stack);
   if (obstacle) return { part: "VM", reason: obstacle };
   const networks = [old?.networkDevices, next?.networkDevices] as const;

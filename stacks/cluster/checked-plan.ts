@@ -11,6 +11,7 @@ import { withRunningVersions } from "../../operations/nodes/deployed-nodes.ts";
 import { type PlannedCanaries, pauseAtCanaries, returnProblem } from "../checks/canaries.ts";
 import { checkJoiningControlPlanes } from "../checks/joining-control-planes.ts";
 import { checkLiveHazards } from "../checks/live-hazards.ts";
+import { droppedVmWarnings, unseenVmProblem } from "../checks/misread-vms.ts";
 import { refuseOutdatedState } from "../checks/outdated-state.ts";
 import { checkRunningNodes } from "../checks/running-nodes.ts";
 import { refuseUnsignedUpgrade, withConfirmedSecureBoot } from "../checks/secure-boot.ts";
@@ -48,6 +49,7 @@ export async function checkedPlan(
   let { destroying } = args;
   const own = files.clusters[stack];
   const deployed = await withLocatedMachines(stored, stack, files);
+  leftovers.nodes = deployed.nodes;
   const reused = reusedIdProblems(deployed, own?.name ?? stack, guests);
   if (reused.length > 0) throw new ConfigError(locate(reused, stackFileName(stack), clusterKey));
 
@@ -80,8 +82,9 @@ export async function checkedPlan(
   await args.conditions.check({ ...plan, canaries }, deployed);
   const stuck = destroying ? undefined : returnProblem(deployed, plan.facts, canaries);
   if (stuck) await rejectUnlessDestroyed(`${stack}-canaries`, stuck);
-  const unplaced = destroying || args.importing ? undefined : newVmProblem(plan.facts.nodes, deployed);
-  if (unplaced) await rejectUnlessDestroyed(`${stack}-hosts`, unplaced);
+  const silent = args.groups.flatMap(({ hosts, silence }) => (silence ? hosts : []));
+  const unplaced = unseenVmProblem(plan.facts.nodes, deployed, silent) ?? newVmProblem(plan.facts.nodes, deployed);
+  if (unplaced && !destroying && !args.importing) await rejectUnlessDestroyed(`${stack}-hosts`, unplaced);
   if (!destroying && !args.importing) {
     await refuseUnsignedUpgrade(stack, plan, confirmed);
     if (canaries) await refuseUnsignedUpgrade(stack, { ...plan, facts: canaries.facts }, confirmed);
@@ -99,6 +102,8 @@ export async function checkedPlan(
     for (const warning of [...clusterWarnings(stack, plan, found), ...exposed]) warn(warning);
     await provideCharts(plan, folder);
   }
+  const staying = guests.filter(({ name }) => !leftovers.vms.some((vm) => vm.name === name));
+  for (const warning of droppedVmWarnings(deployed, staying)) hookLog("warn")(warning);
   return {
     ...args,
     deployed,

@@ -1,8 +1,10 @@
 /** Reads what a cluster finds outside of its own stack: the outputs of `shared`, and the guests on the hosts. */
+import { RunError } from "@pulumi/pulumi";
 import type { StackFiles } from "../../config/index.ts";
 import type { Deployed, SharedFacts } from "../../facts/facts.ts";
 import { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { silentHost } from "../../machines/proxmox/vm-inventory.ts";
+import { misreadProblem } from "../checks/misread-vms.ts";
 import { type Guest, hasVms, vmsOf } from "../checks/vm-id-conflicts.ts";
 import { hiddenVms, listGuests } from "../read/guests.ts";
 import { withLiveVms } from "../read/live-vms.ts";
@@ -19,6 +21,7 @@ export interface Surroundings {
   deployed: Deployed;
 }
 
+/** @throws RunError if the state has a VM that does not belong to the cluster */
 export async function readSurroundings(
   stack: string,
   files: StackFiles,
@@ -29,6 +32,8 @@ export async function readSurroundings(
     afterRefresh,
   }: Pick<ClusterRun, "deployed" | "groups" | "afterShared" | "afterRefresh">,
 ): Promise<Surroundings> {
+  const misread = misreadProblem(stack, deployed, files.shared.proxmox);
+  if (misread) throw new RunError(misread);
   const usesHosts = hasVms(files.clusters[stack], stack) || vmsOf(deployed).length > 0;
   const [outputs, listed] = await Promise.all([
     readShared(afterShared ? { releases: {}, images: {} } : undefined),

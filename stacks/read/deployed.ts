@@ -44,7 +44,8 @@ export function deployedIn(state: State): Deployed {
   for (const { name, role, vmId, host } of planned) {
     const node = nodes.get(name);
     const moved = host && node?.host && host !== node.host ? { plannedHost: host } : {};
-    if (node) nodes.set(name, { ...node, role, isMetal: vmId === undefined, ...moved });
+    const dropped = vmId && host && node?.vmId === undefined ? { formerVm: { vmId, host } } : {};
+    if (node) nodes.set(name, { ...node, role, isMetal: vmId === undefined, ...moved, ...dropped });
   }
 
   for (const [name, record] of Object.entries((cluster?.nodes ?? {}) as Record<string, DeployedNode>)) {

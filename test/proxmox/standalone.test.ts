@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
-import { tokenVariable } from "../../machines/proxmox/credentials.ts";
+import { readFileSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { types } from "../../facts/resource-types.ts";
+import { tokenKey, tokenVariable } from "../../machines/proxmox/credentials.ts";
 import { Nodes } from "./support/nodes.ts";
 import { openRelay, type Relay } from "./support/relay.ts";
 import { siteOfSuite, target } from "./support/suite.ts";
@@ -15,9 +17,12 @@ const {
 (endpoint ? describe : describe.skip)("a cluster on two hosts that know nothing of each other", () => {
   const site = siteOfSuite();
   let [other, nodes, relay, host] = [] as unknown as [Target, Nodes, Relay, string];
+  /** What answers at the current endpoint of the second host. */
+  let behind: Target;
   /** Gives the second host an endpoint with a new port. */
   async function connect(): Promise<void> {
-    relay = await openRelay(other, () => nodes.follow());
+    behind = { ...other };
+    relay = await openRelay(behind, () => nodes.follow());
     const { diskStorage, imageStorage } = other;
     site.edit("shared", ({ proxmox }) => {
       for (const { name, shared } of [diskStorage, imageStorage])
@@ -29,6 +34,16 @@ const {
         imageStorage: imageStorage.name,
       };
     });
+  }
+  /** Lets the first host answer at the endpoint in the state, as after the second has left their Proxmox cluster. */
+  async function refreshAtFormerEndpoint(): Promise<void> {
+    const authorization = `PVEAPIToken=${process.env.PROXMOX_VE_API_TOKEN}`;
+    behind.api = Object.create(target.api);
+    behind.api.forward = (method, url, headers, body) =>
+      target.api.forward(method, url, { ...headers, authorization }, body);
+    await site.refresh("luna", types.vm);
+    relay.close();
+    await connect();
   }
   const worker = (part: string) => other.api.get(`/nodes/${host}/qemu/${other.firstVmId + 21}/${part}`);
   const processes = async () => [(await site.vm(11)).status.pid, (await worker("status/current")).pid];
@@ -66,8 +81,8 @@ const {
     const before = await processes();
     relay.close();
     try {
-      assert.match(await site.fail("up luna --only --refresh"), /connection refused/);
-      const { result, warnings } = await site.succeed("up luna --only");
+      assert.match(await site.fail("up --refresh"), /cannot refresh until the endpoint of \S+ answers/);
+      const { result, warnings } = await site.succeed("up");
       assert.deepEqual([result, /until the endpoint answers/.test(warnings.join())], ["unchanged", true]);
     } finally {
       await connect();
@@ -78,5 +93,40 @@ const {
     await site.succeed("up luna --only --refresh");
     assert.deepEqual(await processes(), before);
     assert.match(await site.fail(`forget-host ${host} --yes`), /is not lost/);
+  });
+
+  it("imports a lost state with a token from the stacks, and finds a VM in another group than planned", async () => {
+    const before = await processes();
+    delete site.environment.env[tokenVariable(host)];
+    for (const stack of ["shared", "luna"]) await site.setSecret(stack, tokenKey(host), token);
+    const setHosts = (hosts: string[]) => site.edit("luna", ({ workers }) => Object.assign(workers.wk, { hosts }));
+    setHosts([...target.hosts, host]);
+    rmSync(join(site.files.folder, "state/.pulumi"), { recursive: true });
+    await site.succeed("import luna");
+    await site.succeed("up");
+    assert.deepEqual(await processes(), before);
+    setHosts([host]);
+  });
+
+  it("records a VM again that a refresh has not found at a former endpoint", async () => {
+    const before = await processes();
+    await refreshAtFormerEndpoint();
+    assert.match((await site.succeed("up luna --only")).warnings.join(), /exists on \S+, but not in the state/);
+    assert.deepEqual(await processes(), before);
+  });
+
+  it("leaves the VM unchanged that such a refresh has found instead", async () => {
+    const before = await processes();
+    const foreign = { vmid: target.firstVmId + 21, name: "database", pool: target.pool };
+    await target.api.change("POST", `/nodes/${target.hosts[0]}/qemu`, foreign);
+    const { path, config } = await site.vm(21);
+    try {
+      await refreshAtFormerEndpoint();
+      assert.match(await site.fail("preview luna --only"), /has mistaken VM \d+ "database"/);
+      await site.succeed("up");
+      assert.deepEqual([await processes(), (await site.vm(21)).config], [before, config]);
+    } finally {
+      await target.api.change("DELETE", path);
+    }
   });
 });

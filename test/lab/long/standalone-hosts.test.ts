@@ -1,11 +1,12 @@
 import assert from "node:assert/strict";
-import { cpSync } from "node:fs";
+import { cpSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { examine } from "../../../fleet/doctor/examine.ts";
 import { forgetHosts } from "../../../fleet/hosts/forget-hosts.ts";
 import { powerOn, shutDown } from "../../../fleet/hosts/power.ts";
 import { updateHosts } from "../../../fleet/hosts/update-hosts.ts";
 import type { Open } from "../../proxmox/support/client.ts";
+import { importOf } from "../support/import.ts";
 import { neverStopped, silent, TestSite } from "../support/site.ts";
 
 describe("standalone hosts in the lab", () => {
@@ -58,6 +59,7 @@ describe("standalone hosts in the lab", () => {
     setEndpoint(written.pve1.endpoint);
     assert.match(await failure("up x --only --refresh"), /the endpoint of (pve1, )?pve2/);
     setEndpoint("https://second.example.net:8006");
+    assert.match(await failure("preview shared --refresh"), /the state still has the endpoint \S+ for pve2/);
     await site.succeed("up --refresh");
     assert.deepEqual(vmEvents(mark), []);
   });
@@ -83,7 +85,8 @@ describe("standalone hosts in the lab", () => {
   it("keeps the VMs of an endpoint that is down", async () => {
     await assert.rejects(forgetHosts({ ...place, hosts: ["pve2"] }, terminal), /pve2 is not lost/);
     site.changeWorld(({ parts }) => Object.assign(parts.proxmox ?? {}, { offlineHosts: ["pve2"] }));
-    assert.match(await failure("up x --only --refresh"), /no route to host/);
+    for (const line of ["up x --only --refresh", "up shared --refresh", "preview shared --refresh"])
+      assert.match(await failure(line), /cannot refresh until the endpoint of pve2 answers/);
     const { x } = await site.succeed("up", silent, true);
     assert.equal(x?.result, "unchanged");
     assert.match(String(x?.warnings), /nothing can change on pve2 until the endpoint answers/);
@@ -137,6 +140,7 @@ describe("standalone hosts in the lab", () => {
 
 describe("a host that leaves its Proxmox cluster in the lab", () => {
   const site = new TestSite([]);
+  const vmEvents = (mark: number) => site.recordsSince(mark).filter(({ kind }) => kind.startsWith("vm."));
   after(() => site.remove());
 
   it("keeps its VMs", async () => {
@@ -152,9 +156,21 @@ describe("a host that leaves its Proxmox cluster in the lab", () => {
     assert.match(JSON.stringify(stacks[0]?.failure), /the state still has the VMs of pve1 at the endpoint of pve2/);
     await site.succeed("up");
     assert.equal((await site.succeed("up x --only --refresh")).x?.result, "unchanged");
-    assert.deepEqual(
-      site.recordsSince(mark).filter(({ kind }) => kind.startsWith("vm.")),
-      [],
-    );
+    assert.deepEqual(vmEvents(mark), []);
+  });
+
+  it("imports VMs that a new cluster would have in another group", async () => {
+    site.edit("x", (config) => Object.assign(config, { workers: { wk: { count: 1 } } }));
+    const mark = site.mark();
+    rmSync(join(site.folder, ".orrery/lab/state"), { recursive: true });
+    const setOffline = (...offlineHosts: string[]) =>
+      site.changeWorld(({ parts }) => Object.assign(parts.proxmox ?? {}, { offlineHosts }));
+    setOffline("pve2");
+    for (const stack of ["x", "shared"])
+      await assert.rejects(importOf(site, stack), /cannot import until the endpoint of pve2 answers/);
+    setOffline();
+    assert.deepEqual((await importOf(site, "x")).warnings, []);
+    await site.succeed("up");
+    assert.deepEqual(vmEvents(mark), []);
   });
 });

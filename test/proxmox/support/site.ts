@@ -101,6 +101,13 @@ export class RealSite {
     });
   }
 
+  async setSecret(stack: string, key: string, value: string): Promise<void> {
+    const options = { env: this.environment.env, cwd: this.files.folder };
+    const run = promisify(execFile)("pulumi", ["config", "set", "--secret", key, "--stack", stack], options);
+    run.child.stdin?.end(value);
+    await run;
+  }
+
   /** Runs the fleet program, which must succeed. Returns the result of its last stack, if it has stacks. */
   async succeed(line: string): Promise<StackOutcome> {
     const run = await this.run(line);
