@@ -22,10 +22,12 @@ export async function readGuests(planned: Planned, get: Get): Promise<Guest[]> {
 
 export async function checkVmIds(planned: Planned, get: Get, guests: Guest[]): Promise<Finding[]> {
   const otherId = "choose another id for the cluster, or other suffixes";
-  const findings = Object.entries(planned.plans).flatMap(([stack, { facts, config }]) =>
-    locate(takenVmProblems(facts.nodes, config, facts.name, guests), stackFileName(stack), clusterKey).map(
-      ({ hint = otherId, allowed: _, ...problem }) => error(describe(problem), hint),
-    ),
+  const findings = Object.entries(planned.plans).flatMap(([stack, { facts, config, shared }]) =>
+    locate(
+      takenVmProblems(facts.nodes, config, facts.name, guests, undefined, shared.proxmox),
+      stackFileName(stack),
+      clusterKey,
+    ).map(({ hint = otherId, allowed: _, ...problem }) => error(describe(problem), hint)),
   );
   for (const { vmId, node } of plannedVms(planned)) {
     if (guests.some((guest) => guest.vmId === vmId)) continue;

@@ -80,7 +80,7 @@ export class Leftovers {
     const host = this.nodes.get(node)?.host;
     if (host === undefined || name === node || this.api.of(host) === this.api.of(String(nodeName))) return;
     throw new Error(
-      `VM ${vmId} "${name}" on ${nodeName} was not deleted, because a refresh has mistaken it for that of ${node} on ${host}; continue with \`${orrery("up")}\` or \`${orrery("destroy")}\`, which correct the state`,
+      `VM ${vmId} "${name}" on ${nodeName} was not deleted, because a refresh has mistaken it for that of ${node} on ${host}; continue with \`${orrery("up")}\` or \`${orrery("destroy")}\`, which correct the state, and delete the VM on ${host} yourself`,
     );
   }
 

@@ -2,6 +2,7 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { cli, orrery } from "../../config/command-name.ts";
+import { type ProxmoxServer, separation } from "../../config/host-groups.ts";
 import type { ClusterConfig, Problem } from "../../config/index.ts";
 import type { Deployed, NodePlan } from "../../facts/facts.ts";
 import { identifiersOf, vmIdOf } from "../../machines/nodes/node-identities.ts";
@@ -50,6 +51,7 @@ export function nodesWithVms(config: ClusterConfig, clusterName: string, guests:
  * Returns planned VM IDs that are already used, and planned VMs that exist although the state is empty. Paths are
  * relative to `orrery:cluster`.
  * @param deployed the deployed cluster; if undefined, VMs are not compared with the state
+ * @param server @default all hosts are in one group
  */
 export function takenVmProblems(
   nodes: NodePlan[],
@@ -57,6 +59,7 @@ export function takenVmProblems(
   clusterName: string,
   guests: Guest[],
   deployed?: Deployed,
+  server: ProxmoxServer = { insecure: false },
 ): Problem[] {
   if (guests.length === 0) return [];
   const ids = new Map(
@@ -81,10 +84,13 @@ export function takenVmProblems(
     const message = `the VMs of this cluster exist (${names}), but the state of its stack is empty: wrong backend?`;
     return [{ path: "", message, hint: wrongBackendHint() }];
   }
-  const byId = new Map(guests.map((guest) => [guest.vmId, guest]));
+  const byId = Map.groupBy(guests, ({ vmId }) => vmId);
   return nodes.flatMap((node): Problem[] => {
     const { name, vm } = node;
-    const guest = vm && byId.get(vm.vmId);
+    if (!vm) return [];
+    // Each group can have a guest with the ID. The provider would take over that of the planned group.
+    const all = byId.get(vm.vmId) ?? [];
+    const guest = all.find(({ host }) => !separation(server, [host, vm.host])) ?? all[0];
     // A deployed node that would get another VM ID is reported with its pool.
     if (!guest || isOwnVm(node, guest) || deployed?.nodes.get(name)?.vmId !== undefined) return [];
     // Without the state, such a VM can be the deployed one.
@@ -128,10 +134,10 @@ export function reusedIdProblems(deployed: Pick<Deployed, "nodes">, clusterName:
 }
 
 export function unknownVms(nodes: NodePlan[], guests: Guest[], deployed: Deployed): NodePlan[] {
-  const byId = new Map(guests.map((guest) => [guest.vmId, guest]));
+  const byId = Map.groupBy(guests, ({ vmId }) => vmId);
   return nodes.filter(({ name, vm }) => {
-    const guest = vm && byId.get(vm.vmId);
-    return guest && isVmOf(name, guest) && deployed.nodes.get(name)?.vmId === undefined;
+    const exists = vm && byId.get(vm.vmId)?.some((guest) => isVmOf(name, guest));
+    return exists && deployed.nodes.get(name)?.vmId === undefined;
   });
 }
 

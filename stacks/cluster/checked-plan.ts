@@ -77,7 +77,11 @@ export async function checkedPlan(
 
   // The deployed resources can differ from the stack file.
   const confirmed = destroying ? running : await withConfirmedSecureBoot(running, own, next);
-  const plan = planCluster(stack, files, destroying ? existing : { ...existing, deployed: confirmed });
+  const plan = planCluster(
+    stack,
+    files,
+    destroying ? { ...existing, destroying } : { ...existing, deployed: confirmed },
+  );
   await refuseOutdatedState(plan, deployed, guests);
   await args.conditions.check({ ...plan, canaries }, deployed);
   const stuck = destroying ? undefined : returnProblem(deployed, plan.facts, canaries);

@@ -80,6 +80,8 @@ export interface Existing extends WithGroups {
   installers?: readonly string[];
   /** VMs and containers on the hosts. Without them, the hosts of nodes are unknown. */
   guests?: Guest[];
+  /** A destroy creates no VM, so other guests can have the IDs of VMs that it has already deleted. @default false */
+  destroying?: boolean;
   deployed?: Deployed;
   /** The same as in `deployed`, for a plan without a state. */
   downstreamAccess?: Deployed["downstreamAccess"];
@@ -203,7 +205,9 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
     ...(deployed ? removedRouterProblems(deployed, config, addresses.plan.clusterName) : []),
     ...(deployed ? networkPluginProblems(deployed, config, nodes) : []),
     // If another stack has the same ID, all VM IDs conflict too.
-    ...(hasOwnId && guests ? takenVmProblems(nodes, config, addresses.plan.clusterName, guests, deployed) : []),
+    ...(hasOwnId && guests && !existing.destroying
+      ? takenVmProblems(nodes, config, addresses.plan.clusterName, guests, deployed, shared.proxmox)
+      : []),
     // Workers stay on their hosts, which must be known.
     ...(guests ? memoryProblems(stack, { ...site, guests }, nodes) : []),
     ...placeProblems(config, nodes),

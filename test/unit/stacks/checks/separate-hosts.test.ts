@@ -25,6 +25,24 @@ describe("a plan for hosts with different endpoints", () => {
     assert.equal(problems({ controlPlanes: { count: 3 } }, { xcp01: "pve1", xcp02: "pve1", xcp03: "pve1" }), "");
   });
 
+  describe("with guests of two groups that have the ID of a node", () => {
+    const guest = (name, host) => ({ kind: "VM", vmId: 50021, name, host });
+    const check = (existing) => text(checkCluster("x", { shared, clusters }, existing).problems);
+
+    it("judges the guest in the planned group, whatever their order is", () => {
+      const deployed = { ...deployedIn({}), hasSecrets: true };
+      for (const order of ["slice", "toReversed"]) {
+        assert.equal(check({ deployed, guests: [guest("xwk01", "pve1"), guest("db", "pve2")][order]() }), "");
+        const guests = [guest("db", "pve1"), guest("xwk01", "pve2")][order]();
+        assert.match(check({ deployed, guests }), /is used by the VM "db" on host pve1/);
+      }
+    });
+
+    it("lets a destroy continue that has deleted the node's own VM", () => {
+      assert.equal(check({ guests: [guest("db", "pve2")], destroying: true }), "");
+    });
+  });
+
   it("names what needs one Proxmox cluster", () => {
     assert.match(
       problems({ controlPlanes: { count: 1, ha: { replicated: true } } }),
