@@ -22,6 +22,8 @@ export function orrery(words = "", env: NodeJS.ProcessEnv = process.env): string
 /** Adds `--lab` to all later command lines in messages, because the same line without it would change real clusters. */
 export function keepLabInHints(env: NodeJS.ProcessEnv = process.env): void {
   env[labHints] = "1";
+  // A shell that `exec` has started has this variable, and `exec` without `--lab` uses the real backend.
+  delete env[execHints];
 }
 
 /** Has the names of the tools that the user's shell lacks, or that need the settings of the site. */

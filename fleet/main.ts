@@ -38,8 +38,11 @@ async function main(argv: string[]): Promise<number> {
     const code = await Promise.resolve(call)
       .then(command.run)
       .catch((error) => report(error, name));
-    const lab = request.lab === true || command.tools === "lab";
-    if (!request.json && !command.passesOn) process.stderr.write(await toolNote({ ...request, lab }, call.names));
+    if (request.json || command.passesOn) return code;
+    const lab = request.lab === true || name === "start";
+    // A host can have the name of a cluster.
+    const stacks = /cluster|stack/.test(command.names ?? "") ? call.names : [];
+    process.stderr.write(await toolNote({ ...request, lab }, stacks).catch(() => ""));
     return code;
   } catch (error) {
     return report(error, entry && name);

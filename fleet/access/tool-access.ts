@@ -1,22 +1,35 @@
 /** Gives a program that `exec` runs the credentials of one cluster. */
-import { existsSync, mkdtempSync, rmSync } from "node:fs";
-import { join } from "node:path";
+import { existsSync, readFileSync } from "node:fs";
 import { orrery } from "../../config/command-name.ts";
 import { parseYaml } from "../../config/yaml-errors.ts";
 import { types } from "../../facts/resource-types.ts";
+import { withPrivateFolder } from "../../machines/tools/private-folder.ts";
 import { fetchKubeconfig } from "../../operations/rotation/fetch-kubeconfig.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { UsageError } from "../command-line/arguments.ts";
 import type { Engine, EngineStack, StackOutputs } from "../engine/engine.ts";
-import { withValidCredentials } from "../rotation/expired.ts";
+import type { Folders } from "../project/folders.ts";
+import { isExpired, withValidCredentials } from "../rotation/expired.ts";
 import { outputsIn, resourcesOf } from "../state/format.ts";
 import { revealed } from "../state/secrets.ts";
-import { clusterFiles, writeClusterFiles } from "../summary/cluster-files.ts";
+import { clusterFiles } from "../summary/cluster-files.ts";
 
 /** Time for the control planes to issue a kubeconfig. */
 const answerMs = 30_000;
 
-/** Uses the files that `up` and `status` write, which need no backend. Without them, it reads the state. */
+/**
+ * If the file in `TALOSCONFIG` does not exist, `talosctl` uses `~/.talos/config`, which can belong to another cluster.
+ */
+const noContexts = "contexts: {}\n";
+
+/** Returns the variables for the files that `up` and `status` write; undefined if one is missing or has expired. */
+export function savedToolAccess(folders: Folders, name: string): NodeJS.ProcessEnv | undefined {
+  const files = clusterFiles(folders, name);
+  const areValid = Object.values(files).every((file) => existsSync(file) && !isExpired(readFileSync(file, "utf8")));
+  return areValid ? { KUBECONFIG: files.kubeconfig, TALOSCONFIG: files.talosconfig } : undefined;
+}
+
+/** Runs a program with the credentials in the state. */
 export async function withToolAccess(
   engine: Engine,
   name: string,
@@ -24,10 +37,6 @@ export async function withToolAccess(
   run: (variables: NodeJS.ProcessEnv) => Promise<number>,
 ): Promise<number> {
   if (name === sharedStack) throw new UsageError("shared is not a cluster");
-  const runWith = (files: ReturnType<typeof clusterFiles>) =>
-    run({ KUBECONFIG: files.kubeconfig, TALOSCONFIG: files.talosconfig });
-  const saved = clusterFiles(engine.folders, name);
-  if (Object.values(saved).every((file) => existsSync(file))) return runWith(saved);
   const credentials = await storedCredentials(engine, name, program);
   // `talosctl` needs no credentials for a node in maintenance mode.
   if (program !== "talosctl" && !credentials.kubeconfig) {
@@ -36,13 +45,12 @@ export async function withToolAccess(
     );
   }
   // Other commands take the usual files as a sign that the cluster is deployed.
-  const folders = { ...engine.folders, root: mkdtempSync(join(engine.folders.root, ".exec-")) };
-  try {
-    writeClusterFiles(folders, name, credentials);
-    return await runWith(clusterFiles(folders, name));
-  } finally {
-    rmSync(folders.root, { recursive: true, force: true });
-  }
+  return withPrivateFolder(async ({ write }) =>
+    run({
+      KUBECONFIG: await write("kubeconfig", String(credentials.kubeconfig ?? "")),
+      TALOSCONFIG: await write("talosconfig", String(credentials.talosconfig ?? noContexts)),
+    }),
+  );
 }
 
 /** After a failed first `up`, the stack has no outputs, but its component has the talosconfig. */

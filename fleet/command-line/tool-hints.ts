@@ -32,15 +32,20 @@ export function printError(text: string): void {
   process.stderr.write(recordHints(text));
 }
 
+/** Returns the only stack that hints can be about, or a placeholder. A command for a cluster can also deploy `shared`. */
+export function stackOfHints(tools: string[], clusters: string[], names: string[]): string {
+  const named = clusters.filter((stack) => names.includes(stack));
+  const [first, second] = named.length > 0 ? named : clusters;
+  return first && !second && !tools.includes("pulumi") ? first : "<stack>";
+}
+
 /** Returns the closing line; empty if no hint needs one. @param names arguments of the command */
 export async function toolNote({ lab, folder }: ProjectRequest, names: string[]): Promise<string> {
   const tools = [...printed].filter((tool) => tool !== "pulumi" || lab || cli(tool) !== tool);
   if (tools.length === 0) return "";
   const { clusterStacksIn } = await import("../../config/load.ts");
-  const all = clusterStacksIn(folder ?? siteFolder() ?? ".");
-  const named = ["shared", ...all].filter((stack) => names.includes(stack));
-  const stacks = named.length > 0 ? named : all;
-  const exec = fleetCommand("exec", ["--stack", stacks.length === 1 ? stacks.join() : "<stack>"], {
+  const stack = stackOfHints(tools, clusterStacksIn(folder ?? siteFolder() ?? "."), names);
+  const exec = fleetCommand("exec", ["--stack", stack], {
     lab,
     folder: folder && shellWord(folder),
   });

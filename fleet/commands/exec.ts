@@ -40,12 +40,15 @@ that folder.`,
     }
     const isPulumi = program === "pulumi";
     if (isPulumi && !lab) await preparePulumi(project, args, stack);
-    const cwd = isPulumi && lab ? foldersOf(project, lab).work : resolve(options.folder ?? ".");
+    const folders = foldersOf(project, lab);
+    const cwd = isPulumi && lab ? folders.work : resolve(options.folder ?? ".");
     const talosctl = lab ? undefined : requiredVersions([project]).map(talosctlProgram).findLast(isAbsolute);
     const start = (variables: NodeJS.ProcessEnv = {}) => {
       const PATH = [...(talosctl ? [dirname(talosctl)] : []), process.env.PATH].join(delimiter);
       return runProgram(program, args, cwd, {
         ...process.env,
+        // The lab does not replace programs such as helm, which would use the user's clusters.
+        ...(lab && { KUBECONFIG: join(folders.root, "kubeconfig"), TALOSCONFIG: join(folders.root, "talosconfig") }),
         ...variables,
         ...(stack && { PULUMI_STACK: stack }),
         PATH,
@@ -53,18 +56,22 @@ that folder.`,
     };
     const cluster = isPulumi ? undefined : stack;
     if (!lab && !cluster) return start();
+    const { savedToolAccess, withToolAccess } = await import("../access/tool-access.ts");
+    const saved = cluster ? savedToolAccess(folders, cluster) : undefined;
+    // An engine would overwrite the copies of the stack files, which a running command can be using.
+    if (saved && !lab) return start(saved);
     const { withEngine } = await import("../engine/with-engine.ts");
-    const { withToolAccess } = await import("../access/tool-access.ts");
     return withEngine(options, { files: lab ? readStackFiles(project) : undefined }, (engine) =>
-      cluster ? withToolAccess(engine, cluster, program, start) : start(),
+      cluster && !saved ? withToolAccess(engine, cluster, program, start) : start(saved),
     );
   },
 });
 
 async function runProgram(program: string, args: string[], cwd: string, env: NodeJS.ProcessEnv): Promise<number> {
   const child = spawn(program, args, { cwd, stdio: "inherit", env });
-  // A terminal also sends Ctrl-C to the program.
-  process.on("SIGINT", () => {}).on("SIGTERM", () => child.kill());
+  // A terminal also sends Ctrl-C and Ctrl-\ to the program.
+  for (const signal of ["SIGINT", "SIGQUIT"]) process.on(signal, () => {});
+  process.on("SIGTERM", () => child.kill());
   const [code, signal] = await once(child, "close").catch(({ code }: NodeJS.ErrnoException) => {
     throw new UsageError(`cannot run ${program}: ${code === "ENOENT" ? "it is not on the PATH" : code}`);
   });

@@ -11,7 +11,7 @@ import { authorityIn } from "./state-edits.ts";
 /** Time for the control planes to issue a kubeconfig. */
 const answerMs = 30_000;
 
-function isExpired(config: unknown): boolean {
+export function isExpired(config: unknown): boolean {
   try {
     return new X509Certificate(pemOf(credentialsIn(String(config)).crt)).validToDate.getTime() < Date.now();
   } catch {

@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
-import { writeFileSync } from "node:fs";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { run } from "../../machines/tools/run-tool.ts";
+import { issueCertificate } from "../../operations/access/client-certificate.ts";
+import { credentialsIn, withCredentials } from "../../operations/rotation/certificates.ts";
 import { projectFolder } from "../../tools/setup/places.js";
 import { TestSite } from "./support/site.ts";
 
@@ -9,8 +11,8 @@ describe("hints in the lab", () => {
   const site = new TestSite();
   after(() => site.remove());
 
-  async function fleet(line: string): Promise<string> {
-    const args = ["fleet/main.ts", "--lab", "--folder", site.folder, ...line.split(" ")];
+  async function fleet(line: string, ...words: string[]): Promise<string> {
+    const args = ["fleet/main.ts", "--lab", "--folder", site.folder, ...line.split(" "), ...words];
     const { code, stdout, stderr } = await run(process.execPath, args, { cwd: projectFolder, timeoutSeconds: 300 });
     return `${code} ${stdout}${stderr}`;
   }
@@ -25,6 +27,11 @@ describe("hints in the lab", () => {
     assert.match(await fleet("exec --stack luna kubectl get nodes"), /^0 .*lunacp01/s);
   });
 
+  it("leave no credentials when the terminal of exec is closed", async () => {
+    await fleet("exec --stack luna sh -c", 'printf %s "$TALOSCONFIG" > used; kill -HUP $PPID; sleep 1').catch(() => {});
+    assert.equal(existsSync(readFileSync(join(site.folder, "used"), "utf8")), false);
+  });
+
   it("end with the way to run their tools", async () => {
     await site.succeed("up luna");
     const text = await fleet("credentials luna ada");
@@ -32,6 +39,15 @@ describe("hints in the lab", () => {
     const [, prefix] = /put this before it: .* (exec --stack luna --lab .*)\n$/.exec(text) ?? assert.fail(text);
     assert.match(await fleet(`${prefix} ${hint}`), /^0 /);
     assert.match(await fleet(`${prefix} pulumi stack --show-name`), /^0 luna\n/);
+  });
+
+  it("can be followed after the saved credentials have expired", async () => {
+    const file = join(site.folder, ".orrery/lab/luna/kubeconfig");
+    const saved = readFileSync(file, "utf8");
+    const valid = credentialsIn(saved);
+    const expired = issueCertificate(valid, { user: "a", group: "b", fromMs: 1e12, untilMs: 1.1e12 });
+    writeFileSync(file, withCredentials(saved, { ...valid, ...expired }));
+    assert.ok((await fleet("exec --stack luna sh -c", 'cat "$KUBECONFIG"')).includes(valid.crt));
   });
 
   it("do not call the boot image of a program's cluster unused", async () => {

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
-import { toolsIn } from "../../../../fleet/command-line/tool-hints.ts";
+import { cli, keepLabInHints, useExecInHints } from "../../../../config/command-name.ts";
+import { stackOfHints, toolsIn } from "../../../../fleet/command-line/tool-hints.ts";
 
 describe("a hint that needs exec", () => {
   for (const [text, tools] of [
@@ -13,4 +14,17 @@ describe("a hint that needs exec", () => {
   ]) {
     it(`is ${tools ? "" : "not "}in: ${text}`, () => assert.equal(toolsIn(text).join(), tools));
   }
+
+  it("only gets the name of a stack if it cannot be about another one", () => {
+    assert.equal(stackOfHints(["kubectl"], ["luna", "sol"], ["shared", "sol"]), "sol");
+    assert.equal(stackOfHints(["kubectl"], ["luna", "sol"], ["shared"]), "<stack>");
+    assert.equal(stackOfHints(["pulumi"], ["luna"], ["luna"]), "<stack>");
+  });
+
+  it("does not leave the lab in a shell that exec has started", () => {
+    const env = {};
+    useExecInHints(["pulumi"], env);
+    keepLabInHints(env);
+    assert.equal(cli("pulumi", env), "pulumi");
+  });
 });
