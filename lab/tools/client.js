@@ -52,7 +52,8 @@ async function openFolder(folder) {
  * @returns {Promise<ToolResult>}
  */
 async function runAgain() {
-  const { oldestNode, planNode } = await import("../../tools/setup/node.js");
+  const { planNode } = await import("../../tools/setup/node.js");
+  const { oldestNode } = await import("../../tools/setup/versions.js");
   const { file, task } = planNode(process.versions.node, process.env);
   if (task)
     return failed(

@@ -4,12 +4,9 @@ import { npmCommand } from "./npm.js";
 import { executable, pinnedNode, toolsFolder } from "./places.js";
 import { isRunnable } from "./programs.js";
 import { runQuietly } from "./run-quietly.js";
-import { isAtLeast } from "./versions.js";
+import { isAtLeast, oldestNode } from "./versions.js";
 
 /** @import { Task } from "./progress.js" */
-
-/** The first version of Node.js that runs TypeScript without a flag. */
-export const oldestNode = "22.18.0";
 
 /** The first version whose `fetch` can be told to use a proxy while it runs. */
 const oldestNodeForProxy = "24.14.0";

@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { existsSync, readFileSync } from "node:fs";
 import path from "node:path";
 import { describe, it } from "mocha";
-import { nodePackage, nodeVersions, oldestNode, planNode } from "../../../tools/setup/node.js";
+import { nodePackage, nodeVersions, planNode } from "../../../tools/setup/node.js";
 import { exampleFolder, pinnedNode, pinnedPulumi, projectFolder, toolModule } from "../../../tools/setup/places.js";
 import { requiredVersions } from "../../../tools/setup/talosctl.js";
-import { isAtLeast, versionIn, versionsIn } from "../../../tools/setup/versions.js";
+import { isAtLeast, oldestNode, versionIn, versionsIn } from "../../../tools/setup/versions.js";
 
 describe("versions", () => {
   for (const { text, version } of [
