@@ -39,9 +39,9 @@ that folder.`,
       );
     }
     const isPulumi = program === "pulumi";
-    if (isPulumi && !lab) await preparePulumi(project, args, stack);
     const folders = foldersOf(project, lab);
     const cwd = isPulumi && lab ? folders.work : resolve(options.folder ?? ".");
+    if (isPulumi && !lab) await preparePulumi(project, cwd, args, stack);
     const talosctl = lab ? undefined : requiredVersions([project]).map(talosctlProgram).findLast(isAbsolute);
     const start = (variables: NodeJS.ProcessEnv = {}) => {
       const PATH = [...(talosctl ? [dirname(talosctl)] : []), process.env.PATH].join(delimiter);
@@ -78,14 +78,21 @@ async function runProgram(program: string, args: string[], cwd: string, env: Nod
   return code ?? 128 + constants.signals[signal as NodeJS.Signals];
 }
 
-/** A secret must be set before the first `up`, which would create the stack. */
-async function preparePulumi(project: string, args: string[], selected?: string): Promise<void> {
+/** Checks that the CLI will use the site's own state, and creates a missing stack as `orrery up` does. */
+async function preparePulumi(project: string, cwd: string, args: string[], selected?: string): Promise<void> {
   checkLocalBackend(project);
-  const { stack = selected } = parseArgs({
+  const { values, positionals } = parseArgs({
     args,
     strict: false,
-    options: { stack: { type: "string", short: "s" } },
-  }).values;
-  if (args[0] !== "config" || typeof stack !== "string" || !existsSync(join(project, stackFileName(stack)))) return;
-  await createLocalStack(project, stack);
+    options: { stack: { type: "string", short: "s" }, cwd: { type: "string", short: "C" } },
+  });
+  if (typeof values.cwd === "string" && resolve(cwd, values.cwd) !== project) {
+    throw new UsageError(
+      `pulumi would run in ${values.cwd} with the backend and tokens of ${project}; ` +
+        "instead of -C or --cwd, put --folder before the word pulumi",
+    );
+  }
+  const { stack = selected } = values;
+  if (typeof stack !== "string" || !existsSync(join(project, stackFileName(stack)))) return;
+  if (["config", "preview", "up"].includes(positionals[0] ?? "")) await createLocalStack(project, stack);
 }

@@ -56,6 +56,16 @@ describe("a site with the local backend", function () {
     assert.equal(existsSync(join(home, ".pulumi/credentials.json")), false, "other sites would use this login");
   });
 
+  it("creates the stack for the first plain `pulumi up`", () => {
+    // Without --yes, the CLI stops before it runs the program.
+    assert.match(fleet("exec pulumi up -s shared"), /--yes/);
+    assert.match(fleet("exec pulumi -C . stack ls"), /^shared/m);
+  });
+
+  it("does not give its backend to another project", () => {
+    assert.match(fleet("exec pulumi -C ../other stack ls"), /^2 error: pulumi would run in \.\.\/other .* --folder/);
+  });
+
   it("passes a saved token on, unless the environment has credentials", () => {
     saveToken(site, "PROXMOX_VE_API_TOKEN", "a@pve!b=c");
     assert.equal(fleet("exec printenv PROXMOX_VE_API_TOKEN"), "0 a@pve!b=c\n");
