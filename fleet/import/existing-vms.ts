@@ -33,7 +33,8 @@ export function listedGuests(api: ProxmoxApi): Promise<ListedGuest[]> {
 
 /**
  * Returns the hosts of the VMs in a site with several groups, by node. A deployed VM stays on its host when hosts
- * are added, and only the lost state has recorded that host. The provider only searches the planned group. Omits VMs that have copies.
+ * are added, and only the lost state has recorded that host.
+ * The provider only searches the planned group. Omits VMs that have copies.
  */
 export async function hostsOfVms(api: ProxmoxApi, nodes: readonly NodePlan[]): Promise<Map<string, string>> {
   if (api.groups.length < 2) return new Map();

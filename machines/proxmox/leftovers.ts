@@ -1,6 +1,6 @@
 /**
- * Deletes objects that an interrupted `up` has created without recording them in the state. The provider refuses to
- * create them again: "already exists on node", "Existing rules detected", "already defined". It also replaces VMs
+ * Deletes objects that an interrupted `up` has created without recording them in the state. The provider would take
+ * over an unfinished VM, and refuses the others: "Existing rules detected", "already defined". This also replaces VMs
  * that were deleted too early and the system disks of emptied nodes, and disables firewalls without rules.
  */
 import * as pulumi from "@pulumi/pulumi";

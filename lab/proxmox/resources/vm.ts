@@ -107,10 +107,17 @@ function endlessDifferences(news: Properties, { ignoreChanges = [] }: CallContex
   return [...(hasSpeeds ? ["disks"] : []), ...hardware.filter((name) => isOutdated(name, outputs, news))];
 }
 
+/**
+ * The provider repeats a request that has failed with status 500, and then treats "already exists" as success. It
+ * therefore takes over any VM with the same ID on that host.
+ * Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: proxmox/nodes/vms/vms.go (`CreateVM`).
+ */
 async function create(vms: VirtualMachines, inputs: Properties): Promise<ResourceState> {
   const host = String(inputs.nodeName);
   const vmId = Number(inputs.vmId ?? (await vms.nextId()));
-  await vms.create(vmId, host, configOf(vmId, inputs));
+  await vms.create(vmId, host, configOf(vmId, inputs)).catch((error) => {
+    if (!messageOf(error).includes(`VM ${vmId} already exists on node '${host}'`)) throw error;
+  });
   try {
     if (inputs.started === true && inputs.template !== true && (await vms.status(vmId)) === "stopped") {
       await vms.start(vmId);

@@ -162,6 +162,5 @@ describe("tasks of the lab", () => {
     await dataCenter.create(tokens.download, talosIso);
     await assert.rejects(dataCenter.create(tokens.vm, vmArgs(102_011)), /injected fault/);
     assert.ok(dataCenter.dataCenter.state.vms[102_011]);
-    await assert.rejects(dataCenter.create(tokens.vm, vmArgs(102_011)), /VM 102011 already exists on node/);
   });
 });

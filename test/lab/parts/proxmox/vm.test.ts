@@ -249,11 +249,18 @@ describe("virtual machines of the lab", () => {
     });
   });
 
-  it("are rejected if their ID is used", async () => {
+  it("take over another VM that has their ID on the same host", async () => {
+    const dataCenter = await dataCenterWithIso();
+    await dataCenter.create(tokens.vm, { ...vmArgs(102_011), name: "foreign" });
+    const { outputs } = await dataCenter.create(tokens.vm, vmArgs(102_011));
+    assert.equal(outputs.name, "foreign");
+  });
+
+  it("are rejected if their ID is used on another host", async () => {
     const dataCenter = await dataCenterWithIso();
     await dataCenter.create(tokens.vm, vmArgs(102_011));
     await assert.rejects(
-      dataCenter.create(tokens.vm, vmArgs(102_011)),
+      dataCenter.create(tokens.vm, { ...vmArgs(102_011), nodeName: "pve02" }),
       /unable to create VM 102011 - VM 102011 already exists on node 'pve01'/,
     );
   });
