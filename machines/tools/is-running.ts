@@ -1,4 +1,4 @@
-/** Returns whether a process exists on this computer, also if it belongs to another user. */
+/** Returns whether a process exists on this computer, even if it belongs to another user. */
 export function isRunning(pid: number): boolean {
   try {
     return process.kill(pid, 0);

@@ -17,7 +17,7 @@ const {
 (endpoint ? describe : describe.skip)("a cluster on two hosts that know nothing of each other", () => {
   const site = siteOfSuite();
   let [other, nodes, relay, host] = [] as unknown as [Target, Nodes, Relay, string];
-  /** What answers at the current endpoint of the second host. */
+  /** The host behind the current endpoint of the second host. */
   let behind: Target;
   /** Gives the second host an endpoint with a new port. */
   async function connect(): Promise<void> {
@@ -35,7 +35,7 @@ const {
       };
     });
   }
-  /** Lets the first host answer at the endpoint in the state, as after the second has left their Proxmox cluster. */
+  /** Refreshes while the endpoint in the state leads to the first host, as after the second has left their Proxmox cluster. */
   async function refreshAtFormerEndpoint(): Promise<void> {
     const authorization = `PVEAPIToken=${process.env.PROXMOX_VE_API_TOKEN}`;
     behind.api = Object.create(target.api);

@@ -42,7 +42,7 @@ describe("a state after a refresh at a former endpoint", () => {
     });
   }
 
-  it("gets no second VM while the host of the first cannot be asked", () => {
+  it("gets no second VM while the host of the first cannot be reached", () => {
     const nodes = [{ name: "xwk01", vm: { host: "c" } }];
     assert.match(unseenVmProblem(nodes, dropped, ["a", "b"]), /it can still exist on a/);
     assert.equal(unseenVmProblem(nodes, dropped, []), undefined);
