@@ -4,7 +4,8 @@
  */
 
 import * as pulumi from "@pulumi/pulumi";
-import { cli, orrery } from "../../config/command-name.ts";
+import { cli } from "../../config/command-name.ts";
+import { correctionHint } from "../../config/program-hints.ts";
 import type { DeployedNode } from "../../facts/facts.ts";
 import type { ApartRule } from "../../machines/proxmox/ha-apart-rule.ts";
 import type { HaMembership } from "../../machines/proxmox/ha-membership.ts";
@@ -169,7 +170,7 @@ async function rejectionOf(node: string, old: Machine, next: Machine, gates: VmG
   const { site, interfacesOf, deployedNode } = gates;
   // No plan moves a VM to another group, but the plan does not know the result of `pulumi up --refresh`.
   if (gates.areSeparate?.([String(old?.nodeName), String(next?.nodeName)])) {
-    const reason = `a refresh at a former endpoint has mistaken the VM "${old?.name}" on ${old?.nodeName} for it; run \`${orrery(`up ${site.stack}`)}\``;
+    const reason = `a refresh at a former endpoint has mistaken the VM "${old?.name}" on ${old?.nodeName} for it; ${correctionHint(site.stack)}`;
     return { part: "VM", reason };
   }
   const obstacle = obstacleOf(deployedNode?.(node), site.stack);

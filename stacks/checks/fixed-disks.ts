@@ -1,7 +1,8 @@
 /** Disks of deployed machines that a plan would shrink, move or remove. Pure functions. */
 
-import { cli, orrery } from "../../config/command-name.ts";
+import { cli } from "../../config/command-name.ts";
 import { type ClusterConfig, type Problem, problemIf, uniqueByPath } from "../../config/index.ts";
+import { correctionHint } from "../../config/program-hints.ts";
 import type { Deployed, NodePlan } from "../../facts/facts.ts";
 import { settingsPath } from "../../machines/nodes/node-settings.ts";
 
@@ -85,7 +86,7 @@ export function takenDiskProblems(
     return problemIf(taken, {
       path: settingsPath(config, node, "dataDisksGiB"),
       message: `the disk ${taken} of ${node.name} does not exist, and the state has the volume of a pod in its place`,
-      hint: `run ${orrery(`up ${stack}`)}, which corrects the state`,
+      hint: correctionHint(stack),
     });
   });
 }

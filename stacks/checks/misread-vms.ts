@@ -5,6 +5,7 @@
  */
 import { orrery } from "../../config/command-name.ts";
 import { type ProxmoxServer, separation } from "../../config/host-groups.ts";
+import { correctionHint } from "../../config/program-hints.ts";
 import type { Deployed, DeployedNode, NodePlan } from "../../facts/facts.ts";
 import type { Guest } from "./vm-id-conflicts.ts";
 
@@ -24,7 +25,7 @@ export function misreadProblem(stack: string, deployed: Nodes, server: ProxmoxSe
       `VM ${vmId} "${vmName}" on ${host} for that of ${name} on ${plannedHost}`,
   );
   if (found.length === 0) return undefined;
-  return `a refresh at a former endpoint has mistaken ${found.join(", and ")}; run \`${orrery(`up ${stack}`)}\`, which corrects the state`;
+  return `a refresh at a former endpoint has mistaken ${found.join(", and ")}; ${correctionHint(stack)}`;
 }
 
 /**

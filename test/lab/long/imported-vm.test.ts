@@ -65,7 +65,7 @@ describe("an imported VM", () => {
     });
     await site.refresh("home");
     const { stacks } = await site.run("preview home --only");
-    assert.match(JSON.stringify(stacks[0]?.failure), /ctrl-00 has lost a disk, .* up home, which removes the entry/);
+    assert.match(JSON.stringify(stacks[0]?.failure), /ctrl-00 has lost a disk, .* up home`, which corrects the state/);
     describeAs({ dataDisksGiB: undefined, cores: 4 });
     await site.succeed("up home --only");
     const { cpu, disks } = vm().config;

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { orrery } from "../../../config/command-name.ts";
-import { withProgramHints } from "../../../config/program-hints.ts";
+import { programCommandsPage, withProgramHints } from "../../../config/program-hints.ts";
+import { misreadProblem } from "../../../stacks/checks/misread-vms.ts";
 
 describe("hints for a cluster with arguments", () => {
   const run = (words: string) => `run ${orrery()} ${words}`;
@@ -27,6 +28,15 @@ describe("hints for a cluster with arguments", () => {
   it("say once that a command cannot read the arguments", () => {
     const hint = withProgramHints(run("replace luna lunawk01"), "luna");
     assert.match(hint, /lunawk01; `replace` cannot read the arguments of Cluster, so see docs/);
+    assert.equal(withProgramHints(hint, "luna"), hint);
+  });
+
+  it("keep an `up` that corrects the state, because pulumi cannot", () => {
+    const node = { vmId: 100, vmName: "database", host: "b", plannedHost: "a" };
+    const server = { hosts: { a: {}, b: { endpoint: "https://b.example.net:8006" } } };
+    const problem = misreadProblem("luna", { nodes: new Map([["lunawk01", node]]) }, server);
+    const hint = withProgramHints(problem, "luna");
+    assert.equal(hint, `${problem}; \`up\` cannot read the arguments of Cluster, so see ${programCommandsPage} first`);
     assert.equal(withProgramHints(hint, "luna"), hint);
   });
 
