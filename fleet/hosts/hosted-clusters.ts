@@ -29,7 +29,7 @@ import { stackConfig } from "../doctor/examine.ts";
 import type { Engine } from "../engine/engine.ts";
 import { withEngine } from "../engine/with-engine.ts";
 import { type Folders, foldersOf, projectFolder } from "../project/folders.ts";
-import { missingCluster, withoutSettings } from "../project/program-clusters.ts";
+import { missingCluster, withCommandsFor, withoutSettings } from "../project/program-clusters.ts";
 import { clusterFiles } from "../summary/cluster-files.ts";
 import type { ClusterSummary } from "../summary/stack-summary.ts";
 import { listStacks, readStoredClusters, type StoredCluster, timeLimit } from "./stored-clusters.ts";
@@ -110,7 +110,11 @@ export async function withClusters<T>(
       const adopted = adoptedNodes(candidates, hosted.tag, id);
       hosted.cluster.nodes.push(...adopted.map((node) => ({ ...node, hosts: known, isUnfinished: true })));
     }
-    return work(clusters, vms, first);
+    return work(clusters, vms, first).catch((error: unknown) => {
+      const message = withCommandsFor(folders.project, [...stored.keys()], messageOf(error));
+      if (error instanceof Error && message !== messageOf(error)) error.message = message;
+      throw error;
+    });
   });
 }
 

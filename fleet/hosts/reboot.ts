@@ -1,4 +1,5 @@
 /** Reboots nodes of deployed clusters through the gate. The Pulumi program does not run, and no state changes. */
+import { orrery } from "../../config/command-name.ts";
 import { messageOf } from "../../facts/message.ts";
 import type { VmControl } from "../../machines/proxmox/vm-control.ts";
 import { type Inventory, vmOfNode } from "../../machines/proxmox/vm-inventory.ts";
@@ -51,6 +52,10 @@ export async function rebootNodes(
       const inventory = host === undefined && !powerCycle ? undefined : await locateVms(vms, request, log);
       // The nodes of a cluster are unknown during its import.
       for (const each of cluster ? clusters : []) requireAllowed("reboot", await each.conditions());
+      if (cluster && !clusters[0]?.summary) {
+        const command = orrery(`up ${cluster}`);
+        throw new UsageError(`the first \`up\` of cluster ${cluster} has not finished; run \`${command}\``);
+      }
       const targets = clusters.map((each) => ({ each, names: namesIn(each, request, inventory) }));
       chosen = targets.flatMap(({ names }) => names);
       if (chosen.length === 0) throw new UsageError(`host ${host} has no node of ${cluster ?? "a deployed cluster"}`);

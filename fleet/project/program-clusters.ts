@@ -6,7 +6,7 @@ import type { ClusterConfig } from "../../config/cluster.ts";
 import { cli } from "../../config/command-name.ts";
 import { checkGiven, stackFileName } from "../../config/load.ts";
 import type { Problem } from "../../config/problems.ts";
-import { programCommandsPage, withProgramHints } from "../../config/program-hints.ts";
+import { programCommandsPage, withProgramHints, withPulumiCommands } from "../../config/program-hints.ts";
 import { types } from "../../facts/resource-types.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import { type ExportedState, recordedOutputs, resourcesOf } from "../state/format.ts";
@@ -56,6 +56,12 @@ export function missingCluster(project: string, stack: string): Problem | undefi
 /** Adapts the hints of a message to the place where a cluster is defined. */
 export function withHintsFor(project: string, stack: string, message: string, isRunning = false): string {
   return missingCluster(project, stack) ? withProgramHints(message, stack, isRunning) : message;
+}
+
+/** Adapts the commands in a message about several clusters. */
+export function withCommandsFor(project: string, stacks: readonly string[], message: string): string {
+  const ofPrograms = stacks.filter((stack) => missingCluster(project, stack));
+  return ofPrograms.reduce((text, stack) => withPulumiCommands(text, stack), message);
 }
 
 /** For a stack that has no file, as in Pulumi Cloud without any configuration. */

@@ -1,11 +1,14 @@
 import assert from "node:assert/strict";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
+import { maintainHost } from "../../../fleet/hosts/maintenance.ts";
+import { rebootNodes } from "../../../fleet/hosts/reboot.ts";
 import { Cluster, type ClusterArgs } from "../../../stacks/public.ts";
 import { runCommand } from "../support/command-line.ts";
 import { stopVms, withLab } from "../support/outside-pulumi.ts";
 import { ProgramSite } from "../support/program-site.ts";
 import { credentialsOf, errorsOf, rotateLuna } from "../support/rotation.ts";
+import { neverStopped, silent } from "../support/site.ts";
 
 describe("the commands for a Cluster with arguments, whose program returns no outputs", () => {
   const site = new ProgramSite();
@@ -28,6 +31,12 @@ describe("the commands for a Cluster with arguments, whose program returns no ou
   it("reports a first `up` that has failed", async () => {
     assert.match(await site.pulumi("up", luna, { faults }), /injected fault/);
     assert.match((await status()).warnings.join(), /the first `up` has not finished/);
+    const place = { lab: true, folder: site.folder };
+    const terminal = { options: { display: () => silent, stop: neverStopped }, log() {} };
+    const { error } = await maintainHost({ ...place, host: "pve01", dryRun: true }, terminal);
+    assert.match(String(error), /has not finished; run `pulumi up -s luna`/);
+    const reboot = rebootNodes({ ...place, cluster: "luna", nodes: ["lunacp01"] }, terminal.options, terminal.log);
+    await assert.rejects(reboot, /the first `up` of cluster luna has not finished; run `pulumi up -s luna`/);
     assert.equal(await site.pulumi("up", luna), "");
   });
 
