@@ -47,4 +47,17 @@ describe("a Cluster with arguments on standalone hosts", () => {
     const nodes = summary?.kind === "cluster" && summary.nodes.map(({ host, state }) => `${host} ${state}`);
     assert.deepEqual(nodes, ["pve2 ready", "pve2 ready"]);
   });
+
+  it("is refreshed after the endpoint in its state is lost", async () => {
+    site.edit("shared", ({ proxmox }) =>
+      Object.assign(proxmox.hosts.pve2, { endpoint: "https://new.example.net:8006" }),
+    );
+    await site.succeed("up shared");
+    site.changeWorld(({ parts }) => Object.assign(parts.proxmox?.endpoints ?? {}, { "pve2.example.net:8006": "pve1" }));
+    const luna = controlPlaneOn("pve2");
+    const refresh = () => site.pulumi("refresh", luna, { target: ["**$proxmoxve:**"] });
+    assert.match(await refresh(), /no route to host/);
+    assert.equal(await site.pulumi("up", luna, { target: ["**pulumi:providers:proxmoxve::**"] }), "");
+    assert.equal(await refresh(), "");
+  });
 });
