@@ -30,6 +30,8 @@ export type StackOutputs = Record<string, unknown>;
 export interface OperationOptions {
   onEvent: (event: EngineEvent) => void;
   signal: AbortSignal;
+  /** URNs of resources that the operation skips. @default none */
+  exclude?: string[];
 }
 
 interface EngineSettings {

@@ -10,6 +10,7 @@ import { viewOf } from "../review/comparison.ts";
 import { expiryProblem } from "../rotation/expired.ts";
 import { plainOutputs } from "../state/secrets.ts";
 import { isUpToDate } from "./last-up.ts";
+import { excludeOfflineImages } from "./refresh.ts";
 import type { StackRun } from "./stack-run.ts";
 
 /** Shows the changes that `up` would make. Creates an empty stack to plan in if there is none. */
@@ -27,6 +28,7 @@ export async function preview(run: StackRun): Promise<void> {
   // The engine refreshes before it runs the program.
   if (request.refresh) requireAllowed("up --refresh", await run.readConditions(stack));
   if (request.refresh) await requireReadableHosts(stack, selection.files.shared.proxmox);
+  if (request.refresh) await excludeOfflineImages(run, stack);
   if (await isUpToDate(run, stack)) {
     run.outcome.upToDate = true;
     return;
@@ -60,11 +62,13 @@ export async function previewStack(
   afterShared = false,
   refresh = run.fleet.request.refresh,
 ): Promise<void> {
+  const plan = () =>
+    stack.preview({ ...run.begin("planning"), exclude: refresh ? run.unreadable : undefined }, afterShared, refresh);
   try {
-    await stack.preview(run.begin("planning"), afterShared, refresh);
+    await plan();
   } catch (error) {
     const lost = error instanceof Error && error.message.includes(lostEngine);
     if (!lost || run.stopped.aborted) throw error;
-    await stack.preview(run.begin("planning"), afterShared, refresh);
+    await plan();
   }
 }

@@ -1,0 +1,42 @@
+import assert from "node:assert/strict";
+import { cpSync } from "node:fs";
+import { join } from "node:path";
+import type { Open } from "../../proxmox/support/client.ts";
+import { TestSite } from "../support/site.ts";
+
+describe("a refresh while a host of a Proxmox cluster is off, in the lab", () => {
+  const site = new TestSite([]);
+  const setOffline = (...offlineHosts: string[]) =>
+    site.changeWorld(({ parts }) => Object.assign(parts.proxmox ?? {}, { offlineHosts }));
+  const imageHosts = () => Object.keys(site.world().parts.proxmox?.files ?? {}).map((key) => key.split("/")[0]);
+  before(async () => {
+    cpSync(join(import.meta.dirname, "../cases/standalone-hosts"), site.folder, { recursive: true });
+    site.edit("shared", ({ proxmox }: Open) => Object.assign(proxmox, { hosts: { pve1: {}, pve2: {} } }));
+    await site.succeed("up");
+    setOffline("pve2");
+  });
+  after(() => site.remove());
+
+  it("does not take its boot image for deleted", async () => {
+    for (const line of ["preview shared --refresh", "up shared --refresh"]) {
+      const { shared } = await site.succeed(line);
+      assert.deepEqual(
+        [shared?.result, shared?.warnings],
+        ["unchanged", ["the boot images on pve2 were not refreshed, because this host is not online"]],
+      );
+    }
+  });
+
+  it("repairs the other hosts, and reaches the clusters", async () => {
+    site.changeWorld(({ parts: { proxmox = assert.fail() } }) => {
+      for (const key of Object.keys(proxmox.files)) if (key.startsWith("pve1/")) delete proxmox.files[key];
+    });
+    assert.equal((await site.succeed("up x --refresh")).x?.result, "unchanged");
+    assert.deepEqual(imageHosts().sort(), ["pve1", "pve2"]);
+  });
+
+  it("forgets its boot image once the host has left the stack file", async () => {
+    site.edit("shared", ({ proxmox }: Open) => delete proxmox.hosts.pve2);
+    assert.deepEqual((await site.succeed("up shared --refresh")).shared?.warnings, []);
+  });
+});
