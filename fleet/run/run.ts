@@ -157,7 +157,9 @@ function retryCommand({ stack, command, fleet: { request } }: StackRun): string 
   if (command !== undefined) return command;
   const builds = request.verb === "up" || request.verb === "preview";
   const all = stack === sharedStack && builds && !request.only;
-  return fleetCommand(request.verb, all ? request.stacks : [stack], request);
+  // Without the refresh, the command would report no changes.
+  const refresh = request.refresh ? ["--refresh"] : [];
+  return fleetCommand(request.verb, [...(all ? request.stacks : [stack]), ...refresh], request);
 }
 
 function lineOf(outcome: StackOutcome): LineResult {

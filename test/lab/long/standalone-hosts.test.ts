@@ -85,8 +85,11 @@ describe("standalone hosts in the lab", () => {
   it("keeps the VMs of an endpoint that is down", async () => {
     await assert.rejects(forgetHosts({ ...place, hosts: ["pve2"] }, terminal), /pve2 is not lost/);
     site.changeWorld(({ parts }) => Object.assign(parts.proxmox ?? {}, { offlineHosts: ["pve2"] }));
-    for (const line of ["up x --only --refresh", "up shared --refresh", "preview shared --refresh"])
-      assert.match(await failure(line), /cannot refresh until the endpoint of pve2 answers/);
+    for (const line of ["up x --only --refresh", "up shared --refresh", "preview shared --refresh"]) {
+      const text = await failure(line);
+      assert.match(text, /cannot refresh until the endpoint of pve2 answers/);
+      assert.match(text, /then: [^"]* --refresh /);
+    }
     const { x } = await site.succeed("up", silent, true);
     assert.equal(x?.result, "unchanged");
     assert.match(String(x?.warnings), /nothing can change on pve2 until the endpoint answers/);
