@@ -36,9 +36,9 @@ export async function chooseEndpoints(
     return urls.every((url) => url !== undefined) ? [...new Set(urls)] : undefined;
   };
   if (endpoint.length === 0 && (given.hosts ?? given["shared-storages"]) !== undefined) return [];
-  const suggested = ((ask || hasCredentials(env)) && env.PROXMOX_VE_ENDPOINT) || "none";
-  // A script can have the variables for its later commands, and rely on files that follow from its options alone.
   const needsHosts = [...endpoint, ...fingerprint, insecure, createsToken, given.dhcp, given.addresses].some(Boolean);
+  const suggested = ((ask || needsHosts || hasCredentials(env)) && env.PROXMOX_VE_ENDPOINT) || "none";
+  // A script can have the variables for its later commands, and rely on files that follow from its options alone.
   if (!ask && !needsHosts && suggested !== "none") {
     tell(
       'warning: init uses default hosts; to read yours, delete the new Pulumi*.yaml files and add --endpoint "$PROXMOX_VE_ENDPOINT"',

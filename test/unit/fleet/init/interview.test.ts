@@ -176,6 +176,11 @@ describe("init with endpoints", function () {
     assert.deepEqual(hosts[0].requests, []);
   });
 
+  it("reads PROXMOX_VE_ENDPOINT for an option that needs it, with the token of that host", async () => {
+    const env = { PROXMOX_VE_ENDPOINT: hosts[0].url, PROXMOX_VE_API_TOKEN_TEST: token };
+    assert.equal((await init({ options: { endpoint: [] }, env })).isConnected, true);
+  });
+
   it("asks again after a wrong secret, and saves a typed token", async () => {
     const secrets = ["wrong", "right"];
     const ask = async (text: string, isSecret: boolean) =>
