@@ -1,3 +1,4 @@
+import { cli } from "../../config/command-name.ts";
 import { describe, type Problem, type StackFiles } from "../../config/index.ts";
 import type { NodePlan, VmPlan } from "../../facts/facts.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
@@ -37,7 +38,7 @@ export function warning(message: string, fix: string): Finding {
 }
 
 export function findingOf({ hint, allowed, ...problem }: Problem): Finding {
-  const isCommand = hint?.startsWith("pulumi ");
+  const isCommand = hint?.startsWith(`${cli("pulumi")} `);
   const fix = isCommand ? hint : [allowed && `set it to ${allowed}`, hint].filter(Boolean).join(", ");
   return error(describe(problem), fix ?? "");
 }

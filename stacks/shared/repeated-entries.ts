@@ -54,7 +54,7 @@ function extensionProblems(release: string, { extensions = [], customExtensions 
   return all.flatMap(({ name, image, path }, index): Problem[] => {
     const earlier = all.slice(0, index);
     if (earlier.some((other) => other.name === name)) {
-      return [{ path, message: `lists the extension ${name} again`, allowed: "each extension once" }];
+      return [{ path, message: `lists the extension ${name} again`, hint: "remove one of the two" }];
     }
     if (image === undefined) return [];
     // An official extension has the name of its repository. A custom one can have any name.

@@ -2,9 +2,10 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { type AddressInfo, createServer } from "node:net";
 import { describe, it } from "mocha";
+import { cli, useExecInHints } from "../../../config/command-name.ts";
 import { type Answer, checkAddresses, probePort } from "../../../fleet/doctor/addresses.ts";
 import { checkDataCenter } from "../../../fleet/doctor/data-center.ts";
-import { type Get, renderResults } from "../../../fleet/doctor/findings.ts";
+import { findingOf, type Get, renderResults } from "../../../fleet/doctor/findings.ts";
 import { accountOf } from "../../../fleet/doctor/needs.ts";
 import { documentedRoles } from "../../../fleet/doctor/roles.ts";
 import { checkTools } from "../../../fleet/doctor/workstation.ts";
@@ -184,6 +185,15 @@ describe("doctor", () => {
       assert.match((await findings({ ...changes, ...existing })).join(), /warning: VMs in VLAN 101/);
       assert.deepEqual(await findings({ "/nodes/*/network": [...bridge({ bridge_vlan_aware: 1 }), own] }), []);
     }
+  });
+
+  it("has only the command as the fix of a missing secret, even if pulumi needs exec", () => {
+    const before = process.env.ORRERY_EXEC_HINTS;
+    useExecInHints(["pulumi"]);
+    const hint = `${cli("pulumi")} config set --secret orrery:key --stack sol`;
+    const { fix } = findingOf({ path: "orrery:key", message: "is missing", allowed: "a password", hint });
+    process.env.ORRERY_EXEC_HINTS = before ?? "";
+    assert.equal(fix, hint);
   });
 
   it("warns if a host has the network of the nodes with another VLAN tag", async () => {

@@ -68,9 +68,12 @@ describe("harmful settings", () => {
     const report = async (guests: object[]) => {
       const planned = { files: { shared, clusters: { x: plan.config } }, plans: { x: plan } };
       const [{ findings }] = await checkClusters(planned, { api: { guests } } as Access);
-      return findings.map(({ severity, message }) => `${severity} ${message}`).join();
+      return findings.map(({ severity, message, fix }) => `${severity} ${message}; ${fix}`).join();
     };
-    assert.match(await report([]), /^error Pulumi.shared.yaml: .*crun again,warning .*also in the mapping one/);
+    assert.match(
+      await report([]),
+      /^error Pulumi.shared.yaml: .*crun again; remove one of the two,warning .*also in the mapping one/,
+    );
     assert.match(await report(plan.facts.nodes.map(({ name, vm }) => ({ name, ...vm }))), /^warning .*crun again/);
   });
 
