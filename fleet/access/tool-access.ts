@@ -6,9 +6,10 @@ import { types } from "../../facts/resource-types.ts";
 import { withPrivateFolder } from "../../machines/tools/private-folder.ts";
 import { fetchKubeconfig } from "../../operations/rotation/fetch-kubeconfig.ts";
 import { sharedStack } from "../../stacks/names.ts";
+import { deployedIn } from "../backend/deployed-stacks.ts";
 import { UsageError } from "../command-line/arguments.ts";
 import type { Engine, EngineStack, StackOutputs } from "../engine/engine.ts";
-import type { Folders } from "../project/folders.ts";
+import { type Folders, foldersOf } from "../project/folders.ts";
 import { isExpired, withValidCredentials } from "../rotation/expired.ts";
 import { outputsIn, resourcesOf } from "../state/format.ts";
 import { revealed } from "../state/secrets.ts";
@@ -40,9 +41,15 @@ export async function withToolAccess(
   const credentials = await storedCredentials(engine, name, program);
   // `talosctl` needs no credentials for a node in maintenance mode.
   if (program !== "talosctl" && !credentials.kubeconfig) {
-    throw new Error(
-      `stack ${name} has no kubeconfig yet, because none of its control planes answers; run ${orrery(`up ${name}`)}`,
-    );
+    const next = `run ${orrery(`up ${name}`)}`;
+    if (credentials.talosconfig) {
+      throw new Error(`stack ${name} has no kubeconfig yet, because none of its control planes answers; ${next}`);
+    }
+    const lab = foldersOf(engine.folders.project, true);
+    if (engine.folders.root !== lab.root && deployedIn(lab.state).includes(name)) {
+      throw new Error(`cluster "${name}" is only deployed in the lab; put --lab before the word ${program}`);
+    }
+    throw new Error(`cluster "${name}" is not deployed; ${next}`);
   }
   // Other commands take the usual files as a sign that the cluster is deployed.
   return withPrivateFolder(async ({ write }) =>

@@ -1,10 +1,13 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { existsSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { constants } from "node:os";
 import { delimiter, dirname, isAbsolute, join, resolve } from "node:path";
 import { parseArgs } from "node:util";
-import { clusterStacksIn, readStackFiles, stackFileName } from "../../config/load.ts";
+import { clusterStacksIn, readStackFiles, renameHint, stackFileName } from "../../config/load.ts";
+import { ConfigError } from "../../config/problems.ts";
+import { parseStackYaml } from "../../config/stack-yaml.ts";
+import { readYaml } from "../../config/yaml-text.ts";
 import { talosctlProgram } from "../../machines/tools/required-tools.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { requiredVersions } from "../../tools/setup/talosctl.js";
@@ -34,8 +37,9 @@ that folder.`,
     const project = projectFolder(options);
     const known = [sharedStack, ...clusterStacksIn(project)];
     if (stack !== undefined && !known.includes(stack)) {
+      const hint = renameHint(project, stack);
       throw new UsageError(
-        `unknown stack "${stack}": ${stackFileName(stack)} does not exist; available: ${known.join(", ")}`,
+        `unknown stack "${stack}": ${stackFileName(stack)} does not exist; available: ${known.join(", ")}${hint ? `; ${hint}` : ""}`,
       );
     }
     const isPulumi = program === "pulumi";
@@ -61,7 +65,9 @@ that folder.`,
     // An engine would overwrite the copies of the stack files, which a running command can be using.
     if (saved && !lab) return start(saved);
     const { withEngine } = await import("../engine/with-engine.ts");
-    return withEngine(options, { files: lab ? readStackFiles(project) : undefined }, (engine) =>
+    const { usableFiles } = await import("../hosts/usable-files.ts");
+    const sources = lab ? { files: readStackFiles(project) } : { skipped: usableFiles(folders).skipped };
+    return withEngine(options, sources, (engine) =>
       cluster && !saved ? withToolAccess(engine, cluster, program, start) : start(saved),
     );
   },
@@ -94,5 +100,18 @@ async function preparePulumi(project: string, cwd: string, args: string[], selec
   }
   const { stack = selected } = values;
   if (typeof stack !== "string" || !existsSync(join(project, stackFileName(stack)))) return;
-  if (["config", "preview", "up"].includes(positionals[0] ?? "")) await createLocalStack(project, stack);
+  const [command = ""] = positionals;
+  if (["config", "preview", "up", "refresh", "destroy"].includes(command)) requireYaml(project, stackFileName(stack));
+  if (["config", "preview", "up"].includes(command)) await createLocalStack(project, stack);
+}
+
+/** The CLI quotes an unknown alias, which can be a password that starts with `*`. @throws ConfigError */
+function requireYaml(project: string, file: string): void {
+  const text = readFileSync(join(project, file), "utf8");
+  try {
+    parseStackYaml(text);
+  } catch {
+    const { problems } = readYaml(text);
+    if (problems.length > 0) throw new ConfigError(problems.map((problem) => ({ file, ...problem })));
+  }
 }

@@ -40,6 +40,36 @@ describe("exec in a site that has deployed nothing", function () {
     );
   });
 
+  it("names a stack file with another spelling", () => {
+    writeFileSync(join(site, "Pulumi.mars.yml"), "");
+    const text = fleet("exec --stack mars true");
+    rmSync(join(site, "Pulumi.mars.yml"));
+    assert.match(text, /^2 error: unknown stack "mars".*; rename Pulumi.mars.yml to Pulumi.mars.yaml\n/);
+  });
+
+  it("says that a cluster is not deployed, and names --lab if the lab has it", () => {
+    const line = "exec --stack luna kubectl get nodes";
+    assert.match(fleet(line), /^1 error: cluster "luna" is not deployed; run .* up luna\n$/);
+    const stacks = join(site, ".orrery/lab/state/.pulumi/stacks/site");
+    mkdirSync(stacks, { recursive: true });
+    writeFileSync(join(stacks, "luna.json"), JSON.stringify({ checkpoint: { latest: { resources: [{}] } } }));
+    const text = fleet(line);
+    rmSync(join(stacks, "luna.json"));
+    assert.equal(text, '1 error: cluster "luna" is only deployed in the lab; put --lab before the word kubectl\n');
+  });
+
+  it("does not let pulumi quote a password that YAML reads as an alias, and skips that file for other clusters", () => {
+    const file = join(site, "Pulumi.mars.yaml");
+    writeFileSync(file, "config: {}\n");
+    fleet("exec --stack luna kubectl get nodes");
+    writeFileSync(file, "config:\n  orrery:registryPassword: *Hunter2\n");
+    const texts = [fleet("exec pulumi config -s mars"), fleet("exec --stack luna kubectl get nodes")];
+    rmSync(file);
+    assert.match(texts[0], /^2 error: .*Pulumi.mars.yaml: line 2, column 28: YAML reads a value that starts with \*/s);
+    assert.doesNotMatch(texts[0], /Hunter2/);
+    assert.match(texts[1], /^1 error: cluster "luna" is not deployed/);
+  });
+
   it("gives talosctl a file without contexts, because it would otherwise use that of the user", async () => {
     const engine = { folders: { root: home }, open: async () => undefined } as never;
     await withToolAccess(engine, "luna", "talosctl", async ({ TALOSCONFIG = "" }) => {

@@ -19,7 +19,7 @@ describe("hints in the lab", () => {
 
   it("can be followed with exec after the first up has failed", async () => {
     site.edit("luna", (config) => Object.assign(config, { controlPlanes: { count: 1 }, workers: {}, addons: {} }));
-    assert.match(await fleet("exec --stack luna kubectl get nodes"), /^1 error: stack luna has no kubeconfig yet/);
+    assert.match(await fleet("exec --stack luna kubectl get nodes"), /^1 error: cluster "luna" is not deployed/);
     assert.match(await fleet("exec --stack lunar kubectl get nodes"), /^2 error: unknown stack "lunar"/);
     const faults = [{ provider: "kubernetes", operation: "create", kind: "error" } as const];
     assert.equal((await site.run("up luna", undefined, { faults })).ok, false);
