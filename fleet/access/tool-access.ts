@@ -10,6 +10,7 @@ import { deployedIn } from "../backend/deployed-stacks.ts";
 import { UsageError } from "../command-line/arguments.ts";
 import type { Engine, EngineStack, StackOutputs } from "../engine/engine.ts";
 import { type Folders, foldersOf } from "../project/folders.ts";
+import { withHintsFor } from "../project/program-clusters.ts";
 import { isExpired, withValidCredentials } from "../rotation/expired.ts";
 import { outputsIn, resourcesOf } from "../state/format.ts";
 import { revealed } from "../state/secrets.ts";
@@ -41,7 +42,7 @@ export async function withToolAccess(
   const credentials = await storedCredentials(engine, name, program);
   // `talosctl` needs no credentials for a node in maintenance mode.
   if (program !== "talosctl" && !credentials.kubeconfig) {
-    const next = `run ${orrery(`up ${name}`)}`;
+    const next = withHintsFor(engine.folders.project, name, `run ${orrery(`up ${name}`)}`);
     if (credentials.talosconfig) {
       throw new Error(`stack ${name} has no kubeconfig yet, because none of its control planes answers; ${next}`);
     }

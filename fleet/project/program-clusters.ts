@@ -8,6 +8,7 @@ import { checkGiven, stackFileName } from "../../config/load.ts";
 import type { Problem } from "../../config/problems.ts";
 import { programCommandsPage, withProgramHints, withPulumiCommands } from "../../config/program-hints.ts";
 import { types } from "../../facts/resource-types.ts";
+import { fleetCommand, type ProjectRequest } from "../command-line/arguments.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import { type ExportedState, recordedOutputs, resourcesOf } from "../state/format.ts";
 import { revealed } from "../state/secrets.ts";
@@ -62,6 +63,17 @@ export function withHintsFor(project: string, stack: string, message: string, is
 export function withCommandsFor(project: string, stacks: readonly string[], message: string): string {
   const ofPrograms = stacks.filter((stack) => missingCluster(project, stack));
   return ofPrograms.reduce((text, stack) => withPulumiCommands(text, stack), message);
+}
+
+/** Returns the commands that refresh and deploy clusters: one for all that have stack files, and one for each other. */
+export function refreshCommands(project: string, stacks: readonly string[], request: ProjectRequest): string[] {
+  const command = (names: string[]) => fleetCommand("up", [...names, "--refresh"], request);
+  const ofPrograms = stacks.filter((stack) => missingCluster(project, stack));
+  const others = stacks.filter((stack) => !ofPrograms.includes(stack));
+  return [
+    ...(others.length > 0 ? [command(others)] : []),
+    ...ofPrograms.map((stack) => withPulumiCommands(command([stack]), stack)),
+  ];
 }
 
 /** For a stack that has no file, as in Pulumi Cloud without any configuration. */

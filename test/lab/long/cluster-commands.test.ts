@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { maintainHost } from "../../../fleet/hosts/maintenance.ts";
 import { rebootNodes } from "../../../fleet/hosts/reboot.ts";
 import { Cluster, type ClusterArgs } from "../../../stacks/public.ts";
+import { runCommand as runAsText } from "../support/certificates.ts";
 import { runCommand } from "../support/command-line.ts";
 import { stopVms, withLab } from "../support/outside-pulumi.ts";
 import { ProgramSite } from "../support/program-site.ts";
@@ -83,6 +84,14 @@ describe("the commands for a Cluster with arguments, whose program returns no ou
     assert.ok((await errorsOf(site, ["fd00:102::11"], old)).every(Boolean));
     assert.deepEqual(await errorsOf(site, ["fd00:102::11"]), ["", ""]);
     assert.equal(await site.pulumi("preview", luna, { expectNoChanges: true }), "");
+  });
+
+  it("explains how to replace a node that a rotation has left out", async () => {
+    site.changeWorld(({ parts }) =>
+      Object.assign(parts.talos?.machines["vm/102021"] ?? assert.fail(), { phase: "off" }),
+    );
+    const { text } = await runAsText(site, "rotate luna --talos --without lunawk01");
+    assert.match(text, /lunawk01 has the old authority; .*`replace` cannot read the arguments of Cluster, so see /);
   });
 
   it("is destroyed by its program", async () => {
