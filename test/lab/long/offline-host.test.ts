@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { cpSync } from "node:fs";
 import { join } from "node:path";
+import { driftOf } from "../../days/conditions.ts";
 import type { Open } from "../../proxmox/support/client.ts";
 import { TestSite } from "../support/site.ts";
 
@@ -25,6 +26,23 @@ describe("a refresh while a host of a Proxmox cluster is off, in the lab", () =>
         ["unchanged", ["the boot images on pve2 were not refreshed, because this host is not online"]],
       );
     }
+  });
+
+  it("is not reported as a complete check for drift", async () => {
+    const before = { ...process.env };
+    // No server has newer versions.
+    Object.assign(process.env, {
+      ORRERY_IMAGE_MIRROR: "http://127.0.0.1:1",
+      ORRERY_CHART_MIRROR: "http://127.0.0.1:1",
+    });
+    const { failures, drift } = await driftOf(site, "shared").finally(() => {
+      for (const name of ["ORRERY_IMAGE_MIRROR", "ORRERY_CHART_MIRROR"]) {
+        if (before[name] === undefined) delete process.env[name];
+        else process.env[name] = before[name];
+      }
+    });
+    assert.deepEqual(drift, []);
+    assert.match(failures.join("\n"), /^shared: .*pve2.* is on a host that is not online$/);
   });
 
   it("repairs the other hosts, and reaches the clusters", async () => {
