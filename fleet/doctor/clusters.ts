@@ -2,6 +2,7 @@
 
 import { orrery } from "../../config/command-name.ts";
 import { clusterKey, locate, type Problem, sharedKey, stackFileName } from "../../config/index.ts";
+import { emptyPatches } from "../../config/patch-sources.ts";
 import { messageOf } from "../../facts/message.ts";
 import type { Guest } from "../../stacks/checks/vm-id-conflicts.ts";
 import { sharedStack } from "../../stacks/names.ts";
@@ -70,6 +71,10 @@ export async function checkClusters(planned: Planned, { probes, api, secretOf }:
       .map(({ message, fix }) => severity(message, fix));
   const extensions = extensionHazards(shared.releases, {}).map(({ problem }) => problem);
   harmful.push(...ofShared(extensions, isNewSite ? error : warning), ...ofShared(repeatedDevices(shared), warning));
+  for (const [stack, config] of Object.entries(clusters)) {
+    const empty = locate(emptyPatches(config), stackFileName(stack), clusterKey).map(findingOf);
+    harmful.push(...empty.map(({ message, fix }) => warning(message, fix)));
+  }
   const settings = harmful.length > 0 ? [resultOf("settings", harmful)] : [];
   const names = run("names", plans, async (plan) => {
     const known = (plan.nameWarnings ?? []).map((text) =>

@@ -77,6 +77,16 @@ describe("harmful settings", () => {
     assert.match(await report(plan.facts.nodes.map(({ name, vm }) => ({ name, ...vm }))), /^warning .*crun again/);
   });
 
+  it("include an empty patch as a warning of the doctor", async () => {
+    const { plan } = check({ nodes: { patches: [{}] } });
+    const planned = { files: { shared: plan.shared, clusters: { x: plan.config } }, plans: { x: plan } };
+    const [{ findings }] = await checkClusters(planned, { api: { guests: [] } } as Access);
+    assert.deepEqual(
+      findings.map(({ severity, message }) => `${severity} ${message}`).filter((text) => text.includes("Pulumi.x")),
+      ["warning Pulumi.x.yaml: orrery:cluster.nodes.patches[0]: is empty and has no effect"],
+    );
+  });
+
   it("include an extension twice in a list, and a discovery document as issuer", () => {
     const oidc = { issuerUrl: "https://id.example.net/.well-known/openid-configuration", clientId: "k8s" };
     const changes = { nodes: { extensions: ["siderolabs/crun", "siderolabs/crun"] }, machine: { oidc } };
