@@ -138,11 +138,14 @@ export const hostName = z
 
 export const storageName = z
   .string()
-  .regex(/^[A-Za-z][\w.-]*[A-Za-z0-9]$/, "letters, digits, dashes, dots and underscores, starting with a letter");
+  .regex(
+    /^[A-Za-z][\w.-]*[A-Za-z0-9]$/,
+    "2 or more letters, digits, dashes, dots and underscores, starting with a letter and ending with a letter or digit",
+  );
 
 export const mappingName = z
   .string()
-  .regex(/^[A-Za-z][\w-]+$/, "letters, digits, dashes and underscores, starting with a letter");
+  .regex(/^[A-Za-z][\w-]+$/, "2 or more letters, digits, dashes and underscores, starting with a letter");
 
 /** A name in a certificate: a server, or a wildcard for a domain. */
 export const certificateName = z.union(
