@@ -5,8 +5,9 @@
 import { orrery } from "../../config/command-name.ts";
 import { isOfFamily, types } from "../../facts/resource-types.ts";
 import { fullTypeOf } from "../../facts/urn.ts";
+import { isSilence } from "../../machines/proxmox/connection.ts";
 import { hostOf } from "../../machines/proxmox/stored-groups.ts";
-import { readInventory } from "../../machines/proxmox/vm-inventory.ts";
+import { type ListedHost, readInventory } from "../../machines/proxmox/vm-inventory.ts";
 import { proxmoxOf } from "../access/proxmox.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import { resourcesOf } from "../state/format.ts";
@@ -68,7 +69,7 @@ export async function refreshResources(
 }
 
 /**
- * Excludes the boot images of hosts that are not online from the refresh of a run. The provider would take them for deleted,
+ * Excludes the boot images of hosts that do not answer from the refresh of a run. The provider would take them for deleted,
  * and each later `up` would fail to create them until the host is back. Those of hosts that have left the stack file must
  * leave the state.
  * Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: fwprovider/nodes/resource_download_file.go (`Read`).
@@ -80,12 +81,24 @@ export async function excludeOfflineImages(run: StackRun, stack: EngineStack): P
     (each) => fileTypes.includes(each.type) && proxmox.hosts[hostOf(each) ?? ""],
   );
   if (images.length === 0) return;
-  const { hosts } = await readInventory(await proxmoxOf(stack.engine, stack.name, proxmox));
-  for (const { name, status } of hosts) {
+  const api = await proxmoxOf(stack.engine, stack.name, proxmox);
+  const { hosts } = await readInventory(api);
+  const problemOf = async ({ name, status }: ListedHost) => {
+    const image = images.find((each) => hostOf(each) === name);
+    if (!image) return undefined;
+    if (status !== "online") return "is not online";
+    // A host is listed as online for some seconds after it has failed, and while only its API is down.
+    return api.call("GET", `/nodes/${name}/storage/${image.outputs?.datastoreId}/content?content=iso`).then(
+      () => undefined,
+      (error) => (isSilence(error) ? "does not answer" : undefined),
+    );
+  };
+  const problems = await Promise.all(hosts.map(problemOf));
+  for (const [index, { name }] of hosts.entries()) {
+    if (!problems[index]) continue;
     const urns = images.filter((each) => hostOf(each) === name).map(({ urn }) => urn);
-    if (status === "online" || urns.length === 0) continue;
     run.unreadable = [...(run.unreadable ?? []), ...urns];
-    run.outcome.warnings.push(`the boot images on ${name} were not refreshed, because this host is not online`);
+    run.outcome.warnings.push(`the boot images on ${name} were not refreshed, because this host ${problems[index]}`);
   }
 }
 

@@ -35,12 +35,13 @@ export class DataCenter {
     return answer;
   }
 
-  /** @throws ProxmoxError if the host does not exist or is offline */
+  /** @throws ProxmoxError if the host does not exist or does not answer */
   host(name: string): HostState {
     const host = this.visible.hosts[name];
     if (!host)
       throw new ProxmoxError(596, `hostname lookup '${name}' failed - failed to get address info for: ${name}`);
     if (this.state.offlineHosts?.includes(name)) throw new ProxmoxError(595, "No route to host");
+    if (this.state.hostsWithoutApi?.includes(name)) throw new ProxmoxError(595, "Connection refused");
     return host;
   }
 

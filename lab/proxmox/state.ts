@@ -110,6 +110,8 @@ export interface ProxmoxState {
   endpoints?: Record<string, string>;
   /** @default none */
   offlineHosts?: string[];
+  /** Hosts that are listed as online, but whose `pveproxy` does not run. @default none */
+  hostsWithoutApi?: string[];
   /** By host. @default no host has rebooted */
   boots?: Record<string, HostBoot>;
   /** @default not installed */

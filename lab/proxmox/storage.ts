@@ -40,7 +40,9 @@ export function findFile(dataCenter: DataCenter, host: string, id: string): File
 }
 
 /** Returns the files of a storage as the REST API lists them. */
-export function listFiles({ state }: DataCenter, host: string, storage: string): { volid: string; size: number }[] {
+export function listFiles(dataCenter: DataCenter, host: string, storage: string): { volid: string; size: number }[] {
+  dataCenter.host(host);
+  const { state } = dataCenter;
   const prefix = fileKey(state, host, `${storage}:`);
   return Object.entries(state.files)
     .filter(([key]) => key.startsWith(prefix))

@@ -52,8 +52,9 @@ function downloadResource(dataCenter: DataCenter): [string, ResourceType] {
     async read(id, inputs) {
       // The provider treats a file on a host that does not answer as deleted.
       // Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: fwprovider/nodes/resource_download_file.go (`Read`).
-      const { hosts, offlineHosts = [] } = dataCenter.state;
-      if (inputs.nodeName && (!hosts[inputs.nodeName] || offlineHosts.includes(inputs.nodeName))) return undefined;
+      const { hosts, offlineHosts = [], hostsWithoutApi = [] } = dataCenter.state;
+      const silent = [...offlineHosts, ...hostsWithoutApi];
+      if (inputs.nodeName && (!hosts[inputs.nodeName] || silent.includes(inputs.nodeName))) return undefined;
       const found = await readVolume(dataCenter, id, inputs);
       if (!found) return undefined;
       const { host, volume, file } = found;

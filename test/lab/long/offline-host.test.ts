@@ -53,8 +53,40 @@ describe("a refresh while a host of a Proxmox cluster is off, in the lab", () =>
     assert.deepEqual(imageHosts().sort(), ["pve1", "pve2"]);
   });
 
+  it("also keeps the boot image of a host that is listed as online, but does not answer", async () => {
+    const change = (offlineHosts: string[], hostsWithoutApi: string[]) =>
+      site.changeWorld(({ parts }) => Object.assign(parts.proxmox ?? {}, { offlineHosts, hostsWithoutApi }));
+    change([], ["pve2"]);
+    const { shared } = await site.succeed("up shared --refresh").finally(() => change(["pve2"], []));
+    assert.deepEqual(
+      [shared?.result, shared?.warnings],
+      ["unchanged", ["the boot images on pve2 were not refreshed, because this host does not answer"]],
+    );
+  });
+
   it("forgets its boot image once the host has left the stack file", async () => {
     site.edit("shared", ({ proxmox }: Open) => delete proxmox.hosts.pve2);
     assert.deepEqual((await site.succeed("up shared --refresh")).shared?.warnings, []);
+  });
+});
+
+describe("a refresh of a cluster with a VM on a host that is off, in the lab", () => {
+  const site = new TestSite([]);
+  const setOffline = (...offlineHosts: string[]) =>
+    site.changeWorld(({ parts }) => Object.assign(parts.proxmox ?? {}, { offlineHosts }));
+  after(() => site.remove());
+
+  it("fails and keeps the VM, so that up works without a refresh", async () => {
+    cpSync(join(import.meta.dirname, "../cases/standalone-hosts"), site.folder, { recursive: true });
+    site.edit("shared", ({ proxmox }: Open) => Object.assign(proxmox, { hosts: { pve1: {}, pve2: {} } }));
+    site.edit("x", (config) => Object.assign(config, { overrides: { xwk01: { host: "pve2" } } }));
+    await site.succeed("up");
+    setOffline("pve2");
+    for (const line of ["preview x --refresh", "up x --refresh"]) {
+      await assert.rejects(site.succeed(line), /HTTP 595 response - Reason: No route to host/);
+    }
+    assert.equal((await site.succeed("up x")).x?.result, "unchanged");
+    setOffline();
+    assert.equal((await site.succeed("up x --refresh")).x?.result, "unchanged");
   });
 });
