@@ -37,9 +37,7 @@ export async function findDrift(request: Omit<FleetRequest, "verb">, options: Ru
   const found: Drift = { failures: [], drift: [], certificates: [], newerVersions: [] };
   const afterStack = async (run: StackRun) => {
     const { releases } = run.fleet.selection.files.shared;
-    for (const urn of run.unreadable ?? []) {
-      found.failures.push(`${run.stack}: ${resourceOf(urn)} is on a host that is not online`);
-    }
+    found.failures.push(...(run.unreadable?.warnings ?? []).map((text) => `${run.stack}: ${text}`));
     if (run.stack === sharedStack) found.newerVersions = await newerVersions(releases);
     else await checkNodes(run, found);
   };

@@ -10,8 +10,8 @@ import { viewOf } from "../review/comparison.ts";
 import { expiryProblem } from "../rotation/expired.ts";
 import { plainOutputs } from "../state/secrets.ts";
 import { isUpToDate } from "./last-up.ts";
-import { excludeOfflineImages } from "./refresh.ts";
 import type { StackRun } from "./stack-run.ts";
+import { excludeUnreadableImages } from "./unreadable-images.ts";
 
 /** Shows the changes that `up` would make. Creates an empty stack to plan in if there is none. */
 export async function preview(run: StackRun): Promise<void> {
@@ -28,7 +28,7 @@ export async function preview(run: StackRun): Promise<void> {
   // The engine refreshes before it runs the program.
   if (request.refresh) requireAllowed("up --refresh", await run.readConditions(stack));
   if (request.refresh) await requireReadableHosts(stack, selection.files.shared.proxmox);
-  if (request.refresh) await excludeOfflineImages(run, stack);
+  if (request.refresh) await excludeUnreadableImages(run, stack);
   if (await isUpToDate(run, stack)) {
     run.outcome.upToDate = true;
     return;
@@ -63,7 +63,11 @@ export async function previewStack(
   refresh = run.fleet.request.refresh,
 ): Promise<void> {
   const plan = () =>
-    stack.preview({ ...run.begin("planning"), exclude: refresh ? run.unreadable : undefined }, afterShared, refresh);
+    stack.preview(
+      { ...run.begin("planning"), exclude: refresh ? run.unreadable?.urns : undefined },
+      afterShared,
+      refresh,
+    );
   try {
     await plan();
   } catch (error) {

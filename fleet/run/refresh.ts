@@ -5,18 +5,12 @@
 import { orrery } from "../../config/command-name.ts";
 import { isOfFamily, types } from "../../facts/resource-types.ts";
 import { fullTypeOf } from "../../facts/urn.ts";
-import { isSilence } from "../../machines/proxmox/connection.ts";
-import { hostOf } from "../../machines/proxmox/stored-groups.ts";
-import { type ListedHost, readInventory } from "../../machines/proxmox/vm-inventory.ts";
-import { proxmoxOf } from "../access/proxmox.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import { resourcesOf } from "../state/format.ts";
 import type { StackRun } from "./stack-run.ts";
 
 /** Source: github.com/pulumi/pulumi-kubernetes, v4.34.2: provider/pkg/provider/provider.go (`Read`). */
 const unreachable = "failed to read resource state due to unreachable cluster";
-
-const fileTypes: string[] = [types.uploadedFile, types.downloadedFile];
 
 /** Errors of Proxmox VE for a request that it cannot forward, because the host was removed or is offline. */
 const absentHost = /hostname lookup '[^']+' failed|HTTP 595 /;
@@ -57,7 +51,7 @@ export async function refreshResources(
   phase: string,
 ): Promise<void> {
   try {
-    await stack.refresh(urns, { ...run.begin(phase), exclude: urns.length > 0 ? undefined : run.unreadable });
+    await stack.refresh(urns, { ...run.begin(phase), exclude: urns.length > 0 ? undefined : run.unreadable?.urns });
   } catch (error) {
     const failures = run.tracker.errors.filter(({ urn }) => urn && fullTypeOf(urn) !== types.stack);
     const isOnlyOptions = failures.every(
@@ -65,40 +59,6 @@ export async function refreshResources(
     );
     if (failures.length === 0 || !isOnlyOptions || run.stopped.aborted) throw error;
     run.tracker.clearFailures();
-  }
-}
-
-/**
- * Excludes the boot images of hosts that do not answer from the refresh of a run. The provider would take them for deleted,
- * and each later `up` would fail to create them until the host is back. Those of hosts that have left the stack file must
- * leave the state.
- * Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: fwprovider/nodes/resource_download_file.go (`Read`).
- * @throws Error if no endpoint can be read
- */
-export async function excludeOfflineImages(run: StackRun, stack: EngineStack): Promise<void> {
-  const { proxmox } = run.fleet.selection.files.shared;
-  const images = resourcesOf(stack.opened).filter(
-    (each) => fileTypes.includes(each.type) && proxmox.hosts[hostOf(each) ?? ""],
-  );
-  if (images.length === 0) return;
-  const api = await proxmoxOf(stack.engine, stack.name, proxmox);
-  const { hosts } = await readInventory(api);
-  const problemOf = async ({ name, status }: ListedHost) => {
-    const image = images.find((each) => hostOf(each) === name);
-    if (!image) return undefined;
-    if (status !== "online") return "is not online";
-    // A host is listed as online for some seconds after it has failed, and while only its API is down.
-    return api.call("GET", `/nodes/${name}/storage/${image.outputs?.datastoreId}/content?content=iso`).then(
-      () => undefined,
-      (error) => (isSilence(error) ? "does not answer" : undefined),
-    );
-  };
-  const problems = await Promise.all(hosts.map(problemOf));
-  for (const [index, { name }] of hosts.entries()) {
-    if (!problems[index]) continue;
-    const urns = images.filter((each) => hostOf(each) === name).map(({ urn }) => urn);
-    run.unreadable = [...(run.unreadable ?? []), ...urns];
-    run.outcome.warnings.push(`the boot images on ${name} were not refreshed, because this host ${problems[index]}`);
   }
 }
 

@@ -40,8 +40,8 @@ export class StackRun {
   touched = false;
   /** Changes of an earlier deployment in the same run. */
   earlierChanges: Change[] = [];
-  /** URNs of the resources that a refresh must skip. @default none */
-  unreadable?: string[];
+  /** Resources that a refresh must skip, and the warnings that say why. @default none */
+  unreadable?: { urns: string[]; warnings: string[] };
 
   constructor(stack: string, fleet: FleetRun) {
     this.stack = stack;

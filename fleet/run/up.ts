@@ -26,8 +26,9 @@ import { reportHandedAddons } from "../summary/handed-addons.ts";
 import { summaryOf } from "../summary/stack-summary.ts";
 import { clearLastUp, isUpToDate, recordUp } from "./last-up.ts";
 import { previewStack } from "./preview.ts";
-import { deployRefreshed, excludeOfflineImages, refreshResources } from "./refresh.ts";
+import { deployRefreshed, refreshResources } from "./refresh.ts";
 import type { StackRun } from "./stack-run.ts";
+import { excludeUnreadableImages } from "./unreadable-images.ts";
 
 export async function up(run: StackRun): Promise<void> {
   const { engine, request, options, selection } = run.fleet;
@@ -44,7 +45,7 @@ export async function up(run: StackRun): Promise<void> {
   if (request.exclusive) await takeOver(stack);
   run.note(await settle(stack, opening, selection.files.shared.proxmox));
   if (request.refresh || replacedNode !== undefined) requireSameGroups(stack, selection.files.shared.proxmox);
-  if (request.refresh) await excludeOfflineImages(run, stack);
+  if (request.refresh) await excludeUnreadableImages(run, stack);
   if (request.lab && plan) await setLabSecrets(run.stack, folders, plan);
   if (plan) run.outcome.leftToGit = await leftToGit(stack, plan);
 

@@ -43,6 +43,10 @@ export function findFile(dataCenter: DataCenter, host: string, id: string): File
 export function listFiles(dataCenter: DataCenter, host: string, storage: string): { volid: string; size: number }[] {
   dataCenter.host(host);
   const { state } = dataCenter;
+  // Source: github.com/proxmox/pve-storage, src/PVE/Storage.pm, `activate_storage`.
+  if (state.boots?.[host]?.brokenStorages?.includes(storage) && state.boots[host].atMs) {
+    throw new ProxmoxError(500, `storage '${storage}' is not online`);
+  }
   const prefix = fileKey(state, host, `${storage}:`);
   return Object.entries(state.files)
     .filter(([key]) => key.startsWith(prefix))

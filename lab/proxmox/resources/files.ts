@@ -6,7 +6,7 @@ import type { ResourceType } from "../../protocol/provider.ts";
 import { withSome } from "../../schema/check-inputs.ts";
 import type { DataCenter } from "../datacenter.ts";
 import type { FileState } from "../state.ts";
-import { addFile, deleteFile, findFile, volumeId } from "../storage.ts";
+import { addFile, deleteFile, findFile, listFiles, volumeId } from "../storage.ts";
 import { define } from "./define.ts";
 
 /** Approximate size of Talos images. */
@@ -50,11 +50,9 @@ function downloadResource(dataCenter: DataCenter): [string, ResourceType] {
       return { id, outputs: outputsOf(inputs) };
     },
     async read(id, inputs) {
-      // The provider treats a file on a host that does not answer as deleted.
+      // The provider treats a file as deleted if it cannot list its storage.
       // Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: fwprovider/nodes/resource_download_file.go (`Read`).
-      const { hosts, offlineHosts = [], hostsWithoutApi = [] } = dataCenter.state;
-      const silent = [...offlineHosts, ...hostsWithoutApi];
-      if (inputs.nodeName && (!hosts[inputs.nodeName] || silent.includes(inputs.nodeName))) return undefined;
+      if (inputs.nodeName && !canList(dataCenter, inputs.nodeName, inputs.datastoreId)) return undefined;
       const found = await readVolume(dataCenter, id, inputs);
       if (!found) return undefined;
       const { host, volume, file } = found;
@@ -87,6 +85,15 @@ async function readVolume(
     const file = findFile(dataCenter, host, volume);
     return file ? { host, volume, file } : undefined;
   });
+}
+
+function canList(dataCenter: DataCenter, host: string, storage: string): boolean {
+  try {
+    listFiles(dataCenter, host, storage);
+    return true;
+  } catch {
+    return false;
+  }
 }
 
 /** Defines the resource that uploads a local ISO file. */

@@ -42,7 +42,7 @@ describe("a refresh while a host of a Proxmox cluster is off, in the lab", () =>
       }
     });
     assert.deepEqual(drift, []);
-    assert.match(failures.join("\n"), /^shared: .*pve2.* is on a host that is not online$/);
+    assert.deepEqual(failures, ["shared: the boot images on pve2 were not refreshed, because this host is not online"]);
   });
 
   it("repairs the other hosts, and reaches the clusters", async () => {
@@ -62,6 +62,15 @@ describe("a refresh while a host of a Proxmox cluster is off, in the lab", () =>
       [shared?.result, shared?.warnings],
       ["unchanged", ["the boot images on pve2 were not refreshed, because this host does not answer"]],
     );
+  });
+
+  it("also keeps the boot image on a storage that is not active", async () => {
+    const change = (offlineHosts: string[], boots: object) =>
+      site.changeWorld(({ parts }) => Object.assign(parts.proxmox ?? {}, { offlineHosts, boots }));
+    change([], { pve2: { atMs: 1, brokenStorages: ["local"] } });
+    const { shared } = await site.succeed("up shared --refresh").finally(() => change(["pve2"], {}));
+    assert.equal(shared?.result, "unchanged");
+    assert.match(String(shared?.warnings), /^the boot images on pve2 .* local cannot be read: .*'local' is not online/);
   });
 
   it("forgets its boot image once the host has left the stack file", async () => {
