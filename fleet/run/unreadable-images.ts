@@ -16,39 +16,37 @@ import type { StackRun } from "./stack-run.ts";
 const fileTypes: string[] = [types.uploadedFile, types.downloadedFile];
 
 /**
- * Excludes these images from the refresh of a run, and warns about them. An image whose host or storage has left the stack
- * file is not excluded, because it must leave the state.
+ * Excludes these images from the refresh of a run, and warns about them. An image on a storage that the stack file no longer
+ * uses for its host is not excluded: no `up` creates it again, and only a refresh can remove it from the state.
  * @throws Error if no endpoint can be read
  */
 export async function excludeUnreadableImages(run: StackRun, stack: EngineStack): Promise<void> {
   const { proxmox } = run.fleet.selection.files.shared;
-  const images = resourcesOf(stack.opened)
-    .filter(({ type }) => fileTypes.includes(type))
-    .map((each) => ({ urn: each.urn, host: hostOf(each) ?? "", storage: String(each.outputs?.datastoreId) }))
-    .filter(({ host, storage }) => proxmox.hosts[host] && proxmox.storages[storage]);
-  if (images.length === 0) return;
+  const storageOf = (host: string) => proxmox.hosts[host]?.imageStorage ?? proxmox.imageStorage;
+  const files = resourcesOf(stack.opened).filter(({ type }) => fileTypes.includes(type));
+  const imagesOn = (host: string) =>
+    files.filter((each) => hostOf(each) === host && each.outputs?.datastoreId === storageOf(host));
+  const owners = Object.keys(proxmox.hosts).filter((host) => imagesOn(host).length > 0);
+  if (owners.length === 0) return;
   const api = await proxmoxOf(stack.engine, stack.name, proxmox);
-  const problemOf = async ({ name, status }: ListedHost, storage: string): Promise<string | undefined> => {
+  const problemOf = async ({ name, status }: ListedHost): Promise<string | undefined> => {
     if (status !== "online") return "this host is not online";
+    const storage = storageOf(name);
     // A host is listed as online for some seconds after it has failed, and while only its API is down.
     return api.call("GET", `/nodes/${name}/storage/${storage}/content?content=iso`).then(
       () => undefined,
       (error) => (isSilence(error) ? "this host does not answer" : `${storage} cannot be read: ${messageOf(error)}`),
     );
   };
-  const checks = (await readInventory(api)).hosts.flatMap((host) => {
-    const own = images.filter((image) => image.host === host.name);
-    return [...new Set(own.map(({ storage }) => storage))].map(async (storage) => ({
-      host: host.name,
-      urns: own.filter((image) => image.storage === storage).map(({ urn }) => urn),
-      problem: await problemOf(host, storage),
-    }));
-  });
-  const failed = (await Promise.all(checks)).filter(({ problem }) => problem !== undefined);
+  const hosts = (await readInventory(api)).hosts.filter(({ name }) => owners.includes(name));
+  const checked = await Promise.all(hosts.map(async (host) => ({ host: host.name, problem: await problemOf(host) })));
+  const failed = checked.filter(({ problem }) => problem !== undefined);
   if (failed.length === 0) return;
-  const warnings = failed.map(
-    ({ host, problem }) => `the boot images on ${host} were not refreshed, because ${problem}`,
-  );
-  run.unreadable = { urns: failed.flatMap(({ urns }) => urns), warnings: [...new Set(warnings)] };
+  // A preview excludes resources from its plan too, so it cannot show that `up` would delete them.
+  const skipped = run.fleet.request.verb === "preview" ? "checked for changes" : "refreshed";
+  run.unreadable = {
+    urns: failed.flatMap(({ host }) => imagesOn(host).map(({ urn }) => urn)),
+    warnings: failed.map(({ host, problem }) => `the boot images on ${host} were not ${skipped}, because ${problem}`),
+  };
   run.outcome.warnings.push(...run.unreadable.warnings);
 }

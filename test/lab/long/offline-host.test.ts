@@ -19,11 +19,11 @@ describe("a refresh while a host of a Proxmox cluster is off, in the lab", () =>
   after(() => site.remove());
 
   it("does not take its boot image for deleted", async () => {
-    for (const line of ["preview shared --refresh", "up shared --refresh"]) {
-      const { shared } = await site.succeed(line);
+    for (const [verb, skipped] of Object.entries({ preview: "checked for changes", up: "refreshed" })) {
+      const { shared } = await site.succeed(`${verb} shared --refresh`);
       assert.deepEqual(
         [shared?.result, shared?.warnings],
-        ["unchanged", ["the boot images on pve2 were not refreshed, because this host is not online"]],
+        ["unchanged", [`the boot images on pve2 were not ${skipped}, because this host is not online`]],
       );
     }
   });
@@ -42,7 +42,9 @@ describe("a refresh while a host of a Proxmox cluster is off, in the lab", () =>
       }
     });
     assert.deepEqual(drift, []);
-    assert.deepEqual(failures, ["shared: the boot images on pve2 were not refreshed, because this host is not online"]);
+    assert.deepEqual(failures, [
+      "shared: the boot images on pve2 were not checked for changes, because this host is not online",
+    ]);
   });
 
   it("repairs the other hosts, and reaches the clusters", async () => {
@@ -71,6 +73,22 @@ describe("a refresh while a host of a Proxmox cluster is off, in the lab", () =>
     const { shared } = await site.succeed("up shared --refresh").finally(() => change(["pve2"], {}));
     assert.equal(shared?.result, "unchanged");
     assert.match(String(shared?.warnings), /^the boot images on pve2 .* local cannot be read: .*'local' is not online/);
+  });
+
+  it("forgets the boot image on a broken storage that the host no longer uses", async () => {
+    const boots = { pve2: { atMs: 1, brokenStorages: ["local"] } };
+    site.changeWorld(({ parts: { proxmox = assert.fail() } }) => {
+      Object.assign(proxmox, { offlineHosts: [], boots });
+      proxmox.storages.spare = structuredClone(proxmox.storages.local);
+    });
+    site.edit("shared", ({ proxmox }: Open) => {
+      proxmox.storages.spare = { content: ["iso"] };
+      proxmox.hosts.pve2.imageStorage = "spare";
+    });
+    assert.deepEqual((await site.succeed("up shared --refresh")).shared?.warnings, []);
+    const { shared } = await site.succeed("preview shared --refresh");
+    assert.deepEqual([shared?.result, shared?.warnings], ["unchanged", []]);
+    setOffline("pve2");
   });
 
   it("forgets its boot image once the host has left the stack file", async () => {
