@@ -3,11 +3,12 @@
  * Source: github.com/etcd-io/etcd, v3.6: etcdutl/snapshot/v3_snapshot.go (a snapshot is the database and its SHA-256).
  */
 import { createDecipheriv, createHash, pbkdf2Sync } from "node:crypto";
-import { createReadStream, createWriteStream, renameSync, rmSync, statSync } from "node:fs";
+import { createReadStream, renameSync, rmSync, statSync } from "node:fs";
 import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
 import { createZstdDecompress } from "node:zlib";
+import { fileStream } from "../../machines/tools/file-stream.js";
 import { type ClusterIdentity, publicPassword } from "./identity.ts";
 
 /** Iterations of `openssl enc -pbkdf2`. */
@@ -34,7 +35,6 @@ export interface SnapshotKeys {
 export async function decrypt(name: string, file: string, target: string, keys: SnapshotKeys): Promise<void> {
   const head = await buffer(createReadStream(file, { end: 20 }));
   const text = head.toString("latin1");
-  const output = () => createWriteStream(target, { mode: 0o600 });
   if (text.startsWith("age-encryption.org/")) {
     const decrypter = new (await import("age-encryption")).Decrypter();
     for (const identity of keys.identities()) {
@@ -46,7 +46,7 @@ export async function decrypt(name: string, file: string, target: string, keys: 
       }
     }
     try {
-      await pipeline(await decrypter.decrypt(webStream(file)), output());
+      await pipeline(await decrypter.decrypt(webStream(file)), fileStream(target));
     } catch (error) {
       if (isFileError(error)) throw error;
       const reason = /no identity matched/.test(String(error)) ? "it was encrypted for another key" : "it is damaged";
@@ -55,11 +55,13 @@ export async function decrypt(name: string, file: string, target: string, keys: 
   } else if (text.startsWith(salted)) {
     const password = (await hasPublicPassword(file)) ? publicPassword : await keys.password();
     const decipher = createDecipheriv("aes-256-cbc", ...keyOf(password, head.subarray(salted.length, blockBytes)));
-    await pipeline(createReadStream(file, { start: blockBytes }), decipher, output()).catch((error: unknown) => {
-      if (isFileError(error)) throw error;
-      throw new Error(`cannot decrypt snapshot ${name}: it is from another cluster, or damaged`);
-    });
-  } else await pipeline(createReadStream(file), output());
+    await pipeline(createReadStream(file, { start: blockBytes }), decipher, fileStream(target)).catch(
+      (error: unknown) => {
+        if (isFileError(error)) throw error;
+        throw new Error(`cannot decrypt snapshot ${name}: it is from another cluster, or damaged`);
+      },
+    );
+  } else await pipeline(createReadStream(file), fileStream(target));
   await decompress(name, target);
 }
 
@@ -69,7 +71,7 @@ async function decompress(name: string, file: string): Promise<void> {
   const compressed = `${file}.zst`;
   renameSync(file, compressed);
   try {
-    await pipeline(createReadStream(compressed), createZstdDecompress(), createWriteStream(file, { mode: 0o600 }));
+    await pipeline(createReadStream(compressed), createZstdDecompress(), fileStream(file));
   } catch (error) {
     throw isFileError(error) ? error : new Error(`cannot decompress snapshot ${name}: it is damaged`);
   } finally {
@@ -116,7 +118,7 @@ export async function hasPublicPassword(file: string): Promise<boolean> {
 export async function encrypt(file: string, target: string, publicKey: string): Promise<void> {
   const encrypter = new (await import("age-encryption")).Encrypter();
   encrypter.addRecipient(publicKey);
-  await pipeline(await encrypter.encrypt(webStream(file)), createWriteStream(target, { mode: 0o600 }));
+  await pipeline(await encrypter.encrypt(webStream(file)), fileStream(target));
 }
 
 /** Returns the checksum of a decrypted snapshot. @throws Error if it does not match the content */

@@ -2,10 +2,11 @@
  * A cluster's snapshots in an S3 bucket, with the names that talos-backup uses.
  * Source: github.com/siderolabs/talos-backup, 0b3984d: pkg/talos/talos.go, pkg/s3/s3.go, pkg/compression.
  */
-import { createWriteStream, openAsBlob } from "node:fs";
+import { openAsBlob } from "node:fs";
 import { pipeline } from "node:stream/promises";
 import { AwsClient } from "aws4fetch";
 import { messageOf } from "../../facts/message.ts";
+import { fileStream } from "../../machines/tools/file-stream.js";
 import { useSystemNetwork } from "../../machines/tools/system-network.js";
 
 export interface StoreAccess {
@@ -72,7 +73,7 @@ export class Store {
   async download(name: string, file: string): Promise<void> {
     const action = `download ${this.location}${name}`;
     const { body } = await this.request(action, this.pathOf(name), transferMs);
-    await pipeline(body ?? [], createWriteStream(file, { mode: 0o600 })).catch((error: unknown) => {
+    await pipeline(body ?? [], fileStream(file)).catch((error: unknown) => {
       throw new Error(`cannot ${action}: ${messageOf(error)}`);
     });
   }

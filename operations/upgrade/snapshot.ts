@@ -1,9 +1,10 @@
 /** Encrypted snapshots of etcd, which contain all Secrets of the cluster. */
 import { createCipheriv, randomBytes } from "node:crypto";
-import { createReadStream, createWriteStream, existsSync, mkdirSync, renameSync } from "node:fs";
+import { createReadStream, existsSync, mkdirSync, renameSync } from "node:fs";
 import { join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { messageOf } from "../../facts/message.ts";
+import { fileStream } from "../../machines/tools/file-stream.js";
 import { encrypt, keyOf } from "../backup/snapshot-file.ts";
 import { openStore, type Store, type StoreAccess, snapshotName } from "../backup/store.ts";
 import type { Tools } from "../clients/cluster-tools.ts";
@@ -59,7 +60,7 @@ export async function keepSnapshot(
   mkdirSync(folder, { recursive: true, mode: 0o700 });
   let path = join(folder, `${name}.db.enc`);
   for (let number = 2; existsSync(path); number += 1) path = join(folder, `${name}-${number}.db.enc`);
-  const file = createWriteStream(`${path}.part`, { mode: 0o600 });
+  const file = fileStream(`${path}.part`);
   file.write(Buffer.concat([Buffer.from("Salted__"), salt]));
   await pipeline(createReadStream(plain), cipher, file);
   renameSync(`${path}.part`, path);

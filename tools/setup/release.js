@@ -1,8 +1,9 @@
 import { createHash } from "node:crypto";
-import { createWriteStream, mkdirSync, renameSync, rmSync } from "node:fs";
+import { mkdirSync, renameSync, rmSync } from "node:fs";
 import path from "node:path";
 import { Readable, Transform } from "node:stream";
 import { pipeline } from "node:stream/promises";
+import { fileStream } from "../../machines/tools/file-stream.js";
 import { useSystemNetwork } from "../../machines/tools/system-network.js";
 import { SetupError } from "./run-quietly.js";
 
@@ -55,7 +56,7 @@ export async function downloadVerified(url, checksum, target, signal) {
   });
   try {
     const body = /** @type {import("node:stream/web").ReadableStream} */ (file.body);
-    await pipeline(Readable.fromWeb(body), hashing, createWriteStream(temporary, { mode: 0o755 }), { signal });
+    await pipeline(Readable.fromWeb(body), hashing, fileStream(temporary, 0o755), { signal });
     const found = hash.digest("hex");
     if (found !== expected) {
       throw new SetupError(

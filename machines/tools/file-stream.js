@@ -1,0 +1,12 @@
+import { createWriteStream, openSync } from "node:fs";
+
+/**
+ * Creates a file immediately, and returns a stream that writes to it. `createWriteStream` alone creates its file later, which
+ * can be after a failed pipeline has returned and its caller has deleted the file or the folder.
+ * @param {string} path
+ * @param {number} mode by default, only this user can read the file
+ * @returns {import("node:fs").WriteStream}
+ */
+export function fileStream(path, mode = 0o600) {
+  return createWriteStream(path, { fd: openSync(path, "w", mode) });
+}
