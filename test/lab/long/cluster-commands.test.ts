@@ -30,7 +30,9 @@ describe("the commands for a Cluster with arguments, whose program returns no ou
   after(() => site.remove());
 
   it("reports a first `up` that has failed", async () => {
-    assert.match(await site.pulumi("up", luna, { faults }), /injected fault/);
+    // Whatever the order of the other resources, pve01 then has a VM without a configuration.
+    const fault = { operation: "create", token: "ConfigurationApply", subject: "lunacp01", kind: "error" as const };
+    assert.match(await site.pulumi("up", luna, { faults: [fault] }), /injected fault/);
     assert.match((await status()).warnings.join(), /the first `up` has not finished/);
     const place = { lab: true, folder: site.folder };
     const terminal = { options: { display: () => silent, stop: neverStopped }, log() {} };
