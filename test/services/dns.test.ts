@@ -12,8 +12,9 @@ import { isDeepStrictEqual } from "node:util";
 import { parseAllDocuments } from "yaml";
 import { manifestsUrl } from "../../catalogue/charts/archive.ts";
 import type { KubernetesObject } from "../../facts/facts.ts";
+import { freePort } from "../support/ports.ts";
 import { applyAll, folder, managementObjects, named, objectOf, replaced, sol } from "./example.ts";
-import { eventually, freePort, Servers } from "./servers.ts";
+import { eventually, Servers } from "./servers.ts";
 import { define } from "./support/controllers.ts";
 
 type Pod = Record<"containers" | "initContainers", { name: string; args: string[]; command: string[] }[]>;

@@ -12,8 +12,9 @@ import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { runInNewContext } from "node:vm";
 import { oidcArguments } from "../../machines/config/control-plane.ts";
+import { freePort } from "../support/ports.ts";
 import { downstream, named, sol } from "./example.ts";
-import { freePort, Servers } from "./servers.ts";
+import { Servers } from "./servers.ts";
 
 const oidc = sol.config.machine.oidc ?? assert.fail();
 const page = readFileSync(join(import.meta.dirname, "../../docs/shared-services.md"), "utf8");

@@ -11,8 +11,9 @@ import { createServer, type RequestListener, request, type Server } from "node:h
 import { createServer as createTlsServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import { secretPlaceholder, type Values } from "../../catalogue/addon.ts";
+import { freePort } from "../support/ports.ts";
 import { downstream, managementObjects, named, objectOf, sol } from "./example.ts";
-import { eventually, freePort, Servers } from "./servers.ts";
+import { eventually, Servers } from "./servers.ts";
 
 type SecretKey = { name: string; key: string };
 

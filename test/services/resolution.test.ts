@@ -8,8 +8,9 @@ import { setTimeout } from "node:timers/promises";
 import { dnsCommands } from "../../components/network/router-dns.ts";
 import { realProbes } from "../../fleet/doctor/probes.ts";
 import { forwardingOf } from "../../stacks/plan/dns/forwarding.ts";
+import { freePort } from "../support/ports.ts";
 import { named, objectOf, sol } from "./example.ts";
-import { freePort, Servers } from "./servers.ts";
+import { Servers } from "./servers.ts";
 
 describe("names of the platform, with PowerDNS and its recursor", () => {
   const [outside, platform, routers] = [new Servers(), new Servers(), new Servers()];

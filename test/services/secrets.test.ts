@@ -7,8 +7,9 @@ import { createHash, randomBytes } from "node:crypto";
 import { mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { KubernetesObject } from "../../facts/facts.ts";
+import { freePort } from "../support/ports.ts";
 import { applyAll, downstream, managementObjects, named, objectOf, replaced, sol } from "./example.ts";
-import { containerOf, eventually, freePort, Servers } from "./servers.ts";
+import { containerOf, eventually, Servers } from "./servers.ts";
 import { define } from "./support/controllers.ts";
 
 describe("secrets of downstream clusters, with OpenBAO and external-secrets", () => {

@@ -2,10 +2,10 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, writeFileSync } from "node:fs";
-import { type AddressInfo, createServer } from "node:net";
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { testTool } from "../../tools/test-tools.js";
+import { freePort } from "./ports.ts";
 
 /**
  * Starts `weed server` on free ports, and waits until its S3 API answers.
@@ -14,10 +14,7 @@ import { testTool } from "../../tools/test-tools.js";
  */
 export async function startWeed(folder: string, flags: string[], variables: Record<string, string> = {}) {
   const names = ["master", "volume", "filer", "s3"].flatMap((name) => [`${name}.port`, `${name}.port.grpc`]);
-  const servers = names.map(() => createServer().listen(0, "127.0.0.1"));
-  await Promise.all(servers.map((server) => once(server, "listening")));
-  const ports = servers.map((server) => (server.address() as AddressInfo).port);
-  await Promise.all(servers.map((server) => once(server.close(), "close")));
+  const ports = await Promise.all(names.map(freePort));
   mkdirSync(folder, { recursive: true });
   const args = [
     ...["server", ...flags, `-dir=${folder}`, "-ip=127.0.0.1", "-ip.bind=127.0.0.1", "-master.peers=none"],

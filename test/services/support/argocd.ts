@@ -5,7 +5,8 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { basename, join } from "node:path";
 import type { Chart } from "../../../catalogue/addon.ts";
-import { freePort, type Servers } from "../servers.ts";
+import { freePort } from "../../support/ports.ts";
+import type { Servers } from "../servers.ts";
 import { accountKubeconfig, chartFolder, install, type Release, render } from "./controllers.ts";
 
 /** Starts Argo CD with the chart's configuration and roles. Its metrics port is open on all addresses. */

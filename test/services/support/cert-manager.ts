@@ -1,8 +1,9 @@
 /** The controller and the webhook of cert-manager, with the arguments, the configuration and the roles of its chart. */
 import type { KubernetesObject } from "../../../facts/facts.ts";
 import type { Yaml } from "../../../lab/talos/interface.ts";
+import { freePort } from "../../support/ports.ts";
 import { objectOf } from "../example.ts";
-import { eventually, freePort, type Servers } from "../servers.ts";
+import { eventually, type Servers } from "../servers.ts";
 import { install, type Release, render } from "./controllers.ts";
 import { Pod, secretData } from "./pod.ts";
 

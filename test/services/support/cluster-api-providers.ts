@@ -5,8 +5,9 @@ import { join } from "node:path";
 import type { KubernetesObject } from "../../../facts/facts.ts";
 import { placed } from "../../../tools/charts/providers.ts";
 import type { Open } from "../../proxmox/support/client.ts";
+import { freePort } from "../../support/ports.ts";
 import { named, sol } from "../example.ts";
-import { eventually, freePort, type Servers } from "../servers.ts";
+import { eventually, type Servers } from "../servers.ts";
 import { accountKubeconfig, install, manifests } from "./controllers.ts";
 
 /** The Proxmox provider has no flags for the port of its webhooks and the folder of their certificate. */

@@ -1,8 +1,9 @@
 import { join } from "node:path";
 import type { AddonPlan } from "../../../catalogue/addon.ts";
 import type { Open } from "../../proxmox/support/client.ts";
+import { freePort } from "../../support/ports.ts";
 import { objectOf } from "../example.ts";
-import { freePort, type Servers } from "../servers.ts";
+import type { Servers } from "../servers.ts";
 import { accountKubeconfig, install, render } from "./controllers.ts";
 
 /** Starts the controllers of Flux with the arguments and the roles of its chart. */

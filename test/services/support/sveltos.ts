@@ -7,8 +7,9 @@ import { basename, join } from "node:path";
 import type { AddonPlan } from "../../../catalogue/addon.ts";
 import { manifestsUrl } from "../../../catalogue/charts/archive.ts";
 import type { KubernetesObject } from "../../../facts/facts.ts";
+import { freePort } from "../../support/ports.ts";
 import { objectOf } from "../example.ts";
-import { freePort, type Servers } from "../servers.ts";
+import type { Servers } from "../servers.ts";
 import { accountKubeconfig, install, manifests, render } from "./controllers.ts";
 
 /** Starts the controller with the arguments, the account and the roles from its chart. */

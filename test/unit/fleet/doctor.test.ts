@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
-import { type AddressInfo, createServer } from "node:net";
+import { createServer } from "node:net";
 import { describe, it } from "mocha";
 import { cli, useExecInHints } from "../../../config/command-name.ts";
 import { type Answer, checkAddresses, probePort } from "../../../fleet/doctor/addresses.ts";
@@ -11,6 +11,7 @@ import { documentedRoles } from "../../../fleet/doctor/roles.ts";
 import { checkTools } from "../../../fleet/doctor/workstation.ts";
 import { tokenScript } from "../../../fleet/tokens/script.ts";
 import { planCluster } from "../../../stacks/plan/plan.ts";
+import { freePort } from "../../support/ports.ts";
 import { granted, runTokenScript } from "../../support/pveum.ts";
 import { externalNetwork, testCluster, testShared } from "../../support/site.ts";
 
@@ -223,8 +224,8 @@ describe("doctor", () => {
 
   it("tells an open port from a closed one", async () => {
     const server = createServer((socket) => socket.destroy());
-    await new Promise<void>((listening) => server.listen(0, "127.0.0.1", listening));
-    const { port } = server.address() as AddressInfo;
+    const port = await freePort();
+    await new Promise<void>((listening) => server.listen(port, "127.0.0.1", listening));
     assert.equal(await probePort("127.0.0.1", port), "open");
     await new Promise((closed) => server.close(closed));
     assert.equal(await probePort("127.0.0.1", port), "refused");
