@@ -4,6 +4,7 @@ import { exceededLimit, type Finding } from "./limits.ts";
 import type { Problem } from "./problems.ts";
 import { unreadableForPulumi } from "./pulumi-yaml.ts";
 import { withoutNamedSecret } from "./secret-text.ts";
+import { joinSplitSecrets } from "./split-secrets.ts";
 import { restoredYaml } from "./stack-yaml.ts";
 import { yamlReason } from "./yaml-errors.ts";
 
@@ -46,6 +47,7 @@ export function readYaml(source: string): YamlText {
   if (problems.length > 0) return { ...nothing, problems: withCharacters(problems, text) };
   const unreadable = isOther ? undefined : unreadableForPulumi(document, text);
   if (unreadable) return { ...nothing, problems: [placed(unreadable)] };
+  joinSplitSecrets(document);
   try {
     const written = (path: readonly PropertyKey[]) => {
       const node = document.getIn(path, true);

@@ -53,6 +53,23 @@ describe("an unquoted password that is not valid YAML", () => {
     }
   });
 
+  it("is one secret in plain text if it contains commas, and the keys after it are still checked", () => {
+    const problemsOf = (line: string) => {
+      const file = join(folder, "Pulumi.sol.yaml");
+      writeFileSync(file, `config:\n  orrery:cluster:\n    id: 1\n    release: stable\n    ${line}`);
+      return checkFile(file, "Pulumi.sol.yaml").problems.map(({ path, message }) => `${path}: ${message}`);
+    };
+    for (const password of ["ab,Hunter2", "12,Hunter2", "ab,34,Hunter2", "ab, Hunter2"]) {
+      assert.deepEqual(problemsOf(`machine: { registryCredentials: { a: { password: ${password}, username: b } } }`), [
+        "orrery:cluster.machine.registryCredentials.a.password: is a secret in plain text",
+      ]);
+    }
+    assert.deepEqual(
+      problemsOf(`machine: { registryCredentials: { a: { username: b,c, password: '\${secret:a}' } } }`),
+      ["orrery:cluster.machine.registryCredentials.a.c: unknown key"],
+    );
+  });
+
   const readers: Record<string, (text: string) => unknown> = {
     "a stack file": (text) => readYaml(text).problems,
     "the copy of a stack file": (text) => void parseStackYaml(text),
