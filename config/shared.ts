@@ -359,3 +359,8 @@ export function usesProxmox({ proxmox }: Pick<SharedConfig, "proxmox">): boolean
 
 export type Release = z.output<typeof releaseSchema>;
 export type RouterConfig = z.output<typeof routerSchema>;
+
+/** Returns the storage for the boot images of a host. */
+export function imageStorageOf({ hosts, imageStorage }: SharedConfig["proxmox"], host: string): string {
+  return hosts[host]?.imageStorage ?? imageStorage;
+}

@@ -1,4 +1,5 @@
 import type { SharedConfig } from "../../config/index.ts";
+import { imageStorageOf } from "../../config/shared.ts";
 import type { GroupProvider } from "../../machines/proxmox/group-providers.ts";
 
 /** A location that stores an image: a host's own storage, or a storage that several hosts share. */
@@ -18,7 +19,7 @@ export function imageLocations(
 ): ImageLocation[] {
   const locations = new Map<string, ImageLocation>();
   for (const host of Object.keys(proxmox.hosts).sort()) {
-    const storage = proxmox.hosts[host]?.imageStorage ?? proxmox.imageStorage;
+    const storage = imageStorageOf(proxmox, host);
     const name = proxmox.storages[storage]?.shared ? sharedName(storage, host, groups) : `${storage}-${host}`;
     const known = locations.get(name);
     if (known) known.hosts.push(host);

@@ -4,7 +4,9 @@
  * Sources: github.com/proxmox/pve-manager: PVE/API2/Nodes.pm, Network.pm and Pool.pm (`index`);
  * github.com/proxmox/pve-storage: src/PVE/API2/Storage/Status.pm (`index`).
  */
+
 import { suggestion } from "../../config/index.ts";
+import { imageStorageOf } from "../../config/shared.ts";
 import { bridgeOf } from "../../facts/addressing.ts";
 import { messageOf } from "../../facts/message.ts";
 import { mtuOf } from "../../machines/proxmox/vm-changes.ts";
@@ -86,13 +88,13 @@ async function checkPool(pool: string, get: Get): Promise<Finding[]> {
 
 /** @param online hosts of the stack file that answer */
 export async function checkStorages({ files }: Planned, get: Get, online: string[], added: PlannedVm[]) {
-  const { hosts, storages, imageStorage } = files.shared.proxmox;
+  const { hosts, storages } = files.shared.proxmox;
   const ofHost = async (host: string): Promise<Finding[]> => {
     const found = await get<Storage[]>(`/nodes/${host}/storage`);
     const names = found.map(({ storage }) => storage).sort();
     const disks = added.filter((vm) => vm.host === host).flatMap((vm) => vm.disks);
     const uses = [
-      { name: hosts[host]?.imageStorage ?? imageStorage, content: "iso" },
+      { name: imageStorageOf(files.shared.proxmox, host), content: "iso" },
       ...disks.map(({ storage }) => ({ name: storage, content: "images" })),
     ];
     return uses.flatMap(({ name, content }): Finding | [] => {

@@ -1,5 +1,7 @@
 /** Compares the privileges of the credentials with those that the stack files need: docs/privileges.md. */
+
 import { orrery } from "../../config/command-name.ts";
+import { imageStorageOf } from "../../config/shared.ts";
 import { bridgeOf } from "../../facts/addressing.ts";
 import { shellWord } from "../../facts/shell-word.ts";
 import type { Guest } from "../../stacks/checks/vm-id-conflicts.ts";
@@ -138,10 +140,10 @@ function downstreamNeeds({ plans }: Planned): Need[] {
 }
 
 function hostNeeds({ files: { shared } }: Planned): Need[] {
-  const { hosts, imageStorage, pciMappings, usbMappings } = shared.proxmox;
+  const { hosts, pciMappings, usbMappings } = shared.proxmox;
   const isDownloaded = Object.values(shared.releases).some(({ image }) => image.source === "factory");
-  const ofHosts = Object.entries(hosts).flatMap(([name, host]): Need[] => {
-    const storage = `/storage/${host.imageStorage ?? imageStorage}`;
+  const ofHosts = Object.keys(hosts).flatMap((name): Need[] => {
+    const storage = `/storage/${imageStorageOf(shared.proxmox, name)}`;
     const node = { paths: [`/nodes/${name}`], grant: ["/nodes", "OrreryHosts"] as Need["grant"] };
     return [
       on(storage, ["Datastore.AllocateTemplate", "Datastore.Audit"], "store boot images", "OrreryImages"),

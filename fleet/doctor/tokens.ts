@@ -1,5 +1,7 @@
 /** Checks the access that pods have to Proxmox VE: the tokens of Cluster API and of the add-on proxmox-csi. */
+
 import { cli, orrery } from "../../config/command-name.ts";
+import { imageStorageOf } from "../../config/shared.ts";
 import { messageOf } from "../../facts/message.ts";
 import { shellWord } from "../../facts/shell-word.ts";
 import { withAccess } from "../../machines/proxmox/cluster-api-access.ts";
@@ -103,7 +105,7 @@ function clusterApiNeeds(plan: ClusterPlan): Need[] {
   const { pool, hosts, storage } = placeOf(plan);
   const { proxmox } = plan.shared;
   const { bridge, vlanId } = plan.config.downstream?.network ?? {};
-  const images = hosts.map((host) => proxmox.hosts[host]?.imageStorage ?? proxmox.imageStorage);
+  const images = hosts.map((host) => imageStorageOf(proxmox, host));
   const inPool = (name: string | undefined) => (name ? `/pool/${name}` : "/vms");
   const need = (path: string, role: string, purpose: string, privileges = documentedRoles[role] ?? []): Need => ({
     privileges,

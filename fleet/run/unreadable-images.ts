@@ -3,6 +3,7 @@
  * would then fail to create the image until the storage is back, so a refresh skips such images.
  * Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: fwprovider/nodes/resource_download_file.go (`Read`).
  */
+import { imageStorageOf } from "../../config/shared.ts";
 import { messageOf } from "../../facts/message.ts";
 import { types } from "../../facts/resource-types.ts";
 import { isSilence } from "../../machines/proxmox/connection.ts";
@@ -22,16 +23,15 @@ const fileTypes: string[] = [types.uploadedFile, types.downloadedFile];
  */
 export async function excludeUnreadableImages(run: StackRun, stack: EngineStack): Promise<void> {
   const { proxmox } = run.fleet.selection.files.shared;
-  const storageOf = (host: string) => proxmox.hosts[host]?.imageStorage ?? proxmox.imageStorage;
   const files = resourcesOf(stack.opened).filter(({ type }) => fileTypes.includes(type));
   const imagesOn = (host: string) =>
-    files.filter((each) => hostOf(each) === host && each.outputs?.datastoreId === storageOf(host));
+    files.filter((each) => hostOf(each) === host && each.outputs?.datastoreId === imageStorageOf(proxmox, host));
   const owners = Object.keys(proxmox.hosts).filter((host) => imagesOn(host).length > 0);
   if (owners.length === 0) return;
   const api = await proxmoxOf(stack.engine, stack.name, proxmox);
   const problemOf = async ({ name, status }: ListedHost): Promise<string | undefined> => {
     if (status !== "online") return "this host is not online";
-    const storage = storageOf(name);
+    const storage = imageStorageOf(proxmox, name);
     // A host is listed as online for some seconds after it has failed, and while only its API is down.
     return api.call("GET", `/nodes/${name}/storage/${storage}/content?content=iso`).then(
       () => undefined,

@@ -10,6 +10,7 @@
 import { separation } from "../../config/host-groups.ts";
 import { type DownstreamConfig, type SharedConfig, unknownName } from "../../config/index.ts";
 import { type Problem, problemIf } from "../../config/problems.ts";
+import { imageStorageOf } from "../../config/shared.ts";
 import type { DownstreamCluster } from "../../facts/downstream-cluster.ts";
 import { clusterLabel, providerObjects } from "../../facts/downstream-names.ts";
 import { type ExpectedSecret, secretPlaceholder } from "../../facts/facts.ts";
@@ -123,7 +124,7 @@ export function proxmoxProblems(downstream: DownstreamConfig, { proxmox }: Share
     ];
   }
   const [first = ""] = hosts;
-  const images = proxmox.hosts[first]?.imageStorage ?? proxmox.imageStorage;
+  const images = imageStorageOf(proxmox, first);
   const local = [...new Set([storage, images])].filter((name) => proxmox.storages[name]?.shared === false);
   return problemIf(hosts.length > 1 && local.length > 0, {
     path: "downstream.proxmox.hosts",
