@@ -17,36 +17,51 @@ import type { StackRun } from "./stack-run.ts";
 const fileTypes: string[] = [types.uploadedFile, types.downloadedFile];
 
 /**
- * Excludes these images from the refresh of a run, and warns about them. An image on a storage that the stack file no longer
- * uses for its host is not excluded: no `up` creates it again, and only a refresh can remove it from the state.
+ * Excludes these images from the refresh of a run, and warns about them. Two kinds are not excluded, because only a refresh
+ * can remove them from the state: those whose host or storage has left the stack file, and those on a broken storage that
+ * their host no longer uses.
  * @throws Error if no endpoint can be read
  */
 export async function excludeUnreadableImages(run: StackRun, stack: EngineStack): Promise<void> {
   const { proxmox } = run.fleet.selection.files.shared;
-  const files = resourcesOf(stack.opened).filter(({ type }) => fileTypes.includes(type));
-  const imagesOn = (host: string) =>
-    files.filter((each) => hostOf(each) === host && each.outputs?.datastoreId === imageStorageOf(proxmox, host));
-  const owners = Object.keys(proxmox.hosts).filter((host) => imagesOn(host).length > 0);
-  if (owners.length === 0) return;
-  const api = await proxmoxOf(stack.engine, stack.name, proxmox);
-  const problemOf = async ({ name, status }: ListedHost): Promise<string | undefined> => {
-    if (status !== "online") return "this host is not online";
-    const storage = imageStorageOf(proxmox, name);
-    // A host is listed as online for some seconds after it has failed, and while only its API is down.
-    return api.call("GET", `/nodes/${name}/storage/${storage}/content?content=iso`).then(
-      () => undefined,
-      (error) => (isSilence(error) ? "this host does not answer" : `${storage} cannot be read: ${messageOf(error)}`),
+  const images = resourcesOf(stack.opened)
+    .filter(({ type }) => fileTypes.includes(type))
+    .map((each) => ({ urn: each.urn, host: hostOf(each) ?? "", storage: String(each.outputs?.datastoreId) }))
+    .filter(({ host, storage }) => proxmox.hosts[host] && proxmox.storages[storage]);
+  if (images.length === 0) return;
+  const isPreview = run.fleet.request.verb === "preview";
+  const isUsed = (host: string, storage: string) =>
+    (proxmox.storages[storage]?.shared ? Object.keys(proxmox.hosts) : [host]).some(
+      (each) => imageStorageOf(proxmox, each) === storage,
     );
+  const api = await proxmoxOf(stack.engine, stack.name, proxmox);
+  const problemOf = async ({ name, status }: ListedHost, storage: string): Promise<string | undefined> => {
+    if (status !== "online") return "this host is not online";
+    try {
+      await api.call("GET", `/nodes/${name}/storage/${storage}/content?content=iso`);
+      return undefined;
+    } catch (error) {
+      // A host is listed as online for some seconds after it has failed, and while only its API is down.
+      if (isSilence(error)) return "this host does not answer";
+      // The program of a preview sees the state from before the refresh, so it would plan a forgotten image again.
+      return isPreview || isUsed(name, storage) ? `${storage} cannot be read: ${messageOf(error)}` : undefined;
+    }
   };
-  const hosts = (await readInventory(api)).hosts.filter(({ name }) => owners.includes(name));
-  const checked = await Promise.all(hosts.map(async (host) => ({ host: host.name, problem: await problemOf(host) })));
-  const failed = checked.filter(({ problem }) => problem !== undefined);
+  const checks = (await readInventory(api)).hosts.flatMap((host) => {
+    const own = images.filter((image) => image.host === host.name);
+    return [...Map.groupBy(own, ({ storage }) => storage)].map(async ([storage, stored]) => ({
+      host: host.name,
+      urns: stored.map(({ urn }) => urn),
+      problem: await problemOf(host, storage),
+    }));
+  });
+  const failed = (await Promise.all(checks)).filter(({ problem }) => problem !== undefined);
   if (failed.length === 0) return;
   // A preview excludes resources from its plan too, so it cannot show that `up` would delete them.
-  const skipped = run.fleet.request.verb === "preview" ? "checked for changes" : "refreshed";
-  run.unreadable = {
-    urns: failed.flatMap(({ host }) => imagesOn(host).map(({ urn }) => urn)),
-    warnings: failed.map(({ host, problem }) => `the boot images on ${host} were not ${skipped}, because ${problem}`),
-  };
+  const skipped = isPreview ? "checked for changes" : "refreshed";
+  const warnings = failed.map(
+    ({ host, problem }) => `the boot images on ${host} were not ${skipped}, because ${problem}`,
+  );
+  run.unreadable = { urns: failed.flatMap(({ urns }) => urns), warnings: [...new Set(warnings)] };
   run.outcome.warnings.push(...run.unreadable.warnings);
 }

@@ -97,6 +97,59 @@ describe("a refresh while a host of a Proxmox cluster is off, in the lab", () =>
   });
 });
 
+describe("a refresh after a host has got another image storage, in the lab", () => {
+  let site: TestSite;
+  const change = (state: object) => site.changeWorld(({ parts }) => Object.assign(parts.proxmox ?? {}, state));
+  const stored = () =>
+    JSON.parse(site.read(".orrery/lab/state/.pulumi/stacks/orrery/shared.json"))
+      .checkpoint.latest.resources.filter(({ outputs }: Open) => outputs?.datastoreId)
+      .map(({ outputs }: Open) => `${outputs.nodeName}/${outputs.datastoreId}`)
+      .sort();
+  const changesOf = async (line: string) =>
+    (await site.succeed(line)).shared?.changes.map(({ operation, urn }) => `${operation} ${urn.split("::").at(-1)}`);
+  async function deploy(settings: object, host: string, imageStorage: string): Promise<void> {
+    site = new TestSite([]);
+    cpSync(join(import.meta.dirname, "../cases/standalone-hosts"), site.folder, { recursive: true });
+    site.edit("shared", ({ proxmox }: Open) => {
+      Object.assign(proxmox, { hosts: { pve1: {}, pve2: {} }, ...settings });
+      proxmox.storages.nas = { content: ["iso"], shared: proxmox.imageStorage === "nas" };
+    });
+    await site.succeed("up shared");
+    site.edit("shared", ({ proxmox }: Open) => Object.assign(proxmox.hosts[host], { imageStorage }));
+  }
+  afterEach(() => site.remove());
+
+  it("keeps the image on its former storage while it is off", async () => {
+    await deploy({}, "pve2", "nas");
+    await site.succeed("up shared");
+    change({ offlineHosts: ["pve2"] });
+    await site.succeed("up shared --refresh");
+    assert.deepEqual(stored(), ["pve1/local", "pve2/local", "pve2/nas"]);
+  });
+
+  it("keeps an image that it has downloaded to a shared storage which another host uses", async () => {
+    await deploy({ imageStorage: "nas" }, "pve1", "local");
+    await site.succeed("up shared");
+    for (const state of [
+      { offlineHosts: ["pve1"] },
+      { offlineHosts: [], boots: { pve1: { atMs: 1, brokenStorages: ["nas"] } } },
+    ]) {
+      change(state);
+      assert.deepEqual(await changesOf("up shared --refresh"), []);
+      assert.deepEqual(stored(), ["pve1/local", "pve1/nas"]);
+    }
+  });
+
+  it("plans no image on the former storage if that is broken", async () => {
+    await deploy({}, "pve2", "nas");
+    change({ boots: { pve2: { atMs: 1, brokenStorages: ["local"] } } });
+    const planned = await changesOf("preview shared --refresh");
+    assert.match(String(planned), /^create \S+-nas-pve2$/);
+    assert.deepEqual(await changesOf("up shared --refresh"), planned);
+    assert.deepEqual(stored(), ["pve1/local", "pve2/nas"]);
+  });
+});
+
 describe("a refresh of a cluster with a VM on a host that is off, in the lab", () => {
   const site = new TestSite([]);
   const setOffline = (...offlineHosts: string[]) =>
