@@ -4,7 +4,7 @@
  */
 import { createDecipheriv, createHash, pbkdf2Sync } from "node:crypto";
 import { createReadStream, renameSync, rmSync, statSync } from "node:fs";
-import { Readable } from "node:stream";
+import { Readable, type Transform } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
 import { createZstdDecompress } from "node:zlib";
@@ -55,13 +55,11 @@ export async function decrypt(name: string, file: string, target: string, keys: 
   } else if (text.startsWith(salted)) {
     const password = (await hasPublicPassword(file)) ? publicPassword : await keys.password();
     const decipher = createDecipheriv("aes-256-cbc", ...keyOf(password, head.subarray(salted.length, blockBytes)));
-    await pipeline(createReadStream(file, { start: blockBytes }), decipher, fileStream(target)).catch(
-      (error: unknown) => {
-        if (isFileError(error)) throw error;
-        throw new Error(`cannot decrypt snapshot ${name}: it is from another cluster, or damaged`);
-      },
-    );
-  } else await pipeline(createReadStream(file), fileStream(target));
+    await copy(file, target, [decipher], blockBytes).catch((error: unknown) => {
+      if (isFileError(error)) throw error;
+      throw new Error(`cannot decrypt snapshot ${name}: it is from another cluster, or damaged`);
+    });
+  } else await copy(file, target);
   await decompress(name, target);
 }
 
@@ -71,7 +69,7 @@ async function decompress(name: string, file: string): Promise<void> {
   const compressed = `${file}.zst`;
   renameSync(file, compressed);
   try {
-    await pipeline(createReadStream(compressed), createZstdDecompress(), fileStream(file));
+    await copy(compressed, file, [createZstdDecompress()]);
   } catch (error) {
     throw isFileError(error) ? error : new Error(`cannot decompress snapshot ${name}: it is damaged`);
   } finally {
@@ -150,6 +148,12 @@ export async function requireFrom(name: string, file: string, cluster: string, {
     tail = part.subarray(-tokenKey.length);
   }
   throw new Error(`${name} is not a snapshot of cluster ${cluster}: it is from a cluster with other secrets`);
+}
+
+async function copy(file: string, target: string, steps: Transform[] = [], start = 0): Promise<void> {
+  // If this throws, no stream may exist yet: nothing would handle its errors.
+  const output = fileStream(target);
+  await pipeline([createReadStream(file, { start }), ...steps, output]);
 }
 
 function webStream(file: string): ReadableStream<Uint8Array> {
