@@ -3,6 +3,9 @@ import { cli, orrery } from "./command-name.ts";
 
 export const programCommandsPage = "docs/site.md#commands-for-a-cluster-with-arguments";
 
+/** The folder is one word of a shell command, which can be in quotes. */
+const folderOption = / --folder (?:'[^']*'|\\'|[^\s`;,'])+/;
+
 const correctsState = ", which corrects the state";
 
 /** Returns the hint for a state that only `orrery up` can correct, because `pulumi up` edits no state. */
@@ -29,15 +32,17 @@ export function withProgramHints(message: string, stack: string, isRunning = fal
 
 /** Only rewrites the commands that name the stack, so the message can also be about other clusters. */
 export function withPulumiCommands(message: string, stack: string, isRunning = false): string {
-  const flags = "(?: --(?:only|refresh|lab|folder [^\\s`;,]+))*";
+  const flags = `(?: --(?:only|refresh|lab)|${folderOption.source})*`;
   const command = new RegExp(`${literal(orrery())} (up|preview|destroy) ${literal(stack)}(?![\\w-])(${flags})`, "g");
   const target = isRunning ? "" : " --target '**$proxmoxve:**'";
   return message.replace(command, (line, verb: string, options: string, offset: number) => {
     // The same line with `pulumi` would change the real cluster.
     if (options.includes("--lab")) return line;
     if (message.startsWith(`\`${correctsState}`, offset + line.length)) return line;
-    const refresh = options.includes("--refresh") ? `${cli("pulumi")} refresh -s ${stack}${target} && ` : "";
-    return `${refresh}${cli("pulumi")} ${verb} -s ${stack}${verb === "destroy" ? " --run-program" : ""}`;
+    const [folder] = options.match(folderOption) ?? [];
+    const pulumi = folder ? orrery(`exec${folder} pulumi`) : cli("pulumi");
+    const refresh = options.includes("--refresh") ? `${pulumi} refresh -s ${stack}${target} && ` : "";
+    return `${refresh}${pulumi} ${verb} -s ${stack}${verb === "destroy" ? " --run-program" : ""}`;
   });
 }
 

@@ -1,6 +1,7 @@
 /** Requests that command lines describe, and command lines in messages. */
 import { orrery } from "../../config/command-name.ts";
 import { ConfigError } from "../../config/problems.ts";
+import { shellWord } from "../../facts/shell-word.ts";
 
 /** Selects the project and the data center of a command. */
 export interface ProjectRequest {
@@ -58,7 +59,7 @@ export function fleetCommand(
   const flags = [
     ...(only ? ["--only"] : []),
     ...(lab ? ["--lab"] : []),
-    ...(folder === undefined ? [] : ["--folder", folder]),
+    ...(folder === undefined ? [] : ["--folder", shellWord(folder)]),
   ];
   return orrery([verb, ...stacks, ...flags].join(" "));
 }

@@ -1,4 +1,4 @@
-import { orrery } from "../../config/command-name.ts";
+import { fleetCommand } from "../command-line/arguments.ts";
 import { commonOptions, defineCommand } from "../command-line/command.ts";
 import { projectFolder } from "../project/folders.ts";
 
@@ -31,7 +31,12 @@ export default defineCommand({
       import("../command-line/result.ts"),
       import("../project/program-clusters.ts"),
     ]);
-    const next = withHintsFor(projectFolder(options), cluster, orrery(`up ${cluster} --refresh`), true);
+    const next = withHintsFor(
+      projectFolder(options),
+      cluster,
+      fleetCommand("up", [cluster, "--refresh"], options),
+      true,
+    );
     const work = restore(cluster, options, interruptible(openTerminal(options)));
     return report(options.json, work, ({ snapshot, continued }) => {
       if (continued) {

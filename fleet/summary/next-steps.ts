@@ -1,6 +1,7 @@
 import { isAbsolute, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import { cli } from "../../config/command-name.ts";
+import { withPulumiCommands } from "../../config/program-hints.ts";
 import { fleetCommand } from "../command-line/arguments.ts";
 import type { FleetOutcome } from "../run/outcome.ts";
 
@@ -18,11 +19,10 @@ export function nextSteps(outcome: FleetOutcome, folder: string): string[] {
   const clusters = outcome.stacks.flatMap((stack) => (stack.summary?.kind === "cluster" ? [stack] : []));
   const first = clusters[0];
   if (first?.summary?.kind !== "cluster") return [];
+  const preview = fleetCommand("preview", [first.stack], outcome);
   // `pulumi` does not use the lab.
-  const inProgram = `change your program${outcome.lab ? "" : `, then: pulumi preview -s ${first.stack}`}`;
-  const change = first.definedByProgram
-    ? inProgram
-    : `change Pulumi.${first.stack}.yaml, then: ${fleetCommand("preview", [first.stack], outcome)}`;
+  const inProgram = `change your program${outcome.lab ? "" : `, then: ${withPulumiCommands(preview, first.stack)}`}`;
+  const change = first.definedByProgram ? inProgram : `change Pulumi.${first.stack}.yaml, then: ${preview}`;
   if (outcome.lab) {
     // `status` does not support --only.
     const place = { ...outcome, only: false };

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { orrery } from "../../../config/command-name.ts";
 import { programCommandsPage, withProgramHints } from "../../../config/program-hints.ts";
+import { fleetCommand } from "../../../fleet/command-line/arguments.ts";
 import { misreadProblem } from "../../../stacks/checks/misread-vms.ts";
 
 describe("hints for a cluster with arguments", () => {
@@ -12,10 +13,21 @@ describe("hints for a cluster with arguments", () => {
       "remove the node from the stack file and run `up`": "remove the node from your program and run `up`",
       [run("up luna --only --refresh")]: "run pulumi refresh -s luna --target '**$proxmoxve:**' && pulumi up -s luna",
       "set it inside orrery:cluster in the stack file": "set it in the arguments of Cluster",
-      [run("up luna --folder site, then wait")]: "run pulumi up -s luna, then wait",
       [run("destroy luna")]: "run pulumi destroy -s luna --run-program",
     };
     for (const [given, wanted] of Object.entries(cases)) assert.equal(withProgramHints(given, "luna"), wanted);
+  });
+
+  it("keep the folder of the site, because the current one can have another cluster with this name", () => {
+    const words = { site: "site", "/srv/my site, new": "'/srv/my site, new'", "Jo's": "'Jo'\\''s'" };
+    for (const [folder, word] of Object.entries(words)) {
+      const command = fleetCommand("up", ["luna", "--refresh"], { lab: false, folder });
+      const pulumi = orrery(`exec --folder ${word} pulumi`);
+      assert.equal(
+        withProgramHints(`run ${command}, then wait`, "luna", true),
+        `run ${pulumi} refresh -s luna && ${pulumi} up -s luna, then wait`,
+      );
+    }
   });
 
   it("refresh the add-ons only if Kubernetes runs", () => {
