@@ -6,13 +6,13 @@ export interface LoopbackServer {
   close(): void;
 }
 
-export function serveHttp(listener: RequestListener): Promise<LoopbackServer> {
+export function serveHttp(listener: RequestListener, port = 0): Promise<LoopbackServer> {
   // `import` would evaluate all exports of the module, including an HTTP client.
-  return listenOnLoopback(process.getBuiltinModule("node:http").createServer(listener));
+  return listenOnLoopback(process.getBuiltinModule("node:http").createServer(listener), port);
 }
 
-/** Starts a server on an unused loopback port. An open connection does not keep the program alive. */
-export async function listenOnLoopback(server: Server): Promise<LoopbackServer> {
+/** Starts a server on a loopback port, by default an unused one. An open connection does not keep the program alive. */
+export async function listenOnLoopback(server: Server, port = 0): Promise<LoopbackServer> {
   const open = new Set<Socket>();
   server.on("connection", (socket) => {
     open.add(socket);
@@ -23,7 +23,7 @@ export async function listenOnLoopback(server: Server): Promise<LoopbackServer> 
   server.unref();
   await new Promise<void>((resolve, reject) => {
     server.once("error", reject);
-    server.listen(0, "127.0.0.1", resolve);
+    server.listen(port, "127.0.0.1", resolve);
   });
   return {
     url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,

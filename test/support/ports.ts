@@ -1,5 +1,5 @@
 /**
- * Loopback ports for programs that need the number before they listen. A server in the test's own process uses port 0.
+ * Loopback ports that must stay unused while they are closed: before a program listens, or after a server has stopped.
  *
  * A port that the kernel has chosen is not safe for this: once it is closed, the kernel can give it to any other socket.
  * These ports are below the kernel's range, which starts at 32768 on Linux and at 49152 on macOS.

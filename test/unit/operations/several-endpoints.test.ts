@@ -13,6 +13,7 @@ import { PowerOn } from "../../../operations/hosts/power-on.ts";
 import { findStrayVms } from "../../../operations/hosts/stray-vms.ts";
 import { formerGroup } from "../../../stacks/proxmox-groups.ts";
 import { checkCopy } from "../../../stacks/read/guests.ts";
+import { freePort } from "../../support/ports.ts";
 
 describe("operations with several endpoints", () => {
   const vmId = 50_501;
@@ -24,18 +25,21 @@ describe("operations with several endpoints", () => {
     ...{ vms, log: () => {}, progress: () => {}, healthTimeoutSeconds: 0, tag: "x" },
     ...{ cluster: { name: "x", nodes }, management: { id: managementIdOf(vmId), hosts: ["b"] } },
   });
-  const serve = (node: string, guest: object) =>
-    serveHttp(({ method, url = "" }, response) => {
-      if (method !== "GET") changes.push(`${node} ${url.replace("/api2/json", "")}`);
-      const replies = {
-        nodes: [{ node, status: "online" }],
-        resources: [{ type: "qemu", vmid: vmId, node, ...guest }],
-        config: { description: "worker of pool wk of cluster y" },
-        current: { status: "stopped" },
-        rules: [],
-      };
-      response.end(JSON.stringify({ data: replies[url.replace(/.*\/|\?.*/g, "")] ?? { failback: 0 } }));
-    });
+  const serve = async (node: string, guest: object) =>
+    serveHttp(
+      ({ method, url = "" }, response) => {
+        if (method !== "GET") changes.push(`${node} ${url.replace("/api2/json", "")}`);
+        const replies = {
+          nodes: [{ node, status: "online" }],
+          resources: [{ type: "qemu", vmid: vmId, node, ...guest }],
+          config: { description: "worker of pool wk of cluster y" },
+          current: { status: "stopped" },
+          rules: [],
+        };
+        response.end(JSON.stringify({ data: replies[url.replace(/.*\/|\?.*/g, "")] ?? { failback: 0 } }));
+      },
+      await freePort(),
+    );
   beforeEach(async () => {
     changes = [];
     servers = {

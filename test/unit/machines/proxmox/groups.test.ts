@@ -7,6 +7,7 @@ import { checkEndpoints } from "../../../../machines/proxmox/group-access.ts";
 import { nameGroups } from "../../../../machines/proxmox/stored-groups.ts";
 import { VmControl } from "../../../../machines/proxmox/vm-control.ts";
 import { vmOfNode } from "../../../../machines/proxmox/vm-inventory.ts";
+import { freePort } from "../../../support/ports.ts";
 
 describe("groups of hosts", () => {
   const open = [];
@@ -15,16 +16,19 @@ describe("groups of hosts", () => {
   });
   /** Each endpoint has a VM with the same ID and name, like a restored backup. */
   async function host(...members: string[]) {
-    const server = await serveHttp(({ url = "", headers }, response) => {
-      const nodes = members.map((node) => ({ node, status: "online" }));
-      const guests = [{ type: "qemu", vmid: 100, name: "wk", node: members[0] }];
-      const data = url.endsWith("/nodes")
-        ? nodes
-        : url.includes("resources")
-          ? guests
-          : `${members} ${headers.authorization}`;
-      response.end(JSON.stringify({ data }));
-    });
+    const server = await serveHttp(
+      ({ url = "", headers }, response) => {
+        const nodes = members.map((node) => ({ node, status: "online" }));
+        const guests = [{ type: "qemu", vmid: 100, name: "wk", node: members[0] }];
+        const data = url.endsWith("/nodes")
+          ? nodes
+          : url.includes("resources")
+            ? guests
+            : `${members} ${headers.authorization}`;
+        response.end(JSON.stringify({ data }));
+      },
+      await freePort(),
+    );
     open.push(server);
     return { endpoint: server.url };
   }
