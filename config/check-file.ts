@@ -12,8 +12,9 @@ import type { Problem } from "./problems.ts";
 import { isPlainSecret, withoutNamedSecret } from "./secret-text.ts";
 import { type SharedConfig, sharedSchema } from "./shared.ts";
 import { type ChartFolder, readChartFolder } from "./site-files.ts";
+import { joinSplitSecrets } from "./split-secrets.ts";
 import { suggestion } from "./suggest.ts";
-import { readYaml } from "./yaml-text.ts";
+import { readYaml, type YamlText } from "./yaml-text.ts";
 
 interface CheckedFile {
   shared?: SharedConfig;
@@ -45,12 +46,16 @@ export function checkFile(path: string, file: string): CheckedFile {
   if (known?.text === text && isCurrent) return known.result;
   const patchFiles: CheckedFile["patchFiles"] = new Map();
   const chartFolders: CheckedFile["chartFolders"] = new Map();
-  const checked = checkText(
-    text,
-    file,
-    (name) => patchFiles.set(name, read(name)).get(name) ?? {},
-    (name) => chartFolders.set(name, readChart(name)).get(name) ?? {},
-  );
+  const check = (yaml: YamlText) =>
+    checkYaml(
+      yaml,
+      file,
+      (name) => patchFiles.set(name, read(name)).get(name) ?? {},
+      (name) => chartFolders.set(name, readChart(name)).get(name) ?? {},
+    );
+  const asWritten = check(readYaml(text));
+  // Only for the messages of a refused file: chart values such as `{ token: 5, debug }` are valid.
+  const checked = asWritten.problems.length === 0 ? asWritten : check(readYaml(text, joinSplitSecrets));
   const result = { ...checked, patchFiles, chartFolders };
   parsed.set(path, { text, result });
   return result;
@@ -86,8 +91,8 @@ export function readPatchFile(path: string): ReturnType<PatchReader> {
   return found.size > largestPatch ? { problem: tooLarge } : readText(path);
 }
 
-function checkText(text: string, file: string, readPatch: PatchReader, readChart: ChartReader): CheckedFile {
-  const { content, problems: unread, written } = readYaml(text);
+function checkYaml(yaml: YamlText, file: string, readPatch: PatchReader, readChart: ChartReader): CheckedFile {
+  const { content, problems: unread, written } = yaml;
   if (unread.length > 0) return { problems: unread.map((problem) => ({ file, ...problem })) };
   const config = isObject(content) && isObject(content.config) ? content.config : {};
   const problems = strayKeys(config, file);

@@ -4,11 +4,10 @@ import { exceededLimit, type Finding } from "./limits.ts";
 import type { Problem } from "./problems.ts";
 import { unreadableForPulumi } from "./pulumi-yaml.ts";
 import { withoutNamedSecret } from "./secret-text.ts";
-import { joinSplitSecrets } from "./split-secrets.ts";
 import { restoredYaml } from "./stack-yaml.ts";
 import { yamlReason } from "./yaml-errors.ts";
 
-interface YamlText {
+export interface YamlText {
   /** Undefined for an empty file or if there are problems. */
   content?: unknown;
   problems: Problem[];
@@ -16,8 +15,11 @@ interface YamlText {
   written(path: readonly PropertyKey[]): string | undefined;
 }
 
-/** Parses one YAML document. Resolves aliases and merge keys. */
-export function readYaml(source: string): YamlText {
+/**
+ * Parses one YAML document. Resolves aliases and merge keys.
+ * @param edit changes a document without errors before its content is read
+ */
+export function readYaml(source: string, edit?: (document: Document.Parsed) => void): YamlText {
   const text = restoredYaml(source);
   const nothing = { written: () => undefined };
   const conflict = text.match(/^(<{7}|={7}|>{7})( |$)/m);
@@ -47,7 +49,7 @@ export function readYaml(source: string): YamlText {
   if (problems.length > 0) return { ...nothing, problems: withCharacters(problems, text) };
   const unreadable = isOther ? undefined : unreadableForPulumi(document, text);
   if (unreadable) return { ...nothing, problems: [placed(unreadable)] };
-  joinSplitSecrets(document);
+  edit?.(document);
   try {
     const written = (path: readonly PropertyKey[]) => {
       const node = document.getIn(path, true);

@@ -70,6 +70,14 @@ describe("an unquoted password that is not valid YAML", () => {
     );
   });
 
+  it("is not assumed in a valid file with a number and a key without a value", () => {
+    const file = join(folder, "Pulumi.sol.yaml");
+    const addons = "addons: { a: { values: { token: 5, debug } } }";
+    writeFileSync(file, `config:\n  orrery:cluster:\n    id: 1\n    release: stable\n    ${addons}`);
+    const { cluster, problems } = checkFile(file, "Pulumi.sol.yaml");
+    assert.deepEqual([problems, cluster?.addons.a.values], [[], { token: 5, debug: null }]);
+  });
+
   const readers: Record<string, (text: string) => unknown> = {
     "a stack file": (text) => readYaml(text).problems,
     "the copy of a stack file": (text) => void parseStackYaml(text),
