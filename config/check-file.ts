@@ -54,8 +54,9 @@ export function checkFile(path: string, file: string): CheckedFile {
       (name) => chartFolders.set(name, readChart(name)).get(name) ?? {},
     );
   const asWritten = check(readYaml(text));
-  // Only for the messages of a refused file: chart values such as `{ token: 5, debug }` are valid.
-  const checked = asWritten.problems.length === 0 ? asWritten : check(readYaml(text, joinSplitSecrets));
+  // The join only changes the messages of a refused file, and never whether a file is valid.
+  const joined = asWritten.problems.length === 0 ? asWritten : check(readYaml(text, joinSplitSecrets));
+  const checked = joined.problems.length > 0 ? joined : asWritten;
   const result = { ...checked, patchFiles, chartFolders };
   parsed.set(path, { text, result });
   return result;

@@ -10,6 +10,8 @@ export function joinSplitSecrets(document: Document.Parsed): void {
   for (const { key, value } of isMap(config) ? config.items : []) {
     if (!String(key).startsWith("orrery:") || !isMap(value)) continue;
     visit(value, {
+      // Values of charts can have any key, as in `{ token: 5, debug }`.
+      Pair: (_key, pair) => (String(pair.key) === "values" ? visit.SKIP : undefined),
       Map(_key, map) {
         if (map.flow) map.items = joined(map.items);
       },

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { appendFileSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { checkFile } from "../../../config/check-file.ts";
@@ -76,6 +76,18 @@ describe("an unquoted password that is not valid YAML", () => {
     writeFileSync(file, `config:\n  orrery:cluster:\n    id: 1\n    release: stable\n    ${addons}`);
     const { cluster, problems } = checkFile(file, "Pulumi.sol.yaml");
     assert.deepEqual([problems, cluster?.addons.a.values], [[], { token: 5, debug: null }]);
+    appendFileSync(file, "\n    typo: 1");
+    assert.deepEqual(
+      checkFile(file, "Pulumi.sol.yaml").problems.map(({ path }) => path),
+      ["orrery:cluster.typo"],
+    );
+  });
+
+  it("does not make an invalid file valid when its parts are joined", () => {
+    const file = join(folder, "Pulumi.sol.yaml");
+    const machine = "machine: { patches: [{ machine: { token: ab, << } }] }";
+    writeFileSync(file, `config:\n  orrery:cluster:\n    id: 1\n    release: stable\n    ${machine}`);
+    assert.match(checkFile(file, "Pulumi.sol.yaml").problems.map(sentence).join(), /Merge sources must be maps/);
   });
 
   const readers: Record<string, (text: string) => unknown> = {
