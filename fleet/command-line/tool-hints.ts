@@ -4,7 +4,6 @@
  */
 import { cli } from "../../config/command-name.ts";
 import { either } from "../../config/suggest.ts";
-import { shellWord } from "../../facts/shell-word.ts";
 import { siteFolder } from "../../tools/setup/places.js";
 import { fleetCommand, type ProjectRequest } from "./arguments.ts";
 
@@ -45,9 +44,6 @@ export async function toolNote({ lab, folder }: ProjectRequest, names: string[])
   if (tools.length === 0) return "";
   const { clusterStacksIn } = await import("../../config/load.ts");
   const stack = stackOfHints(tools, clusterStacksIn(folder ?? siteFolder() ?? "."), names);
-  const exec = fleetCommand("exec", ["--stack", stack], {
-    lab,
-    folder: folder && shellWord(folder),
-  });
+  const exec = fleetCommand("exec", ["--stack", stack], { lab, folder });
   return `\nto run a ${either(tools)} command from above, put this before it: ${exec}\n`;
 }

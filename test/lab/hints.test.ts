@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, symlinkSync, unlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { run } from "../../machines/tools/run-tool.ts";
 import { issueCertificate } from "../../operations/access/client-certificate.ts";
@@ -39,6 +39,15 @@ describe("hints in the lab", () => {
     const [, prefix] = /put this before it: .* (exec --stack luna --lab .*)\n$/.exec(text) ?? assert.fail(text);
     assert.match(await fleet(`${prefix} ${hint}`), /^0 /);
     assert.match(await fleet(`${prefix} pulumi stack --show-name`), /^0 luna\n/);
+  });
+
+  it("quote a folder with a space once", async () => {
+    const folder = `${site.folder} link`;
+    symlinkSync(site.folder, folder);
+    const args = ["fleet/main.ts", "credentials", "luna", "bo", "--lab", "--folder", folder];
+    const { stdout, stderr } = await run(process.execPath, args, { cwd: projectFolder, timeoutSeconds: 300 });
+    unlinkSync(folder);
+    assert.ok(`${stdout}${stderr}`.includes(`exec --stack luna --lab --folder '${folder}'\n`), stdout + stderr);
   });
 
   it("can be followed after the saved credentials have expired", async () => {
