@@ -3,6 +3,7 @@
  * would then fail to create the image until the storage is back, so a refresh skips such images.
  * Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: fwprovider/nodes/resource_download_file.go (`Read`).
  */
+import { hostGroups } from "../../config/host-groups.ts";
 import { imageStorageOf } from "../../config/shared.ts";
 import { messageOf } from "../../facts/message.ts";
 import { types } from "../../facts/resource-types.ts";
@@ -30,10 +31,11 @@ export async function excludeUnreadableImages(run: StackRun, stack: EngineStack)
     .filter(({ host, storage }) => proxmox.hosts[host] && proxmox.storages[storage]);
   if (images.length === 0) return;
   const isPreview = run.fleet.request.verb === "preview";
-  const isUsed = (host: string, storage: string) =>
-    (proxmox.storages[storage]?.shared ? Object.keys(proxmox.hosts) : [host]).some(
-      (each) => imageStorageOf(proxmox, each) === storage,
-    );
+  const isUsed = (host: string, storage: string) => {
+    const group = hostGroups(proxmox).find(({ hosts }) => hosts.includes(host));
+    const users = group && proxmox.storages[storage]?.shared ? group.hosts : [host];
+    return users.some((each) => imageStorageOf(proxmox, each) === storage);
+  };
   const api = await proxmoxOf(stack.engine, stack.name, proxmox);
   const problemOf = async ({ name, status }: ListedHost, storage: string): Promise<string | undefined> => {
     if (status !== "online") return "this host is not online";

@@ -140,6 +140,19 @@ describe("a refresh after a host has got another image storage, in the lab", () 
     }
   });
 
+  it("forgets the image on a lost shared storage, although another group uses one with the same name", async () => {
+    await deploy(
+      { hosts: { pve1: {}, pve2: { endpoint: "https://pve2.example.net:8006" } }, imageStorage: "nas" },
+      "pve2",
+      "local",
+    );
+    site.changeWorld(({ parts: { proxmox } }: Open) => {
+      proxmox.boots = { pve2: { atMs: 1, brokenStorages: ["nas"] } };
+    });
+    assert.deepEqual((await site.succeed("up shared --refresh")).shared?.warnings, []);
+    assert.deepEqual(stored(), ["pve1/nas", "pve2/local"]);
+  });
+
   it("plans no image on the former storage if that is broken", async () => {
     await deploy({}, "pve2", "nas");
     change({ boots: { pve2: { atMs: 1, brokenStorages: ["local"] } } });
