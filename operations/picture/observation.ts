@@ -1,0 +1,13 @@
+import { messageOf } from "../../facts/message.ts";
+
+/** What a running system has answered, or why that is unknown. "Unknown" never permits a destructive step. */
+export type Observation<T> = { isKnown: true; value: T } | { isKnown: false; reason: string };
+
+/** Asks a running system. A failed request means "unknown", never "absent". */
+export async function observe<T>(ask: () => Promise<T>): Promise<Observation<T>> {
+  try {
+    return { isKnown: true, value: await ask() };
+  } catch (error) {
+    return { isKnown: false, reason: messageOf(error) };
+  }
+}
