@@ -48,13 +48,19 @@ export function openTalosApi(
     etcdOf,
   };
 
+  function dial(address: string): Machine {
+    const found = machines.at(address);
+    if (!found || found.apiFault === "unreachable") throw unreachable(address);
+    if (found.apiFault === "refused") throw unreachable(address, "connection refused");
+    return found;
+  }
+
   /**
    * Connects to a machine in maintenance mode, which requires no certificate.
    * @throws TalosError Unavailable if it cannot be reached, or has a configuration and requires a certificate
    */
   function connectInsecure(address: string): Machine {
-    const found = machines.at(address);
-    if (!found) throw unreachable(address);
+    const found = dial(address);
     if (found.phase !== "maintenance") {
       throw new TalosError(
         "Unavailable",
@@ -69,8 +75,10 @@ export function openTalosApi(
    * @throws TalosError Unavailable if one of them is not available or the certificates do not match
    */
   function connect(endpoint: string, node: string, credentials: ClientCredentials): Machine {
-    const door = machines.at(endpoint);
-    if (!door) throw unreachable(endpoint);
+    const door = dial(endpoint);
+    if (door.apiFault === "expired") {
+      throw handshakeError("tls: failed to verify certificate: x509: certificate has expired or is not yet valid");
+    }
     const facts = configurationOf(door);
     if (door.phase === "maintenance" || !facts) {
       throw handshakeError("tls: failed to verify certificate: x509: certificate signed by unknown authority");
@@ -80,7 +88,7 @@ export function openTalosApi(
     verifyHandshake(credentials, certificateOf(issuer), accepted.map(certificateOf));
     if (node === endpoint) return door;
     const behind = machines.at(node);
-    if (behind?.phase !== "running") throw unreachable(node);
+    if (behind?.phase !== "running" || behind.apiFault) throw unreachable(node);
     const other = behind.active && talosTrust(behind.active);
     if (!other?.accepted.includes(issuer) || !accepted.includes(other.issuer)) throw unreachable(node);
     return behind;

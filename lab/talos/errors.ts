@@ -18,10 +18,10 @@ export class TalosError extends Error {
   }
 }
 
-export function unreachable(address: string): TalosError {
+export function unreachable(address: string, cause = "no route to host"): TalosError {
   const host = address.includes(":") ? `[${address}]` : address;
   return new TalosError(
     "Unavailable",
-    `connection error: desc = "transport: Error while dialing: dial tcp ${host}:50000: connect: no route to host"`,
+    `connection error: desc = "transport: Error while dialing: dial tcp ${host}:50000: connect: ${cause}"`,
   );
 }

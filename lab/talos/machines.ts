@@ -222,6 +222,7 @@ export function openMachines(world: World, part: TalosPart, etcd: Etcd) {
     delete machine.written;
     delete machine.etcdStopped;
     delete machine.agentStopped;
+    delete machine.apiFault;
     machine.active = machine.installed ? machine.persisted : undefined;
     if (!machine.active) {
       enter(machine, "maintenance");

@@ -130,6 +130,8 @@ export interface Machine {
   kubelet?: ComponentFacts & { boots: number; startsAtMs: number; silentAtMs: number };
   /** Whether its network is interrupted. @default false */
   disconnected?: boolean;
+  /** Fault of its Talos API until the next boot: apid is down, a firewall rejects its packets, or its certificate has expired. @default none */
+  apiFault?: "refused" | "unreachable" | "expired";
   boots: number;
   /** Start time of its phase. */
   phaseSinceMs: number;
