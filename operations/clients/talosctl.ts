@@ -41,6 +41,14 @@ export interface MachineStatus {
   bootedAt: string;
 }
 
+export interface Disk extends Partial<Record<"model" | "serial" | "wwid" | "bus_path" | "transport", string>> {
+  dev_path: string;
+  /** In bytes. */
+  size: number;
+  rotational?: boolean;
+  symlinks?: string[];
+}
+
 export interface ServiceStatus {
   /** `Preparing`, `Waiting`, `Running`, `Finished`, ... */
   state: string;
@@ -148,8 +156,15 @@ export class Talosctl {
     await this.call(node, ["etcd", "remove-member", id]);
   }
 
-  async machineStatus(node: NodeAddress): Promise<MachineStatus> {
-    return statusIn((await this.call(node, ["get", "machinestatus", "-o", "json"], quick)).stdout);
+  async machineStatus(node: NodeAddress, options: RunOptions = quick): Promise<MachineStatus> {
+    return statusIn((await this.call(node, ["get", "machinestatus", "-o", "json"], options)).stdout);
+  }
+
+  /** Like {@link machineStatus}, but only for a machine without a configuration. */
+  async maintenanceStatus(node: NodeAddress, options: RunOptions = quick): Promise<MachineStatus> {
+    return statusIn(
+      (await this.call(leased(node), ["get", "machinestatus", "-o", "json", "--insecure"], options)).stdout,
+    );
   }
 
   /** Like {@link machineStatus}, but also for a machine without a configuration. */
@@ -241,6 +256,14 @@ export class Talosctl {
       format: spec.name,
       label: spec.partition_label ?? "",
     }));
+  }
+
+  /** Returns the disk on which Talos is installed; undefined if the machine only runs a boot image. */
+  async systemDisk(node: NodeAddress): Promise<Disk | undefined> {
+    const [system] = objectsIn(await this.getFromAny(node, "systemdisk"));
+    if (!system) return undefined;
+    return objectsIn(await this.getFromAny(node, "disks")).find(({ metadata }) => metadata.id === system.spec.diskID)
+      ?.spec;
   }
 
   /** Saves a snapshot of etcd to a local file. It contains all Secrets of the cluster. */
