@@ -368,7 +368,16 @@ export interface Deployed {
   /** Returns the chart of a deployed add-on. A function, because its values can contain secrets. @default unknown */
   chartOf?: (addon: string) => { delivery: string; values?: Record<string, unknown> } | undefined;
   /** Returns all resources of the state. A function, because their outputs contain secrets. @default unknown */
-  resources?: () => readonly { urn: string; name: string; type: string; outputs: Record<string, unknown> }[];
+  resources?: () => readonly {
+    urn: string;
+    name: string;
+    type: string;
+    /** Pulumi only gives them to the commands, and not to the program. */
+    inputs?: Record<string, unknown>;
+    outputs: Record<string, unknown>;
+  }[];
+  /** Returns the outputs of the last successful `up`. A function, because they contain secrets. @default none */
+  outputs?: () => Record<string, unknown>;
   /** Returns the namespace of a deployed add-on with a chart. */
   namespaceOf?: (addon: string) => string | undefined;
   /** Returns the administrator's access to Talos. A function, so that the secret cannot appear in outputs or logs. */
