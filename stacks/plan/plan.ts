@@ -20,7 +20,9 @@ import { ConfigError, describe, type Problem, problemIf } from "../../config/pro
 import { withWrittenIndexes } from "../../config/valid-part.ts";
 import type { ClusterFacts, Deployed, NodePlan, SharedFacts } from "../../facts/facts.ts";
 import { contains, parseRange } from "../../facts/ranges.ts";
+import { types } from "../../facts/resource-types.ts";
 import { podsOnControlPlanes } from "../../facts/scheduling.ts";
+import { fullTypeOf } from "../../facts/urn.ts";
 import { checkConfigurations } from "../../machines/config/checks/index.ts";
 import { formOf } from "../../machines/config/forms/versions.ts";
 import { withPatchedScheduling } from "../../machines/config/patched-scheduling.ts";
@@ -185,6 +187,8 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
   const keepsItsId = deployed !== undefined && deployed.nodes.size > 0 && fixed.length === 0;
   const hasOwnId = !Object.entries(site.clusters).some(([name, { id }]) => name !== stack && id === config.id);
   const moves = deployed ? moveProblems(nodes, shared.proxmox, deployed, existing.groups) : [];
+  // During an import, the state does not show yet which settings the cluster already has.
+  const known = deployed?.urns?.some((urn) => fullTypeOf(urn) === types.unfinishedImport) ? undefined : deployed;
   let problems = [
     ...releaseProblems(config, site.shared, published),
     ...(deployed
@@ -193,7 +197,7 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
     ...addresses.problems,
     ...routerProblems(config, site.shared, addresses.plan),
     ...collisionProblems(stack, { ...site, guests, ...(keepsItsId ? { deployedStacks: [stack] } : {}) }),
-    ...addonStorageProblems(config, site.shared, deployed),
+    ...addonStorageProblems(config, site.shared, known),
     ...nodeProblems,
     ...(nodeProblems.length === 0 ? canaryProblems(config, nodes) : []),
     ...fixed,
@@ -293,10 +297,10 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
   const isNew = deployed?.nodes.size === 0 && !config.kept;
   if (isNew) problems.push(...unresolved);
   const names = isNew || unresolved.length === 0 ? {} : { nameWarnings: unresolved.map(describe) };
-  const { refused, tolerated } = splitHazards(hazardsOf(plan, deployed, routerAsnProblems(stack, site)));
+  const { refused, tolerated } = splitHazards(hazardsOf(plan, known, routerAsnProblems(stack, site)));
   problems.push(...refused);
   // Without the published digests of installers, all machines would seem to change.
-  if (deployed && published) problems.push(...downstreamMachineProblems(deployed, plan));
+  if (known && published) problems.push(...downstreamMachineProblems(known, plan));
   return {
     plan: { ...plan, ...names, ...(tolerated.length > 0 ? { tolerated } : {}) },
     problems: locate(withoutRangeEffects(problems, addresses.problems, config), file, clusterKey),

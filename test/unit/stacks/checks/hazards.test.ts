@@ -103,6 +103,15 @@ describe("harmful settings", () => {
     assert.equal(verdict(own, running(example)), "");
   });
 
+  it("do not stop an import, whose state only has the nodes so far", () => {
+    const importing = { ...deploy({}), urns: [`urn:pulumi:x::orrery::${types.unfinishedImport}::import`] };
+    const spegel = { addons: { spegel: { settings: { registries: ["https://docker.io/v2"] } } } };
+    for (const changes of [backup(talosBackup.example), spegel]) {
+      assert.match(verdict(changes, { ...importing, urns: [] }), /^refuses/);
+      assert.equal(verdict(changes, importing), "warns");
+    }
+  });
+
   it("include a patch that stacks VLANs, unless it is for a node that runs", () => {
     const interfaces = [{ deviceSelector: { hardwareAddr: "02:*" }, vlans: [{ vlanId: 20 }] }];
     const pool = (count: number) => ({
