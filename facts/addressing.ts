@@ -67,9 +67,11 @@ export function macAddress(clusterId: number, suffix: number): string {
   return `bc:24:11:${vmDigits(clusterId, suffix)}`;
 }
 
+export const additionalMacPrefix = "02:24:";
+
 /** MAC address of an additional network device: a local one with the number of the device, from 1 on, and the digits of the VM ID. */
 export function additionalMacAddress(clusterId: number, suffix: number, device: number): string {
-  return `02:24:${String(device).padStart(2, "0")}:${vmDigits(clusterId, suffix)}`;
+  return `${additionalMacPrefix}${String(device).padStart(2, "0")}:${vmDigits(clusterId, suffix)}`;
 }
 
 function vmDigits(clusterId: number, suffix: number): string {

@@ -224,6 +224,8 @@ export interface DeployedNode {
   /** Settings of its resource for high availability, as text. @default it has none */
   haSettings?: string;
   disks?: VmPlan["disks"];
+  /** The VM's cloud-init drive. @default it is no file */
+  cloudInitFile?: { storage: string; format: string };
   /** Interface of a missing disk at which a refresh has read the volume of a pod. @default none */
   takenDisk?: string;
   /** Lists of devices in which the provider has read an empty entry. @default none */

@@ -61,7 +61,13 @@ export async function readDeployed(name: string, facts: ClusterFacts, given: Dep
 
 function nodeOf(name: string, outputs: Record<string, unknown>): DeployedNode {
   const { vmId, nodeName, agent, started, disks, hostpcis, networkDevices, scsiHardware } = outputs;
-  const { ipConfigs } = (outputs.initialization ?? {}) as {
+  const {
+    ipConfigs,
+    datastoreId: storage,
+    fileFormat: format,
+  } = (outputs.initialization ?? {}) as {
+    datastoreId?: string;
+    fileFormat?: string;
     ipConfigs?: Record<string, { address?: string; gateway?: string } | null>[];
   };
   const bootAddresses = Object.values(ipConfigs?.[0] ?? {}).flatMap((each) => each?.address?.match(/^.+(?=\/)/) ?? []);
@@ -86,6 +92,7 @@ function nodeOf(name: string, outputs: Record<string, unknown>): DeployedNode {
             storage: String(disk.datastoreId),
           }))
       : undefined,
+    cloudInitFile: storage && format ? { storage, format } : undefined,
     takenDisk: Array.isArray(disks) ? disks.find((disk) => isPodVolume(disk?.pathInDatastore))?.interface : undefined,
     gaps: gaps.length > 0 ? gaps : undefined,
     scsiHardware: (scsiHardware as string | undefined) || undefined,

@@ -11,7 +11,7 @@ import type { ProxmoxState, VmState } from "./state.ts";
 export function inventory(state: ProxmoxState, pathname: string, query: URLSearchParams): unknown {
   switch (pathname.replace(/^\/api2\/json/, "").replace(/^\/nodes\/[^/]+\//, "/nodes/{node}/")) {
     case "/version":
-      return { version: "9.2.2", release: "9.2" };
+      return { version: `${state.release ?? "9.2"}.2`, release: state.release ?? "9.2" };
     case "/access/permissions": {
       const path = query.get("path") ?? "/";
       return { [path]: Object.fromEntries(privilegesOn(state, path).map((name) => [name, 1])) };

@@ -75,6 +75,10 @@ export interface VmState {
   sent?: number;
   /** Task that blocks others, such as `backup`. @default none */
   lock?: string;
+  /** Names of its snapshots, each of which has all its volumes. @default none */
+  snapshots?: string[];
+  /** Hosts to which its volumes are replicated. @default none */
+  replicas?: string[];
   /** Its last task `qmshutdown`. @default none */
   lastShutdown?: { number: number; log: string[] };
   /** Whether high availability has given up starting it. @default false */
@@ -117,13 +121,19 @@ export interface ProxmoxState {
   /** @default not installed */
   ceph?: CephState;
   storages: Record<string, StorageState>;
+  /** Virtual time until which each storage is locked, by {@link fileKey}. @default none is */
+  storageLocks?: Record<string, number>;
+  /** Warnings of the last task `qmdestroy`, by VM ID. @default none */
+  deletionLogs?: Record<string, string[]>;
+  /** Release of Proxmox VE. @default 9.2 */
+  release?: string;
   bridges: string[];
   /** By {@link fileKey}. */
   files: Record<string, FileState>;
   /** Number of downloads by {@link fileKey}. */
   downloads: Record<string, number>;
   vms: Record<string, VmState>;
-  /** Volumes of a CSI plugin, which do not belong to an existing VM, by {@link fileKey}. @default none */
+  /** Volumes of a CSI plugin and of deleted VMs, by {@link fileKey}. @default none */
   volumes?: Record<string, { sizeGiB: number }>;
   /** Containers by ID; the lab does not create any. @default none */
   containers?: Record<string, { host: string; name: string; net0?: string }>;
