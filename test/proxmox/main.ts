@@ -21,6 +21,10 @@
  * - `ORRERY_PROXMOX_OTHER_ENDPOINT`, `ORRERY_PROXMOX_OTHER_TOKEN` and `ORRERY_PROXMOX_OTHER_BRIDGE` describe a host outside
  *   of this Proxmox cluster. They enable the file `standalone`.
  * - `ORRERY_TEST_LOGS=fleet` shows the progress of the fleet program.
+ *
+ * So far, the hosts were Proxmox VE 9.2.11, built from its source, in Linux namespaces. They had Debian's QEMU without
+ * USB controllers, and stand-ins for the Rust modules, systemd, `ifreload` and the Image Factory. The provider was
+ * 8.3.0 with a fix for its crash on SDN objects, instead of the pinned version.
  */
 import { globSync } from "node:fs";
 import { join } from "node:path";

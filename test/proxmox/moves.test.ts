@@ -1,3 +1,7 @@
+/**
+ * The VMs boot nothing. Not covered: a move of all control planes to one host, two control planes that swap their
+ * hosts, and an `up` that is killed while it moves a stopped VM.
+ */
 import assert from "node:assert/strict";
 import { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { isBootImage, VmDrives } from "../../machines/proxmox/vm-drive.ts";

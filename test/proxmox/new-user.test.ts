@@ -1,5 +1,5 @@
 /**
- * Follows "Install and run" of the README in a terminal, with the packed package and an empty home folder. It only runs with:
+ * Follows "Run it on your hosts" of the README in a terminal, with the packed package and an empty home folder. It only runs with:
  *
  * - `ORRERY_PROXMOX_NEW_HOSTS`: the addresses of two hosts that are not clustered, with a comma between them. This machine must
  *   not trust their certificates, so set `PROXMOX_VE_INSECURE` for the test's own requests.
@@ -7,6 +7,8 @@
  *
  * `init` PROBES AND USES ADDRESSES IN THE NETWORK OF THE HOSTS, and the test deletes the default boot image. It also deletes
  * its VMs and tokens, but leaves the user `orrery@pve` with its roles and its pool.
+ *
+ * The nodes are simulated. Not covered: VLANs, a network without IPv4, a second factor, and the download of `kubectl`.
  */
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
@@ -31,10 +33,10 @@ const {
 
 (addresses ? describe : describe.skip)("a new user with two standalone hosts", function () {
   this.bail(true);
-  const [, block] = /## Install and run[\s\S]*?```sh\n([^`]*)```/.exec(
+  const [, block] = /## Run it on your hosts[\s\S]*?```sh\n([^`]*)```/.exec(
     readFileSync(join(projectFolder, "README.md"), "utf8"),
   );
-  const [enter, install, init, up, ...more] = block
+  const [, enter, install, init, up, ...more] = block
     .trim()
     .split("\n")
     .map((line) => line.replace(/ *#.*/, ""));
@@ -58,7 +60,7 @@ const {
     env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !ofTest.test(name)));
     const tarball = execFileSync("npm", ["pack", "--silent", "--pack-destination", home], { cwd: projectFolder, env });
     rmSync(join(projectFolder, "dist"), { recursive: true });
-    await type(`${enter} && ${install.replace(/<.*>/, `../${String(tarball).trim()}`)}`, undefined, home);
+    await type(`ORRERY=../${String(tarball).trim()} && ${enter.replaceAll("~", ".")} && ${install}`, undefined, home);
     // Keeps the installed tools and plugins, but not the login.
     const tools = {
       ORRERY_TOOLS: toolsFolder(process.env),

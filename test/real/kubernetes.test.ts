@@ -1,4 +1,7 @@
-/** Deploys the shipped stacks with the real Kubernetes provider; main.ts describes how to run it. */
+/**
+ * Deploys the shipped stacks with the real Kubernetes provider; main.ts describes how to run it.
+ * Not proved: charts outside their default namespace, the images of MinIO and talos-backup, Istio's current repository.
+ */
 import assert from "node:assert/strict";
 import { keepCheckpoints } from "../lab/support/kill-engine.ts";
 import { entries, prepareForAll, selectAll } from "../lab/support/whole-catalogue.ts";

@@ -2,6 +2,7 @@
  * Runs real Argo CD with the objects of examples/platform.
  * Needs etcd, kube-apiserver, kubectl, kube-controller-manager, helm, kustomize, git, redis-server, Go, and the program
  * argocd of Argo CD's image, which has all commands. That program opens its metrics port on all addresses.
+ * Not covered: `platform: argocd`, the agents, and private repositories.
  */
 import assert from "node:assert/strict";
 import { cpSync, readFileSync, rmSync } from "node:fs";

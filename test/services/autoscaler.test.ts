@@ -3,6 +3,7 @@
  * Cluster API. The cluster is an API server with a scheduler. The test does the work of the other providers.
  * Needs etcd, kube-apiserver, kube-controller-manager, kube-scheduler, kubectl, helm, capi, cluster-autoscaler 1.34,
  * and root.
+ * Not covered: other versions of the autoscaler, real machines, and the eviction of pods.
  */
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";

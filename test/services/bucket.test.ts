@@ -1,4 +1,7 @@
-/** Needs micromamba, with which `npm run test:services` installs SeaweedFS. */
+/**
+ * Needs micromamba, with which `npm run test:services` installs SeaweedFS.
+ * Not covered: its pod and its gateway.
+ */
 import assert from "node:assert/strict";
 import { serverCommand } from "../../catalogue/addons/seaweedfs/server.ts";
 import { bucketKeys, bucketObjects } from "../../components/downstream-clusters/services/bucket.ts";

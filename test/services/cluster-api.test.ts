@@ -6,6 +6,8 @@
  * - `ORRERY_PROXMOX_CLUSTER_API_TOKEN`: the token of Cluster API, see docs/privileges.md. Without it, the test is
  *   skipped.
  * - `ORRERY_PROXMOX_MACHINE_POOL`: the resource pool of that token. The default is `downstream`.
+ *
+ * Not covered: upgrades, Harvester, and clusters of tenants.
  */
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";

@@ -3,6 +3,7 @@
  * and the test writes its status. Sveltos installs small charts for a PlatformService.
  * Needs etcd, kube-apiserver, kube-controller-manager, kubectl, helm, crossplane, provider-kubernetes,
  * function-go-templating, function-auto-ready, Sveltos' addon-controller, socat, ip, and user namespaces.
+ * Not proved: the official packages, the charts of applications, and the takeover of a tenant's cluster.
  */
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";

@@ -20,6 +20,10 @@
  *
  * After a failure, or with `ORRERY_TALOS_KEEP=1`, the nodes keep running. The test then prints the value of
  * `ORRERY_TALOS_SITE` with which the next run continues. The driver's command `remove <node>` deletes a node.
+ *
+ * So far, the tests have run with a third driver: Talos built from its source, in containers, changed to accept
+ * reboots, resets and upgrades, with stand-ins for the installer, the disks and the discovery service. docker.sh has
+ * never run. qemu.sh has only created one control plane, without KVM.
  */
 import { globSync } from "node:fs";
 import { join, resolve } from "node:path";

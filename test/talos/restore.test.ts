@@ -1,4 +1,7 @@
-/** Follows docs/recovery.md. */
+/**
+ * Follows docs/recovery.md.
+ * Not covered: snapshots in a bucket or from the add-on `talos-backup`, and the return of applications and volumes.
+ */
 import assert from "node:assert/strict";
 import { dirname } from "node:path";
 import { pause } from "../../machines/wait.ts";
