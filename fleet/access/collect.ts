@@ -1,15 +1,16 @@
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { messageOf } from "../../facts/message.ts";
 import { readChildren } from "../../operations/downstream/credentials.ts";
 import { type FleetRequest, UsageError } from "../command-line/arguments.ts";
 import { withEngine } from "../engine/with-engine.ts";
+import { readPictures } from "../picture/many-stacks.ts";
+import { unfinishedUp } from "../picture/with-cluster.ts";
 import type { Folders } from "../project/folders.ts";
 import type { RunOptions } from "../run/run-options.ts";
 import { select } from "../run/stack-selection.ts";
 import { addStoredClusters } from "../run/stored-selection.ts";
 import { clusterFiles } from "../summary/cluster-files.ts";
 import type { Access } from "./merge.ts";
-import { readClusters } from "./read-cluster.ts";
 
 /** Reads the credentials of deployed clusters and of their downstream clusters. One that fails does not stop the others. */
 export async function collectAccess(
@@ -25,12 +26,17 @@ export async function collectAccess(
   await withEngine(request, { ...options, files }, async (engine) => {
     await addStoredClusters(engine, selection, request.stacks);
     const names = selection.stacks.filter((name) => name !== "shared");
-    for (const [stack, { summary, error }] of await readClusters(engine, names)) {
+    for (const [stack, { picture, error }] of await readPictures(engine, names)) {
       const config = files.clusters[stack];
       if (error) problems.push(`cannot read stack ${stack}: ${messageOf(error)}`);
-      else if (!summary && request.stacks.includes(stack)) problems.push(`cluster ${stack} is not deployed`);
-      if (!summary) continue;
+      else if (!picture?.isDeployed && request.stacks.includes(stack))
+        problems.push(`cluster ${stack} is not deployed`);
+      if (!picture?.isDeployed) continue;
       const paths = clusterFiles(folders, stack);
+      if (!existsSync(paths.kubeconfig)) {
+        problems.push(unfinishedUp(stack, request).message);
+        continue;
+      }
       const [kubeconfig, talosconfig] = [
         readFileSync(paths.kubeconfig, "utf8"),
         readFileSync(paths.talosconfig, "utf8"),

@@ -2,9 +2,9 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { writeAtomically } from "../../machines/tools/write-atomically.ts";
 import { issueCredentials, type Person } from "../../operations/access/personal-credentials.ts";
-import { notDeployed, withStoredCluster } from "../backup/deployed-cluster.ts";
 import type { ProjectRequest } from "../command-line/arguments.ts";
 import type { Terminal } from "../command-line/terminal.ts";
+import { notDeployed, withStoredCluster } from "../picture/with-cluster.ts";
 import { authorityIn } from "../rotation/state-edits.ts";
 import { resourcesOf } from "../state/format.ts";
 
@@ -20,7 +20,7 @@ export async function writeCredentials(
 ): Promise<Written> {
   const { name, role, untilMs } = person;
   const paths = await withStoredCluster(cluster, { ...request, action: "credentials" }, terminal, async (found) => {
-    const resources = resourcesOf(await found.stack.state.read({ showSecrets: true }));
+    const resources = resourcesOf(found.picture.state);
     const kubeconfig = readFileSync(join(found.files, "kubeconfig"), "utf8");
     const issued = await issueCredentials(
       { ...found, kubeconfig, authorityOf: (api) => authorityIn(resources, api) },

@@ -11,9 +11,9 @@ import { decrypt, requireFrom, requireIntact } from "../../operations/backup/sna
 import { controlPlanesOf } from "../../operations/health/health.ts";
 import { type ProjectRequest, UsageError } from "../command-line/arguments.ts";
 import type { Terminal } from "../command-line/terminal.ts";
+import { type ClusterCommand, notDeployed, withCluster, withStoredCluster } from "../picture/with-cluster.ts";
 import { projectFolder } from "../project/folders.ts";
 import { backupStatus } from "./backup-status.ts";
-import { notDeployed, type StoredCluster, withCluster, withStoredCluster } from "./deployed-cluster.ts";
 import { keyFileWarnings } from "./key-file.compat.ts";
 import { findSnapshot, readIdentities } from "./snapshot-source.ts";
 
@@ -36,9 +36,9 @@ export interface Drilled extends DrillResult {
 
 export async function backUp(cluster: string, request: ProjectRequest, terminal: Terminal) {
   for (const warning of keyFileWarnings(projectFolder(request))) terminal.log(`warning: ${warning}`);
-  const run = (found: StoredCluster) => {
+  const run = (found: ClusterCommand) => {
     // Without its Secret, the stack has no access to the store. If Git applies the job, the state does not have it.
-    const jobs = found.stack.deployed.resources?.().filter(({ outputs }) => outputs.kind === "CronJob");
+    const jobs = found.picture.deployed.resources?.().filter(({ outputs }) => outputs.kind === "CronJob");
     if (JSON.stringify([found.store?.access.publicKey, jobs]).includes(exampleKey)) {
       terminal.log(`warning: ${describe({ path: "publicKey", ...exampleKeyProblem })}`);
     }
@@ -76,7 +76,7 @@ export async function restore(
   return { cluster, ...(restored ?? notDeployed(cluster)) };
 }
 
-type Drillable = Omit<StoredCluster, "files" | "stack">;
+type Drillable = Omit<ClusterCommand, "files" | "picture">;
 
 /** Decrypts a snapshot into a folder, and checks it like a restore. It needs no node. */
 export async function openSnapshot(found: Drillable, { from, key }: Source, cwd: string, folder: PrivateFolder) {

@@ -22,17 +22,18 @@ export default defineCommand({
     if (options.from !== undefined && names.length !== 1) throw new UsageError("--from requires exactly one cluster");
   },
   async run({ names, options }) {
-    const [{ openTerminal, print }, { interruptible }, { drill }, deployed] = await Promise.all([
+    const [{ openTerminal, print }, { interruptible }, { drill }, { clustersWithStore }, deployed] = await Promise.all([
       import("../command-line/terminal.ts"),
       import("../command-line/result.ts"),
       import("../backup/commands.ts"),
-      import("../backup/deployed-cluster.ts"),
+      import("../backup/scheduled-clusters.ts"),
+      import("../picture/with-cluster.ts"),
     ]);
     const terminal = interruptible(openTerminal({ ...options, json: true }));
     const cwd = process.cwd();
     for (const name of names) deployed.requireCluster(projectFolder(options), name);
     const clusters: Result[] = [];
-    for (const cluster of names.length > 0 ? names : await deployed.clustersWithStore(options, terminal)) {
+    for (const cluster of names.length > 0 ? names : await clustersWithStore(options, terminal)) {
       const source = { from: options.from ?? "latest", key: options.key };
       const result = await deployed
         .withStoredCluster(cluster, options, terminal, (found) => drill(found, source, cwd))

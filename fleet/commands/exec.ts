@@ -60,7 +60,7 @@ that folder.`,
     };
     const cluster = isPulumi ? undefined : stack;
     if (!lab && !cluster) return start();
-    const { savedToolAccess, withToolAccess } = await import("../access/tool-access.ts");
+    const { savedToolAccess, withToolAccess } = await import("../access/exec-variables.ts");
     const saved = cluster ? savedToolAccess(folders, cluster) : undefined;
     // An engine would overwrite the copies of the stack files, which a running command can be using.
     if (saved && !lab) return start(saved);

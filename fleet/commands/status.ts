@@ -14,8 +14,9 @@ import { foldersOf, projectFolder } from "../project/folders.ts";
 
 export default defineCommand({
   names: "[stacks...]",
-  details: `Shows the named stacks, or all, with the state of their nodes. It warns about versions that differ from the stack file,
-pending restarts, expiring certificates and unused boot images. The Pulumi program does not run.`,
+  details: `Shows the named stacks, or all, with the state of their nodes. It warns about a failed up, changes that are not deployed,
+versions that differ from the stack file, pending restarts, expiring certificates and unused boot images.
+The Pulumi program does not run.`,
   options: { yes: unusedYes, ...engineOptions },
   check: checkEngineOptions,
   async run(call) {

@@ -4,6 +4,7 @@ import { describeCondition } from "../../operations/conditions/conditions.ts";
 import { refusalOf } from "../../operations/conditions/table.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import type { FleetRequest } from "../command-line/arguments.ts";
+import { ClusterPicture } from "../picture/cluster-picture.ts";
 import { sorted } from "../review/stack-review.ts";
 import type { StackOutcome } from "../run/outcome.ts";
 import { runFleet } from "../run/run.ts";
@@ -80,11 +81,13 @@ async function checkNodes(run: StackRun, found: Drift): Promise<void> {
   run.begin("reading the nodes");
   const stack = await engine.open(run.stack);
   const talos = stack?.deployed.release?.talos;
-  const outputs = stack && talos ? await stack.outputs() : {};
-  if (!stack || !talos || outputs.talosconfig === undefined) return;
-  writeClusterFiles(folders, run.stack, outputs);
+  if (!stack || !talos) return;
+  const picture = await ClusterPicture.read(stack);
+  if (!picture.isDeployed) return;
+  // The certificates in the state are checked, so they are not renewed.
+  writeClusterFiles(folders, run.stack, picture.outputs);
   const files = clusterFiles(folders, run.stack);
-  const state = await stack.state.read({ showSecrets: true });
+  const { state } = picture;
   const expiring = (nowMs: number) => Object.entries(files).flatMap(([name, path]) => expiryNotice(name, path, nowMs));
   const named = (texts: string[]) => texts.map((text) => `${run.stack}: ${text}`);
   const { canaries, nodes } = stack.deployed;

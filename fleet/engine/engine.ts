@@ -17,7 +17,7 @@ import { type Bag, type ExportedState, outputsIn, recordedOutputs } from "../sta
 import { type Lock, locksIn } from "../state/locks.ts";
 import { plainOutputs, revealed } from "../state/secrets.ts";
 import { type ReadOptions, StackState } from "../state/stack-state.ts";
-import { StateFolder } from "../state/state-folder.ts";
+import { type HistoryEntry, StateFolder } from "../state/state-folder.ts";
 import { backendFolder, runCli } from "./cli.ts";
 import { runEntry } from "./entry.ts";
 import { openWorkspace, readOutputs } from "./workspace.ts";
@@ -46,6 +46,9 @@ interface SecretsProvider {
   type?: string;
   state?: { url?: string };
 }
+
+/** Number of operations in which the last `up` is searched. */
+const recentOperations = 10;
 
 /** Options of every operation of the engine. */
 const common = { color: "never", suppressOutputs: true, userAgent } as const;
@@ -266,6 +269,15 @@ export class EngineStack {
     const state = await this.engine.readState(this.name);
     if (!state) throw new Error(`stack "${this.name}" no longer exists`);
     return state;
+  }
+
+  /** Returns whether the history of the backend shows that the last `up` has failed; false if it cannot be read. */
+  async hasFailedUp(): Promise<boolean> {
+    const ask = () =>
+      this.run(["stack", "history", "--json", "--page-size", String(recentOperations)]).then(JSON.parse);
+    const saved = (await this.engine.stateFolder())?.history(this.name, recentOperations);
+    const history: HistoryEntry[] | undefined = saved ?? (await ask().catch(() => undefined));
+    return history?.find(({ kind }) => kind === "update")?.result === "failed";
   }
 
   /** Reads the tags once. */

@@ -20,13 +20,13 @@ import { type ProjectRequest, UsageError } from "../command-line/arguments.ts";
 import type { Terminal } from "../command-line/terminal.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import { withEngine } from "../engine/with-engine.ts";
+import { listStacks, timeLimit } from "../picture/many-stacks.ts";
 import { foldersOf, projectFolder } from "../project/folders.ts";
 import { requireRightEndpoints } from "../resume/endpoints.ts";
 import { breakStaleLocks } from "../resume/locks.ts";
 import { readNotes, writeNotes } from "../resume/pending-creations.ts";
 import { type DeploymentResource, type ExportedState, resourcesOf, without } from "../state/format.ts";
 import { requireKnown } from "./hosted-clusters.ts";
-import { listStacks, timeLimit } from "./stored-clusters.ts";
 import { usableFiles } from "./usable-files.ts";
 
 export interface ForgetRequest extends ProjectRequest {

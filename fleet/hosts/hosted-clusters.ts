@@ -6,7 +6,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { clusterSchema } from "../../config/cluster.ts";
 import { orrery } from "../../config/command-name.ts";
-import { migrationObstacle } from "../../config/host-groups.ts";
+import { migrationObstacle, type ProxmoxServer } from "../../config/host-groups.ts";
 import { stackFileName } from "../../config/load.ts";
 import { ConfigError, describe } from "../../config/problems.ts";
 import { suggestion } from "../../config/suggest.ts";
@@ -20,6 +20,7 @@ import type { Inventory } from "../../machines/proxmox/vm-inventory.ts";
 import type { Condition } from "../../operations/conditions/conditions.ts";
 import type { HostedCluster, HostedNode } from "../../operations/hosts/hosted-cluster.ts";
 import { adoptedNodes, findStrayVms, withoutCopies } from "../../operations/hosts/stray-vms.ts";
+import type { StoredNode } from "../../operations/picture/stored.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import { isBadInput, type ProjectRequest, UsageError } from "../command-line/arguments.ts";
@@ -28,11 +29,11 @@ import { readConditions } from "../conditions/condition-reader.ts";
 import { stackConfig } from "../doctor/examine.ts";
 import type { Engine } from "../engine/engine.ts";
 import { withEngine } from "../engine/with-engine.ts";
+import type { ClusterPicture } from "../picture/cluster-picture.ts";
+import { listStacks, readPictures, timeLimit } from "../picture/many-stacks.ts";
 import { type Folders, foldersOf, projectFolder } from "../project/folders.ts";
 import { missingCluster, withCommandsFor, withoutSettings } from "../project/program-clusters.ts";
 import { clusterFiles } from "../summary/cluster-files.ts";
-import type { ClusterSummary } from "../summary/stack-summary.ts";
-import { listStacks, readStoredClusters, type StoredCluster, timeLimit } from "./stored-clusters.ts";
 import { type UsableFiles, usableFiles } from "./usable-files.ts";
 
 export interface ClustersRequest extends ProjectRequest {
@@ -48,8 +49,8 @@ export interface ClustersRequest extends ProjectRequest {
   needsSettings?: boolean;
 }
 
-/** A deployed cluster. It has no summary if its state was not read, or if no `up` has succeeded. */
-export type FoundCluster = HostedCluster & { summary?: ClusterSummary; conditions: () => Promise<Condition[]> };
+/** A deployed cluster. It has no picture if its state was not read. */
+export type FoundCluster = HostedCluster & { picture?: ClusterPicture; conditions: () => Promise<Condition[]> };
 
 /** What Proxmox VE has answered at the start. It has neither field if no host is used. */
 export interface FirstAnswer {
@@ -76,16 +77,17 @@ export async function withClusters<T>(
   const settings = { ...options, skipped, files: shared && { shared, clusters: files.clusters } };
   return withEngine(request, settings, async (engine) => {
     const stored = await readDeployed(engine, request, files, log);
-    for (const [stack, state] of stored) {
-      if (state?.config) files.clusters[stack] ??= state.config;
-      const missing = request.needsSettings && !state?.config && missingCluster(folders.project, stack);
+    for (const [stack, picture] of stored) {
+      const config = picture?.settings;
+      if (config) files.clusters[stack] ??= config;
+      const missing = request.needsSettings && !config && missingCluster(folders.project, stack);
       if (missing) throw new ConfigError([withoutSettings(missing, stack)]);
     }
     const plans = new Map([...stored.keys()].map((stack) => [stack, files.planOf(stack)]));
     for (const problem of new Set(problems.map(describe))) log(`warning: ${problem}`);
     const server = shared?.proxmox ?? [...stored.values()].find((each) => each?.proxmox.endpoint)?.proxmox;
     const vms = new VmControl(connect(server ?? { insecure: false }, [...stored.keys()], files, folders));
-    const hasVms = [...stored.values()].some((each) => each?.nodes.some(({ vmId }) => vmId !== undefined));
+    const hasVms = [...stored.values()].some((each) => each?.stored?.nodes.some(({ vmId }) => vmId !== undefined));
     const first: FirstAnswer = {};
     if (hasVms || hosts.length > 0 || !shared) {
       first.inventory = await vms.inventory().catch((error: unknown) => {
@@ -97,16 +99,16 @@ export async function withClusters<T>(
       if (problem) log(`warning: host ${name} cannot be read: ${problem}`);
     }
     const known = shared ? hosts : (first.inventory?.hosts.map(({ name }) => name) ?? []);
-    const found = [...stored].map(([stack, state]) => {
-      const sources = { stack, state, plan: plans.get(stack), hosts: known };
+    const found = [...stored].map(([stack, picture]) => {
+      const sources = { stack, picture, plan: plans.get(stack), hosts: known };
       const conditions = () => readConditions(engine, stack, request, vms, log);
       const hosted = { ...clusterOf(sources, files, folders, vms, log), conditions };
-      return { id: state?.id ?? files.configOf(stack)?.id, hosted, state };
+      return { id: picture?.stored?.id ?? files.configOf(stack)?.id, hosted };
     });
     const clusters = found.map(({ hosted }) => hosted);
     const strays = first.inventory ? await findStrayVms(clusters, first.inventory, vms) : [];
-    for (const { id, hosted, state } of found) {
-      const candidates = state ? await withoutCopies(strays, hosted, vms) : strays;
+    for (const { id, hosted } of found) {
+      const candidates = hosted.picture ? await withoutCopies(strays, hosted, vms) : strays;
       const adopted = adoptedNodes(candidates, hosted.tag, id);
       hosted.cluster.nodes.push(...adopted.map((node) => ({ ...node, hosts: known, isUnfinished: true })));
     }
@@ -124,10 +126,12 @@ async function readDeployed(
   { lab, clusters: named = [], withoutState, stateSeconds }: ClustersRequest,
   files: UsableFiles,
   warn: Terminal["log"],
-): Promise<Map<string, StoredCluster | undefined>> {
+): Promise<Map<string, ClusterPicture | undefined>> {
   // The lab must not be closed while a state is read.
   const limit = timeLimit(lab ? undefined : stateSeconds);
-  const read = (stacks: string[]) => readStoredClusters(engine, [...new Set(stacks)], limit, warn);
+  const withoutSecrets = (stack: string, error: unknown) =>
+    warn(`warning: using the credentials of ${stack} on this machine: ${messageOf(error)}`);
+  const read = (stacks: string[]) => readPictures(engine, [...new Set(stacks)], { limit, withoutSecrets });
   const needsList = named.length === 0 || named.some((name) => !files.stacks.includes(name));
   const [withFiles, listed] = await Promise.all([
     read(files.stacks.filter((stack) => named.length === 0 || named.includes(stack))),
@@ -136,14 +140,18 @@ async function readDeployed(
   const others = listed.filter((stack) => !files.stacks.includes(stack));
   for (const name of named) requireKnown("cluster", name, [...files.stacks, ...others]);
   const withoutFiles = await read(others.filter((stack) => named.length === 0 || named.includes(stack)));
-  const deployed = new Map<string, StoredCluster | undefined>();
-  for (const [stack, { cluster, error }] of [...withFiles, ...withoutFiles]) {
+  const deployed = new Map<string, ClusterPicture | undefined>();
+  for (const [stack, { picture, error }] of [...withFiles, ...withoutFiles]) {
     if (isBadInput(error)) throw error;
     if (error && !withoutState) throw new Error(`cannot read stack ${stack}: ${messageOf(error)}`);
     if (error) warn(`using the stack file of ${stack}, because its state cannot be read: ${messageOf(error)}`);
-    if (cluster && withoutFiles.has(stack))
+    if (picture && picture.deployed.clusterNames.length > 1) {
+      warn(`warning: skipping stack ${stack}, because it has several clusters`);
+      continue;
+    }
+    if (picture && withoutFiles.has(stack))
       warn(`warning: ${stackFileName(stack)} does not exist, but its stack is deployed`);
-    if (cluster || error) deployed.set(stack, cluster);
+    if (picture || error) deployed.set(stack, picture);
   }
   const missing = named.find((name) => !deployed.has(name));
   if (missing) throw new UsageError(`cluster "${missing}" is not deployed`);
@@ -152,7 +160,7 @@ async function readDeployed(
 
 interface Sources {
   stack: string;
-  state?: StoredCluster;
+  picture?: ClusterPicture;
   plan?: ClusterPlan;
   hosts: string[];
 }
@@ -164,12 +172,12 @@ function clusterOf(
   vms: VmControl,
   log: Terminal["log"],
 ): Omit<FoundCluster, "conditions"> {
-  const { stack: name, state, plan, hosts: all } = sources;
+  const { stack: name, picture, plan, hosts: all } = sources;
+  const state = picture?.stored;
   const config = files.configOf(name);
   const planned = plan?.facts.nodes ?? [];
-  const listed =
-    state?.nodes ??
-    planned.map(({ name, vm }) => ({ name, vmId: vm?.vmId, host: undefined, address: "", role: undefined }));
+  const listed: StoredNode[] =
+    state?.nodes ?? planned.map(({ name, vm }) => ({ name, vmId: vm?.vmId, addresses: [], isUnfinished: false }));
   const nodes = listed.map((node): HostedNode => {
     const wanted = planned.find((each) => each.name === node.name);
     const role = node.role ?? wanted?.role ?? "worker";
@@ -177,20 +185,21 @@ function clusterOf(
       (role === "worker" ? config?.workers[wanted?.pool ?? ""] : config?.controlPlanes) ?? {};
     const { shared } = files;
     const hosts = ofPool.filter((host) => !shared || !migrationObstacle(shared.proxmox, [node.host ?? host, host]));
-    const address = node.address || (wanted?.addresses[0] ?? "");
+    const address = node.address ?? (node.isUnfinished ? undefined : node.addresses[0]) ?? wanted?.addresses[0] ?? "";
     // A program that only uses the components never has the outputs that tell a finished `up`.
-    return { ...node, role, hosts, address, ...(config || state?.summary ? {} : { isUnfinished: false }) };
+    const isUnfinished = node.isUnfinished && (config !== undefined || state?.hasOutputs);
+    return { name: node.name, vmId: node.vmId, host: node.host, role, hosts, address, isUnfinished };
   });
-  const talos = state?.talos ?? plan?.facts.release.talos ?? "";
+  const talos = state?.release?.talos ?? plan?.facts.release.talos ?? "";
   const talosconfig = async () => readTalosconfig(clusterFiles(folders, name).talosconfig, name);
   const id = state?.id ?? config?.id;
   const isManagement = id !== undefined && (state?.hasDownstream ?? config?.downstream !== undefined);
   return {
     ...(config?.rollout ?? clusterSchema.shape.rollout.parse(undefined)),
-    ...{ summary: state?.summary, vms, log, progress: (message: string) => log(`  ${message}`) },
+    ...{ picture, vms, log, progress: (message: string) => log(`  ${message}`) },
     ...(isManagement ? { management: { id, hosts: config?.downstream?.proxmox?.hosts ?? all } } : {}),
     cluster: { name, talos, nodes, talosconfig },
-    tag: state?.tag ?? config?.name ?? name,
+    tag: state?.name ?? config?.name ?? name,
     podsOnControlPlanes: podsOnControlPlanes(
       config && withPatchedScheduling(config, name).machine.scheduleOnControlPlanes,
       nodes,
@@ -206,7 +215,7 @@ function readTalosconfig(file: string, stack: string): string {
 
 /** Only reads the credentials for the first request, because some commands work without them. */
 function connect(
-  proxmox: StoredCluster["proxmox"],
+  proxmox: ProxmoxServer,
   stacks: string[],
   { skipped }: UsableFiles,
   { project, work }: Folders,

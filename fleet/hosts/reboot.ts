@@ -5,6 +5,7 @@ import type { VmControl } from "../../machines/proxmox/vm-control.ts";
 import { type Inventory, vmOfNode } from "../../machines/proxmox/vm-inventory.ts";
 import { nodesOf } from "../../operations/hosts/hosted-cluster.ts";
 import { Reboot } from "../../operations/nodes/reboot.ts";
+import type { StoredNode } from "../../operations/picture/stored.ts";
 import { isBadInput, type ProjectRequest, UsageError } from "../command-line/arguments.ts";
 import { requireAllowed } from "../conditions/condition-reader.ts";
 import { projectFolder } from "../project/folders.ts";
@@ -52,7 +53,7 @@ export async function rebootNodes(
       const inventory = host === undefined && !powerCycle ? undefined : await locateVms(vms, request, log);
       // The nodes of a cluster are unknown during its import.
       for (const each of cluster ? clusters : []) requireAllowed("reboot", await each.conditions());
-      if (cluster && !clusters[0]?.summary) {
+      if (cluster && clusters.flatMap(runningNodes).length === 0) {
         const command = orrery(`up ${cluster}`);
         throw new UsageError(`the first \`up\` of cluster ${cluster} has not finished; run \`${command}\``);
       }
@@ -67,7 +68,7 @@ export async function rebootNodes(
           return node && inventory && vmOfNode(inventory, each.tag, node);
         };
         const restarts = powerCycle ? { vms, vmOf } : undefined;
-        await Reboot.onRequest({ ...each, endpoint: each.summary?.endpoint ?? "", restarts }, names, {
+        await Reboot.onRequest({ ...each, endpoint: each.picture?.deployed.endpoint ?? "", restarts }, names, {
           before(node) {
             options.stop.run.throwIfAborted();
             log(`rebooting ${node} of cluster ${each.cluster.name}`);
@@ -93,8 +94,14 @@ function locateVms(vms: VmControl, { powerCycle }: RebootRequest, log: (line: st
   });
 }
 
+/** A node that a failed `up` has created runs once it has a configuration, and its cluster is bootstrapped. */
+function runningNodes({ picture }: FoundCluster): StoredNode[] {
+  const nodes = picture?.stored?.nodes ?? [];
+  return nodes.filter(({ isUnfinished, address }) => !isUnfinished || (address && picture?.deployed.isBootstrapped));
+}
+
 function namesIn(hosted: FoundCluster, { host, nodes }: RebootRequest, inventory?: Inventory): string[] {
-  const deployed = hosted.summary?.nodes ?? [];
+  const deployed = runningNodes(hosted);
   const known = deployed.map(({ name }) => name);
   for (const node of nodes) requireKnown(`node of cluster ${hosted.cluster.name}`, node, known);
   if (host === undefined) return known.filter((name) => nodes.includes(name));

@@ -1,15 +1,11 @@
 /** Commands for a cluster whose client certificates in the state have expired. Only an `up` renews those. */
 import { X509Certificate } from "node:crypto";
 import { credentialsIn, issueTalosClient, pemOf, withCredentials } from "../../operations/rotation/certificates.ts";
-import { fetchKubeconfig } from "../../operations/rotation/fetch-kubeconfig.ts";
 import { fleetCommand } from "../command-line/arguments.ts";
-import type { EngineStack, StackOutputs } from "../engine/engine.ts";
+import type { StackOutputs } from "../engine/engine.ts";
 import type { StackRun } from "../run/stack-run.ts";
-import { resourcesOf } from "../state/format.ts";
+import { type ExportedState, resourcesOf } from "../state/format.ts";
 import { authorityIn } from "./state-edits.ts";
-
-/** Time for the control planes to issue a kubeconfig. */
-const answerMs = 30_000;
 
 export function isExpired(config: unknown): boolean {
   try {
@@ -30,29 +26,16 @@ export function expiryProblem({ stack, fleet }: StackRun, outputs: StackOutputs)
 }
 
 /**
- * Returns outputs with new credentials for this machine instead of expired ones. The state does not change. A restore
- * needs them, because no `up` succeeds before it.
+ * Returns a talosconfig, with a new certificate for this machine if its own has expired. The state does not change. A
+ * restore needs it, because no `up` succeeds before it.
+ * @param state with secrets in plain text
  */
-export async function withValidCredentials(stack: EngineStack, outputs: StackOutputs) {
-  const { release, nodes } = stack.deployed;
-  const talos = release?.talos ?? "";
-  const valid = { ...outputs };
-  if (isExpired(outputs.talosconfig)) {
-    const resources = resourcesOf(await stack.state.read({ showSecrets: true }));
-    const client = await issueTalosClient(authorityIn(resources, "talos"), talos);
-    valid.talosconfig = withCredentials(String(outputs.talosconfig), client);
-  }
-  if (isExpired(outputs.kubeconfig)) {
-    const controlPlanes = [...nodes].flatMap(([name, { address, role }]) =>
-      address && role === "controlplane" ? { name, address, role } : [],
-    );
-    const cluster = {
-      name: stack.name,
-      talos,
-      nodes: controlPlanes,
-      talosconfig: async () => String(valid.talosconfig),
-    };
-    valid.kubeconfig = await fetchKubeconfig(cluster, AbortSignal.timeout(answerMs)).catch(() => outputs.kubeconfig);
-  }
-  return valid;
+export async function validTalosconfig(
+  stored: unknown,
+  state: ExportedState,
+  talos: string,
+): Promise<string | undefined> {
+  if (typeof stored !== "string") return undefined;
+  if (!isExpired(stored)) return stored;
+  return withCredentials(stored, await issueTalosClient(authorityIn(resourcesOf(state), "talos"), talos));
 }

@@ -1,4 +1,6 @@
 /** The command `rotate`, without its command line. The Pulumi program does not run, so nothing else is deployed. */
+
+import type { ClusterConfig } from "../../config/cluster.ts";
 import { messageOf } from "../../facts/message.ts";
 import type { Action } from "../../operations/conditions/table.ts";
 import { ClusterLock } from "../../operations/guards/cluster-lock.ts";
@@ -9,10 +11,10 @@ import { readNodes, requireLost, requireStartable } from "../../operations/rotat
 import { type Api, apiNames, flagsOf, type RotationRecord, type Step } from "../../operations/rotation/record.ts";
 import type { StepOptions } from "../../operations/rotation/steps.ts";
 import { TalosSteps } from "../../operations/rotation/talos-steps.ts";
-import { type DeployedCluster, notDeployed, withCluster } from "../backup/deployed-cluster.ts";
 import { fleetCommand, type ProjectRequest, UsageError } from "../command-line/arguments.ts";
 import type { Terminal } from "../command-line/terminal.ts";
 import type { EngineStack } from "../engine/engine.ts";
+import { type ClusterCommand, notDeployed, unfinishedUp, withCluster } from "../picture/with-cluster.ts";
 import { resourcesOf } from "../state/format.ts";
 import { recordIn } from "./state-edits.ts";
 import { StoredRotation } from "./stored-rotation.ts";
@@ -39,7 +41,9 @@ export async function rotate(cluster: string, request: RotateRequest, terminal: 
     return record ? "rotate, to continue" : "rotate";
   };
   const result = await withCluster(cluster, { ...request, action }, terminal, async (found) => {
-    const stored = await StoredRotation.open(found.stack);
+    // The outputs hold the credentials between the steps.
+    if (!found.picture.stored?.hasOutputs) throw unfinishedUp(cluster, request);
+    const stored = await StoredRotation.open(found.picture.stack);
     try {
       const options = await prepare(cluster, stored, request, found);
       const current = { ...options.cluster, talosconfig: () => currentTalosconfig(stored, found) };
@@ -69,7 +73,7 @@ async function prepare(
   stack: string,
   stored: StoredRotation,
   request: RotateRequest,
-  found: DeployedCluster,
+  found: ClusterCommand & { config: ClusterConfig },
 ): Promise<Options> {
   const {
     cluster: { name, talos },
@@ -116,7 +120,7 @@ async function prepare(
 }
 
 /** Returns credentials for the current step. The certificate in the state can have expired. */
-async function currentTalosconfig(stored: StoredRotation, { cluster }: DeployedCluster): Promise<string> {
+async function currentTalosconfig(stored: StoredRotation, { cluster }: ClusterCommand): Promise<string> {
   const { record } = stored;
   const old = stored.authority("talos");
   const next = record?.api === "talos" ? record : undefined;

@@ -7,7 +7,7 @@ import { checkJoiningControlPlanes } from "../../stacks/checks/joining-control-p
 import { machineOf } from "../../stacks/plan/images/variants.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import type { EngineStack } from "../engine/engine.ts";
-import { saveCredentials } from "../hosts/stored-clusters.ts";
+import { ClusterPicture } from "../picture/cluster-picture.ts";
 import { clusterFiles } from "../summary/cluster-files.ts";
 import { clearLastUp } from "./last-up.ts";
 import { previewStack } from "./preview.ts";
@@ -27,7 +27,7 @@ export async function emptyMetal(run: StackRun, stack: EngineStack, node: NodePl
   // Only the program checks the whole plan against the state. An `up` that it refuses would leave the node empty.
   await previewStack(run, stack, false, false);
   run.begin(`checking the machine of ${name}`);
-  await saveCredentials(stack);
+  await (await ClusterPicture.read(stack)).saveCredentials();
   await clearLastUp(run, stack);
   const talosconfig = () => readFile(clusterFiles(run.fleet.engine.folders, run.stack).talosconfig, "utf8");
   // For the program, a node that still answers does not join.

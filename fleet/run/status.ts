@@ -1,15 +1,16 @@
 import { describeCanaries, nodesToCome } from "../../facts/canaries.ts";
-import { isOfFamily } from "../../facts/resource-types.ts";
 import { describeCondition } from "../../operations/conditions/conditions.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { backupStatus, storeOf } from "../backup/backup-status.ts";
 import { fleetCommand } from "../command-line/arguments.ts";
-import { expiryProblem, withValidCredentials } from "../rotation/expired.ts";
-import { clusterFiles, writeClusterFiles } from "../summary/cluster-files.ts";
+import { ClusterPicture } from "../picture/cluster-picture.ts";
+import { expiryProblem } from "../rotation/expired.ts";
+import { clusterFiles } from "../summary/cluster-files.ts";
 import { readDifferences } from "../summary/differences.ts";
 import { reportDownstreamAddons } from "../summary/downstream-addons.ts";
 import { reportHandedAddons } from "../summary/handed-addons.ts";
 import { summaryOf } from "../summary/stack-summary.ts";
+import { undeployedWarnings } from "../summary/undeployed.ts";
 import { unusedImageNotices } from "../summary/unused-images.ts";
 import type { StackRun } from "./stack-run.ts";
 
@@ -19,11 +20,11 @@ export async function status(run: StackRun): Promise<void> {
   const { folders } = engine;
   run.begin("reading");
   const stack = await engine.open(run.stack);
-  const outputs = stack ? await stack.outputs() : {};
+  const picture = stack && (await ClusterPicture.read(stack));
+  const outputs = picture?.outputs ?? {};
   const expired = expiryProblem(run, outputs);
   if (expired) run.outcome.warnings.push(expired);
-  // Another machine can have deployed the cluster.
-  writeClusterFiles(folders, run.stack, stack && expired ? await withValidCredentials(stack, outputs) : outputs);
+  await picture?.saveCredentials();
   run.outcome.summary = await summaryOf(folders, run.stack, outputs);
   const { upgradingTo, canaries } = stack?.deployed ?? {};
   if (run.outcome.summary?.kind === "cluster" && upgradingTo) run.outcome.summary.upgradingTo = upgradingTo;
@@ -36,13 +37,17 @@ export async function status(run: StackRun): Promise<void> {
   const isReady = summary?.kind !== "cluster" || summary.nodes.every(({ state }) => state === "ready");
   const conditions = await run.readConditions(stack, (text) => void (isReady || warnings.push(text)));
   warnings.push(...conditions.map(describeCondition));
+  // A condition names its own way out, and can forbid an `up`.
+  if (picture && conditions.length === 0) warnings.push(...(await undeployedWarnings(run, picture)));
   const store = storeOf(folders, run.stack);
   if (store && run.outcome.summary?.kind === "cluster") {
     run.outcome.summary.backup = await backupStatus(store);
     if (run.outcome.summary.backup.problem) run.outcome.warnings.push(run.outcome.summary.backup.problem);
   }
   if (run.plan && run.outcome.summary) {
-    run.outcome.warnings.push(...(await readDifferences(run.plan.facts, clusterFiles(folders, run.stack))));
+    run.outcome.warnings.push(
+      ...(await readDifferences(run.plan.facts, clusterFiles(folders, run.stack), picture?.stored?.nodes ?? [])),
+    );
   }
   await reportHandedAddons(run);
   await reportDownstreamAddons(run);
@@ -51,13 +56,6 @@ export async function status(run: StackRun): Promise<void> {
     run.outcome.warnings.push(...(await unusedImageNotices(run, outputs, prune)));
   }
   // Imported on demand, because it loads the Pulumi SDK.
-  if (request.json) await (await import("../summary/read-details.ts")).addDetails(run, stack, outputs);
+  if (request.json) await (await import("../summary/read-details.ts")).addDetails(run, picture);
   run.outcome.result = run.outcome.summary ? "shown" : "absent";
-  const resources =
-    stack?.opened.deployment?.resources?.filter(({ type }) => !isOfFamily(type, "pulumi", "orrery")) ?? [];
-  if (run.outcome.summary || resources.length === 0 || conditions.length > 0) return;
-  const retry = fleetCommand("up", [run.stack], request);
-  run.outcome.warnings.push(
-    `the first \`up\` has not finished (resources so far: ${resources.length}); to continue, run ${retry}`,
-  );
 }

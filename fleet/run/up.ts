@@ -156,7 +156,9 @@ async function hasChanges(run: StackRun, stack: EngineStack): Promise<boolean> {
     await previewStack(run, stack, false, false);
   }
   report(run);
-  return !run.tracker.unchanged || run.tracker.hasUncheckedNodes || run.tracker.hasOutdatedRecords;
+  const { unchanged, hasUncheckedNodes, hasOutdatedRecords } = run.tracker;
+  // `status` reports a failed `up` until another one succeeds, even if its change was reverted.
+  return !unchanged || hasUncheckedNodes || hasOutdatedRecords || stack.hasFailedUp();
 }
 
 function report({ outcome, tracker }: StackRun): void {

@@ -1,7 +1,8 @@
 /**
  * Reads a file backend without the Pulumi CLI, which takes 0.2 seconds to start. Only the CLI writes to it. Every method
  * returns undefined if it finds anything unexpected, and the caller then asks the CLI.
- * Source: github.com/pulumi/pulumi, v3.279.0: pkg/backend/diy (`ExportDeployment`, `stackPath`, `loadStackTags`, `stackLockDir`).
+ * Source: github.com/pulumi/pulumi, v3.279.0: pkg/backend/diy (`ExportDeployment`, `stackPath`, `loadStackTags`, `stackLockDir`,
+ * `addToHistory`).
  */
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { homedir, userInfo } from "node:os";
@@ -14,12 +15,22 @@ import type { ExportedState } from "./format.ts";
 /** Parameters of a backend's URL that do not change where its files are. */
 const knownParameters = ["metadata", "no_tmp_dir", "create_dir"];
 
+/** An operation in the history of a stack. */
+export interface HistoryEntry {
+  /** `update`, `refresh`, `destroy` and others. */
+  kind: string;
+  /** `succeeded`, `failed` or `in-progress`. */
+  result: string;
+}
+
 export class StateFolder {
   private readonly stacks: string;
+  private readonly histories: string;
   private readonly locks: string;
 
   private constructor(root: string, project: string) {
     this.stacks = join(root, "stacks", project);
+    this.histories = join(root, "history", project);
     this.locks = join(root, "locks", "organization", project);
   }
 
@@ -58,6 +69,16 @@ export class StateFolder {
     return attempt(() => {
       const { version, tags } = JSON.parse(readFileSync(join(this.stacks, `${stack}.pulumi-tags`), "utf8"));
       return version === 1 ? tags : undefined;
+    });
+  }
+
+  /** Returns the same as `pulumi stack history`: the newest operation is first. */
+  history(stack: string, count: number): HistoryEntry[] | undefined {
+    const folder = join(this.histories, stack);
+    return attempt(() => {
+      const files = readdirSync(folder).filter((name) => name.includes(".history.") && !name.endsWith(".attrs"));
+      const newest = files.sort().reverse().slice(0, count);
+      return newest.map((name) => JSON.parse(readFileSync(join(folder, name), "utf8")));
     });
   }
 

@@ -3,9 +3,11 @@ import { X509Certificate } from "node:crypto";
 import { parse } from "yaml";
 import type { AddressPlan, Deployed } from "../../facts/facts.ts";
 import { vmIdRange } from "../../machines/proxmox/cluster-api.ts";
+import type { StoredCluster } from "../../operations/picture/stored.ts";
 import { isSameRelease, waitingFor } from "../../stacks/checks/staging.ts";
 import { planDownstreamAddresses } from "../../stacks/plan/network/downstream.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
+import { pendingChanges } from "./pending-changes.ts";
 import type { ClusterSummary } from "./stack-summary.ts";
 
 export interface Network {
@@ -33,7 +35,7 @@ export interface ClusterDetails {
     /** `vmIds` has the first and the last ID, for machines on Proxmox VE. */
     downstream: { name: string; network: Network; vmIds?: [number, number] }[];
   };
-  /** Differences from the stack file in the release, nodes, add-ons and downstream clusters. */
+  /** Differences from the stack file in the release, nodes and their sizes, add-ons and downstream clusters. */
   pending: string[];
   /** Only with `after`. `waiting` is the reason why a new release is not due yet. */
   soak?: { after: string; duration: string; waiting?: string };
@@ -42,6 +44,7 @@ export interface ClusterDetails {
 
 export interface Running {
   summary?: ClusterSummary;
+  stored?: StoredCluster;
   release?: Deployed["release"];
   /** Release of the cluster in `after`. */
   predecessor?: Deployed["release"];
@@ -67,7 +70,7 @@ export function clusterDetails(plan: ClusterPlan, running: Running, nowMs: numbe
       network: networkOf(facts.addresses),
       downstream: downstreamOf(plan),
     },
-    pending: running.summary ? pendingChanges(plan, running.summary, hasNewRelease) : [],
+    pending: running.summary ? pendingChanges(plan, running.summary, running) : [],
     ...(after ? { soak: { after, duration, ...(waiting ? { waiting } : {}) } } : {}),
     certificates: certificatesOf(running),
   };
@@ -95,43 +98,6 @@ function downstreamOf({ config: { id, downstream } }: ClusterPlan): ClusterDetai
     const { start, end } = vmIdRange(id, cluster.id);
     return { name, network, vmIds: [start, end] };
   });
-}
-
-function pendingChanges(plan: ClusterPlan, summary: ClusterSummary, hasNewRelease: boolean): string[] {
-  const { release, nodes } = plan.facts;
-  const versions = [
-    ...changed("Talos", summary.release.talos, release.talos),
-    ...changed("Kubernetes", summary.release.kubernetes, release.kubernetes),
-  ];
-  const addons = summary.addons.flatMap(({ name, version, delivery }) => {
-    const next = plan.addons.find((addon) => addon.name === name);
-    if (!next) return [];
-    return [...changed(name, version, next.version), ...changed(`the delivery of ${name}`, delivery, next.delivery)];
-  });
-  const isOtherChange = hasNewRelease && versions.length === 0 && summary.release.cilium === release.cilium;
-  return [
-    ...(summary.upgradingTo ? ["finish the interrupted upgrade"] : []),
-    ...versions,
-    ...(isOtherChange ? [`apply the other settings of release ${plan.facts.releaseName}`] : []),
-    ...addedAndRemoved("node", summary.nodes, nodes),
-    ...addedAndRemoved("add-on", summary.addons, plan.addons),
-    ...addons,
-    ...addedAndRemoved("downstream cluster", summary.downstream, plan.downstream?.clusters ?? []),
-  ];
-}
-
-function changed(what: string, before: string, after: string): string[] {
-  return before === after ? [] : [`change ${what} from ${before} to ${after}`];
-}
-
-type Named = readonly { name: string }[];
-
-function addedAndRemoved(kind: string, before: Named, after: Named): string[] {
-  const only = (these: Named, others: Named) => these.filter(({ name }) => !others.some((each) => each.name === name));
-  return [
-    ...only(after, before).map(({ name }) => `add ${kind} ${name}`),
-    ...only(before, after).map(({ name }) => `remove ${kind} ${name}`),
-  ];
 }
 
 function certificatesOf({ kubeconfig, talosconfig }: Running): ClusterDetails["certificates"] {

@@ -5,6 +5,7 @@ import { parse } from "yaml";
 import { z } from "zod";
 import type { ClusterFacts, VmPlan } from "../../facts/facts.ts";
 import { queryCluster } from "../../operations/clients/query-cluster.ts";
+import type { StoredNode } from "../../operations/picture/stored.ts";
 
 /** Certificates are reported this long before they expire. */
 const noticeDays = 60;
@@ -25,14 +26,20 @@ const nodeList = z.object({
 export async function readDifferences(
   facts: ClusterFacts,
   files: { kubeconfig: string; talosconfig: string },
+  stored: readonly StoredNode[],
 ): Promise<string[]> {
   if (!existsSync(files.kubeconfig)) return [];
   const nodes = await queryCluster(files.kubeconfig, "nodes");
   const expiring = Object.entries(files).flatMap(([name, path]) => expiryNotice(name, path, Date.now()));
-  return [...(nodes === undefined ? [] : differences(nodes, facts)), ...expiring];
+  return [...(nodes === undefined ? [] : differences(nodes, facts, stored)), ...expiring];
 }
 
-export function differences(json: string, { releaseName, release, nodes }: ClusterFacts): string[] {
+/** A restart only applies what Proxmox VE has received, so the size of a node is compared with the state. */
+export function differences(
+  json: string,
+  { releaseName, release }: ClusterFacts,
+  stored: readonly Pick<StoredNode, "name" | "size">[],
+): string[] {
   const wanted = `Talos ${release.talos}, Kubernetes ${release.kubernetes}`;
   const outdated = new Map<string, string[]>();
   const pending: string[] = [];
@@ -40,7 +47,7 @@ export function differences(json: string, { releaseName, release, nodes }: Clust
     const talos = status.nodeInfo.osImage.match(/\((v[^)]+)\)/)?.[1] ?? status.nodeInfo.osImage;
     const running = `Talos ${talos}, Kubernetes ${status.nodeInfo.kubeletVersion.replace(/^v/, "")}`;
     if (running !== wanted) outdated.set(running, [...(outdated.get(running) ?? []), metadata.name]);
-    const vm = nodes.find(({ name }) => name === metadata.name)?.vm;
+    const vm = stored.find(({ name }) => name === metadata.name)?.size;
     const hardware = vm ? hardwareDifferences(status.capacity, vm) : [];
     if (hardware.length > 0) {
       pending.push(`${metadata.name} runs with ${hardware.join(" and ")}: it must be restarted`);

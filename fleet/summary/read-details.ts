@@ -1,13 +1,13 @@
 import { sharedStack } from "../../stacks/names.ts";
 import { proxmoxOf } from "../access/proxmox.ts";
 import type { Get } from "../doctor/findings.ts";
-import type { EngineStack, StackOutputs } from "../engine/engine.ts";
+import type { ClusterPicture } from "../picture/cluster-picture.ts";
 import type { StackRun } from "../run/stack-run.ts";
 import { clusterDetails } from "./cluster-details.ts";
 import { readDataCenter } from "./data-center.ts";
 
 /** Adds what only the JSON document of `status` has to the outcome of a stack. */
-export async function addDetails(run: StackRun, stack: EngineStack | undefined, outputs: StackOutputs): Promise<void> {
+export async function addDetails(run: StackRun, picture: ClusterPicture | undefined): Promise<void> {
   const { outcome, plan, fleet } = run;
   if (run.stack === sharedStack) {
     outcome.dataCenter = await readDataCenter(fleet.selection.files.shared, (host) => connect(run, host));
@@ -17,9 +17,13 @@ export async function addDetails(run: StackRun, stack: EngineStack | undefined, 
   const { after } = plan.config;
   // The other stack reports its own failure.
   const predecessor = after && summary ? await fleet.engine.open(after).catch(() => undefined) : undefined;
-  const { kubeconfig, talosconfig } = outputs;
-  const releases = { release: stack?.deployed.release, predecessor: predecessor?.deployed.release };
-  outcome.details = clusterDetails(plan, { summary, ...releases, kubeconfig, talosconfig }, Date.now());
+  const { kubeconfig, talosconfig } = picture?.outputs ?? {};
+  const releases = { release: picture?.deployed.release, predecessor: predecessor?.deployed.release };
+  outcome.details = clusterDetails(
+    plan,
+    { summary, stored: picture?.stored, ...releases, kubeconfig, talosconfig },
+    Date.now(),
+  );
 }
 
 export async function connect({ fleet: { engine, selection } }: StackRun, host?: string): Promise<Get> {

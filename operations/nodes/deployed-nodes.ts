@@ -6,6 +6,7 @@ import { ToolError } from "../../machines/tools/run-tool.ts";
 import { waitUntil } from "../../machines/wait.ts";
 import { ClusterTools, type RunningCluster } from "../clients/cluster-tools.ts";
 import type { Talosctl } from "../clients/talosctl.ts";
+import { storedNodes } from "../picture/stored.ts";
 import { versionsIn } from "../upgrade/node-versions.ts";
 
 /** Time for a VM of an interrupted `up` to boot. */
@@ -14,8 +15,9 @@ const bootSeconds = 120;
 const healthTimeoutMs = 15_000;
 
 /** Returns the cluster in a state, with its configured nodes. One whose role is unknown counts as a control plane. */
-export function clusterInState({ release, nodes, talosconfig }: Deployed, name = ""): RunningCluster {
-  const configured = [...nodes].flatMap(([node, { address, role = "controlplane" }]) =>
+export function clusterInState(deployed: Deployed, name = ""): RunningCluster {
+  const { release, talosconfig } = deployed;
+  const configured = storedNodes(deployed).flatMap(({ name: node, address, role = "controlplane" }) =>
     address ? { name: node, address, role } : [],
   );
   return { name, talos: release?.talos ?? "", nodes: configured, talosconfig: async () => talosconfig?.() ?? "" };

@@ -97,6 +97,7 @@ export function deployedIn(state: State): Deployed {
     upgradeTimes: stack.upgradeTimes as Deployed["upgradeTimes"],
     chartOf: charts.length > 0 ? (addon) => charts.find((each) => each.name === addon && each.values) : undefined,
     resources: all.length > 0 ? () => all : undefined,
+    outputs: "nodes" in stack ? () => stack : undefined,
     namespaceOf: platform.length > 0 ? (addon) => deployedNamespaces(platform).get(addon) : undefined,
     talosconfig: typeof talosconfig === "string" ? () => talosconfig : undefined,
     kubeconfig:

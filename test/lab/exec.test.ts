@@ -3,7 +3,7 @@ import { spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { withToolAccess } from "../../fleet/access/tool-access.ts";
+import { withToolAccess } from "../../fleet/access/exec-variables.ts";
 import { projectFolder } from "../../tools/setup/places.js";
 
 describe("exec in a site that has deployed nothing", function () {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { cpSync, mkdtempSync, renameSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { requireCluster } from "../../../../fleet/backup/deployed-cluster.ts";
+import { requireCluster } from "../../../../fleet/picture/with-cluster.ts";
 import { select } from "../../../../fleet/run/stack-selection.ts";
 import { exampleFolder } from "../../../../tools/setup/places.js";
 

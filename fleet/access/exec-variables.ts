@@ -1,23 +1,16 @@
 /** Gives a program that `exec` runs the credentials of one cluster. */
 import { existsSync, readFileSync } from "node:fs";
 import { orrery } from "../../config/command-name.ts";
-import { parseYaml } from "../../config/yaml-errors.ts";
-import { types } from "../../facts/resource-types.ts";
 import { withPrivateFolder } from "../../machines/tools/private-folder.ts";
-import { fetchKubeconfig } from "../../operations/rotation/fetch-kubeconfig.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { deployedIn } from "../backend/deployed-stacks.ts";
 import { UsageError } from "../command-line/arguments.ts";
-import type { Engine, EngineStack, StackOutputs } from "../engine/engine.ts";
+import type { Engine } from "../engine/engine.ts";
+import { ClusterPicture } from "../picture/cluster-picture.ts";
 import { type Folders, foldersOf } from "../project/folders.ts";
 import { withHintsFor } from "../project/program-clusters.ts";
-import { isExpired, withValidCredentials } from "../rotation/expired.ts";
-import { outputsIn, resourcesOf } from "../state/format.ts";
-import { revealed } from "../state/secrets.ts";
+import { isExpired } from "../rotation/expired.ts";
 import { clusterFiles } from "../summary/cluster-files.ts";
-
-/** Time for the control planes to issue a kubeconfig. */
-const answerMs = 30_000;
 
 /**
  * If the file in `TALOSCONFIG` does not exist, `talosctl` uses `~/.talos/config`, which can belong to another cluster.
@@ -39,7 +32,12 @@ export async function withToolAccess(
   run: (variables: NodeJS.ProcessEnv) => Promise<number>,
 ): Promise<number> {
   if (name === sharedStack) throw new UsageError("shared is not a cluster");
-  const credentials = await storedCredentials(engine, name, program);
+  const stack = await engine.open(name);
+  const picture = stack && (await ClusterPicture.read(stack));
+  const credentials = {
+    talosconfig: await picture?.talosconfig(),
+    kubeconfig: program === "talosctl" ? picture?.outputs.kubeconfig : await picture?.kubeconfig(),
+  };
   // `talosctl` needs no credentials for a node in maintenance mode.
   if (program !== "talosctl" && !credentials.kubeconfig) {
     const next = withHintsFor(engine.folders.project, name, `run ${orrery(`up ${name}`)}`);
@@ -59,25 +57,4 @@ export async function withToolAccess(
       TALOSCONFIG: await write("talosconfig", String(credentials.talosconfig ?? noContexts)),
     }),
   );
-}
-
-/** After a failed first `up`, the stack has no outputs, but its component has the talosconfig. */
-async function storedCredentials(engine: Engine, name: string, program: string): Promise<StackOutputs> {
-  const stack = await engine.open(name);
-  if (!stack) return {};
-  const state = await stack.state.read({ showSecrets: true });
-  const component = resourcesOf(state).find(({ type }) => type === types.talosCluster);
-  const { talosconfig, kubeconfig } = revealed<StackOutputs>({ ...component?.outputs, ...outputsIn(state) });
-  const valid = await withValidCredentials(stack, { talosconfig, kubeconfig });
-  if (program === "talosctl" || valid.kubeconfig || !valid.talosconfig) return valid;
-  return { ...valid, kubeconfig: await newKubeconfig(stack, String(valid.talosconfig)).catch(() => undefined) };
-}
-
-/** The endpoints of a talosconfig are the control planes. */
-async function newKubeconfig({ name, deployed }: EngineStack, talosconfig: string): Promise<string> {
-  const { context, contexts } = parseYaml(talosconfig);
-  const endpoints: string[] = contexts[context].endpoints;
-  const nodes = endpoints.map((address) => ({ name: address, address, role: "controlplane" as const }));
-  const cluster = { name, talos: deployed.release?.talos ?? "", nodes, talosconfig: async () => talosconfig };
-  return fetchKubeconfig(cluster, AbortSignal.timeout(answerMs));
 }

@@ -1,0 +1,21 @@
+import type { RunningCluster } from "../clients/cluster-tools.ts";
+import { runsAt } from "../nodes/address-moves.ts";
+import type { StoredCluster } from "./stored.ts";
+
+/**
+ * Returns a cluster with the nodes that have had a configuration, at their current addresses. Only asks those whose
+ * address an unfinished `up` is changing.
+ */
+export async function locatedCluster(
+  name: string,
+  stored: StoredCluster | undefined,
+  talosconfig: () => Promise<string>,
+): Promise<RunningCluster> {
+  const talos = stored?.release?.talos ?? "";
+  const configured = stored?.nodes.filter(({ address, isUnfinished }) => address || !isUnfinished) ?? [];
+  const nodes = configured.map(async ({ name, role = "controlplane", addresses: [old = ""], nextAddress = old }) => {
+    const isBehind = nextAddress !== old && (await runsAt(old, talos, await talosconfig()));
+    return { name, role, address: isBehind ? old : nextAddress };
+  });
+  return { name, talos, nodes: await Promise.all(nodes), talosconfig };
+}
