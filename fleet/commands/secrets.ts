@@ -23,7 +23,7 @@ The exit code is 1 if a secret is still missing.`,
     const secrets: (SecretResult & { stack: string })[] = [];
     await withEngine(request, {}, async (engine) => {
       for (const [stack, plan] of Object.entries(plans)) {
-        for await (const secret of completeSecrets(plan, storeOf(engine, stack), ask)) {
+        for await (const secret of completeSecrets(plan, storeOf(engine, stack, plan), ask)) {
           secrets.push({ stack, ...secret });
           const { result, key, note, fix } = secret;
           const lines = [

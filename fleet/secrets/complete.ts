@@ -6,6 +6,7 @@ import { shellWord } from "../../facts/shell-word.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import { type Expected, expectedSecrets } from "../../stacks/plan/secrets.ts";
 import { tokensOf } from "../doctor/tokens.ts";
+import { UnstoredCluster } from "./existing-cluster.ts";
 import { formats } from "./formats.ts";
 import type { SecretStore } from "./store.ts";
 
@@ -60,20 +61,26 @@ async function obstacleOf(
   store: SecretStore,
   setCommand: string,
 ): Promise<Pick<SecretResult, "note" | "fix"> | undefined> {
+  const secrets = uses.flatMap((use) => use.secret ?? []);
+  const copy = (read?: string) =>
+    read ? `with the kubeconfig of ${store.stack}, run ${read} | ${setCommand}` : setCommand;
   try {
-    for (const secret of uses.flatMap((use) => use.secret ?? [])) {
+    for (const secret of secrets) {
       if (!(await store.hasSecret(secret))) continue;
       const note = `the cluster already has its value, in the Secret ${secret.namespace}/${secret.name}`;
-      const read = readCommand(secret);
-      return { note, fix: read ? `with the kubeconfig of ${store.stack}, run ${read} | ${setCommand}` : setCommand };
+      return { note, fix: copy(readCommand(secret)) };
     }
     // The state does not show which settings were filled from a key.
     const reference = uses.find(({ secret }) => !secret);
     if (!reference || !(await store.isDeployed())) return undefined;
     return { note: `the cluster can already have its value, in ${reference.neededBy}` };
   } catch (error) {
+    if (error instanceof UnstoredCluster) {
+      const note = `the cluster can already have its value: the state does not have the cluster, but ${error.message}; see docs/recovery.md#the-state-is-lost`;
+      return { note, fix: copy(secrets.map(readCommand).find(Boolean)) };
+    }
     const note = `the cluster can already have its value; ${messageOf(error)}`;
-    return { note, fix: `repeat this command when the cluster answers, or run ${setCommand}` };
+    return { note, fix: `repeat this command when the cluster and its hosts answer, or run ${setCommand}` };
   }
 }
 

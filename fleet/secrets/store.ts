@@ -5,12 +5,14 @@ import { stackFileName } from "../../config/load.ts";
 import type { ExpectedSecret, KubernetesObject } from "../../facts/facts.ts";
 import { types } from "../../facts/resource-types.ts";
 import { hasLiveSecret } from "../../operations/addons/live-secret.ts";
+import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import { createLocalStack } from "../backend/local-backend.ts";
 import { UsageError } from "../command-line/arguments.ts";
 import { runCli } from "../engine/cli.ts";
 import type { Engine, EngineStack } from "../engine/engine.ts";
 import { configKeys } from "../engine/work-copy.ts";
 import { resourcesOf } from "../state/format.ts";
+import { existingKubeconfig } from "./existing-cluster.ts";
 
 /** The secret keys of a stack, and the places where their values can be in use. */
 export interface SecretStore {
@@ -19,18 +21,22 @@ export interface SecretStore {
   keys(): Promise<string[]>;
   /** Sets a key. Returns false if the stack file has received it in the meantime. */
   add(key: string, value: string): Promise<boolean>;
+  /** @throws as {@link hasSecret} does */
   isDeployed(): Promise<boolean>;
-  /** Returns whether the state or the cluster has a Secret. @throws Error if the cluster does not answer */
+  /**
+   * Returns whether the state or the cluster has a Secret.
+   * @throws UnstoredCluster; Error if the cluster does not answer
+   */
   hasSecret(secret: ExpectedSecret): Promise<boolean>;
 }
 
-export function storeOf(engine: Engine, stack: string): SecretStore {
+export function storeOf(engine: Engine, stack: string, plan: ClusterPlan): SecretStore {
   const { project } = engine.folders;
   // In the engine's folder, the CLI would change a copy of the stack file.
   const config = async (args: string[], input?: string) =>
     runCli(["config", ...args, "--stack", stack], project, await engine.connect(), input);
   let opened: EngineStack | undefined;
-  let outputs: ReturnType<EngineStack["outputs"]> | undefined;
+  let access: Promise<string | undefined> | undefined;
 
   /** Only creates the stack in the site's local backend, because it could otherwise be deployed in another one. */
   async function open(): Promise<EngineStack> {
@@ -40,6 +46,11 @@ export function storeOf(engine: Engine, stack: string): SecretStore {
     throw new UsageError(
       `the backend has no stack ${stack}; log in to the backend with its state, or create it: ${cli("pulumi")} stack init ${stack}`,
     );
+  }
+
+  function kubeconfig(): Promise<string | undefined> {
+    access ??= open().then((found) => existingKubeconfig(found, plan));
+    return access;
   }
 
   return {
@@ -54,7 +65,7 @@ export function storeOf(engine: Engine, stack: string): SecretStore {
       await config(["set", "--secret", key], value);
       return true;
     },
-    isDeployed: async () => resourcesOf((await open()).opened).length > 0,
+    isDeployed: async () => resourcesOf((await open()).opened).length > 0 || (await kubeconfig()) !== undefined,
     async hasSecret(secret) {
       const found = await open();
       const pending = (found.opened.deployment?.pending_operations ?? []).map(({ resource }) => resource);
@@ -63,11 +74,10 @@ export function storeOf(engine: Engine, stack: string): SecretStore {
         const { name, namespace } = (inputs as Partial<KubernetesObject> | undefined)?.metadata ?? {};
         return type === types.kubernetesSecret && name === secret.name && namespace === secret.namespace;
       });
-      if (isInState || resources.length === 0) return isInState;
+      if (isInState) return true;
       // Another tool can have created it: before an import, or with `existingSecrets`.
-      outputs ??= found.outputs();
-      const { kubeconfig } = await outputs;
-      return typeof kubeconfig === "string" && hasLiveSecret(kubeconfig, secret);
+      const text = await kubeconfig();
+      return text !== undefined && hasLiveSecret(text, secret);
     },
   };
 }

@@ -1,7 +1,7 @@
 /** Runs `orrery secrets` with the Pulumi CLI and a state in a folder. A stand-in for `kubectl` has one Secret. */
 import assert from "node:assert/strict";
 import { execFileSync, spawnSync } from "node:child_process";
-import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { SecretResult } from "../../../fleet/secrets/complete.ts";
@@ -45,6 +45,15 @@ describe("orrery secrets", () => {
 
     sh("pulumi stack init sol && pulumi config set --secret orrery:grafanaPassword", "mine");
     const file = () => readFileSync(join(cwd, "Pulumi.sol.yaml"), "utf8");
+
+    // The state is lost, but this machine has deployed the cluster.
+    mkdirSync(join(cwd, ".orrery/sol"), { recursive: true });
+    writeFileSync(join(cwd, ".orrery/sol/kubeconfig"), "{}");
+    const untouched = file();
+    const lost = JSON.parse(run().stdout).secrets.find(({ key }: SecretResult) => key === "orrery:openbaoUnsealKey");
+    assert.match(lost.note, /the state does not have the cluster, but .*kubeconfig exists/);
+    assert.equal(file(), untouched);
+
     const resource = (type: string, more: object) => ({
       urn: `urn:pulumi:sol::site::${type}::site-sol`,
       type,
@@ -70,6 +79,7 @@ describe("orrery secrets", () => {
       stdout,
     );
 
+    assert.equal(lost.fix, of("openbaoUnsealKey").fix);
     sh(of("openbaoUnsealKey").fix?.split(", run ")[1] ?? assert.fail());
     const config = JSON.parse(sh("pulumi config --json --show-secrets"));
     const [own, created, , restored] = names.map((name) => config[`orrery:${name}`]?.value);
