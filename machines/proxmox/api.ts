@@ -1,8 +1,9 @@
 /** Requests to Proxmox VE that its Pulumi provider does not offer, with the provider's settings. */
 import { runtime } from "@pulumi/pulumi";
 import { type HostGroup, hostGroups, type ProxmoxServer } from "../../config/host-groups.ts";
+import { messageOf } from "../../facts/message.ts";
 import { waitUntil } from "../wait.ts";
-import { Connection, type Method, type Reply } from "./connection.ts";
+import { Connection, isSilence, type Method, type Reply } from "./connection.ts";
 import { stackVariables, type Variables } from "./credentials.ts";
 
 const taskTimeoutSeconds = 120;
@@ -68,7 +69,13 @@ export class ProxmoxApi {
     const [, host = ""] = task.split(":");
     const place = `/nodes/${host}/tasks/${encodeURIComponent(task)}/status`;
     const [problem] = await waitUntil(async () => {
-      const { status, exitstatus = "" } = await this.call<{ status: string; exitstatus?: string }>("GET", place);
+      const reply = await this.call<{ status: string; exitstatus?: string }>("GET", place).catch((error: unknown) => {
+        // The task continues while the API does not answer.
+        if (isSilence(error)) return messageOf(error);
+        throw error;
+      });
+      if (typeof reply === "string") return [`the result of the task on ${host} is unknown: ${reply}`];
+      const { status, exitstatus = "" } = reply;
       if (status !== "stopped") return [`the task on ${host} has not ended after ${seconds} seconds`];
       if (exitstatus === "OK" || exitstatus.startsWith("WARNINGS")) return [];
       throw new Error(`Proxmox VE: ${method} ${path}: ${exitstatus}`);

@@ -12,6 +12,11 @@ export type Method = "GET" | "POST" | "PUT" | "DELETE";
 /** A host that is off often refuses no connection. */
 const connectMs = 10_000;
 
+const readAttempts = 3;
+/** Errors of Node.js, of a reverse proxy, and of a host that passes a request on. A timeout is not repeated. */
+const brokenConnection =
+  /\b(ECONNRESET|EPIPE)\b|socket (hang up|disconnected)|: 502 |: 59\d (Broken pipe|Connection reset)/;
+
 /** Source: pve.proxmox.com/wiki/Proxmox_VE_API. */
 export class Connection {
   private readonly group: HostGroup;
@@ -34,7 +39,15 @@ export class Connection {
       if (isSilence(error)) this.headers = undefined;
       throw error;
     });
-    return this.send(method, path, await this.headers, new URLSearchParams(parameters).toString());
+    const headers = await this.headers;
+    for (let attempt = 1; ; attempt += 1) {
+      try {
+        return await this.send(method, path, headers, new URLSearchParams(parameters).toString());
+      } catch (error) {
+        // Any other request can have been carried out.
+        if (method !== "GET" || attempt === readAttempts || !brokenConnection.test(messageOf(error))) throw error;
+      }
+    }
   }
 
   private async authenticate(): Promise<Headers> {
@@ -57,11 +70,13 @@ export class Connection {
     const { request } =
       url.protocol === "http:" ? process.getBuiltinModule("node:http") : process.getBuiltinModule("node:https");
     // The provider also trusts the system's authorities, which usually include that of the hosts.
-    if (url.protocol === "https:") useSystemNetwork();
+    if (url.protocol === "https:") useSystemNetwork(url.href);
     const options = {
       method,
       headers: {
         ...headers,
+        // pveproxy closes an idle connection after five seconds, which loses a request that is sent at that moment.
+        connection: "close",
         ...(own ? { host: own } : {}),
         ...(body ? { "content-type": "application/x-www-form-urlencoded" } : {}),
       },
@@ -85,7 +100,7 @@ export class Connection {
             return fail("the response is not from the API of Proxmox VE");
           }
         });
-        response.on("error", (error) => fail(error.message));
+        response.on("error", (error: NodeJS.ErrnoException) => fail(`${error.message} (${error.code})`));
       });
       // This limit replaces the first one once the connection exists.
       sent.setTimeout(30_000);

@@ -51,6 +51,26 @@ describe("ProxmoxApi", () => {
     }
   });
 
+  it("repeats a lost request only if it reads", async () => {
+    const api = new ProxmoxApi({ insecure: false });
+    const loseFirst = (response: ServerResponse) =>
+      requests.length > 1 ? response.end('{"data":1}') : response.destroy();
+    responses = { "GET /version": loseFirst, "PUT /cluster/sdn": loseFirst };
+    assert.equal(await api.call("GET", "/version"), 1);
+    requests = [];
+    await assert.rejects(api.call("PUT", "/cluster/sdn"), /socket hang up/);
+  });
+
+  it("continues to wait for a task after a poll without an answer, and leaves no connection idle", async () => {
+    let connections = 0;
+    server.on("connection", () => connections++);
+    responses["DELETE /nodes/a/qemu/7"] = "UPID:a";
+    responses["GET /nodes/a/tasks/UPID%3Aa/status"] = (response: ServerResponse) =>
+      response.writeHead(requests.length > 2 ? 200 : 595).end('{"data":{"status":"stopped","exitstatus":"OK"}}');
+    await new ProxmoxApi({ insecure: false }).run("DELETE", "/nodes/a/qemu/7");
+    assert.equal(connections, 3);
+  });
+
   it("waits for the task of a request", async () => {
     const task = "UPID:pve01:1:2:3:qmstop:102011:a@pve:";
     responses["POST /nodes/pve02/qemu/102011/status/stop"] = task;
