@@ -19,6 +19,7 @@ import { listFiles } from "./storage.ts";
 import type { VirtualMachines } from "./vm.ts";
 import { bridgeMtu } from "./vm-network.ts";
 import { optionsOf, respondVm, task } from "./vm-rest.ts";
+import { respondVolumes, volumeIdOf } from "./volumes.ts";
 
 export async function openRest(dataCenter: DataCenter, vms: VirtualMachines): Promise<LoopbackServer> {
   /** Exit statuses by the ID of their task. */
@@ -61,6 +62,8 @@ async function respond(dataCenter: DataCenter, vms: VirtualMachines, request: In
   if (ofHosts !== undefined) return ofHosts;
   const listed = method === "GET" ? inventory(dataCenter.visible, pathname, searchParams) : undefined;
   if (listed !== undefined) return listed;
+  const ofVolumes = method === "GET" ? respondVolumes(dataCenter.state, pathname, searchParams) : undefined;
+  if (ofVolumes !== undefined) return ofVolumes;
   const [, ha] = pathname.split("/cluster/ha/");
   if (ha) return respondHa(dataCenter.state, method, ha, await text(request));
   const network = await respondNetwork(dataCenter, request);
@@ -119,15 +122,16 @@ async function respond(dataCenter: DataCenter, vms: VirtualMachines, request: In
 }
 
 /** Returns disks, network devices and sizes. Source: pve.proxmox.com/pve-docs/qm.conf.5.html. */
-function configFile({ volumes, config }: VmState) {
+function configFile(vm: VmState) {
+  const { volumes, config, plugged } = vm;
   const { cpu, memory, cdrom, initialization, bootOrders = [], networkDevices = [] } = config;
-  const disks = Object.entries(volumes).map(([name, { storage, sizeGiB }]) => {
+  const disks = Object.entries(volumes).map(([name, { sizeGiB }]) => {
     const media = initialization && name === (initialization.interface || "ide2") ? ",media=cdrom" : "";
-    const { speed = {} } = config.disks?.find((disk: Properties) => disk.interface === name) ?? {};
+    const { speed = {}, aio } = config.disks?.find((disk: Properties) => disk.interface === name) ?? {};
     const limits = Object.entries(speedOptions).flatMap(([key, option]) =>
       speed[key] ? `,${option}=${speed[key]}` : [],
     );
-    return [name, `${storage}:0${media}${limits.join("")},size=${sizeGiB}G`];
+    return [name, `${volumeIdOf(vm, name)}${aio ? `,aio=${aio}` : ""}${media}${limits.join("")},size=${sizeGiB}G`];
   });
   const networks = networkDevices.map(({ macAddress, bridge, vlanId, firewall }: Properties, index: number) => [
     `net${index}`,
@@ -141,7 +145,13 @@ function configFile({ volumes, config }: VmState) {
     cpulimit: cpu?.limit,
     vcpus: cpu?.hotplugged,
   };
-  return { ...sizes, ...tuning, boot: `order=${bootOrders.join(";")}`, ...Object.fromEntries([...disks, ...networks]) };
+  return {
+    ...sizes,
+    ...tuning,
+    ...plugged,
+    boot: `order=${bootOrders.join(";")}`,
+    ...Object.fromEntries([...disks, ...networks]),
+  };
 }
 
 /** The lab's tasks have ended when its functions return. */

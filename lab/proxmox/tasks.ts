@@ -11,7 +11,7 @@ export interface Task {
   /** VM ID, file or empty. */
   subject: string;
   seconds: number;
-  /** Storages and VMs that the task locks. @default none */
+  /** Files and VMs that the task locks. @default none */
   locks?: string[];
 }
 

@@ -26,7 +26,7 @@ export function volumesOf({ disks = [], efiDisk, tpmState, initialization }: Pro
   for (const { interface: name, datastoreId, size } of disks) volumes[name] = { storage: datastoreId, sizeGiB: size };
   if (efiDisk) volumes.efidisk0 = { storage: efiDisk.datastoreId, sizeGiB: 528 / 1024 ** 2 };
   if (tpmState) volumes.tpmstate0 = { storage: tpmState.datastoreId, sizeGiB: 4 / 1024 };
-  if (initialization) {
+  if (initialization?.datastoreId) {
     volumes[initialization.interface || "ide2"] = { storage: initialization.datastoreId, sizeGiB: 4 / 1024 };
   }
   return volumes;

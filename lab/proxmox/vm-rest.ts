@@ -9,6 +9,7 @@ import { blockingResources } from "./ha.ts";
 import type { VmState } from "./state.ts";
 import type { VirtualMachines } from "./vm.ts";
 import { hardwareSettings } from "./vm-config.ts";
+import { driveName, volumeIdOf } from "./volumes.ts";
 
 /** Result of a request that has run a task. */
 export const task = Symbol("task");
@@ -27,6 +28,8 @@ export async function respondVm(
   switch (route) {
     case "GET /pending":
       return settingsOf(vm);
+    case "GET /snapshot":
+      return [...(vm.snapshots ?? []), "current"].map((name) => ({ name }));
     case "GET /migrate":
       assertUnlocked(vm);
       return preconditionsOf(vms, vm);
@@ -54,6 +57,7 @@ export async function respondVm(
       return task;
     }
     case "POST /status/reboot":
+      assertUnlocked(vm);
       if (vm.status !== "running") throw new ProxmoxError(500, `VM ${vmId} not running`);
       await vms.shutdown(vmId, Number((await body()).get("timeout") ?? 60));
       await vms.start(vmId);
@@ -64,12 +68,13 @@ export async function respondVm(
 }
 
 /** Returns the settings of the configuration file that commands read. */
-export function optionsOf({ config }: VmState) {
+export function optionsOf({ config, lock }: VmState) {
   const { type, flags = [] } = config.cpu ?? {};
   const cpu = flags.length > 0 ? `${type},flags=${flags.join(";")}` : type;
   const options = { cpu, onboot: Number(config.onBoot === true), tags: config.tags?.join(";") };
   return {
     ...options,
+    lock,
     description: config.description,
     digest: createHash("sha1").update(JSON.stringify(config)).digest("hex"),
   };
@@ -98,7 +103,12 @@ function settingsOf({ config, applied }: VmState) {
 
 function preconditionsOf({ dataCenter: { state } }: VirtualMachines, vm: VmState) {
   const { vmId, host, config, volumes, plugged = {} } = vm;
-  const own = Object.entries(volumes).map(([name, { storage }]) => ({ volid: `${storage}:vm-${vmId}-${name}` }));
+  const referenced = vm.snapshots?.length ? Object.fromEntries(vm.snapshots.map((name) => [name, 1])) : undefined;
+  const own = Object.keys(volumes).map((name) => ({
+    volid: volumeIdOf(vm, name),
+    referenced_in_snapshot: referenced,
+    ...(name === driveName(config) ? { cdrom: 1, is_cloudinit: 1 } : {}),
+  }));
   const image = config.cdrom ? [{ volid: String(config.cdrom.fileId), cdrom: 1 }] : [];
   const all = [...own, ...image, ...Object.values(plugged).map((volid) => ({ volid }))];
   const others = Object.keys(state.hosts).filter((name) => name !== host);

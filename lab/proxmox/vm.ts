@@ -2,16 +2,18 @@ import type { Properties } from "../protocol/properties.ts";
 import type { MachinePower } from "../talos/interface.ts";
 import { migrationProblem, pluggedSizeGiB, unplug } from "./csi-volumes.ts";
 import type { DataCenter } from "./datacenter.ts";
-import { assertUnlocked, ProxmoxError } from "./errors.ts";
+import { assertUnlocked, ProxmoxError, TaskError } from "./errors.ts";
 import { blockingResources, haStateOf, purgeResource, requestState } from "./ha.ts";
-import { fileKey, type VmState } from "./state.ts";
+import type { VmState } from "./state.ts";
 import { hasImage, reserve } from "./storage.ts";
 import { detectedHardware, hardwareSettings, volumesOf } from "./vm-config.ts";
 import { interruptsNetwork, isIsolated, mtuProblem } from "./vm-network.ts";
 import { assertCanStart } from "./vm-start.ts";
+import { driveName, freeVolumes, lockStorage, lockTimeout, newDrive, volumeIdOf } from "./volumes.ts";
 
 /** Duration of tasks in seconds. */
 const seconds = {
+  qmcreate: 3,
   qmstart: 4,
   qmstop: 2,
   qmreset: 1,
@@ -21,7 +23,6 @@ const seconds = {
   resize: 1,
   qmigrate: 40,
 };
-const createSeconds = { vm: 3, perDisk: 1 };
 
 const path = "/nodes/{node}/qemu";
 
@@ -45,6 +46,7 @@ export function openVirtualMachines(dataCenter: DataCenter, power: MachinePower)
     changeMedium,
     configure,
     renewDisk,
+    renewDrive,
     resize,
     migrate,
     destroy,
@@ -86,17 +88,18 @@ export function openVirtualMachines(dataCenter: DataCenter, power: MachinePower)
       const volumes = volumesOf(config);
       const storages = new Set(Object.values(volumes).map(({ storage }) => storage));
       for (const storage of storages) dataCenter.storage(storage, "images");
-      const task = {
-        host,
-        type: "qmcreate",
-        subject: String(vmId),
-        seconds: createSeconds.vm + createSeconds.perDisk * Object.keys(volumes).length,
-        locks: [`vm/${vmId}`, ...[...storages].map((storage) => `storage/${fileKey(state, host, storage)}`)],
-      };
+      for (const { storage } of Object.values(volumes)) {
+        if (await lockStorage(dataCenter, host, storage)) continue;
+        throw new TaskError(`UPID:${host}:qmcreate:${vmId}`, `unable to create VM ${vmId} - ${lockTimeout(storage)}`);
+      }
+      const task = { host, type: "qmcreate", subject: String(vmId), seconds: seconds.qmcreate, locks: [`vm/${vmId}`] };
       await dataCenter.runTask(task, () => {
         assertFree(vmId);
         for (const volume of Object.values(volumes)) reserve(dataCenter, host, volume.storage, volume.sizeGiB);
-        state.vms[vmId] = { vmId, host, status: "stopped", config, volumes };
+        const drive = config.initialization && {
+          initialization: newDrive(state, { vmId, host }, config.initialization),
+        };
+        state.vms[vmId] = { vmId, host, status: "stopped", config: { ...config, ...drive }, volumes };
         world.record("vm.create", `vm/${vmId}`, { host });
       });
     });
@@ -192,6 +195,9 @@ export function openVirtualMachines(dataCenter: DataCenter, power: MachinePower)
     for (const name of unplugged) unplug(dataCenter, vm, name, "vm.unplug");
     const volumes = volumesOf(config);
     for (const [name, volume] of Object.entries(volumes)) {
+      if (vm.snapshots?.length && (vm.volumes[name] ?? volume).storage !== volume.storage) {
+        throw new Error("you can't move a disk with snapshots and delete the source");
+      }
       const present = vm.plugged?.[name];
       if (vm.volumes[name]) volumes[name] = { ...vm.volumes[name], storage: volume.storage };
       else if (present !== undefined) {
@@ -223,6 +229,9 @@ export function openVirtualMachines(dataCenter: DataCenter, power: MachinePower)
   async function renewDisk(vmId: number, parameters: URLSearchParams): Promise<void> {
     await act(`POST ${path}/{vmid}/config`, vmId, "qmconfig", (vm) => {
       const [[name = "", value = ""] = []] = [...parameters];
+      if (name === "delete" && vm.snapshots?.length) {
+        throw new Error(`unable to delete '${volumeIdOf(vm, value)}' - volume is still in use (snapshot?)`);
+      }
       if (name === "delete") return void delete vm.volumes[value];
       const volume = vm.volumes[name];
       if (!volume) throw new Error(`disk '${name}' does not exist`);
@@ -232,6 +241,13 @@ export function openVirtualMachines(dataCenter: DataCenter, power: MachinePower)
       // The guest has lost its installation.
       power.destroyed(`vm/${vmId}`);
     });
+  }
+
+  /** Deletes the cloud-init drive, and creates another one. Returns it. */
+  function renewDrive(vm: VmState, wanted: Properties): Properties {
+    delete vm.volumes[driveName(vm.config) ?? ""];
+    vm.config.initialization = { ipConfigs: vm.config.initialization?.ipConfigs };
+    return newDrive(state, vm, wanted);
   }
 
   async function resize(vmId: number, disk: string, sizeGiB: number): Promise<void> {
@@ -257,7 +273,11 @@ export function openVirtualMachines(dataCenter: DataCenter, power: MachinePower)
       const problem = migrationProblem(dataCenter, vm);
       if (problem !== undefined) throw new Error(problem);
       for (const { storage, sizeGiB } of Object.values(vm.volumes)) {
-        if (!state.storages[storage]?.shared) reserve(dataCenter, target, storage, sizeGiB);
+        if (state.storages[storage]?.shared) continue;
+        if (vm.status === "running" && vm.snapshots?.length && !vm.replicas?.includes(target)) {
+          throw new Error("online storage migration not possible if non-replicated snapshot exists");
+        }
+        reserve(dataCenter, target, storage, sizeGiB);
       }
       if (vm.status === "running") assertCanStart(dataCenter, { ...vm, host: target });
       world.record("vm.migrate", `vm/${vmId}`, { from: vm.host, to: target });
@@ -267,9 +287,12 @@ export function openVirtualMachines(dataCenter: DataCenter, power: MachinePower)
   }
 
   async function destroy(vmId: number): Promise<void> {
-    const check = ({ config, status }: VmState) => {
+    const check = async (vm: VmState) => {
+      const { config, status } = vm;
+      assertUnlocked(vm);
       if (config.protection === true) throw new ProxmoxError(500, `can't remove VM ${vmId} - protection mode enabled`);
       if (status === "running") throw new ProxmoxError(500, `VM ${vmId} is running - destroy failed`);
+      await freeVolumes(dataCenter, vm);
     };
     const remove = () => {
       // Attached volumes of other VMs are always kept.
@@ -291,11 +314,11 @@ export function openVirtualMachines(dataCenter: DataCenter, power: MachinePower)
     vmId: number,
     type: keyof typeof seconds,
     work: (vm: VmState) => void,
-    check: (vm: VmState) => void = () => {},
+    check: (vm: VmState) => unknown = () => {},
   ): Promise<void> {
     await dataCenter.call(route, `vm/${vmId}`, async () => {
       const vm = get(vmId);
-      check(vm);
+      await check(vm);
       const task = { host: vm.host, type, subject: String(vmId), seconds: seconds[type], locks: [`vm/${vmId}`] };
       await dataCenter.runTask(task, () => work(get(vmId)));
     });

@@ -37,6 +37,8 @@ export class Leftovers {
   vms: readonly UnfinishedVm[] = [];
   /** Nodes in the state before this run, and before its refresh. */
   nodes: Deployed["nodes"] = new Map();
+  /** Last step before the provider deletes a VM. @default none */
+  beforeDeletion?: pulumi.ResourceHookFunction;
   private readonly urns: ReadonlySet<string>;
   private readonly api: ProxmoxApi;
 
@@ -49,10 +51,12 @@ export class Leftovers {
       await this.disableFirewall(args);
       await this.renewDisk(args);
     });
-    const replace = new pulumi.ResourceHook("missing-vm", async ({ urn, name, oldOutputs = {} }) => {
+    const replace = new pulumi.ResourceHook("missing-vm", async (args) => {
+      const { urn, name, oldOutputs = {} } = args;
       this.requireSameGroup(name, oldOutputs);
       await this.replaceMissing(oldOutputs);
       await requireKeptVolumes(api, urn, oldOutputs);
+      await this.beforeDeletion?.(args);
     });
     const filter = new pulumi.ResourceHook("vm-firewall", (args) => this.enableFirewall(args));
     const hooksOf: Record<string, Partial<Record<"beforeUpdate" | "beforeDelete", pulumi.ResourceHook>>> = {
@@ -135,7 +139,9 @@ export class Leftovers {
     if (!disk || !isEmptied(oldOutputs) || newInputs.started === false) return;
     const path = `/nodes/${nodeName}/qemu/${vmId}/config`;
     const before = await this.api.call<Record<string, string>>("GET", path);
-    const [, ...options] = (before[disk.interface] ?? "").split(",").filter((option) => !option.startsWith("size="));
+    const [, ...options] = (before[disk.interface] ?? "")
+      .split(",")
+      .filter((option) => !/^(size|format)=/.test(option));
     const empty = [`${disk.datastoreId}:${disk.size}`, "format=raw", ...options].join(",");
     await this.api.run("POST", path, { [disk.interface]: empty });
     // Proxmox VE keeps the old volume as an unused disk.

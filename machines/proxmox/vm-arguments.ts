@@ -38,6 +38,7 @@ export function vmArguments(context: MachineContext, node: NodePlan, vm: VmPlan)
   const { addresses, release } = facts;
   const storage = vm.disks[0]?.storage;
   const before = context.deployed?.nodes.get(node.name);
+  const drive = before?.cloudInitFile;
   const { sockets } = node.settings;
   const { numa, ballooning, iothread, backup, onBoot, startup } = vm.isImported ? {} : node.settings;
   return {
@@ -77,6 +78,9 @@ export function vmArguments(context: MachineContext, node: NodePlan, vm: VmPlan)
     initialization: {
       interface: "ide2",
       datastoreId: storage,
+      // The provider would create a moved drive with its stored format, and only raw suits every storage. A block volume
+      // reports no format, so a permanent value would restart the VM in every run.
+      ...(drive && drive.format !== "raw" && drive.storage !== storage ? { fileFormat: "raw" } : {}),
       ipConfigs: [ipConfig(context, node)],
     },
     bootOrders: ["scsi0", bootDrive],

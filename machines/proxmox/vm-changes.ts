@@ -2,12 +2,13 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { cli } from "../../config/command-name.ts";
+import { movedVolumes, storagesOf } from "./vm-volumes.ts";
 
 /** A disk or network device in the inputs or outputs of a VM, as passed to resource hooks. */
 type Device = Record<string, unknown>;
 
 /** Properties that the provider sets or the program ignores. */
-const ignoredProperties = ["__defaults", "pathInDatastore", "speed"];
+const ignoredProperties = ["__defaults", "fileFormat", "pathInDatastore", "speed"];
 
 /**
  * Returns whether the provider will find different disks or network devices, or whether that is unknown. Disks can have
@@ -21,8 +22,10 @@ export function devicesDiffer(state: unknown, desired: unknown): boolean {
     const { interface: disk } = device;
     const same = disk === undefined ? before[index] : before.find((other) => other.interface === disk);
     if (!same) return true;
-    // The inputs lack `iothread` when it is disabled again.
-    const names = [...Object.keys(device), "iothread"].filter((name) => !ignoredProperties.includes(name));
+    // The inputs lack options that are disabled.
+    const names = [...Object.keys(device), "iothread", "queues", "serial"].filter(
+      (name) => !ignoredProperties.includes(name),
+    );
     // The provider treats missing values, zero, false and empty text as equal.
     return names.some((name) => same[name] !== device[name] && (same[name] || device[name]));
   });
@@ -128,7 +131,8 @@ export function hardwareIsOutdated(state: Device | undefined, desired: Device | 
 export function wasOnlyRead(before: Device | undefined, after: Device | undefined, desired?: Device): boolean {
   const needsDisks = (vm?: Device) => disksGrow(vm?.disks, desired?.disks);
   const needsHardware = (vm?: Device) => hardwareIsOutdated(vm, desired);
-  return [needsDisks, needsHardware].some((needsChange) => !needsChange(before) && needsChange(after));
+  const needsMove = (vm?: Device) => desired?.rebootAfterUpdate === true && movedVolumes(vm, desired).length > 0;
+  return [needsDisks, needsHardware, needsMove].some((needsChange) => !needsChange(before) && needsChange(after));
 }
 
 function hardwareOf({ cpu, memory, hostpcis, usbs }: Device = {}) {
@@ -136,13 +140,17 @@ function hardwareOf({ cpu, memory, hostpcis, usbs }: Device = {}) {
   return [(cpu as Device | undefined)?.cores, (memory as Device | undefined)?.dedicated, ...mappings];
 }
 
-/** Removes the engine's lists of properties with default values, and values that the provider treats as missing. */
+/**
+ * Removes the engine's lists of properties with default values, values that the provider treats as missing, and formats,
+ * which it keeps when they leave the inputs.
+ */
 function withoutDefaults(value: unknown): unknown {
-  return JSON.parse(JSON.stringify([value], (key, inner) => (key === "__defaults" ? undefined : inner || undefined)));
+  const skipped = ["__defaults", "fileFormat"];
+  return JSON.parse(JSON.stringify([value], (key, inner) => (skipped.includes(key) ? undefined : inner || undefined)));
 }
 
 /**
- * Returns why the cloud-init drive of a VM cannot move to another storage: the provider must stop the VM for that.
+ * Returns why a volume of a VM cannot move to another storage: the provider must stop the VM for that.
  * Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: proxmoxtf/resource/vm/vm.go ("move the Cloud-Init drive").
  */
 export function driveMoveProblem(
@@ -151,10 +159,10 @@ export function driveMoveProblem(
   next: Device | undefined,
   stack: string,
 ): string | undefined {
-  const [from, to] = [old, next].map((vm) => (vm?.initialization as Device | undefined)?.datastoreId);
-  if (!from || !to || from === to || old?.started === false || next?.rebootAfterUpdate === true) return undefined;
+  const [volume] = movedVolumes(old, next);
+  if (!volume || old?.started === false || next?.rebootAfterUpdate === true) return undefined;
   return (
-    `its cloud-init drive only moves to ${to} while the VM is off, and the VM has no guest agent; for one node at a time, ` +
+    `its ${volume} only moves to ${storagesOf(next).get(volume)} while the VM is off, and the VM has no guest agent; for one node at a time, ` +
     `drain and stop it with \`talosctl -n <address of ${node}> shutdown\`, then run \`${cli("pulumi")} refresh -s ${stack}\` and ` +
     `\`${cli("pulumi")} up -s ${stack} --target '**VmLegacy::${node}'\``
   );

@@ -3,7 +3,7 @@
  * request to its manager, so each step also waits for the result.
  * Source: github.com/proxmox/qemu-server, 9.2.6: src/PVE/API2/Qemu.pm.
  */
-import { requireWithin, tryUntil, waitUntil } from "../wait.ts";
+import { requireWithin, tryUntil } from "../wait.ts";
 import type { ProxmoxApi } from "./api.ts";
 import { type Client, clientOf } from "./group-access.ts";
 import { gapIn, type Inventory, isSameVm, type KnownVm, type ListedGuest, readInventory } from "./vm-inventory.ts";
@@ -26,7 +26,15 @@ export interface Setting {
 export interface Preconditions {
   /** Problems by host; empty for a host without any. */
   not_allowed_nodes?: Record<string, Record<string, unknown>>;
-  local_disks?: { volid: string; cdrom?: number }[];
+  local_disks?: {
+    volid: string;
+    cdrom?: number;
+    replicate?: number;
+    is_cloudinit?: number;
+    is_vmstate?: number;
+    /** By the name of the snapshot. */
+    referenced_in_snapshot?: Record<string, number>;
+  }[];
   local_resources?: string[];
   "mapped-resources"?: string[];
 }
@@ -164,8 +172,8 @@ export class VmControl {
       if (lock === "migrate" || haState === "migrate") return "moving";
       return host === target ? "moved" : "unmoved";
     };
-    await waitUntil(async () => ((await stateOf()) === "unmoved" ? ["not started"] : []), reactionSeconds);
-    await waitUntil(async () => ((await stateOf()) === "moving" ? ["not ended"] : []), migrationSeconds);
+    await tryUntil(async () => ((await stateOf()) === "unmoved" ? ["not started"] : []), reactionSeconds);
+    await tryUntil(async () => ((await stateOf()) === "moving" ? ["not ended"] : []), migrationSeconds);
     if ((await stateOf()) !== "moved") throw new Error(`Proxmox VE has not migrated VM ${vm.vmId} to ${target}`);
   }
 

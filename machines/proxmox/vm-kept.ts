@@ -76,3 +76,10 @@ function speedSettings(config: VmConfig, { disks = [] }: Vm): Setting[] {
 export function optionsIn(text: string, first: string): Record<string, string | undefined> {
   return Object.fromEntries(text.split(",").map((part) => (part.includes("=") ? part.split("=") : [first, part])));
 }
+
+const gibibytes: Record<string, number> = { K: 1024 ** -2, M: 1 / 1024, G: 1, T: 1024 };
+
+/** Returns the option `size` of a disk, rounded down as by the provider; 0 if it is missing. */
+export function sizeGiBIn(size = ""): number {
+  return Math.floor(Number.parseFloat(size) * (gibibytes[size.slice(-1)] ?? 1024 ** -3)) || 0;
+}

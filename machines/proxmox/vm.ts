@@ -43,6 +43,9 @@ export function createVm(node: NodePlan, context: MachineContext, common: pulumi
     ignoreChanges: [
       // The provider would change speed limits that are not set in every run. Manually configured ones are kept.
       ...plan.disks.map((_, index) => `disks[${index}].speed`),
+      // A disk that was moved in Proxmox VE can be qcow2. The provider converts no disk, and would replace the EFI disk.
+      ...plan.disks.slice(0, before?.disks?.length).map((_, index) => `disks[${index}].fileFormat`),
+      "efiDisk.fileFormat",
       // The configuration of an installed node overrides these addresses. The provider would restart the VM, which then
       // has its previous configuration: with an old gateway, it could not synchronize its clock, and etcd would not start.
       ...(isInstalled ? ["initialization.ipConfigs"] : []),

@@ -7,6 +7,7 @@ import { orrery } from "../../config/command-name.ts";
 import type { Preconditions, VmConfig, VmControl } from "../../machines/proxmox/vm-control.ts";
 import { bootDrive, isBootImage } from "../../machines/proxmox/vm-drive.ts";
 import { type Inventory, unavailableHosts } from "../../machines/proxmox/vm-inventory.ts";
+import { localSnapshots } from "../../machines/proxmox/vm-snapshots.ts";
 import type { PlacedNode } from "./hosted-cluster.ts";
 
 export type Destination = { target: string; reason?: undefined } | { target?: undefined; reason: string };
@@ -27,6 +28,9 @@ export class MigrationTargets {
   async choose({ node, vm }: PlacedNode, avoided: readonly string[]): Promise<Destination> {
     if (vm.group?.length === 1) return { reason: "its host is in no Proxmox cluster" };
     const [config, preconditions] = await Promise.all([this.vms.config(vm), this.vms.preconditions(vm)]);
+    const { names, replicas } = await localSnapshots(this.vms.api, vm, preconditions);
+    const snapshots = `its snapshots (${names.join(", ")})`;
+    if (names.length > 0 && replicas.length === 0) return { reason: `${snapshots} are on a local storage` };
     const tie = tieOf(vm.vmId, config, preconditions);
     if (tie) return { reason: tie };
     const memoryMiB = Number(/\d+/.exec(String(config.memory ?? 512))?.[0]);
@@ -39,6 +43,7 @@ export class MigrationTargets {
     for (const host of candidates) {
       const reason =
         refusalOf(preconditions.not_allowed_nodes?.[host]) ??
+        (names.length > 0 && !replicas.includes(host) ? `has no replica of ${snapshots}` : undefined) ??
         (free(host) < memoryMiB ? "has too little free memory" : await this.cpuProblem(config.cpu, vm.host, host));
       if (reason === undefined) {
         this.freeMiB.set(host, free(host) - memoryMiB);

@@ -10,6 +10,7 @@ import { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { ApartRule, haHost } from "../../machines/proxmox/ha-apart-rule.ts";
 import { HaMembership } from "../../machines/proxmox/ha-membership.ts";
 import { VmDrives } from "../../machines/proxmox/vm-drive.ts";
+import { requireUnlocked } from "../../machines/proxmox/vm-lock.ts";
 import { whileAnswering } from "../../machines/tools/patience.ts";
 import type { StoreAccess } from "../backup/store.ts";
 import { ClusterTools } from "../clients/cluster-tools.ts";
@@ -194,9 +195,8 @@ export class NodeHooks {
       drives: new VmDrives(this.proxmox),
       apartRule: new ApartRule(this.proxmox.of(haHost(facts.nodes)), facts.name),
       haMembership: new HaMembership(this.proxmox),
-      configOf: ({ host, vmId }) => this.proxmox.call("GET", `/nodes/${host}/qemu/${vmId}/config`),
+      api: this.proxmox,
       bootImageOn: (host) => image.fileIds[host],
-      interfacesOf: (host) => this.proxmox.call("GET", `/nodes/${host}/network`),
     });
   }
 
@@ -267,8 +267,12 @@ export class NodeHooks {
     const { node: address, endpoint } = oldInputs as { node: string; endpoint?: string };
     // The VM's own hook would refuse too late: the next `up` would create the configuration, which skips the gate.
     if (this.args.isMachineReplaced(node)) throw new Error(replacedMachine(node));
-    const { removal } = await this.operations();
+    const { removal, options } = await this.operations();
     if (!this.args.deployedStack.isDestroyed) {
+      const { vmId, live } = (await this.args.state).nodes.get(node) ?? {};
+      if (vmId !== undefined && live && !live.isOffline) {
+        await requireUnlocked(this.proxmox, { vmId, host: live.host }, `${node} was not removed`, options.progress);
+      }
       return removal.leave({ name: node, address, keepsRunning: endpoint !== undefined });
     }
     // Bare-metal machines would keep running a destroyed cluster, whose credentials are deleted.

@@ -25,7 +25,7 @@ import { Rejoin } from "./rejoin.ts";
 import { Removal } from "./removal.ts";
 import { Renaming } from "./renaming.ts";
 import { rolloutWaves } from "./rollout.ts";
-import { refuseLocked, stopEmptied } from "./stop-emptied.ts";
+import { stopEmptied } from "./stop-emptied.ts";
 
 export interface NodeOperationsArgs
   extends Pick<MachineContext, "facts" | "config" | "image" | "emptiedNode">,
@@ -127,7 +127,6 @@ export class NodeOperations {
     if (!leaving || node !== this.args.emptiedNode) return false;
     await refuseLostVolumes(node, this.args.facts.nodes, this.options);
     const api = this.args.proxmox.of(this.args.deployed.nodes.get(node)?.host);
-    await refuseLocked(node, vmId, api);
     const removal = this.removalFrom(nodes.filter((each) => each !== leaving));
     await removal.leave({ ...leaving, keepsRunning: false, isReplaced: true });
     await stopEmptied(leaving, vmId, api, this.options);

@@ -7,6 +7,7 @@ import type { NodePlan } from "../../facts/facts.ts";
 import { leavesVm } from "../../facts/message.ts";
 import { pendingKeys, type VmAddress, type VmControl } from "../../machines/proxmox/vm-control.ts";
 import { isHostOffline, vmOfNode } from "../../machines/proxmox/vm-inventory.ts";
+import { requireUnlocked } from "../../machines/proxmox/vm-lock.ts";
 import type { Tools } from "../clients/cluster-tools.ts";
 import type { NodeAddress } from "../clients/talosctl.ts";
 import type { Gate } from "../health/gate.ts";
@@ -51,8 +52,17 @@ export function describePending({ node, keys, isRestarted }: PendingVm, stack: s
 }
 
 /** Drains a node, and restarts its VM with the pending changes. */
-export function restartVm(gate: Gate, vms: VmControl, node: string, vm: VmAddress): Promise<void> {
+export async function restartVm(
+  gate: Gate,
+  vms: VmControl,
+  node: string,
+  vm: VmAddress,
+  log?: (message: string) => void,
+): Promise<void> {
+  const unlocked = () => requireUnlocked(vms.api, vm, `${node} was not restarted`, log);
+  await unlocked();
   const restart = async ({ talosctl }: Tools, address: NodeAddress) => {
+    await unlocked();
     // A second drain by Talos would wait for pods that tolerate the cordon. A node that does not answer restarts anyway.
     await preferPowerButton(address, talosctl, vms, vm.host).catch(() => {});
     await vms.restart(await vms.locate(vm));

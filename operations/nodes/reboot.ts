@@ -74,6 +74,8 @@ export class Reboot extends Operation<RebootOptions> {
   run(name: string): Promise<void> {
     const { restarts } = this.options;
     const vm = restarts?.vmOf(name);
-    return restarts && vm ? restartVm(this.gate, restarts.vms, name, vm) : this.gate.reboot(name);
+    return restarts && vm
+      ? restartVm(this.gate, restarts.vms, name, vm, this.options.progress)
+      : this.gate.reboot(name);
   }
 }

@@ -81,7 +81,7 @@ export class RolloutEnd {
       const isDue = vm.isRestarted && !this.args.isPreview;
       if (isDue) await this.args.repairs.requireUpdate();
       options.log(describePending(vm, this.args.stack));
-      if (isDue) await restartVm(gate, vms, vm.node, vm);
+      if (isDue) await restartVm(gate, vms, vm.node, vm, options.progress);
       else if (vm.isRestarted) await describeDrains([vm.node]);
     }
     return pending.flatMap(({ node, isRestarted }) => (isRestarted ? node : []));

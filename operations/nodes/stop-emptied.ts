@@ -6,16 +6,10 @@
  */
 import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { shutdownSeconds, VmControl } from "../../machines/proxmox/vm-control.ts";
+import { requireUnlocked } from "../../machines/proxmox/vm-lock.ts";
 import { ClusterTools, type OperationOptions } from "../clients/cluster-tools.ts";
 import type { NodeAddress } from "../clients/talosctl.ts";
 import { describePowerLoss, stopVm } from "../hosts/stop-node.ts";
-
-/** @throws Error if another task, such as a backup, keeps Proxmox VE from changing the VM */
-export async function refuseLocked(node: string, vmId: number, api: ProxmoxApi): Promise<void> {
-  const { lock } = await new VmControl(api).locate({ vmId });
-  if (lock)
-    throw new Error(`${node} was not replaced, because its VM is locked (${lock}); wait until that task has ended`);
-}
 
 export async function stopEmptied(
   node: NodeAddress,
@@ -25,7 +19,7 @@ export async function stopEmptied(
 ): Promise<void> {
   const vms = new VmControl(api);
   // A backup can have begun during the drain.
-  await refuseLocked(node.name, vmId, api);
+  await requireUnlocked(api, await vms.locate({ vmId }), `${node.name} was not replaced`, log);
   // A node that is replaced often does not answer, and has nothing left to drain.
   const options = { tools: new ClusterTools(cluster), vms, timeoutSeconds: shutdownSeconds, log: () => {} };
   await vms.disableAfterHaError({ vmId });

@@ -4,31 +4,33 @@
  */
 
 import * as pulumi from "@pulumi/pulumi";
-import { cli } from "../../config/command-name.ts";
 import { correctionHint } from "../../config/program-hints.ts";
 import type { DeployedNode } from "../../facts/facts.ts";
+import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import type { ApartRule } from "../../machines/proxmox/ha-apart-rule.ts";
 import type { HaMembership } from "../../machines/proxmox/ha-membership.ts";
 import {
   devicesDiffer,
   disksGrow,
   driveMoveProblem,
-  type HostInterface,
   hardwareDiffers,
   hardwareIsOutdated,
   isEmptied,
   migrationProblem,
-  mtuProblem,
   tpmProblem,
   wasOnlyRead,
 } from "../../machines/proxmox/vm-changes.ts";
-import type { VmAddress, VmConfig } from "../../machines/proxmox/vm-control.ts";
 import { isBootImage, noImage, type VmDrives } from "../../machines/proxmox/vm-drive.ts";
 import { obstacleOf } from "../../machines/proxmox/vm-holds.ts";
-import { revertedSettings } from "../../machines/proxmox/vm-kept.ts";
+import { requireUnlocked } from "../../machines/proxmox/vm-lock.ts";
+import { restartingInputs } from "../../machines/proxmox/vm-restarts.ts";
 import { changedVmValues } from "../../machines/proxmox/vm-values.ts";
-import { previewHook, resourceHook, valuesLog } from "../hooks/hooks.ts";
+import { addressOf } from "../../machines/proxmox/vm-volumes.ts";
+import { Lock } from "../health/lock.ts";
+import { hookLog, previewHook, resourceHook, valuesLog } from "../hooks/hooks.ts";
+import { observeConfig } from "../picture/vm-devices.ts";
 import type { NodeOperations } from "./node-operations.ts";
+import { findObstacle, type VmUpdate } from "./vm-obstacles.ts";
 
 interface VmGates {
   /** Runs a part of a hook. */
@@ -50,12 +52,9 @@ interface VmGates {
   drives: VmDrives;
   apartRule: Pick<ApartRule, "allowMove">;
   haMembership: Pick<HaMembership, "keep">;
-  /** Returns the configuration of a VM, with its pending changes. */
-  configOf: (vm: VmAddress) => Promise<VmConfig>;
+  api: ProxmoxApi;
   /** Returns the ID of the cluster's boot image on a host. */
   bootImageOn: (host: string) => string | undefined;
-  /** Returns the network interfaces of a host. */
-  interfacesOf: (host: string) => Promise<HostInterface[]>;
 }
 
 type Machine = Record<string, unknown> | undefined;
@@ -64,6 +63,7 @@ export function vmHooks(name: string, gates: VmGates): pulumi.ResourceHookBindin
   const { step } = gates;
   // Gates that a node has passed, in order.
   const entered = new Map<string, (() => Promise<void>)[]>();
+  const interruptions = new Lock();
   const leave = async (node: string) => {
     const exits = entered.get(node) ?? [];
     entered.delete(node);
@@ -71,13 +71,15 @@ export function vmHooks(name: string, gates: VmGates): pulumi.ResourceHookBindin
     for (const exit of exits.reverse()) await exit().catch((error: unknown) => errors.push(error));
     if (errors.length > 0) throw errors[0];
   };
-  const enter = async (
-    { name: node, newInputs, oldInputs, oldOutputs }: pulumi.ResourceHookArgs,
-    operations: NodeOperations,
-  ) => {
-    const [old, next] = [currentState(node, oldOutputs, gates), newInputs as Machine];
-    const rejection = await rejectionOf(node, old, next, gates);
-    if (rejection) throw new Error(`${node} was not changed: ${rejection.reason}`);
+  const enter = async (args: pulumi.ResourceHookArgs, operations: NodeOperations) => {
+    const { name: node, newInputs = {}, oldInputs, oldOutputs } = args;
+    const refusal = `${node} was not ${isEmptied(newInputs) ? "replaced" : "changed"}`;
+    const unlocked = () => requireUnlocked(gates.api, addressOf(oldOutputs), refusal, operations.options.progress);
+    await unlocked();
+    const update = await updateOf(args, gates);
+    const { old, next } = update;
+    const rejection = await rejectionOf(node, update, gates);
+    if (rejection) throw new Error(`${refusal}: ${rejection.reason}`);
     const drive = await driveFor(node, old, next, gates);
     if (drive?.needed !== undefined) await gates.drives.insert(drive.vm, drive.needed);
     const exits: (() => Promise<void>)[] = [];
@@ -89,15 +91,22 @@ export function vmHooks(name: string, gates: VmGates): pulumi.ResourceHookBindin
     };
     if (await operations.empty(node, Number(old?.vmId))) return allowMove();
     try {
+      const effect = effectOf(oldInputs, update);
+      if (effect) {
+        // A backup can begin while other nodes change, or during the drain.
+        const release = await interruptions.acquire();
+        exits.push(async () => release());
+        await unlocked();
+      }
       if (devicesDiffer(old?.disks, next?.disks)) {
         await operations.diskGate.before(node);
         exits.push(() => operations.diskGate.after(node));
       }
-      const effect = effectOf(oldInputs, old, next);
       if (effect) {
         await operations.changes.beforeMachine(node, effect === "restarts");
         exits.push(() => operations.changes.after(node));
       }
+      if (exits.length > 0) await unlocked();
       await allowMove();
     } catch (error) {
       await leave(node);
@@ -132,8 +141,25 @@ function currentState(node: string, outputs: Machine, { deployedNode }: VmGates)
   return live?.isRunning && !isEmptied ? { ...outputs, started: true } : outputs;
 }
 
-function addressOf(outputs: Machine): VmAddress {
-  return { vmId: Number(outputs?.vmId), host: String(outputs?.nodeName) };
+async function updateOf(
+  { name, oldOutputs, newInputs = {} }: pulumi.ResourceHookArgs,
+  gates: VmGates,
+): Promise<VmUpdate> {
+  return {
+    stack: gates.site.stack,
+    old: currentState(name, oldOutputs, gates) ?? {},
+    next: newInputs,
+    config: await observeConfig(gates.api, addressOf(oldOutputs)),
+    isImported: gates.isImported?.(name) === true,
+  };
+}
+
+/** Returns whether an update changes hardware that needs a restart. */
+function changesHardware(inputs: unknown, { old, next, config, isImported }: VmUpdate): boolean {
+  // The inputs of an import lack the provider's defaults, and most of its hardware is ignored.
+  if (isImported && next.rebootAfterUpdate !== true) return hardwareIsOutdated(old, next);
+  const actual = config.isKnown && devicesDiffer(old.disks, next.disks) ? config.value : undefined;
+  return hardwareDiffers(inputs, next) || restartingInputs(old, next, actual).length > 0;
 }
 
 /**
@@ -153,21 +179,18 @@ async function driveFor(node: string, old: Machine, next: Machine, { drives, boo
  * Returns the effect of a VM update on its node. The provider restarts VMs with changed hardware if it is allowed to. A
  * guest can crash when it moves to a host with another CPU.
  */
-function effectOf(
-  inputs: unknown,
-  old: Machine,
-  next: Machine,
-): "restarts" | "loses its network" | "moves" | undefined {
-  if (old?.started === false) return undefined;
-  const isChanged = hardwareDiffers(inputs, next) || hardwareIsOutdated(old, next);
-  if (next?.rebootAfterUpdate === true && isChanged) return "restarts";
+function effectOf(inputs: unknown, update: VmUpdate): "restarts" | "loses its network" | "moves" | undefined {
+  const { old, next } = update;
+  if (old.started === false) return undefined;
+  if (next.rebootAfterUpdate === true && changesHardware(inputs, update)) return "restarts";
   if (devicesDiffer(old?.networkDevices, next?.networkDevices)) return "loses its network";
   return old?.nodeName === next?.nodeName ? undefined : "moves";
 }
 
 /** Returns the part of a VM that cannot change, and why; undefined if the update can succeed. */
-async function rejectionOf(node: string, old: Machine, next: Machine, gates: VmGates) {
-  const { site, interfacesOf, deployedNode } = gates;
+async function rejectionOf(node: string, update: VmUpdate, gates: VmGates) {
+  const { old, next, isImported } = update;
+  const { site, deployedNode } = gates;
   // No plan moves a VM to another group, but the plan does not know the result of `pulumi up --refresh`.
   if (gates.areSeparate?.([String(old?.nodeName), String(next?.nodeName)])) {
     const reason = `a refresh at a former endpoint has mistaken the VM "${old?.name}" on ${old?.nodeName} for it; ${correctionHint(site.stack)}`;
@@ -175,40 +198,35 @@ async function rejectionOf(node: string, old: Machine, next: Machine, gates: VmG
   }
   const obstacle = obstacleOf(deployedNode?.(node), site.stack);
   if (obstacle) return { part: "VM", reason: obstacle };
-  const networks = [old?.networkDevices, next?.networkDevices] as const;
-  const interfaces = devicesDiffer(...networks) ? await interfacesOf(String(next?.nodeName)).catch(() => []) : [];
   const drive = await driveFor(node, old, next, gates);
   const fileId = drive?.needed ?? drive?.found;
-  const read = () => gates.configOf(addressOf(old));
-  // The provider reports a VM that cannot be read.
-  const reverted = await revertedSettings(old, next, gates.isImported?.(node) === true, read).catch(() => []);
-  const outdated = `the provider would revert changes in Proxmox VE (${reverted.join(", ")}); run \`${cli("pulumi")} refresh -s ${site.stack}\` first`;
-  return [
-    { part: "hardware", reason: reverted.length > 0 ? outdated : undefined },
+  const known = [
     { part: "TPM", reason: tpmProblem(old?.tpmState, next?.tpmState) },
-    { part: "storage", reason: gates.isImported?.(node) ? undefined : driveMoveProblem(node, old, next, site.stack) },
+    { part: "storage", reason: isImported ? undefined : driveMoveProblem(node, old, next, site.stack) },
     { part: "host", reason: migrationProblem(fileId ? { ...old, cdrom: { fileId } } : old, next, site) },
-    { part: "network card", reason: mtuProblem(...networks, interfaces) },
   ].find(({ reason }) => reason);
+  return known ?? findObstacle(gates.api, update);
 }
 
 function describeChanges(name: string, gates: VmGates): pulumi.ResourceHook {
+  const report = hookLog("info");
   const reportValues = valuesLog(gates.machineOf);
   return previewHook(
     `${name}-machine-changes`,
-    async ({ name: node, newInputs, oldInputs: stored, oldOutputs }) => {
-      const [old, next] = [currentState(node, oldOutputs, gates), newInputs as Machine];
-      reportValues(node, changedVmValues(old, next, stored));
-      const rejection = await rejectionOf(node, old, next, gates);
+    async (args) => {
+      const { name: node, oldInputs } = args;
+      const update = await updateOf(args, gates);
+      const { old, next, config } = update;
+      reportValues(node, changedVmValues(old, next, oldInputs));
+      const rejection = await rejectionOf(node, update, gates);
       if (rejection) return `${rejection.part}, which \`up\` rejects: ${rejection.reason}`;
-      const isImported = gates.isImported?.(node) === true;
-      // The inputs of an import lack the provider's defaults, which would look like other hardware.
-      const oldInputs = isImported ? newInputs : stored;
-      if (effectOf(oldInputs, old, next) === "restarts") {
+      if (config.isKnown && config.value.lock)
+        report(`the VM of ${node} is locked by a backup, for which \`up\` waits`);
+      if (effectOf(oldInputs, update) === "restarts") {
         await gates.describeDrain?.(node);
         return "hardware, with a drain and a restart";
       }
-      const effect = describeWithoutRestart(oldInputs, old, next, isImported);
+      const effect = describeWithoutRestart(oldInputs, update);
       const mayDrain = devicesDiffer(old?.disks, next?.disks) && (await gates.drainsForDisks(node)) !== false;
       if (mayDrain) await gates.describeDrain?.(node);
       return mayDrain ? `${effect ?? "disks"}, with a drain if its pods have volumes` : effect;
@@ -217,12 +235,13 @@ function describeChanges(name: string, gates: VmGates): pulumi.ResourceHook {
   );
 }
 
-function describeWithoutRestart(inputs: unknown, old: Machine, next: Machine, isImported: boolean): string | undefined {
-  const effect = effectOf(inputs, old, next);
+function describeWithoutRestart(inputs: unknown, update: VmUpdate): string | undefined {
+  const { old, next, isImported } = update;
+  const effect = effectOf(inputs, update);
   if (effect === "moves") return `host ${old?.nodeName} -> ${next?.nodeName}, with a live migration`;
   if (effect) return "network card, with a few seconds without network";
   // A VM that is off starts with its new hardware.
-  if (old?.started !== false && (hardwareDiffers(inputs, next) || hardwareIsOutdated(old, next))) {
+  if (old?.started !== false && changesHardware(inputs, update)) {
     const reason = isImported ? "is imported" : "has no guest agent that could shut it down";
     return `hardware, from the next power cycle on, because the VM ${reason}`;
   }

@@ -17,6 +17,7 @@ import { checkRunningNodes } from "../checks/running-nodes.ts";
 import { refuseUnsignedUpgrade, withConfirmedSecureBoot } from "../checks/secure-boot.ts";
 import { holdRelease } from "../checks/staging.ts";
 import { newVmProblem } from "../checks/unavailable-hosts.ts";
+import { unfitHostProblem } from "../checks/unfit-hosts.ts";
 import { reusedIdProblems } from "../checks/vm-id-conflicts.ts";
 import { provideCharts } from "../plan/charts.ts";
 import { type ClusterPlan, checkCluster, planCluster } from "../plan/plan.ts";
@@ -90,6 +91,8 @@ export async function checkedPlan(
   const unplaced = unseenVmProblem(plan.facts.nodes, deployed, silent) ?? newVmProblem(plan.facts.nodes, deployed);
   if (unplaced && !destroying && !args.importing) await rejectUnlessDestroyed(`${stack}-hosts`, unplaced);
   if (!destroying && !args.importing) {
+    const unfit = await unfitHostProblem(args.apiContext.api, files.shared, plan.facts.nodes, deployed, guests);
+    if (unfit) await rejectUnlessDestroyed(`${stack}-unfit-hosts`, unfit);
     await refuseUnsignedUpgrade(stack, plan, confirmed);
     if (canaries) await refuseUnsignedUpgrade(stack, { ...plan, facts: canaries.facts }, confirmed);
     await checkJoiningControlPlanes(stack, plan, deployed, args.emptiedNode);

@@ -9,6 +9,7 @@ import { collectResources, DeletionGuard } from "../../operations/guards/deletio
 import { DeployedStack } from "../../operations/guards/deployed-stack.ts";
 import { hookLog, whenRegistered } from "../../operations/hooks/hooks.ts";
 import { readOwnState } from "../../operations/hooks/read-state.ts";
+import { registerStorageHooks } from "../../operations/nodes/storage-hooks.ts";
 import { ignoredSettings } from "../checks/ignored-settings.ts";
 import { recordOf } from "../cluster/record.ts";
 import { cluster } from "../cluster.ts";
@@ -69,6 +70,8 @@ export async function guardedStack(stack: string, files: StackFiles, options: Pr
   const deployedStack = new DeployedStack(urns, destroying);
   const apiContext = { api: proxmox.api, state, deployed: deployedStack };
   const leftovers = new Leftovers(isEmpty(state) ? [] : urns, apiContext.api);
+  if (stack !== sharedStack)
+    leftovers.beforeDeletion = registerStorageHooks(proxmox.api, files.shared.proxmox.storages);
   let outputs: Outputs;
   if (stack === sharedStack) {
     const stacks = clusterStacksIn(folder);

@@ -5,9 +5,7 @@
 import type { Deployed, DeployedNode } from "../../facts/facts.ts";
 import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import type { VmConfig } from "../../machines/proxmox/vm-control.ts";
-import { optionsIn } from "../../machines/proxmox/vm-kept.ts";
-
-const gibibytes: Record<string, number> = { M: 1 / 1024, G: 1, T: 1024 };
+import { optionsIn, sizeGiBIn } from "../../machines/proxmox/vm-kept.ts";
 
 /** The refresh itself reports a VM that cannot be read. */
 export async function withRefreshedVms(deployed: Deployed, api: Pick<ProxmoxApi, "call">): Promise<Deployed> {
@@ -23,9 +21,11 @@ export async function withRefreshedVms(deployed: Deployed, api: Pick<ProxmoxApi,
 function refreshed(node: DeployedNode, config: VmConfig): DeployedNode {
   const disks = node.disks?.flatMap((disk) => {
     const { file, size = "" } = optionsIn(String(config[disk.interface] ?? ""), "file");
-    const sizeGiB = Math.floor(Number.parseFloat(size) * (gibibytes[size.slice(-1)] ?? 0)) || disk.sizeGiB;
+    const sizeGiB = sizeGiBIn(size) || disk.sizeGiB;
     return file ? { ...disk, storage: file.replace(/:.*/, ""), sizeGiB } : [];
   });
   const { bridge, tag } = optionsIn(String(config.net0 ?? ""), "model");
-  return { ...node, disks, network: bridge ? { bridge, vlanId: Number(tag) || undefined } : node.network };
+  const network = bridge ? { bridge, vlanId: Number(tag) || undefined } : node.network;
+  const [, storage, format] = /^([^:]+):[^,]*-cloudinit\.(\w+)/.exec(String(config.ide2)) ?? [];
+  return { ...node, disks, network, cloudInitFile: storage && format ? { storage, format } : undefined };
 }

@@ -19,6 +19,8 @@ export interface Definition extends Pick<ResourceType, "create" | "read" | "upda
   replaces?: string[] | ((news: Properties, olds: Properties) => string[]);
   /** Inputs that the provider only changes if they have a value: without one, the object keeps its own. @default none */
   kept?: string[];
+  /** Returns the inputs without those that the provider only compares with its state. @default all inputs */
+  compared?(inputs: Properties): Properties;
   /** True if the old object is deleted before the new one is created. @default false */
   deleteBeforeReplace?: boolean;
   /** Returns the inputs with a permanent diff: they differ from the object even if they are unchanged. */
@@ -33,7 +35,14 @@ export function define({
   validate,
   ...definition
 }: Definition): [string, ResourceType] {
-  const { replaces = [], kept = [], deleteBeforeReplace, endless, ...operations } = definition;
+  const {
+    replaces = [],
+    kept = [],
+    deleteBeforeReplace,
+    endless,
+    compared = (inputs) => inputs,
+    ...operations
+  } = definition;
   const resource: ResourceType = {
     ...operations,
     check(news) {
@@ -43,7 +52,9 @@ export function define({
       return { inputs, failures };
     },
     diff(_id, oldInputs, oldOutputs, news, context) {
-      const edited = changedInputs(oldInputs, news).filter((name) => !kept.includes(name) || hasValue(news[name]));
+      const edited = changedInputs(compared(oldInputs), compared(news)).filter(
+        (name) => !kept.includes(name) || hasValue(news[name]),
+      );
       const changed = [...new Set([...edited, ...(endless?.(news, context, oldOutputs) ?? [])])];
       const fixed = typeof replaces === "function" ? replaces(news, oldInputs) : replaces;
       const replacing = changed.filter((key) => fixed.includes(key));

@@ -1,12 +1,13 @@
 import { messageOf } from "../../../facts/message.ts";
-import { type Properties, withoutNotes } from "../../protocol/properties.ts";
+import { isRecord, type Properties, withoutNotes } from "../../protocol/properties.ts";
 import { type CallContext, PartialFailure, type ResourceState, type ResourceType } from "../../protocol/provider.ts";
 import { privilegesOn } from "../access.ts";
 import { pluggedDisks } from "../csi-volumes.ts";
-import { ProxmoxError } from "../errors.ts";
+import { assertUnlocked, ProxmoxError } from "../errors.ts";
 import { haOf, purgeResource } from "../ha.ts";
 import type { VmState } from "../state.ts";
 import type { VirtualMachines } from "../vm.ts";
+import { kindOf } from "../volumes.ts";
 import { changedInputs, define, hasValue } from "./define.ts";
 import { validateVm, vmDefaults, vmType } from "./vm-inputs.ts";
 
@@ -31,6 +32,7 @@ export function vmResource(vms: VirtualMachines): [string, ResourceType] {
     replaces: replacingInputs,
     kept,
     deleteBeforeReplace: true,
+    compared: (inputs) => ({ ...inputs, initialization: { ...inputs.initialization, fileFormat: undefined } }),
     endless: endlessDifferences,
     create: (inputs) => create(vms, inputs),
     async read(id, inputs, outputs) {
@@ -39,7 +41,8 @@ export function vmResource(vms: VirtualMachines): [string, ResourceType] {
       if (isImport && !/^.+\/\d+$/.test(id)) throw new Error(`unexpected format of ID (${id}), expected node/id`);
       return read(vms, id, inputs, outputs.disks);
     },
-    async update(id, olds, outputs, news, { ignoreChanges = [] }) {
+    async update(id, olds, outputs, inputs, { ignoreChanges = [] }) {
+      const news = planOf(inputs, outputs, ignoreChanges);
       const actual = vms.dataCenter.state.vms[Number(id)]?.config ?? {};
       // The provider only sends settings that differ from its state, and the bridge removes the ignored differences.
       // Source: github.com/pulumi/pulumi-terraform-bridge, pkg/tfshim/sdk-v2/instance_diff.go (`processIgnoreChanges`).
@@ -71,7 +74,19 @@ export function vmResource(vms: VirtualMachines): [string, ResourceType] {
  * Source: github.com/hashicorp/terraform-plugin-sdk, helper/schema/resource.go (`Apply`);
  * github.com/pulumi/pulumi-terraform-bridge, pkg/tfbridge/provider.go (`initializationError`).
  */
-const hardware = ["cpu", "memory", "hostpcis", "usbs"];
+const hardware = ["cpu", "memory", "hostpcis", "usbs", "efiDisk", "initialization", "machine", "tabletDevice"];
+
+/** Returns the inputs with the stored values of what is computed or ignored in the small volumes. */
+function planOf(inputs: Properties, outputs: Properties, ignoreChanges: string[]): Properties {
+  const plan = { ...inputs };
+  for (const name of ["efiDisk", "initialization"].filter((each) => isRecord(inputs[each]))) {
+    const stored = Object.entries(outputs[name] ?? {}).filter(
+      ([key]) => ignoreChanges.includes(`${name}.${key}`) || (key === "fileFormat" && !inputs[name].fileFormat),
+    );
+    plan[name] = { ...inputs[name], ...Object.fromEntries(stored) };
+  }
+  return plan;
+}
 
 function isOutdated(name: string, outputs: Properties, news: Properties): boolean {
   return changedInputs({ [name]: outputs[name] }, { [name]: news[name] }).length > 0;
@@ -96,7 +111,7 @@ function replacingInputs({ migrate }: Properties): string[] {
 
 /**
  * Returns differences without a changed input: those of the actual hardware, and the provider always reads disks
- * without the speed limits that it adds to the inputs.
+ * without the speed limits that it adds to the inputs. It never converts a disk to another format.
  */
 function endlessDifferences(news: Properties, { ignoreChanges = [] }: CallContext, outputs: Properties): string[] {
   const { disks = [] } = news;
@@ -104,7 +119,14 @@ function endlessDifferences(news: Properties, { ignoreChanges = [] }: CallContex
     ({ speed = {} }: Properties, index: number) =>
       !ignoreChanges.includes(`disks[${index}].speed`) && Object.values(speed).every((limit) => limit === 0),
   );
-  return [...(hasSpeeds ? ["disks"] : []), ...hardware.filter((name) => isOutdated(name, outputs, news))];
+  const hasFormats = disks.some(
+    ({ fileFormat }: Properties, index: number) =>
+      !ignoreChanges.includes(`disks[${index}].fileFormat`) &&
+      fileFormat &&
+      fileFormat !== (outputs.disks?.[index]?.fileFormat ?? fileFormat),
+  );
+  const plan = planOf(news, outputs, ignoreChanges);
+  return [...(hasSpeeds || hasFormats ? ["disks"] : []), ...hardware.filter((name) => isOutdated(name, outputs, plan))];
 }
 
 /**
@@ -203,11 +225,18 @@ async function update(vms: VirtualMachines, vmId: number, olds: Properties, inpu
   if (vm.host !== news.nodeName) await move(vms, vm, String(news.nodeName));
   assertPossible(vm, olds, news);
   const config = configOf(vmId, news, vm);
-  const changed = changedInputs(vm.config, config);
-  // If a disk changes, the provider deletes all disks that are not in its arguments.
-  const disksChange = changed.includes("disks") || changedInputs(olds, news).includes("disks");
   const disks: Properties[] = news.disks ?? [];
   const wanted = disks.map((disk) => disk.interface);
+  const present: Properties[] = vm.config.disks ?? [];
+  const actual = (disk: Properties) => present.find((each) => each.interface === disk.interface) ?? disk;
+  if (config.disks) config.disks = disks.map((disk) => ({ ...disk, fileFormat: actual(disk).fileFormat }));
+  // If a disk changes, the provider deletes all disks that are not in its arguments.
+  const known = { disks: present.filter((disk) => wanted.includes(disk.interface)) };
+  const disksChange = [...changedInputs(known, config), ...changedInputs(olds, news)].includes("disks");
+  if (!disksChange) config.disks = vm.config.disks;
+  const changed = changedInputs(vm.config, config);
+  if (disks.some((disk) => actual(disk).aio !== disk.aio)) changed.push("aio");
+  await moveSmallVolumes(vms, vm, config, news);
   const unplugged = disksChange ? Object.keys(vm.plugged ?? {}).filter((name) => !wanted.includes(name)) : [];
   if (changed.length > 0 || unplugged.length > 0) await vms.configure(vmId, config, unplugged);
   // The provider does not resize attached volumes of other VMs, and reports no error.
@@ -219,9 +248,24 @@ async function update(vms: VirtualMachines, vmId: number, olds: Properties, inpu
   if (grown.length > 0 && isPending) throw new Error(needsPowerOff("resize disks"));
   for (const { interface: name, size } of grown) await vms.resize(vmId, name, size);
   await settlePower(vms, vmId, changed, olds, news);
-  const state = await read(vms, String(vmId), news);
+  const state = await read(vms, String(vmId), news, disks);
   if (!state) throw new Error(`VM ${vmId} went away while it was updated`);
   return state.outputs;
+}
+
+/** The provider stops the VM, and creates the cloud-init drive again. Proxmox VE converts the EFI disk if it must. */
+async function moveSmallVolumes(
+  vms: VirtualMachines,
+  vm: VmState,
+  config: Properties,
+  news: Properties,
+): Promise<void> {
+  const { efiDisk, initialization: drive } = config;
+  if (efiDisk?.fileFormat && kindOf(efiDisk.datastoreId) !== "dir") config.efiDisk = { ...efiDisk, fileFormat: "raw" };
+  if (!drive || ["datastoreId", "fileFormat"].every((key) => drive[key] === vm.config.initialization?.[key])) return;
+  assertUnlocked(vm);
+  if (vm.status === "running") await shutDown(vms, vm.vmId, news);
+  config.initialization = vms.renewDrive(vm, drive);
 }
 
 /**

@@ -213,9 +213,20 @@ describe("TalosCluster", () => {
       const deployed = { nodes, clusterNames: ["sol"], hasSecrets: true, urns: [] };
       return named((await mocked({}, { deployed })).of(types.vm), "solwk01").ignoreChanges;
     };
-    const installed = ["disks[0].speed", "initialization.ipConfigs", "cdrom"];
+    const installed = [
+      "disks[0].speed",
+      "disks[0].fileFormat",
+      "efiDisk.fileFormat",
+      "initialization.ipConfigs",
+      "cdrom",
+    ];
     assert.deepEqual(await ignored({ address: "fd00:101::21" }), installed);
-    assert.deepEqual(await ignored({ address: "fd00:101::21", isEmptied: true }), ["disks[0].speed", "cdrom"]);
+    assert.deepEqual(await ignored({ address: "fd00:101::21", isEmptied: true }), [
+      "disks[0].speed",
+      "disks[0].fileFormat",
+      "efiDisk.fileFormat",
+      "cdrom",
+    ]);
     assert.deepEqual(await ignored({}), ["disks[0].speed"]);
   });
 
@@ -236,7 +247,14 @@ describe("TalosCluster", () => {
     });
     const vm = named(of(types.vm), "solwk01");
     assert.deepEqual(vm.dependsOn, ["network", "sol-secrets"]);
-    assert.deepEqual(vm.ignoreChanges, ["disks[0].speed", "disks[1].speed", "cdrom"]);
+    assert.deepEqual(vm.ignoreChanges, [
+      "disks[0].speed",
+      "disks[1].speed",
+      "disks[0].fileFormat",
+      "disks[1].fileFormat",
+      "efiDisk.fileFormat",
+      "cdrom",
+    ]);
     assert.deepEqual(vm.updateHooks, ["sol-disks", "sol-disks-changed"]);
     assert.deepEqual(vm.inputs, {
       nodeName: "pve02",

@@ -371,8 +371,8 @@ describe("virtual machines of the lab", () => {
       await work;
       return dataCenter.world.clock.nowMs - startedAt;
     };
-    assert.equal(await timeOf(dataCenter.remove(tokens.vm, quick)), 4000);
-    assert.equal(await timeOf(dataCenter.remove(tokens.vm, slow)), 32_000);
+    assert.equal(await timeOf(dataCenter.remove(tokens.vm, quick)), 7000);
+    assert.equal(await timeOf(dataCenter.remove(tokens.vm, slow)), 35_000);
     assert.deepEqual(dataCenter.power.slice(2), [
       "off vm/102011",
       "destroyed vm/102011",
@@ -426,7 +426,7 @@ describe("virtual machines of the lab", () => {
     });
   }
 
-  it("are created in parallel, with three tasks per host and one per storage", async () => {
+  it("are created in parallel, with three tasks per host and one volume per storage", async () => {
     const dataCenter = await dataCenterWithIso();
     const startedAt = dataCenter.world.clock.nowMs;
     await Promise.all([11, 12, 13, 14, 15, 16].map((suffix) => dataCenter.create(tokens.vm, vmArgs(102_000 + suffix))));
@@ -437,7 +437,7 @@ describe("virtual machines of the lab", () => {
       running.most = Math.max(running.most, running.now);
     }
     assert.ok(running.most <= 3, `${running.most} tasks at a time`);
-    // Six creations of six seconds each wait for the lock of a storage.
-    assert.ok(dataCenter.world.clock.nowMs - startedAt >= 36_000);
+    // Eighteen volumes of one second each wait for the lock of a storage.
+    assert.ok(dataCenter.world.clock.nowMs - startedAt >= 18_000);
   });
 });

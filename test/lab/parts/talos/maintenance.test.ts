@@ -68,6 +68,17 @@ describe("the maintenance of a host", () => {
     );
   });
 
+  it("plans no migration that a snapshot on a local storage would break", async () => {
+    const first = async () => (await plan()).steps.map(text)[0];
+    const volume = { storage: "rbd-vm", sizeGiB: 40 };
+    const vm = Object.assign(rig.vmOf("node11"), { snapshots: ["before"], volumes: { scsi0: volume } });
+    assert.match((await first()) ?? "", /^node11: pve0\d$/);
+    volume.storage = "local";
+    assert.equal(await first(), "node11: its snapshots (before) are on a local storage");
+    vm.replicas = ["pve02"];
+    assert.equal((await maintain())[0], "node11: pve02");
+  });
+
   it("refuses what would cost the cluster, and changes nothing", async () => {
     const problems = async (migrates = false) => (await plan(migrates)).problems.join("\n");
     rig.vmOf("node12").host = "pve01";
