@@ -39,6 +39,7 @@ export function addressChangeProblems(deployed: Deployed, config: ClusterConfig,
     ...unfinishedProblems(deployed, nodes),
     ...moves.flatMap((move) => moveProblem(move, deployed, config, addresses) ?? []),
     ...vipProblems(deployed, config, facts),
+    ...nodes.flatMap((node) => bootAddressProblems(node, deployed, config)),
     ...problemIf(isUpgrade && (isNewEndpoint || moves.length > 0), {
       path: "release",
       value: config.release,
@@ -127,6 +128,22 @@ function moveProblem(move: Move, deployed: Deployed, config: ClusterConfig, plan
     return because("while its patches lack the new one", `set ${to} in the patch that configures its link`);
   }
   return undefined;
+}
+
+/** The provider would send the configuration of the new node to the running one. */
+function bootAddressProblems(
+  { name, metal, suffix, addresses }: NodePlan,
+  deployed: Deployed,
+  config: ClusterConfig,
+): Problem[] {
+  if (!metal || deployed.nodes.has(name) || addresses.includes(metal.maintenanceAddress)) return [];
+  const owner = ownerOf(deployed, metal.maintenanceAddress);
+  return problemIf(owner, {
+    path: `metal[${config.metal.findIndex((each) => each.suffix === suffix)}].maintenanceAddress`,
+    value: metal.maintenanceAddress,
+    message: `is still the address of ${owner}`,
+    hint: `boot the machine of ${name} with a free address, and set that one`,
+  });
 }
 
 function vipProblems(deployed: Deployed, config: ClusterConfig, { addresses, nodes }: ClusterFacts): Problem[] {

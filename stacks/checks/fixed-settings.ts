@@ -129,12 +129,17 @@ function takenAddressProblems({ nodes }: Deployed, members: ReadonlyMap<string, 
     const { name, addresses } = node;
     const isTaken = (owner: DeployedNode) =>
       isOtherMachine(owner, node) || (owner.isMetal && [owner, node].some(({ role }) => role !== "controlplane"));
-    const owner = [...nodes].find(([, each]) => each.address === addresses[0] && isTaken(each))?.[0];
+    const isMoving = (owner?: string) => planned.some((each) => each.name === owner && each.metal);
+    const [owner] =
+      [...nodes].find(([other, each]) => each.address === addresses[0] && (isTaken(each) || isMoving(other))) ?? [];
+    const steps = isMoving(owner)
+      ? `first deploy the new address of ${owner}`
+      : removalSteps(nodes.get(owner ?? "")?.role, owner);
     return problemIf(owner !== undefined && !nodes.has(name), {
       path: members.get(name)?.path ?? "",
       value: addresses[0],
       message: `${name} would get the address of ${owner}, which still runs`,
-      hint: `${removalSteps(nodes.get(owner ?? "")?.role, owner)}, then add ${name}`,
+      hint: `${steps}, then add ${name}`,
     });
   });
 }

@@ -38,6 +38,11 @@ describe("changes of addresses", () => {
   it("cannot take an address that is still in use", () => {
     assert.equal(problems({ ...boxAt(21), workers: {} }), `${cannot} to that of solwk01`);
     assert.equal(problems({ ...vipAt(21), workers: {} }), "network.vip: is still the address of solwk01");
+    const added = { ...box, name: "new", role: "worker", suffix: 31, maintenanceAddress: "192.168.1.11" };
+    assert.equal(
+      problems({ metal: [...boxAt(53).metal, added] }),
+      "metal[1].maintenanceAddress: is still the address of box",
+    );
     const named = { endpoint: "https://k8s.example.net:6443" };
     const network = { ...vipAt(21).network, ...named };
     assert.equal(problems({ network, workers: {} }, named), "network.vip: is still the address of solwk01");

@@ -235,6 +235,13 @@ describe("fixed settings of a deployed cluster", () => {
     assert.deepEqual(problems(renamed({}), worker), [taken(".metal[0].suffix", "box2", "box1")], "without a drain");
     const controlPlane = { ...renamed({ role: "controlplane", suffix: 14 }), controlPlanes: { count: 2 } };
     assert.deepEqual(problems(controlPlane, withBox("controlplane", "fd00:102::14")), []);
+    const moved = { ...machine, role: "controlplane", suffix: 15 };
+    const both = { workers, controlPlanes: { count: 3 }, metal: [...controlPlane.metal, moved] };
+    assert.deepEqual(problems(both, withBox("controlplane", "fd00:102::14")), [
+      '.metal[0].suffix: box2 would get the address of box1, which still runs (found "fd00:102::14"; first deploy the new address of box1, then add box2)',
+    ]);
+    assert.deepEqual(problems({ ...controlPlane, metal: [moved] }, withBox("controlplane", "fd00:102::14")), []);
+    assert.deepEqual(problems(both, withBox("controlplane", "fd00:102::15")), []);
   });
 
   it("include the name of a pool, because its nodes would get new names but keep their VM IDs", () => {
