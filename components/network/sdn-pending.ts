@@ -5,7 +5,9 @@
  * src/PVE/API2/Network/SDN/Fabrics.pm; from later versions, PrefixLists.pm and RouteMaps.pm in that folder; pve-manager,
  * 9.2.11: PVE/API2/Network.pm (`index`, `reload_network_config`) and www/manager6/sdn/RouteMapPanel.js.
  */
+
 import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
+import { isSilence } from "../../machines/proxmox/connection.ts";
 
 type Api = Pick<ProxmoxApi, "call" | "reply">;
 
@@ -84,5 +86,6 @@ function listIfKnown<T>(api: Api, path: string, none: T): Promise<T> {
 async function changedHosts(api: Api): Promise<string[]> {
   const hosts = await onlineHosts(api);
   const replies = await Promise.allSettled(hosts.map((host) => api.reply("GET", `/nodes/${host}/network`)));
+  for (const reply of replies) if (reply.status === "rejected" && !isSilence(reply.reason)) throw reply.reason;
   return hosts.filter((_, index) => replies[index]?.status === "fulfilled" && replies[index].value.changes);
 }

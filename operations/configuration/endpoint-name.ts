@@ -2,6 +2,7 @@ import { lookup } from "node:dns/promises";
 import { isIP } from "node:net";
 import type { GateNode } from "../health/health.ts";
 import { endpointHostIn, vipsIn } from "../health/vip.ts";
+import { observe } from "../picture/observation.ts";
 
 /**
  * Rejects taking an address from a control plane while the name of the endpoint leads to it and not to its successor.
@@ -20,7 +21,11 @@ export async function endpointNameProblem(
   const changes = before.filter((vip) => !after.includes(vip)).map((from) => ({ from, to: added }));
   if (nextAddress) changes.push({ from: address, to: nextAddress });
   if (changes.length === 0) return undefined;
-  const known = await resolve(host);
+  const resolved = await observe(() => resolve(host));
+  if (!resolved.isKnown) {
+    return `cannot check whether the endpoint ${host} leads to an address that would no longer answer: ${resolved.reason}; check the name server of this machine`;
+  }
+  const known = resolved.value;
   const lost = changes.find(({ from, to = "" }) => known.includes(from) && !known.includes(to));
   if (!lost) return undefined;
   const step = lost.to ? `add ${lost.to} to its DNS record` : "point its DNS record to the control planes";
@@ -29,6 +34,10 @@ export async function endpointNameProblem(
 
 /** The lab has no DNS. */
 async function addressesOf(host: string): Promise<string[]> {
-  const found = "ORRERY_LAB" in process.env ? [] : await lookup(host, { all: true }).catch(() => []);
+  if ("ORRERY_LAB" in process.env) return [];
+  const found = await lookup(host, { all: true }).catch((error: NodeJS.ErrnoException) => {
+    if (error.code === "ENOTFOUND") return [];
+    throw error;
+  });
   return found.map(({ address }) => address);
 }

@@ -44,7 +44,7 @@ export class Resumption extends HostOperation {
     if (marked.length === 0) return;
     const running = new Set<HostedNode>();
     for (const { node, vm } of placedNodes(this.options, inventory)) {
-      if (await vms.isRunning(vm).catch(() => false)) running.add(node);
+      if (await vms.isRunning(vm).catch(() => vm.status === "running")) running.add(node);
     }
     // `power-on` starts a cluster that was shut down in the meantime.
     const isShutDown = running.size === 0 && marked.some(({ vm }) => vm.isShutDown);

@@ -3,9 +3,11 @@
  * Source: github.com/proxmox/pve-firewall, 6.0.4: src/PVE/Firewall.pm (`compile_iptables_filter`: a guest is filtered if
  * its options and a network device enable the firewall, and its default input policy is DROP), src/PVE/API2/Firewall.
  */
+
 import type { ProxmoxApi } from "../../../machines/proxmox/api.ts";
 import { isNodeDescription } from "../../../machines/proxmox/vm-arguments.ts";
 import { type ListedGuest, readInventory } from "../../../machines/proxmox/vm-inventory.ts";
+import { observe } from "../../../operations/picture/observation.ts";
 
 type Api = Pick<ProxmoxApi, "call">;
 type Settings = Record<string, string | number | undefined>;
@@ -20,11 +22,12 @@ export interface DormantRules {
 }
 
 export async function findDormantRules(api: Api): Promise<DormantRules> {
-  const [{ hosts, guests }, vnets] = await Promise.all([
+  const [{ hosts, guests }, listed] = await Promise.all([
     readInventory(api),
-    api.call<{ vnet: string }[]>("GET", "/cluster/sdn/vnets").catch(() => []),
+    observe(() => ifSupported(api.call<{ vnet: string }[]>("GET", "/cluster/sdn/vnets"), [])),
   ]);
-  const unknown: string[] = [];
+  const vnets = listed.isKnown ? listed.value : [];
+  const unknown = listed.isKnown ? [] : ["the VNets"];
   const named = async (checks: [name: string, isDormant: Promise<boolean>][]) => {
     const answers = await Promise.allSettled(checks.map(([, isDormant]) => isDormant));
     unknown.push(...checks.flatMap(([name], index) => (answers[index]?.status === "rejected" ? name : [])));
@@ -35,13 +38,17 @@ export async function findDormantRules(api: Api): Promise<DormantRules> {
   const sorted = guests.toSorted((a, b) => a.vmId - b.vmId);
   const filtered = await named(sorted.map((each) => [`${each.name ?? "guest"} (${each.vmId})`, isFiltered(api, each)]));
   // Older versions have no firewall for VNets.
-  const ofVnet = (vnet: string) => isEnabled(api, `/cluster/sdn/vnets/${vnet}`).catch(() => false);
+  const ofVnet = (vnet: string) => ifSupported(isEnabled(api, `/cluster/sdn/vnets/${vnet}`), false);
   const others = await named([
     ["the data center", canRefuse(api, "/cluster")],
     ...hosts.map(({ name }): [string, Promise<boolean>] => [`host ${name}`, hostRefuses(api, name)]),
     ...vnets.map(({ vnet }): [string, Promise<boolean>] => [`VNet ${vnet}`, ofVnet(vnet)]),
   ]);
   return { guests: filtered, others, unknown };
+}
+
+function ifSupported<T>(request: Promise<T>, none: T): Promise<T> {
+  return request.catch((error: Error) => (/: 501 /.test(error.message) ? none : Promise.reject(error)));
 }
 
 async function isFiltered(api: Api, { host, isVm, vmId }: ListedGuest): Promise<boolean> {

@@ -34,5 +34,7 @@ describe("the name of the endpoint", () => {
     const moving = { ...node, nextAddress: "10.0.0.51" };
     assert.match((await endpointNameProblem(moving, plain, plain, record(11))) ?? "", /add 10.0.0.51/);
     assert.equal(await endpointNameProblem(moving, plain, plain, record(11, 51)), undefined);
+    const failing = () => Promise.reject(new Error("EAI_AGAIN"));
+    assert.match((await endpointNameProblem(moving, plain, plain, failing)) ?? "", /^cannot check .*EAI_AGAIN/);
   });
 });
