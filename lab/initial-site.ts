@@ -11,6 +11,7 @@ import { planNodes } from "../machines/nodes/node-plan.ts";
 import { loadedModules } from "../machines/nodes/node-provisions.ts";
 import { planAddresses } from "../stacks/plan/network/addresses.ts";
 import type { HostState, ProxmoxState } from "./proxmox/state.ts";
+import { diskFor } from "./talos/disks.ts";
 import type { MachineHardware } from "./talos/interface.ts";
 import { factoryRouter, type RouterState } from "./vyos/router.ts";
 
@@ -122,7 +123,6 @@ function metalOf(stack: string, config: ClusterConfig, shared: SharedConfig): Ma
     const { metal, macAddress, suffix } = node;
     if (!metal) return [];
     const mac = macAddress ?? metal.bond?.links.find((link) => link.includes(":")) ?? generatedMac(config.id, suffix);
-    const disk = typeof metal.installDisk === "string" ? metal.installDisk.replace(/^\/dev\//, "") : "nvme0n1";
     const port = metal.bond?.links.find((link) => !link.includes(":")) ?? metal.interface;
     const schematic = schematicId(schematicOf(release, metal));
     return [
@@ -131,7 +131,7 @@ function metalOf(stack: string, config: ClusterConfig, shared: SharedConfig): Ma
         ...(port ? { networkInterface: port } : {}),
         cores: 16,
         memoryMiB: 65_536,
-        disks: [{ name: disk, sizeGiB: 960 }],
+        disks: [diskFor(metal.installDisk)],
         addresses: [metal.maintenanceAddress],
         devices: metalDevices(config, node),
         ...(metal.netboot ? {} : { bootImage: { talosVersion: release.talos, schematic, platform: "metal" } }),

@@ -26,8 +26,8 @@ export function filesError(files: Yaml[] = []): string | undefined {
   return undefined;
 }
 
-/** Returns whether Talos is installed on a disk that the machine boots from. Of a selector, only the bus path counts. */
-export function hasInstallDisk({ disks }: MachineHardware, facts: ConfigurationFacts): boolean {
+/** Returns the disk to install to, if the machine boots from it. Of a selector, only the bus path counts. */
+export function installDiskOf({ disks }: MachineHardware, facts: ConfigurationFacts): string | undefined {
   const { installSelector, installBusPath = "*", installDisk } = facts;
   const pattern = new RegExp(`^${installBusPath.split("*").map(escaped).join(".*")}$`);
   const disk = disks
@@ -35,7 +35,7 @@ export function hasInstallDisk({ disks }: MachineHardware, facts: ConfigurationF
     .find(({ name, busPath }) =>
       installSelector ? busPath === undefined || pattern.test(busPath) : `/dev/${name}` === installDisk,
     );
-  return disk !== undefined && !disk.isData;
+  return disk?.isData ? undefined : disk?.name;
 }
 
 function escaped(text: string): string {

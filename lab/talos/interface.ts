@@ -12,7 +12,7 @@ export interface MachineHardware {
   cores: number;
   memoryMiB: number;
   /** Device names and sizes: `sda`, 40. The firmware does not boot from a data disk. */
-  disks: { name: string; sizeGiB: number; busPath?: string; isData?: boolean }[];
+  disks: { name: string; sizeGiB: number; busPath?: string; isData?: boolean; properties?: object }[];
   /** IDs of PCI devices, such as `10de:2504`, and names of ports to the hypervisor. @default none */
   devices?: string[];
   /** Of a VM outside the lab. @default that of the lab's VM, or the one in the key */

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 import { minorNumber } from "../../config/compatibility.ts";
 import { shortName } from "../../facts/node-names.ts";
 import type { World } from "../world/world.ts";
-import { hasInstallDisk } from "./boot.ts";
+import { installDiskOf } from "./boot.ts";
 import { talosVersionOfImage } from "./configuration.ts";
 import type { Etcd } from "./etcd.ts";
 import { isSigned } from "./installers.ts";
@@ -194,13 +194,14 @@ export function openMachines(world: World, part: TalosPart, etcd: Etcd) {
   function finishInstall(machine: Machine): void {
     const { persisted: facts, hardware } = machine;
     const image = facts?.installImage;
-    const canInstall = facts && image && hasInstallDisk(hardware, facts);
+    const canInstall = facts && image && installDiskOf(hardware, facts);
     const canPull = hasUplink(part, machine);
     if (canInstall && !canPull && world.clock.nowMs < machine.phaseSinceMs + durationsMs.pull) {
       world.clock.schedule(durationsMs.install, "talos.phase", hardware.key);
       return;
     }
     if (canInstall && canPull) {
+      machine.systemDisk = installDiskOf(hardware, facts);
       machine.installed = {
         talosVersion: talosVersionOfImage(image) ?? hardware.bootImage?.talosVersion ?? "",
         image,

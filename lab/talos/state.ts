@@ -100,6 +100,8 @@ export interface Machine {
   hardware: MachineHardware;
   phase: MachinePhase;
   installed?: Installation;
+  /** Name of the disk with the installed system. @default the first one without data */
+  systemDisk?: string;
   /** System that an installer has written for the next boot. @default none */
   written?: Installation;
   /** Installers in its image store. @default none */

@@ -5,12 +5,14 @@
  * Source: github.com/siderolabs/talos, v1.13.9: internal/app/poweroff/main.go, and v1alpha1_sequencer.go (`Shutdown`) and
  * v1alpha1_controller.go in internal/app/machined/pkg/runtime/v1alpha1.
  */
+
 import { messageOf } from "../../facts/message.ts";
 import { isManaged, type Stop, type VmControl } from "../../machines/proxmox/vm-control.ts";
 import type { ListedGuest } from "../../machines/proxmox/vm-inventory.ts";
 import { requireWithin } from "../../machines/wait.ts";
 import type { ClusterTools } from "../clients/cluster-tools.ts";
 import type { NodeAddress, Talosctl } from "../clients/talosctl.ts";
+import { answerOf } from "../picture/life-answer.ts";
 
 export interface StopOptions {
   tools: Pick<ClusterTools, "use">;
@@ -46,18 +48,23 @@ export async function stopVm(node: NodeAddress, vm: ListedGuest, options: StopOp
   return vms.shutdown(vm, timeoutSeconds);
 }
 
-/** Stops a machine without Proxmox VE. Returns false if it does not answer. */
+/**
+ * Stops a machine without Proxmox VE. Returns false if it is silent or has no configuration.
+ * @throws Error if it may still run
+ */
 export function stopWithTalos(node: NodeAddress, options: StopOptions): Promise<boolean> {
   const { timeoutSeconds } = options;
   return withTalos(node, options, async (talosctl) => {
-    const stage = () =>
-      talosctl.machineStatus(node).then(
-        (status) => status.stage,
-        () => undefined,
-      );
-    if ((await stage()) === undefined) return false;
+    const answer = await answerOf(node, talosctl);
+    if (answer.kind === "silent" || answer.kind === "empty") return false;
+    if ("reason" in answer) throw new Error(`${answer.reason}; if it still runs, press its power button`);
     await forceShutdown(node, talosctl);
-    await requireWithin(timeoutSeconds, async () => ((await stage()) ? ["it is still running"] : []));
+    await requireWithin(timeoutSeconds, async () => {
+      const now = await answerOf(node, talosctl);
+      // Talos stops its API after the pods.
+      if (now.kind === "silent" || now.kind === "closed") return [];
+      return ["reason" in now ? now.reason : "it is still running"];
+    });
     return true;
   });
 }

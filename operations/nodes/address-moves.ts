@@ -4,7 +4,6 @@
  * Source: github.com/siderolabs/talos, v1.14.1: internal/app/machined/pkg/controllers/etcd/advertised_peer.go.
  */
 import type { Deployed } from "../../facts/facts.ts";
-import { messageOf } from "../../facts/message.ts";
 import { shortName } from "../../facts/node-names.ts";
 import { requireWithin } from "../../machines/wait.ts";
 import {
@@ -18,6 +17,7 @@ import { configurationProblem } from "../configuration/configuration-problem.ts"
 import { stageOf } from "../health/absence.ts";
 import type { Gate } from "../health/gate.ts";
 import type { GateNode } from "../health/health.ts";
+import { answerOf, isFaulty } from "../picture/life-answer.ts";
 import { sameVersions, versionsIn } from "../upgrade/node-versions.ts";
 import { secondMachineProblem } from "./find-machine.ts";
 import type { NodeChanges } from "./node-changes.ts";
@@ -95,8 +95,9 @@ export class AddressMoves extends Operation<MoveOptions> {
   private async problemOf(node: GateNode, address: string, next: string, { talosctl }: Tools) {
     const second = await secondMachineProblem(node, { talosctl });
     if (second) return second;
-    const answer = await talosctl.machineStatus({ name: node.name, address }).then(() => "", messageOf);
-    if (/tls:|connection refused/.test(answer)) return `another machine answers at ${address}; choose a free address`;
+    const answer = await answerOf({ name: node.name, address }, talosctl);
+    if (answer.kind === "empty" || isFaulty(answer))
+      return `another machine answers at ${address}; choose a free address`;
     return configurationProblem(node, await talosctl.machineConfiguration(node), next, this.options.cluster, talosctl);
   }
 }

@@ -1,8 +1,11 @@
 /** Finds the machine of a node. Without a configuration, bare metal can have another address. */
+
 import { orrery } from "../../config/command-name.ts";
-import type { Tools } from "../clients/cluster-tools.ts";
+import type { RunningCluster, Tools } from "../clients/cluster-tools.ts";
 import type { MachineStatus, NodeAddress } from "../clients/talosctl.ts";
 import type { GateNode } from "../health/health.ts";
+import { lifeOf, signsOfLife } from "../picture/life.ts";
+import { answerOf, isFaulty } from "../picture/life-answer.ts";
 import { unfitProblem } from "./unfit-machine.ts";
 
 export interface Machine {
@@ -14,7 +17,24 @@ type Asking = Pick<Tools, "talosctl">;
 
 /** Asks a node at its address, or where it waits without a configuration. Returns undefined if it does not answer. */
 export async function findMachine(node: GateNode, tools: Asking): Promise<Machine | undefined> {
-  return (await machineAt(node, tools)) ?? findWaiting(node, tools);
+  const answer = await answerOf(node, tools.talosctl);
+  if ("status" in answer) return { at: node, status: answer.status };
+  // The waiting machine would get an address that is in use.
+  return isFaulty(answer) ? undefined : findWaiting(node, tools);
+}
+
+/** Returns why an empty machine must not take the place of a node: its old machine can still run. */
+export async function oldMachineProblem(
+  node: NodeAddress,
+  cluster: RunningCluster,
+  tools: Tools,
+  isPreview = false,
+): Promise<string | undefined> {
+  const signs = signsOfLife(await lifeOf([node], cluster, tools, isPreview));
+  return (
+    signs &&
+    `the old machine can still be running: ${signs}; restore access to it, or back up its volumes and power it off`
+  );
 }
 
 /** Returns the machine at `maintenanceAddress`, if it has no configuration and a MAC address of the node. */
@@ -29,8 +49,8 @@ export function hasMacOf({ macAddresses = [] }: GateNode, links: string[][]): bo
 }
 
 async function machineAt(at: NodeAddress, { talosctl }: Asking): Promise<Machine | undefined> {
-  const status = await talosctl.anyStatus(at).catch(() => undefined);
-  return status && { at, status };
+  const answer = await answerOf(at, talosctl);
+  return "status" in answer ? { at, status: answer.status } : undefined;
 }
 
 async function anyWaiting(
@@ -60,7 +80,10 @@ export async function unknownMachineProblem(node: GateNode, tools: Asking): Prom
 }
 
 /** Describes a bare-metal node whose machine was not found, and the steps that replace it. */
-export function describeSilence({ name, address, maintenanceAddress }: GateNode): string {
+export async function describeMissing(node: GateNode, { talosctl }: Asking): Promise<string> {
+  const { name, address, maintenanceAddress } = node;
+  const answer = await answerOf(node, talosctl);
+  if (isFaulty(answer)) return `${name} answers with an error (${answer.reason}); check its console`;
   const second = maintenanceAddress ? `, and does not wait in maintenance mode at ${maintenanceAddress}` : "";
   return (
     `${name} does not answer at ${address}${second}; power it on, or boot an empty machine from the Talos image ` +

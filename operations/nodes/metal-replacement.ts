@@ -3,14 +3,24 @@
  * so the same command continues after an interruption.
  * Source: github.com/siderolabs/talos, v1.14.1: cmd/talosctl/cmd/talos/reset.go (without `--reboot`, a machine shuts down).
  */
+
 import type { NodePlan } from "../../facts/facts.ts";
 import { waitUntil } from "../../machines/wait.ts";
 import { Operation, type Tools } from "../clients/cluster-tools.ts";
 import { localClaims } from "../clients/persistent-volumes.ts";
+import type { NodeAddress } from "../clients/talosctl.ts";
 import { ClusterLock } from "../guards/cluster-lock.ts";
 import { refuseLostVolumes } from "../guards/system-disk.ts";
 import { controlPlanesOf, type GateNode } from "../health/health.ts";
-import { describeSilence, findMachine, findWaiting, hasMacOf, unknownMachineProblem } from "./find-machine.ts";
+import {
+  describeMissing,
+  findMachine,
+  findWaiting,
+  hasMacOf,
+  oldMachineProblem,
+  unknownMachineProblem,
+} from "./find-machine.ts";
+import { otherSystemDisk } from "./install-disk.ts";
 import { Removal, type RemovalOptions } from "./removal.ts";
 import { keptProblem, unfitProblem } from "./unfit-machine.ts";
 
@@ -32,22 +42,37 @@ export class MetalReplacement extends Operation<MetalReplacementOptions> {
     const lock = new ClusterLock({ cluster, command: "replace" });
     return this.tools.use(async (tools) => {
       this.refuse(await unknownMachineProblem(node, tools));
-      const stage = (await findMachine(node, tools))?.status.stage;
-      if (stage === undefined) return this.refuse(isBootedLater ? undefined : describeSilence(node));
+      const found = await findMachine(node, tools);
+      const stage = found?.status.stage;
+      // This also waits until Kubernetes has noticed the loss. Until then, `up` would skip the node.
+      if (!found || stage === "maintenance") this.refuse(await oldMachineProblem(node, cluster, tools));
+      if (!found) return this.refuse(isBootedLater ? undefined : await describeMissing(node, tools));
       if (stage === "installing") return;
       await lock.use(async () => {
-        if (stage === "maintenance") return this.forget(node, tools);
+        if (stage === "maintenance") return this.requireInstallDisk(node, found.at, true, tools);
         if (stage !== "resetting") await this.reset(node, lock, tools);
         await this.waitUntilEmpty(node, tools);
       });
     });
   }
 
-  /** Kubernetes can still report the lost machine as ready, and `up` would skip it. `up` also reports a missing API. */
-  private async forget({ name }: GateNode, { kubectl }: Tools): Promise<void> {
-    const api = await kubectl().catch(() => undefined);
-    const nodes = await api?.nodes().catch(() => []);
-    if (nodes?.some((node) => node.name === name && node.ready)) await api?.deleteNode(name);
+  /** @param isEmpty whether the machine is in maintenance mode */
+  private async requireInstallDisk(
+    node: GateNode,
+    at: NodeAddress,
+    isEmpty: boolean,
+    { talosctl }: Tools,
+  ): Promise<void> {
+    const disk = node.isKept ? undefined : await otherSystemDisk(at, this.options.plan.metal?.installDisk, talosctl);
+    if (!disk) return;
+    // Talos accepts no reset in maintenance mode.
+    const erase = isEmpty
+      ? "take that disk out or erase it"
+      : `erase that disk and all volumes on it with \`talosctl -n ${at.address} -e ${at.address} reset --wipe-mode system-disk --reboot --wait=false\``;
+    this.refuse(
+      `Talos would stay on ${disk}, which \`installDisk\` does not select; to keep it there, set \`installDisk: ${disk}\`; ` +
+        `to move it, ${erase}, boot the machine from the Talos image, then run \`replace\` again`,
+    );
   }
 
   private async reset(node: GateNode, lock: ClusterLock, tools: Tools): Promise<void> {
@@ -71,6 +96,8 @@ export class MetalReplacement extends Operation<MetalReplacementOptions> {
     };
     await check();
     if (isSame) await refuseLostVolumes(node.name, [plan], this.options);
+    const successor = await findWaiting(node, tools);
+    await this.requireInstallDisk(node, successor?.at ?? node, successor !== undefined, tools);
     beforeStep(`removing ${node.name} from its cluster`);
     const removal = new Removal({ ...this.options, lock, cluster: { ...cluster, nodes: others } });
     await removal.leave({ ...node, keepsRunning: false, isReplaced: true });

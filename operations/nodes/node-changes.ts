@@ -16,7 +16,7 @@ import type { GateOptions, Passage } from "../health/passages.ts";
 import { reporting } from "../health/progress.ts";
 import { sameVersions, versionsIn } from "../upgrade/node-versions.ts";
 import {
-  describeSilence,
+  describeMissing,
   findMachine,
   movedProblem,
   secondMachineProblem,
@@ -55,7 +55,12 @@ export class NodeChanges extends Operation<NodeChangesOptions> {
     await this.tools.use(async (tools) => {
       refuseIf(name, (await secondMachineProblem(node, tools)) ?? (await unknownMachineProblem(node, tools)));
       const etcd = await readEtcdHealth(cluster.nodes, tools.talosctl);
-      if (await this.isEmpty(etcd, tools)) return;
+      if (await this.isEmpty(etcd, tools)) {
+        // The cluster has lost its data. `rejoin` installs all empty machines together, and names the way out.
+        const stage = cluster.isNew ? undefined : (await findMachine(node, tools))?.status.stage;
+        if (stage === "maintenance" || stage === "installing") await rejoin?.("configurations");
+        return;
+      }
 
       await lock?.hold();
       await rejoin?.("configurations");
@@ -135,7 +140,7 @@ export class NodeChanges extends Operation<NodeChangesOptions> {
   private runningConfiguration(node: GateNode, tools: Tools): Promise<string> {
     return tools.talosctl.machineConfiguration(node).catch(async (error: unknown) => {
       if (node.macAddresses && !(await findMachine(node, tools)))
-        throw new Error(`${describeSilence(node)}, then run \`up\` again (${messageOf(error)})`);
+        throw new Error(`${await describeMissing(node, tools)}, then run \`up\` again (${messageOf(error)})`);
       throw refusal(this.options, node.name, error);
     });
   }

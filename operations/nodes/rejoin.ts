@@ -10,7 +10,7 @@ import { orrery } from "../../config/command-name.ts";
 import { messageOf } from "../../facts/message.ts";
 import { shortName } from "../../facts/node-names.ts";
 import { requireTools } from "../../machines/tools/required-tools.ts";
-import { requireWithin, tryUntil } from "../../machines/wait.ts";
+import { requireWithin, tryUntil, waitUntil } from "../../machines/wait.ts";
 import { ClusterTools, Operation, type OperationOptions, type Tools } from "../clients/cluster-tools.ts";
 import { linkProblem } from "../configuration/configuration-problem.ts";
 import {
@@ -29,10 +29,13 @@ import {
 } from "../health/absence.ts";
 import { controlPlanesOf, type GateNode, quorumReasons, readEtcdHealth } from "../health/health.ts";
 import { nodeReasons } from "../health/node-health.ts";
+import { answerOf } from "../picture/life-answer.ts";
 import { versionsIn, withRunningKubernetes } from "../upgrade/node-versions.ts";
 import { Arrival } from "./arrival.ts";
 import type { BootImages } from "./boot-images.ts";
-import { describeSilence, findMachine, findWaiting, unknownMachineProblem } from "./find-machine.ts";
+import { etcdState } from "./bootstrap.ts";
+import { describeMissing, findMachine, findWaiting, oldMachineProblem, unknownMachineProblem } from "./find-machine.ts";
+import { otherSystemDisk } from "./install-disk.ts";
 import { Installations } from "./installations.ts";
 import { waitForJoining } from "./joining.ts";
 
@@ -45,6 +48,8 @@ interface RejoinOptions extends Omit<OperationOptions, "drainTimeoutSeconds" | "
 }
 
 const answerSeconds = 30;
+/** Time for a machine to answer again after its installation. */
+const rebootSeconds = 180;
 /** Time for which a VM must be idle before it is restarted, and before a preview announces that. */
 const idleSeconds = { update: 60, preview: 5 };
 
@@ -109,7 +114,7 @@ export class Rejoin extends Operation<RejoinOptions> {
         return (await Promise.all([this.lostControlPlanes(tools), ...cluster.nodes.map(idle)])).flat();
       }
       const absent = possiblyAbsent(cluster.nodes, membership, created).map(async (node): Promise<Absence[]> => {
-        const problem = await this.machineProblem(node, tools).catch(() => undefined);
+        const problem = await this.machineProblem(node, tools, true).catch(() => undefined);
         if (problem) return [{ node, remedy: "configure", problem }];
         const remedy = await this.remedy(node, membership, tools, noWait).catch(() => undefined);
         if (!remedy) await this.reportSilence(node, tools);
@@ -169,26 +174,34 @@ export class Rejoin extends Operation<RejoinOptions> {
     return macAddresses !== undefined && !this.options.created.configurations.has(name);
   }
 
-  private async machineProblem(node: GateNode, tools: Tools): Promise<string | undefined> {
-    return this.isRecordedMetal(node) ? unknownMachineProblem(node, tools) : undefined;
+  private async machineProblem(node: GateNode, tools: Tools, isPreview = false): Promise<string | undefined> {
+    if (!this.isRecordedMetal(node)) return undefined;
+    const { kind } = await answerOf(node, tools.talosctl);
+    if (kind === "running") return undefined;
+    const problem = await unknownMachineProblem(node, tools);
+    if (problem || !(kind === "empty" || (await findWaiting(node, tools)))) return problem;
+    return oldMachineProblem(node, this.options.cluster, tools, isPreview);
   }
 
   /** @throws RunError if an empty machine is not that of the node, or could not be reached after its installation */
   private async checkMachine(node: GateNode, tools: Tools): Promise<void> {
     if (!this.isRecordedMetal(node)) return;
     const { cluster, machineConfiguration } = this.options;
-    let problem = await unknownMachineProblem(node, tools);
+    let problem = await this.machineProblem(node, tools);
     const found = problem ? undefined : await findMachine(node, tools);
     if (found?.status.stage === "maintenance") {
       const waiting = { ...node, maintenanceAddress: found.at.address };
       problem = await linkProblem(waiting, "", await machineConfiguration(node.name), tools.talosctl);
+      const disk = node.isKept ? undefined : await otherSystemDisk(found.at, node.installDisk, tools.talosctl);
+      if (disk)
+        this.options.log(`Talos stays on ${disk} of ${node.name}, although \`installDisk\` is ${node.installDisk}`);
     }
     if (problem) throw new RunError(describeAbsence({ node, remedy: "configure", problem }, cluster.name));
   }
 
   private async reportSilence(node: GateNode, tools: Tools): Promise<void> {
     if (this.options.cluster.isNew || !this.isRecordedMetal(node)) return;
-    if (!(await findMachine(node, tools))) this.options.log(describeSilence(node));
+    if (!(await findMachine(node, tools))) this.options.log(await describeMissing(node, tools));
   }
 
   /** No node can have left a new cluster. Its kubelets have waited for the API server, and can take minutes to try again. */
@@ -211,6 +224,7 @@ export class Rejoin extends Operation<RejoinOptions> {
     await Promise.all(recreated.map((node) => stageOf(node, tools.talosctl, healthTimeoutSeconds)));
     await Promise.all(cluster.nodes.map((node) => this.bootIfIdle(node, tools)));
     await Promise.all(cluster.nodes.map((node) => this.checkMachine(node, tools)));
+    await this.waitForInstalled(tools);
     const lost = await this.lostControlPlanes(tools);
     if (lost.length === 0) {
       log(`cannot check the nodes of cluster ${cluster.name}: ${reasons.join("; ")}`);
@@ -264,17 +278,32 @@ export class Rejoin extends Operation<RejoinOptions> {
     throw failure("it does not answer after a restart with the boot image");
   }
 
-  /** Returns control planes without a configuration, or all of them if they have one but no data of etcd. */
-  private async lostControlPlanes({ talosctl }: Tools): Promise<Absence[]> {
-    const controlPlanes = controlPlanesOf(this.options.cluster.nodes);
-    const stages = await Promise.all(
-      controlPlanes.map(async (node) => (await findMachine(node, { talosctl }))?.status.stage),
+  /** If a control plane has no data, waits for the others, which an earlier run can have left in their installation. */
+  private async waitForInstalled(tools: Tools): Promise<void> {
+    let hasLoss = false;
+    await waitUntil(
+      async () => {
+        const states = await Promise.all(
+          controlPlanesOf(this.options.cluster.nodes).map((node) => dataOf(node, tools)),
+        );
+        hasLoss ||= states.some((state) => state === "unconfigured" || state === "empty");
+        return hasLoss ? states.filter((state) => state === "not-ready") : [];
+      },
+      Math.min(rebootSeconds, this.options.healthTimeoutSeconds),
     );
-    const empty = controlPlanes.filter((_, index) => stages[index] === "maintenance");
-    if (empty.length > 0) return empty.map((node) => ({ node, remedy: "configure" }));
-    return (await this.tools.notBootstrapped(talosctl))
-      ? controlPlanes.map((node) => ({ node, remedy: "restore" }))
-      : [];
+  }
+
+  /** Returns the control planes without data of etcd, if one of them has no configuration or none has data. */
+  private async lostControlPlanes(tools: Tools): Promise<Absence[]> {
+    const { cluster, created } = this.options;
+    const controlPlanes = controlPlanesOf(cluster.nodes);
+    const states = await Promise.all(controlPlanes.map((node) => dataOf(node, tools)));
+    if (states.every((state) => state === "empty")) return controlPlanes.map((node) => ({ node, remedy: "restore" }));
+    if (!states.includes("unconfigured")) return [];
+    return controlPlanes.flatMap((node, index): Absence[] => {
+      if (states[index] === "unconfigured") return [{ node, remedy: "configure" }];
+      return states[index] === "empty" && !created.configurations.has(node.name) ? [{ node, remedy: "restore" }] : [];
+    });
   }
 
   /**
@@ -324,4 +353,10 @@ export class Rejoin extends Operation<RejoinOptions> {
   private uncordon({ name }: GateNode, { kubectl }: Tools): Promise<void> {
     return requireWithin(this.options.healthTimeoutSeconds, async () => (await kubectl()).uncordon(name));
   }
+}
+
+async function dataOf(node: GateNode, tools: Tools): Promise<"unconfigured" | "empty" | "has-cluster" | "not-ready"> {
+  const stage = (await findMachine(node, tools))?.status.stage;
+  if (stage === "maintenance") return "unconfigured";
+  return stage === "installing" ? "empty" : (await etcdState(tools.talosctl, node)).state;
 }

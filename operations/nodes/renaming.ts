@@ -10,6 +10,7 @@ import { nodeNameIn } from "../configuration/host-name.ts";
 import type { Gate } from "../health/gate.ts";
 import type { GateNode } from "../health/health.ts";
 import { sameVersions, versionsIn } from "../upgrade/node-versions.ts";
+import { oldMachineProblem } from "./find-machine.ts";
 import type { Removal } from "./removal.ts";
 
 interface RenamingOptions extends OperationOptions {
@@ -23,7 +24,7 @@ interface RenamingOptions extends OperationOptions {
 export class Renaming extends Operation<RenamingOptions> {
   /** Returns the effect for a preview; undefined if no running machine gets another name. */
   async describe(): Promise<string | undefined> {
-    const found = await this.tools.use((tools) => this.inspect(tools)).catch(messageOf);
+    const found = await this.tools.use((tools) => this.inspect(tools, true)).catch(messageOf);
     const change = `name ${this.options.former} -> ${this.options.node.name}`;
     // Previews often run without access to the nodes.
     if (typeof found === "string") return `${change}, with a reboot; not checked, because ${found}`;
@@ -43,10 +44,14 @@ export class Renaming extends Operation<RenamingOptions> {
   }
 
   /** Returns undefined if the machine already has its name, or if an empty one takes the place of the former node. */
-  private async inspect({ talosctl }: Tools): Promise<{ next: string; problem?: string } | undefined> {
+  private async inspect(tools: Tools, isPreview = false): Promise<{ next: string; problem?: string } | undefined> {
     const { node, former, cluster, removal } = this.options;
+    const { talosctl } = tools;
     const stage = await talosctl.stage(node).catch(() => undefined);
-    if (stage === "maintenance" || (stage === undefined && node.maintenanceAddress)) return undefined;
+    if (stage === "maintenance" || (stage === undefined && node.maintenanceAddress)) {
+      const problem = await oldMachineProblem({ ...node, name: former }, cluster, tools, isPreview);
+      return problem ? { next: "", problem } : undefined;
+    }
     const next = await this.options.machineConfiguration(node.name);
     if (stage === undefined)
       throw new Error(`no machine answers at ${node.address}, the address of ${former}; start it, then run \`up\``);

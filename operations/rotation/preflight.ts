@@ -1,17 +1,17 @@
 /** Checks of a cluster before a rotation starts or continues. They change nothing. */
+
 import { messageOf } from "../../facts/message.ts";
 import { tryUntil, waitUntil } from "../../machines/wait.ts";
 import { ClusterTools, type OperationOptions, type RunningCluster } from "../clients/cluster-tools.ts";
 import type { NodeAddress } from "../clients/talosctl.ts";
 import { controlPlanesOf, type GateNode } from "../health/health.ts";
 import { nodeReasons } from "../health/node-health.ts";
+import { lifeOf, signsOfLife } from "../picture/life.ts";
 import { issuerIn, roleIn } from "./configuration.ts";
 import { type Api, apiNames } from "./record.ts";
 
 /** Time in which a node must pass its checks once. Requests can time out on a busy workstation. */
 const healthySeconds = 60;
-/** Time for Kubernetes to notice that a node is down. */
-const noticedSeconds = 90;
 
 /**
  * Returns the nodes with their roles.
@@ -60,21 +60,11 @@ export async function requireLost(cluster: RunningCluster, leftOut: GateNode[]):
         "start them, or restore the cluster first (docs/recovery.md)",
     );
   }
-  const reasons = await new ClusterTools(cluster).use(async ({ talosctl, kubectl }) => {
-    const stages = await Promise.all(leftOut.map((node) => talosctl.stage(node).catch(() => undefined)));
-    const answering = leftOut.filter((_, index) => stages[index] !== undefined && stages[index] !== "maintenance");
-    if (answering.length > 0) return answering.map(({ name }) => `${name} answers`);
-    // A node can be out of reach only from here.
-    return waitUntil(async () => {
-      const seen = await kubectl()
-        .then((api) => api.nodes())
-        .catch(() => []);
-      const ready = seen.filter(({ name, ready }) => ready && leftOut.some((node) => node.name === name));
-      return ready.map(({ name }) => `${name} is ready in Kubernetes`);
-    }, noticedSeconds);
-  });
-  if (reasons.length === 0) return;
-  throw new Error(`--without is only for lost nodes, but ${reasons.join(", ")}; include such a node, or power it off`);
+  const lives = await new ClusterTools(cluster).use((tools) => lifeOf(leftOut, cluster, tools));
+  // A stopped rotation can have made Kubernetes unavailable, and only its end repairs that. The node keeps its data.
+  const signs = signsOfLife(lives.filter(({ state }) => state === "alive"));
+  if (!signs) return;
+  throw new Error(`--without is only for lost nodes, but ${signs}; include such a node, or power it off`);
 }
 
 /**

@@ -1,6 +1,8 @@
 import type { StackFiles } from "../../config/index.ts";
 import type { Deployed } from "../../facts/facts.ts";
 import { runsAt } from "../../operations/nodes/address-moves.ts";
+import { withTalosctl } from "../../operations/nodes/deployed-nodes.ts";
+import { answerOf } from "../../operations/picture/life-answer.ts";
 import { subnetWith } from "../checks/address-changes.ts";
 import { planAddresses } from "../plan/network/addresses.ts";
 
@@ -18,7 +20,11 @@ export async function withLocatedMachines(deployed: Deployed, stack: string, fil
       if (!address || !nextAddress) return;
       const isAt = (wanted: string) => runsAt(wanted, release.talos, talosconfig());
       if (!subnetWith(plan, address)) {
-        if (!(await isAt(address))) nodes.set(name, { ...node, isReset: true });
+        // The old subnet often has no route, or belongs to other machines, which have no Talos API.
+        const { kind } = await withTalosctl(release.talos, deployed, (talosctl) =>
+          answerOf({ name, address }, talosctl),
+        );
+        if (kind !== "running" && kind !== "error") nodes.set(name, { ...node, isReset: true });
       } else if (nextAddress !== address && (await isAt(nextAddress))) nodes.set(name, { ...node, hasMoved: true });
     }),
   );

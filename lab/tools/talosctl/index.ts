@@ -17,7 +17,8 @@ import { pull, upgrade } from "./upgrade.ts";
 import { upgradeKubernetes } from "./upgrade-k8s.ts";
 
 const flags: FlagSet = {
-  values: "talosconfig nodes endpoints output file mode timeout image to system-labels-to-wipe recover-from namespace",
+  values:
+    "talosconfig nodes endpoints output file mode timeout image to wipe-mode system-labels-to-wipe recover-from namespace",
   switches:
     "insecure force dry-run wait graceful reboot drain with-docs with-examples no-reboot manifests-no-prune kubernetes",
   short: { n: "nodes", e: "endpoints", o: "output", f: "file", m: "mode", i: "insecure" },
@@ -173,6 +174,7 @@ export function talosctlTool(world: World, talos: TalosLab): Tool {
     const keepsState = labels?.includes("STATE") === false;
     if (verb === "reboot") api.machines.reboot(machine, "talosctl reboot");
     else explain("error executing reset", () => api.reset(machine, graceful, labels));
+    if (lastOf(parsed, "wipe-mode") === "system-disk" && !labels) delete machine.installed;
     if (verb === "reset" && !reboot) api.machines.powerOff(machine.hardware.key);
     const phase = verb === "reboot" || keepsState ? "running" : "maintenance";
     const isOver = () => machine.boots > boots && machine.phase === phase;

@@ -2,6 +2,7 @@ import { parse } from "yaml";
 import type { TalosApi } from "../../talos/api.ts";
 import { staticPods } from "../../talos/components.ts";
 import { configVersion } from "../../talos/configuration.ts";
+import { specOf, systemDiskOf } from "../../talos/disks.ts";
 import { isSigned, schematicOfInstaller } from "../../talos/installers.ts";
 import { addressesOf, hasUplink } from "../../talos/machines.ts";
 import type { Machine } from "../../talos/state.ts";
@@ -68,12 +69,17 @@ const kinds: Record<string, Kind> = {
     namespace: "k8s",
     items: (_api, { active }) => (active ? { nodename: { nodename: active.nodeName } } : {}),
   },
+  disks: {
+    type: "Disks.block.talos.dev",
+    namespace: "runtime",
+    items: (_api, { hardware }) => Object.fromEntries(hardware.disks.map((disk) => [disk.name, specOf(disk)])),
+  },
   systemdisk: {
     type: "SystemDisks.block.talos.dev",
     namespace: "runtime",
-    items: (_api, { installed, hardware }) => {
-      const diskID = hardware.disks.find(({ isData }) => !isData)?.name;
-      return installed ? { "system-disk": { diskID, devPath: `/dev/${diskID}` } } : {};
+    items: (_api, machine) => {
+      const diskID = systemDiskOf(machine);
+      return diskID ? { "system-disk": { diskID, devPath: `/dev/${diskID}` } } : {};
     },
   },
   discoveredvolumes: {
