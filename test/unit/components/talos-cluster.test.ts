@@ -227,7 +227,7 @@ describe("TalosCluster", () => {
       "efiDisk.fileFormat",
       "cdrom",
     ]);
-    assert.deepEqual(await ignored({}), ["disks[0].speed"]);
+    assert.deepEqual(await ignored({}), ["disks[0].speed", "disks[0].fileFormat", "efiDisk.fileFormat"]);
   });
 
   it("makes VMs that boot from disk or ISO, wait for the network and restart when their hardware changes", async () => {
