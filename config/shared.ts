@@ -1,4 +1,5 @@
 import { z } from "zod";
+import { defaultTimeServers } from "./default-time-servers.ts";
 import { officialExtensionName } from "./node.ts";
 import {
   apiUrl,
@@ -322,7 +323,7 @@ export const sharedSchema = z.strictObject({
     })
     .default({ servers: ["2606:4700:4700::1111", "1.1.1.1"], searchDomains: [] }),
   /** Time servers of all nodes, without NTS. @default those of DHCP, or time.cloudflare.com, with NTS from Talos 1.14 on */
-  ntpServers: z.array(timeServer).min(1).optional(),
+  ntpServers: z.array(timeServer).min(1).default(defaultTimeServers),
   /** Global IPv6 prefixes for clusters that are reachable from outside. Cluster C gets the /64 number C of each. */
   ipv6GlobalPrefixes: z.array(globalCidr).default([]),
   /** The Proxmox firewall: [firewall.md](firewall.md). */

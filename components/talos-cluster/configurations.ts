@@ -7,6 +7,7 @@ import {
   getConfigurationOutput,
 } from "@pulumiverse/talos/machine/getConfiguration.js";
 import type { Secrets } from "@pulumiverse/talos/machine/secrets.js";
+import { defaultTimeServer, namedTimeServers } from "../../config/default-time-servers.ts";
 import type { Canaries } from "../../facts/canaries.ts";
 import type { ClusterFacts, Deployed, MachineRequirement, NodePlan } from "../../facts/facts.ts";
 import { generationOf } from "../../machines/config/checks/index.ts";
@@ -15,7 +16,6 @@ import { documentForm, hasDocuments, olderForm } from "../../machines/config/for
 import { nodeConfiguration } from "../../machines/config/node-configuration.ts";
 import { clusterPatches } from "../../machines/config/patches.ts";
 import { SimilarNodes } from "../../machines/config/similar-nodes.ts";
-import { defaultTimeServer } from "../../machines/config/time-servers.ts";
 import type { MachineContext } from "../../machines/infrastructure.ts";
 import { resolveTexts, type SecretKeys } from "../secrets/secret-references.ts";
 import { appliedConfiguration } from "./applied-configuration.compat.ts";
@@ -46,7 +46,9 @@ type Patches = pulumi.Output<string[]>;
 export function renderConfigurations(args: ConfigurationArgs, cluster: Cluster): Map<string, pulumi.Output<string>> {
   const { image, metalInstallers, vmInstallers, requirements = [], secretKeys = {}, facts, deployed } = args;
   // Without `deployed`, any node can be one that must keep its time server.
-  const shared = deployed ? args.shared : { ...args.shared, ntpServers: args.shared.ntpServers ?? [defaultTimeServer] };
+  const shared = deployed
+    ? args.shared
+    : { ...args.shared, ntpServers: namedTimeServers(args.shared) ?? [defaultTimeServer] };
   const forms = [{}, ...earlierForms].map((form) => clusterPatches({ ...args, shared, requirements, ...form }));
   const similar = new SimilarNodes();
   const configurations = facts.nodes.map((node) => {

@@ -2,11 +2,11 @@
 import { machineRequirements } from "../../catalogue/plan/addon-plan.ts";
 import { installerOf } from "../../components/talos-image/image-plan.ts";
 import { minorNumber, supportedTalos } from "../../config/compatibility.ts";
+import { defaultTimeServer } from "../../config/default-time-servers.ts";
 import type { DeployedNode, NodePlan } from "../../facts/facts.ts";
 import { documentForm, formOf } from "../../machines/config/forms/versions.ts";
 import { printedConfiguration } from "../../machines/config/printed-configuration.ts";
 import { listAt } from "../../machines/config/stack-patches.ts";
-import { defaultTimeServer } from "../../machines/config/time-servers.ts";
 import type { PatchContext } from "../../machines/config/types.ts";
 import { changedPathsOf, documentsOf, mainDocumentOf } from "../../operations/configuration/configuration-diff.ts";
 import type { RunningNode } from "../../operations/import/running-node.ts";

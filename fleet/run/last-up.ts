@@ -7,6 +7,7 @@
 import { existsSync, globSync, readFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import { chartsFolder } from "../../catalogue/charts/archive.ts";
+import { namedTimeServers } from "../../config/default-time-servers.ts";
 import { tokenVariable } from "../../machines/proxmox/credentials.ts";
 import { imagesFolder, sha256 } from "../../machines/tools/checksums.ts";
 import { sharedStack } from "../../stacks/names.ts";
@@ -106,6 +107,8 @@ async function fingerprintOf({ fleet, stack: name }: StackRun, state: ExportedSt
     // Secrets are only in the file.
     selection.texts[name],
     selection.plans[name] ?? selection.files.shared,
+    // As text, the default equals a list that names its server.
+    namedTimeServers(selection.files.shared),
     [chartsFolder, imagesFolder].map((folder) => textOf(join(folders.project, folder, "SHA256SUMS"))),
     name !== sharedStack && (await engine.sharedOutputs()),
     request.lab ? [] : credentialScope(),

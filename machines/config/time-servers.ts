@@ -4,12 +4,12 @@
  * Source: github.com/siderolabs/talos, v1.14.1: internal/app/machined/pkg/controllers/network/timeserver_config.go and
  * internal/pkg/ntp/ntp.go, which never falls back to plain NTP.
  */
+
+import { defaultTimeServer, namedTimeServers } from "../../config/default-time-servers.ts";
 import type { DeployedNode, NodePlan } from "../../facts/facts.ts";
 import { withOlderKeys } from "./forms/fold.ts";
 import { isDeletion, type PlacedPatch, settingAt, stackPatches } from "./stack-patches.ts";
 import type { PatchContext } from "./types.ts";
-
-export const defaultTimeServer = "time.cloudflare.com";
 
 /**
  * Returns whether a node was created with Talos' default server in its configuration, as up to Orrery 1.0. It keeps that
@@ -21,7 +21,7 @@ export function keepsTimeServer(before: DeployedNode | undefined): boolean {
 
 /** Returns the servers for the configuration of a node; undefined leaves them to Talos. */
 export function timeServersOf({ config, shared, deployed }: PatchContext, node: NodePlan): string[] | undefined {
-  const named = config.machine.ntpServers ?? shared.ntpServers;
+  const named = config.machine.ntpServers ?? namedTimeServers(shared);
   if (named) return named;
   const isNeeded = keepsTimeServer(deployed?.nodes.get(node.name)) || stackPatches(config, node).some(needsServer);
   return isNeeded ? [defaultTimeServer] : undefined;

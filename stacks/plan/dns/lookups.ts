@@ -7,7 +7,6 @@ import { leavesOf } from "../../../config/leaves.ts";
 import { pathOf } from "../../../config/problems.ts";
 import type { ClusterFacts } from "../../../facts/facts.ts";
 import { resolverOf } from "../../../machines/config/node-network.ts";
-import { defaultTimeServer } from "../../../machines/config/time-servers.ts";
 import type { Downstream } from "../downstream/downstream.ts";
 import { addonsOf } from "../downstream/implied-addons.ts";
 import { offersOf } from "../downstream/management.ts";
@@ -64,7 +63,7 @@ function nodeTargets({ facts, config: { machine }, shared }: PlannedCluster): Ta
   const { image } = facts.release;
   const registry = image.source === "factory" ? new URL(image.url).host : (image.repository.split("/")[0] ?? "");
   const mirrors = { ...shared.registryMirrors, ...machine.registryMirrors };
-  const [timeServer, fallback] = machine.ntpServers ?? shared.ntpServers ?? [defaultTimeServer];
+  const [timeServer, fallback] = machine.ntpServers ?? shared.ntpServers;
   return [
     { target: registry in mirrors || "*" in mirrors ? undefined : registry, path: "release", user: nodesUser },
     { target: fallback ? undefined : timeServer, path: "machine.ntpServers", user: nodesUser },

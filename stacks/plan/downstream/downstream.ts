@@ -39,7 +39,6 @@ import { clusterLabel, sorted } from "../../../facts/downstream-names.ts";
 import { factoryMirror } from "../../../facts/factory-mirror.ts";
 import type { DeployedDownstream } from "../../../facts/facts.ts";
 import { checkDownstreamConfigurations } from "../../../machines/config/checks/downstream.ts";
-import { defaultTimeServer } from "../../../machines/config/time-servers.ts";
 import { clusterApiMachines } from "../../../machines/infrastructures.ts";
 import { accessWarnings } from "../../../machines/proxmox/cluster-api-access.compat.ts";
 import { type DeployedAccess, withAccess } from "../../../machines/proxmox/cluster-api-access.ts";
@@ -275,7 +274,7 @@ function argsOf(
     ...placeOf(downstream, shared),
     dnsServers: downstream.network.dnsServers ?? shared.dns.servers.filter((address) => !address.includes(":")),
     // Another patch would replace all machines, and `render` has no state that shows whether a cluster exists.
-    ntpServers: shared.ntpServers ?? [defaultTimeServer],
+    ntpServers: shared.ntpServers,
     registryMirrors: { ...factoryMirror(target.release), ...shared.registryMirrors },
     downstream,
   };

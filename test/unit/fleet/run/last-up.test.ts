@@ -103,6 +103,7 @@ describe("fleet/last-up", () => {
     writeFileSync(join(folder, "package.json"), '{ "type": "module" }');
     for (const file of [
       "catalogue/charts/archive.ts",
+      "config/default-time-servers.ts",
       "fleet/project/stack-secrets.ts",
       "machines/proxmox/credentials.ts",
       "machines/tools/checksums.ts",

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "mocha";
 import { nodeRecords } from "../../../../components/talos-cluster/node-records.ts";
+import { sharedSchema } from "../../../../config/index.ts";
 import type { DeployedNode } from "../../../../facts/facts.ts";
 import { timeRecordOf } from "../../../../fleet/import/planned-configuration.ts";
 import { printedConfiguration } from "../../../../machines/config/printed-configuration.ts";
@@ -16,6 +17,27 @@ describe("Talos' default time server", () => {
       }
     });
   }
+
+  it("is the default of the exported `shared.ntpServers`, which a new node only gets if the user has set it", () => {
+    const { plan } = planned({});
+    const node = plan?.facts.nodes[0];
+    assert.ok(plan && node);
+    const parsed = (more = {}): string[] => sharedSchema.parse({ releases: plan.shared.releases, ...more }).ntpServers;
+    const isNamed = (ntpServers: string[]) =>
+      printedConfiguration(
+        { ...plan, shared: { ...plan.shared, ntpServers }, requirements: [] },
+        node,
+        "i:v1",
+      ).includes("time.cloudflare");
+    assert.deepEqual(parsed(), ["time.cloudflare.com"]);
+    const extended = parsed();
+    extended.push("192.168.1.1");
+    assert.deepEqual([parsed(), parsed({ ntpServers: ["time.cloudflare.com"] }), extended].map(isNamed), [
+      false,
+      true,
+      true,
+    ]);
+  });
 
   it("is added to a patch for NTS, which Talos would ignore without a server", () => {
     const patches = [document("TimeSyncConfig", { ntp: { useNTS: false } })];

@@ -1,0 +1,15 @@
+/** Programs of users read the default of `ntpServers`, but new nodes must not get it: a named server disables NTS. */
+export const defaultTimeServer = "time.cloudflare.com";
+
+const defaults = new WeakSet<string[]>();
+
+export function defaultTimeServers(): string[] {
+  const servers = [defaultTimeServer];
+  defaults.add(servers);
+  return servers;
+}
+
+/** Returns the servers that the user has set; undefined for the unchanged default. A copy of that list counts as set. */
+export function namedTimeServers({ ntpServers }: { ntpServers: string[] }): string[] | undefined {
+  return defaults.has(ntpServers) && ntpServers.join() === defaultTimeServer ? undefined : ntpServers;
+}
