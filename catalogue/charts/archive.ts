@@ -1,7 +1,7 @@
-import { gzipSync } from "node:zlib";
 import { Parser } from "tar";
 import { parse } from "yaml";
 import { Unavailable } from "../../machines/tools/download.ts";
+import { storedGzip } from "./stored-gzip.ts";
 
 export interface Chart {
   /** `https://charts.example.net`, `oci://registry.example.net/charts` for a registry, or the project of `manifests`. */
@@ -55,8 +55,7 @@ export function packChart(
     const content = Buffer.from(text);
     return [headerOf(`${name}/${path}`, content.length), content, Buffer.alloc(-content.length & 511)];
   });
-  // Compressed bytes would differ between versions of zlib.
-  return gzipSync(Buffer.concat([...blocks, Buffer.alloc(1024)]), { level: 0 });
+  return storedGzip(Buffer.concat([...blocks, Buffer.alloc(1024)]));
 }
 
 function headerOf(path: string, size: number): Buffer {

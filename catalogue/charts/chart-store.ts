@@ -4,6 +4,7 @@ import { checksumsFile, readChecksums, recordChecksum, sha256 } from "../../mach
 import { Unavailable } from "../../machines/tools/download.ts";
 import { writeAtomically } from "../../machines/tools/write-atomically.ts";
 import { archiveFile, type Chart, manifestsUrl, readArchive } from "./archive.ts";
+import { asRecorded } from "./packed-charts.compat.ts";
 import { chartOfManifests, downloadFromRegistry, downloadFromRepository } from "./repository.ts";
 
 /** Downloads in progress by path, so that stacks that are deployed together download each chart only once. */
@@ -59,7 +60,8 @@ export class ChartStore {
     const { repository, name, version } = chart;
     const manifests = manifestsUrl(chart);
     try {
-      if (manifests) return await chartOfManifests(chart, manifests);
+      if (manifests)
+        return asRecorded(await chartOfManifests(chart, manifests), this.checksums.get(archiveFile(chart)));
       return await (repository.startsWith("oci://") ? downloadFromRegistry(chart) : downloadFromRepository(chart));
     } catch (error) {
       if (!(error instanceof Unavailable)) throw error;

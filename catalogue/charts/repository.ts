@@ -15,6 +15,10 @@ export async function downloadFromRepository({ repository, name, version }: Char
   const index = await download(`${folder}index.yaml`);
   const url = archiveUrl(index.toString("utf8"), name, version);
   if (url === undefined) throw new Unavailable(`${repository} has no chart ${name} ${version}`);
+  if (url.startsWith("oci://")) {
+    const [, path = "", tag = version, digest] = /^(.+?)(?::([^:/@]+))?(?:@(.+))?$/.exec(url) ?? [];
+    return pull(path, digest ?? tag);
+  }
   return download(new URL(url, folder).href);
 }
 
@@ -51,8 +55,13 @@ function plain(version: string): string {
 const chartType = "application/vnd.cncf.helm.chart.content.v1.tar+gzip";
 
 /** @throws Unavailable with the URL and the reason */
-export async function downloadFromRegistry({ repository, name, version }: Chart): Promise<Buffer> {
-  const [host = "", ...path] = `${repository.slice("oci://".length)}/${name}`.split("/");
+export function downloadFromRegistry({ repository, name, version }: Chart): Promise<Buffer> {
+  return pull(`${repository}/${name}`, version);
+}
+
+/** @param version or a digest */
+async function pull(url: string, version: string): Promise<Buffer> {
+  const [host = "", ...path] = url.slice("oci://".length).split("/");
   const registry = `https://${host === "docker.io" ? "registry-1.docker.io" : host}/v2/${path.join("/")}`;
   // A tag cannot contain a plus sign.
   const manifest = await getFromRegistry(`${registry}/manifests/${version.replace("+", "_")}`, {

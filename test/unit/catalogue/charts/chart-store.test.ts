@@ -85,6 +85,42 @@ describe("ChartStore", () => {
     assert.equal(await provide(chart), join(project, "vendor/charts/app-1.2.0+1.tgz"));
   });
 
+  for (const [suffix, reference] of [
+    [":1.2.0_1", "1.2.0_1"],
+    ["", "v1.2.0"],
+    [":1.2.0@sha256:cd", "sha256:cd"],
+  ]) {
+    it(`follows an index to a registry, for app${suffix}`, async () => {
+      const registry = "https://registry.example.net:5000/v2/charts/app";
+      const layers = [{ mediaType: "application/vnd.cncf.helm.chart.content.v1.tar+gzip", digest: "sha256:ab" }];
+      const url = `oci://registry.example.net:5000/charts/app${suffix}`;
+      replyTo({
+        "https://charts.example.net/stable/index.yaml": file(index.replace("files/app.tgz", url)),
+        [`${registry}/manifests/${reference}`]: file(JSON.stringify({ layers })),
+        [`${registry}/blobs/sha256:ab`]: file(content),
+      });
+      assert.deepEqual(readFileSync(await provide()), content);
+    });
+  }
+
+  it("packs the same bytes on every machine, and accepts what Orrery 1.1 has recorded on macOS", async () => {
+    const chart = { ...app, version: "1.2.0", manifests: { file: "install.yaml", folder: "crd" } };
+    const url = `${app.repository}/releases/download/v1.2.0/install.yaml`;
+    replyTo({ [url]: file("# comment\n".repeat(20_000)) });
+    const target = await provide(chart);
+    // Recorded by Orrery 1.1 on Linux.
+    assert.equal(checksums(), "76f17687db5cf1bdb1225637cdeef28c7b46be2894481767d606308e8e033c49  app-1.2.0.tgz\n");
+
+    const ofMacOs = checksumOf(readFileSync(target).fill(19, 9, 10));
+    writeFileSync(join(project, "vendor/charts/SHA256SUMS"), `${ofMacOs}  app-1.2.0.tgz\n`);
+    rmSync(target);
+    assert.equal(checksumOf(readFileSync(await provide(chart))), ofMacOs);
+
+    rmSync(target);
+    replyTo({ [url]: file("# changed\n") });
+    await assert.rejects(provide(chart), /has changed the content/);
+  });
+
   it("accepts an archive that a user has copied, and keeps checksums of other charts", async () => {
     place(content);
     const other = `${checksumOf("other")}  other-1.0.0.tgz\n`;
