@@ -14,6 +14,7 @@ import { requiredVersions } from "../../tools/setup/talosctl.js";
 import { checkLocalBackend, createLocalStack } from "../backend/local-backend.ts";
 import { UsageError } from "../command-line/arguments.ts";
 import { commonOptions, defineCommand } from "../command-line/command.ts";
+import { refuseMisplacedOptions } from "../command-line/misplaced-options.ts";
 import { foldersOf, projectFolder } from "../project/folders.ts";
 
 export default defineCommand({
@@ -32,6 +33,7 @@ that folder.`,
     lab: commonOptions.lab,
     folder: commonOptions.folder,
   },
+  check: ({ names }) => refuseMisplacedOptions(names),
   async run({ names: [program = "", ...args], options }) {
     const { stack, lab } = options;
     const project = projectFolder(options);
