@@ -23,6 +23,7 @@ jobs:
       STACK: shared
     steps:
       # <check>
+      # <snapshots>
       # <newest>
       # <install>
       - name: List the clusters
@@ -31,6 +32,7 @@ jobs:
           stages=$(npx orrery stages --json)
           echo "stages=$stages" >> "$GITHUB_OUTPUT"
       # <deploy>
+      # <snapshots>
       # <clean>
 
   staging:
@@ -48,9 +50,11 @@ jobs:
       STACK: ${{ matrix.stack }}
     steps:
       # <check>
+      # <snapshots>
       # <newest>
       # <install>
       # <deploy>
+      # <snapshots>
       # <clean>
 
   # Only if a person starts the workflow. Set ORRERY_PRODUCTION to "push" if the environment has required reviewers.
@@ -73,7 +77,9 @@ jobs:
       STACK: ${{ matrix.stack }}
     steps:
       # <check>
+      # <snapshots>
       # <newest>
       # <install>
       # <deploy>
+      # <snapshots>
       # <clean>

@@ -17,6 +17,7 @@ jobs:
     # <credentials>
     steps:
       # <check>
+      # <snapshots>
       # <checkout>
       # <install>
       - name: Check for drift, expiring certificates and newer versions
@@ -31,6 +32,7 @@ jobs:
     # <credentials>
     steps:
       # <check>
+      # <snapshots>
       # <checkout>
       # <install>
       - name: Restore the newest backups into a temporary etcd

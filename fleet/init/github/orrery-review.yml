@@ -21,6 +21,7 @@ jobs:
     # <credentials>
     steps:
       # <check>
+      # <snapshots>
       # <checkout>
       # <install>
       - name: Preview

@@ -10,6 +10,19 @@ env:
   AWS_SECRET_ACCESS_KEY: ${{ secrets.AWS_SECRET_ACCESS_KEY }}
   PROXMOX_VE_ENDPOINT: ${{ vars.PROXMOX_VE_ENDPOINT }}
   PROXMOX_VE_API_TOKEN: ${{ secrets.PROXMOX_VE_API_TOKEN }}
+  # Raises the rate limit of GitHub's API, in case Pulumi downloads a plugin itself.
+  GITHUB_TOKEN: ${{ github.token }}
+# <snapshots>
+- name: Move the snapshots of etcd out of the workspace
+  if: always()
+  run: |
+    # A checkout deletes ignored files. The snapshots are encrypted, and can be the only copy.
+    if [ -d .orrery/snapshots ]; then
+      kept="$HOME/.orrery/snapshots/$GITHUB_REPOSITORY"
+      mkdir -p "$kept"
+      cp -pR .orrery/snapshots/. "$kept"
+      rm -r .orrery/snapshots
+    fi
 # <checkout>
 - uses: actions/checkout@v5
   with:
@@ -54,5 +67,5 @@ env:
 - name: Delete the credentials from the runner
   if: always()
   run: |
-    # The snapshots are encrypted, and can be the only copy.
+    # Snapshots are only left if they could not be moved.
     if [ -d .orrery ]; then find .orrery -mindepth 1 -maxdepth 1 ! -name snapshots -exec rm -rf -- {} +; fi

@@ -1,5 +1,8 @@
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
+import { execFileSync } from "node:child_process";
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { runInNewContext } from "node:vm";
 import { parse } from "yaml";
 import { githubWorkflows, withHostTokens } from "../../../../fleet/init/workflows.ts";
@@ -51,6 +54,37 @@ describe("the settings of the workflows", () => {
     const others = [deploy, review].flatMap(environmentsOf);
     for (const name of environmentsOf(nightly)) assert.ok(name && !others.includes(name), name);
   });
+
+  const ownRunners = [deploy, nightly, review].flatMap(({ jobs }) => Object.entries(jobs)).filter(([, { env }]) => env);
+  for (const [name, { steps, env }] of ownRunners) {
+    it(`give the job ${name} GitHub's token`, () => assert.match(env.GITHUB_TOKEN, /^\$\{\{ github\.token \}\}$/));
+
+    it(`keep snapshots through the checkout of the job ${name}, and through the next one`, () => {
+      const home = mkdtempSync(join(tmpdir(), "orrery-runner-"));
+      const cwd = join(home, "workspace");
+      const save = (file: string) => {
+        mkdirSync(join(cwd, ".orrery/snapshots"), { recursive: true });
+        writeFileSync(join(cwd, ".orrery/snapshots", file), "etcd");
+      };
+      const variables = { PATH: process.env.PATH, HOME: home, GITHUB_REPOSITORY: "a/b" };
+      const run = (script: string) => execFileSync("bash", ["-ec", script], { cwd, env: variables });
+      // Source: github.com/actions/checkout, src/git-directory-helper.ts.
+      const checkOut = () => run("git init --quiet && git clean -ffdx");
+      try {
+        save("of-a-killed-job");
+        for (const step of steps) {
+          if (step.uses?.startsWith("actions/checkout")) checkOut();
+          if (step.name === "Deploy") save("of-this-job");
+          if (step.run && step.if === "always()") run(step.run);
+        }
+        checkOut();
+        const expected = ["of-a-killed-job", ...(env.STACK ? ["of-this-job"] : [])];
+        assert.deepEqual(readdirSync(join(home, ".orrery/snapshots/a/b")).sort(), expected);
+      } finally {
+        rmSync(home, { recursive: true });
+      }
+    });
+  }
 
   it("end each job that has credentials with their removal", () => {
     const jobs = [deploy, nightly, review].flatMap(({ jobs }) => Object.values(jobs)).filter(({ env }) => env);
