@@ -46,7 +46,7 @@ export const questions: Questions = {
   "image-storage": { description: "storage for boot images", value: "name", suggest: () => "local" },
   "disk-storage": { description: "storage for the disks of VMs", value: "name", suggest: () => "local-lvm" },
   "shared-storages": {
-    description: "those of the two storages that all hosts share",
+    description: "storages that all hosts share, such as NFS or Ceph",
     value: "names",
     suggest: () => "none",
     check(answer, earlier) {

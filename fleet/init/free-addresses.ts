@@ -1,8 +1,8 @@
 /** Finds addresses for a new cluster in an existing IPv4 network. */
-import { readFile } from "node:fs/promises";
 import { isIPv4 } from "node:net";
 import { Address4 } from "ip-address";
 import { probePort } from "../doctor/addresses.ts";
+import { readNeighbors } from "./neighbors.ts";
 
 /** Returns whether a machine answers at an address. */
 export type IsAnswering = (address: string) => Promise<boolean>;
@@ -10,11 +10,7 @@ export type IsAnswering = (address: string) => Promise<boolean>;
 /** A machine that drops the connection still answers ARP, if it is on the same link as this one. */
 export async function isAnswering(address: string): Promise<boolean> {
   if (["open", "refused"].includes(await probePort(address))) return true;
-  const neighbors = await readFile("/proc/net/arp", "utf8").catch(() => "");
-  return neighbors.split("\n").some((line) => {
-    const [neighbor, , flags] = line.split(/\s+/);
-    return neighbor === address && flags !== "0x0";
-  });
+  return (await readNeighbors()).includes(address);
 }
 
 /** Returns the position of an address in a range: 11 for 192.168.1.11 in 192.168.1.0/24. */
