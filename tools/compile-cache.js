@@ -1,16 +1,15 @@
 /**
  * Enables the compile cache of Node.js, which reduces the start-up time by 20 %. Must be loaded first.
- * Plain `pulumi` loads this file with the user's Node.js, so it also reports a version that is too old for the program.
+ * Plain `pulumi` loads this file with the user's Node.js, so it also reports one that cannot run the program.
  */
 import module from "node:module";
 import path from "node:path";
-import { isAtLeast, oldestNode } from "./setup/versions.js";
 
-if (!isAtLeast(process.versions.node, oldestNode)) {
+if (!process.features.typescript) {
   const orrery = import.meta.url.includes("/node_modules/") ? "npx orrery" : "npm run fleet --";
   console.error(
-    `error: Node.js ${process.versions.node} is too old for this program; ` +
-      `put \`${orrery} exec\` before the pulumi command, or install Node.js 22.19 or newer`,
+    `error: this Node.js ${process.versions.node} cannot run TypeScript; ` +
+      `put \`${orrery} exec\` before the pulumi command, or install the newest Node.js 24 from nodejs.org`,
   );
   process.exit(1);
 }

@@ -1,5 +1,5 @@
 import { existsSync } from "node:fs";
-import { environmentWithTools, isMissingTools, setUpTools } from "../../tools/setup/index.js";
+import { environmentWithTools, isMissingTools, setUpPlugins, setUpTools } from "../../tools/setup/index.js";
 import { SetupError } from "../../tools/setup/run-quietly.js";
 import { backendUrl, hasLogin, isLoginAccepted } from "../backend/login.ts";
 import { fileBackend } from "../engine/cli.ts";
@@ -37,8 +37,11 @@ export async function installTools({ folder, lab }: Partial<ProjectRequest>, too
   process.on("SIGINT", stop).on("SIGTERM", stop);
   try {
     const mustCheck = needsLogin && (await isMissingTools(process.env, [project], forLab));
-    if (!mustCheck || (await isLoggedIn())) await install([project]);
-    else Object.assign(process.env, await environmentWithTools(process.env, [project]));
+    if (!mustCheck || (await isLoggedIn())) {
+      await install([project]);
+      const needsPlugins = !forLab && tools !== "optional" && (!needsLogin || hasLogin(project));
+      if (needsPlugins) await setUpPlugins(process.env, stopped.signal, project);
+    } else Object.assign(process.env, await environmentWithTools(process.env, [project]));
   } catch (error) {
     if (!stopped.signal.aborted) {
       if (tools !== "optional" || !(error instanceof SetupError)) throw error;

@@ -5,6 +5,8 @@ import { delimiter, resolve } from "node:path";
 import { promisify } from "node:util";
 import { cli, orrery } from "../../config/command-name.ts";
 import { talosctlProgram } from "../../machines/tools/required-tools.ts";
+import { kubectlOnPath } from "../../tools/setup/kubectl.js";
+import { assetOf, missingPlugins } from "../../tools/setup/plugins.js";
 import { localBackendProblem } from "../backend/local-backend.ts";
 import { error, type Finding, type Planned, warning } from "./findings.ts";
 
@@ -24,6 +26,23 @@ export function checkTools({ files, plans }: Planned, path = process.env.PATH ??
   return tools
     .filter(({ tool }) => !path.split(delimiter).some((folder) => isExecutable(resolve(folder, tool))))
     .map(({ tool, purpose, fix }) => error(`${tool}, which ${purpose}, is not on the PATH`, fix));
+}
+
+/** Checks what set-up continues without if a download fails. The lab needs none of it. */
+export async function checkDownloads(folder: string, env: NodeJS.ProcessEnv = process.env): Promise<Finding[]> {
+  if (env.ORRERY_LAB) return [];
+  const findings = missingPlugins(env).map((plugin) => {
+    const { repository, name: file } = assetOf(plugin);
+    return warning(
+      `the plugin ${plugin.name} ${plugin.version} is not installed, so \`up\` fails unless Pulumi can download it`,
+      `run \`${orrery("setup")}\`, or copy its file from the releases of github.com/${repository} and run ` +
+        `\`${cli("pulumi")} plugin install resource ${plugin.name} ${plugin.version} --file ${file}\``,
+    );
+  });
+  const kubectl = await kubectlOnPath(env, folder);
+  if (!kubectl || kubectl.works) return findings;
+  const fix = "select a version for this folder in your version manager, or install it: kubernetes.io/docs/tasks/tools";
+  return [error(`${kubectl.file} does not run in ${folder}`, fix), ...findings];
 }
 
 function isExecutable(file: string): boolean {

@@ -15,7 +15,7 @@ import { agrees, type Dialog } from "./dialog.ts";
 
 /** Returns the certificate of an endpoint, and whether this machine trusts it. */
 export function readCertificate(endpoint: string): Promise<{ certificate: X509Certificate; isTrusted: boolean }> {
-  useSystemNetwork();
+  useSystemNetwork(endpoint);
   return new Promise((resolve, reject) => {
     const options = { method: "HEAD", rejectUnauthorized: false, timeout: 15_000 };
     const sent = request(endpoint, options, (response) => {

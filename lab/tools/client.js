@@ -53,12 +53,12 @@ async function openFolder(folder) {
  */
 async function runAgain() {
   const { planNode } = await import("../../tools/setup/node.js");
-  const { oldestNode } = await import("../../tools/setup/versions.js");
-  const { file, task } = planNode(process.versions.node, process.env);
+  const { nodeFeatures } = await import("../../tools/setup/node-features.js");
+  const { file, task } = planNode(nodeFeatures(), process.env);
   if (task)
     return failed(
       125,
-      `${tool}: Node.js ${oldestNode} or newer is needed; run ${isCompiled ? "npx orrery setup" : "npm run setup"}\n`,
+      `${tool}: this Node.js cannot run TypeScript; run ${isCompiled ? "npx orrery setup" : "npm run setup"}\n`,
     );
   // Enables TypeScript if it is disabled by default; without the flag, this would repeat endlessly.
   return replaceBy(file, ["--experimental-strip-types", ...process.argv.slice(1)]);

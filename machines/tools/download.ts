@@ -1,5 +1,6 @@
 /** HTTP requests to chart repositories, registries and the Image Factory. */
 import { createHash } from "node:crypto";
+import { reasonOf, rejectTransient, withRetries } from "./retry.js";
 import { useSystemNetwork } from "./system-network.js";
 
 /** A chart, schema or image that is not available. */
@@ -56,7 +57,12 @@ async function receive<T>(
   read: (response: Response) => Promise<T>,
 ): Promise<T> {
   try {
-    return await read(await fetch(routed(url, mirror), { headers, signal: AbortSignal.timeout(timeoutMs) }));
+    const signal = AbortSignal.timeout(timeoutMs);
+    return await withRetries(async ({ isLast }) => {
+      const response = await fetch(routed(url, mirror), { headers, signal });
+      if (!isLast) await rejectTransient(response);
+      return read(response);
+    }, signal);
   } catch (error) {
     throw new Unavailable(`${url}: ${reasonOf(error)}`);
   }
@@ -77,11 +83,4 @@ function routed(url: string, variable: string): string {
   const target = mirror ? `${mirror.replace(/\/$/, "")}/${url.replace(/^https?:\/\//, "")}` : url;
   useSystemNetwork(target);
   return target;
-}
-
-/** `fetch` reports the reason as the cause of its error. */
-function reasonOf(error: unknown): string {
-  const cause = error instanceof Error && error.cause instanceof Error ? error.cause : error;
-  if (!(cause instanceof Error)) return String(cause);
-  return cause.message || (cause as NodeJS.ErrnoException).code || cause.name;
 }

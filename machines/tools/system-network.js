@@ -1,21 +1,55 @@
 /** Written in plain JavaScript, because set-up uses it before it has installed a newer Node.js. */
+import { BlockList, isIP } from "node:net";
+
 let used = false;
+
+/** Requested hosts that `NO_PROXY` covers. Node.js gets them by name, because it knows no ranges. */
+const directHosts = new Set();
 
 /**
  * Uses the proxy settings from the environment and the system's certificate authorities for all requests, as Helm and
  * Pulumi's providers do. Older versions of Node.js do not support this.
- * @param {string} [url] of the next request. Plain HTTP to this machine needs neither
+ * @param {string} url of the next request. Plain HTTP to this machine needs neither
  * @throws {Error} if the address of a proxy is invalid
  */
-export function useSystemNetwork(url = "") {
-  if (used || /^http:\/\/(127\.0\.0\.1|localhost|\[::1\])([:/]|$)/.test(url)) return;
-  const tls = process.getBuiltinModule?.("node:tls");
+export function useSystemNetwork(url) {
+  if (/^http:\/\/(127\.0\.0\.1|localhost|\[::1\])([:/]|$)/.test(url)) return;
+  const entries = (process.env.no_proxy || process.env.NO_PROXY || "").split(/[,\s]+/).filter(Boolean);
+  const host = URL.canParse(url) ? new URL(url).hostname : "";
+  const isNew = !directHosts.has(host) && entries.some((entry) => covers(entry, withoutBrackets(host)));
+  if (used && !isNew) return;
+  // `fetch` compares an IPv6 address with its brackets, and `https.request` without them.
+  if (isNew) directHosts.add(host).add(withoutBrackets(host));
+  const env = { ...process.env, no_proxy: entries.includes("*") ? "*" : [...entries, ...directHosts].join(",") };
   try {
-    process.getBuiltinModule?.("node:http").setGlobalProxyFromEnv?.();
+    process.getBuiltinModule?.("node:http").setGlobalProxyFromEnv?.(env);
   } catch {
     // The error of Node.js contains the address, which can have a password.
     throw new Error('HTTPS_PROXY and HTTP_PROXY must be URLs, such as "http://proxy.example.net:3128"');
   }
+  if (used) return;
+  const tls = process.getBuiltinModule?.("node:tls");
   tls?.setDefaultCACertificates?.([...tls.getCACertificates("default"), ...tls.getCACertificates("system")]);
   used = true;
+}
+
+/**
+ * Returns whether an entry of `NO_PROXY` is a range or a domain that contains a host. As in Go, which the providers use,
+ * names are not resolved, and invalid ranges are ignored.
+ * @param {string} entry
+ * @param {string} host
+ */
+function covers(entry, host) {
+  if (!isIP(host)) return host.endsWith(`.${entry.toLowerCase()}`);
+  const [family, bits] = isIP(host) === 4 ? /** @type {const} */ (["ipv4", 32]) : /** @type {const} */ (["ipv6", 128]);
+  const [, address = "", length = bits] = /^([^/]+)(?:\/(\d+))?$/.exec(withoutBrackets(entry)) ?? [];
+  if (isIP(address) !== isIP(host) || Number(length) > bits) return false;
+  const range = new BlockList();
+  range.addSubnet(address, Number(length), family);
+  return range.check(host, family);
+}
+
+/** @param {string} host */
+function withoutBrackets(host) {
+  return host.replace(/[[\]]/g, "");
 }

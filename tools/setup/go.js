@@ -25,7 +25,7 @@ let queue = Promise.resolve();
  * @param {AbortSignal} signal
  */
 export async function buildFromModule(build, env, signal) {
-  const go = await findGo(build.alternative, env);
+  const go = await findGo(build, env);
   // Workspace or vendor settings of the user's own projects must not affect this build. The tag removes gRPC from the
   // client of Google Cloud Storage, which uses HTTP anyway: a tenth of the Pulumi CLI. The linker would drop the debug
   // information.
@@ -54,13 +54,13 @@ export async function buildFromModule(build, env, signal) {
 }
 
 /**
- * @param {string} alternative
+ * @param {{ module: string, alternative: string }} build
  * @param {NodeJS.ProcessEnv} env
  */
-async function findGo(alternative, env) {
+async function findGo({ module, alternative }, env) {
   const go = findOnPath("go", env);
   if (!go) throw new SetupError(`Go is not on the PATH: install Go 1.26 or newer, or ${alternative}`);
-  const version = await versionOf(go, ["version"], { ...env, GOTOOLCHAIN: "local" });
+  const version = await versionOf(go, ["version"], { ...env, GOTOOLCHAIN: "local" }, module);
   if (!isAtLeast(version, oldestGo)) {
     throw new SetupError(
       `${go} is version ${version ?? "unknown"}, which is too old: install Go 1.26 or newer, or ${alternative}`,

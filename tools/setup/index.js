@@ -3,7 +3,9 @@ import { dependenciesTask } from "./dependencies.js";
 import { refuseInTests } from "./in-tests.js";
 import { planKubectl } from "./kubectl.js";
 import { planNode } from "./node.js";
+import { nodeFeatures, withTypeScript } from "./node-features.js";
 import { isCompiled, projectFolder, toolsFolder } from "./places.js";
+import { planPlugins } from "./plugins.js";
 import { runTasks } from "./progress.js";
 import { planPulumi } from "./pulumi.js";
 import { planTalosctl } from "./talosctl.js";
@@ -15,9 +17,10 @@ import { planTalosctl } from "./talosctl.js";
  * @returns {Promise<{ node: string, env: NodeJS.ProcessEnv }>} the Node.js to use and its environment
  */
 export async function setUpNode(env, signal) {
-  const node = planNode(process.versions.node, env);
+  const node = planNode(nodeFeatures(), env);
   await runAll([isCompiled ? undefined : dependenciesTask(projectFolder, env), node.task], env, signal);
-  return { node: node.file, env: withPath(env, node.file === process.execPath ? undefined : path.dirname(node.file)) };
+  const folder = node.file === process.execPath ? undefined : path.dirname(node.file);
+  return { node: node.file, env: withPath(withTypeScript(env), folder) };
 }
 
 /**
@@ -31,6 +34,16 @@ export async function setUpNode(env, signal) {
 export async function setUpTools(env, signal, stackFolders, forLab) {
   await runAll(await planTools(env, stackFolders, forLab), env, signal);
   return environmentWithTools(env, stackFolders);
+}
+
+/**
+ * Installs the missing plugins of the providers. The lab needs none.
+ * @param {NodeJS.ProcessEnv} env in which the Pulumi CLI is found
+ * @param {AbortSignal} signal stops downloads
+ * @param {string} project folder in which the CLI runs
+ */
+export function setUpPlugins(env, signal, project) {
+  return runAll(planPlugins(env, project), env, signal);
 }
 
 /**
@@ -49,8 +62,8 @@ export async function isMissingTools(env, stackFolders, forLab) {
  * @returns {Promise<NodeJS.ProcessEnv>}
  */
 export async function environmentWithTools(env, stackFolders) {
-  const withKubectl = withPath(env, planKubectl(env, stackFolders).folder);
-  const { folder } = await planPulumi(env);
+  const withKubectl = withPath(env, (await planKubectl(env, stackFolders)).folder);
+  const { folder } = await planPulumi(env, stackFolders[0]);
   return { ...withPath(withKubectl, folder), ORRERY_TOOLS: toolsFolder(env), PULUMI_SKIP_UPDATE_CHECK: "true" };
 }
 
@@ -60,8 +73,8 @@ export async function environmentWithTools(env, stackFolders) {
  * @param {boolean} [forLab]
  */
 async function planTools(env, stackFolders, forLab) {
-  const kubectl = forLab ? undefined : planKubectl(env, stackFolders).task;
-  return [(await planPulumi(env)).task, ...planTalosctl(env, stackFolders, forLab), kubectl];
+  const kubectl = forLab ? undefined : (await planKubectl(env, stackFolders)).task;
+  return [(await planPulumi(env, stackFolders[0])).task, ...planTalosctl(env, stackFolders, forLab), kubectl];
 }
 
 /**

@@ -4,7 +4,6 @@ import { npmCommand } from "./npm.js";
 import { executable, pinnedNode, toolsFolder } from "./places.js";
 import { isRunnable } from "./programs.js";
 import { runQuietly } from "./run-quietly.js";
-import { isAtLeast, oldestNode } from "./versions.js";
 
 /** @import { Task } from "./progress.js" */
 
@@ -12,15 +11,15 @@ import { isAtLeast, oldestNode } from "./versions.js";
 const oldestNodeForProxy = "24.14.0";
 
 /**
- * Selects the Node.js for the program: the running one if it is new enough, otherwise the pinned version from the npm
+ * Selects the Node.js for the program: the running one if it has all features, otherwise the pinned version from the npm
  * package for this platform. (The package `node` would download the same binary with an install script.)
- * @param {string} running version of the running Node.js
+ * @param {import("./node-features.js").NodeFeatures} running features of the running Node.js
  * @param {NodeJS.ProcessEnv} env
  * @returns {{ file: string, task?: Task }} `task` if it must be installed first
  */
 export function planNode(running, env) {
   const hasProxy = Boolean(env.https_proxy || env.HTTPS_PROXY || env.http_proxy || env.HTTP_PROXY);
-  if (isAtLeast(running, hasProxy ? oldestNodeForProxy : oldestNode)) return { file: process.execPath };
+  if (running.typescript && running.authorities && (running.proxy || !hasProxy)) return { file: process.execPath };
   const version = pinnedNode();
   const name = nodePackage(process.platform, process.arch);
   const folder = path.join(toolsFolder(env), "node", version);

@@ -46,8 +46,12 @@ export function toolsFolder(env) {
  * @returns {string} path of the binary
  */
 export function pulumiBinary(env, version) {
-  const pulumiHome = env.PULUMI_HOME || path.join(homeFolder(env), ".pulumi");
-  return path.join(pulumiHome, "versions", version, "bin", executable("pulumi"));
+  return path.join(pulumiHome(env), "versions", version, "bin", executable("pulumi"));
+}
+
+/** @param {NodeJS.ProcessEnv} env */
+export function pulumiHome(env) {
+  return env.PULUMI_HOME || path.join(homeFolder(env), ".pulumi");
 }
 
 /**
@@ -77,12 +81,12 @@ export function pinnedNode() {
 }
 
 /**
- * Returns the version of the Pulumi CLI, which is that of the SDK in `package.json`.
+ * Returns the version of the Pulumi CLI, which is that of the oldest SDK that `package.json` allows.
  * @returns {string} such as `3.259.0`
  */
 export function pinnedPulumi() {
   const manifest = JSON.parse(readFileSync(path.join(projectFolder, "package.json"), "utf8"));
-  return manifest.peerDependencies["@pulumi/pulumi"];
+  return manifest.peerDependencies["@pulumi/pulumi"].replace("^", "");
 }
 
 /**

@@ -1,14 +1,17 @@
-import { execFile } from "node:child_process";
+import { execFile, spawnSync } from "node:child_process";
 import {
   accessSync,
   constants,
   mkdirSync,
+  mkdtempSync,
   readFileSync,
   realpathSync,
   renameSync,
+  rmSync,
   statSync,
   writeFileSync,
 } from "node:fs";
+import { tmpdir } from "node:os";
 import path from "node:path";
 import { promisify } from "node:util";
 import { executable, toolsFolder } from "./places.js";
@@ -37,11 +40,19 @@ export function isRunnable(file) {
  * @returns {string | undefined} its path
  */
 export function findOnPath(name, env) {
+  return placesOnPath(name, env).find(isRunnable);
+}
+
+/**
+ * Returns the paths at which a shell would search for a program.
+ * @param {string} name
+ * @param {NodeJS.ProcessEnv} env
+ */
+export function placesOnPath(name, env) {
   return (env.PATH ?? "")
     .split(path.delimiter)
     .filter((folder) => path.isAbsolute(folder))
-    .map((folder) => path.join(folder, executable(name)))
-    .find(isRunnable);
+    .map((folder) => path.join(folder, executable(name)));
 }
 
 /**
@@ -50,27 +61,48 @@ export function findOnPath(name, env) {
  * @param {string} file
  * @param {string[]} args that print the version
  * @param {NodeJS.ProcessEnv} env
+ * @param {string} [cwd] in which the program will run
  * @returns {Promise<string | undefined>} without leading v; undefined if the output contains none
  */
-export async function versionOf(file, args, env) {
+export async function versionOf(file, args, env, cwd) {
   const stat = statSync(file);
   const key = realpathSync(file);
+  // A version manager puts a script or a link to itself on the PATH, which selects a version for each folder.
+  if (stat.size < 2 ** 20 || path.basename(key) !== path.basename(file)) return runForVersion(file, args, env, cwd);
   const stamp = `${stat.mtimeMs}/${stat.size}`;
   const known = readKnown(env);
   if (known[key]?.stamp === stamp) return known[key].version;
-  const version = await runForVersion(file, args, env);
+  const version = await runForVersion(file, args, env, cwd);
   if (version !== undefined) writeKnown(env, { ...readKnown(env), [key]: { stamp, version } });
   return version;
+}
+
+/**
+ * Returns the version that a program has without the user's folders and variables. The shim of a version manager has none.
+ * @param {string} file
+ * @param {string[]} args that print the version
+ * @returns {string | undefined}
+ */
+export function isolatedVersionOf(file, args) {
+  const empty = mkdtempSync(path.join(tmpdir(), "orrery-version-"));
+  try {
+    const env = { HOME: empty, PATH: empty };
+    const { status, stdout } = spawnSync(file, args, { cwd: empty, env, encoding: "utf8", timeout: 60_000 });
+    return status === 0 ? versionIn(stdout) : undefined;
+  } finally {
+    rmSync(empty, { recursive: true, force: true });
+  }
 }
 
 /**
  * @param {string} file
  * @param {string[]} args
  * @param {NodeJS.ProcessEnv} env
+ * @param {string} [cwd]
  */
-async function runForVersion(file, args, env) {
+async function runForVersion(file, args, env, cwd) {
   try {
-    const options = { env: { ...env, PULUMI_SKIP_UPDATE_CHECK: "true" }, timeout: 15_000 };
+    const options = { cwd, env: { ...env, PULUMI_SKIP_UPDATE_CHECK: "true" }, timeout: 15_000 };
     const { stdout } = await execFileAsync(file, args, options);
     return versionIn(stdout);
   } catch {

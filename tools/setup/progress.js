@@ -3,8 +3,8 @@
  * @typedef {object} Task
  * @property {string} title such as `Pulumi CLI 3.259.0`
  * @property {string} [expected] duration, if it is long
- * @property {(report: (what: string) => void, signal: AbortSignal) => Promise<string | void>} run returns the result if
- *   the tool is not ready
+ * @property {(report: (what: string) => void, signal: AbortSignal, note?: (line: string) => void) => Promise<string | void>} run
+ *   returns the result if the tool is not ready. Unlike a report, a note stays on the screen
  */
 
 /**
@@ -35,7 +35,8 @@ export async function runTasks(tasks, output, signal) {
     await Promise.all(
       tasks.map(async (task) => {
         const report = (/** @type {string} */ step) => running.set(task.title, step);
-        const result = await task.run(report, either).catch((error) => {
+        const note = (/** @type {string} */ line) => print(`  ${task.title}: ${line}`);
+        const result = await task.run(report, either, note).catch((error) => {
           stopped.abort();
           throw error;
         });

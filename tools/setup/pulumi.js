@@ -4,7 +4,7 @@ import { buildFromModule } from "./go.js";
 import { refuseInTests } from "./in-tests.js";
 import { pinnedPulumi, pulumiBinary, toolModule } from "./places.js";
 import { findOnPath, isRunnable, versionOf } from "./programs.js";
-import { downloadAsset } from "./release.js";
+import { builtInstead, downloadAsset } from "./release.js";
 import { runQuietly } from "./run-quietly.js";
 import { isAtLeast } from "./versions.js";
 
@@ -14,12 +14,13 @@ import { isAtLeast } from "./versions.js";
  * Finds the Pulumi CLI: the one on the PATH if it is new enough, otherwise the pinned version, which is downloaded, or
  * built if the release site is not available.
  * @param {NodeJS.ProcessEnv} env
+ * @param {string} [project] folder in which the CLI will run
  * @returns {Promise<{ folder?: string, task?: Task }>} `folder` must be first on the PATH
  */
-export async function planPulumi(env) {
+export async function planPulumi(env, project) {
   const version = pinnedPulumi();
   const onPath = findOnPath("pulumi", env);
-  if (onPath && isAtLeast(await versionOf(onPath, ["version"], env), version)) return {};
+  if (onPath && isAtLeast(await versionOf(onPath, ["version"], env, project), version)) return {};
   const target = pulumiBinary(env, version);
   const folder = path.dirname(target);
   if (isRunnable(target)) return { folder };
@@ -28,12 +29,14 @@ export async function planPulumi(env) {
     task: {
       title: `Pulumi CLI ${version}`,
       expected: "a download, or a build of 4 to 10 minutes",
-      async run(report, signal) {
+      async run(report, signal, note) {
         refuseInTests(`Pulumi CLI ${version}`, env);
         report("downloading");
-        if (await download(version, target, env, signal)) return;
+        const { failure } = await download(version, target, env, signal);
+        if (!failure) return;
+        note?.(failure);
         report("building from its Go module");
-        await build(version, target, env, signal);
+        await builtInstead(failure, build(version, target, env, signal));
       },
     },
   };
@@ -45,7 +48,7 @@ export async function planPulumi(env) {
  * @param {string} target
  * @param {NodeJS.ProcessEnv} env
  * @param {AbortSignal} signal
- * @returns {Promise<boolean>} false if it is not available
+ * @returns {Promise<import("./release.js").Download>}
  */
 async function download(version, target, env, signal) {
   const system = process.platform === "win32" ? "windows" : process.platform;
@@ -59,13 +62,14 @@ async function download(version, target, env, signal) {
   };
   const unpacked = `${folder}.${process.pid}.tmp`;
   try {
-    if (!(await downloadAsset(asset, archive, env, signal))) return false;
+    const { failure } = await downloadAsset(asset, archive, env, signal);
+    if (failure) return { failure };
     mkdirSync(unpacked, { recursive: true });
     const args = ["-xf", archive, "-C", unpacked, "--strip-components=1"];
     await runQuietly("tar", args, { cwd: unpacked, env, signal, what: `unpacking ${asset.name}` });
     rmSync(folder, { recursive: true, force: true });
     renameSync(unpacked, folder);
-    return isRunnable(target);
+    return isRunnable(target) ? {} : { failure: `${asset.name} does not contain the CLI` };
   } finally {
     rmSync(archive, { force: true });
     rmSync(unpacked, { recursive: true, force: true });

@@ -4,11 +4,14 @@ import path from "node:path";
 import { Readable, Transform } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import { fileStream } from "../../machines/tools/file-stream.js";
+import { reasonOf, rejectTransient, TransientError, withRetries } from "../../machines/tools/retry.js";
 import { useSystemNetwork } from "../../machines/tools/system-network.js";
 import { SetupError } from "./run-quietly.js";
 
-/** Timeout for the release site. Machines with access to package registries only must not wait long for it. */
-const answerMs = 5_000;
+/** Time until a response must begin. Machines with access to package registries only must not wait long at first. */
+const answerSeconds = { first: 5, later: 60 };
+
+/** @typedef {{ failure?: string }} Download `failure` has the URL and the reason if the file is not available */
 
 /**
  * Downloads a file of a GitHub release and verifies it against the release's own list of checksums.
@@ -16,35 +19,67 @@ const answerMs = 5_000;
  * @param {string} asset.repository such as `siderolabs/talos`
  * @param {string} asset.tag such as `v1.11.5`
  * @param {string} asset.name file name in the release
- * @param {string} asset.checksums name of the file with SHA-256 sums
+ * @param {string} [asset.checksums] name of the file with SHA-256 sums; without it, nothing is verified
  * @param {string} target path of the downloaded file
  * @param {NodeJS.ProcessEnv} env `ORRERY_GITHUB` names a mirror to use instead of https://github.com
  * @param {AbortSignal} signal
- * @returns {Promise<boolean>} false if the site cannot be reached or does not have the file
+ * @returns {Promise<Download>}
  * @throws {SetupError} if the checksum does not match
  */
 export async function downloadAsset({ repository, tag, name, checksums }, target, env, signal) {
   const site = (env.ORRERY_GITHUB || "https://github.com").replace(/\/$/, "");
   const release = `${site}/${repository}/releases/download/${tag}`;
   const checksum = { url: `${release}/${checksums}`, read: (/** @type {string} */ list) => checksumOf(list, name) };
-  return downloadVerified(`${release}/${name}`, checksum, target, signal);
+  return downloadVerified(`${release}/${name}`, checksums ? checksum : undefined, target, signal);
 }
 
 /**
  * Like {@link downloadAsset}, for any site.
  * @param {string} url
- * @param {{ url: string, read: (text: string) => string | undefined }} checksum file with the SHA-256 sum
+ * @param {{ url: string, read: (text: string) => string | undefined } | undefined} checksum file with the SHA-256 sum
  * @param {string} target
  * @param {AbortSignal} signal
- * @returns {Promise<boolean>}
+ * @returns {Promise<Download>}
  */
 export async function downloadVerified(url, checksum, target, signal) {
-  const list = await get(checksum.url, signal);
-  const expected = list && checksum.read(await list.text());
-  if (!expected) return false;
-  const file = await get(url, signal);
-  if (!file?.body) return false;
+  let requested = checksum?.url;
+  try {
+    const expected = checksum?.read(await get(checksum.url, signal, (response) => response.text()));
+    if (checksum && !expected) throw new Error(`it has no checksum for ${path.posix.basename(url)}`);
+    requested = url;
+    await get(url, signal, (response) => save(response, { url, expected, target }, signal));
+    return {};
+  } catch (error) {
+    if (signal.aborted || error instanceof SetupError) throw error;
+    // The URL of a mirror can have a password.
+    return { failure: `cannot download ${requested}: ${reasonOf(error)}`.replace(/\/\/[^/\s]*@/g, "//") };
+  }
+}
 
+/**
+ * Waits for the build that replaces a download.
+ * @param {string} failure of the download
+ * @param {Promise<void>} build
+ * @throws {SetupError} with both reasons
+ */
+export async function builtInstead(failure, build) {
+  try {
+    await build;
+  } catch (error) {
+    if (!(error instanceof SetupError)) throw error;
+    throw new SetupError(
+      `${failure}; run the command again, or set HTTPS_PROXY or the mirror ORRERY_GITHUB\n` +
+        `the tool cannot be built from its source either: ${error.message}`,
+    );
+  }
+}
+
+/**
+ * @param {Response} file
+ * @param {{ url: string, expected?: string, target: string }} download
+ * @param {AbortSignal} signal
+ */
+async function save(file, { url, expected, target }, signal) {
   mkdirSync(path.dirname(target), { recursive: true });
   const temporary = `${target}.${process.pid}.tmp`;
   const hash = createHash("sha256");
@@ -58,39 +93,36 @@ export async function downloadVerified(url, checksum, target, signal) {
     const body = /** @type {import("node:stream/web").ReadableStream} */ (file.body);
     await pipeline(Readable.fromWeb(body), hashing, fileStream(temporary, 0o755), { signal });
     const found = hash.digest("hex");
-    if (found !== expected) {
+    if (expected && found !== expected) {
       throw new SetupError(
         `${url} has the checksum ${found}, but the release lists ${expected}; the file was deleted: run the command again`,
       );
     }
     renameSync(temporary, target);
-    return true;
-  } catch (error) {
-    if (signal.aborted || error instanceof SetupError) throw error;
-    return false;
   } finally {
     rmSync(temporary, { force: true });
   }
 }
 
 /**
+ * @template T
  * @param {string} url
  * @param {AbortSignal} signal
- * @returns {Promise<Response | undefined>} undefined if there is no such file, or no answer in time
+ * @param {(response: Response) => Promise<T>} read
+ * @returns {Promise<T>}
  */
-async function get(url, signal) {
-  const late = new AbortController();
-  const timer = setTimeout(() => late.abort(), answerMs);
-  try {
+function get(url, signal, read) {
+  return withRetries(async ({ isFirst }) => {
     useSystemNetwork(url);
-    const answer = await fetch(url, { signal: AbortSignal.any([signal, late.signal]) });
-    return answer.ok ? answer : undefined;
-  } catch (error) {
-    if (signal.aborted) throw error;
-    return undefined;
-  } finally {
-    clearTimeout(timer);
-  }
+    const seconds = isFirst ? answerSeconds.first : answerSeconds.later;
+    const late = new AbortController();
+    const timer = setTimeout(() => late.abort(new TransientError(`no response within ${seconds} s`)), seconds * 1000);
+    const options = { signal: AbortSignal.any([signal, late.signal]) };
+    const response = await fetch(url, options).finally(() => clearTimeout(timer));
+    await rejectTransient(response);
+    if (!response.ok) throw new Error(`HTTP status ${response.status}`);
+    return read(response);
+  }, signal);
 }
 
 /**

@@ -4,16 +4,18 @@ import path from "node:path";
 import { buildFromModule } from "./go.js";
 import { inTests, refuseInTests } from "./in-tests.js";
 import { executable, isCompiled, talosctlBinary, toolModule, toolsFolder } from "./places.js";
-import { findOnPath, isRunnable, versionOf } from "./programs.js";
-import { downloadAsset } from "./release.js";
+import { isolatedVersionOf, isRunnable, placesOnPath } from "./programs.js";
+import { builtInstead, downloadAsset } from "./release.js";
 import { SetupError } from "./run-quietly.js";
 import { versionsIn } from "./versions.js";
 
 /** @import { Task } from "./progress.js" */
 
 /** Recorded sources of official binaries: copied from the PATH, or downloaded. */
-const fromPath = "PATH";
+const fromPath = "PATH, tested";
 const fromRelease = "release";
+/** Source of a copy by an earlier set-up, which can be a version manager instead of `talosctl`. */
+const untested = "PATH";
 
 /** Source of the `talosctl` for the lab, which any of the pinned modules can build. */
 const labProgram = toolModule("talosctl-lab.go");
@@ -37,16 +39,20 @@ export function planTalosctl(env, folders, forLab = false) {
     .map((version) => ({
       title: `talosctl ${version}`,
       expected: `a download, or a build of ${forLab ? "1 to 4" : "2 to 10"} minutes`,
-      async run(report, signal) {
+      async run(report, signal, note) {
         refuseInTests(`talosctl ${version}`, env);
         report("searching the PATH");
-        if (await copyFromPath(version, env)) return;
+        const target = talosctlBinary(env, version);
+        if (sourceOf(target) === untested) rmSync(path.dirname(target), { recursive: true });
+        if (copyFromPath(version, env)) return;
         report("downloading");
-        if (await download(version, env, signal)) return;
+        const { failure } = await download(version, env, signal);
+        if (!failure) return;
+        note?.(failure);
         if (!existsSync(moduleOf(version))) return replacementFor(version, env);
         report("building from its Go module");
-        if (forLab) return build(`${version}-lab`, env, signal);
-        await build(version, env, signal);
+        if (forLab) return builtInstead(failure, build(`${version}-lab`, env, signal));
+        await builtInstead(failure, build(version, env, signal));
         rmSync(path.dirname(talosctlBinary(env, `${version}-lab`)), { recursive: true, force: true });
       },
     }));
@@ -75,9 +81,30 @@ function replacementFor(version, env) {
  */
 function isCurrent(version, env) {
   const binary = talosctlBinary(env, version);
-  if (!isRunnable(binary) || !existsSync(sourceFile(binary))) return false;
-  const source = readFileSync(sourceFile(binary), "utf8");
-  return [fromPath, fromRelease, pinnedSource(version)].includes(source);
+  const source = sourceOf(binary);
+  if (!isRunnable(binary) || source === undefined) return false;
+  if (source !== untested) return [fromPath, fromRelease, pinnedSource(version)].includes(source);
+  if (!isTalosctl(binary, version)) return false;
+  try {
+    writeFileSync(sourceFile(binary), fromPath);
+  } catch {
+    // In a read-only folder, each run repeats the test.
+  }
+  return true;
+}
+
+/**
+ * All sites share the installed binary, so it must not depend on the folder or the variables of one.
+ * @param {string} file
+ * @param {string} version
+ */
+function isTalosctl(file, version) {
+  return `v${isolatedVersionOf(file, ["version", "--client", "--short"])}` === version;
+}
+
+/** @param {string} binary */
+function sourceOf(binary) {
+  return existsSync(sourceFile(binary)) ? readFileSync(sourceFile(binary), "utf8") : undefined;
 }
 
 /** @param {string} binary */
@@ -126,21 +153,19 @@ export function sharedFileIn(folder) {
  * Copies the binary from the PATH. A link could point to another version after an upgrade.
  * @param {string} version
  * @param {NodeJS.ProcessEnv} env
- * @returns {Promise<boolean>} false if no other binary on the PATH has this version
+ * @returns {boolean} false if no other binary on the PATH has this version
  */
-async function copyFromPath(version, env) {
+function copyFromPath(version, env) {
   const target = talosctlBinary(env, version);
-  const onPath = findOnPath("talosctl", env);
-  if (
-    !onPath ||
-    onPath === target ||
-    `v${await versionOf(onPath, ["version", "--client", "--short"], env)}` !== version
-  )
-    return false;
+  const candidates = placesOnPath("talosctl", env).filter((file) => file !== target && isRunnable(file));
+  const onPath = candidates.find((file) => isTalosctl(file, version));
+  if (!onPath) return false;
   mkdirSync(path.dirname(target), { recursive: true });
   const temporary = `${target}.${process.pid}.tmp`;
   try {
     copyFileSync(onPath, temporary);
+    // A wrapper can need the files next to it.
+    if (!isTalosctl(temporary, version)) return false;
     renameSync(temporary, target);
     writeFileSync(sourceFile(target), fromPath);
   } finally {
@@ -153,7 +178,7 @@ async function copyFromPath(version, env) {
  * @param {string} version
  * @param {NodeJS.ProcessEnv} env
  * @param {AbortSignal} signal
- * @returns {Promise<boolean>} false if it is not available
+ * @returns {Promise<import("./release.js").Download>}
  */
 async function download(version, env, signal) {
   const system = process.platform === "win32" ? "windows" : process.platform;
@@ -161,9 +186,9 @@ async function download(version, env, signal) {
   const name = executable(`talosctl-${system}-${architecture}`);
   const asset = { repository: "siderolabs/talos", tag: version, name, checksums: "sha256sum.txt" };
   const target = talosctlBinary(env, version);
-  if (!(await downloadAsset(asset, target, env, signal))) return false;
-  writeFileSync(sourceFile(target), fromRelease);
-  return true;
+  const result = await downloadAsset(asset, target, env, signal);
+  if (!result.failure) writeFileSync(sourceFile(target), fromRelease);
+  return result;
 }
 
 /**
@@ -178,7 +203,7 @@ async function build(version, env, signal) {
     module: moduleOf(version),
     package: version.endsWith("-lab") ? labProgram : "github.com/siderolabs/talos/cmd/talosctl",
     target,
-    alternative: `put talosctl ${version} on the PATH`,
+    alternative: `put the binary of talosctl ${version} on the PATH; the shim of a version manager is not enough`,
   };
   await buildFromModule(plan, env, signal);
   writeFileSync(sourceFile(target), pinnedSource(version) ?? "");

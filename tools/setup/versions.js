@@ -1,6 +1,3 @@
-/** The first version of Node.js that runs TypeScript without a flag. */
-export const oldestNode = "22.18.0";
-
 /**
  * Returns the version in a text such as `v3.259.0`, `go version go1.26.8 linux/amd64` or `Tag: v1.11.5`.
  * @param {string} text

@@ -2,21 +2,20 @@ import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 
 describe("the compile cache, which plain pulumi loads before the program", () => {
-  function runAs(version: string): string {
-    const pretend = `data:text/javascript,Object.defineProperty(process.versions, "node", { value: "${version}" })`;
+  function runWith(...flags: string[]): string {
     const cache = import.meta.resolve("../../../tools/compile-cache.js");
-    const args = ["--import", pretend, "--import", cache, "--eval", 'console.log("program")'];
+    const args = [...flags, "--import", cache, "--eval", 'console.log("program")'];
     const { status, stdout, stderr } = spawnSync(process.execPath, args, { encoding: "utf8" });
     return `${status} ${stdout}${stderr}`;
   }
 
   it("names exec if Node.js cannot run TypeScript", () => {
     assert.equal(
-      runAs("22.17.1"),
-      "1 error: Node.js 22.17.1 is too old for this program; put `npm run fleet -- exec` before the pulumi command, " +
-        "or install Node.js 22.19 or newer\n",
+      runWith("--no-experimental-strip-types"),
+      `1 error: this Node.js ${process.versions.node} cannot run TypeScript; put \`npm run fleet -- exec\` before the ` +
+        "pulumi command, or install the newest Node.js 24 from nodejs.org\n",
     );
   });
 
-  it("accepts the oldest version that exec uses", () => assert.equal(runAs("22.18.0"), "0 program\n"));
+  it("accepts a Node.js that can", () => assert.equal(runWith(), "0 program\n"));
 });

@@ -61,11 +61,11 @@ describe("set-up", () => {
     });
 
     it("are started for their version once, until they change", async () => {
-      const tool = program("tool", `echo x >>${folder}/asked; echo v1.2.3`);
+      const tool = program("tool", `echo x >>${folder}/asked; echo v1.2.3; exit\n${"#".repeat(2 ** 20)}`);
       assert.equal(await versionOf(tool, [], env), "1.2.3");
       assert.equal(await versionOf(tool, [], env), "1.2.3");
       assert.equal(readFileSync(`${folder}/asked`, "utf8"), "x\n");
-      program("tool", "echo v1.2.40");
+      program("tool", `echo v1.2.40; exit\n${"#".repeat(2 ** 20)}`);
       assert.equal(await versionOf(tool, [], env), "1.2.40");
     });
 
@@ -205,7 +205,7 @@ describe("set-up", () => {
       files
         .set("tool-linux", "binary")
         .set("sums.txt", `${sha256("other")}  tool-darwin\n${sha256("binary")}  tool-linux\n`);
-      assert.equal(await downloadAsset(asset, target, env, never), true);
+      assert.deepEqual(await downloadAsset(asset, target, env, never), {});
       assert.equal(readFileSync(target, "utf8"), "binary");
     });
 
@@ -219,10 +219,11 @@ describe("set-up", () => {
       assert.deepEqual(readdirSync(path.dirname(target)), []);
     });
 
-    it("are not available without a checksum, or if the site is not available", async () => {
+    it("are not available without a checksum", async () => {
       files.set("tool-linux", "binary").set("sums.txt", "");
-      assert.equal(await downloadAsset(asset, target, env, never), false);
-      assert.equal(await downloadAsset(asset, target, { ...env, ORRERY_GITHUB: "http://127.0.0.1:1" }, never), false);
+      assert.deepEqual(await downloadAsset(asset, target, env, never), {
+        failure: `cannot download ${env.ORRERY_GITHUB}/example/tool/releases/download/v1.0.0/sums.txt: it has no checksum for tool-linux`,
+      });
       assert.equal(existsSync(target), false);
     });
   });

@@ -1,11 +1,13 @@
 import assert from "node:assert/strict";
-import { existsSync, readFileSync } from "node:fs";
+import { execFileSync } from "node:child_process";
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
 import path from "node:path";
 import { describe, it } from "mocha";
 import { nodePackage, nodeVersions, planNode } from "../../../tools/setup/node.js";
 import { exampleFolder, pinnedNode, pinnedPulumi, projectFolder, toolModule } from "../../../tools/setup/places.js";
 import { requiredVersions } from "../../../tools/setup/talosctl.js";
-import { isAtLeast, oldestNode, versionIn, versionsIn } from "../../../tools/setup/versions.js";
+import { isAtLeast, versionIn, versionsIn } from "../../../tools/setup/versions.js";
 
 describe("versions", () => {
   for (const { text, version } of [
@@ -72,7 +74,11 @@ describe("pins", () => {
     assert.ok(module.includes(`github.com/pulumi/pulumi/sdk/v3 v${pinnedPulumi()} `));
   });
 
-  it("uses a Node.js version that runs TypeScript", () => assert.ok(isAtLeast(pinnedNode(), oldestNode)));
+  it("lets a site have a newer SDK than the tested one", () => {
+    const manifest = JSON.parse(readFileSync(path.join(projectFolder, "package.json"), "utf8"));
+    assert.equal(manifest.devDependencies["@pulumi/pulumi"], pinnedPulumi());
+    assert.equal(manifest.peerDependencies["@pulumi/pulumi"], `^${pinnedPulumi()}`);
+  });
 
   it("has exact versions in package.json", () => {
     const manifest = JSON.parse(readFileSync(path.join(projectFolder, "package.json"), "utf8"));
@@ -96,13 +102,31 @@ describe("Node.js for the program", () => {
     assert.deepEqual([nodeVersions("linux"), nodeVersions("darwin")], [pinnedNode(), `24.14.0 - ${pinnedNode()}`]);
   });
 
-  it("is the running one if that is new enough", () => {
-    assert.deepEqual(planNode("22.18.0", {}), { file: process.execPath });
+  const features = { typescript: true, authorities: true, proxy: false };
+
+  it("is the running one if that has the features", () => {
+    assert.deepEqual(planNode(features, {}), { file: process.execPath });
   });
 
-  it("is installed if the running one is too old", () => {
-    const { file, task } = planNode("20.20.2", { ORRERY_TOOLS: "/no/such/folder" });
-    assert.equal(task?.title, `Node.js ${pinnedNode()}`);
-    assert.ok(file.startsWith(`/no/such/folder/node/${pinnedNode()}/node_modules/node-`), file);
+  for (const feature of ["typescript", "authorities"]) {
+    it(`is installed if the running one lacks ${feature}`, () => {
+      const { file, task } = planNode({ ...features, [feature]: false }, { ORRERY_TOOLS: "/no/such/folder" });
+      assert.equal(task?.title, `Node.js ${pinnedNode()}`);
+      assert.ok(file.startsWith(`/no/such/folder/node/${pinnedNode()}/node_modules/node-`), file);
+    });
+  }
+
+  it("runs TypeScript even if the user's Node.js does not", () => {
+    const tools = mkdtempSync(path.join(tmpdir(), "orrery-node-"));
+    try {
+      const env = { ...process.env, ORRERY_TOOLS: tools, NODE_OPTIONS: "--no-experimental-strip-types" };
+      const { file } = planNode({ ...features, typescript: false }, env);
+      mkdirSync(path.dirname(file), { recursive: true });
+      writeFileSync(file, `#!/bin/sh\necho installed\nexec '${process.execPath}' "$@"\n`, { mode: 0o755 });
+      const args = [path.join(projectFolder, "tools/run.js"), "fleet/main.ts", "--version"];
+      assert.match(execFileSync(process.execPath, args, { env, encoding: "utf8" }), /^installed\n\d+\.\d+/);
+    } finally {
+      rmSync(tools, { recursive: true });
+    }
   });
 });

@@ -24,7 +24,13 @@ const clients = {
     const { downloadAsset } = await import("./tools/setup/release.js");
     const asset = { repository: "a/b", tag: "v1", name: "tool", checksums: "sums" };
     const env = { ORRERY_GITHUB: process.env.SERVER };
-    if (!(await downloadAsset(asset, process.env.TARGET, env, new AbortController().signal))) process.exit(1);`,
+    if ((await downloadAsset(asset, process.env.TARGET, env, new AbortController().signal)).failure) process.exit(1);`,
+  "Proxmox VE": `
+    const { Connection } = await import("./machines/proxmox/connection.ts");
+    const env = { PROXMOX_VE_ENDPOINT: process.env.SERVER, PROXMOX_VE_API_TOKEN: "a@pve!b=c" };
+    await new Connection({}, { hosts: [] }, env).reply("GET", "/version");`,
+  "the certificate that init reads": `
+    await (await import("./fleet/init/certificates.ts")).readCertificate(process.env.SERVER);`,
   "a mirror of charts": `
     process.env.ORRERY_CHART_MIRROR = process.env.SERVER;
     await (await import("./machines/tools/download.ts")).download("https://charts.example.net/index.yaml");`,
@@ -34,7 +40,7 @@ describe("the proxy and the system's certificate authorities", () => {
   const portOf = (server: Server) => (server.address() as AddressInfo).port;
   const sums = `${createHash("sha256").update(content).digest("hex")}  tool\n`;
   const server = createTlsServer({ cert: certificate, key }, ({ url }, response) =>
-    response.end(url?.endsWith("/sums") ? sums : content),
+    response.end(url?.endsWith("/sums") ? sums : url?.startsWith("/api2") ? "{}" : content),
   );
   let tunnels = 0;
   const proxy = createServer().on("connect", (_, socket) => {
@@ -56,24 +62,40 @@ describe("the proxy and the system's certificate authorities", () => {
     rmSync(folder, { recursive: true });
   });
 
+  async function usesProxy(code: string, noProxy: string, host = "127.0.0.1"): Promise<boolean> {
+    tunnels = 0;
+    const env = {
+      SERVER: `https://${host}:${portOf(server)}`,
+      TARGET: join(folder, "tool"),
+      HTTPS_PROXY: `http://127.0.0.1:${portOf(proxy)}`,
+      NO_PROXY: noProxy,
+      SSL_CERT_FILE: join(folder, "ca.pem"),
+    };
+    const cwd = resolve(import.meta.dirname, "../../../..");
+    await promisify(execFile)(process.execPath, ["--input-type=module", "--eval", code], { cwd, env });
+    return tunnels > 0;
+  }
+
   for (const [name, code] of Object.entries(clients)) {
-    it(`apply to ${name}`, async () => {
-      tunnels = 0;
-      const env = {
-        SERVER: `https://127.0.0.1:${portOf(server)}`,
-        TARGET: join(folder, "tool"),
-        HTTPS_PROXY: `http://127.0.0.1:${portOf(proxy)}`,
-        SSL_CERT_FILE: join(folder, "ca.pem"),
-      };
-      const cwd = resolve(import.meta.dirname, "../../../..");
-      await promisify(execFile)(process.execPath, ["--input-type=module", "--eval", code], { cwd, env });
-      assert.notEqual(tunnels, 0);
+    it(`apply to ${name}, except in a range of NO_PROXY`, async () => {
+      assert.equal(await usesProxy(code, "127.0.1.0/24,127.0.0.0/99,127.0.0.0/,::/0"), true);
+      assert.equal(await usesProxy(code, "example.net, 127.0.0.0/8"), false);
     });
   }
 
+  it("skip a range of IPv6, also after a request to another host", async () => {
+    // Only the route matters: the certificate has another address, and the machine can lack IPv6.
+    const code = `
+      (await import("./machines/tools/system-network.js")).useSystemNetwork("https://example.net");
+      try { ${clients["a mirror of charts"]} } catch {}
+      try { ${clients["Proxmox VE"]} } catch {}`;
+    assert.equal(await usesProxy(code, "fd00::/8", "[::ffff:127.0.0.1]"), true);
+    assert.equal(await usesProxy(code, "::ffff:7f00:0/104", "[::ffff:127.0.0.1]"), false);
+  });
+
   it("make set-up choose a Node.js that supports a proxy", () => {
     const env = { ORRERY_TOOLS: folder, https_proxy: "http://proxy.example.net:3128" };
-    assert.ok(planNode("22.19.0", env).task);
-    assert.deepEqual(planNode("24.14.0", env), { file: process.execPath });
+    assert.ok(planNode({ typescript: true, authorities: true, proxy: false }, env).task);
+    assert.deepEqual(planNode({ typescript: true, authorities: true, proxy: true }, env), { file: process.execPath });
   });
 });

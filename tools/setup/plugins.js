@@ -1,0 +1,82 @@
+/**
+ * Plugins of the providers. Pulumi would download them during the first `up`, through GitHub's API with its rate limit.
+ * The files of a release have no such limit.
+ * Source: github.com/pulumi/pulumi, v3.279.0: sdk/go/common/workspace/plugins.go.
+ */
+import { existsSync, rmSync } from "node:fs";
+import { createRequire } from "node:module";
+import path from "node:path";
+import { inTests } from "./in-tests.js";
+import { pulumiHome, toolsFolder } from "./places.js";
+import { findOnPath } from "./programs.js";
+import { downloadAsset } from "./release.js";
+import { runQuietly } from "./run-quietly.js";
+
+/** @typedef {{ name: string, version: string, repository: string }} Plugin */
+
+/** Repositories on GitHub, by the SDK that names the plugin and its version. */
+const repositories = {
+  "@muhlba91/pulumi-proxmoxve": "muhlba91/pulumi-proxmoxve",
+  "@pulumi/command": "pulumi/pulumi-command",
+  "@pulumi/kubernetes": "pulumi/pulumi-kubernetes",
+  "@pulumiverse/talos": "pulumiverse/pulumi-talos",
+};
+
+/**
+ * Returns the plugins that are neither installed, nor on the PATH, nor already running.
+ * @param {NodeJS.ProcessEnv} env
+ * @returns {Plugin[]}
+ */
+export function missingPlugins(env) {
+  const require = createRequire(import.meta.url);
+  const running = (env.PULUMI_DEBUG_PROVIDERS ?? "").split(",").map((entry) => entry.split(":")[0]?.trim());
+  return Object.entries(repositories).flatMap(([sdk, repository]) => {
+    const { name, version } = require(`${sdk}/package.json`).pulumi;
+    const folder = path.join(pulumiHome(env), "plugins", `resource-${name}-v${version}`);
+    const isInstalled = existsSync(folder) && !existsSync(`${folder}.partial`);
+    const isOnPath = !isTrue(env.PULUMI_IGNORE_AMBIENT_PLUGINS) && findOnPath(`pulumi-resource-${name}`, env);
+    return isInstalled || isOnPath || running.includes(name) ? [] : [{ name, version, repository }];
+  });
+}
+
+/**
+ * Returns tasks for the missing plugins. A failed download stops nothing, because not every command needs every plugin.
+ * @param {NodeJS.ProcessEnv} env in which the Pulumi CLI is found
+ * @param {string} cwd of the CLI
+ * @returns {import("./progress.js").Task[]}
+ */
+export function planPlugins(env, cwd) {
+  // With these variables, the user has decided where plugins come from.
+  if (isTrue(env.PULUMI_DISABLE_AUTOMATIC_PLUGIN_ACQUISITION) || env.PULUMI_PLUGIN_DOWNLOAD_URL_OVERRIDES) return [];
+  if (env[inTests]) return [];
+  return missingPlugins(env).map((plugin) => ({
+    title: `plugin ${plugin.name} ${plugin.version}`,
+    async run(report, signal) {
+      const asset = assetOf(plugin);
+      const archive = path.join(toolsFolder(env), `${process.pid}-${asset.name}`);
+      try {
+        report("downloading");
+        const { failure } = await downloadAsset(asset, archive, env, signal);
+        if (failure) return `is not available: ${failure}`;
+        const args = ["plugin", "install", "resource", plugin.name, plugin.version, "--exact", "--file", archive];
+        return await runQuietly("pulumi", args, { cwd, env, signal, what: `installing ${asset.name}` });
+      } finally {
+        rmSync(archive, { force: true });
+      }
+    },
+  }));
+}
+
+/**
+ * Returns the file of a plugin's release for this machine.
+ * @param {Plugin} plugin
+ */
+export function assetOf({ name, version, repository }) {
+  const system = `${process.platform}-${process.arch === "x64" ? "amd64" : process.arch}`;
+  return { repository, tag: `v${version}`, name: `pulumi-resource-${name}-v${version}-${system}.tar.gz` };
+}
+
+/** @param {string} [value] of a variable of Pulumi */
+function isTrue(value = "") {
+  return /^(1|true)$/i.test(value);
+}
