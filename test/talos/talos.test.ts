@@ -1,4 +1,4 @@
-/** Not covered: changes of partitions and extensions, and the return of a removed control plane. */
+/** Not proved: changes of partitions and extensions, and the return of a removed control plane. */
 import assert from "node:assert/strict";
 import type { RealCluster } from "./support/cluster.ts";
 import { driver } from "./support/driver.ts";

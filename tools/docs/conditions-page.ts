@@ -88,7 +88,7 @@ These commands are allowed in every condition: ${rowsWith("always")}.
 | A host does not return after a shutdown | Run \`power-on\`, which starts the other nodes, and see [A host is lost](recovery.md#a-host-is-lost) |
 | An import fails each time | Delete the incomplete state with \`pulumi stack rm <cluster> --force --preserve-config\`. The cluster keeps running |
 | A node is lost during a rotation | [A rotation has stopped](recovery.md#a-rotation-has-stopped) |
-| An upgrade fails each time | Set the previous release again, and run \`up\`: [upgrade.md](upgrade.md) |
+| An upgrade fails each time | Fix the cause, and run \`up\` again. Set the previous release only if the minor versions are the same: [upgrade.md](upgrade.md) |
 `;
 }
 
