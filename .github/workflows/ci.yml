@@ -58,6 +58,9 @@ jobs:
           key: tools-${{ runner.os }}-${{ runner.arch }}-${{ hashFiles('tools/pinned/**', 'lab/kubernetes/crossplane/functions/**', '.nvmrc', 'package.json') }}
       - run: test/real/kind.sh "$RUNNER_TEMP/kubeconfig"
       - run: npm run test:real -- --kubeconfig "$RUNNER_TEMP/kubeconfig"
+        env:
+          # For Pulumi's download of the Kubernetes provider.
+          GITHUB_TOKEN: ${{ github.token }}
 
   real-talos:
     runs-on: ubuntu-24.04
@@ -98,6 +101,10 @@ jobs:
           node-version: 20
           cache: npm
       - run: npm ci --ignore-scripts --no-audit --no-fund
+      - name: Test the code that depends on the operating system
+        run: >-
+          node tools/run.js node_modules/mocha/bin/mocha.js
+          "test/unit/catalogue/charts/*.test.ts" test/unit/fleet/init/neighbors.test.ts
       - run: npm pack --pack-destination "$RUNNER_TEMP"
       - name: Create a site, and run a cluster in the lab
         working-directory: ${{ runner.temp }}

@@ -23,6 +23,37 @@ jobs:
       # The runner's image has Helm.
       - run: npm run charts -- --published
 
+  # Sites can install every later version 3 of the SDK, and operations/sdk-patches uses its private parts.
+  newest-sdk:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-node@v5
+        with:
+          node-version-file: .nvmrc
+          cache: npm
+      - run: npm ci --ignore-scripts --no-audit --no-fund
+      - run: npm install --no-save --ignore-scripts --no-audit --no-fund @pulumi/pulumi@latest
+      - run: npm test
+      - run: npm run test:pulumi
+
+  installation:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    strategy:
+      fail-fast: false
+      matrix:
+        npm: ["10", "11", "12"]
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-node@v5
+        with:
+          node-version-file: .nvmrc
+          cache: npm
+      - run: npm install --global npm@${{ matrix.npm }}
+      - run: npm run test:install
+
   # Talos refuses to reboot, reset or upgrade in the containers of the job `real-talos` in ci.yml.
   talos-in-vms:
     runs-on: ubuntu-24.04

@@ -10,6 +10,7 @@ import { type Answers, questions } from "../init/answers.ts";
 import { withDialog } from "../init/dialog.ts";
 import { missingIgnores, moduleManifest, requireLocalState, requireNodeProject } from "../init/existing-project.ts";
 import { nextSteps } from "../init/next-steps.ts";
+import { missingNpmSettings, withPinnedSdk } from "../init/npm-settings.ts";
 import { renovateFiles } from "../init/renovate.ts";
 import { entryText, projectText } from "../init/templates.ts";
 import { githubWorkflows, withHostTokens } from "../init/workflows.ts";
@@ -83,7 +84,7 @@ It never overwrites a file: in a folder with stack files, it only adds what is m
     if (hasProject && ofProject) throw new UsageError(`--${ofProject} has no effect, because Pulumi.yaml exists`);
     if (backend === "local") requireLocalState(folder, ci !== undefined);
     const project = projectName(folder, name, existing !== undefined);
-    const manifest = moduleManifest(folder);
+    const manifest = withPinnedSdk(folder, moduleManifest(folder));
     const asks = process.stdin.isTTY && !yes;
     const site = existing ? undefined : await withDialog(asks, (dialog) => interview(given, access, dialog));
     // A script can log in after `init`, and a backend in the project file would override that. The home folder of
@@ -116,6 +117,7 @@ It never overwrites a file: in a folder with stack files, it only adds what is m
     lines.push(
       ...amend(folder, ".gitignore", missingIgnores(folder), "a"),
       ...amend(folder, "package.json", manifest, "w"),
+      ...amend(folder, ".npmrc", missingNpmSettings(folder), "a"),
       ...amend(folder, authoritiesFile, site?.authorities, "a"),
     );
     const tokens = Object.entries(site?.tokens ?? {});

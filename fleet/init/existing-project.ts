@@ -75,6 +75,6 @@ function scriptsIn(folder: string, path = ""): string[] {
   });
 }
 
-function textOf(file: string): string {
+export function textOf(file: string): string {
   return existsSync(file) ? readFileSync(file, "utf8") : "";
 }

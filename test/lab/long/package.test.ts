@@ -13,20 +13,12 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { pathToFileURL } from "node:url";
 import { parse } from "yaml";
 import { localBackendOf } from "../../../fleet/backend/local-backend.ts";
 import { projectText } from "../../../fleet/init/templates.ts";
-import { projectFolder } from "../../../tools/setup/places.js";
+import { pinnedPulumi, projectFolder } from "../../../tools/setup/places.js";
+import { copyToRepository, userShell as env, installArguments, npmLine } from "../../support/package.ts";
 import { TestSite } from "../support/site.ts";
-
-/** The environment of a user's shell, without the variables of `npm test`, and without the developer's hosts and backend. */
-const env = Object.fromEntries(
-  Object.entries(process.env).filter(
-    ([name]) =>
-      !/^(npm_(?!config_(registry|cache))|INIT_CWD|NODE_COMPILE_CACHE|PROXMOX_VE_|PULUMI_BACKEND_URL)/.test(name),
-  ),
-);
 
 function run(cwd: string, line: string | string[]): string {
   const [file = "", ...args] = typeof line === "string" ? line.split(" ") : line;
@@ -47,7 +39,7 @@ describe("the installed package", function () {
   function install(name: string, spec: string): string {
     mkdirSync(site(name));
     writeFileSync(join(site(name), "package.json"), "{}");
-    run(site(name), ["npm", "install", "--prefer-offline", "--no-audit", "--no-fund", spec]);
+    run(site(name), npmLine(root, [...installArguments(spec), `@pulumi/pulumi@${pinnedPulumi()}`]));
     return site(name);
   }
 
@@ -159,16 +151,7 @@ new Cluster("a", { id: 1, release: "stable", network: { mode: "vlan" } });
   });
 
   it("deploys a cluster after an installation from Git", () => {
-    const repository = site("repository");
-    const files = run(projectFolder, "git ls-files --cached --others --exclude-standard").trim().split("\n");
-    for (const file of files.filter((each) => existsSync(join(projectFolder, each)))) {
-      cpSync(join(projectFolder, file), join(repository, file));
-    }
-    const git = "git -c user.name=Test -c user.email=test@example.net";
-    for (const line of ["init --quiet", "add --all", "commit --quiet --message copy"])
-      run(repository, `${git} ${line}`);
-
-    const folder = install("clusters", `git+${pathToFileURL(repository)}`);
+    const folder = install("clusters", copyToRepository(site("repository")));
     orrery(folder, "init");
     assert.deepEqual(results(folder, "start"), ["shared changed", "luna changed"]);
     assert.match(orrery(folder, "status --lab"), /lunawk03/);

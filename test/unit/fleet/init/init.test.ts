@@ -17,6 +17,7 @@ import { readStackFiles } from "../../../../config/load.ts";
 import { completeAnswers } from "../../../../fleet/init/answers.ts";
 import { missingIgnores, moduleManifest, requireNodeProject } from "../../../../fleet/init/existing-project.ts";
 import { projectName, stackFilesFor } from "../../../../fleet/init/new-site.ts";
+import { missingNpmSettings, withPinnedSdk } from "../../../../fleet/init/npm-settings.ts";
 import { renovateFiles, renovateRules } from "../../../../fleet/init/renovate.ts";
 import { firstRelease } from "../../../../fleet/init/templates.ts";
 import { exampleFolder, projectFolder } from "../../../../tools/setup/places.js";
@@ -109,6 +110,34 @@ describe("fleet/init", function () {
     }
     write("package.json", "null");
     assert.throws(() => moduleManifest(folder), { message: "package.json cannot be read: expected an object" });
+  });
+
+  for (const [spec, setting] of Object.entries({
+    "git+ssh://git@example.net/orrery.git#v1": "allow-git=all",
+    "github:example/orrery": "allow-git=all",
+    "https://example.net/v1/orrery.tgz": "allow-remote=all",
+    "file:../orrery.tgz": undefined,
+    "^1.1.0": undefined,
+  })) {
+    it(`gives npm 12 ${setting ?? "no setting"} for ${spec}`, () => {
+      write("package.json", JSON.stringify({ devDependencies: { orrery: spec } }));
+      assert.equal(missingNpmSettings(folder).split("\n")[1], setting);
+      write(".npmrc", "allow-git = root\nallow-remote=none");
+      assert.equal(missingNpmSettings(folder), "");
+    });
+  }
+
+  it("adds the setting for npm, and pins the installed SDK unless the project names one", () => {
+    const orrery = "https://example.net/orrery.tgz";
+    write("package.json", JSON.stringify({ type: "module", dependencies: { orrery } }));
+    write("node_modules/@pulumi/pulumi/package.json", '{"version":"3.280.0"}');
+    write(".npmrc", "fund=false");
+    spawnSync(process.execPath, [join(projectFolder, "fleet/main.ts"), "init", "--folder", folder], { env: offline });
+    const read = (file: string) => readFileSync(join(folder, file), "utf8");
+    assert.deepEqual(JSON.parse(read("package.json")).dependencies, { "@pulumi/pulumi": "3.280.0", orrery });
+    assert.match(read(".npmrc"), /^fund=false\n#.*\nallow-remote=all\n$/);
+    write("package.json", '{"devDependencies":{"@pulumi/pulumi":"^3"}}');
+    assert.equal(withPinnedSdk(folder, undefined), undefined);
   });
 
   it("refuses a Pulumi project in another language", () => {
