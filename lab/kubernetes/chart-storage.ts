@@ -7,7 +7,9 @@
  * kubernetes.io/docs/concepts/workloads/controllers/statefulset: claims are named `<template>-<pod>` and remain when
  * the StatefulSet is deleted.
  */
+
 import type { Values } from "../../catalogue/addon.ts";
+import { annotated } from "../../facts/annotated.ts";
 import type { KubernetesObject, Yaml } from "../talos/interface.ts";
 
 type ObjectsByChart = Readonly<Record<string, (values: Yaml, namespace: string) => KubernetesObject[]>>;
@@ -16,19 +18,46 @@ type ObjectsByChart = Readonly<Record<string, (values: Yaml, namespace: string) 
 const objectsByChart: ObjectsByChart = {
   minio: ({ mode, persistence }, namespace) =>
     mode === "standalone" ? [claim("minio", namespace, persistence?.storageClass)] : [],
-  longhorn: ({ persistence }) => [
-    storageClass("longhorn", "driver.longhorn.io", persistence?.reclaimPolicy, persistence?.defaultClass !== false),
+  longhorn: ({ persistence, defaultSettings }, namespace) => [
+    {
+      ...storageClass(
+        "longhorn",
+        "driver.longhorn.io",
+        persistence?.reclaimPolicy,
+        persistence?.defaultClass !== false,
+      ),
+      parameters: { numberOfReplicas: String(persistence?.defaultClassReplicaCount ?? 3) },
+    },
+    {
+      apiVersion: "v1",
+      kind: "ConfigMap",
+      metadata: { name: "longhorn-default-setting", namespace },
+      data: { "default-data-path": defaultSettings?.defaultDataPath ?? "/var/lib/longhorn" },
+    },
   ],
   "proxmox-csi-plugin": ({ storageClass: classes = [] }) =>
     classes.map(({ name, reclaimPolicy, annotations }: Yaml) =>
       storageClass(name, "csi.proxmox.sinextra.dev", reclaimPolicy, annotations?.[defaultClass] === "true"),
     ),
-  "rook-ceph-cluster": ({ cephBlockPools = [] }) =>
-    cephBlockPools.map(({ storageClass: { name, reclaimPolicy, isDefault } }: Yaml) =>
-      storageClass(name, "rook-ceph.rbd.csi.ceph.com", reclaimPolicy, isDefault),
-    ),
-  "localpv-provisioner": ({ hostpathClass: { name, reclaimPolicy, isDefaultClass } = {} as Yaml }) => [
-    storageClass(name, "openebs.io/local", reclaimPolicy, isDefaultClass),
+  "rook-ceph-cluster": ({ cephClusterSpec, cephBlockPools = [] }, namespace) => [
+    {
+      apiVersion: "ceph.rook.io/v1",
+      kind: "CephCluster",
+      metadata: { name: namespace, namespace },
+      spec: cephClusterSpec,
+    },
+    ...cephBlockPools.flatMap(({ name: pool, spec, storageClass: { name, reclaimPolicy, isDefault } }: Yaml) => [
+      { apiVersion: "ceph.rook.io/v1", kind: "CephBlockPool", metadata: { name: pool, namespace }, spec },
+      {
+        ...storageClass(name, "rook-ceph.rbd.csi.ceph.com", reclaimPolicy, isDefault),
+        parameters: { clusterID: namespace, pool },
+      },
+    ]),
+  ],
+  "localpv-provisioner": ({ localpv, hostpathClass: { name, reclaimPolicy, isDefaultClass } = {} as Yaml }) => [
+    annotated(storageClass(name, "openebs.io/local", reclaimPolicy, isDefaultClass), {
+      "cas.openebs.io/config": JSON.stringify([{ name: "BasePath", value: localpv?.basePath }]),
+    }),
   ],
 };
 

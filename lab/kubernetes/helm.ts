@@ -41,7 +41,15 @@ export type Outcome = {
 };
 
 /** Types of the objects in charts. */
-const types = ["daemonsets", "deployments", "statefulsets", "persistentvolumeclaims", "storageclasses"];
+const types = [
+  "daemonsets",
+  "deployments",
+  "statefulsets",
+  "persistentvolumeclaims",
+  "storageclasses",
+  "cephclusters",
+  "cephblockpools",
+];
 
 /** Time to render and apply a chart, and for pods to terminate. */
 const applyMs = 3_000;
@@ -157,6 +165,7 @@ export function applyChart(
     // Adopts objects of another delivery. Most fields of claims and storage classes cannot change.
     if (live) Object.assign(live.metadata, mergeValues(live.metadata, object.metadata));
     else api.create(object);
+    if (live?.apiVersion === "ceph.rook.io/v1") live.spec = object.spec;
   }
   const needsSecrets = expectedSecrets(values);
   const kept = chart.name === "cluster-autoscaler" ? { values } : {};

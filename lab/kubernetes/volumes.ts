@@ -7,7 +7,9 @@
  * github.com/cloudnative-pg/cloudnative-pg, v1.27.1: pkg/specs/pvcs.go (claims `<cluster>-<number>`, owned by their
  * `Cluster`).
  */
-import type { KubernetesObject, Yaml } from "../talos/interface.ts";
+import { parse } from "yaml";
+import { diskWith } from "../talos/files.ts";
+import type { KubernetesObject, RunningNode, Yaml } from "../talos/interface.ts";
 import type { ClusterApi } from "./api.ts";
 import { defaultClass } from "./chart-storage.ts";
 import { controlled, controllerOf, takeControl } from "./owners.ts";
@@ -17,8 +19,13 @@ import { populatedFiles, runVolsync, volumeFiles } from "./volsync.ts";
 /** Revision of each cluster after which nothing was left to do. */
 const settled = new WeakMap<ClusterState, number>();
 
+/** Returns the nodes on which a storage can put data. */
+export function storageNodes(running: RunningNode[]): RunningNode[] {
+  return running.filter(({ rejectsPods, isSilent }) => !rejectsPods && !isSilent);
+}
+
 /** Binds claims, and deletes volumes whose claims were deleted. */
-export function provisionVolumes(api: ClusterApi): void {
+export function provisionVolumes(api: ClusterApi, running: RunningNode[] = []): void {
   runVolsync(api);
   if (settled.get(api.state) === api.state.revision) return;
   const databases = api.all("clusters.postgresql.cnpg.io");
@@ -28,7 +35,7 @@ export function provisionVolumes(api: ClusterApi): void {
     const isOrphan =
       controllerOf(claim)?.kind === "Cluster" && !databases.some((database) => controlled(claim, database));
     if (isOrphan) api.delete("v1", "PersistentVolumeClaim", name, namespace);
-    else bind(api, claim);
+    else bind(api, claim, storageNodes(running)[0] ?? running[0]);
   }
   for (const volume of api.all("persistentvolumes")) reclaim(api, volume);
   settled.set(api.state, api.state.revision);
@@ -50,7 +57,7 @@ function claimForDatabase(api: ClusterApi, database: KubernetesObject): void {
   }
 }
 
-function bind(api: ClusterApi, claim: KubernetesObject): void {
+function bind(api: ClusterApi, claim: KubernetesObject, node: RunningNode | undefined): void {
   if (claim.status !== undefined) return;
   const wanted = claim.spec?.storageClassName;
   const found = api
@@ -65,6 +72,8 @@ function bind(api: ClusterApi, claim: KubernetesObject): void {
   // The CSI plugin for Proxmox stores a volume as a disk of a VM that does not exist.
   const { storage } = (found.parameters ?? {}) as Yaml;
   const volumeHandle = storage === undefined ? volumeName : `proxmox/pve01/${storage}/vm-9999-${volumeName}`;
+  const attributes = found.parameters ? { volumeAttributes: found.parameters } : {};
+  const csi = { driver: found.provisioner, volumeHandle, ...attributes };
   const volume = api.create({
     apiVersion: "v1",
     kind: "PersistentVolume",
@@ -72,7 +81,7 @@ function bind(api: ClusterApi, claim: KubernetesObject): void {
     spec: {
       persistentVolumeReclaimPolicy: found.reclaimPolicy,
       storageClassName: found.metadata.name,
-      csi: { driver: found.provisioner, volumeHandle },
+      ...(found.provisioner === "openebs.io/local" && node ? localFolder(api, found, volumeName, node) : { csi }),
       claimRef: { namespace, name, uid },
     },
   });
@@ -81,6 +90,15 @@ function bind(api: ClusterApi, claim: KubernetesObject): void {
   claim.spec = { ...claim.spec, storageClassName: found.metadata.name, volumeName };
   claim.status = { phase: "Bound" };
   api.world.record("volume.create", `${namespace}/${name}`);
+}
+
+/** OpenEBS creates a folder on the node of the first pod, and binds the volume to that node. */
+function localFolder(api: ClusterApi, { metadata }: KubernetesObject, volume: string, node: RunningNode): Yaml {
+  const settings: Yaml[] = parse(metadata.annotations?.["cas.openebs.io/config"] ?? "[]");
+  const path = `${settings.find(({ name }) => name === "BasePath")?.value ?? "/var/openebs/local"}/${volume}`;
+  Object.assign(diskWith(api.world.state, node, path) ?? {}, { [path]: volume });
+  const matchExpressions = [{ key: "kubernetes.io/hostname", operator: "In", values: [node.name] }];
+  return { local: { path }, nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions }] } } };
 }
 
 function reclaim(api: ClusterApi, volume: KubernetesObject): void {

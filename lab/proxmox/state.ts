@@ -87,6 +87,8 @@ export interface VmState {
   isHung?: boolean;
   /** By interface: `scsi0`, `efidisk0`, `ide2`. */
   volumes: Record<string, VolumeState>;
+  /** Files of storages on its data disks, by path. @default none */
+  dataFiles?: Record<string, string>;
   /** Attached volumes of other VMs, by interface: `rbd-vm:vm-9999-pvc-1` on `scsi1`. @default none */
   plugged?: Record<string, string>;
 }

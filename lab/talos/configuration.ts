@@ -45,6 +45,7 @@ export function factsOf(text: string, fallbackName: string, keep: (certificate: 
     kubeletVersion: imageTag(machine.kubelet?.image) ?? "",
     labels: machine.nodeLabels ?? {},
     taints: taintsOf(machine),
+    ...(machine.type === "worker" || cluster.allowSchedulingOnControlPlanes ? {} : { rejectsPods: true }),
     podSubnets: cluster.network?.podSubnets,
     externalCni: cluster.network?.cni?.name === "none",
     extensionServices: documents

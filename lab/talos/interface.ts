@@ -67,6 +67,8 @@ export interface RunningNode {
   labels: Record<string, string>;
   /** Taints in the machine configuration: key to `value:effect`. */
   taints: Record<string, string>;
+  /** Whether it is a control plane that only runs system pods. @default false */
+  rejectsPods?: boolean;
   /** Pod ranges of the cluster in the machine configuration. @default unknown */
   podSubnets?: string[];
   /** Kubernetes version of its kubelet, such as `v1.31.4`. */
@@ -82,7 +84,7 @@ export interface RunningNode {
   /** Certificate that its controller manager gives to pods, PEM. @default none */
   publishedCa?: string;
   /** Its machine. @default unknown */
-  hardware?: Pick<MachineHardware, "cores" | "memoryMiB">;
+  hardware?: Pick<MachineHardware, "cores" | "memoryMiB"> & { key?: string };
 }
 
 /** Facts about machines for the Kubernetes API that runs on them. */

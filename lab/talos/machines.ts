@@ -181,7 +181,10 @@ export function openMachines(world: World, part: TalosPart, etcd: Etcd) {
       machine.encryptedVolumes = undefined;
     }
     if (labels?.includes(partitionWith(machine, "ETCD")) ?? true) machine.etcd = undefined;
-    if (labels?.includes("EPHEMERAL") ?? true) machine.images = undefined;
+    if (labels?.includes("EPHEMERAL") ?? true) {
+      machine.images = undefined;
+      machine.systemFiles = undefined;
+    }
     enter(machine, "rebooting", durationsMs.reboot);
   }
 

@@ -84,6 +84,7 @@ function clusterMachines(api: TalosApi, apiServers: ApiServers): ClusterMachines
             role: facts?.role ?? "worker",
             labels: facts?.labels ?? {},
             taints: facts?.taints ?? {},
+            rejectsPods: facts?.rejectsPods,
             podSubnets: facts?.podSubnets,
             kubeletVersion: facts?.kubeletVersion ?? "",
             talosVersion: talosVersionOf(machine),

@@ -4,7 +4,7 @@ export type MachinePhase = "off" | "booting" | "maintenance" | "installing" | "r
 
 /** Facts of a machine configuration. They must not include secrets, because the state file stores them. */
 export interface ConfigurationFacts
-  extends Pick<RunningNode, "role" | "kubeletVersion" | "labels" | "taints" | "podSubnets"> {
+  extends Pick<RunningNode, "role" | "kubeletVersion" | "labels" | "taints" | "podSubnets" | "rejectsPods"> {
   /** SHA-256 of the configuration's text, which is the name of its file. */
   hash: string;
   nodeName: string;
@@ -104,6 +104,10 @@ export interface Machine {
   systemDisk?: string;
   /** System that an installer has written for the next boot. @default none */
   written?: Installation;
+  /** Files of storages in EPHEMERAL, by path. @default none */
+  systemFiles?: Record<string, string>;
+  /** Files of storages on the data disks of bare metal, by path. @default none */
+  dataFiles?: Record<string, string>;
   /** Installers in its image store. @default none */
   images?: string[];
   /** The system before an upgrade. Talos deletes it after the new system has been ready once. */

@@ -24,7 +24,7 @@ import { contextOf, serverOf } from "./server.ts";
 
 const flags: FlagSet = {
   values: `kubeconfig namespace output selector field-selector timeout request-timeout raw filename type patch-file for
-    cascade field-manager server tls-server-name context`,
+    cascade field-manager server tls-server-name context patch subresource`,
   switches: `all-namespaces ignore-daemonsets delete-emptydir-data force wait ignore-not-found show-managed-fields
     overwrite`,
   short: { n: "namespace", o: "output", l: "selector", A: "all-namespaces", f: "filename" },
@@ -294,12 +294,12 @@ async function remove(command: Command, words: string[]): Promise<string> {
   return text || "No resources found\n";
 }
 
-/** `patch <type> <name> --type merge --patch-file <file>`: applies a JSON merge patch, RFC 7386. */
+/** `patch <type> <name> --type merge --patch-file <file>`, or with `--patch <text>`: applies a JSON merge patch, RFC 7386. */
 function patch(command: Command, words: string[]): string {
   const { kubernetes, clusterId, parsed, files } = command;
   const [type = "", name = ""] = words;
   const path = lastOf(parsed, "patch-file") ?? "";
-  const text = files[path];
+  const text = lastOf(parsed, "patch") ?? files[path];
   if (lastOf(parsed, "type") !== "merge") throw new ToolFailure("error: the lab only supports --type merge");
   if (text === undefined)
     throw new ToolFailure(`error: unable to read patch file: open ${path}: no such file or directory`);

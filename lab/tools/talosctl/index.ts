@@ -133,10 +133,12 @@ export function talosctlTool(world: World, talos: TalosLab): Tool {
     ]);
   }
 
-  /** Lists the folder of etcd's data. It exists on control planes, and is empty until they have joined a cluster. */
+  /** Lists the folder of a storage or of etcd. The latter exists on control planes, and is empty until they have joined a cluster. */
   function listFolder({ node, machine }: Session, path: string | undefined): string {
-    if (path !== "/var/lib/etcd") throw new ToolFailure(`the lab does not support "talosctl list ${path ?? ""}"`);
-    if (machine.active?.role !== "controlplane") {
+    const files = Object.keys(machine.systemFiles ?? {}).filter((file) => file.startsWith(`${path}/`));
+    const names = files.map((file) => file.slice(`${path}/`.length).split("/")[0] ?? "");
+    if (names.length > 0) return table([["NODE", "NAME"], ...[".", ...new Set(names)].map((name) => [node, name])]);
+    if (path !== "/var/lib/etcd" || machine.active?.role !== "controlplane") {
       throw new ToolFailure(
         `error streaming results: rpc error: code = Unknown desc = lstat ${path}: no such file or directory`,
       );
