@@ -297,11 +297,18 @@ export const clusterSchema = z.strictObject({
        */
       healthChecks: z.array(healthCheck).default([]),
       /**
-       * Before a node reboots or loses its network, waits until Rook's Ceph clusters and Longhorn's volumes have all
-       * their copies.
+       * Before a node reboots, loses its network or is replaced, waits until Rook's Ceph clusters and Longhorn's volumes
+       * have all their copies.
        * @default true
        */
       storageChecks: z.boolean().default(true),
+      /**
+       * Drivers whose volumes survive when a node is removed or replaced, although Orrery cannot see where their data is.
+       * `"*"` also allows this while the volumes cannot be read: [clusters.md](clusters.md#other-drivers). @default none
+       */
+      trustedVolumeDrivers: z
+        .array(z.string().regex(/^(\*|[\w.-]+)$/, 'the name of a driver, such as csi.example.net, or "*"'))
+        .optional(),
     })
     .prefault({}),
   /** Labels that select add-ons; also on the cluster's objects. */
@@ -317,6 +324,11 @@ export const clusterSchema = z.strictObject({
    * `downstream.network.router` that of the configuration on a removed router. @default none
    */
   allowDataLoss: z.array(z.string()).default([]),
+  /**
+   * Keeps the copies of Ceph pools and of the add-ons' databases on different `hosts`, or only on different `nodes`:
+   * [clusters.md](clusters.md#copies-on-different-hosts). @default `hosts` for new ones with the delivery `direct`
+   */
+  spreadDataOver: z.enum(["hosts", "nodes"]).optional(),
   /**
    * Allows `up` to change the network plugin or kube-proxy of a running cluster, which interrupts the traffic of its pods.
    * Remove it afterwards. @default false

@@ -12,9 +12,12 @@ export function podsOnControlPlanes(
 }
 
 /** Returns the number of nodes that accept ordinary pods, which tolerate no taints. */
-export function nodesForPods({ nodes, ...facts }: Pick<ClusterFacts, "nodes" | "podsOnControlPlanes">): number {
-  const onAll = podsOnControlPlanes(facts.podsOnControlPlanes, nodes);
-  return nodes.filter((node) => (node.role === "worker" || onAll) && !rejectsPods(node)).length;
+export function nodesForPods(facts: Pick<ClusterFacts, "nodes" | "podsOnControlPlanes">): number {
+  return facts.nodes.filter((node) => acceptsPods(facts, node)).length;
+}
+
+export function acceptsPods(facts: Pick<ClusterFacts, "nodes" | "podsOnControlPlanes">, node: NodePlan): boolean {
+  return (node.role === "worker" || podsOnControlPlanes(facts.podsOnControlPlanes, facts.nodes)) && !rejectsPods(node);
 }
 
 function rejectsPods({ settings }: NodePlan): boolean {

@@ -3,6 +3,7 @@
  * Source: Talos documentation, "Disaster recovery"; github.com/siderolabs/talos, v1.13.9:
  * internal/app/machined/pkg/system/services/etcd.go (`recoverFromSnapshot`).
  */
+
 import { rmSync } from "node:fs";
 import { orrery } from "../../config/command-name.ts";
 import { messageOf } from "../../facts/message.ts";
@@ -15,6 +16,9 @@ import { ClusterLock } from "../guards/cluster-lock.ts";
 import { controlPlanesOf } from "../health/health.ts";
 import { reporting } from "../health/progress.ts";
 import { waitForKubernetes, waitForVoters } from "../nodes/bootstrap.ts";
+import { renewLonghornDisks } from "../nodes/longhorn-disks.ts";
+import { observe } from "../picture/observation.ts";
+import { readStorageFolders } from "../picture/volume-folders.ts";
 import { keepSnapshot } from "../upgrade/snapshot.ts";
 import { type BackupOptions, fileTime } from "./backup.ts";
 import { identityOf } from "./identity.ts";
@@ -70,7 +74,7 @@ export class Restore extends Operation<RestoreOptions> {
       working = await readQuorum();
       if (working.length > 0 && begun?.checksum !== checksum) throw this.quorumError(working);
       const used = working.length > 0 ? [] : configured.filter(({ state }) => state === "has-data");
-      this.requireConsent(used);
+      await this.requireConsent(used, tools);
       try {
         if (working.length === 0 || !begun) {
           const workers = cluster.nodes.filter(({ role }) => role === "worker");
@@ -86,6 +90,11 @@ export class Restore extends Operation<RestoreOptions> {
         const { workers } = begun;
         // Until now, there was no API to hold the lock.
         await new ClusterLock({ cluster, command: "restore", progress: log }).use(async () => {
+          await renewLonghornDisks(
+            cluster.nodes.map(({ name }) => name),
+            tools,
+            log,
+          );
           await restartWorkers(workers, tools.talosctl, this.options);
           if (configured.length > 1) log("waiting for the other control planes to join etcd");
           await waitForVoters(request, tools.talosctl);
@@ -149,11 +158,18 @@ export class Restore extends Operation<RestoreOptions> {
     return { file, checksum, password: identity.password };
   }
 
-  private requireConsent(used: ControlPlane[]): void {
+  private async requireConsent(used: ControlPlane[], { talosctl }: Tools): Promise<void> {
     const { cluster, wipe } = this.options;
     if (used.every(({ name }) => wipe.includes(name))) return;
-    const isShared = used.some(({ partition }) => partition === "EPHEMERAL");
-    const loss = isShared ? "deleting it also deletes all volumes on the system disk" : "the restore deletes it";
+    const shared = used.filter(({ partition }) => partition === "EPHEMERAL");
+    const reading = shared.map(async (node) => {
+      const seen = await observe(() => readStorageFolders(node, talosctl));
+      if (!seen.isKnown) return `; those of ${node.name} are unknown: ${seen.reason}`;
+      return seen.value.length > 0 ? `; on ${node.name}, these include ${seen.value.join(", ")}` : "";
+    });
+    const found = (await Promise.all(reading)).join("");
+    const loss =
+      shared.length > 0 ? `deleting it also deletes all volumes on the system disk${found}` : "the restore deletes it";
     throw new Error(
       `cannot restore cluster ${cluster.name}: old data of etcd is on ${namesOf(used)}; ${loss}; ` +
         `to allow this, add ${used.map(({ name }) => `--wipe ${name}`).join(" ")}`,

@@ -15,19 +15,29 @@ export interface Volume {
   owner?: { group: string; kind: string; name: string };
 }
 
-interface VolumeObject {
-  metadata: { name: string; annotations?: Record<string, string> };
+interface Requirement {
+  key: string;
+  operator: string;
+  values?: string[];
+}
+
+export interface VolumeObject {
+  metadata: { name: string; deletionTimestamp?: string; annotations?: Record<string, string> };
   spec: {
     storageClassName?: string;
-    csi?: { driver: string };
+    persistentVolumeReclaimPolicy?: string;
+    csi?: { driver: string; volumeHandle?: string; volumeAttributes?: Record<string, string> };
     local?: { path: string };
     hostPath?: { path: string };
     claimRef?: { name: string; namespace: string };
-    nodeAffinity?: { required?: { nodeSelectorTerms?: { matchExpressions?: { values?: string[] }[] }[] } };
+    nodeAffinity?: {
+      required?: { nodeSelectorTerms?: { matchExpressions?: Requirement[]; matchFields?: Requirement[] }[] };
+    };
   };
+  status?: { phase?: string };
 }
 
-interface ClaimObject {
+export interface ClaimObject {
   metadata: {
     name: string;
     namespace: string;
@@ -55,37 +65,7 @@ export function readVolumes(kubeconfig: string, purpose: string): Promise<Volume
   });
 }
 
-/**
- * Returns the claims whose volumes exist only on one node: `<namespace>/<name>`. Claims that are being deleted do not
- * count.
- */
-export async function localClaims(kubectl: Kubectl, node: string): Promise<string[]> {
-  return (await localVolumes(kubectl, node)).map(({ claim }) => claim);
-}
-
-export interface LocalVolume {
-  /** `<namespace>/<name>` */
-  claim: string;
-  /** Folder on the node; undefined for the volume of a CSI driver. */
-  path: string | undefined;
-}
-
-/** Returns the volumes of {@link localClaims}. */
-export async function localVolumes(kubectl: Kubectl, node: string): Promise<LocalVolume[]> {
-  const { volumes, claims } = await listVolumes(kubectl);
-  const isLocal = ({ spec: { nodeAffinity } }: VolumeObject) =>
-    nodeAffinity?.required?.nodeSelectorTerms?.every(({ matchExpressions }) =>
-      matchExpressions?.some(({ values }) => values?.join() === node),
-    );
-  const local = new Map(volumes.filter(isLocal).map(({ metadata, spec }) => [metadata.name, spec]));
-  return claims.flatMap(({ metadata, spec }) => {
-    const volume = local.get(spec?.volumeName ?? "");
-    if (!volume || metadata.deletionTimestamp) return [];
-    return { claim: `${metadata.namespace}/${metadata.name}`, path: (volume.local ?? volume.hostPath)?.path };
-  });
-}
-
-async function listVolumes(kubectl: Kubectl) {
+export async function listVolumes(kubectl: Kubectl) {
   const [volumes, claims] = await Promise.all([
     listObjects<VolumeObject>(kubectl, "persistentvolumes", "--all-namespaces"),
     listObjects<ClaimObject>(kubectl, "persistentvolumeclaims", "--all-namespaces"),

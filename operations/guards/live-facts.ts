@@ -4,11 +4,11 @@ import { messageOf } from "../../facts/message.ts";
 import { listAt } from "../../machines/config/stack-patches.ts";
 import { ClusterTools, type Tools } from "../clients/cluster-tools.ts";
 import { listObjects, listType } from "../clients/kubectl.ts";
-import { localClaims } from "../clients/persistent-volumes.ts";
 import { mainDocumentOf } from "../configuration/configuration-diff.ts";
 import { resourceTypes } from "../downstream/machines.ts";
 import { controlPlanesOf } from "../health/health.ts";
 import { clusterInState } from "../nodes/deployed-nodes.ts";
+import { claimsBoundTo } from "../picture/volume-copies.ts";
 
 /** Each function returns an error if the cluster does not answer. */
 export interface LiveFacts {
@@ -60,7 +60,10 @@ export function liveFacts(name: string, deployed: Deployed, timeoutSeconds: numb
     }),
     claimsOnControlPlanes: reader(async ({ kubectl }) => {
       const api = await kubectl();
-      return (await Promise.all(nodes.map((node) => localClaims(api.kubectl, node.name)))).flat();
+      return claimsBoundTo(
+        api.kubectl,
+        nodes.map((node) => node.name),
+      );
     }),
     misnamedMachines: reader(async ({ kubectl }) => {
       const machines = await listType<MachineObject>((await kubectl()).kubectl, resourceTypes.machine);

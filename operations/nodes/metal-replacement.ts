@@ -7,10 +7,8 @@
 import type { NodePlan } from "../../facts/facts.ts";
 import { waitUntil } from "../../machines/wait.ts";
 import { Operation, type Tools } from "../clients/cluster-tools.ts";
-import { localClaims } from "../clients/persistent-volumes.ts";
 import type { NodeAddress } from "../clients/talosctl.ts";
 import { ClusterLock } from "../guards/cluster-lock.ts";
-import { refuseLostVolumes } from "../guards/system-disk.ts";
 import { controlPlanesOf, type GateNode } from "../health/health.ts";
 import {
   describeMissing,
@@ -95,12 +93,11 @@ export class MetalReplacement extends Operation<MetalReplacementOptions> {
       this.refuse(isSame ? this.returnProblem(node) : await successorProblem(node, tools));
     };
     await check();
-    if (isSame) await refuseLostVolumes(node.name, [plan], this.options);
     const successor = await findWaiting(node, tools);
     await this.requireInstallDisk(node, successor?.at ?? node, successor !== undefined, tools);
     beforeStep(`removing ${node.name} from its cluster`);
     const removal = new Removal({ ...this.options, lock, cluster: { ...cluster, nodes: others } });
-    await removal.leave({ ...node, keepsRunning: false, isReplaced: true });
+    await removal.leave({ ...node, keepsRunning: false, isReplaced: true, keepsDataDisks: isSame ? plan : undefined });
     // The drain can take minutes.
     await check();
     beforeStep(`resetting the machine of ${node.name}`);
@@ -148,7 +145,5 @@ async function successorProblem(node: GateNode, tools: Tools): Promise<string | 
       "boot the new machine from the Talos image and set that key, or power the old one off if the new one needs its address"
     );
   }
-  const claims = await localClaims((await tools.kubectl()).kubectl, node.name);
-  if (claims.length === 0) return undefined;
-  return `its old machine has the only copy of the volumes of ${claims.join(", ")}: back up the data, then delete these claims`;
+  return undefined;
 }

@@ -7,7 +7,6 @@ import type { MachineContext } from "../../machines/infrastructure.ts";
 import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import type { OperationOptions, RunningCluster } from "../clients/cluster-tools.ts";
 import { ConfigurationPreview, type ConfigurationPreviewOptions } from "../configuration/configuration-preview.ts";
-import { refuseLostVolumes } from "../guards/system-disk.ts";
 import type { Created } from "../health/absence.ts";
 import { DiskGate } from "../health/disk-gate.ts";
 import type { Gate } from "../health/gate.ts";
@@ -91,7 +90,8 @@ export class NodeOperations {
     this.arrival = new Arrival({ ...options, created, beforeRepair });
     this.bootImages = new BootImages({ ...options, api, nodes: facts.nodes, fileIds: image.fileIds });
     this.rejoin = new Rejoin({ ...options, created, beforeRepair, bootImages: this.bootImages });
-    this.removal = this.removalFrom(cluster.nodes);
+    const leaving = [...deployed.nodes.keys()].filter((name) => !cluster.nodes.some((node) => node.name === name));
+    this.removal = new Removal({ ...options, leaving });
     this.configurationPreview = new ConfigurationPreview({
       ...options,
       describeUpgrade,
@@ -125,10 +125,10 @@ export class NodeOperations {
     const { nodes } = this.options.cluster;
     const leaving = nodes.find((each) => each.name === node);
     if (!leaving || node !== this.args.emptiedNode) return false;
-    await refuseLostVolumes(node, this.args.facts.nodes, this.options);
     const api = this.args.proxmox.of(this.args.deployed.nodes.get(node)?.host);
     const removal = this.removalFrom(nodes.filter((each) => each !== leaving));
-    await removal.leave({ ...leaving, keepsRunning: false, isReplaced: true });
+    const keepsDataDisks = this.args.facts.nodes.find(({ name }) => name === node);
+    await removal.leave({ ...leaving, keepsRunning: false, isReplaced: true, keepsDataDisks });
     await stopEmptied(leaving, vmId, api, this.options);
     return true;
   }

@@ -38,6 +38,7 @@ import { describeMissing, findMachine, findWaiting, oldMachineProblem, unknownMa
 import { otherSystemDisk } from "./install-disk.ts";
 import { Installations } from "./installations.ts";
 import { waitForJoining } from "./joining.ts";
+import { renewLonghornDisks } from "./longhorn-disks.ts";
 
 interface RejoinOptions extends Omit<OperationOptions, "drainTimeoutSeconds" | "requireReady"> {
   created: Created;
@@ -73,6 +74,8 @@ export class Rejoin extends Operation<RejoinOptions> {
     await this.tools.use(async (tools) => {
       const membership = await this.restore(tools, () => true);
       if (!membership) return;
+      // A new node can have the name of one that was removed.
+      await renewLonghornDisks(cluster.nodes.map(({ name }) => name).filter(isInstalling), tools, log);
       const absent = cluster.nodes.filter(({ name }) => !membership.nodes.some((node) => node.name === name));
       await new Arrival(this.options).afterBootstrap(absent, isInstalling);
       await waitForJoining(this.options, membership.members, isInstalling, tools.talosctl);
@@ -317,6 +320,7 @@ export class Rejoin extends Operation<RejoinOptions> {
     const next = await this.options.machineConfiguration(node.name);
     const configuration = kubelet ? withRunningKubernetes(next, this.options.cluster.talos, kubelet) : next;
     const options = { ...this.options, machineConfiguration: async () => configuration, log: () => {} };
+    await renewLonghornDisks([node.name], tools, this.options.log);
     const installations = new Installations(options, tools);
     await installations.follow({ node });
     const missing = await installations.wait("waiting for a node", async () => {

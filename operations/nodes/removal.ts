@@ -10,23 +10,28 @@ import { shortName } from "../../facts/node-names.ts";
 import { requireWithin, tryUntil } from "../../machines/wait.ts";
 import { ClusterTools, Operation, type OperationOptions, type Tools } from "../clients/cluster-tools.ts";
 import type { KubernetesNodes } from "../clients/kubernetes-nodes.ts";
-import { localClaims } from "../clients/persistent-volumes.ts";
 import type { EtcdMember, NodeAddress, Talosctl } from "../clients/talosctl.ts";
+import { type Erasure, volumeLoss } from "../guards/volume-loss.ts";
 import { type GateNode, memberStates, readEtcdHealth } from "../health/health.ts";
 import { waitForLeaders } from "../health/leaders.ts";
 import { Lock } from "../health/lock.ts";
+import { Recovery } from "../health/recovery.ts";
+import { type Observation, observe } from "../picture/observation.ts";
+import { readVolumeCopies } from "../picture/volume-copies.ts";
+import type { VolumeCopies } from "../picture/volume-types.ts";
 import { bootstrapState } from "./bootstrap.ts";
 import { uncordonAfter, waitUntilDetached } from "./drain.ts";
 import { evictPods } from "./evict-pods.ts";
 import { EtcdDepartures } from "./leave-etcd.ts";
 
 /** The cluster contains only planned nodes. */
-export type RemovalOptions = Omit<OperationOptions, "machineConfiguration">;
+export type RemovalOptions = Omit<OperationOptions, "machineConfiguration"> &
+  Pick<Erasure, "leaving" | "trustedVolumeDrivers">;
 
-interface LeavingNode extends NodeAddress {
+interface LeavingNode extends NodeAddress, Pick<Erasure, "keepsDataDisks"> {
   /** True if the machine keeps running after the node is removed. */
   keepsRunning: boolean;
-  /** True if a user replaces this node by its name, although its volumes are lost. @default false */
+  /** True if a user replaces this node by its name. @default false */
   isReplaced?: true;
 }
 
@@ -37,11 +42,15 @@ interface Membership {
   witness: GateNode;
 }
 
+class VolumeLossError extends Error {}
+
 export class Removal extends Operation<RemovalOptions> {
   private readonly lock = new Lock();
   private readonly departures = new EtcdDepartures(this.options);
   /** Control plane whose removal has begun in this run and has not ended. The engine starts all removals together. */
   private unfinished?: string;
+  /** Request in progress, which the previews of all nodes share. */
+  private previewed?: Promise<Observation<VolumeCopies>>;
 
   /**
    * Runs before the machine of a node is deleted. Planned nodes are only deleted with their cluster.
@@ -64,10 +73,16 @@ export class Removal extends Operation<RemovalOptions> {
   private async remove(node: LeavingNode, tools: Tools): Promise<void> {
     try {
       const membership = await this.waitForQuorum(node, tools);
-      if (!membership) return;
+      if (!membership) {
+        // Workers still have their volumes after all control planes were lost.
+        if (this.options.cluster.isNew === false) await this.refuseLoss(node, tools);
+        return;
+      }
       const { member } = membership;
       await this.options.lock?.hold();
+      const recovering = await this.waitForRecovery(node, tools);
       await this.refuseLoss(node, tools);
+      if (recovering.length > 0) throw new Error(recovering.join("; "));
       if (member && (this.unfinished ?? node.name) !== node.name)
         throw new Error(`the removal of ${this.unfinished} has failed`);
       if (member) this.unfinished = node.name;
@@ -90,6 +105,8 @@ export class Removal extends Operation<RemovalOptions> {
       if (node.keepsRunning && !replacement) await this.reset(node);
       if (member) this.unfinished = undefined;
     } catch (error) {
+      if (node.isReplaced && error instanceof VolumeLossError)
+        throw new Error(`${node.name} was not replaced, because ${error.message}`);
       throw new Error(
         `${node.name} was not removed, because cluster ${this.options.cluster.name} cannot lose it now: ${messageOf(error)}; ` +
           `fix the cause, then run ${node.isReplaced ? "`replace` again" : "`up` again, or add the node to the stack file again"}`,
@@ -142,25 +159,44 @@ export class Removal extends Operation<RemovalOptions> {
     return bootstrapped ? found : undefined;
   }
 
-  private async refuseLoss({ name, isReplaced }: LeavingNode, tools: Tools): Promise<void> {
-    const loss = isReplaced ? undefined : await this.lossOf(name, tools);
-    if (loss) throw new Error(loss);
+  /** Waits like a reboot before a node is replaced, and returns what has not recovered. */
+  private async waitForRecovery({ name, isReplaced }: LeavingNode, { kubectl }: Tools): Promise<string[]> {
+    const { requireReady, cluster, healthTimeoutSeconds, progress } = this.options;
+    if (!isReplaced || !requireReady || cluster.isNew) return [];
+    const recovery = new Recovery(this.options);
+    return tryUntil(async () => {
+      const api = await kubectl();
+      const seen = (await api.nodes()).find((node) => node.name === name);
+      // Replicas cannot recover on a node that is down, or that an interrupted run has drained.
+      const reasons = seen?.ready && !seen.cordonedByRun ? await recovery.reasons(api.kubectl) : [];
+      if (reasons.length > 0) progress?.(`waiting before ${name} is replaced: ${reasons.join("; ")}`);
+      return reasons;
+    }, healthTimeoutSeconds);
   }
 
-  /** Returns why the removal of a node would lose data; undefined if it would not. */
-  private async lossOf(name: string, { kubectl }: Tools): Promise<string | undefined> {
-    const reading = kubectl().then((api) => localClaims(api.kubectl, name));
-    const claims = await (this.options.requireReady ? reading : reading.catch(() => []));
-    if (claims.length === 0) return undefined;
-    return `it has the only copy of the volumes of ${claims.join(", ")}: back up the data, then delete these claims`;
+  private async refuseLoss({ name, keepsDataDisks }: LeavingNode, tools: Tools): Promise<void> {
+    const loss = this.lossOf({ node: name, keepsDataDisks }, await observe(() => copiesIn(tools)));
+    if (loss) throw new VolumeLossError(loss);
   }
 
-  /** Returns why {@link leave} will refuse to remove a node because of its data. */
+  private lossOf(erasure: Erasure, seen: Observation<VolumeCopies>): string | undefined {
+    const { cluster, leaving, trustedVolumeDrivers } = this.options;
+    // A cluster that was never bootstrapped has no Kubernetes API.
+    if (cluster.isNew && !seen.isKnown) return undefined;
+    return volumeLoss(seen, { ...erasure, leaving, trustedVolumeDrivers });
+  }
+
+  /**
+   * Returns why {@link leave} will refuse to remove a node because of its data.
+   * @throws Error if that is unknown
+   */
   async preview(name: string): Promise<string | undefined> {
     if (this.isPlanned(name)) return undefined;
-    const loss = await new ClusterTools(this.options.cluster)
-      .use((tools) => this.lossOf(name, tools))
-      .catch(() => undefined);
+    this.previewed ??= observe(() => new ClusterTools(this.options.cluster).use(copiesIn));
+    const seen = await this.previewed;
+    this.previewed = undefined;
+    const loss = this.lossOf({ node: name }, seen);
+    if (loss && !seen.isKnown) throw new Error(`cannot check which volumes ${name} has: ${seen.reason}`);
     return loss && `\`up\` will not remove ${name}: ${loss}`;
   }
 
@@ -213,6 +249,10 @@ export class Removal extends Operation<RemovalOptions> {
     if (requireReady) throw new Error(reasons.join("; "));
     log(`${name} is still registered in Kubernetes: ${reasons.join("; ")}; run \`kubectl delete node ${name}\``);
   }
+}
+
+async function copiesIn({ kubectl }: Tools): Promise<VolumeCopies> {
+  return readVolumeCopies((await kubectl()).kubectl);
 }
 
 /** Returns why etcd would lose its quorum without a member. Other nodes that will be removed still count as members. */

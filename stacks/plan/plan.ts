@@ -3,6 +3,7 @@
 import { relative } from "node:path";
 import { type AddonPlan, machineRequirements, planAddons } from "../../catalogue/plan/addon-plan.ts";
 import { dataProblems } from "../../catalogue/plan/fixed-settings.ts";
+import { withHostSpread } from "../../catalogue/plan/host-spread.ts";
 import { cli } from "../../config/command-name.ts";
 import { minorOf } from "../../config/compatibility.ts";
 import {
@@ -244,7 +245,8 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
   // Another ID or suffix, or an invalid network, also changes addresses.
   if (deployed && [...fixed, ...addresses.problems].length === 0)
     problems.push(...addressChangeProblems(deployed, config, facts));
-  const { addons: planned, problems: addonProblems } = planAddons(config, facts, undefined, target);
+  const { addons: chosen, problems: addonProblems } = planAddons(config, facts, undefined, target);
+  const planned = withHostSpread(chosen, config, facts, deployed);
   problems.push(...addonProblems, ...referenceProblems(config, planned));
   problems.push(
     ...oneGroupProblems(

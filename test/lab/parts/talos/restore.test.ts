@@ -98,10 +98,11 @@ describe("backup and restore of etcd", () => {
     ] as const) {
       await assert.rejects(restore({ wipe, ...written(content) }), { message });
     }
+    rig.machineOf("node11").systemFiles = { "/var/lib/longhorn/replicas/pvc-1-a": "pvc-1" };
     await assert.rejects(restore(), {
       message:
         "cannot restore cluster luna: old data of etcd is on node11; deleting it also deletes all volumes on the system disk; " +
-        "to allow this, add --wipe node11",
+        "on node11, these include /var/lib/longhorn/replicas/pvc-1-a; to allow this, add --wipe node11",
     });
     rig.lab.talos.api.machines.powerOff(rig.machineOf("node13").hardware.key);
     const messages = [];

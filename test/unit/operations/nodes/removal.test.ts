@@ -34,6 +34,10 @@ describe("removal of nodes", () => {
       tools.answer("cluster", `delete node ${name} --ignore-not-found`, "");
     }
     tools.answer("cluster", "get pods --namespace kube-system --selector tier=control-plane -o json", "{}");
+    for (const type of ["replicas.longhorn.io", "cephclusters.ceph.rook.io"]) {
+      const error = fails(`error: the server doesn't have a resource type "${type}"`);
+      tools.answer("cluster", `get ${type} --all-namespaces --output json`, error);
+    }
     attached([]);
     volumesOn("solwk01");
     kubernetes(["solcp01", "solcp02", "solcp03", "solwk01", "solwk02"]);
@@ -68,7 +72,7 @@ describe("removal of nodes", () => {
         status: { conditions: [{ type: "Ready", status: ready ? "True" : "False", message: "" }] },
       };
     });
-    tools.answer("cluster", "get nodes -o json", JSON.stringify({ items }));
+    for (const flag of ["-o", "--output"]) tools.answer("cluster", `get nodes ${flag} json`, JSON.stringify({ items }));
   }
 
   function attached(nodes: string[]): void {
@@ -85,7 +89,7 @@ describe("removal of nodes", () => {
     const nodeAffinity = { required: { nodeSelectorTerms: [{ matchExpressions: expressions }] } };
     const volumes = [
       { metadata: { name: "pvc-1" }, spec: { nodeAffinity } },
-      { metadata: { name: "pvc-2" }, spec: {} },
+      { metadata: { name: "pvc-2" }, spec: { nfs: {} } },
     ];
     const claims = ["pvc-1", "pvc-2"].map((volumeName) => ({
       metadata: { name: `data-${volumeName}`, namespace: "shop", ...(isDeleted ? { deletionTimestamp: "now" } : {}) },
@@ -102,10 +106,9 @@ describe("removal of nodes", () => {
       message: `solwk02 was not removed, because cluster sol cannot lose it now: it has the only copy of the volumes of shop/data-pvc-1: back up the data, then delete these claims; ${sorry}`,
     });
     assert.deepEqual(tools.calls(changes), []);
-    await removal().leave({ ...leavingWorker, isReplaced: true });
     volumesOn("solwk02", true);
     await removal().leave(leavingWorker);
-    assert.equal(tools.calls(/delete node/).length, 2);
+    assert.equal(tools.calls(/delete node/).length, 1);
   });
 
   it("reports lost volumes in a preview only for nodes that will be removed", async () => {

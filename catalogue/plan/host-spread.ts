@@ -1,0 +1,165 @@
+/**
+ * Spreads the copies of Ceph and of the catalogue's databases over zones, which are the hosts of VMs. Deployed ones keep
+ * their placement, because a change moves data and restarts databases.
+ * Source: github.com/rook/rook, v1.19.10: pkg/daemon/ceph/client/pool.go (`updatePoolCrushRule`),
+ * Documentation/CRDs/Cluster/ceph-cluster-crd.md (OSD topology); github.com/cloudnative-pg/cloudnative-pg:
+ * pkg/specs/pods.go (`CreateAffinitySection`).
+ */
+import type { ClusterConfig } from "../../config/index.ts";
+import { valueAt } from "../../config/schema-tree.ts";
+import type { Deployed } from "../../facts/facts.ts";
+import { acceptsPods } from "../../facts/scheduling.ts";
+import type { AddonPlan, ClusterFacts, KubernetesObject, NodePlan, Values } from "../addon.ts";
+import { catalogue } from "../addons/index.ts";
+import { mergeValues } from "../merge.ts";
+
+const zoneLabel = "topology.kubernetes.io/zone";
+const ceph = "rook-ceph-cluster";
+
+type Content = Pick<AddonPlan, "values" | "objects" | "objectsBefore">;
+
+interface Context {
+  facts: ClusterFacts;
+  config: ClusterConfig;
+  deployed: Deployed | undefined;
+  addon: AddonPlan;
+  warnings: Set<string>;
+}
+
+interface Pool {
+  failureDomain?: string;
+  enableCrushUpdates?: boolean;
+  replicated?: { size?: number };
+}
+
+interface CephValues {
+  cephClusterSpec?: { storage?: { nodes?: { name: string }[] }; placement?: { mon?: unknown } };
+  cephBlockPools?: { name: string; spec: Pool }[];
+  cephFileSystems?: { name: string; spec: { metadataPool: Pool; dataPools: Pool[] } }[];
+}
+
+export function withHostSpread(
+  addons: readonly AddonPlan[],
+  config: ClusterConfig,
+  facts: ClusterFacts,
+  deployed?: Deployed,
+): AddonPlan[] {
+  return addons.map((addon) => {
+    const hasData = addon.name === ceph || [...addon.objectsBefore, ...addon.objects].some(isDatabase);
+    if (!hasData || !catalogue().some(({ name }) => name === addon.name)) return addon;
+    const context: Context = { facts, config, deployed, addon, warnings: new Set(addon.warnings) };
+    const spread = <T extends Content>(content: T): T => ({
+      ...content,
+      values: addon.name === ceph ? spreadCeph(content.values, context) : content.values,
+      objectsBefore: content.objectsBefore.map((object) => spreadDatabase(object, context)),
+      objects: content.objects.map((object) => spreadDatabase(object, context)),
+    });
+    const result = { ...spread(addon), ...(addon.template && { template: spread(addon.template) }) };
+    return context.warnings.size > 0 ? { ...result, warnings: [...context.warnings] } : result;
+  });
+}
+
+/**
+ * Only the stack file decides for what `render` can write, because that command reads no state.
+ * @param stored whether the state has it spread over zones; undefined if the state does not have it
+ */
+function usesZones(stored: boolean | undefined, { config, deployed, addon }: Context): boolean {
+  if (config.spreadDataOver) return config.spreadDataOver === "hosts";
+  if (!deployed || addon.fromGit) return false;
+  return stored ?? addon.delivery === "direct";
+}
+
+function spreadCeph(planned: Values, context: Context): Values {
+  const { facts, config, deployed, warnings } = context;
+  const values: Values & CephValues = structuredClone(planned);
+  const stored: CephValues | undefined = deployed?.chartOf?.(ceph)?.values;
+  const own = (valueAt(config.addons, [ceph, "values"]) ?? {}) as CephValues;
+  const named = values.cephClusterSpec?.storage?.nodes?.map(({ name }) => name);
+  const nodes = facts.nodes.filter((node) =>
+    named ? named.includes(node.name) : acceptsPods(facts, node) && node.vm?.disks.length !== 1,
+  );
+  // A pool that is spread over zones does not use the OSDs of a node without one.
+  const hasZones = nodes.every(zoneOf);
+  const zones = new Set(nodes.flatMap((node) => zoneOf(node) ?? [])).size;
+  const [storedPools, ownPools] = [poolsIn(stored), poolsIn(own)];
+  for (const [name, pools] of poolsIn(values)) {
+    if (ownPools.has(name)) continue;
+    const copies = pools[0]?.replicated?.size ?? 1;
+    const [before] = storedPools.get(name) ?? [];
+    const had = before && before.failureDomain === "zone";
+    const fits = hasZones && zones >= copies;
+    const isSpread = usesZones(had, context) && (had || (fits && copies > 1));
+    for (const pool of pools) {
+      if (isSpread) pool.failureDomain = "zone";
+      // Without this field, Rook ignores another failure domain of an existing pool.
+      if (config.spreadDataOver)
+        Object.assign(pool, { failureDomain: isSpread ? "zone" : "host", enableCrushUpdates: true });
+    }
+    const need = `${copies} hosts with disks${hasZones ? "" : `, and the label ${zoneLabel} on bare-metal nodes`}`;
+    if (isSpread && !fits) warnings.add(`the pool ${name} needs ${need}; add them, or set \`spreadDataOver: nodes\``);
+    const remedy = fits
+      ? "set `spreadDataOver: hosts`, which moves its data"
+      : `\`spreadDataOver: hosts\` needs ${need}`;
+    if (!isSpread && copies > 1) warnOfSharedHosts(`the pool ${name}`, nodes, remedy, context);
+  }
+  const placement = { mon: { podAntiAffinity: apartByZone({ app: "rook-ceph-mon" }) } };
+  const had = stored && stored.cephClusterSpec?.placement?.mon !== undefined;
+  const isSpread = usesZones(had, context) && (had || zones > 1) && !own.cephClusterSpec?.placement;
+  return isSpread ? mergeValues(values, { cephClusterSpec: { placement } }) : values;
+}
+
+/** Returns the pools by the name of their block pool or file system. */
+function poolsIn({ cephBlockPools, cephFileSystems }: CephValues = {}): Map<string, Pool[]> {
+  return new Map([
+    ...(cephBlockPools ?? []).map(({ name, spec }): [string, Pool[]] => [name, [spec]]),
+    ...(cephFileSystems ?? []).map(({ name, spec }): [string, Pool[]] => [
+      name,
+      [spec?.metadataPool, ...(spec?.dataPools ?? [])],
+    ]),
+  ]);
+}
+
+function spreadDatabase(object: KubernetesObject, context: Context): KubernetesObject {
+  if (!isDatabase(object)) return object;
+  const { facts, deployed } = context;
+  const { name, namespace } = object.metadata;
+  const stored = (deployed?.resources?.() ?? [])
+    .map(({ outputs }) => outputs as Partial<KubernetesObject>)
+    .find((each) => isDatabase(each) && each.metadata?.name === name && each.metadata.namespace === namespace);
+  const had = stored && valueAt(stored, ["spec", "affinity", "additionalPodAntiAffinity"]) !== undefined;
+  if (usesZones(had, context)) {
+    const additionalPodAntiAffinity = apartByZone({ "cnpg.io/cluster": name, "cnpg.io/podRole": "instance" });
+    return { ...object, spec: mergeValues(object.spec as Values, { affinity: { additionalPodAntiAffinity } }) };
+  }
+  if (Number(valueAt(object, ["spec", "instances"])) > 1) {
+    const nodes = facts.nodes.filter((node) => acceptsPods(facts, node));
+    warnOfSharedHosts(`the database ${name}`, nodes, "set `spreadDataOver: hosts`, which restarts it", context);
+  }
+  return object;
+}
+
+function isDatabase({ apiVersion, kind }: Partial<KubernetesObject>): boolean {
+  return apiVersion === "postgresql.cnpg.io/v1" && kind === "Cluster";
+}
+
+/** Pods still start if there are too few zones. */
+function apartByZone(matchLabels: Record<string, string>): Values {
+  const podAffinityTerm = { labelSelector: { matchLabels }, topologyKey: zoneLabel };
+  return { preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, podAffinityTerm }] };
+}
+
+function warnOfSharedHosts(subject: string, nodes: NodePlan[], remedy: string, context: Context): void {
+  const { config, deployed, facts, warnings } = context;
+  if (!deployed || config.spreadDataOver === "nodes" || facts.hosts.length < 2) return;
+  const shared = [...Map.groupBy(nodes, ({ vm }) => vm?.host)].flatMap(([host, guests]) =>
+    host && guests.length > 1 ? `${host} (${guests.map(({ name }) => name).join(", ")})` : [],
+  );
+  if (shared.length === 0) return;
+  warnings.add(
+    `${subject} can have several copies on the host ${shared.join(" or ")}; ${remedy}; \`spreadDataOver: nodes\` accepts the risk`,
+  );
+}
+
+function zoneOf({ settings, vm }: NodePlan): string | undefined {
+  return settings.labels?.[zoneLabel] ?? vm?.host;
+}

@@ -1,0 +1,82 @@
+/** Decides whether a node can lose its disks. Pure functions. */
+import type { NodePlan } from "../../facts/facts.ts";
+import type { Observation } from "../picture/observation.ts";
+import type { Copy, VolumeCopies } from "../picture/volume-types.ts";
+
+export type DiskPlan = Pick<NodePlan, "vm" | "settings">;
+
+export interface Erasure {
+  node: string;
+  /** Plan of a node that only loses its system disk. @default it loses all disks */
+  keepsDataDisks?: DiskPlan;
+  /** Other nodes that lose all their disks in the same run. @default none */
+  leaving?: readonly string[];
+  /** `rollout.trustedVolumeDrivers`. @default none */
+  trustedVolumeDrivers?: readonly string[];
+}
+
+const setting = "`rollout.trustedVolumeDrivers`";
+
+/** Returns why a node must keep its disks, with the way out; undefined if no data is lost. */
+export function volumeLoss(seen: Observation<VolumeCopies>, erasure: Erasure): string | undefined {
+  const { node, keepsDataDisks, leaving = [], trustedVolumeDrivers: trusted = [] } = erasure;
+  if (!seen.isKnown) {
+    if (trusted.includes("*")) return undefined;
+    return `its volumes are unknown (${seen.reason}): make the Kubernetes API available, or add "*" to ${setting} if the node has no data that you need`;
+  }
+  const certain: Finding[] = [];
+  const doubtful = [...seen.value.unlocated];
+  const subject = keepsDataDisks ? "its system disk" : "it";
+  for (const { driver, volumes, copies, harmOf } of seen.value.holdings) {
+    const own = copies.filter((copy) => copy.node === node);
+    const others = copies.filter((copy) => copy.node !== node && leaving.includes(copy.node));
+    const harmOn = (...disks: Disk[]) => {
+      const lost = own.filter((copy) => !keepsDataDisks || disks.includes(diskOf(copy, keepsDataDisks)));
+      return lost.length > 0 ? harmOf([...lost, ...others]) : undefined;
+    };
+    const harm = harmOn("system");
+    const without = others.length > 0 ? `without ${listOf(others.map((copy) => copy.node))}, ` : "";
+    if (harm) certain.push({ before: `${without}${subject} has ${harm.what}`, volumes, remedy: harm.remedy });
+    else if (harmOn("system", "unknown")) doubtful.push(...volumes.map((label) => ({ label, driver })));
+  }
+  const doubts = doubtful
+    .filter(({ driver }) => !trusted.includes(driver) && !trusted.includes("*"))
+    .map(({ label, driver }) => ({
+      before: `Orrery cannot tell whether ${subject} has the only copy of the volumes of`,
+      volumes: [label],
+      remedy: `check where the driver ${driver} keeps their data, then add it to ${setting}`,
+    }));
+  return describe([...certain, ...doubts]);
+}
+
+interface Finding {
+  /** Text before the names of the volumes. */
+  before: string;
+  volumes: string[];
+  remedy: string;
+}
+
+function describe(findings: Finding[]): string | undefined {
+  const groups = Map.groupBy(findings, ({ before, remedy }) => before + remedy).values();
+  const texts = [...groups].map(
+    (same) => `${same[0]?.before} ${listOf(same.flatMap(({ volumes }) => volumes))}: ${same[0]?.remedy}`,
+  );
+  return texts.join("; ") || undefined;
+}
+
+function listOf(names: string[]): string {
+  return [...new Set(names)].sort().join(", ");
+}
+
+type Disk = "system" | "data" | "unknown";
+
+/** Talos mounts user volumes in `/var/mnt/<name>`; all other folders are on the system disk. */
+export function diskOf({ path, isDevice }: Pick<Copy, "path" | "isDevice">, { vm, settings }: DiskPlan): Disk {
+  if (vm && vm.disks.length < 2) return "system";
+  if (isDevice) return "data";
+  if (path === undefined) return "unknown";
+  const volume = settings.userVolumes?.find(({ name }) => `${path}/`.startsWith(`/var/mnt/${name}/`));
+  // A patch can define further user volumes.
+  if (!volume) return path.startsWith("/var/mnt/") ? "unknown" : "system";
+  return /(?<!!\s*)system_disk/.test(volume.diskMatch) ? "system" : "data";
+}

@@ -1,0 +1,44 @@
+/**
+ * Makes Longhorn accept the disks of nodes that were installed again. It keeps the UUID of each disk, even of a deleted
+ * node, and rejects a folder with another one. Without that record, it takes the UUID from the folder, so a disk that
+ * was kept also keeps its replicas.
+ * Source: github.com/longhorn/longhorn-manager, v1.12.1: controller/node_controller.go (`findNotReadyAndReadyDiskMaps`),
+ * webhook/resources/node/validator.go (`Delete`).
+ */
+import { messageOf } from "../../facts/message.ts";
+import type { Tools } from "../clients/cluster-tools.ts";
+import { fieldManager, listType } from "../clients/kubectl.ts";
+import type { LonghornNode } from "../picture/volume-longhorn.ts";
+
+/** A failure is only reported, because it must not stop the recovery of a node. */
+export async function renewLonghornDisks(
+  nodes: readonly string[],
+  tools: Pick<Tools, "kubectl">,
+  log: (message: string) => void,
+): Promise<void> {
+  if (nodes.length === 0) return;
+  try {
+    const { kubectl } = await tools.kubectl();
+    for (const { metadata, spec, status } of await listType<LonghornNode>(kubectl, "nodes.longhorn.io")) {
+      const { name, namespace } = metadata;
+      if (!nodes.includes(name)) continue;
+      const command = ["patch", "nodes.longhorn.io", name, "--namespace", namespace, "--type", "merge"];
+      const folders = Object.entries(status?.diskStatus ?? {}).filter(([, { diskType }]) => diskType !== "block");
+      const diskStatus = Object.fromEntries(folders.map(([disk]) => [disk, { diskUUID: "", conditions: [] }]));
+      await kubectl(
+        ...command,
+        "--subresource=status",
+        "--patch",
+        JSON.stringify({ status: { diskStatus } }),
+        fieldManager,
+      );
+      if (!spec?.evictionRequested) continue;
+      const patch = JSON.stringify({ spec: { allowScheduling: true, evictionRequested: false } });
+      log(`Longhorn puts no replicas on ${name} until you run \`kubectl ${command.join(" ")} --patch '${patch}'\``);
+    }
+  } catch (error) {
+    log(
+      `cannot check whether Longhorn has disks on ${nodes.join(", ")}: ${messageOf(error)}; if it rejects them, see docs/clusters.md#longhorn`,
+    );
+  }
+}

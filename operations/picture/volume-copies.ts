@@ -1,0 +1,116 @@
+/** Observes where the copies of each volume are. The number of requests does not depend on the nodes or volumes. */
+import { type Kubectl, listObjects } from "../clients/kubectl.ts";
+import { type ClaimObject, listVolumes, type VolumeObject } from "../clients/persistent-volumes.ts";
+import { isCephDriver, readCeph } from "./volume-ceph.ts";
+import { longhornDriver, readLonghorn } from "./volume-longhorn.ts";
+import {
+  type Conditions,
+  type Holding,
+  isReady,
+  onlyCopy,
+  type StorageNode,
+  type UsedVolume,
+  type VolumeCopies,
+} from "./volume-types.ts";
+
+/** Drivers whose data is on the hypervisor or on a server. A server in the cluster has its own volume. */
+const remoteDrivers: readonly string[] = [
+  ...["csi.proxmox.sinextra.dev", "driver.harvesterhci.io", "nfs.csi.k8s.io", "smb.csi.k8s.io"],
+  ...["nfs", "iscsi", "fc"],
+];
+
+const builtInSources: readonly string[] = ["local", "hostPath", "nfs", "iscsi", "fc"];
+
+interface NodeObject {
+  metadata: { name: string; labels?: Record<string, string> };
+  status?: Conditions;
+}
+
+/** @throws Error if Kubernetes does not answer one of the requests */
+export async function readVolumeCopies(kubectl: Kubectl): Promise<VolumeCopies> {
+  const [{ volumes, claims }, nodes] = await Promise.all([listVolumes(kubectl), readNodes(kubectl)]);
+  const used = usedVolumes(volumes, claims);
+  const ofLonghorn = used.filter(({ driver }) => driver === longhornDriver);
+  const ofCeph = used.filter(({ driver }) => isCephDriver(driver));
+  const others = used.filter(
+    ({ driver }) => ![longhornDriver, ...remoteDrivers].includes(driver) && !isCephDriver(driver),
+  );
+  const parts = await Promise.all([
+    readLonghorn(kubectl, ofLonghorn, nodes, new Set(volumes.map(handleOf))),
+    readCeph(kubectl, ofCeph, nodes),
+    ...others.map((volume) => localCopies(volume, nodes)),
+  ]);
+  return {
+    holdings: parts.flatMap(({ holdings }) => holdings),
+    unlocated: parts.flatMap(({ unlocated }) => unlocated),
+  };
+}
+
+/** Returns the claims whose pods can only run on one of these nodes. */
+export async function claimsBoundTo(kubectl: Kubectl, names: readonly string[]): Promise<string[]> {
+  const [{ volumes, claims }, nodes] = await Promise.all([listVolumes(kubectl), readNodes(kubectl)]);
+  const bound = volumes.filter(({ status }) => status?.phase !== "Released");
+  return usedVolumes(bound, claims).flatMap(({ label, spec }) =>
+    names.includes(pinnedNode(spec, nodes) ?? "") ? label : [],
+  );
+}
+
+async function readNodes(kubectl: Kubectl): Promise<StorageNode[]> {
+  const nodes = await listObjects<NodeObject>(kubectl, "nodes");
+  return nodes.map(({ metadata: { name, labels = {} }, status }) => ({ name, labels, isReady: isReady(status) }));
+}
+
+type SpecifiedVolume = UsedVolume & Pick<VolumeObject, "spec">;
+
+/** Returns the volumes that have a claim, or that Kubernetes keeps after the deletion of their claim. */
+function usedVolumes(volumes: VolumeObject[], claims: ClaimObject[]): SpecifiedVolume[] {
+  const claimOf = new Map(claims.map(({ spec, metadata }) => [spec?.volumeName, metadata]));
+  return volumes.flatMap((volume) => {
+    const { metadata, spec, status } = volume;
+    const claim = claimOf.get(metadata.name);
+    const isKept = status?.phase === "Released" && spec.persistentVolumeReclaimPolicy === "Retain";
+    if (claim ? claim.deletionTimestamp : !isKept || metadata.deletionTimestamp) return [];
+    return {
+      label: claim ? `${claim.namespace}/${claim.name}` : `the retained PersistentVolume ${metadata.name}`,
+      driver: spec.csi?.driver ?? builtInSources.find((source) => source in spec) ?? "unknown",
+      handle: handleOf(volume),
+      attributes: spec.csi?.volumeAttributes ?? {},
+      spec,
+    };
+  });
+}
+
+function handleOf({ metadata, spec }: VolumeObject): string {
+  return spec.csi?.volumeHandle ?? metadata.name;
+}
+
+function localCopies(volume: SpecifiedVolume, nodes: StorageNode[]): VolumeCopies {
+  const { driver, label, spec } = volume;
+  const node = pinnedNode(spec, nodes);
+  if (node === undefined) return { holdings: [], unlocated: [volume] };
+  const copy = { node, path: (spec.local ?? spec.hostPath)?.path, isUsable: true };
+  const holding: Holding = { driver, volumes: [label], copies: [copy], harmOf: () => onlyCopy };
+  return { holdings: [holding], unlocated: [] };
+}
+
+/**
+ * Returns the only node that can use a volume. Drivers name it with their own labels, such as `openebs.io/nodename`. The
+ * node can already be deleted, and its label can be shorter than its name.
+ */
+function pinnedNode({ nodeAffinity }: VolumeObject["spec"], nodes: StorageNode[]): string | undefined {
+  const pinned = (nodeAffinity?.required?.nodeSelectorTerms ?? []).map(
+    ({ matchExpressions = [], matchFields = [] }) => {
+      const names = [...matchFields, ...matchExpressions].flatMap(
+        ({ key, operator, values: [value, ...more] = [] }) => {
+          if (operator !== "In" || value === undefined || more.length > 0) return [];
+          if (nodes.some(({ name }) => name === value)) return value;
+          if (!/(hostname|node(name|id)?|^metadata\.name)$/i.test(key)) return [];
+          const matching = nodes.filter(({ labels }) => labels[key] === value);
+          return matching.length > 1 ? [] : (matching[0]?.name ?? value);
+        },
+      );
+      return names[0];
+    },
+  );
+  return new Set(pinned).size === 1 ? pinned[0] : undefined;
+}

@@ -1,0 +1,23 @@
+/** Observes the data of storages on a node's system disk while there is no Kubernetes API. Only finds the default folders. */
+import { messageOf } from "../../facts/message.ts";
+import type { NodeAddress, Talosctl } from "../clients/talosctl.ts";
+
+/** Folders of Longhorn's replicas, of OpenEBS' volumes and of Ceph's monitors, with the names of their entries. */
+const folders: Record<string, RegExp> = {
+  "/var/lib/longhorn/replicas": /-/,
+  "/var/openebs/local": /^pvc-/,
+  "/var/lib/rook": /^mon-/,
+};
+
+/** Returns the paths of the data. @throws Error if a folder cannot be read */
+export async function readStorageFolders(node: NodeAddress, talosctl: Talosctl): Promise<string[]> {
+  const found = Object.entries(folders).map(async ([folder, pattern]) => {
+    const { stdout } = await talosctl.call(node, ["list", folder]).catch((error: unknown) => {
+      if (!messageOf(error).includes("no such file or directory")) throw error;
+      return { stdout: "" };
+    });
+    const names = stdout.split("\n").map((line) => line.trim().split(/\s+/).at(-1) ?? "");
+    return names.filter((name) => pattern.test(name)).map((name) => `${folder}/${name}`);
+  });
+  return (await Promise.all(found)).flat();
+}

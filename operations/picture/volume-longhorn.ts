@@ -1,0 +1,108 @@
+/**
+ * Observes the replicas of Longhorn, in any namespace.
+ * Source: github.com/longhorn/longhorn-manager, v1.12.1: k8s/pkg/apis/longhorn/v1beta2/replica.go and node.go,
+ * controller/volume_controller.go (`isSafeAsLastReplica`), controller/node_controller.go (`shouldEvictReplica`).
+ */
+import { type Kubectl, listType } from "../clients/kubectl.ts";
+import {
+  type Conditions,
+  type Copy,
+  type Harm,
+  type Holding,
+  isReady,
+  onlyCopy,
+  type StorageNode,
+  type UsedVolume,
+  type VolumeCopies,
+} from "./volume-types.ts";
+
+export const longhornDriver = "driver.longhorn.io";
+
+export interface LonghornNode {
+  metadata: { name: string; namespace: string };
+  spec?: { evictionRequested?: boolean };
+  status?: { diskStatus?: Record<string, LonghornDisk> | null };
+}
+
+interface LonghornDisk extends Conditions {
+  diskUUID?: string;
+  diskType?: "filesystem" | "block";
+}
+
+interface Replica {
+  metadata: { namespace: string; deletionTimestamp?: string };
+  spec: {
+    volumeName: string;
+    nodeID?: string;
+    diskID?: string;
+    diskPath?: string;
+    dataEngine?: string;
+    active?: boolean;
+    healthyAt?: string;
+    failedAt?: string;
+    lastHealthyAt?: string;
+    lastFailedAt?: string;
+  };
+}
+
+/** @param handles of all PersistentVolumes, including those that are being deleted */
+export async function readLonghorn(
+  kubectl: Kubectl,
+  volumes: UsedVolume[],
+  nodes: StorageNode[],
+  handles: ReadonlySet<string>,
+): Promise<VolumeCopies> {
+  const replicas = await listType<Replica>(kubectl, "replicas.longhorn.io");
+  if (replicas.length === 0) return { holdings: [], unlocated: volumes };
+  const disks = readableDisks(await listType<LonghornNode>(kubectl, "nodes.longhorn.io"), nodes);
+  const present = replicas.filter(({ metadata }) => !metadata.deletionTimestamp);
+  const byVolume = Map.groupBy(present, ({ spec }) => spec.volumeName);
+  const labels = new Map(volumes.map(({ handle, label }) => [handle, label]));
+  const holdings = [...byVolume].flatMap(([name, own]): Holding | [] => {
+    // A volume that was created or restored in Longhorn itself has no PersistentVolume yet.
+    const label = labels.get(name) ?? (handles.has(name) ? undefined : `the Longhorn volume ${name}`);
+    if (label === undefined) return [];
+    const copies = copiesOf(own, disks);
+    const harmOf = (lost: Copy[]): Harm | undefined =>
+      copies.some((copy) => copy.isUsable && !lost.includes(copy))
+        ? undefined
+        : { ...onlyCopy, remedy: remedyFor(lost, own[0]?.metadata.namespace ?? "") };
+    return { driver: longhornDriver, volumes: [label], copies, harmOf };
+  });
+  return { holdings, unlocated: volumes.filter(({ handle }) => !byVolume.has(handle)) };
+}
+
+/** Returns the UUIDs of the disks that work. Replicas of a detached volume stay healthy after their disk is lost. */
+function readableDisks(found: LonghornNode[], nodes: StorageNode[]): Set<string> {
+  const ready = new Set(nodes.flatMap((node) => (node.isReady ? node.name : [])));
+  const disks = found.flatMap(({ metadata, status }) =>
+    ready.has(metadata.name) ? Object.values(status?.diskStatus ?? {}) : [],
+  );
+  return new Set(disks.flatMap((disk) => (isReady(disk) && disk.diskUUID) || []));
+}
+
+function copiesOf(replicas: Replica[], disks: ReadonlySet<string>): Copy[] {
+  // Replicas only become healthy when their volume is attached for the first time.
+  const isEmpty = replicas.every(({ spec }) => !spec.healthyAt && !spec.lastHealthyAt && !spec.failedAt);
+  return replicas.flatMap(({ spec }) => {
+    const { nodeID: node, diskID = "", diskPath: path, dataEngine } = spec;
+    if (!node) return [];
+    return { node, path, isDevice: dataEngine === "v2", isUsable: disks.has(diskID) && (isEmpty || isComplete(spec)) };
+  });
+}
+
+function isComplete({ active, healthyAt, failedAt, lastHealthyAt = "", lastFailedAt }: Replica["spec"]): boolean {
+  return Boolean(active && healthyAt && !failedAt && (!lastFailedAt || lastHealthyAt > lastFailedAt));
+}
+
+function remedyFor(lost: Copy[], namespace: string): string {
+  const nodes = [...new Set(lost.flatMap(({ node, isUsable }) => (isUsable ? node : [])))].sort();
+  if (nodes.length === 0) {
+    return "Longhorn has no healthy replica, so start the nodes with their replicas, or delete these claims";
+  }
+  const patch = JSON.stringify({ spec: { allowScheduling: false, evictionRequested: true } });
+  const commands = nodes.map(
+    (node) => `\`kubectl patch nodes.longhorn.io ${node} --namespace ${namespace} --type merge --patch '${patch}'\``,
+  );
+  return `move the replicas to another node of Longhorn with ${commands.join(" and ")}, and wait until they have moved; or ${onlyCopy.remedy}`;
+}

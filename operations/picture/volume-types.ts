@@ -1,0 +1,63 @@
+/** What each storage reports about the places of its data. */
+
+export interface Copy {
+  node: string;
+  /** Folder on the node. @default unknown */
+  path?: string;
+  /** True if it has a whole block device instead of a folder. @default false */
+  isDevice?: boolean;
+  /** Whether it is complete and can be read now. */
+  isUsable: boolean;
+}
+
+/** Data whose copies are on nodes: a volume, a pool, or what a storage needs to run. */
+export interface Holding {
+  driver: string;
+  /** Volumes that depend on it, by their {@link UsedVolume.label}. */
+  volumes: string[];
+  copies: Copy[];
+  /** Returns the harm of losing some of the copies; undefined if the others are enough. */
+  harmOf: (lost: Copy[]) => Harm | undefined;
+}
+
+export interface Harm {
+  /** What the node has; the names of the volumes follow it: `the only copy of the volumes of`. */
+  what: string;
+  remedy: string;
+}
+
+/** A PersistentVolume whose data a user still needs. */
+export interface UsedVolume {
+  /** Its claim as `<namespace>/<name>`, or its own name if it has none. */
+  label: string;
+  /** Name of the CSI driver, or of the field with the volume's source: `nfs`. */
+  driver: string;
+  /** Name of the volume in its storage. */
+  handle: string;
+  attributes: Record<string, string>;
+}
+
+export interface VolumeCopies {
+  holdings: Holding[];
+  /** Volumes whose data can be on any node. */
+  unlocated: Pick<UsedVolume, "label" | "driver">[];
+}
+
+export interface StorageNode {
+  name: string;
+  labels: Record<string, string>;
+  isReady: boolean;
+}
+
+export interface Conditions {
+  conditions?: { type: string; status: string }[] | null;
+}
+
+export function isReady(status: Conditions | undefined): boolean {
+  return status?.conditions?.some((each) => each.type === "Ready" && each.status === "True") ?? false;
+}
+
+export const onlyCopy: Harm = {
+  what: "the only copy of the volumes of",
+  remedy: "back up the data, then delete these claims",
+};

@@ -1,0 +1,88 @@
+import assert from "node:assert/strict";
+import { byHand, realCopies } from "../support/by-hand.ts";
+import { silent, TestSite } from "../support/site.ts";
+
+async function refusalOf(site: TestSite, replacedNode?: string): Promise<string> {
+  const mark = site.mark();
+  const { stacks } = await site.run("up x --only", silent, { replacedNode, previewFirst: false });
+  const harm = site
+    .recordsSince(mark)
+    .filter(({ kind }) => /^(node\.(drain|delete)|vm\.(delete|renewDisk))$/.test(kind));
+  assert.deepEqual(harm, []);
+  return stacks[0]?.failure?.causes.map(({ message }) => message).join("\n") ?? "";
+}
+
+describe("the last replica of a Longhorn volume in the lab", () => {
+  const site = new TestSite(["shared", "x"], "../test/lab/cases/longhorn-last-replica");
+  before(() => site.succeed("up x"));
+  after(() => site.remove());
+
+  const copies = () => realCopies(site.world())["seaweedfs/seaweedfs"];
+  const setWorkers = (...suffixes: number[]) =>
+    site.edit("x", (config) => Object.assign(config, { workers: { wk: { suffixes } } }));
+  const follow = (hint: string) =>
+    byHand(site, "x", async ({ shell, settle }) => {
+      await shell(/`(kubectl .*?)`/.exec(hint)?.[1] ?? assert.fail(hint));
+      await settle();
+    });
+  let hint = "";
+
+  it("keeps its node from being replaced or removed, which the preview reports", async () => {
+    const reason = /xwk01.* has the only copy of the volumes of seaweedfs\/seaweedfs: move the replicas/;
+    assert.match(await refusalOf(site, "xwk01"), reason);
+    setWorkers(22);
+    assert.match(JSON.stringify(await site.run("preview x --only")), reason);
+    hint = await refusalOf(site);
+    assert.match(hint, reason);
+    assert.deepEqual(copies(), ["vm/50021"]);
+  });
+
+  it("moves with the hint, and can return to the emptied disk of a replaced node", async () => {
+    await follow(hint);
+    assert.deepEqual(copies(), ["vm/50022"]);
+    setWorkers(21, 22);
+    const { ok, stacks } = await site.run("up x --only", silent, { replacedNode: "xwk01", previewFirst: false });
+    assert.ok(ok, JSON.stringify(stacks[0]?.failure));
+    await follow(stacks[0]?.warnings.find((text) => text.includes("Longhorn puts no replicas")) ?? "");
+    await follow(hint.replaceAll("xwk01", "xwk02"));
+    setWorkers(21);
+    await site.succeed("up x --only");
+    assert.deepEqual(copies(), ["vm/50021"]);
+  });
+});
+
+describe("Ceph on four workers and three hosts in the lab", () => {
+  const site = new TestSite(["shared", "x"], "../test/lab/cases/ceph-copies-on-one-host");
+  before(async () => {
+    site.edit("x", (config) => Object.assign(config, { rollout: { healthTimeoutSeconds: 180 } }));
+    await site.succeed("up x");
+  });
+  after(() => site.remove());
+
+  const setHealth = (ceph: object) =>
+    byHand(site, "x", ({ api }) => api.setStatus(api.all("cephclusters")[0] ?? assert.fail(), { ceph }));
+
+  it("keeps the copies of a new pool on different hosts", () =>
+    byHand(site, "x", ({ api }) => assert.equal(api.all("cephblockpools")[0]?.spec.failureDomain, "zone")));
+
+  it("must recover before a ready node is replaced", async () => {
+    await setHealth({ health: "HEALTH_WARN", details: { PG_DEGRADED: {} } });
+    assert.match(await refusalOf(site, "xwk02"), /Ceph cluster rook-ceph\/rook-ceph has HEALTH_WARN \(PG_DEGRADED\)/);
+    await setHealth({ health: "HEALTH_OK" });
+    await site.replace("x", "xwk02");
+  });
+
+  it("loses one node in a run, but not two", async () => {
+    const setCount = (count: number) =>
+      site.edit("x", (config) => {
+        config.workers = {
+          wk: { count, dataDisksGiB: [100] },
+          more: { count: 1, firstSuffix: 31, dataDisksGiB: [100] },
+        };
+      });
+    setCount(2);
+    assert.match(await refusalOf(site), /move the data off the OSDs of xwk03, xwk04/);
+    setCount(3);
+    await site.succeed("up x --only");
+  });
+});

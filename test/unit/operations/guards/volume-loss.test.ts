@@ -1,0 +1,160 @@
+import assert from "node:assert/strict";
+import { describe, it } from "mocha";
+import { diskOf, type Erasure, volumeLoss } from "../../../../operations/guards/volume-loss.ts";
+import { observe } from "../../../../operations/picture/observation.ts";
+import { readVolumeCopies } from "../../../../operations/picture/volume-copies.ts";
+
+describe("the disk of a local volume", () => {
+  const userVolumes = [
+    { name: "data", diskMatch: "!system_disk" },
+    { name: "scratch", diskMatch: "system_disk" },
+  ];
+  const nodeWith = (disks: number) => ({ vm: { disks: Array(disks).fill({}) }, settings: { userVolumes } }) as never;
+
+  for (const [path, disks, disk] of [
+    ["/var/openebs/local/pvc-1", 2, "system"],
+    ["/var/mnt/data/pvc-1", 2, "data"],
+    ["/var/mnt/data", 2, "data"],
+    ["/var/mnt/scratch/pvc-1", 2, "system"],
+    ["/var/mnt/database/pvc-1", 2, "unknown"],
+    ["/var/mnt/data/pvc-1", 1, "system"],
+    [undefined, 1, "system"],
+    [undefined, 2, "unknown"],
+  ] as const) {
+    it(`is ${disk} for ${path ?? "a driver's volume"} on a VM with ${disks} disks`, () => {
+      assert.equal(diskOf({ path }, nodeWith(disks)), disk);
+    });
+  }
+});
+
+describe("the loss of volumes with a node", () => {
+  type Objects = Record<string, object[] | Error>;
+  const names = ["a", "b", "c", "d"];
+  const namespace = "storage";
+  const ready = (is = true) => ({ conditions: [{ type: "Ready", status: is ? "True" : "False" }] });
+  const nodes = (down = "") =>
+    names.map((name) => ({
+      metadata: { name, labels: { "kubernetes.io/hostname": `host-${name}` } },
+      status: ready(name !== down),
+    }));
+  const volume = (spec: object): Objects => ({
+    persistentvolumes: [{ metadata: { name: "pv" }, spec }],
+    persistentvolumeclaims: [{ metadata: { name: "db", namespace: "shop" }, spec: { volumeName: "pv" } }],
+  });
+  const pinned = (key: string, value: string) => ({
+    nodeAffinity: {
+      required: { nodeSelectorTerms: [{ matchExpressions: [{ key, operator: "In", values: [value] }] }] },
+    },
+  });
+  const userVolumes = [{ name: "data", diskMatch: "!system_disk" }];
+  const replaced = { keepsDataDisks: { vm: { disks: [{}, {}] }, settings: { userVolumes } } as never };
+  const onlyCopy = /has the only copy of the volumes of shop\/db: (back up|move the replicas)/;
+  const doubt = /^Orrery cannot tell whether .* shop\/db: check where the driver/;
+
+  function check(title: string, objects: Objects, expected?: RegExp, erasure: Partial<Erasure> = {}): void {
+    it(`is ${expected ? "refused" : "no concern"} for ${title}`, async () => {
+      const kubectl = async (_: string, type = "") => {
+        const items = objects[type] ?? (type === "nodes" ? nodes() : []);
+        if (items instanceof Error) throw items;
+        return JSON.stringify({ items });
+      };
+      const loss = volumeLoss(await observe(() => readVolumeCopies(kubectl)), { node: "a", ...erasure });
+      if (expected) assert.match(loss ?? "", expected);
+      else assert.equal(loss, undefined);
+    });
+  }
+
+  const local = { local: { path: "/var/a" }, ...pinned("kubernetes.io/hostname", "host-a") };
+  const released = (persistentVolumeReclaimPolicy: string): Objects => ({
+    persistentvolumes: [
+      { metadata: { name: "pv" }, spec: { ...local, persistentVolumeReclaimPolicy }, status: { phase: "Released" } },
+    ],
+  });
+  const csi = { driver: "csi.example.net" };
+  const trusted = { trustedVolumeDrivers: [csi.driver] };
+  const lvm = volume({ csi, ...pinned("openebs.io/nodename", "a") });
+  const unreadable = { "replicas.longhorn.io": new Error("timeout") };
+  check("a local volume, by the label of its node", volume(local), onlyCopy);
+  check("a local volume of another node", volume(local), undefined, { node: "b" });
+  check("a retained volume", released("Retain"), /the retained PersistentVolume pv/);
+  check("a volume that is being deleted", released("Delete"));
+  check("a disk of Proxmox VE", volume({ csi: { driver: "csi.proxmox.sinextra.dev" } }));
+  check("a folder on any node", volume({ hostPath: { path: "/var/a" } }), doubt);
+  check("an unknown driver", volume({ csi }), /shop\/db: check where the driver csi.example.net keeps/);
+  check("a trusted driver", volume({ csi }), undefined, trusted);
+  check("a trusted driver's volume on the node", lvm, onlyCopy, trusted);
+  check("an unknown disk of a replaced node", lvm, doubt, replaced);
+  check("a trusted driver on a replaced node", lvm, undefined, { ...replaced, ...trusted });
+  check("a failed request", unreadable, /^its volumes are unknown \(timeout\)/, trusted);
+  check("a failed request if all drivers are trusted", unreadable, undefined, { trustedVolumeDrivers: ["*"] });
+
+  const longhorn = (replicas: Record<string, object>, rejected = ""): Objects => ({
+    ...volume({ csi: { driver: "driver.longhorn.io", volumeHandle: "v" } }),
+    "nodes.longhorn.io": names.map((name) => ({
+      metadata: { name, namespace },
+      status: { diskStatus: { disk: { diskUUID: name, ...ready(name !== rejected) } } },
+    })),
+    "replicas.longhorn.io": Object.entries(replicas).map(([node, spec]) => ({
+      metadata: { namespace },
+      spec: {
+        volumeName: "v",
+        nodeID: node,
+        diskID: node,
+        diskPath: "/var/lib/longhorn/",
+        active: true,
+        healthyAt: "1",
+        ...spec,
+      },
+    })),
+  });
+  const two = longhorn({ a: {}, b: {} });
+  check("one of two replicas", two);
+  check("both replicas in one run", two, /^without b, it has .*io a --namespace storage .*io b /, {
+    leaving: ["a", "b"],
+  });
+  check("a second replica on a node that is down", { ...two, nodes: nodes("b") }, onlyCopy);
+  check("a second replica on a rejected disk", longhorn({ a: {}, b: {} }, "b"), onlyCopy);
+  for (const b of [
+    { failedAt: "2" },
+    { healthyAt: "" },
+    { diskID: "emptied" },
+    { active: false },
+    { lastHealthyAt: "1", lastFailedAt: "2" },
+  ]) {
+    check(`a second replica with ${JSON.stringify(b)}`, longhorn({ a: {}, b }), onlyCopy);
+  }
+  check("a volume that was never attached", longhorn({ a: { healthyAt: "" }, b: { healthyAt: "" } }));
+  check("a faulted volume", longhorn({ a: { failedAt: "3" }, b: { failedAt: "2" } }), /no healthy replica/);
+  check("a replica on a data disk that stays", longhorn({ a: { diskPath: "/var/mnt/data" } }), undefined, replaced);
+  check("a volume without replicas", longhorn({}), doubt);
+  check("a volume that only Longhorn has", { ...longhorn({ a: {} }), persistentvolumes: [] }, /the Longhorn volume v/);
+
+  const ceph = ({ mons = "bcd", size = 3, details = {}, spec = {}, pool = "block" } = {}): Objects => {
+    const daemon = (app: string) => (node: string) => ({
+      metadata: { labels: { app } },
+      spec: { template: { spec: { nodeSelector: { "kubernetes.io/hostname": `host-${node}` } } } },
+      status: { readyReplicas: 1 },
+    });
+    return {
+      ...volume({ csi: { driver: "storage.rbd.csi.ceph.com", volumeAttributes: { clusterID: namespace, pool } } }),
+      "cephclusters.ceph.rook.io": [
+        { metadata: { name: "c", namespace }, spec, status: { ceph: { health: "HEALTH_WARN", details } } },
+      ],
+      "cephblockpools.ceph.rook.io": [{ metadata: { name: "block", namespace }, spec: { replicated: { size } } }],
+      deployments: [...[...mons].map(daemon("rook-ceph-mon")), ...names.map(daemon("rook-ceph-osd"))],
+    };
+  };
+  const degraded = ceph({ details: { PG_DEGRADED: {} } });
+  check("one node of a healthy Ceph", ceph({ mons: "abc" }));
+  check("the only monitor", ceph({ mons: "a" }), /^its system disk has a monitor .*\(0 of 1 .* shop\/db/, replaced);
+  check("a monitor while another is down", { ...ceph({ mons: "abc" }), nodes: nodes("b") }, /1 of 3/, replaced);
+  check("a pool with one copy", ceph({ size: 1 }), /shop\/db: move the data off the OSDs of a,/);
+  check("OSDs on data disks that stay", ceph({ size: 1 }), undefined, replaced);
+  check("the OSDs of two nodes in one run", ceph(), /OSDs of a, b,/, { leaving: ["b"] });
+  check("OSDs while others are down", { ...ceph(), nodes: nodes("d") }, /OSDs of a, d,/);
+  check("degraded data", degraded, /Ceph has PG_DEGRADED/);
+  check("the lost node that has degraded the data", { ...degraded, nodes: nodes("a") });
+  check("a pool that Rook does not manage", ceph({ pool: "manual" }), /shop\/db: move the data/);
+  check("an external Ceph", ceph({ size: 1, spec: { external: { enable: true } } }));
+  check("a Ceph without Rook", volume({ csi: { driver: "rbd.csi.ceph.com" } }), doubt);
+});
