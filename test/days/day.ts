@@ -1,9 +1,11 @@
 import { parse, stringify } from "yaml";
+import { byHand } from "../lab/support/by-hand.ts";
 import { hasLostEtcd, type Snapshot, snapshotProblems } from "./backups.ts";
 import type { DaysCluster, Result } from "./cluster.ts";
 import { adviceIn, commandOf } from "./conditions.ts";
 import { boundClaims, brokenInvariants, unfinished } from "./invariants.ts";
 import { recoverySeconds } from "./meanwhile.ts";
+import { deeds, harmToOthers } from "./others.ts";
 import { previewErrors } from "./previews.ts";
 import { type Command, pulumiState, type Step, textOf } from "./steps.ts";
 
@@ -72,7 +74,11 @@ class Player {
     this.refusal = undefined;
     this.log.push(textOf(step));
     if ("lose" in step) this.cluster.lose(step.lose);
-    else if ("undo" in step) this.cluster.files = this.edited.pop() ?? this.cluster.files;
+    else if ("outside" in step) {
+      const before = this.cluster.world;
+      await byHand(this.cluster.site, "luna", deeds[step.outside]);
+      this.broken.push(...harmToOthers(before, this.cluster.world));
+    } else if ("undo" in step) this.cluster.files = this.edited.pop() ?? this.cluster.files;
     else {
       this.edited.push(this.cluster.files);
       this.cluster.edit(step);
@@ -104,6 +110,8 @@ class Player {
 
   /** After a day, an `up` must succeed, if necessary without rejected edits, and a second one must change nothing. */
   async settle(steps: Step[]): Promise<void> {
+    const machines = Object.values(this.cluster.world.parts.talos?.machines ?? {});
+    if (machines.some(({ apiFault }) => apiFault)) await this.play({ outside: "all Talos APIs work again" });
     // Plain Pulumi does not adopt the objects of a killed run.
     const mishaps = steps.some(
       (step) => "lose" in step || ("run" in step && (step.fault || step.meanwhile || step.killedAfter !== undefined)),

@@ -1,5 +1,13 @@
 import { pulumiState, type Step } from "./steps.ts";
 
+/** Longhorn still reports the first replica as healthy when the node of the second one is replaced. */
+export const lastReplicaDay: Step[] = [
+  { outside: "Longhorn gets a detached volume with two replicas" },
+  { outside: "the Talos API of lunawk01 refuses connections" },
+  { run: "fleet replace", node: "lunawk01" },
+  { run: "fleet replace", node: "lunawk02" },
+];
+
 /** The shortest days that have broken an invariant in the past. They run before random ones. */
 export const found: readonly Step[][] = [
   [{ set: "id", to: 103 }, { run: "pulumi up" }],
@@ -10,6 +18,7 @@ export const found: readonly Step[][] = [
   [{ lose: "lunacp02" }, { run: "pulumi refresh" }],
   [{ lose: "lunawk01" }],
   [{ lose: pulumiState }],
+  lastReplicaDay,
   [
     { set: "release", to: "candidate" },
     { set: "machine.patches", to: [{ machine: { env: { MODE: "a" } } }] },

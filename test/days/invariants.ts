@@ -1,6 +1,8 @@
 /** Invariants that must always hold, regardless of what users do. */
+
 import { minorNumber } from "../../config/compatibility.ts";
 import type { WorldRecord, WorldState } from "../../lab/world/state.ts";
+import { harmToOthers } from "./others.ts";
 
 /** State of the lab before and after a command. */
 export interface CommandRun {
@@ -38,6 +40,7 @@ export function brokenInvariants(run: CommandRun): string[] {
     ...secretChanges(run),
     ...vmLosses(run, records),
     ...claimLosses(run, restored),
+    ...harmToOthers(run.before, run.after),
     ...cutOff(records),
     ...versionJumps(run),
     ...(run.readOnly ? records.filter(({ kind }) => changes.test(kind)).map(unexpected) : []),

@@ -1,8 +1,9 @@
 /**
  * Plays random days on a running cluster in the lab: `npm run days -- --runs 1000 --seed 1`.
  * A day is a random sequence of edits, commands, killed engines, failing providers, lost VMs, backups and a lost state
- * (steps.ts). On every second day, a node, its host or its network fails during a drain, a reboot or a rotation, or
+ * (steps.ts). On some days, a node, its host or its network fails during a drain, a reboot or a rotation, or
  * another user reboots a node (meanwhile.ts). The invariants must hold after each command (invariants.ts).
+ * On others, the cluster has replicated volumes, foreign Helm releases, manual changes or failing Talos APIs (others.ts).
  * On every fifth day, commands meet conditions such as a maintenance, and the advice of each refusal must lead out.
  * At the end of a day, a lost etcd is restored as in docs/recovery.md. Then another `up` must succeed, and a second one
  * must report no changes. Finally, each snapshot that Orrery has written must restore after all control planes are

@@ -1,11 +1,14 @@
 import fc from "fast-check";
 import type { DaysCluster } from "./cluster.ts";
 import { type Day, playDay } from "./day.ts";
-import { conditionDays, days, type Step, stormyDays, textOf } from "./steps.ts";
+import { conditionDays, days, type Step, sharedDays, stormyDays, textOf } from "./steps.ts";
 
-/** Returns the day of a run. The same seed and number always give the same day. Odd ones are stormy, and every fifth has conditions. */
+/**
+ * Returns the day of a run. The same seed and number always give the same day. Every fifth has conditions. Of the others,
+ * every third has volumes and changes by others, and the remaining odd ones are stormy.
+ */
 export function dayOf(seed: number, run: number): Step[] {
-  const usual = run % 2 === 1 ? stormyDays : days;
+  const usual = run % 3 === 0 ? sharedDays : run % 2 === 1 ? stormyDays : days;
   const [day = []] = fc.sample(run % 5 === 2 ? conditionDays : usual, { seed: seed * 100_003 + run, numRuns: 1 });
   return day;
 }

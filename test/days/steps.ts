@@ -1,11 +1,18 @@
 /** Steps of random days: edits, commands, and faults. */
+
 import fc from "fast-check";
 import type { FaultRule } from "../../lab/world/faults.ts";
 import type { Column } from "../../operations/conditions/table.ts";
 import { type Meanwhile, moments, textOfEvent } from "./meanwhile.ts";
+import { type Deed, deeds } from "./others.ts";
 
 /** One step of a day. */
-export type Step = Edit | Undo | Command | Loss;
+export type Step = Edit | Undo | Command | Loss | Outside;
+
+/** Something that a user or another tool does, or a fault that lasts. */
+export interface Outside {
+  outside: Deed;
+}
 
 /** A change of one key in a stack file. */
 export interface Edit {
@@ -325,8 +332,38 @@ export const conditionDays: fc.Arbitrary<Step[]> = fc
   )
   .map((parts) => parts.flat());
 
+const outside = (pattern: RegExp): fc.Arbitrary<Step> =>
+  fc.constantFrom(
+    ...(Object.keys(deeds) as Deed[]).filter((deed) => pattern.test(deed)).map((deed) => ({ outside: deed })),
+  );
+
+const applied = (values: Values): fc.Arbitrary<Step[]> =>
+  fc.tuple(edits(values), fc.record({ run: up, killedAfter: kills }, { requiredKeys: ["run"] }));
+
+/** Steps that delete a disk. */
+const erasure: fc.Arbitrary<Step[]> = fc.oneof(
+  applied({ "workers.wk": [{ count: 0 }, { count: 1 }, { suffixes: [22] }, { suffixes: [23, 24] }] }),
+  fc.constantFrom("lunawk01", "lunawk02", "lunacp02").map((node): Step[] => [{ run: "fleet replace", node }]),
+);
+
+/** Days of a cluster that has replicated volumes, and that others change too. Each change meets a step that can harm it. */
+export const sharedDays: fc.Arbitrary<Step[]> = fc
+  .tuple(
+    fc.uniqueArray(outside(/gets a .*volume/), { minLength: 1, maxLength: 2 }),
+    fc.oneof(
+      fc.tuple(outside(/^Helm/), applied({ addons: [{ minio: true, reloader: true, "cert-manager": true }] })),
+      fc.tuple(outside(/gets a disk/), applied({ "nodes.diskGiB": [64], "nodes.dataDisksGiB": [[10]] })),
+      fc.tuple(outside(/^the Talos API/), fc.oneof(erasure, applied(disruptions))),
+      fc.tuple(fc.oneof(outside(/evicts/), fc.constant<Step>({ lose: "lunawk01" })), erasure),
+    ),
+    maybe(fc.constant<Step>({ undo: "the last edit" })),
+    erasure,
+  )
+  .map((parts) => parts.flat(2));
+
 /** Formats a step: `set workers.wk.count to 3`. */
 export function textOf(step: Step): string {
+  if ("outside" in step) return step.outside;
   if ("undo" in step) return `take back ${step.undo}`;
   if ("lose" in step) return `lose ${step.lose}`;
   if ("set" in step) {
