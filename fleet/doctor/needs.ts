@@ -44,7 +44,8 @@ export class Permissions {
     return privileges.filter((privilege) => !paths.some((path) => privilege in (this.granted.get(path) ?? {})));
   }
 
-  async check(needs: Need[]): Promise<Finding[]> {
+  /** @param isSeparated whether the token does not inherit the privileges of its user */
+  async check(needs: Need[], isSeparated = false): Promise<Finding[]> {
     const findings: Finding[] = [];
     let roles: Role[] | undefined;
     for (const { privileges, paths, purpose, grant, isLater } of needs) {
@@ -54,7 +55,13 @@ export class Permissions {
       findings.push(
         (isLater ? warning : error)(
           `${this.account} lacks ${missing.join(", ")} on ${grant[0]}, needed to ${purpose}`,
-          grantCommands(grant, this.account.split("!")[0] ?? "", missing, roles),
+          grantCommands(
+            grant,
+            this.account.split("!")[0] ?? "",
+            missing,
+            roles,
+            isSeparated ? this.account : undefined,
+          ),
         ),
       );
     }

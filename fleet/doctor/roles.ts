@@ -1,4 +1,5 @@
 /** The roles of docs/privileges.md, and the commands that grant them. */
+import { shellWord } from "../../facts/shell-word.ts";
 
 /**
  * `CDROM` is for the boot image, `Cloudinit` for the first addresses, `Disk` also for the boot order, `HWType` for the
@@ -57,14 +58,22 @@ export function isPropagated([path, role]: Grant): boolean {
 /**
  * Returns the commands that give a user missing privileges. They first create the role, or add what it lacks.
  * @param roles that exist
+ * @param token that needs its own entry
  */
-export function grantCommands([path, role]: Grant, user: string, missing: string[], roles: Role[]): string {
+export function grantCommands(
+  [path, role]: Grant,
+  user: string,
+  missing: string[],
+  roles: Role[],
+  token?: string,
+): string {
   const existing = roles.find(({ roleid }) => roleid === role);
   const lacking = missing.filter((privilege) => !existing?.privs?.split(",").includes(privilege));
   const prepare = existing
     ? `pveum role modify ${role} --append 1 --privs "${lacking.join(" ")}"`
     : `pveum role add ${role} --privs "${[...new Set([...(documentedRoles[role] ?? []), ...missing])].join(" ")}"`;
-  const grant = `pveum acl modify ${path} --users ${user} --roles ${role}${isPropagated([path, role]) ? "" : " --propagate 0"}`;
+  const who = `--users ${user}${token ? ` --tokens ${shellWord(token)}` : ""}`;
+  const grant = `pveum acl modify ${path} ${who} --roles ${role}${isPropagated([path, role]) ? "" : " --propagate 0"}`;
   // The roles of Proxmox VE exist, and cannot be changed.
   return lacking.length > 0 && !role.startsWith("PVE") ? `${prepare} && ${grant}` : grant;
 }

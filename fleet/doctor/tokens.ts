@@ -54,7 +54,7 @@ export async function checkTokens(
         : Promise.reject(reason);
     const host = key === "proxmoxCsiToken" ? plan.facts.nodes.find(({ vm }) => vm)?.vm?.host : placeOf(plan).hosts[0];
     const permissions = new Permissions(login(`${account}=${secret}`, host), account);
-    findings.push(...(await permissions.check(needs).catch(rejected)));
+    findings.push(...(await permissions.check(needs, true).catch(rejected)));
   }
   return findings.map((finding) => inStep("tokens", finding));
 }

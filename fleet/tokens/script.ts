@@ -1,7 +1,8 @@
 /**
  * The script that creates the pools, roles, users and tokens of a site in Proxmox VE.
  * Source: github.com/proxmox/pve-access-control, 9.1.1: src/PVE/CLI/pveum.pm, src/PVE/API2/{ACL,Role,User}.pm (`add` fails
- * with "already exists"), src/PVE/AccessControl.pm (`roles`: an entry replaces the roles that its user inherits).
+ * with "already exists"), src/PVE/AccessControl.pm (`roles`: an entry replaces the roles that its user inherits),
+ * src/PVE/RPCEnvironment.pm (`permissions`: a token with `privsep` has what both it and its user are granted).
  */
 
 import { hostGroups } from "../../config/host-groups.ts";
@@ -30,7 +31,7 @@ create() {
   fi
 }
 
-# has <user> <path> <pattern for the flag "propagate"> <privileges...>
+# has <user or token> <path> <pattern for the flag "propagate"> <privileges...>
 # An unnecessary entry would replace the roles that the user inherits on the path.
 has() {
   granted=$(pveum user permissions "$1" --path "$2" --output-format json) || exit 1
@@ -38,6 +39,20 @@ has() {
   shift 3
   for privilege; do
     printf '%s\\n' "$granted" | grep -Eq "\\"$privilege\\" *: *\\"?$flag" || return 1
+  done
+}`;
+
+const warnAboutExcess = `# warn_about_excess <token> <remedy> <privileges that it needs...>
+# An existing token is not restricted, because other programs can use it.
+warn_about_excess() {
+  granted=$(pveum user permissions "$1" --output-format json) || exit 1
+  token=$1 remedy=$2
+  shift 2
+  for privilege in $(printf '%s\\n' "$granted" | grep -Eo '"[A-Z][A-Za-z.]+"' | tr -d '"'); do
+    case " $* " in
+      *" $privilege "*) ;;
+      *) printf '%s\\n' "warning: pods can read the token $token, which has privileges that they do not need, such as $privilege; $remedy" >&2; return ;;
+    esac
   done
 }`;
 
@@ -50,16 +65,15 @@ export function tokenScript(planned: Planned, account: string): string {
   const storages = unique([diskStorage, ...Object.values(hosts).flatMap((host) => host.diskStorage ?? [])]);
   // An import reads VMs before a stack file has them.
   const toImport = plannedVms(planned).length > 0 ? [] : creationNeeds(planned, newest, "/vms", storages);
-  const tokens = [
-    { account, needs: [...ownNeeds(planned, newest), ...toImport] },
-    ...Object.values(planned.plans).flatMap(tokensOf),
-  ];
+  const ofPods = Object.values(planned.plans).flatMap(tokensOf);
+  const tokens = [{ account, needs: [...ownNeeds(planned, newest), ...toImport] }, ...ofPods];
   const users = Map.groupBy(tokens, (token) => token.account.replace(/!.*/, ""));
   const needsOf = (some: typeof tokens) =>
     some.flatMap(({ needs }) => needs).filter(({ privileges }) => privileges.length > 0);
   const roles = rolesOf(needsOf(tokens));
   const parts = [
     [header],
+    ofPods.length > 0 ? [warnAboutExcess] : [],
     groupNotes(planned),
     unique(poolsOf(planned).flatMap(withParents)).map((pool) => `create pveum pool add ${shellWord(pool)}`),
     Object.entries(documentedRoles)
@@ -69,9 +83,12 @@ export function tokenScript(planned: Planned, account: string): string {
         `pveum role modify ${role} --append 1 --privs "${privileges.join(" ")}"`,
       ]),
     ...[...users].map(([user, own]) => [`create pveum user add ${shellWord(user)}`, ...grants(user, needsOf(own))]),
-    // Last, so that the secrets are not lost among errors.
+    // Late, so that the secrets are not lost among errors. A token for pods never inherits the privileges of its user.
     unique(tokens.map((token) => token.account)).map(
-      (token) => `create pveum user token add ${token.split("!").map(shellWord).join(" ")} --privsep 0`,
+      (token) => `create pveum user token add ${tokenWords(token)} --privsep ${token === account ? 0 : 1}`,
+    ),
+    ...[...Map.groupBy(ofPods, (token) => token.account)].map(([token, uses]) =>
+      podTokenLines(token, needsOf(uses), token === account),
     ),
   ];
   return `${parts.flatMap((lines) => (lines.length > 0 ? lines.join("\n") : [])).join("\n\n")}\n`;
@@ -86,12 +103,28 @@ function groupNotes({ files }: Planned): string[] {
   ];
 }
 
-function grants(user: string, needs: Need[]): string[] {
+function tokenWords(token: string): string {
+  return token.split("!").map(shellWord).join(" ");
+}
+
+/** @param isShared whether it is also Orrery's own token */
+function podTokenLines(token: string, needs: Need[], isShared: boolean): string[] {
+  const separate = "name a new token in the stack file";
+  const restrict = `if nothing else uses it, run "pveum user token modify ${tokenWords(token)} --privsep 1"`;
+  const remedy = `${isShared ? separate : `${separate} or, ${restrict}`}; then run the script again`;
+  const privileges = unique(entriesOf(needs).flatMap((entry) => entry.privileges));
+  return [
+    ...(isShared ? [] : grants(token, needs, "--tokens")),
+    `warn_about_excess ${shellWord(token)} ${shellWord(remedy)} ${privileges.join(" ")}`,
+  ];
+}
+
+function grants(user: string, needs: Need[], flag: "--users" | "--tokens" = "--users"): string[] {
   return entriesOf(needs).flatMap(({ path, roles, privileges, propagates }) => {
     const [who, where] = [user, path].map(shellWord);
     return [
       `has ${who} ${where} ${propagates ? "1" : "."} ${privileges.join(" ")} ||`,
-      `  pveum acl modify ${where} --users ${who} --roles ${roles.join(",")}${propagates ? "" : " --propagate 0"}`,
+      `  pveum acl modify ${where} ${flag} ${who} --roles ${roles.join(",")}${propagates ? "" : " --propagate 0"}`,
     ];
   });
 }

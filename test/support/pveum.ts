@@ -52,10 +52,21 @@ export function rolesIn(commands: string): Map<string, string[]> {
   ]);
 }
 
-/** Returns what the commands grant to a user on a path. Deeper entries replace those above them. */
-export function granted(commands: string, user: string, path: string): Record<string, number> {
+/** Returns what the commands grant to a user or a token on a path. Deeper entries replace those above them. */
+export function granted(commands: string, account: string, path: string): Record<string, number> {
+  const [user, token] = account.split("!");
+  const ofUser = grantedTo(commands, user, path);
+  const isRoot = user === "root@pam";
+  if (!commands.includes(`token add ${user} ${token} --privsep 1`)) {
+    return isRoot ? { ...ofUser, "Permissions.Modify": 1 } : ofUser;
+  }
+  const own = Object.entries(grantedTo(commands, account, path));
+  return Object.fromEntries(own.filter(([privilege]) => isRoot || privilege in ofUser));
+}
+
+function grantedTo(commands: string, user: string, path: string): Record<string, number> {
   const roles = rolesIn(commands);
-  const entries = [...commands.matchAll(/acl modify (\S+) --users (\S+) --roles (\S+)( --propagate 0)?/g)]
+  const entries = [...commands.matchAll(/acl modify (\S+) --(?:users|tokens) (\S+) --roles (\S+)( --propagate 0)?/g)]
     .filter(
       ([, at, name, , only]) => name === user && (at === path || (!only && path.startsWith(at.replace(/\/?$/, "/")))),
     )

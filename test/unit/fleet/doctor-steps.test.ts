@@ -63,10 +63,11 @@ describe("doctor, on the way through docs/platform.md", function () {
   const server = createServer(({ url = "", headers }, response) => {
     const { pathname, searchParams } = new URL(url, "http://localhost");
     const [, user = "", token] = /=(\S+)!(\w+)=/.exec(headers.authorization ?? "") ?? [];
+    const account = `${user}!${token}`;
     const pool = searchParams.get("poolid");
     if (!tokenCommands.includes(`token add ${user} ${token} `)) response.writeHead(401, "invalid token value!");
     else if (pool && !tokenCommands.includes(`pool add ${pool}\n`)) response.writeHead(500, "pool does not exist");
-    response.end(JSON.stringify({ data: answer(pathname.replace("/api2/json", ""), searchParams, user) ?? [] }));
+    response.end(JSON.stringify({ data: answer(pathname.replace("/api2/json", ""), searchParams, account) ?? [] }));
   });
 
   const probes: Probes = {
@@ -211,7 +212,7 @@ describe("doctor, on the way through docs/platform.md", function () {
   it("has a fix for a rejected token, whether it is missing or has another secret", () => {
     const fix =
       /run the script of `.*tokens`.*pveum user token remove capmox@pve capi.*config set --secret orrery:\w+ --stack sol/;
-    return expectStep("tokens", fix, ["deploy", "login"], "pveum user token add capmox@pve capi --privsep 0");
+    return expectStep("tokens", fix, ["deploy", "login"], "pveum user token add capmox@pve capi --privsep 1");
   });
 
   it("misses each pool, token and grant", async () => {

@@ -98,6 +98,27 @@ describe("tokens", () => {
     assert.ok(granted(commands, "kubernetes-csi@pve", "/vms/100")["VM.Config.Disk"]);
   });
 
+  for (const tokenId of ["root@pam!capi", "orrery@pve!capi", "kubernetes-csi@pve!capi"]) {
+    it(`gives ${tokenId} the privileges of its pods, and no others of its user`, () => {
+      const named = scriptOf(({ clusters }) => Object.assign(clusters.sol.downstream?.proxmox ?? {}, { tokenId }));
+      const [usual, { commands }] = [runTokenScript(script).commands, runTokenScript(named)];
+      for (const path of ["/", "/vms/100", "/pool/orrery", "/pool/downstream", "/nodes/pve01", "/storage/rbd-vm"]) {
+        assert.deepEqual(granted(commands, tokenId, path), granted(usual, "capmox@pve", path), path);
+      }
+    });
+  }
+
+  it("warns about an existing token of pods that has more privileges, and does not restrict it", () => {
+    const earlier = runTokenScript(script).commands;
+    const { status, stderr, commands } = runTokenScript(script, { earlier, permissions: { "VM.Allocate": 1 } });
+    assert.equal(status, 0);
+    assert.equal(
+      stderr,
+      'warning: pods can read the token kubernetes-csi@pve!csi, which has privileges that they do not need, such as VM.Allocate; name a new token in the stack file or, if nothing else uses it, run "pveum user token modify kubernetes-csi@pve csi --privsep 1"; then run the script again\n',
+    );
+    assert.doesNotMatch(commands, /token modify/);
+  });
+
   it("quotes the user's text", () => {
     const tokenId = "o'neil$HOME&co@pve!capi";
     const quoted = scriptOf(({ clusters }) => Object.assign(clusters.sol.downstream?.proxmox ?? {}, { tokenId }));
