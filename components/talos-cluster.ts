@@ -29,6 +29,7 @@ import {
 import { NodeHooks } from "../operations/nodes/node-hooks.ts";
 import { NoUpdate } from "../operations/nodes/repairs.ts";
 import { controlPlanePredecessors, rolloutPredecessors, rolloutWaves } from "../operations/nodes/rollout.ts";
+import type { PlannedSystems } from "../operations/upgrade/catch-up.ts";
 import { type ConfigurationArgs, renderConfigurations } from "./talos-cluster/configurations.ts";
 import { readDeployed } from "./talos-cluster/deployed-cluster.ts";
 import { metalEndpoint } from "./talos-cluster/metal-endpoint.ts";
@@ -41,6 +42,8 @@ export type { NodeSummary };
 export interface TalosClusterArgs extends ConfigurationArgs {
   /** Resources that must exist before VMs are created and bare-metal machines are configured. */
   network: pulumi.Resource[];
+  /** Systems that the nodes must run. @default they are only checked during an upgrade */
+  systems?: PlannedSystems;
   /** Folder for snapshots of etcd. @default `.orrery/snapshots` */
   snapshotFolder?: string;
   /** Bucket that also receives them. @default none */

@@ -25,6 +25,8 @@ export interface Purpose {
   afterShared?: boolean;
   /** Whether a preview begins with a refresh, which the state does not contain. @default false */
   afterRefresh?: boolean;
+  /** Whether the command has `--refresh`. No provider reads the nodes, so the program asks them. @default false */
+  isRefreshed?: boolean;
   /** Whether a protected cluster can be destroyed anyway. @default false */
   unprotected?: boolean;
   /**

@@ -1,11 +1,13 @@
 import { types } from "../../facts/resource-types.ts";
 import { nameOf } from "../../facts/urn.ts";
 import { manualChanges } from "../../operations/configuration/manual-changes.ts";
+import { storedSystem } from "../../operations/picture/running-differences.ts";
+import { deployedOf } from "../state/deployed.ts";
 import { type ExportedState, resourcesOf } from "../state/format.ts";
 import { revealed } from "../state/secrets.ts";
 
 /**
- * Returns the differences between the machine configurations in a state and those that the nodes run.
+ * Returns the differences between the systems and machine configurations in a state and those that the nodes run.
  * @param state with secrets in plain text
  * @param talosconfig path of the file
  * @param stopped nodes that are off on purpose. @default none
@@ -16,10 +18,12 @@ export function machineDrift(
   talosconfig: string,
   stopped: string[] = [],
 ): Promise<string[]> {
+  const deployed = deployedOf(revealed(state));
   const nodes = resourcesOf(state)
     .filter((each) => each.type === types.configurationApply && !each.delete && !stopped.includes(nameOf(each.urn)))
     .map(({ urn, inputs = {} }) => ({
       name: nameOf(urn),
+      system: storedSystem(deployed, nameOf(urn)),
       address: String(revealed(inputs.node ?? "")),
       configuration: String(revealed(inputs.machineConfigurationInputWo ?? "")),
     }));

@@ -10,8 +10,11 @@ import type { RunningNode } from "../../operations/import/running-node.ts";
 import { secretsBundleOf } from "../../operations/import/secrets-bundle.ts";
 import type { Survey } from "../../operations/import/survey.ts";
 import { bootstrapProgram } from "../../operations/nodes/bootstrap-request.ts";
+import { storedSystem } from "../../operations/picture/running-differences.ts";
+import { runsInstaller, versionsIn } from "../../operations/upgrade/node-versions.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import type { EngineStack, OperationOptions } from "../engine/engine.ts";
+import { deployedOf } from "../state/deployed.ts";
 import {
   type Bag,
   type DeploymentResource,
@@ -173,6 +176,13 @@ function unreadable({ cluster }: Import, resources: DeploymentResource[]): strin
 /** Removes the mark, and corrects what the program could not know. */
 export function completed(state: ExportedState, nodes: RunningNode[], planned: DeploymentResource[]): ExportedState {
   const lowest = (part: "talos" | "kubernetes") => nodes.map((node) => node[part]).sort(compareVersions)[0];
+  const deployed = deployedOf(state);
+  const runsRelease = nodes.every((node) => {
+    const stored = storedSystem(deployed, node.name);
+    if (!stored || stored.kubernetes !== node.kubernetes) return false;
+    const running = { ...versionsIn(node.configuration), talos: node.talos, schematic: node.schematic };
+    return runsInstaller(running, stored.talos, stored.installer);
+  });
   const resources = resourcesOf(state).map((each) => {
     if (isPartOf(each.urn, types.talosCluster, types.localCommand)) {
       return withValues(each, { create: bootstrapProgram });
@@ -190,7 +200,13 @@ export function completed(state: ExportedState, nodes: RunningNode[], planned: D
     const hasRelease = each.type === types.stack || (each.type === types.deletionGuard && each.outputs?.release);
     if (!hasRelease || nodes.length === 0) return each;
     // If the nodes run other versions than the release, this is the state of an interrupted upgrade.
-    const release = { ...(each.outputs?.release as Bag), talos: lowest("talos"), kubernetes: lowest("kubernetes") };
+    const release: Bag = {
+      ...(each.outputs?.release as Bag),
+      talos: lowest("talos"),
+      kubernetes: lowest("kubernetes"),
+    };
+    // The date means that all nodes have got the release.
+    if (!runsRelease) delete release.since;
     return { ...each, outputs: { ...each.outputs, release } };
   });
   const marks = resources.filter(({ type }) => type === types.unfinishedImport).map(({ urn }) => urn);

@@ -20,6 +20,7 @@ const absentHost = /hostname lookup '[^']+' failed|HTTP 595 /;
  * reports that etcd is lost.
  */
 export async function deployRefreshed<T>(run: StackRun, stack: EngineStack, deploy: () => Promise<T>): Promise<T> {
+  stack.purpose.isRefreshed = true;
   if (await refreshAll(run, stack)) return deploy();
   const resources = resourcesOf(await stack.state.read());
   const machines = resources.filter(({ type, custom }) => custom && !isOfFamily(type, "kubernetes", "pulumi"));

@@ -1,5 +1,6 @@
 import { describeCanaries, nodesToCome } from "../../facts/canaries.ts";
 import { describeCondition } from "../../operations/conditions/conditions.ts";
+import { otherImages } from "../../operations/picture/running-release.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { backupStatus, storeOf } from "../backup/backup-status.ts";
 import { fleetCommand } from "../command-line/arguments.ts";
@@ -48,6 +49,12 @@ export async function status(run: StackRun): Promise<void> {
     run.outcome.warnings.push(
       ...(await readDifferences(run.plan.facts, clusterFiles(folders, run.stack), picture?.stored?.nodes ?? [])),
     );
+  }
+  if (picture && summary?.kind === "cluster" && conditions.length === 0) {
+    const cluster = await picture.running();
+    const ready = summary.nodes.flatMap(({ name, state }) => (state.startsWith("ready") ? name : []));
+    const nodes = cluster.nodes.filter(({ name }) => ready.includes(name));
+    warnings.push(...(await otherImages(picture.deployed, { ...cluster, nodes })));
   }
   await reportHandedAddons(run);
   await reportDownstreamAddons(run);

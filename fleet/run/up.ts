@@ -6,6 +6,7 @@ import { isOfFamily, types } from "../../facts/resource-types.ts";
 import { fullTypeOf, isPartOf, nameOf } from "../../facts/urn.ts";
 import { abandonRestore, restoreRecordIn } from "../../operations/backup/restore-record.ts";
 import { waitForNodes } from "../../operations/health/node-states.ts";
+import { dependsOnNodes } from "../../operations/picture/running-release.ts";
 import { vmsOf } from "../../stacks/checks/vm-id-conflicts.ts";
 import { lostVm, sharedStack } from "../../stacks/names.ts";
 import { type ClusterPlan, checkCluster } from "../../stacks/plan/plan.ts";
@@ -27,6 +28,7 @@ import { summaryOf } from "../summary/stack-summary.ts";
 import { clearLastUp, isUpToDate, recordUp } from "./last-up.ts";
 import { previewStack } from "./preview.ts";
 import { deployRefreshed, refreshResources } from "./refresh.ts";
+import { runningRelease } from "./running-versions.ts";
 import type { StackRun } from "./stack-run.ts";
 import { excludeUnreadableImages } from "./unreadable-images.ts";
 
@@ -136,7 +138,10 @@ async function checkClusters({ fleet: { engine, selection } }: StackRun): Promis
   const clusters = await Promise.all(
     Object.keys(files.clusters).map(async (stack) => {
       const state = (await engine.readState(stack)) ?? {};
-      return { stack, deployed: deployedOf(withoutMisreadVms(state, files.shared.proxmox) ?? state) };
+      const deployed = deployedOf(withoutMisreadVms(state, files.shared.proxmox) ?? state);
+      const next = plans[stack]?.facts.release;
+      if (!next || !dependsOnNodes(deployed, next)) return { stack, deployed };
+      return { stack, deployed: { ...deployed, release: await runningRelease(engine, stack, next) } };
     }),
   );
   const guests = clusters.flatMap(({ deployed }) => vmsOf(deployed));

@@ -1,6 +1,7 @@
-import { minorOf } from "../../config/compatibility.ts";
+import { minorNumber, minorOf } from "../../config/compatibility.ts";
 import { clusterKey, sharedKey, stackFileName } from "../../config/load.ts";
 import type { Release } from "../../config/shared.ts";
+import type { Deployed } from "../../facts/facts.ts";
 import { refusalOf } from "../../operations/conditions/table.ts";
 import { waitingFor } from "../../stacks/checks/staging.ts";
 import { sharedStack } from "../../stacks/names.ts";
@@ -12,6 +13,7 @@ import { failureOf } from "./failure.ts";
 import type { FleetOutcome, StackOutcome } from "./outcome.ts";
 import { runFleet } from "./run.ts";
 import type { RunOptions } from "./run-options.ts";
+import { runningRelease } from "./running-versions.ts";
 import { select } from "./stack-selection.ts";
 import { type ReleaseVersions, upgradePath } from "./upgrade-path.ts";
 
@@ -35,7 +37,10 @@ export async function runUpgrade(
   if (!target)
     throw new UsageError(`unknown cluster "${request.stack}"; available: ${Object.keys(clusters).join(", ")}`);
   const stacks = after === undefined ? [request.stack] : [request.stack, after];
-  const status = await runFleet({ ...fleet, verb: "status", stacks }, options);
+  let running: Deployed["release"];
+  const status = await runFleet({ ...fleet, verb: "status", stacks }, options, async ({ stack, fleet: { engine } }) => {
+    if (stack === request.stack) running = await runningRelease(engine, stack, target);
+  });
   const [summary, predecessor] = stacks.map((stack) => status?.stacks.find((each) => each.stack === stack)?.summary);
   if (!status?.ok) return status;
   // The first step would deploy the stack `shared` before the program of the cluster refuses.
@@ -54,7 +59,15 @@ export async function runUpgrade(
   const problem = after === undefined ? undefined : predecessorProblem(after, soak, target, predecessor);
 
   const { release: before, upgradingTo } = summary;
-  const { talos, kubernetes, cilium = target.cilium } = before;
+  // An interrupted step can have upgraded all nodes, but not the add-ons.
+  const parts = ["talos", "kubernetes"] as const;
+  const isInStep =
+    upgradingTo &&
+    parts.every((part) => {
+      const [from, to] = [minorNumber(before[part]), minorNumber(upgradingTo[part])];
+      return to - from <= 1 && minorNumber((running ?? before)[part]) <= to;
+    });
+  const { talos, kubernetes, cilium = target.cilium } = isInStep ? before : (running ?? before);
   const path = upgradePath({ talos, kubernetes, cilium }, target);
   if (path.length > 1 && rollout?.canaries?.length) {
     throw new UsageError(

@@ -5,6 +5,7 @@ import { parse } from "yaml";
 import { z } from "zod";
 import type { ClusterFacts, VmPlan } from "../../facts/facts.ts";
 import { queryCluster } from "../../operations/clients/query-cluster.ts";
+import { reportedVersions } from "../../operations/picture/running-kubelet.ts";
 import type { StoredNode } from "../../operations/picture/stored.ts";
 
 /** Certificates are reported this long before they expire. */
@@ -44,8 +45,8 @@ export function differences(
   const outdated = new Map<string, string[]>();
   const pending: string[] = [];
   for (const { metadata, status } of nodeList.parse(JSON.parse(json)).items) {
-    const talos = status.nodeInfo.osImage.match(/\((v[^)]+)\)/)?.[1] ?? status.nodeInfo.osImage;
-    const running = `Talos ${talos}, Kubernetes ${status.nodeInfo.kubeletVersion.replace(/^v/, "")}`;
+    const { talos, kubernetes } = reportedVersions(status.nodeInfo);
+    const running = `Talos ${talos}, Kubernetes ${kubernetes}`;
     if (running !== wanted) outdated.set(running, [...(outdated.get(running) ?? []), metadata.name]);
     const vm = stored.find(({ name }) => name === metadata.name)?.size;
     const hardware = vm ? hardwareDifferences(status.capacity, vm) : [];

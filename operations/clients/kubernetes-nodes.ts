@@ -1,4 +1,6 @@
+import type { Versions } from "../../facts/facts.ts";
 import { reasonOf, ToolError } from "../../machines/tools/run-tool.ts";
+import { type NodeInfo, reportedVersions } from "../picture/running-kubelet.ts";
 import { serverFlags } from "./api-endpoints.ts";
 import type { Kubectl } from "./kubectl.ts";
 
@@ -13,6 +15,8 @@ export interface KubernetesNode {
   cordonedByRun: boolean;
   /** True if Talos has cordoned it for a shutdown. Talos undoes that after the next boot. @default false */
   cordonedByTalos?: boolean;
+  /** Versions that its kubelet last reported. @default unknown */
+  versions?: Versions;
   /** Boot in which its kubelet last reported. @default unknown */
   bootId?: string;
   /** Changes that this program has prepared during that boot, for the next one. @default nothing */
@@ -74,6 +78,7 @@ export class KubernetesNodes {
       });
       return {
         ...(bootId ? { bootId, pending: Object.fromEntries(pending) } : {}),
+        ...(status?.nodeInfo?.osImage ? { versions: reportedVersions(status.nodeInfo) } : {}),
         name: metadata.name,
         ready: condition?.status === "True",
         message: condition?.message ?? "",
@@ -184,7 +189,7 @@ export class KubernetesNodes {
 interface NodeObject {
   metadata: { name: string; annotations?: Record<string, string> };
   spec?: { unschedulable?: boolean };
-  status?: { conditions?: Condition[]; nodeInfo?: { bootID?: string } };
+  status?: { conditions?: Condition[]; nodeInfo?: NodeInfo & { bootID?: string } };
 }
 
 interface Condition {

@@ -228,13 +228,6 @@ export class Talosctl {
     await this.call(node, ["reboot", "--wait=false"]);
   }
 
-  /** Returns the schematic of the installer that wrote a node's system; undefined if no Image Factory has built it. */
-  async schematic(node: NodeAddress): Promise<string | undefined> {
-    const { stdout } = await this.call(node, ["get", "extensions", "-o", "json"]);
-    // The output contains one object after another instead of a list.
-    return stdout.match(/"name":\s*"schematic",\s*"version":\s*"([0-9a-f]{64})"/)?.[1];
-  }
-
   /**
    * Returns name, hardware address and other names of each physical network interface. Source:
    * github.com/siderolabs/talos, pkg/machinery/resources/network/link_status.go (`AllLinkNames`, `Physical`).

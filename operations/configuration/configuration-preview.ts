@@ -21,6 +21,8 @@ import type { PublicValues } from "./public-values.ts";
 export interface ConfigurationPreviewOptions extends Pick<OperationOptions, "cluster" | "machineConfiguration"> {
   /** Nodes that get the Talos system of another release. @default none */
   canaries?: Canaries;
+  /** True if the last successful `up` had another Kubernetes version, even if the nodes have this one. @default false */
+  isUpgrade?: boolean;
   /** Reports the upgrade to the versions of the new configurations, once in a preview. */
   describeUpgrade: () => Promise<void>;
   /** Receives a node that `up` drains. @default not reported */
@@ -94,6 +96,7 @@ export class ConfigurationPreview extends Operation<ConfigurationPreviewOptions>
       const next = await this.options.machineConfiguration(node.name);
       // Previews often run without access to the nodes.
       const running = await talosctl.machineConfiguration(node, { timeoutSeconds: 10 });
+      if (this.options.isUpgrade) await this.options.describeUpgrade();
       const paths = changedPathsOf(running, next);
       // With DHCP, the address is not in the configuration.
       if (paths.length === 0 && node.nextAddress) paths.push("its address");

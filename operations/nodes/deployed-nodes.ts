@@ -1,13 +1,11 @@
 /** Queries the nodes in the state of a stack, before the program registers resources. */
-import { compareVersions } from "../../config/compatibility.ts";
-import type { Deployed, NodePlan, Versions } from "../../facts/facts.ts";
+import type { Deployed, NodePlan } from "../../facts/facts.ts";
 import { messageOf } from "../../facts/message.ts";
 import { ToolError } from "../../machines/tools/run-tool.ts";
 import { waitUntil } from "../../machines/wait.ts";
 import { ClusterTools, type RunningCluster } from "../clients/cluster-tools.ts";
 import type { Talosctl } from "../clients/talosctl.ts";
 import { storedNodes } from "../picture/stored.ts";
-import { versionsIn } from "../upgrade/node-versions.ts";
 
 /** Time for a VM of an interrupted `up` to boot. */
 const bootSeconds = 120;
@@ -21,32 +19,6 @@ export function clusterInState(deployed: Deployed, name = ""): RunningCluster {
     address ? { name: node, address, role } : [],
   );
   return { name, talos: release?.talos ?? "", nodes: configured, talosconfig: async () => talosconfig?.() ?? "" };
-}
-
-/**
- * Returns the deployed cluster with the versions of its nodes that are farthest from the next ones: an interrupted
- * upgrade cannot be undone on some nodes, and the next one must not skip a version on the others. The nodes are only
- * asked if the interrupted upgrade had another goal than the next one.
- */
-export async function withRunningVersions(deployed: Deployed, next?: Versions, isPreview = false): Promise<Deployed> {
-  const { release, upgradingTo } = deployed;
-  if (!release || !upgradingTo || !next) return deployed;
-  if (upgradingTo.talos === next.talos && upgradingTo.kubernetes === next.kubernetes) return deployed;
-  const read = async (talosctl: Talosctl) => {
-    const running = clusterInState(deployed).nodes.map(async (node): Promise<Versions> => {
-      const configuration = await talosctl.machineConfiguration(node, { timeoutSeconds: 10 });
-      return { talos: await talosctl.version(node), kubernetes: versionsIn(configuration).kubernetes };
-    });
-    const versions = await Promise.all(running.map((each) => each.catch(() => release)));
-    const farthest = (part: keyof Versions) => {
-      const sorted = versions.map((each) => each[part]).sort(compareVersions);
-      const [oldest = release[part]] = sorted;
-      const newest = sorted.at(-1) ?? oldest;
-      return compareVersions(next[part], newest) < 0 ? newest : oldest;
-    };
-    return { ...deployed, release: { ...release, talos: farthest("talos"), kubernetes: farthest("kubernetes") } };
-  };
-  return withTalosctl(release.talos, deployed, read, isPreview ? deployed : undefined);
 }
 
 /** @param otherwise result of a preview without talosctl */

@@ -20,6 +20,7 @@ import { replacedMachine } from "../guards/replacement-hooks.ts";
 import { vipHolder } from "../health/vip.ts";
 import { endsWithEngine } from "../hooks/ends-with-engine.ts";
 import { deletionLog, hookLog, previewHook, refusalHook, resourceHook, valuesLog, whenKnown } from "../hooks/hooks.ts";
+import type { PlannedSystems } from "../upgrade/catch-up.ts";
 import { revertedUpgrade } from "../upgrade/upgrade-order.ts";
 import { locateNodes } from "./address-moves.ts";
 import { NodeOperations, once, runningCluster } from "./node-operations.ts";
@@ -37,6 +38,8 @@ interface NodeHooksArgs
   state: Promise<Deployed>;
   /** Nodes that get the Talos system of another release. @default none */
   canaries?: Canaries;
+  /** Systems that the nodes must run. @default they are only checked during an upgrade */
+  systems?: PlannedSystems;
   talosconfig: pulumi.Output<string>;
   snapshots: { folder: string; password: pulumi.Output<string> };
   /** Bucket that also receives the snapshots. @default none */

@@ -12,8 +12,9 @@ import { DiskGate } from "../health/disk-gate.ts";
 import type { Gate } from "../health/gate.ts";
 import type { GateNode } from "../health/health.ts";
 import { whenKnown } from "../hooks/hooks.ts";
+import { CatchUp, type PlannedSystems } from "../upgrade/catch-up.ts";
 import type { SnapshotOptions } from "../upgrade/snapshot.ts";
-import { Upgrade } from "../upgrade/upgrade.ts";
+import { Upgrade, type UpgradeOptions } from "../upgrade/upgrade.ts";
 import { AddressMoves } from "./address-moves.ts";
 import { Arrival } from "./arrival.ts";
 import { BootImages } from "./boot-images.ts";
@@ -32,6 +33,8 @@ export interface NodeOperationsArgs
   deployed: Deployed;
   /** Nodes that get the Talos system of another release. @default none */
   canaries?: Canaries;
+  /** Systems that the nodes must run. @default they are only checked during an upgrade */
+  systems?: PlannedSystems;
   proxmox: ProxmoxApi;
   cluster: RunningCluster;
   snapshot: SnapshotOptions;
@@ -53,6 +56,7 @@ export class NodeOperations {
   readonly diskGate: DiskGate;
   readonly changes: NodeChanges;
   readonly upgrade: Upgrade;
+  readonly catchUp: CatchUp;
   readonly moves: AddressMoves;
   readonly arrival: Arrival;
   readonly rejoin: Rejoin;
@@ -85,7 +89,8 @@ export class NodeOperations {
     this.diskGate = new DiskGate({ ...options, rejoin });
     this.changes = new NodeChanges({ ...options, rejoin, upgrade, isUpgrade });
     this.gate = this.changes.gate;
-    this.upgrade = this.createUpgrade();
+    this.upgrade = new Upgrade(this.upgradeOptions());
+    this.catchUp = this.createCatchUp();
     this.moves = new AddressMoves({ ...options, deployed, gate: this.gate, changes: this.changes, rejoin });
     this.arrival = new Arrival({ ...options, created, beforeRepair });
     this.bootImages = new BootImages({ ...options, api, nodes: facts.nodes, fileIds: image.fileIds });
@@ -94,6 +99,7 @@ export class NodeOperations {
     this.removal = new Removal({ ...options, leaving });
     this.configurationPreview = new ConfigurationPreview({
       ...options,
+      isUpgrade,
       describeUpgrade,
       describeDrains,
       canaries,
@@ -143,9 +149,21 @@ export class NodeOperations {
     return new Renaming({ ...this.options, node, former, gate: this.gate, removal: this.removal });
   }
 
-  private createUpgrade(): Upgrade {
+  private createCatchUp(): CatchUp {
+    const { systems, report } = this.args;
+    const upgrade = (nodes: GateNode[]) =>
+      new Upgrade({
+        ...this.upgradeOptions(),
+        isNew: (name) => !nodes.some((node) => node.name === name),
+        removeNodes: async () => {},
+        measured: () => {},
+      }).run();
+    return new CatchUp({ ...this.options, systems, stack: pulumi.getStack(), upgrade, report });
+  }
+
+  private upgradeOptions(): UpgradeOptions {
     const { facts, config, deployed, snapshot, report, measured } = this.args;
-    return new Upgrade({
+    return {
       ...this.options,
       release: { ...facts.release, name: facts.releaseName },
       before: deployed.release,
@@ -161,7 +179,10 @@ export class NodeOperations {
       // A continued upgrade takes less time.
       measured: deployed.upgradingTo ? () => {} : measured,
       log: report,
-    });
+      warn: this.options.log,
+      systems: this.args.systems,
+      publicOf: this.args.values?.publicOf,
+    };
   }
 
   private removalFrom(nodes: GateNode[]): Removal {

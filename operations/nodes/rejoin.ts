@@ -55,6 +55,8 @@ const rebootSeconds = 180;
 const idleSeconds = { update: 60, preview: 5 };
 
 export class Rejoin extends Operation<RejoinOptions> {
+  /** Nodes in Kubernetes at the last check, so that other checks need no request. */
+  seen: Membership["nodes"] = [];
   private readonly before = new Map<string, Promise<void>>();
 
   /**
@@ -74,6 +76,7 @@ export class Rejoin extends Operation<RejoinOptions> {
     await this.tools.use(async (tools) => {
       const membership = await this.restore(tools, () => true);
       if (!membership) return;
+      this.seen = membership.nodes;
       // A new node can have the name of one that was removed.
       await renewLonghornDisks(cluster.nodes.map(({ name }) => name).filter(isInstalling), tools, log);
       const absent = cluster.nodes.filter(({ name }) => !membership.nodes.some((node) => node.name === name));
@@ -110,6 +113,7 @@ export class Rejoin extends Operation<RejoinOptions> {
     const { cluster, created } = this.options;
     return new ClusterTools(cluster).use(async (tools) => {
       const membership = await readMembership(cluster.nodes, tools).catch(() => undefined);
+      this.seen = membership?.nodes ?? [];
       const idle = async (node: GateNode): Promise<Absence[]> =>
         (await this.idleVm(node, tools, idleSeconds.preview)) ? [{ node, remedy: "boot" }] : [];
       if (!membership) {

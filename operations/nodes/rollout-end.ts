@@ -41,7 +41,7 @@ export class RolloutEnd {
       return [];
     }
     if (this.args.isPreview) {
-      const steps = [this.describeAbsent(operations), this.finishVms(operations), this.describeDrives(operations)];
+      const steps = [this.describeNodes(operations), this.finishVms(operations), this.describeDrives(operations)];
       const found = await Promise.all([...steps, this.finishMoves(operations)]);
       return [...new Set(found.flat())];
     }
@@ -49,6 +49,7 @@ export class RolloutEnd {
       await this.finishMoves(operations);
       await this.repair(operations);
       await operations.newEndpoint?.after();
+      await this.catchUp(operations);
       await this.finishVms(operations);
       await this.emptyDrives(operations);
       await this.args.lock.end();
@@ -69,6 +70,22 @@ export class RolloutEnd {
     const { rejoin, gate } = operations;
     await rejoin.run(this.newlyConfigured(operations));
     await gate.finishReboots(() => this.args.repairs.requireUpdate());
+  }
+
+  private async catchUp({ catchUp, rejoin }: NodeOperations): Promise<void> {
+    const behind = await catchUp.find(rejoin.seen);
+    if (behind.length === 0) return;
+    await this.args.repairs.requireUpdate();
+    await catchUp.run(behind);
+  }
+
+  /** Reports and returns the nodes that are absent, or behind the release. */
+  private async describeNodes(operations: NodeOperations): Promise<string[]> {
+    const { catchUp, rejoin, describeDrains } = operations;
+    const absent = await this.describeAbsent(operations);
+    const behind = (await catchUp.find(rejoin.seen)).map(({ name }) => name);
+    if (behind.length > 0) await describeDrains(behind);
+    return [...absent, ...behind];
   }
 
   /** Restarts VMs with pending changes, and returns their nodes. A preview only reports them. */

@@ -9,7 +9,7 @@ import type { OperationOptions, Tools } from "../clients/cluster-tools.ts";
 import { mainDocumentOf } from "../configuration/configuration-diff.ts";
 import { editedConfiguration } from "../configuration/edited-configuration.ts";
 import type { GateNode } from "../health/health.ts";
-import { NodeChanges } from "../nodes/node-changes.ts";
+import { applyThroughGate } from "./apply-through-gate.ts";
 import type { Survey } from "./survey.ts";
 
 /** Pod range of a configuration without one. */
@@ -36,17 +36,12 @@ export async function pendingMaskFlags({ nodes, waves }: Survey, { talosctl }: T
 /** Changes one control plane at a time through the gate, without a reboot. */
 export async function replaceMaskFlags(found: Survey, options: OperationOptions, tools: Tools): Promise<void> {
   const pending = await pendingMaskFlags(found, tools);
-  const changes = new NodeChanges({
-    ...options,
-    machineConfiguration: async (name) => pending.find(({ node }) => node.name === name)?.configuration ?? "",
-  });
-  for (const { node, configuration, talos } of pending) {
-    options.log(`${node.name}: replacing the flag ${legacyMaskFlag}, which does not work with Talos ${talos}`);
-    await changes.before(node.name);
-    const file = await tools.write(`${node.name}-flags.yaml`, configuration);
-    await tools.talosctl.call(node, ["apply-config", "--mode", "auto", "--file", file]);
-    await changes.after(node.name);
-  }
+  const reasonFor = (talos: string) => `replacing the flag ${legacyMaskFlag}, which does not work with Talos ${talos}`;
+  await applyThroughGate(
+    pending.map((each) => ({ ...each, reason: reasonFor(each.talos) })),
+    options,
+    tools,
+  );
 }
 
 /** Returns a configuration with the same size for the flag of its family; undefined if it lacks the legacy flag. */

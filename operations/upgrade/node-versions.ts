@@ -25,10 +25,15 @@ interface MainDocument {
 /** ID of the schematic without any customization. */
 export const emptySchematic = "376567988ad370138ad8b2698212367b8edcb69b5fd68c80be1f2ec7d603b4ba";
 
+/** Returns undefined if no Image Factory has built the installer. */
+export function schematicIn(installer: string): string | undefined {
+  return installer.match(/-installer(?:-secureboot)?\/([0-9a-f]{64}):/)?.[1];
+}
+
 export function versionsIn(configuration: string): ConfiguredVersions {
   const { machine, cluster }: MainDocument = mainDocumentOf(configuration);
   const installer = machine?.install?.image ?? "";
-  const schematic = installer.match(/-installer(?:-secureboot)?\/([0-9a-f]{64}):/)?.[1];
+  const schematic = schematicIn(installer);
   const kubelet = versionOf(machine?.kubelet?.image);
   return {
     installer,
@@ -70,8 +75,13 @@ export function runsSystem(running: RunningVersions, talos: string, wanted: Conf
   return isOutdated || isSameInstaller(running.installer, wanted.installer);
 }
 
+/** Like {@link runsSystem}, without a machine configuration. */
+export function runsInstaller(running: RunningVersions, talos: string, installer: string): boolean {
+  return runsSystem(running, talos, { ...running, installer, schematic: schematicIn(installer) });
+}
+
 /** Digests only count if both references have one, and if the name does not contain a schematic, which identifies the content. */
-function isSameInstaller(a: string, b: string): boolean {
+export function isSameInstaller(a: string, b: string): boolean {
   if (tagOf(a) !== tagOf(b)) return false;
   return a === b || [a, b].includes(tagOf(a)) || /\/[0-9a-f]{64}:|\/installer:v[^/]+-[0-9a-f]{12}\b/.test(tagOf(a));
 }

@@ -1,6 +1,6 @@
 /** Reads what the nodes of a cluster run, and derives what an upgrade still has to do. */
 
-import { compareVersions, minorOf } from "../../config/compatibility.ts";
+import { compareVersions, minorNumber, minorOf } from "../../config/compatibility.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import type { Canaries } from "../../facts/canaries.ts";
 import type { Versions } from "../../facts/facts.ts";
@@ -11,12 +11,16 @@ import { mainDocumentOf } from "../configuration/configuration-diff.ts";
 import { controlPlanesOf, type GateNode } from "../health/health.ts";
 import { reporting } from "../health/progress.ts";
 import { holderLast, vipHolder } from "../health/vip.ts";
+import { observe } from "../picture/observation.ts";
+import { observeRunning, type RunningSystem } from "../picture/running.ts";
+import { surplusOf } from "../picture/running-differences.ts";
+import type { PlannedSystems } from "./catch-up.ts";
 import { type RunningVersions, runsSystem, versionsIn } from "./node-versions.ts";
 import { type UpgradeStep, upgradeOrder } from "./upgrade-order.ts";
 
 export interface UpgradeNode {
   node: GateNode;
-  running: RunningVersions;
+  running: RunningSystem;
   next: RunningVersions;
   /**
    * Whether it can get the previous minor version of Talos: a worker, while all configurations are still for that one.
@@ -34,6 +38,8 @@ export interface Survey {
   nodes: UpgradeNode[];
   /** One for each node that does not. */
   problems: string[];
+  /** Why it is unknown which nodes have another system for their next boot. @default it is known */
+  unknownWrites?: string;
   /** Nodes that need another system, grouped by those that reboot together, in their order. */
   waves: UpgradeNode[][];
   /** Kubernetes versions of nodes that differ from the release: newer ones if an upgrade was reverted. */
@@ -47,6 +53,8 @@ export interface SurveyOptions extends Pick<OperationOptions, "cluster" | "machi
   canaries?: Canaries;
   /** Whether an earlier run had canaries. @default false */
   hadCanaries?: boolean;
+  /** @default the content of the next systems is unknown */
+  systems?: PlannedSystems;
   isNew: (node: string) => boolean;
   /** Names of the nodes, grouped by those that are upgraded together. */
   waves: readonly (readonly string[])[];
@@ -63,29 +71,35 @@ export async function survey(options: SurveyOptions, tools: Tools, patienceSecon
   const controlPlanes = controlPlanesOf(existing);
   const configuration = controlPlanes[0] ? await machineConfiguration(controlPlanes[0].name) : "";
   const endpoint = String(valueAt(mainDocumentOf(configuration), ["cluster", "controlPlane", "endpoint"]) ?? "");
-  const read = async (node: GateNode) => {
-    let running: RunningVersions | undefined;
-    const poll = reporting(`waiting for ${node.name}`, patienceSeconds > 0 ? progress : undefined, async () => {
-      running = await versionsOf(node, tools);
+  const systems = new Map<string, RunningSystem>();
+  const poll = async () => {
+    const waiting = existing.filter(({ name }) => !systems.has(name));
+    return [...(await observeRunning(waiting, tools.talosctl))].flatMap(([name, answer]) => {
+      if (!answer.isKnown) return `${name} does not answer: ${answer.reason}`;
+      systems.set(name, answer.value);
       return [];
     });
-    const reasons = await waitUntil(poll, patienceSeconds);
-    return {
-      node,
-      running,
-      reasons,
-      next: { ...versionsIn(await machineConfiguration(node.name)), talos: talosOf(node, options) },
-    };
   };
-  const answers = await Promise.all(existing.map(read));
+  const problems = await waitUntil(
+    reporting("waiting for the nodes", patienceSeconds > 0 ? progress : undefined, poll),
+    patienceSeconds,
+  );
+  const answers = await Promise.all(
+    existing.map(async (node) => ({
+      node,
+      running: systems.get(node.name),
+      next: { ...versionsIn(await machineConfiguration(node.name)), talos: talosOf(node, options) },
+    })),
+  );
   // Only nodes that answer are queried, and only those from Talos 1.13 on can have a system for their next boot.
   const answering = answers.flatMap(({ node, running, next }) =>
     running ? [{ node, running, next, canReturn: hadCanaries && node.role === "worker" }] : [],
   );
-  const [holder, seen] = await Promise.all([
+  const [holder, listed] = await Promise.all([
     vipHolder(controlPlanesOf(answering.map(({ node }) => node)), endpoint, tools.talosctl),
-    answering.some(writesWhileRunning) ? readNodes(tools) : [],
+    observe(async () => (answering.some(writesWhileRunning) ? (await tools.kubectl()).nodes() : [])),
   ]);
+  const seen = listed.isKnown ? listed.value : [];
   const nodes = answering.map((each) => ({ ...each, seen: seen.find(({ name }) => name === each.node.name) }));
   const outdated = nodes.filter(
     ({ running, next, seen }) => !runsSystem(running, next.talos, next) || seen?.pending?.system,
@@ -97,9 +111,8 @@ export async function survey(options: SurveyOptions, tools: Tools, patienceSecon
   return {
     to: { talos: cluster.talos, kubernetes: release.kubernetes },
     nodes,
-    problems: answers.flatMap(({ node, running, reasons }) =>
-      running ? [] : [`${node.name} does not answer: ${reasons.join("; ")}`],
-    ),
+    problems,
+    unknownWrites: listed.isKnown ? undefined : listed.reason,
     waves: [...first, ...others].map(waveOf).filter((wave) => wave.length > 0),
     otherKubernetes: [...versions].filter((version) => version !== release.kubernetes).sort(compareVersions),
     endpoint,
@@ -113,13 +126,14 @@ export function talosOf(
   return canaries?.nodes.includes(name) ? canaries.release.talos : cluster.talos;
 }
 
-export async function versionsOf(node: GateNode, { talosctl }: Tools): Promise<RunningVersions> {
-  const [talos, schematic, configuration] = await Promise.all([
-    talosctl.version(node),
-    talosctl.schematic(node),
-    talosctl.machineConfiguration(node),
-  ]);
-  return { ...versionsIn(configuration), schematic, talos };
+/** Describes what nodes run and their next systems lack. Nodes that lose the same parts share a line. */
+export function lossesOf({ waves }: Survey, { systems }: SurveyOptions): string[] {
+  const lost = Map.groupBy(waves.flat(), ({ node, running }) => {
+    const planned = systems?.nodes.get(node.name);
+    return planned ? surplusOf(running.image, planned).join(", ") : "";
+  });
+  lost.delete("");
+  return [...lost].map(([parts, nodes]) => `${parts} from ${nodes.map(({ node }) => node.name).join(", ")}`);
 }
 
 /** Returns whether a node can write another system without a reboot. */
@@ -136,7 +150,7 @@ export function lowestVersions({ nodes }: Survey): Versions {
   };
 }
 
-/** @throws Error if a node runs a newer minor version, for example after a reverted upgrade */
+/** @throws Error if a node runs a newer minor version, for example after a reverted upgrade, or would skip one */
 export function stepsOf(found: Survey): UpgradeStep[] {
   const { nodes, to } = found;
   if (nodes.length === 0) return [];
@@ -150,6 +164,11 @@ export function stepsOf(found: Survey): UpgradeStep[] {
         `${node.name} runs ${newer[0]}, which cannot be downgraded; set the release to one with this version and finish its upgrade`,
       );
     }
+    if (minorNumber(next.talos) - minorNumber(running.talos) > 1) {
+      throw new Error(
+        `${node.name} runs Talos ${running.talos}, which is upgraded one minor version at a time; upgrade it with talosctl first, or replace it`,
+      );
+    }
   }
   const from = lowestVersions(found);
   const order = upgradeOrder(from, to);
@@ -157,11 +176,4 @@ export function stepsOf(found: Survey): UpgradeStep[] {
   throw new Error(
     `Talos ${to.talos} does not support Kubernetes ${from.kubernetes}, and Talos ${from.talos} does not support Kubernetes ${to.kubernetes}`,
   );
-}
-
-/** The gate reports a Kubernetes API that is not available. */
-function readNodes({ kubectl }: Tools): Promise<KubernetesNode[]> {
-  return kubectl()
-    .then((api) => api.nodes())
-    .catch(() => []);
 }

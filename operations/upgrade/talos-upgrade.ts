@@ -11,10 +11,11 @@ import type { OperationOptions, Tools } from "../clients/cluster-tools.ts";
 import { pullInstaller, writeAndReboot, writeSystem } from "../clients/installer.ts";
 import { stageOf } from "../health/absence.ts";
 import type { Gate } from "../health/gate.ts";
+import { readRunning } from "../picture/running.ts";
 import { hasExtensionFile, rebootWithExtensionFile } from "./extension-files.ts";
 import { withExtensionSettings } from "./extension-settings.ts";
 import { runsSystem } from "./node-versions.ts";
-import { type UpgradeNode, versionsOf, writesWhileRunning } from "./survey.ts";
+import { type UpgradeNode, writesWhileRunning } from "./survey.ts";
 
 /** Number of nodes that pull the installer together, which spares the registry and the uplink. */
 const pullsAtOnce = 10;
@@ -95,7 +96,7 @@ export class TalosUpgrade {
       if (!hasBegun || (await stageOf(node, talosctl, 0)) !== undefined) throw error;
       throw new Error(`${messageOf(error)}; ${notBooting(node.name)}`);
     });
-    const after = await versionsOf(node, this.tools);
+    const after = await readRunning(node, talosctl);
     if (runsSystem({ ...after, installer: next.installer }, talos, next)) return;
     const [old, failed] =
       after.talos === talos ? ["its previous system", "the new one"] : [`Talos ${after.talos}`, talos];

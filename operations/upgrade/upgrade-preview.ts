@@ -3,11 +3,13 @@ import type { UpgradeTimes } from "../../facts/facts.ts";
 import { upgradePrefix } from "../../facts/message.ts";
 import { legacyMaskFlag } from "../../machines/config/node-masks.ts";
 import type { Tools } from "../clients/cluster-tools.ts";
+import type { PublicValues } from "../configuration/public-values.ts";
 import { controlPlanesOf } from "../health/health.ts";
 import { describeReboots } from "../nodes/rollout.ts";
+import { printableManifests } from "./bootstrap-manifests.ts";
 import { pendingMaskFlags } from "./mask-flag.ts";
 import { removedApis } from "./removed-apis.ts";
-import { existingNodes, type SurveyOptions, stepsOf, survey } from "./survey.ts";
+import { existingNodes, lossesOf, type SurveyOptions, stepsOf, survey } from "./survey.ts";
 import { type ClusterVersions, isCiliumFirst, type UpgradeStep } from "./upgrade-order.ts";
 import { describeDuration } from "./upgrade-times.ts";
 
@@ -17,6 +19,8 @@ export interface UpgradePreviewOptions extends SurveyOptions {
   before?: ClusterVersions;
   /** Durations of the last upgrade. @default unknown */
   times?: UpgradeTimes;
+  /** Returns the values of a node that can be printed. @default none */
+  publicOf?: (node: string) => PublicValues;
   /** Receives the nodes that the upgrade drains. @default not reported */
   describeDrains?: (nodes: string[]) => Promise<void>;
 }
@@ -39,6 +43,10 @@ export async function describeUpgrade(options: UpgradePreviewOptions, tools: Too
             `  Kubernetes   ${kubernetes.join(", ")} -> ${release.kubernetes}   ${await describeRemoved(options, tools)}`,
           ],
   };
+  lines.talos.push(...lossesOf(found, options).map((loss) => `  Removes      ${loss}: not in the stack files`));
+  if (kubernetes.length > 0 || options.before?.kubernetes !== release.kubernetes) {
+    lines.kubernetes.push(...(await describeManifests(options)));
+  }
   const { first, last } = describeCilium(options);
   const flagged = (await pendingMaskFlags(found, tools)).map(({ node }) => node.name).join(", ");
   const flags = flagged ? [`  Flags        ${legacyMaskFlag} is replaced first, without a reboot: ${flagged}`] : [];
@@ -51,6 +59,14 @@ export async function describeUpgrade(options: UpgradePreviewOptions, tools: Too
   const title = `${upgradePrefix}${release.name}`;
   const blockers = problems.map((problem) => `  Blocked by   ${problem}`);
   return [title, ...steps, ...(duration ? [`  Duration     ${duration}`] : []), ...blockers].join("\n");
+}
+
+async function describeManifests(options: UpgradePreviewOptions): Promise<string[]> {
+  const lists = controlPlanesOf(existingNodes(options)).map(async ({ name }) =>
+    printableManifests(await options.machineConfiguration(name), () => options.publicOf?.(name).after ?? ""),
+  );
+  const names = [...new Set((await Promise.all(lists)).flat())].join(", ");
+  return names ? [`  Manifests    are applied again, which overwrites what other tools have changed: ${names}`] : [];
 }
 
 /** Describes the APIs in use that the new Kubernetes version removes, according to the API servers that answer. */

@@ -9,20 +9,25 @@ import { tryUntil } from "../../machines/wait.ts";
 import { Operation, type OperationOptions, type Tools } from "../clients/cluster-tools.ts";
 import { controlPlanesOf } from "../health/health.ts";
 import { waitForLeaders } from "../health/leaders.ts";
+import { bootsSecurely } from "../import/running-node.ts";
+import { observeRunning } from "../picture/running.ts";
+import { supplyManifests } from "./bootstrap-manifests.ts";
 import { supplyExtensionFile } from "./extension-files.ts";
 import { upgradeKubernetes } from "./kubernetes-upgrade.ts";
 import { replaceMaskFlags } from "./mask-flag.ts";
 import { type SnapshotOptions, saveSnapshot } from "./snapshot.ts";
-import { existingNodes, lowestVersions, type Survey, stepsOf, survey, versionsOf } from "./survey.ts";
+import { existingNodes, lossesOf, lowestVersions, type Survey, stepsOf, survey } from "./survey.ts";
 import { pullInstallers, TalosUpgrade, type TalosUpgradeOptions } from "./talos-upgrade.ts";
 import { describeUpgrade, type UpgradePreviewOptions } from "./upgrade-preview.ts";
 
-interface UpgradeOptions extends UpgradePreviewOptions, OperationOptions {
+export interface UpgradeOptions extends UpgradePreviewOptions, OperationOptions {
   /** Removes nodes that are no longer planned. Their Talos version can be too old for the new Kubernetes version. */
   removeNodes: () => Promise<void>;
   /** Location of the etcd snapshot before the upgrade. */
   snapshot: SnapshotOptions;
   gate: TalosUpgradeOptions["gate"];
+  /** Receives what nodes lose. @default not reported */
+  warn?: (message: string) => void;
   /** Receives the durations of this upgrade when it has succeeded. */
   measured: (times: UpgradeTimes) => void;
 }
@@ -37,10 +42,13 @@ export class Upgrade extends Operation<UpgradeOptions> {
     const found = await survey(this.options, tools, healthTimeoutSeconds);
     requireAllNodes(found);
     const steps = stepsOf(found);
+    if (this.options.requireReady) requireKnownWrites(found);
+    await refuseUnsignedSystems(found, tools);
     // An interrupted run can have left a node waiting for it.
     for (const { node } of found.nodes) await supplyExtensionFile(node, await machineConfiguration(node.name), tools);
     if (found.waves.length === 0 && this.hasKubernetes(found)) return this.requireReadyCanaries(found, tools);
 
+    for (const loss of lossesOf(found, this.options)) this.options.warn?.(`the upgrade removes ${loss}`);
     if (found.waves.length > 0) progress?.("pulling the installer on all nodes");
     await pullInstallers(found.waves.flat(), tools);
     await this.saveSnapshot(found, tools);
@@ -125,6 +133,7 @@ export class Upgrade extends Operation<UpgradeOptions> {
     if (controlPlanes.length === 0 || this.hasKubernetes(found)) return 0;
     this.options.log(`Kubernetes ${otherKubernetes.join(", ") || to.kubernetes} -> ${to.kubernetes}`);
     await this.options.lock?.hold();
+    await supplyManifests(controlPlanes, this.options, tools);
     await upgradeKubernetes(tools.talosctl, { ...this.options, version: to.kubernetes, controlPlanes, endpoint });
     // talosctl changes all control planes, and only waits until their pods are ready.
     await waitForLeaders(this.options, tools);
@@ -141,9 +150,8 @@ export class Upgrade extends Operation<UpgradeOptions> {
     const { cluster, release } = this.options;
     const goal = this.options.canaries?.release.talos ?? cluster.talos;
     const nodes = existingNodes(this.options);
-    const answers = await this.tools.use((tools) =>
-      Promise.all(nodes.map((node) => versionsOf(node, tools).catch(() => undefined))),
-    );
+    const observed = await this.tools.use(({ talosctl }) => observeRunning(nodes, talosctl));
+    const answers = [...observed.values()].map((answer) => (answer.isKnown ? answer.value : undefined));
     const talos = answers.filter((running) => running?.talos === goal).length;
     const kubernetes = answers.filter(
       (running) => running?.kubernetes === release.kubernetes && running.kubelet === release.kubernetes,
@@ -152,6 +160,27 @@ export class Upgrade extends Operation<UpgradeOptions> {
       `Talos ${goal} runs on ${talos} of ${nodes.length} nodes, ` +
       `Kubernetes ${release.kubernetes} on ${kubernetes}; `
     );
+  }
+}
+
+/** With nodes to upgrade, the gate waits for Kubernetes. Without any, a reverted upgrade would count as undone. */
+function requireKnownWrites({ unknownWrites, waves }: Survey): void {
+  if (unknownWrites === undefined || waves.length > 0) return;
+  throw new Error(
+    `cannot check whether a node starts another system at its next reboot: ${unknownWrites}; ` +
+      "set `rollout.requireReady: false` if this change repairs Kubernetes",
+  );
+}
+
+/** The same check of the plan skips a bare-metal machine that did not answer then. */
+async function refuseUnsignedSystems({ waves }: Survey, { talosctl }: Tools): Promise<void> {
+  for (const { node, next } of waves.flat()) {
+    const isUnsigned = next.schematic !== undefined && !next.installer.includes("-secureboot/");
+    if (node.macAddresses && isUnsigned && (await bootsSecurely(talosctl, node))) {
+      throw new Error(
+        `${node.name} uses Secure Boot, and would not start an unsigned system; set its \`secureBoot: true\``,
+      );
+    }
   }
 }
 

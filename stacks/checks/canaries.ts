@@ -8,6 +8,7 @@ import { clusterKey, locate, type StackFiles, stackFileName } from "../../config
 import type { Problem } from "../../config/problems.ts";
 import { type Canaries, describeCanaries } from "../../facts/canaries.ts";
 import type { ClusterFacts, Deployed, SharedFacts } from "../../facts/facts.ts";
+import { withRunningVersions } from "../../operations/picture/running-release.ts";
 import { upgradeOrder } from "../../operations/upgrade/upgrade-order.ts";
 import { checkCluster } from "../plan/plan.ts";
 import { withConfirmedSecureBoot } from "./secure-boot.ts";
@@ -42,11 +43,27 @@ export async function pauseAtCanaries(
   const { release: before, upgradingTo } = deployed;
   const { nodes: wanted = [], release } =
     (staged ? deployed.canaries : { nodes: rollout?.canaries, release: available.releases[name] }) ?? {};
-  // A first `up` that has failed has not recorded a release.
-  if (wanted.length === 0 || !release || !before?.since || isSameRelease(before, release)) return unpaused;
+  // Without a record of the release, `refuseUnpausedUpgrade` asks the nodes.
+  if (!release || !before?.since || isSameRelease(before, release)) return unpaused;
   const refuse = (message: string, hint = "remove it to upgrade all nodes"): Pause => ({
     problems: locate([{ path, message, hint }], stackFileName(stack), clusterKey),
   });
+  if (wanted.length === 0) {
+    const isPaused = deployed.canaries && upgradingTo?.schematic === undefined;
+    if (!isPaused || !rollout?.canaries) return unpaused;
+    return refuse(
+      `is empty while the upgrade pauses at ${deployed.canaries?.nodes.join(", ")}`,
+      "to roll the canaries back, set the previous release; to upgrade all nodes, remove the setting",
+    );
+  }
+  if (!deployed.canaries && !upgradingTo) {
+    const { release: running = before } = await withRunningVersions(deployed, release, true);
+    if ((["talos", "kubernetes"] as const).some((part) => minorNumber(running[part]) > minorNumber(before[part]))) {
+      return refuse(
+        `cannot pause the upgrade, because nodes already run Talos ${running.talos} and Kubernetes ${running.kubernetes}`,
+      );
+    }
+  }
 
   const existing = { deployed: await withConfirmedSecureBoot(deployed, files.clusters[stack], release), isHeld: true };
   const withNext = { ...available, releases: { ...available.releases, [name]: release } };

@@ -7,7 +7,7 @@ import type { UnfinishedVm } from "../../machines/proxmox/leftovers.ts";
 import { exposedWarnings } from "../../operations/backup/exposed-snapshots.compat.ts";
 import { rejectUnlessDestroyed } from "../../operations/guards/rejection.ts";
 import { hookLog } from "../../operations/hooks/hooks.ts";
-import { withRunningVersions } from "../../operations/nodes/deployed-nodes.ts";
+import { withRunningVersions } from "../../operations/picture/running-release.ts";
 import { type PlannedCanaries, pauseAtCanaries, returnProblem } from "../checks/canaries.ts";
 import { checkJoiningControlPlanes } from "../checks/joining-control-planes.ts";
 import { checkLiveHazards } from "../checks/live-hazards.ts";
@@ -18,6 +18,7 @@ import { refuseUnsignedUpgrade, withConfirmedSecureBoot } from "../checks/secure
 import { holdRelease } from "../checks/staging.ts";
 import { newVmProblem } from "../checks/unavailable-hosts.ts";
 import { unfitHostProblem } from "../checks/unfit-hosts.ts";
+import { refuseUnpausedUpgrade } from "../checks/unpaused-canaries.ts";
 import { reusedIdProblems } from "../checks/vm-id-conflicts.ts";
 import { provideCharts } from "../plan/charts.ts";
 import { type ClusterPlan, checkCluster, planCluster } from "../plan/plan.ts";
@@ -68,7 +69,7 @@ export async function checkedPlan(
   const next = published.releases[own?.release ?? ""];
   const running = destroying ? deployed : await withRunningVersions(deployed, next, isPreview);
   if (running !== deployed) {
-    // An interrupted upgrade cannot always get another goal, but its cluster can always be destroyed.
+    // The nodes cannot always get the release, but their cluster can always be destroyed.
     const { problems } = checkCluster(stack, files, { ...existing, deployed: running });
     if (problems.length > 0) {
       await rejectUnlessDestroyed(`${stack}-versions`, new ConfigError(problems).message);
@@ -93,6 +94,7 @@ export async function checkedPlan(
   if (!destroying && !args.importing) {
     const unfit = await unfitHostProblem(args.apiContext.api, files.shared, plan.facts.nodes, deployed, guests);
     if (unfit) await rejectUnlessDestroyed(`${stack}-unfit-hosts`, unfit);
+    await refuseUnpausedUpgrade(stack, plan, deployed, published.images[plan.facts.releaseName]?.schematic);
     await refuseUnsignedUpgrade(stack, plan, confirmed);
     if (canaries) await refuseUnsignedUpgrade(stack, { ...plan, facts: canaries.facts }, confirmed);
     await checkJoiningControlPlanes(stack, plan, deployed, args.emptiedNode);

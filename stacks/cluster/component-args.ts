@@ -17,6 +17,7 @@ import { downstreamRouterOf, routerKey, routerOf } from "../plan/network/router-
 import { backupStoreOf } from "./backup-store.ts";
 import type { CheckedPlan } from "./checked-plan.ts";
 import { metalInstallersIn } from "./metal-installers.compat.ts";
+import { plannedSystems } from "./planned-systems.ts";
 
 export interface Components {
   image: TalosImage;
@@ -87,6 +88,7 @@ export function talosArgs(plan: CheckedPlan, image: TalosImage, network: Network
     securityGroup: network.securityGroup,
     network: network.ready,
     requirements: machineRequirements(addons),
+    systems: plannedSystems(plan),
     deployed: withRevertedImages(deployed, facts),
     secretKeys: secrets,
     snapshotFolder: join(folder, ".orrery", "snapshots"),

@@ -58,6 +58,11 @@ export class ConditionGuard {
     return this.problemOf(["destroy"]);
   }
 
+  /** Only the nodes show that one of them is behind the release. */
+  get upgradeProblem(): string | undefined {
+    return this.problemOf(["upgrade"]);
+  }
+
   /**
    * Refuses what the plan shows, and adds hooks for the changes that only the engine finds. They also fail a preview.
    * @param deployed with the current marks of its VMs

@@ -104,6 +104,7 @@ export async function guardedStack(stack: string, files: StackFiles, options: Pr
       destroying,
       afterShared,
       afterRefresh: options.afterRefresh,
+      isRefreshed: options.isRefreshed || options.afterRefresh,
       folder,
       providers,
       groups,

@@ -2,7 +2,9 @@
 import { isDeepStrictEqual } from "node:util";
 import { clusterKey, locate, type SharedConfig, type StackFiles, stackFileName } from "../../config/index.ts";
 import { describe } from "../../config/problems.ts";
+import type { Deployed } from "../../facts/facts.ts";
 import { types } from "../../facts/resource-types.ts";
+import { withRunningVersions } from "../../operations/picture/running-release.ts";
 import { versionProblems } from "../checks/version-changes.ts";
 import { deployedIn, type State } from "../read/deployed.ts";
 import { readStateOf } from "../read/read-state.ts";
@@ -21,7 +23,10 @@ export async function refusedReleases(state: State, { shared, clusters }: StackF
   const problems = await Promise.all(
     affected.map(async ([stack, config]) => {
       const deployed = deployedIn(await readStateOf(stack).catch(() => ({})));
-      return locate(versionProblems(deployed, config, config.name ?? stack, shared), stackFileName(stack), clusterKey);
+      const problemsOf = (each: Deployed) => versionProblems(each, config, config.name ?? stack, shared);
+      if (problemsOf(deployed).length === 0) return [];
+      const running = await withRunningVersions(deployed, shared.releases[config.release], true);
+      return locate(problemsOf(running), stackFileName(stack), clusterKey);
     }),
   );
   const lines = problems.flat().map(describe);

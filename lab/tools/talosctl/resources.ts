@@ -9,12 +9,15 @@ import type { Machine } from "../../talos/state.ts";
 import { timestamp } from "../../world/clock.ts";
 import { ToolFailure } from "../tool.ts";
 import type { Session } from "./client.ts";
+import { loadedManifests } from "./manifests.ts";
 import { networkOf } from "./network.ts";
 import { heldVip, machineStatusOf } from "./services.ts";
 
 interface Kind {
   type: string;
   namespace: string;
+  /** Controller that creates the resources. @default not printed */
+  owner?: string;
   /** Returns the specifications of the resources by their ID. That of a machine configuration is text. */
   items(api: TalosApi, machine: Machine): Record<string, unknown>;
 }
@@ -33,6 +36,12 @@ const kinds: Record<string, Kind> = {
     type: "MachineStatuses.runtime.talos.dev",
     namespace: "runtime",
     items: (api, machine) => ({ machine: machineStatusOf(api, machine) }),
+  },
+  manifests: {
+    type: "Manifests.kubernetes.talos.dev",
+    namespace: "controlplane",
+    owner: "k8s.ExtraManifestController",
+    items: (api, machine) => Object.fromEntries(loadedManifests(api, machine).map((name) => [`99-${name}`, []])),
   },
   timestatus: {
     type: "TimeStatuses.v1alpha1.talos.dev",
@@ -154,14 +163,14 @@ export function getResources(
   const kind = kinds[name];
   if (!kind) throw new ToolFailure(`resource "${name}" is not registered`);
   if (output !== "json") throw new ToolFailure("the lab only supports --output json");
-  const { type, namespace } = kind;
+  const { type, namespace, owner } = kind;
   const items = Object.entries(kind.items(api, machine)).filter(([each]) => id === undefined || each === id);
   if (id !== undefined && items.length === 0) {
     throw new ToolFailure(
       `1 error occurred:\n\t* ${node}: rpc error: code = NotFound desc = resource ${type}(${namespace}/${id}@undefined) doesn't exist\n`,
     );
   }
-  const common = { created: timestamp(machine.phaseSinceMs), namespace, type };
+  const common = { created: timestamp(machine.phaseSinceMs), namespace, owner, type };
   const documents = items.map(([each, spec]) => ({ metadata: { ...common, id: each }, node, spec }));
   return documents.map((document) => `${JSON.stringify(document, null, 4)}\n`).join("");
 }

@@ -1,3 +1,4 @@
+import { basename } from "node:path";
 import { compareVersions, kubernetesRange, minorNumber, minorOf } from "../../../config/compatibility.ts";
 import { messageOf } from "../../../facts/message.ts";
 import { addressesOf, talosVersionOf } from "../../talos/machines.ts";
@@ -7,6 +8,7 @@ import type { World } from "../../world/world.ts";
 import { lastOf, type Parsed } from "../flags.ts";
 import { ToolFailure } from "../tool.ts";
 import type { Session } from "./client.ts";
+import { loadedManifests } from "./manifests.ts";
 import { heldVip } from "./services.ts";
 
 /** Virtual time to restart a component with another version, and to pull the images on all nodes. */
@@ -112,6 +114,9 @@ export async function upgradeKubernetes(
   ) {
     world.record("kubernetes.pruned", first.active?.clusterName ?? "");
   }
+  // It overwrites the objects of all manifests. The rest of a URL can be secret.
+  for (const name of loadedManifests(api, first))
+    world.record("kubernetes.manifest", basename(name.replace(/\?.*/, "")));
   world.record("kubernetes.upgrade", first.active?.clusterName ?? "", { from, to });
   return `upgraded Kubernetes from ${from} to ${to}\n`;
 }

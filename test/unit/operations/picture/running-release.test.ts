@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { Deployed } from "../../../../facts/facts.ts";
-import { withRunningVersions } from "../../../../operations/nodes/deployed-nodes.ts";
+import { withRunningVersions } from "../../../../operations/picture/running-release.ts";
 import { FakeTools } from "../fake-tools.ts";
 
 describe("withRunningVersions", () => {
@@ -17,6 +17,7 @@ describe("withRunningVersions", () => {
     const runs = (address: string, { talos, kubernetes }: typeof before) => {
       const spec = `machine: { kubelet: { image: "ghcr.io/siderolabs/kubelet:v${kubernetes}" } }`;
       tools.answer(address, "version", `Server:\n\tNODE: x\n\tTag:         ${talos}\n`);
+      tools.answer(address, "get extensions -o json", "");
       tools.answer(address, "get machineconfig v1alpha1 -o json", JSON.stringify({ spec }));
     };
     const nodes = new Map([

@@ -1,0 +1,29 @@
+import type { OperationOptions, Tools } from "../clients/cluster-tools.ts";
+import type { GateNode } from "../health/health.ts";
+import { NodeChanges } from "../nodes/node-changes.ts";
+
+export interface PendingConfiguration {
+  node: GateNode;
+  configuration: string;
+  /** Progress message. */
+  reason: string;
+}
+
+/** Applies configurations that the engine does not, one node at a time and with the same checks. */
+export async function applyThroughGate(
+  pending: readonly PendingConfiguration[],
+  options: OperationOptions,
+  { talosctl, write }: Tools,
+): Promise<void> {
+  const changes = new NodeChanges({
+    ...options,
+    machineConfiguration: async (name) => pending.find(({ node }) => node.name === name)?.configuration ?? "",
+  });
+  for (const { node, configuration, reason } of pending) {
+    options.log(`${node.name}: ${reason}`);
+    await changes.before(node.name, node.address);
+    const file = await write(`${node.name}-pending.yaml`, configuration);
+    await talosctl.call(node, ["apply-config", "--mode", "auto", "--file", file]);
+    await changes.after(node.name);
+  }
+}

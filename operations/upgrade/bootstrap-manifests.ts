@@ -1,0 +1,110 @@
+/**
+ * Talos itself only creates the objects of its manifests, but `talosctl upgrade-k8s` overwrites them with the manifests
+ * that a control plane has at that time. The control planes therefore get the planned ones first.
+ * Source: github.com/siderolabs/talos, v1.11.6 to 1.14: pkg/cluster/kubernetes/talos_managed.go (`getManifests`), and
+ * internal/app/machined/pkg/controllers/k8s: control_plane.go, extra_manifest.go, manifest_apply.go.
+ */
+import { isDeepStrictEqual } from "node:util";
+import { put, take } from "../../machines/config/forms/paths.ts";
+import { listAt, type Plain, settingAt } from "../../machines/config/stack-patches.ts";
+import { tryUntil } from "../../machines/wait.ts";
+import type { OperationOptions, Tools } from "../clients/cluster-tools.ts";
+import { objectsIn, type Talosctl } from "../clients/talosctl.ts";
+import { documentsOf, parseDocuments } from "../configuration/configuration-diff.ts";
+import { isPublic, type Place } from "../configuration/public-values.ts";
+import type { GateNode } from "../health/health.ts";
+import { reporting } from "../health/progress.ts";
+import { applyThroughGate, type PendingConfiguration } from "./apply-through-gate.ts";
+import { configurationText } from "./extension-settings.ts";
+
+const urlLists = ["cluster.network.cni.urls", "cluster.externalCloudProvider.manifests", "cluster.extraManifests"];
+const namedKinds = ["KubeExternalManifestConfig", "KubeInlineManifestConfig"];
+
+/** Settings that manifests come from, including Talos' own for Flannel, CoreDNS and kube-proxy. */
+const olderKeys = "network.cni externalCloudProvider extraManifests extraManifestHeaders inlineManifests coreDNS proxy"
+  .split(" ")
+  .map((key) => `cluster.${key}`);
+const kinds = [...namedKinds, "KubeFlannelCNIConfig", "KubeCoreDNSConfig", "KubeProxyConfig"];
+
+/** Returns the manifests that a configuration adds to Talos' own: their names or URLs, which can be secret. */
+export function manifestsIn(configuration: string): (Place & { name: string })[] {
+  return documentsOf(configuration).flatMap((document) => {
+    const at = (path: string, name: unknown) => ({ document, keys: path.split("."), name: String(name) });
+    if (namedKinds.includes(String(document.kind))) return [at("name", document.name)];
+    return [
+      ...urlLists.flatMap((path) => listAt<string>(document, path).map((url) => at(path, url))),
+      ...listAt(document, "cluster.inlineManifests").map(({ name }) => at("cluster.inlineManifests.name", name)),
+    ];
+  });
+}
+
+/** Names the manifests of a configuration. @param record returns the values that can be printed */
+export function printableManifests(configuration: string, record: () => string): string[] {
+  const manifests = manifestsIn(configuration);
+  const known = manifests.length > 0 ? record() : "";
+  return manifests.map((each) =>
+    isPublic(known, each, each.name) ? each.name : `[hidden] in ${each.document.kind ?? each.keys.join(".")}`,
+  );
+}
+
+/** Returns the running configuration with the manifests of the next one; undefined if it already has them. */
+export function withPlannedManifests(running: string, next: string): string | undefined {
+  const [before, after] = [parseDocuments(running), parseDocuments(next)];
+  const mainOf = (documents: Plain[]) => documents.find(({ kind }) => kind === undefined) ?? {};
+  const isManifest = ({ kind }: Plain) => kinds.includes(String(kind));
+  const [oldProxy, newProxy] = [before, after].map(
+    (documents) =>
+      documents.find(({ kind }) => kind === "KubeProxyConfig") ??
+      (settingAt(mainOf(documents), "cluster.proxy") as Plain | undefined),
+  );
+  // `upgrade-k8s` changes this version after that of the API servers.
+  if (oldProxy?.image && newProxy?.image) newProxy.image = oldProxy.image;
+  const settingsOf = (documents: Plain[]) => [
+    olderKeys.map((key) => settingAt(mainOf(documents), key)),
+    new Set(documents.filter(isManifest)),
+  ];
+  if (isDeepStrictEqual(settingsOf(before), settingsOf(after))) return undefined;
+  for (const key of olderKeys) {
+    take(mainOf(before), key);
+    const value = settingAt(mainOf(after), key);
+    if (value !== undefined) put(mainOf(before), key, value);
+  }
+  return configurationText([...before.filter((each) => !isManifest(each)), ...after.filter(isManifest)]);
+}
+
+/** @throws Error if a control plane keeps a manifest that is no longer planned */
+export async function supplyManifests(
+  controlPlanes: GateNode[],
+  options: OperationOptions,
+  tools: Tools,
+): Promise<void> {
+  const { machineConfiguration, healthTimeoutSeconds, progress } = options;
+  const pending: PendingConfiguration[] = [];
+  for (const node of controlPlanes) {
+    const running = await tools.talosctl.machineConfiguration(node);
+    const configuration = withPlannedManifests(running, await machineConfiguration(node.name));
+    if (configuration) pending.push({ node, configuration, reason: "updating its manifests before Kubernetes" });
+  }
+  await applyThroughGate(pending, options, tools);
+  for (const node of controlPlanes) {
+    const poll = async () => formerManifestReasons(node, await machineConfiguration(node.name), tools.talosctl);
+    const reasons = await tryUntil(reporting("waiting for manifests", progress, poll), healthTimeoutSeconds);
+    if (reasons.length > 0) throw new Error(reasons.join("; "));
+  }
+}
+
+/** Talos only drops former manifests when it has downloaded and parsed all current ones. */
+async function formerManifestReasons(node: GateNode, next: string, talosctl: Talosctl): Promise<string[]> {
+  const { stdout } = await talosctl.call(node, ["get", "manifests", "-o", "json"]);
+  const planned = manifestsIn(next).map(({ name }) => name);
+  // An ID begins with a priority.
+  const hasFormer = objectsIn(stdout).some(
+    ({ metadata: { owner, id } }) =>
+      owner === "k8s.ExtraManifestController" && !planned.includes(id.replace(/^\d+-/, "")),
+  );
+  if (!hasFormer) return [];
+  return [
+    `${node.name} keeps a removed manifest until it has loaded all others; ` +
+      `correct or remove the one that \`talosctl -n ${node.address} logs controller-runtime\` reports`,
+  ];
+}

@@ -1,0 +1,34 @@
+import { installerOf } from "../../components/talos-image/image-plan.ts";
+import type { ClusterFacts, NodePlan } from "../../facts/facts.ts";
+import { contentOf, type ExpectedSystem, storedSystem } from "../../operations/picture/running-differences.ts";
+import type { PlannedSystems } from "../../operations/upgrade/catch-up.ts";
+import { isSameInstaller } from "../../operations/upgrade/node-versions.ts";
+import type { CheckedPlan } from "./checked-plan.ts";
+
+/** Returns the system that each node must run after this `up`. */
+export function plannedSystems({
+  facts,
+  canaries,
+  deployed,
+  conditions,
+  isRefreshed = false,
+}: CheckedPlan): PlannedSystems {
+  const systemOf = ({ release }: ClusterFacts, node: NodePlan): ExpectedSystem => ({
+    talos: release.talos,
+    kubernetes: facts.release.kubernetes,
+    installer: installerOf(release, node),
+    content: contentOf(node.image, release),
+  });
+  // The entries of canaries replace those of the same nodes.
+  const entries = [facts, ...(canaries ? [canaries.facts] : [])].flatMap((each) =>
+    each.nodes.map((node) => {
+      const [planned, stored] = [systemOf(each, node), storedSystem(deployed, node.name)];
+      const isDeployed =
+        stored?.talos === planned.talos &&
+        stored.kubernetes === planned.kubernetes &&
+        isSameInstaller(stored.installer, planned.installer);
+      return [node.name, { ...planned, isDeployed }] as const;
+    }),
+  );
+  return { nodes: new Map(entries), isRefreshed, obstacle: conditions.upgradeProblem };
+}

@@ -1,0 +1,54 @@
+import assert from "node:assert/strict";
+import { ClusterTools } from "../../../../operations/clients/cluster-tools.ts";
+import { CatchUp } from "../../../../operations/upgrade/catch-up.ts";
+import { installerOf, openRig, type Rig } from "./operations-rig.ts";
+
+describe("the search for nodes that are behind their release", () => {
+  let rig: Rig;
+  before(async () => {
+    rig = await openRig("v1.12.4", [11, 21]);
+  });
+  after(() => rig.close());
+
+  async function find(talos: string, more = {}): Promise<{ behind: string[]; calls: number; text: string }> {
+    const seen = await new ClusterTools(rig.options.cluster).use(async ({ kubectl }) => (await kubectl()).nodes());
+    const nodes = new Map([
+      ["node21", { talos, kubernetes: "1.31.4", installer: installerOf(talos), isDeployed: true }],
+    ]);
+    const systems = { nodes, isRefreshed: false, ...more };
+    rig.calls.length = 0;
+    const behind = await new CatchUp({
+      ...rig.options,
+      systems,
+      stack: "luna",
+      upgrade: assert.fail,
+      report: assert.fail,
+    }).find(seen);
+    return { behind: behind.map(({ name }) => name), calls: rig.calls.length, text: rig.logged.splice(0).join() };
+  }
+
+  it("makes no request while the kubelets report the release", async () => {
+    assert.deepEqual(await find("v1.12.4"), { behind: [], calls: 0, text: "" });
+    assert.deepEqual((await find("v1.12.5")).behind, ["node21"]);
+  });
+
+  const left: [string, string, object, RegExp][] = [
+    ["is ahead", "v1.12.3", {}, /runs Talos v1.12.4 instead of v1.12.3; `up` leaves it/],
+    ["would skip a minor version", "v1.14.1", {}, /replace luna node21/],
+    ["must wait for a maintenance", "v1.12.5", { obstacle: "pve01 is in maintenance" }, /pve01 is in maintenance/],
+  ];
+  for (const [reason, talos, more, message] of left) {
+    it(`only reports a node that ${reason}`, async () => {
+      const { behind, text } = await find(talos, more);
+      assert.deepEqual(behind, []);
+      assert.match(text, message);
+    });
+  }
+
+  it("does not act on the kubelet's report alone", async () => {
+    rig.lab.world.faults.add({ provider: "talosctl", operation: "version", kind: "error", message: "no", times: 1 });
+    const { behind, text } = await find("v1.12.5");
+    assert.deepEqual(behind, []);
+    assert.match(text, /cannot check which system node21 runs/);
+  });
+});
