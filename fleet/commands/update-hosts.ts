@@ -7,7 +7,7 @@ export default defineCommand({
   details:
     "Shows a plan, and then takes the named hosts, or all, in turn: empties the host like `maintain`, runs your command,\n" +
     "waits until the host has rebooted and its storages are healthy, and returns its nodes like `resume`. It stops at the\n" +
-    "first failure, and continues there when you run it again.\n\n" +
+    "first failure, and continues there when you run it again with the same command.\n\n" +
     "Your command runs on this machine, with the variables ORRERY_HOST and ORRERY_HOST_ADDRESS. With --lab, it does not\n" +
     "run, and the simulated host reboots instead.",
   options: {
@@ -49,7 +49,7 @@ export default defineCommand({
     };
     const ask = (names: string[]) => confirm(`This empties and reboots ${names.join(", ")}, one at a time.`, "update");
     const request = {
-      ...{ ...options, hosts, command, dryRun, confirm: options.yes || lab ? undefined : ask },
+      ...{ ...options, hosts, command, commandLine: run, dryRun, confirm: options.yes || lab ? undefined : ask },
       ...{ noMigration: options["no-migration"], optionalReboot: options["optional-reboot"] },
       ...{ startOver: options["start-over"], timeoutSeconds: timeout === undefined ? undefined : Number(timeout) },
     };

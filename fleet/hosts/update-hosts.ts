@@ -20,6 +20,8 @@ export interface UpdateRequest extends ProjectRequest {
   hosts?: string[];
   /** Runs the user's command, and returns its exit code. */
   command: (host: string, address: string, vms: VmControl) => Promise<number>;
+  /** Text of the command. Another one starts a new round. @default empty */
+  commandLine?: string;
   /** Only shows the plan. @default false */
   dryRun?: boolean;
   /** Shuts all VMs down instead of migrating them. @default false */
@@ -82,7 +84,10 @@ class Updates {
     for (const host of named) requireKnown("host", host, known);
     const hosts = [...new Set(named.length > 0 ? named : known)];
     try {
-      this.round = new UpdateRound(folders.root, request.startOver === true);
+      this.round = new UpdateRound(folders.root, request.startOver === true, request.commandLine ?? "");
+      if (this.round.hasOtherCommand) {
+        this.terminal.log("the unfinished round had another command, so this one starts a new round and skips no host");
+      }
       outcome.skipped = hosts.filter((host) => this.round.finished.includes(host));
       outcome.remaining = hosts.filter((host) => !outcome.skipped.includes(host));
       if (outcome.skipped.length > 0) {

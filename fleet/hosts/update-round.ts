@@ -1,8 +1,10 @@
 /** The progress of `update-hosts` in `.orrery`. The file exists from the first change until the last host is finished. */
+
 import { existsSync, readFileSync, rmSync } from "node:fs";
 import { hostname } from "node:os";
 import { join } from "node:path";
 import { z } from "zod";
+import { sha256 } from "../../machines/tools/checksums.ts";
 import { isRunning } from "../../machines/tools/is-running.ts";
 import { writeAtomically } from "../../machines/tools/write-atomically.ts";
 import type { HostProgress, UpdateJournal } from "../../operations/hosts/host-update.ts";
@@ -12,6 +14,7 @@ const expiryMs = 7 * 86_400_000;
 
 const storedSchema = z.object({
   startedAt: z.iso.datetime(),
+  commandDigest: z.string().optional(),
   hosts: z.array(z.string()),
   finished: z.array(z.string()),
   current: z.looseObject({ host: z.string() }).optional(),
@@ -26,20 +29,28 @@ export class UpdateRound implements UpdateJournal {
   current?: HostProgress;
   ownsNoout?: boolean;
   nooutHosts?: string[];
+  /** Whether this round replaces an unfinished one with another command. */
+  readonly hasOtherCommand: boolean = false;
+  /** The command itself can contain a password. */
+  private readonly commandDigest: string;
   /** Hosts of all its runs. */
   private hosts: string[] = [];
   private isClaimed = false;
   private readonly file: string;
 
   /** Continues the unfinished round, or starts a new one. It writes nothing yet. */
-  constructor(folder: string, startsOver: boolean) {
+  constructor(folder: string, startsOver: boolean, commandLine: string) {
+    this.commandDigest = sha256(commandLine.trim());
     this.file = join(folder, "update-hosts.json");
     const stored = this.read(startsOver);
     this.ownsNoout = stored?.ownsNoout;
     this.nooutHosts = stored?.nooutHosts;
     if (!stored || startsOver || Date.now() - Date.parse(stored.startedAt) > expiryMs) return;
     const { startedAt, hosts, finished, current } = stored;
-    Object.assign(this, { startedAt, hosts, finished, current });
+    this.hasOtherCommand = (stored.commandDigest ?? this.commandDigest) !== this.commandDigest;
+    // The unfinished host must still become as healthy as it was before the first command.
+    const repeated = current && { ...current, phase: "command", command: undefined };
+    Object.assign(this, this.hasOtherCommand ? { current: repeated } : { startedAt, hosts, finished, current });
   }
 
   /** Adds hosts, and keeps other runs out. */
@@ -66,11 +77,11 @@ export class UpdateRound implements UpdateJournal {
   }
 
   save(): void {
-    const { startedAt, hosts, finished, current, ownsNoout, nooutHosts } = this;
+    const { startedAt, commandDigest, hosts, finished, current, ownsNoout, nooutHosts } = this;
     const holder = this.isClaimed ? { machine: hostname(), pid: process.pid } : undefined;
     writeAtomically(
       this.file,
-      JSON.stringify({ startedAt, hosts, finished, current, ownsNoout, nooutHosts, holder }, null, 2),
+      JSON.stringify({ startedAt, commandDigest, hosts, finished, current, ownsNoout, nooutHosts, holder }, null, 2),
     );
   }
 

@@ -77,6 +77,23 @@ describe("update-hosts in the lab", () => {
     assert.deepEqual([commands, places(), existsSync(file)], [["pve1", "pve2", ...all.slice(1)], initial, false]);
   });
 
+  it("runs another command on all hosts, also on one whose first command has ended", async () => {
+    const setBroken = (brokenStorages: string[]) =>
+      site.changeWorld(({ parts }) => Object.assign(parts.proxmox?.boots?.pve3 ?? assert.fail(), { brokenStorages }));
+    const hosts = ["pve4", "pve3"];
+    setBroken(["ceph"]);
+    assert.match(
+      (await update({ hosts, commandLine: "first", timeoutSeconds: 200 })).error ?? "",
+      /pve3 is not healthy/,
+    );
+    setBroken([]);
+    await resumeHost({ ...place, host: "pve3" }, terminal);
+    const { updated, skipped } = await runCommand(site, 0, "update-hosts", ...hosts, "--run", "first", "--dry-run");
+    assert.deepEqual([updated, skipped], [[], ["pve4"]]);
+    assert.equal((await update({ hosts, commandLine: "urgent" })).error, undefined);
+    assert.deepEqual([commands, existsSync(file)], [[...hosts, "pve3", "pve4"], false]);
+  });
+
   it("starts an abandoned round from the beginning, and keeps a second run out", async () => {
     await update({ hosts: ["pve4", "pve3"] }, "pve3");
     assert.equal((await resumeHost({ ...place, host: "pve3" }, terminal)).ok, true);
