@@ -4,8 +4,10 @@ import { commonOptions, defineCommand } from "../command-line/command.ts";
 export default defineCommand({
   names: "<hosts...>",
   details: `Removes the VMs, images and settings of a standalone host, or of a whole Proxmox cluster, from the states of all stacks.
-The next \`up\` creates its nodes again with empty disks, so the host must stay off. It refuses a host that answers.`,
+The next \`up\` creates its nodes again with empty disks, so the host must stay off. It refuses while the host
+or one of its nodes answers, or Kubernetes reports such a node as ready.`,
   options: {
+    unchecked: { type: "boolean", description: "continue if the nodes of the host cannot be checked" },
     yes: { type: "boolean", short: "y", description: "do not ask for confirmation" },
     ...commonOptions,
   },

@@ -1,4 +1,5 @@
 /** `forget-host`: the way out if a whole group of hosts is lost, so that no endpoint can confirm that its VMs are gone. */
+
 import { orrery } from "../../config/command-name.ts";
 import { groupOf, type HostGroup, hostGroups, type ProxmoxServer } from "../../config/host-groups.ts";
 import { ConfigError } from "../../config/problems.ts";
@@ -27,10 +28,13 @@ import { breakStaleLocks } from "../resume/locks.ts";
 import { readNotes, writeNotes } from "../resume/pending-creations.ts";
 import { type DeploymentResource, type ExportedState, resourcesOf, without } from "../state/format.ts";
 import { requireKnown } from "./hosted-clusters.ts";
+import { requireLostNodes } from "./lost-nodes.ts";
 import { usableFiles } from "./usable-files.ts";
 
 export interface ForgetRequest extends ProjectRequest {
   hosts: string[];
+  /** Accepts nodes that cannot be checked. @default false */
+  unchecked?: boolean;
   /** @default accepted */
   confirm?: (vms: string[]) => Promise<boolean>;
 }
@@ -64,14 +68,16 @@ export async function forgetHosts(
     }
     for (const host of hosts) requireKnown("host", host, [...known]);
     const lost = losses.flatMap(({ state, isLost }) => resourcesOf(state).filter(isLost));
-    const vms = lost
-      .filter(({ type }) => type === types.vm)
-      .map(({ urn }) => nameOf(urn))
-      .sort();
+    for (const loss of losses) await requireLostNodes(loss.stack, vmsOf(loss), hosts, request.unchecked === true);
+    const vms = losses.flatMap(vmsOf).sort();
     if (confirm && lost.length > 0 && !(await confirm(vms))) throw new Error("not confirmed; nothing was changed");
     for (const loss of losses) await forget(loss);
     return { stacks: losses.map(({ stack }) => stack.name), vms };
   });
+}
+
+function vmsOf({ state, isLost }: Loss): string[] {
+  return resourcesOf(state).flatMap((each) => (each.type === types.vm && isLost(each) ? nameOf(each.urn) : []));
 }
 
 async function lossOf(

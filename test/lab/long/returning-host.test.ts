@@ -11,6 +11,10 @@ describe("a standalone host that returns after forget-host in the lab", () => {
   const place = { lab: true, folder: site.folder };
   const setOffline = (offlineHosts: string[]) =>
     site.changeWorld(({ parts }) => Object.assign(parts.proxmox ?? {}, { offlineHosts }));
+  const setMachines = (change: object) =>
+    site.changeWorld(({ parts }) => {
+      for (const machine of Object.values(parts.talos?.machines ?? {})) Object.assign(machine, change);
+    });
   const setHost = (host: string) =>
     site.edit("x", (config) => Object.assign(config, { overrides: { xwk01: { host } } }));
   after(() => site.remove());
@@ -21,7 +25,14 @@ describe("a standalone host that returns after forget-host in the lab", () => {
     await site.succeed("up");
     setOffline(["pve2"]);
     await assert.rejects(abandonMaintenance({ ...place, host: "pve2" }, terminal), /its VMs keep their marks/);
-    assert.deepEqual((await forgetHosts({ ...place, hosts: ["pve2"] }, terminal)).vms, ["xwk01"]);
+    const forget = (unchecked = false) => forgetHosts({ ...place, hosts: ["pve2"], unchecked }, terminal);
+    await assert.rejects(forget(), /pve2 is not lost, because xwk01 answers/);
+    setMachines({ apiFault: "unreachable" });
+    await assert.rejects(forget(true), /pve2 is not lost, because xwk01 is ready in Kubernetes/);
+    setMachines({ apiFault: undefined, disconnected: true });
+    await assert.rejects(forget(), /no other node of cluster x answers either.*add --unchecked/);
+    assert.deepEqual((await forget(true)).vms, ["xwk01"]);
+    setMachines({ disconnected: false });
     setOffline([]);
     const mark = site.mark();
     setHost("pve1");
