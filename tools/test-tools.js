@@ -29,7 +29,7 @@ const users = {
   chromium: ["test/lab/long/report.test.ts"],
   "Crossplane's functions": ["test/lab/long", "test/services"],
   "older talosctl": otherTests,
-  "talosctl for real nodes": ["test/lab/long/built-talosctl.test.ts"],
+  "talosctl for real nodes": ["test/lab/long/built-talosctl.test.ts", "test/lab/long/talosctl-errors.test.ts"],
 };
 
 /** @typedef {keyof typeof users} Need */

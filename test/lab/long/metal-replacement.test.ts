@@ -1,5 +1,8 @@
 import assert from "node:assert/strict";
+import { execFile } from "node:child_process";
+import { promisify } from "node:util";
 import type { Machine } from "../../../lab/talos/state.ts";
+import { withLab } from "../support/outside-pulumi.ts";
 import { TestSite } from "../support/site.ts";
 
 const mac = (end: number) => `02:00:00:00:00:${end}`;
@@ -109,6 +112,30 @@ describe("the replacement of bare-metal machines", () => {
     assert.deepEqual(members().sort(), [11, 98, 99]);
     const { phase, persisted } = site.world().parts.talos?.machines[`metal/${mac(12)}`] ?? assert.fail();
     assert.deepEqual([phase, persisted], ["off", undefined]);
+  });
+
+  it("installs no spare while the old machine rejects requests, or is ready in Kubernetes", async () => {
+    set("worker", { macAddress: mac(97), maintenanceAddress: "10.0.60.117" });
+    await site.pass(60);
+    change(14, (machine) => Object.assign(machine, { apiFault: "expired" }));
+    await refuses(replace("worker"), /can still be running: a machine answers at 10.0.60.21 with an error/);
+    change(14, (machine) => Object.assign(machine, { apiFault: "unreachable" }));
+    assert.match(String((await site.succeed("preview home --only")).home?.warnings), /cannot install worker: the old/);
+    await refuses(up, /can still be running: worker is ready in Kubernetes; .* power it off/);
+    change(14, (machine) => Object.assign(machine, { phase: "off" }));
+    assert.deepEqual(await effectsOf(replace("worker")), ["node.install worker"]);
+  });
+
+  it("names the steps that move Talos to another disk", async () => {
+    change(11, ({ hardware }) => void hardware.disks.push({ name: "sdb", sizeGiB: 500 }));
+    set("one", { installDisk: "/dev/sdb" });
+    const step = "-n 10.0.60.11 -e 10.0.60.11 reset --wipe-mode system-disk --reboot --wait=false";
+    await refuses(replace("one"), new RegExp(`Talos would stay on /dev/sda.*talosctl ${step}`));
+    const args = ["--talosconfig", `${site.folder}/.orrery/lab/home/talosconfig`, ...step.split(" ")];
+    await withLab(site, ({ env }) => promisify(execFile)("talosctl", args, { env: { ...process.env, ...env } }));
+    await site.pass(60);
+    assert.deepEqual(await effectsOf(replace("one")), ["node.install one"]);
+    assert.equal(site.world().parts.talos?.machines[`metal/${mac(11)}`]?.systemDisk, "sdb");
   });
 
   it("prepares the machines for a restore if the quorum is lost", async () => {
