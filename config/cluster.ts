@@ -325,6 +325,11 @@ export const clusterSchema = z.strictObject({
    */
   allowDataLoss: z.array(z.string()).default([]),
   /**
+   * Add-ons that can take over Helm releases and objects which [another tool has installed](import.md#software-that-already-runs),
+   * or `downstream/<name>` for a downstream cluster. Remove the entries afterwards. @default none
+   */
+  adopt: z.array(z.string()).optional(),
+  /**
    * Keeps the copies of Ceph pools and of the add-ons' databases on different `hosts`, or only on different `nodes`:
    * [clusters.md](clusters.md#copies-on-different-hosts). @default `hosts` for new ones with the delivery `direct`
    */
@@ -338,7 +343,8 @@ export const clusterSchema = z.strictObject({
    * Objects that another tool installs in the cluster, so that add-ons can refer to them: `cluster-issuer:<name>`,
    * `storage-class:<name>`, `default-storage-class`, `gateway:<namespace>/<name>`, `secret:<namespace>/<name>`,
    * `service:<namespace>/<name>`, `load-balancer`, `reloader`, or `dns:<host name>` for a record. With `cni`, the cluster keeps
-   * the network plugin and kube-proxy of Talos or of your patches, and needs `addons.cilium: false`.
+   * the network plugin and kube-proxy of Talos or of your patches, and needs `addons.cilium: false`. `crd:<API group>` names
+   * custom resources. With `delivery:argocd` or `delivery:flux`, your own Argo CD or Flux can deliver add-ons.
    * @default none
    */
   provided: providedElsewhere.default([]),

@@ -67,6 +67,8 @@ export interface DeliveryHooksArgs {
   allowDataLoss: readonly string[];
   /** Allows replacing the objects of an own network plugin. @default false */
   allowNetworkPluginChange?: boolean;
+  /** Capabilities of other tools. @default none */
+  provided?: readonly string[];
   deployed: DeployedStack;
   /** Returns the namespace in which an add-on is deployed. @default that of the catalogue */
   namespaceOf?: (addon: string) => string | undefined;
@@ -161,7 +163,7 @@ export function deliveryHooks(name: string, args: DeliveryHooksArgs): DeliveryHo
   });
 
   const platform = { ...args, cluster: name };
-  const git = gitHooks(name, platform);
+  const git = gitHooks(name, platform, args.provided);
   const keep = keepHook(`${name}-keep-for-git`, platform);
   const awaitArgo = hook("await-argocd", async ({ newInputs }, config) => {
     const { metadata } = newInputs as { metadata: ObjectPlace };

@@ -43,8 +43,12 @@ const engineObjects: Partial<Record<Delivery, (name: string) => ObjectIdentity>>
 const applyingGit = { argocd: "argocd", flux: "flux-kustomization-flux-system" } as const;
 
 /** Creates hooks that reject changes which an engine would revert from Git. During preview, they log a warning. */
-export function gitHooks(name: string, { cluster, addons, kubeconfig, deployed }: PlatformHookArgs) {
-  const engines = enginesWithGit(addons);
+export function gitHooks(
+  name: string,
+  { cluster, addons, kubeconfig, deployed }: PlatformHookArgs,
+  provided: readonly string[] = [],
+) {
+  const engines = enginesWithGit([...addons, { provides: provided }]);
   const removed = (["argocd", "flux"] as const).filter(
     (engine) =>
       deployed.has(`${name}-${applyingGit[engine]}`) &&

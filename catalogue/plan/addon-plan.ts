@@ -5,6 +5,7 @@ import { catalogue } from "../addons/index.ts";
 import { selectorOf } from "../delivery/sveltos.ts";
 import { templateFacts } from "../delivery/sveltos-templates.ts";
 import { mergeValues, withoutUndefined } from "../merge.ts";
+import { ownershipProblems } from "../ownership/stack-keys.ts";
 import { withNamespaces } from "./addon-namespaces.ts";
 import { type Selected, selectAddons } from "./addon-selection.ts";
 import { dependenciesOf } from "./capabilities.ts";
@@ -37,13 +38,14 @@ export function planAddons(
   problems.push(...placed.problems, ...ofOwn);
   const chosen = [...selected.map(({ addon }) => addon), ...invalid];
   problems.push(...allowDataLossProblems(config, chosen, entries));
+  problems.push(...ownershipProblems(config, chosen));
   // An own add-on can install the network plugin that `provided` names.
   const hasOwnPlugin = selected.some(
     ({ addon }) => !known.some(({ name }) => name === addon.name) && addon.provides?.(facts, {}).includes("cni"),
   );
   const external = config.provided.filter((capability) => capability !== "cni" || !hasOwnPlugin);
   const { dependencies, providers, problems: unmet } = dependenciesOf(selected, entries, facts, external, invalid);
-  if (target === "cluster") unmet.push(...missingEngines(selected, invalid, providers));
+  if (target === "cluster") unmet.push(...missingEngines(selected, invalid, [...providers.keys(), ...external]));
   problems.push(...undeliverable(selected, facts), ...dnsDomainProblems(facts, selected, known));
   unmet.push(...unavailableServices(selected, entries, config.provided, invalid));
   // An unknown name can be a typo of an add-on that provides the missing capabilities.
@@ -88,14 +90,15 @@ export function planAddons(
   const defined = kindsOf(chosen);
   const rest = entries.filter(({ name }) => !byName.has(name));
   const incomplete = new Set(unmet.map(({ path }) => path));
+  const needsAddon = ({ apiVersion }: KubernetesObject): boolean => !external.includes(`crd:${groupOf(apiVersion)}`);
   for (const addon of addons) {
     // An add-on with unmet needs reports those; the missing add-on would also define the kinds.
     if (incomplete.has(`addons.${addon.name}`)) continue;
     if (addon.objectsBefore.length > 0) {
       const others = kindsOf(chosen.filter(({ name }) => name !== addon.name));
-      problems.push(...undefinedKinds(addon, addon.objectsBefore, others, rest));
+      problems.push(...undefinedKinds(addon, addon.objectsBefore.filter(needsAddon), others, rest));
     }
-    problems.push(...undefinedKinds(addon, addon.objects, defined, rest));
+    problems.push(...undefinedKinds(addon, addon.objects.filter(needsAddon), defined, rest));
   }
   problems.push(...secretConflicts(addons));
   return { addons, problems };
@@ -103,11 +106,11 @@ export function planAddons(
 
 type Providers = ReadonlyMap<string, string[]>;
 
-function missingEngines(selected: readonly Selected[], invalid: readonly Addon[], providers: Providers): Problem[] {
+function missingEngines(selected: readonly Selected[], invalid: readonly Addon[], provided: string[]): Problem[] {
   // A delivery has the same name as its engine.
   const engines = ["direct", ...invalid.map(({ name }) => name)];
   const missing = selected.filter(
-    ({ delivery }) => !engines.includes(delivery) && !providers.has(`delivery:${delivery}`),
+    ({ delivery }) => !engines.includes(delivery) && !provided.includes(`delivery:${delivery}`),
   );
   return missing.map(({ addon, delivery }) => ({
     path: `addons.${addon.name}`,

@@ -25,7 +25,7 @@ const clusterWideKinds =
 export function withOwnAddons(config: OwnConfig, catalogue: readonly Addon[]) {
   const configured = config.addons;
   const own = ownAddons(config, catalogue);
-  const awaited = own.flatMap(({ name }) => dependenciesOf(name, configured[name] as ClusterAddon, catalogue));
+  const awaited = own.flatMap(({ name }) => dependenciesOf(name, config, catalogue));
   const entries = [...catalogue, ...own].map((addon): Addon => {
     if (!awaited.includes(addon.name)) return addon;
     return { ...addon, provides: (...args) => [...(addon.provides?.(...args) ?? []), `add-on ${addon.name}`] };
@@ -57,7 +57,7 @@ export function ownAddons(config: OwnConfig, catalogue: readonly Addon[]): Addon
     const { namespace = name, provides = [] } = definition;
     const chart = chartOf(name, definition);
     const users = definitions.filter(([other, { after = [] }]) => other === name || after.includes(name));
-    const needs = dependenciesOf(name, definition, catalogue).filter((other) => names.includes(other));
+    const needs = dependenciesOf(name, config, catalogue).filter((other) => names.includes(other));
     return {
       name,
       description: "is defined in the stack file",
@@ -85,8 +85,11 @@ export function ownAddons(config: OwnConfig, catalogue: readonly Addon[]): Addon
 }
 
 /** Returns the names of the add-ons in `after`, and of those that define the kinds of the manifests. */
-function dependenciesOf(name: string, definition: ClusterAddon, catalogue: readonly Addon[]): string[] {
-  const definers = objectsOf(name, definition).flatMap((object) => definerOf(object, catalogue)?.name ?? []);
+function dependenciesOf(name: string, { addons, provided }: OwnConfig, catalogue: readonly Addon[]): string[] {
+  const definition = addons[name] as ClusterAddon;
+  const definers = objectsOf(name, definition)
+    .filter(({ apiVersion }) => !provided.includes(`crd:${groupOf(apiVersion)}`))
+    .flatMap((object) => definerOf(object, catalogue)?.name ?? []);
   return [...new Set([...(definition.after ?? []), ...definers])];
 }
 

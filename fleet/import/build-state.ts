@@ -2,6 +2,7 @@
  * Gives a stack the state of what already runs. The engine only previews, refreshes, and creates resources that exist in
  * the state alone. Until the last step, the state has a mark with which the program refuses all other operations.
  */
+
 import { compareVersions } from "../../config/compatibility.ts";
 import { isObject } from "../../config/is-object.ts";
 import { isOfFamily, types } from "../../facts/resource-types.ts";
@@ -37,13 +38,14 @@ import {
 import type { ListedGuest } from "./existing-vms.ts";
 import { importedFormat } from "./first-changes.ts";
 import { markedStack, runningCluster } from "./first-state.ts";
+import type { ForeignAddons } from "./foreign-addons.ts";
 import { replaceSecrets } from "./secrets-state.ts";
 
 export interface Import {
   stack: EngineStack;
   project: string;
   /** Undefined for the stack `shared`. `hosts` replace those of the plan, by node. */
-  cluster?: { plan: ClusterPlan; survey: Survey; hosts?: ReadonlyMap<string, string> };
+  cluster?: { plan: ClusterPlan; survey: Survey; hosts?: ReadonlyMap<string, string>; foreign?: ForeignAddons };
   listGuests: () => Promise<ListedGuest[]>;
   /** Runs an operation of the engine. @throws Error with the engine's reasons */
   step: <T>(phase: string, work: (options: OperationOptions) => Promise<T>) => Promise<T>;
@@ -80,7 +82,7 @@ export async function buildState(run: Import): Promise<string[]> {
   await step("recording the components", (options) => engine.up({ ...options, ...quiet, target }));
   const warnings = await addExisting(
     run,
-    planned.filter((each) => !isOnlyRecorded(each)),
+    planned.filter((each) => !isOnlyRecorded(each) && !cluster?.foreign?.has(each)),
   );
 
   // This stores the hooks and dependencies that guard each resource, and the outputs of the stack.

@@ -1,4 +1,5 @@
 /** `orrery import`: checks everything that can be refused, then writes the stack file and the states. */
+
 import { readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { readStackFiles, type StackFiles, stackFileName } from "../../config/index.ts";
@@ -27,6 +28,7 @@ import { buildState, type Import, isComplete } from "./build-state.ts";
 import { hostsOfVms, listedGuests } from "./existing-vms.ts";
 import { firstChanges } from "./first-changes.ts";
 import { requireBootableImages } from "./first-state.ts";
+import { foreignAddons } from "./foreign-addons.ts";
 import { describeNewStack, type ImportRequest, readPatchFiles, saveNewStack } from "./new-stack.ts";
 import { readTalosconfig } from "./talos-access.ts";
 import { requireAllEndpoints, requireVmAccess } from "./vm-access.ts";
@@ -116,9 +118,12 @@ async function importStacks(run: ImportRun): Promise<ImportResult> {
   requireSecrets(survey.nodes);
   requireBootableImages(name, plan, survey);
   if (!isNew) warn(...firstChanges(plan, survey.nodes));
+  const running = { ...access, talos: plan.facts.release.talos, nodes: survey.nodes };
+  const foreign = survey.releases && (await foreignAddons(running, plan));
+  warn(...(foreign?.warnings ?? []));
   if (request.dryRun) return { ...result, text: readFileSync(join(folders.project, stackFileName(name)), "utf8") };
   for (const each of isComplete(shared) ? [name] : [sharedStack, name]) {
-    warn(...(await importStack(run, each, each === name ? { plan, survey, hosts } : undefined)));
+    warn(...(await importStack(run, each, each === name ? { plan, survey, hosts, foreign } : undefined)));
     result.stacks.push(each);
   }
   if (survey.silent.length > 0) {

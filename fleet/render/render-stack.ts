@@ -47,7 +47,7 @@ export function renderStack({ stack, to, takenBack = false }: RenderRequest, pro
   const planWith = (releases: SharedConfig, downstreamAccess = {}) => {
     const existing = { installers: pinnedImages(images), downstreamAccess, target: "repository" } as const;
     const plan = planCluster(stack, { shared: releases, clusters }, existing);
-    return { ...plan, part: repositoryPart(plan.facts, plan.addons, plan.downstream) };
+    return { ...plan, part: repositoryPart(plan.facts, plan.addons, plan.downstream, plan.config.provided) };
   };
   const texts = Object.values(renderedAgain(folder, planWith(shared).part));
   const earlier = texts.join();

@@ -21,6 +21,8 @@ export class ClusterApi {
   constructor(world: World, state: ClusterState) {
     this.world = world;
     this.state = state;
+    // Older labs did not store managers.
+    state.byProvider ??= Object.fromEntries(Object.keys(state.objects).map((key) => [key, true]));
   }
 
   /**
@@ -239,6 +241,7 @@ export class ClusterApi {
     delete this.state.objects[key];
     delete this.state.workloads[key];
     delete this.state.byKubectl?.[key];
+    delete this.state.byProvider?.[key];
     delete this.state.pendingDefinitions[key];
     this.state.revision += 1;
     this.world.touch();

@@ -10,6 +10,8 @@ export interface HelmRecord {
   revision: number;
   status: string;
   chart: Record<string, string>;
+  /** Field manager that has created it. */
+  manager?: string;
 }
 
 export const recordType = "helm.sh/release.v1";
@@ -28,7 +30,8 @@ export function recordOf(
   manager = "pulumi-kubernetes",
 ): KubernetesObject {
   const { name, namespace } = release;
-  const content = { name, namespace, version: revision, info: { status }, chart: { metadata: chart } };
+  const metadata = { name: chart.chart, ...chart };
+  const content = { name, namespace, version: revision, info: { status }, chart: { metadata } };
   return {
     apiVersion: "v1",
     kind: "Secret",
@@ -46,10 +49,12 @@ export function recordOf(
 export function readRecord({ metadata, data }: KubernetesObject): HelmRecord {
   const inner = decode(isRecord(data) ? String(data.release) : "");
   const content = JSON.parse(gunzipSync(Buffer.from(inner, "base64")).toString("utf8"));
+  const { name: _, ...chart } = content.chart.metadata;
   return {
     name: metadata.name,
     revision: content.version,
     status: content.info.status,
-    chart: content.chart.metadata,
+    chart,
+    manager: (metadata.managedFields as { manager: string }[] | undefined)?.[0]?.manager,
   };
 }

@@ -10,6 +10,7 @@ import { expectedSecrets, type LabChart, readChart } from "./charts.ts";
 import { dnsTraitsOf, isSettled } from "./cluster-dns.ts";
 import { notFound } from "./errors.ts";
 import { type HelmRecord, readRecord, recordOf, recordType } from "./helm-record.ts";
+import { providerManager } from "./managers.ts";
 
 /** Inputs of a release that affect the lab. */
 export interface ReleaseInputs {
@@ -50,6 +51,14 @@ const types = [
   "cephclusters",
   "cephblockpools",
 ];
+
+/** The lab stores no objects for definitions, except this one: its chart has nothing else that shows an owner. */
+const gatewayDefinition: KubernetesObject = {
+  apiVersion: "apiextensions.k8s.io/v1",
+  kind: "CustomResourceDefinition",
+  metadata: { name: "gateways.gateway.networking.k8s.io" },
+  spec: { group: "gateway.networking.k8s.io", versions: [] },
+};
 
 /** Time to render and apply a chart, and for pods to terminate. */
 const applyMs = 3_000;
@@ -121,7 +130,7 @@ async function roll(
   again: () => Connection,
 ): Promise<Outcome> {
   const id = `${release.namespace}/${release.name}`;
-  writeRevision(api, release, chart, revision, pending);
+  writeRevision(api, release, chart, revision, pending, providerManager);
   // If the provider is killed here, the record stays pending.
   await api.world.leave({ provider: "helm", operation: pending, token: "", subject: id });
   await api.world.clock.sleep(applyMs);
@@ -131,7 +140,7 @@ async function roll(
     version: chart.version,
   });
   const failure = isAwaited(release, chart) ? await wait(api, workloads, release.timeout ?? 300, again) : undefined;
-  writeRevision(api, release, chart, revision, failure === undefined ? "deployed" : "failed");
+  writeRevision(api, release, chart, revision, failure === undefined ? "deployed" : "failed", providerManager);
   return { ...(releaseState(api, release) as Outcome), failure };
 }
 
@@ -186,6 +195,7 @@ export function applyChart(
   const from = workloads.find(({ name }) => name === chart.definitionsFrom);
   if (from) api.state.pendingDefinitions[from.key] = chart.definitions;
   else api.define(chart.definitions);
+  if (chart.name === "gateway-api") api.apply(owner.mark(gatewayDefinition));
   api.world.touch();
   return keys;
 }
@@ -211,14 +221,15 @@ export function writeRevision(
   chart: LabChart,
   revision: number,
   status: string,
+  manager = "helm",
 ): void {
   for (const record of records(api, release)) {
     if (record.revision < revision && record.status === "deployed" && status === "deployed") {
-      api.apply(recordOf(release, record.chart, record.revision, "superseded"));
+      api.apply(recordOf(release, record.chart, record.revision, "superseded", record.manager));
     }
   }
   const described = { chart: chart.name, version: chart.version, appVersion: chart.version.replace(/^v/, "") };
-  api.apply(recordOf(release, described, revision, status));
+  api.apply(recordOf(release, described, revision, status, manager));
   const { maxHistory: kept = 0 } = release;
   if (kept === 0 || status.startsWith("pending")) return;
   for (const record of records(api, release)) {

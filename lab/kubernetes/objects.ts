@@ -7,6 +7,7 @@ import type { KubernetesObject } from "../talos/interface.ts";
 import type { World } from "../world/world.ts";
 import { type Connect, encodedData, reachable } from "./api.ts";
 import { ApiError } from "./errors.ts";
+import { noteProvider } from "./managers.ts";
 import { serverSideApplied } from "./server-side-apply.ts";
 import { waitFor } from "./wait-for.ts";
 
@@ -46,6 +47,7 @@ export function objectType(world: World, connect: Connect): ResourceType {
       for (let attempt = 0; ; attempt += 1) {
         try {
           const live = api.apply(serverSideApplied(api.live(object), undefined, object));
+          noteProvider(api, live);
           world.record("kubernetes.create", idOf(live), { kind: live.kind });
           return settled(live, inputs, `resource "${context.urn}" was successfully created, but `, context);
         } catch (error) {
@@ -68,6 +70,7 @@ export function objectType(world: World, connect: Connect): ResourceType {
       const api = connected(context);
       const object = news as KubernetesObject;
       const live = api.apply(serverSideApplied(api.live(object), oldInputs, object));
+      noteProvider(api, live);
       return (await settled(live, news, "", context)).outputs;
     },
 

@@ -127,6 +127,8 @@ export interface ClusterState {
   crossplane?: { applied: Record<string, KubernetesObject> };
   /** Fields of managers whose names begin with `kubectl`, by object key; Flux reverts them. */
   byKubectl?: Record<string, Record<string, unknown>>;
+  /** Keys of the objects that the Kubernetes provider has written. */
+  byProvider?: Record<string, true>;
   /** Namespaces that are being deleted, with the earliest time of their removal. */
   terminating?: Record<string, number>;
   /** Leaders of the controller manager and the scheduler, by the name of their lease. */
@@ -168,6 +170,7 @@ export function newCluster(): ClusterState {
     pendingDefinitions: {},
     unschedulable: [],
     deletedNodes: {},
+    byProvider: {},
     revision: 1,
   };
 }

@@ -1,4 +1,5 @@
 /** Plans a cluster and checks the plan against what runs. */
+
 import { join } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
 import { ConfigError, clusterKey, locate, type StackFiles, stackFileName } from "../../config/index.ts";
@@ -9,6 +10,7 @@ import { rejectUnlessDestroyed } from "../../operations/guards/rejection.ts";
 import { hookLog } from "../../operations/hooks/hooks.ts";
 import { withRunningVersions } from "../../operations/picture/running-release.ts";
 import { type PlannedCanaries, pauseAtCanaries, returnProblem } from "../checks/canaries.ts";
+import { refuseTakeovers } from "../checks/foreign-objects.ts";
 import { checkJoiningControlPlanes } from "../checks/joining-control-planes.ts";
 import { checkLiveHazards } from "../checks/live-hazards.ts";
 import { droppedVmWarnings, unseenVmProblem } from "../checks/misread-vms.ts";
@@ -97,6 +99,7 @@ export async function checkedPlan(
     await refuseUnpausedUpgrade(stack, plan, deployed, published.images[plan.facts.releaseName]?.schematic);
     await refuseUnsignedUpgrade(stack, plan, confirmed);
     if (canaries) await refuseUnsignedUpgrade(stack, { ...plan, facts: canaries.facts }, confirmed);
+    await refuseTakeovers(stack, plan, deployed);
     await checkJoiningControlPlanes(stack, plan, deployed, args.emptiedNode);
   }
   if (!destroying) {

@@ -108,6 +108,7 @@ export function platformArgs(plan: CheckedPlan, talos: TalosCluster): PlatformAd
     secrets,
     allowDataLoss: config.allowDataLoss,
     allowNetworkPluginChange: config.allowNetworkPluginChange,
+    provided: config.provided,
     deployed: deployedStack,
     namespaceOf: plan.deployed.namespaceOf,
     ciliumObjects: plan.deployed.ciliumObjects,

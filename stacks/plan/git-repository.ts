@@ -30,6 +30,7 @@ export function repositoryPart(
   facts: ClusterFacts,
   addons: readonly AddonPlan[],
   downstream?: Downstream,
+  provided: readonly string[] = [],
 ): RepositoryPart {
   const cluster = facts.name;
   const folders = repositoryFolders(cluster, addons);
@@ -45,7 +46,7 @@ export function repositoryPart(
     ...downstreamFiles(folders.downstream, downstream),
     ...(isProvided("git:argocd", addons) ? [lastObject(`${folders.argocd}/cluster.yaml`, cluster, "argocd")] : []),
     // Without its folder, Flux would keep reporting that Git contains the last add-on, and `up` could not move it.
-    ...(isProvided("delivery:flux", addons)
+    ...(isProvided("delivery:flux", addons) || provided.includes("delivery:flux")
       ? [lastObject(`${folders.flux}/cluster.yaml`, cluster, fluxNamespaceName)]
       : []),
     ...profiles.map(([name, content]): [string, KubernetesObject[]] => [`${folders.sveltos}/${name}.yaml`, content]),

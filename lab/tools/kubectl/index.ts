@@ -6,6 +6,7 @@ import type { Clusters } from "../../kubernetes/clusters.ts";
 import { budgetsOf, violatesBudget, withBudgetStatus } from "../../kubernetes/disruption-budget.ts";
 import { ApiError, notFound } from "../../kubernetes/errors.ts";
 import { runJob } from "../../kubernetes/jobs.ts";
+import { noteProvider, providerManager, withManagers } from "../../kubernetes/managers.ts";
 import { conditionOf } from "../../kubernetes/wait-for.ts";
 import { isRecord } from "../../protocol/properties.ts";
 import { decode } from "../../talos/client-credentials.ts";
@@ -203,7 +204,9 @@ function getType(command: Command, words: string[]): ToolResult | string {
   const present = lenient ? names.filter((name) => found.some(({ metadata }) => metadata.name === name)) : names;
   if (names.length > 0 && present.length === 0) return "";
   const chosen = names.length === 0 ? found : present.map((name) => byName(found, type, name));
-  const wanted = parsed.switches["show-managed-fields"] ? chosen : chosen.map(withoutManagers);
+  const wanted = parsed.switches["show-managed-fields"]
+    ? chosen.map((each) => withManagers(command.kubernetes.api(command.clusterId), each))
+    : chosen.map(withoutManagers);
   const output = lastOf(parsed, "output") ?? "";
   const one = names.length === 1 ? wanted[0] : undefined;
   const whole = one ?? { apiVersion: "v1", items: wanted, kind: "List", metadata: { resourceVersion: "" } };
@@ -356,6 +359,7 @@ function create({ kubernetes, clusterId, parsed, files }: Command): string {
   const object = parse(text) as KubernetesObject;
   const api = kubernetes.api(clusterId);
   const created = api.create(object);
+  if (lastOf(parsed, "field-manager") === providerManager) noteProvider(api, created);
   if (created.kind === "Job") runJob(api, created);
   return `${qualified(object)}/${object.metadata.name} created\n`;
 }

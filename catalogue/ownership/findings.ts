@@ -1,0 +1,106 @@
+/** Compares new add-ons with the running cluster, and words the refusals. */
+import { type Problem, problemIf } from "../../config/problems.ts";
+import { engineTypes } from "../../operations/addons/engines.ts";
+import { engineNames } from "../../operations/addons/git-readers.ts";
+import type { Kubectl } from "../../operations/clients/kubectl.ts";
+import { type Inventory, readInventory } from "../../operations/picture/owner-inventory.ts";
+import { engineNamespace } from "../delivery/argocd.ts";
+import { fluxNamespaceName } from "../delivery/flux.ts";
+import { type Conflict, conflictsOf, withoutOwn } from "./conflicts.ts";
+import { type Footprint, type StoredObjects, storedIds } from "./footprints.ts";
+import { Owners } from "./owners.ts";
+
+export interface Question {
+  footprints: readonly Footprint[];
+  stored: StoredObjects;
+  /** The keys of the stack file with these names. */
+  adopt: readonly string[];
+  provided: readonly string[];
+  /** @default false */
+  isImport?: boolean;
+}
+
+export interface Findings {
+  /** Add-ons that would take over something, whether the stack file allows that or not. */
+  foreign: Footprint[];
+  refusals: Problem[];
+  warnings: Problem[];
+}
+
+const manual = 'see "Software that already runs" in docs/import.md';
+
+/** @throws Error if the cluster does not answer */
+export async function findForeign(kubectl: Kubectl, question: Question): Promise<Findings> {
+  const { footprints, stored, adopt, isImport = false } = question;
+  const planned = footprints.flatMap(({ release }) => release ?? []);
+  const inventory = await readInventory(kubectl, {
+    objects: [...footprints.flatMap(({ objects }) => objects), ...planned.flatMap(({ others }) => others)],
+    records: isImport ? "all" : planned.length > 0 ? "current" : "none",
+  });
+  const owners = new Owners(inventory, { stored: storedIds(stored), planned, isImport });
+  const findings: Findings = { foreign: [], refusals: missingEngines(question, inventory), warnings: [] };
+  for (const footprint of footprints.map((each) => withoutOwn(each, owners))) {
+    const conflicts = conflictsOf(footprint, owners);
+    if (conflicts.length === 0) continue;
+    findings.foreign.push(footprint);
+    const { name, path } = footprint;
+    const message = `the cluster already has ${listOf(conflicts)}, which this stack has not installed`;
+    const steps = [...new Set(conflicts.flatMap(stepBefore))];
+    const effect = effectOf(footprint, conflicts);
+    if (adopt.includes(name) && steps.length === 0) {
+      findings.warnings.push({ path, message: `${message}; adopt has ${name}, so ${effect}` });
+      continue;
+    }
+    const all = [...steps, ...(adopt.includes(name) ? [] : [`add ${name} to adopt`])].join(", and ");
+    findings.refusals.push({ path, message, hint: `${keepHint(footprint)}. Otherwise, ${all}: ${effect}; ${manual}` });
+  }
+  return findings;
+}
+
+function listOf(conflicts: Conflict[]): string {
+  const names = [...new Set(conflicts.map(({ subject }) => `the ${subject}`))];
+  const shown = names.length > 9 ? [...names.slice(0, 8), `${names.length - 8} more objects`] : names;
+  return new Intl.ListFormat("en-GB").format(shown);
+}
+
+function keepHint({ name, path, release }: Footprint): string {
+  if (!release) return `to leave them unchanged, revert the change of ${path}`;
+  const use = name in engineNames ? `add delivery:${name} to provided` : "list what other add-ons need in provided";
+  return `to leave them unchanged, set ${path} to false and ${use}`;
+}
+
+function stepBefore({ subject, obstacle }: Conflict): string[] {
+  switch (obstacle?.kind) {
+    case "delivered":
+      return [`stop the ${obstacle.by} from managing them, without pruning`];
+    case "redirected":
+      return [`keep the ${obstacle.field} of the ${subject}, because a change would prune what it has deployed`];
+    case "second driver":
+      return ["move the data and uninstall the driver in the other namespace"];
+    default:
+      return [];
+  }
+}
+
+function effectOf({ release }: Footprint, conflicts: Conflict[]): string {
+  if (!release) return "`up` overwrites these objects, and deletes them when they leave the stack file";
+  const installs = `\`up\` installs chart ${release.chart} ${release.version} with the stack's values`;
+  return conflicts.some(({ isElsewhere }) => isElsewhere)
+    ? `${installs} as a second installation, which takes over all objects with the same names`
+    : `${installs} over them, and does not check whether the software supports this change of its version`;
+}
+
+/** Reports an Argo CD or Flux in `provided` that the cluster does not have. */
+function missingEngines({ footprints, provided }: Question, { namespaces, missingTypes }: Inventory): Problem[] {
+  const homes = { argocd: engineNamespace, flux: fluxNamespaceName };
+  return (["argocd", "flux"] as const).flatMap((engine) => {
+    const value = `delivery:${engine}`;
+    const isUsed = provided.includes(value) && footprints.some(({ delivery }) => delivery === engine);
+    return problemIf(isUsed && (missingTypes.has(engineTypes[engine]) || !namespaces.has(homes[engine])), {
+      path: "provided",
+      value,
+      message: `needs ${engineNames[engine]} and the namespace ${homes[engine]} in the cluster`,
+      hint: `install both, or remove the entry and set delivery to direct; ${manual}`,
+    });
+  });
+}

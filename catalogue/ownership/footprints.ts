@@ -1,0 +1,97 @@
+/** Lists what a run writes into Kubernetes for the first time. Pure functions. */
+import { idOfObject } from "../../operations/addons/git-readers.ts";
+import { type ChartPlace, chartsOf } from "../../operations/picture/owner-inventory.ts";
+import type { AddonPlan, ClusterFacts, Delivery, KubernetesObject } from "../addon.ts";
+import { engineObjectsOf } from "../delivery/engine-objects.ts";
+import { ownedByGit } from "../delivery/from-git.ts";
+import { managementNamespace } from "../delivery/sveltos-cluster.ts";
+import { namespacesOf } from "../plan/namespaces.ts";
+
+export interface Footprint {
+  /** Its name in `adopt`. */
+  name: string;
+  /** Below `orrery:cluster`. */
+  path: string;
+  delivery: Delivery;
+  release?: PlannedRelease;
+  objects: KubernetesObject[];
+}
+
+export interface PlannedRelease extends ChartPlace {
+  /** Objects of the chart that are known without rendering it. The main workload comes first. */
+  workloads: KubernetesObject[];
+  others: KubernetesObject[];
+}
+
+/** What the state has. */
+export interface StoredObjects {
+  /** Outputs of the Helm releases and the Kubernetes objects of add-ons. */
+  outputs: readonly Record<string, unknown>[];
+  /** Add-ons of the last successful `up`. The state has nothing else of those that only Git manages. */
+  addons: readonly string[];
+}
+
+/** The main objects of charts without workloads. */
+const mainObjects: Record<string, KubernetesObject> = {
+  "gateway-api": objectOf("apiextensions.k8s.io/v1", "CustomResourceDefinition", "gateways.gateway.networking.k8s.io"),
+  "rook-ceph-cluster": objectOf("ceph.rook.io/v1", "CephCluster", "rook-ceph", "rook-ceph"),
+};
+
+export function objectOf(apiVersion: string, kind: string, name: string, namespace?: string): KubernetesObject {
+  return { apiVersion, kind, metadata: namespace === undefined ? { name } : { name, namespace } };
+}
+
+export function releaseId({ namespace, name }: Partial<ChartPlace>): string {
+  return `${namespace}/${name}`;
+}
+
+/** Returns the IDs of the stored objects, and of the Helm releases of all deliveries. */
+export function storedIds({ outputs }: StoredObjects): Set<string> {
+  const idsOf = (object: KubernetesObject): string[] => [idOfObject(object), ...chartsOf(object).map(releaseId)];
+  return new Set(outputs.flatMap((each) => (each.apiVersion ? idsOf(each as KubernetesObject) : releaseId(each))));
+}
+
+/** Returns the add-ons with a Helm release or objects that the state does not have, and only these parts. */
+export function newFootprints(addons: readonly AddonPlan[], facts: ClusterFacts, stored: StoredObjects): Footprint[] {
+  const ids = storedIds(stored);
+  // The API server ignores the namespace of a kind that has none.
+  const isNew = (object: KubernetesObject): boolean =>
+    !ids.has(idOfObject(object)) && !ids.has(idOfObject({ ...object, metadata: { name: object.metadata.name } }));
+  const handed = engineObjectsOf(addons, facts);
+  return addons.flatMap((addon) => {
+    const { name, namespace, delivery, fromGit } = addon;
+    const isLeftToGit = fromGit && stored.addons.includes(name);
+    const applied = fromGit
+      ? ownedByGit([addon])
+      : [...addon.objectsBefore, ...(handed.get(name)?.objects ?? []), ...addon.objects];
+    const objects = [
+      ...(isLeftToGit ? [] : applied.filter((object) => !isFromJob(name, object))),
+      ...addon.secrets.map((secret) => objectOf("v1", "Secret", secret.name, secret.namespace)),
+      ...namespacesOf([addon]).map((metadata) => ({ apiVersion: "v1", kind: "Namespace", metadata })),
+    ].filter(isNew);
+    const isStored = isLeftToGit || ids.has(releaseId({ name, namespace: namespace.name }));
+    const release = isStored ? undefined : releaseOf(addon);
+    return release || objects.length > 0 ? { name, path: `addons.${name}`, delivery, release, objects } : [];
+  });
+}
+
+/** A job of Sveltos' chart creates these objects too, so they belong to the owner of the chart. */
+function isFromJob(addon: string, { metadata }: KubernetesObject): boolean {
+  return addon === "sveltos" && (metadata.namespace ?? metadata.name) === managementNamespace;
+}
+
+function releaseOf({ name, namespace, chart, workloads, provides }: AddonPlan): PlannedRelease | undefined {
+  const classes = (prefix: string, apiVersion: string, kind: string): KubernetesObject[] =>
+    provides.flatMap((each) => (each.startsWith(prefix) ? objectOf(apiVersion, kind, each.slice(prefix.length)) : []));
+  return (
+    chart && {
+      ...{ name, namespace: namespace.name, chart: chart.name, version: chart.version },
+      workloads: workloads.map((each) => objectOf("apps/v1", each.kind, each.name, each.namespace ?? namespace.name)),
+      others: [
+        ...classes("storage-class:", "storage.k8s.io/v1", "StorageClass"),
+        ...classes("ingress-class:", "networking.k8s.io/v1", "IngressClass"),
+        ...Object.entries(mainObjects).flatMap(([addon, object]) => (addon === name ? object : [])),
+      ],
+    }
+  );
+}

@@ -1,0 +1,46 @@
+import { releaseId } from "../../catalogue/ownership/footprints.ts";
+import { downstreamData } from "../../catalogue/plan/lost-volumes.ts";
+import { describe } from "../../config/index.ts";
+import { identityOf } from "../../facts/lost-objects.ts";
+import { isOfFamily } from "../../facts/resource-types.ts";
+import { placeOf } from "../../operations/addons/git-readers.ts";
+import type { RunningCluster } from "../../operations/clients/cluster-tools.ts";
+import { observeForeign, ownershipQuestion } from "../../stacks/checks/foreign-objects.ts";
+import type { ClusterPlan } from "../../stacks/plan/plan.ts";
+import type { DeploymentResource } from "../state/format.ts";
+
+export interface ForeignAddons {
+  /** Returns whether a planned resource must stay out of the state. */
+  has: (resource: DeploymentResource) => boolean;
+  warnings: string[];
+}
+
+/**
+ * Finds the add-ons of a stack file that another tool has installed. In the state, they would count as the stack's own.
+ * @throws Error if Kubernetes does not answer
+ */
+export async function foreignAddons(cluster: RunningCluster, plan: ClusterPlan): Promise<ForeignAddons> {
+  const question = { ...ownershipQuestion(plan, {}), isImport: true };
+  if (question.footprints.length === 0) return { has: () => false, warnings: [] };
+  const found = await observeForeign(cluster, question, 300);
+  if (!found.isKnown) {
+    throw new Error(`cannot read who has installed the add-ons: ${found.reason}; run the same command again`);
+  }
+  const { foreign, refusals, warnings } = found.value;
+  const ids = new Set(
+    foreign.flatMap(({ release, objects }) => [
+      ...(release ? [`Release ${releaseId(release)}`] : []),
+      ...objects.map((object) => `${object.kind} ${placeOf(object)}`),
+    ]),
+  );
+  return {
+    has: (resource) => {
+      const id = isOfFamily(resource.type, "kubernetes") ? identityOf(resource, []) : undefined;
+      if (id === undefined) return false;
+      const [namespace = ""] = id.split("/");
+      const isOfCluster = foreign.some(({ name }) => name === downstreamData(namespace));
+      return isOfCluster || ids.has(`${resource.type.split(":").at(-1)} ${id}`);
+    },
+    warnings: [...refusals, ...warnings].map(describe),
+  };
+}

@@ -1,0 +1,175 @@
+/**
+ * Reads the software in a cluster, with the marks of the tools that have installed it.
+ * Source: github.com/helm/helm, v3.18.6: pkg/storage/driver/secrets.go; github.com/fluxcd/helm-controller, v1.3.0:
+ * api/v2/helmrelease_types.go (`GetReleaseName`, `GetReleaseNamespace`).
+ */
+import { gunzipSync } from "node:zlib";
+import { valueAt } from "../../config/schema-tree.ts";
+import { groupOf, type KubernetesObject } from "../../facts/facts.ts";
+import { engineTypes } from "../addons/engines.ts";
+import { idOfObject, type ObjectIdentity } from "../addons/git-readers.ts";
+import type { Kubectl } from "../clients/kubectl.ts";
+
+export interface LiveObject extends KubernetesObject {
+  metadata: KubernetesObject["metadata"] & { managedFields?: { manager: string }[] };
+}
+
+export interface ChartPlace {
+  /** Name and namespace of the Helm release. */
+  name: string;
+  namespace: string;
+  /** Undefined if the object does not contain it. */
+  chart?: string;
+  version?: string;
+}
+
+export interface LiveRelease extends ChartPlace {
+  /** False if its last operation has failed or was interrupted. */
+  isDeployed: boolean;
+  /** Field managers of its records. */
+  managers: string[];
+}
+
+export interface Inventory {
+  releases: LiveRelease[];
+  workloads: LiveObject[];
+  /** Objects that make Argo CD, Flux or Sveltos apply something to this cluster. */
+  deliverers: LiveObject[];
+  /** The requested objects that exist, by the IDs of the requests. */
+  objects: Map<string, LiveObject>;
+  namespaces: Set<string>;
+  /** Resource types that the cluster does not have. */
+  missingTypes: Set<string>;
+}
+
+export interface InventoryRequest {
+  objects: readonly ObjectIdentity[];
+  /** Which records of Helm to read; each has up to 1 MB. With `none`, workloads are not read either. */
+  records: "none" | "current" | "all";
+}
+
+const workloadTypes = ["deployments.apps", "daemonsets.apps", "statefulsets.apps"];
+const delivererTypes = [...Object.values(engineTypes), "kustomizations.kustomize.toolkit.fluxcd.io"];
+const atOnce = 8;
+
+/** @throws Error if a request fails */
+export async function readInventory(kubectl: Kubectl, request: InventoryRequest): Promise<Inventory> {
+  const missingTypes = new Set<string>();
+  const get = async (type: string, ...args: string[]): Promise<LiveObject[]> => {
+    const how = ["--ignore-not-found", "--show-managed-fields", "--output", "json"];
+    const text = await kubectl("get", type, ...args, ...how).catch((error: unknown) => {
+      if (!/doesn't have a resource type/.test(String(error))) throw error;
+      missingTypes.add(type);
+      return "";
+    });
+    const answer = text.trim() === "" ? { kind: "List", items: [] } : JSON.parse(text);
+    return answer.kind === "List" ? answer.items : [answer];
+  };
+  const everywhere = async (types: string[], ...args: string[]): Promise<LiveObject[]> =>
+    (await Promise.all(types.map((type) => get(type, "--all-namespaces", ...args)))).flat();
+
+  const allNamespaces = await get("namespaces");
+  // kubectl also reports a missing type if it could not read the list of types.
+  if (allNamespaces.length === 0) throw new Error("the API server lists no namespaces");
+  const namespaces = new Set(allNamespaces.map(({ metadata }) => metadata.name));
+  const selector = request.records === "all" ? "owner=helm" : "owner=helm,status!=superseded";
+  const [records, workloads, deliverers] = await Promise.all([
+    request.records === "none" ? [] : everywhere(["secrets"], "--selector", selector),
+    request.records === "none" ? [] : everywhere(workloadTypes),
+    everywhere(delivererTypes),
+  ]);
+
+  const objects = new Map([...allNamespaces, ...workloads].map((object) => [idOfObject(object), object]));
+  // An own add-on also gives its namespace to objects of custom kinds that have none.
+  const open = request.objects.filter(({ kind, apiVersion, metadata: { namespace = "default" } }) =>
+    apiVersion.includes(".") ? true : kind !== "Namespace" && namespaces.has(namespace),
+  );
+  const batches = [...Map.groupBy(open, (each) => `${typeOf(each)} ${each.metadata.namespace ?? "default"}`)];
+  const readBatch = async ([place, batch]: [string, ObjectIdentity[]]): Promise<void> => {
+    const [type = "", namespace = ""] = place.split(" ");
+    const names = new Set(batch.map(({ metadata }) => metadata.name));
+    const found = missingTypes.has(type) ? [] : await get(type, ...names, "--namespace", namespace);
+    for (const wanted of batch) {
+      const live = found.find(({ metadata }) => metadata.name === wanted.metadata.name);
+      if (live) objects.set(idOfObject(wanted), live);
+    }
+  };
+  while (batches.length > 0) await Promise.all(batches.splice(0, atOnce).map(readBatch));
+  const releases = releasesIn(records);
+  return { releases, workloads, deliverers: deliverers.filter(isLocal), objects, namespaces, missingTypes };
+}
+
+export function managersOf({ metadata }: LiveObject): string[] {
+  return (metadata.managedFields ?? []).map(({ manager }) => manager);
+}
+
+/** Returns the charts that a HelmRelease, an Application or a ClusterProfile installs. */
+export function chartsOf({ kind, metadata, spec, status }: KubernetesObject): ChartPlace[] {
+  const at = (path: string, of: unknown = spec) => valueAt(of, path.split(".")) as string | undefined;
+  const list = (key: string, of: unknown = spec) => (valueAt(of, [key]) ?? []) as unknown[];
+  if (kind === "HelmRelease") {
+    const [target, [last]] = [at("targetNamespace"), list("history", status)];
+    const name = at("releaseName") ?? (target ? `${target}-${metadata.name}` : metadata.name);
+    const chart = at("chartName", last) ?? at("chart.spec.chart");
+    const version = at("chartVersion", last) ?? at("chart.spec.version");
+    return [{ name, namespace: target ?? metadata.namespace ?? "", chart, version }];
+  }
+  if (kind === "Application") {
+    const sources = [valueAt(spec, ["source"]), ...list("sources")].filter((source) => at("chart", source ?? {}));
+    return sources.map((source) => ({
+      name: at("helm.releaseName", source) ?? metadata.name,
+      namespace: at("destination.namespace") ?? "",
+      chart: at("chart", source)?.split("/").at(-1),
+      version: at("targetRevision", source),
+    }));
+  }
+  return (kind === "ClusterProfile" ? list("helmCharts") : []).map((entry) => ({
+    name: at("releaseName", entry) ?? "",
+    namespace: at("releaseNamespace", entry) ?? "",
+    chart: at("chartName", entry)?.split("/").at(-1),
+    version: at("chartVersion", entry),
+  }));
+}
+
+interface Destinations {
+  kubeConfig?: object;
+  destination?: { server?: string; name?: string };
+  clusterRefs?: { name: string }[];
+  matchingClusters?: { name: string }[];
+}
+
+/** Returns whether an object of Argo CD, Flux or Sveltos deploys to the cluster that contains it. */
+function isLocal({ kind, spec = {}, status = {} }: KubernetesObject): boolean {
+  const { kubeConfig, destination, clusterRefs = [] } = spec as Destinations;
+  const { matchingClusters = [] } = status as Destinations;
+  if (kind === "ClusterProfile") return [...clusterRefs, ...matchingClusters].some(({ name }) => name === "mgmt");
+  if (!destination) return kubeConfig === undefined;
+  return destination.name === "in-cluster" || destination.server?.startsWith("https://kubernetes.default") === true;
+}
+
+function typeOf({ apiVersion, kind }: ObjectIdentity): string {
+  return [kind.toLowerCase(), groupOf(apiVersion)].filter(Boolean).join(".");
+}
+
+function releasesIn(records: LiveObject[]): LiveRelease[] {
+  const byRelease = Map.groupBy(records, ({ metadata }) => `${metadata.namespace}/${metadata.labels?.name}`);
+  const revision = ({ metadata }: LiveObject): number => Number(metadata.labels?.version);
+  return [...byRelease.values()].flatMap((history) => {
+    const newest = history.reduce((a, b) => (revision(a) > revision(b) ? a : b));
+    const { namespace = "", labels: { name = "", status } = {} } = newest.metadata;
+    if (status === "uninstalled") return [];
+    const managers = history.flatMap(managersOf);
+    return { name, namespace, ...chartIn(newest), isDeployed: status === "deployed", managers };
+  });
+}
+
+function chartIn({ data }: LiveObject): Pick<ChartPlace, "chart" | "version"> {
+  try {
+    const zipped = Buffer.from(Buffer.from((data as { release: string }).release, "base64").toString(), "base64");
+    const { name, version } = JSON.parse(gunzipSync(zipped).toString()).chart.metadata;
+    return { chart: name, version };
+  } catch {
+    // The release still counts, by its name.
+    return {};
+  }
+}

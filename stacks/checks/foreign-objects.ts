@@ -1,0 +1,121 @@
+/** Keeps a run from taking over what another tool has installed in Kubernetes. */
+import * as pulumi from "@pulumi/pulumi";
+import { type Findings, findForeign, type Question } from "../../catalogue/ownership/findings.ts";
+import { type Footprint, newFootprints, objectOf } from "../../catalogue/ownership/footprints.ts";
+import { downstreamData } from "../../catalogue/plan/lost-volumes.ts";
+import {
+  ConfigError,
+  clusterKey,
+  describe,
+  locate,
+  type Problem,
+  problemIf,
+  stackFileName,
+} from "../../config/index.ts";
+import type { Deployed, KubernetesObject } from "../../facts/facts.ts";
+import { isOfFamily, types } from "../../facts/resource-types.ts";
+import { isPartOf } from "../../facts/urn.ts";
+import { ClusterTools, type RunningCluster } from "../../operations/clients/cluster-tools.ts";
+import { rejectUnlessDestroyed } from "../../operations/guards/rejection.ts";
+import { hookLog, refusalHook } from "../../operations/hooks/hooks.ts";
+import { clusterInState } from "../../operations/nodes/deployed-nodes.ts";
+import { type Observation, observe } from "../../operations/picture/observation.ts";
+import type { ClusterPlan } from "../plan/plan.ts";
+import { clusterOutputsIn } from "../read/cluster-outputs.ts";
+
+const subject = "whether another tool has installed the new add-ons and objects";
+
+/** Returns what the plan adds to the state. @param deployed has no resources in an import */
+export function ownershipQuestion(plan: ClusterPlan, deployed: Pick<Deployed, "resources">): Question {
+  const resources = deployed.resources?.() ?? [];
+  const outputsOf = (component: string) =>
+    resources.flatMap(({ urn, type, outputs }) =>
+      isOfFamily(type, "kubernetes") && isPartOf(urn, component) ? [outputs] : [],
+    );
+  const { addons = [] } = clusterOutputsIn(Object.fromEntries(resources.map((each) => [each.urn, each])));
+  const stored = {
+    outputs: outputsOf(types.platformAddons),
+    addons: Array.isArray(addons) ? addons.map(({ name }) => name) : [],
+  };
+  const footprints = [
+    ...newFootprints(plan.addons, plan.facts, stored),
+    ...newClusters(plan, outputsOf(types.downstreamClusters)),
+  ];
+  return { footprints, stored, adopt: plan.config.adopt ?? [], provided: plan.config.provided };
+}
+
+export function observeForeign(
+  cluster: RunningCluster,
+  question: Question,
+  timeoutSeconds: number,
+): Promise<Observation<Findings>> {
+  const tools = new ClusterTools(cluster, AbortSignal.timeout(timeoutSeconds * 1000));
+  return observe(() => tools.use(async ({ kubectl }) => findForeign((await kubectl()).kubectl, question)));
+}
+
+/** Only queries the cluster if the plan has a Helm release or an object that the state does not have. */
+export async function refuseTakeovers(stack: string, plan: ClusterPlan, deployed: Deployed): Promise<void> {
+  if (!deployed.isBootstrapped) return;
+  const warn = hookLog("warn");
+  const refusalIn = ({ refusals, warnings }: Omit<Findings, "foreign">): string | undefined => {
+    for (const warning of warnings) warn(describe(warning));
+    return refusals.length > 0
+      ? new ConfigError(locate(refusals, stackFileName(stack), clusterKey)).message
+      : undefined;
+  };
+  const reject = async (problem: string | undefined): Promise<void> => {
+    if (problem) await rejectUnlessDestroyed(`${stack}-owners`, problem);
+  };
+  const lost = uninstalledEngines(plan, deployed);
+  if (lost.length > 0) return reject(refusalIn({ refusals: lost, warnings: [] }));
+  const question = ownershipQuestion(plan, deployed);
+  if (question.footprints.length === 0) return;
+
+  const cluster = clusterInState(deployed, plan.facts.name);
+  const found = await observeForeign(cluster, question, 30);
+  if (found.isKnown) return reject(refusalIn(found.value));
+  if (pulumi.runtime.isDryRun()) return warn(`cannot check ${subject}, so \`up\` checks it: ${found.reason}`);
+
+  // This run can be the one that repairs the cluster.
+  const nodes = plan.facts.nodes.map(({ name, role, addresses: [address = ""] }) => ({ name, role, address }));
+  beforeFirstObject(`${stack}-late-owners`, async () => {
+    const later = await observeForeign({ ...cluster, nodes }, question, 300);
+    if (later.isKnown) return refusalIn(later.value);
+    return `cannot check ${subject}: ${later.reason}; run \`up\` again when Kubernetes answers`;
+  });
+}
+
+function beforeFirstObject(name: string, problemOf: () => Promise<string | undefined>): void {
+  let problem: Promise<string | undefined> | undefined;
+  const hook = refusalHook(name, async ({ urn }) => {
+    if (!isPartOf(urn, types.platformAddons) && !isPartOf(urn, types.downstreamClusters)) return undefined;
+    problem ??= problemOf();
+    return problem;
+  });
+  pulumi.runtime.registerStackTransformation(({ type, props, opts }) => {
+    if (!isOfFamily(type, "kubernetes")) return undefined;
+    const beforeCreate = [hook, ...(opts.hooks?.beforeCreate ?? [])];
+    return { props, opts: { ...opts, hooks: { ...opts.hooks, beforeCreate } } };
+  });
+}
+
+/** All objects of a downstream cluster are in its namespace. */
+function newClusters({ downstream }: ClusterPlan, stored: Partial<KubernetesObject>[]): Footprint[] {
+  return (downstream?.clusters ?? []).flatMap(({ name, cluster, tenant, fromGit, isByTenant }): Footprint[] => {
+    const isStored = stored.some(({ kind, metadata }) => kind === "Namespace" && metadata?.name === name);
+    if (isStored || fromGit || isByTenant) return [];
+    const objects = [tenant ?? cluster, objectOf("v1", "Namespace", name)];
+    return [{ name: downstreamData(name), path: `downstream.clusters.${name}`, delivery: "direct", objects }];
+  });
+}
+
+function uninstalledEngines({ config }: ClusterPlan, { chartOf }: Deployed): Problem[] {
+  return ["argocd", "flux"].flatMap((engine) =>
+    problemIf(config.provided.includes(`delivery:${engine}`) && chartOf?.(engine), {
+      path: "provided",
+      value: `delivery:${engine}`,
+      message: "names a tool that this stack has installed, and that `up` would uninstall",
+      hint: `remove the entry, and enable addons.${engine}`,
+    }),
+  );
+}

@@ -1,0 +1,177 @@
+import assert from "node:assert/strict";
+import type { AddonPlan, KubernetesObject } from "../../../../catalogue/addon.ts";
+import { catalogue } from "../../../../catalogue/addons/index.ts";
+import { engineObjectsOf } from "../../../../catalogue/delivery/engine-objects.ts";
+import { type Findings, findForeign, type Question } from "../../../../catalogue/ownership/findings.ts";
+import { newFootprints, objectOf } from "../../../../catalogue/ownership/footprints.ts";
+import { planAddons } from "../../../../catalogue/plan/addon-plan.ts";
+import { noteProvider, providerManager, withManagers } from "../../../../lab/kubernetes/managers.ts";
+import type { Kubectl } from "../../../../operations/clients/kubectl.ts";
+import { repositoryPart } from "../../../../stacks/plan/git-repository.ts";
+import { configOf, factsOf } from "../../../unit/catalogue/facts.ts";
+import { fluxBootstrap, installByHand } from "../../support/other-tools.ts";
+import { TestRepository } from "../../support/repository.ts";
+import { EngineRig } from "./engine-rig.ts";
+
+describe("the owners of what an add-on would write", () => {
+  const facts = factsOf("sol");
+  const { url } = TestRepository;
+  const stored = { outputs: [], addons: [] };
+  let rig: EngineRig;
+  beforeEach(() => {
+    rig = new EngineRig();
+  });
+
+  function planned(name: string, entry: object = {}): AddonPlan {
+    const settings = catalogue().find((each) => each.name === name)?.example;
+    const { addons } = planAddons(configOf({ addons: { [name]: { settings, ...entry } } }), facts);
+    return addons.find((each) => each.name === name) ?? assert.fail(name);
+  }
+
+  const kubectl: Kubectl = async (_, type, ...args) => {
+    const namespace = args.includes("--namespace") ? args[args.indexOf("--namespace") + 1] : undefined;
+    const items = (rig.api.list(type) ?? assert.fail(`the server doesn't have a resource type "${type}"`))
+      .filter(({ metadata }) => !namespace || (metadata.namespace ?? namespace) === namespace)
+      .filter(({ metadata }) => !args.includes("--selector") || metadata.labels?.owner === "helm");
+    return JSON.stringify({ kind: "List", items: items.map((each) => withManagers(rig.api, each)) });
+  };
+  const find = (addon: AddonPlan, more: Partial<Question> = {}, client = kubectl): Promise<Findings> =>
+    findForeign(client, {
+      footprints: newFootprints([addon], facts, stored),
+      stored,
+      adopt: [],
+      provided: [],
+      ...more,
+    });
+  const refusal = async (addon: AddonPlan, more: Partial<Question> = {}): Promise<string> =>
+    (await find(addon, more)).refusals.map(({ message, hint }) => `${message}; ${hint}`).join();
+  const handed = (addon: AddonPlan): KubernetesObject[] =>
+    engineObjectsOf([addon], facts).get(addon.name)?.objects ?? [];
+
+  it("finds each chart of the catalogue: under its name, under another one, and as plain manifests", async () => {
+    for (const { name } of catalogue().filter(({ chart }) => chart)) {
+      const addon = planned(name);
+      const { namespace, chart, workloads } = addon;
+      const ways: [object, string][] = [
+        [{ release: name, version: "0.1.0" }, `Helm release ${namespace.name}/${name} (chart ${chart?.name} 0.1.0)`],
+        [{ release: "mine", namespace: "tools" }, "Helm release tools/mine"],
+      ];
+      // Talos deploys CoreDNS as plain manifests.
+      if (workloads[0] && name !== "coredns") ways.push([{ namespace: "tools" }, `/${workloads[0].name}`]);
+      if (name === "gateway-api") ways.push([{}, "CustomResourceDefinition gateways."]);
+      for (const [how, expected] of ways) {
+        rig = new EngineRig();
+        if (name === "rook-ceph-cluster") installByHand(rig.api, planned("rook-ceph"));
+        installByHand(rig.api, addon, how);
+        assert.ok((await refusal(addon)).includes(expected), expected);
+      }
+    }
+  });
+
+  it("lets coredns replace the Deployment of Talos", async () => {
+    installByHand(rig.api, planned("coredns"));
+    assert.equal(await refusal(planned("coredns")), "");
+  });
+
+  for (const delivery of ["direct", "argocd", "flux", "sveltos"]) {
+    it(`only lets ${delivery} take over a Helm release that adopt names`, async () => {
+      const addon = planned("longhorn", { delivery });
+      assert.equal(await refusal(addon), "");
+      installByHand(rig.api, addon, { release: "longhorn", version: "1.9.2" });
+      assert.match(await refusal(addon), /longhorn 1\.9\.2.*add longhorn to adopt/);
+      const { refusals, warnings } = await find(addon, { adopt: ["longhorn"] });
+      assert.deepEqual([refusals.length, warnings.length], [0, 1]);
+    });
+  }
+
+  it("never installs a second storage driver", async () => {
+    installByHand(rig.api, planned("longhorn"), { release: "longhorn", namespace: "storage" });
+    assert.match(await refusal(planned("longhorn"), { adopt: ["longhorn"] }), /uninstall the driver/);
+  });
+
+  for (const delivery of ["argocd", "flux"]) {
+    it(`does not adopt what the user's ${delivery} still manages`, async () => {
+      const objects = handed(planned("reloader", { delivery }));
+      for (const { metadata } of objects) Object.assign(metadata, { labels: {}, annotations: {} });
+      rig.namespace("reloader");
+      rig.apply(...objects);
+      await rig.pass(30);
+      const [addon, adopt] = [planned("reloader"), ["reloader"]];
+      assert.match(await refusal(addon, { adopt }), /stop the (Application argocd|HelmRelease flux-system)\/reloader/);
+      for (const object of objects) rig.api.deleteObject(object);
+      assert.equal(await refusal(addon, { adopt }), "");
+      assert.match(await refusal(addon), /the (Deployment|Helm release) reloader\/reloader/);
+    });
+
+    it(`recognizes the rendered files that ${delivery} has applied before up`, async () => {
+      const repository = new TestRepository();
+      try {
+        rig = new EngineRig(repository.repositories);
+        const manifests = [objectOf("v1", "ConfigMap", "settings")];
+        const addons = [
+          planned("reloader", { delivery }),
+          planned("web", { delivery, manifests, namespace: "default" }),
+        ];
+        repository.push(repositoryPart(facts, addons).files);
+        rig.apply(...planned(delivery, { settings: { repository: { url } } }).objects);
+        await rig.pass(240);
+        assert.ok(rig.runs("reloader", "reloader") && rig.api.get("v1", "ConfigMap", "settings", "default"));
+        for (const addon of addons) assert.equal(await refusal(addon), "");
+      } finally {
+        repository.remove();
+      }
+    });
+  }
+
+  it("never gives a Kustomization or an Application another source", async () => {
+    const withPath = (name: string, path?: string) => planned(name, { settings: { repository: { url, path } } });
+    rig.apply(...fluxBootstrap(url), ...withPath("argocd", "home").objects);
+    for (const name of ["flux", "argocd"]) {
+      assert.match(await refusal(withPath(name), { adopt: [name] }), /keep the spec\.(source\.)?path of the/);
+      assert.equal(await refusal(withPath(name, "home"), { adopt: [name] }), "");
+    }
+  });
+
+  it("finds single objects, unless an interrupted run has created them", async () => {
+    const addon = planned("web", { manifests: [objectOf("v1", "ConfigMap", "settings")] });
+    const objects = [objectOf("v1", "Namespace", "web"), ...addon.objects];
+    rig.apply(...objects);
+    assert.match(await refusal(addon), /has the ConfigMap web\/settings and the Namespace web, /);
+    assert.deepEqual(newFootprints([addon], facts, { outputs: objects, addons: [] }), []);
+    for (const object of objects) noteProvider(rig.api, object);
+    assert.equal(await refusal(addon), "");
+  });
+
+  it("only accepts another version of a release of Pulumi in an import", async () => {
+    const [addon, how] = [planned("metrics-server"), { release: "metrics-server", manager: providerManager }];
+    installByHand(rig.api, addon, how);
+    assert.equal(await refusal(addon), "");
+    installByHand(rig.api, addon, { ...how, version: "3.0.0" });
+    assert.match(await refusal(addon), /metrics-server 3\.0\.0/);
+    assert.equal(await refusal(addon, { isImport: true }), "");
+  });
+
+  it("does not treat a failed request as an empty list", async () => {
+    for (const type of ["namespaces", "secrets", "deployments.apps", "applications.argoproj.io"]) {
+      const failing: Kubectl = async (...args) => (args[1] === type ? assert.fail("timeout") : kubectl(...args));
+      await assert.rejects(find(planned("reloader"), {}, failing), /timeout/);
+    }
+  });
+
+  it("refuses a provided Flux that the cluster does not have", async () => {
+    const [addon, provided] = [planned("reloader", { delivery: "flux" }), ["delivery:flux"]];
+    assert.equal(await refusal(addon, { provided }), "");
+    rig.api.state.definitions = {};
+    assert.match(await refusal(addon, { provided }), /^needs Flux and the namespace flux-system/);
+  });
+
+  it("checks adopt and provided", () => {
+    const paths = (config: Record<string, unknown>) =>
+      planAddons(configOf(config), facts).problems.map(({ path }) => path);
+    assert.deepEqual(paths({ adopt: ["cilium", "longhorn"] }), ["adopt[1]"]);
+    assert.deepEqual(paths({ addons: { flux: true }, provided: ["delivery:flux"] }), ["addons.flux"]);
+    const addons = { web: { delivery: "argocd", manifests: [objectOf("cert-manager.io/v1", "Certificate", "web")] } };
+    assert.deepEqual(paths({ addons }), ["addons.web", "addons.web"]);
+    assert.deepEqual(paths({ addons, provided: ["delivery:argocd", "crd:cert-manager.io"] }), []);
+  });
+});

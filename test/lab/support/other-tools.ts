@@ -1,0 +1,54 @@
+/** What users and their tools install without Orrery. */
+import assert from "node:assert/strict";
+import type { AddonPlan, KubernetesObject } from "../../../catalogue/addon.ts";
+import type { ClusterApi } from "../../../lab/kubernetes/api.ts";
+import { findChart } from "../../../lab/kubernetes/charts.ts";
+import { applyChart, writeRevision } from "../../../lab/kubernetes/helm.ts";
+
+interface Installation {
+  /** Name of the Helm release. @default none: plain manifests */
+  release?: string;
+  namespace?: string;
+  version?: string;
+  manager?: string;
+}
+
+export function installByHand(api: ClusterApi, addon: AddonPlan, how: Installation = {}): void {
+  const { name, version: known, repository } = addon.chart ?? assert.fail();
+  const { release, namespace = addon.namespace.name, version = known, manager } = how;
+  const chart = { ...findChart(name, known, repository), version };
+  const labels = { "pod-security.kubernetes.io/enforce": "privileged" };
+  api.apply({ apiVersion: "v1", kind: "Namespace", metadata: { name: namespace, labels } });
+  const inputs = { name: release ?? name, namespace, chart: name, values: addon.values };
+  applyChart(api, inputs, chart, release ? undefined : { mark: (object) => object, owns: () => false });
+  if (release) writeRevision(api, inputs, chart, 1, "deployed", manager);
+}
+
+/** Returns the objects of `flux bootstrap --path home`. */
+export function fluxBootstrap(url: string): KubernetesObject[] {
+  const metadata = { name: "flux-system", namespace: "flux-system" };
+  const source = { interval: "1m", url, ref: { branch: "main" } };
+  const spec = {
+    interval: "10m",
+    path: "./home",
+    prune: true,
+    sourceRef: { kind: "GitRepository", name: "flux-system" },
+  };
+  return [
+    { apiVersion: "source.toolkit.fluxcd.io/v1", kind: "GitRepository", metadata, spec: source },
+    { apiVersion: "kustomize.toolkit.fluxcd.io/v1", kind: "Kustomization", metadata, spec },
+  ];
+}
+
+/** Files of an application with a volume, in that folder. */
+export const photos: Record<string, string> = {
+  "home/photos.yaml": `apiVersion: v1
+kind: Namespace
+metadata: { name: photos }
+---
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: { name: library, namespace: photos }
+spec: { storageClassName: disk, accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Gi } } }
+`,
+};
