@@ -1,4 +1,4 @@
-/** What a machine configuration means for the kubelet and the static pods. Talos does not check their settings. */
+/** What a machine configuration means for the kubelet, etcd and the static pods. Talos does not check their settings. */
 import { distance } from "fastest-levenshtein";
 import { minorNumber } from "../../config/compatibility.ts";
 import { sha256 } from "../../machines/tools/checksums.ts";
@@ -13,9 +13,10 @@ export type StaticPod = (typeof staticPods)[number];
 /** The lab has no list of all flags. It refuses typos of these, and names that start with `no-such` or `unknown`. */
 const commonFlags = `bind-address feature-gates leader-elect profiling event-ttl max-pods node-monitor-grace-period
   node-monitor-period terminated-pod-gc-threshold kube-api-qps kube-api-burst rotate-server-certificates
-  max-requests-inflight oidc-issuer-url`.split(/\s+/);
+  max-requests-inflight oidc-issuer-url election-timeout heartbeat-interval quota-backend-bytes snapshot-count
+  auto-compaction-mode auto-compaction-retention listen-metrics-urls`.split(/\s+/);
 
-export function componentsOf(text: string): Record<StaticPod | "kubelet", ComponentFacts> {
+export function componentsOf(text: string): Record<StaticPod | "kubelet" | "etcd", ComponentFacts> {
   const { machine, cluster }: Yaml = mainDocumentOf(text);
   const { evictionSoft = {}, evictionSoftGracePeriod = {} } = machine?.kubelet?.extraConfig ?? {};
   // Source: kubernetes/kubernetes, pkg/kubelet/eviction/helpers.go: "grace period must be specified".
@@ -30,6 +31,7 @@ export function componentsOf(text: string): Record<StaticPod | "kubelet", Compon
     crashes: isInvalid || Object.keys(section.extraArgs ?? {}).some(isUnknownFlag),
   });
   return {
+    etcd: factsOf({ extraArgs: cluster?.etcd?.extraArgs }),
     kubelet: factsOf(machine?.kubelet, lacksGracePeriod),
     "kube-apiserver": factsOf(accepted ? { ...cluster?.apiServer, accepted } : cluster?.apiServer, hasPlainIssuer),
     "kube-controller-manager": {

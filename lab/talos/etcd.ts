@@ -21,15 +21,22 @@ export function openEtcd(world: World, part: TalosPart) {
     return Object.values(part.etcd).filter((cluster) => cluster.clusterId === clusterId);
   }
 
-  /** Returns the etcd cluster that a machine is a member of. */
+  /** Source: github.com/siderolabs/talos, v1.14.1: internal/app/machined/pkg/system/services/etcd.go (`PreFunc`). */
+  function readFlags(machine: Machine): void {
+    if (machine.active?.components?.etcd?.crashes) machine.etcdExits = true;
+    else delete machine.etcdExits;
+  }
+
+  /** Returns the etcd cluster that a machine takes part in. */
   function at(machine: Machine): EtcdCluster | undefined {
-    const cluster = machine.etcd ? part.etcd[machine.etcd.etcdId] : undefined;
+    const cluster = machine.etcd && !machine.etcdExits ? part.etcd[machine.etcd.etcdId] : undefined;
     return cluster?.members.some((member) => member.id === machine.etcd?.memberId) ? cluster : undefined;
   }
 
   /** Returns whether the member's machine runs with the member's data and is reachable. */
   function runs(member: EtcdMember): boolean {
     const machine = part.machines[member.machine];
+    if (machine?.etcdExits) return false;
     return machine?.phase === "running" && !machine.disconnected && machine.etcd?.memberId === member.id;
   }
 
@@ -79,6 +86,8 @@ export function openEtcd(world: World, part: TalosPart) {
     const facts = machine.active;
     if (!facts) throw new TalosError("FailedPrecondition", "bootstrap is not available yet");
     if (machine.etcd) throw new TalosError("AlreadyExists", "etcd data directory is not empty");
+    readFlags(machine);
+    if (machine.etcdExits) return;
     const id = newId();
     const { clusterId, clusterName, nodeName } = facts;
     // The objects of Kubernetes were in the previous etcd.
@@ -155,8 +164,8 @@ export function openEtcd(world: World, part: TalosPart) {
   }
 
   /** Returns whether a control plane runs without etcd data, and its cluster exists. */
-  function canJoin({ phase, active, etcd, etcdStopped }: Machine): boolean {
-    if (phase !== "running" || active?.role !== "controlplane" || etcd || etcdStopped) return false;
+  function canJoin({ phase, active, etcd, etcdStopped, etcdExits }: Machine): boolean {
+    if (phase !== "running" || active?.role !== "controlplane" || etcd || etcdStopped || etcdExits) return false;
     return hasQuorum(active.clusterId);
   }
 
@@ -240,6 +249,7 @@ export function openEtcd(world: World, part: TalosPart) {
 
   return {
     of,
+    readFlags,
     at,
     runs,
     votes,

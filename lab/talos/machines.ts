@@ -254,6 +254,7 @@ export function openMachines(world: World, part: TalosPart, etcd: Etcd) {
       return;
     }
     machine.bootFinished = false;
+    etcd.readFlags(machine);
     // A member publishes its name when it starts. Source: github.com/etcd-io/etcd, server/etcdserver/server.go (`publishV3`).
     const member = etcd.at(machine)?.members.find(({ id }) => id === machine.etcd?.memberId);
     if (member) member.name = shortName(nodeName);

@@ -41,7 +41,7 @@ export interface ConfigurationFacts
   /** Why Talos cannot write `machine.files`. @default none */
   filesError?: string;
   installImage?: string;
-  /** The kubelet and the static pods, by name. @default unknown */
+  /** The kubelet, etcd and the static pods, by name. @default unknown */
   components?: Record<string, ComponentFacts>;
   /** Whether Talos installs no CNI. */
   externalCni: boolean;
@@ -124,6 +124,8 @@ export interface Machine {
   etcd?: { etcdId: string; memberId: string };
   /** Whether the machine has left etcd. It only joins again when etcd starts at the next boot. @default false */
   etcdStopped?: boolean;
+  /** Whether etcd exits because of its flags, which Talos only reads at a boot and a bootstrap. @default false */
+  etcdExits?: boolean;
   /** Whether its guest agent is stopped until the next boot. @default false */
   agentStopped?: boolean;
   /** Logs of its services, which only tests write. @default empty */

@@ -35,14 +35,12 @@ const named = 4;
 
 /**
  * Settings without an immediate effect, although Talos applies them.
- * Source: github.com/siderolabs/talos, v1.13.9: internal/app/machined/pkg/system/services/etcd.go (reads its settings
- * when it starts) and pkg/machinery/config/types/v1alpha1/v1alpha1_types.go (`RegistryAuth`);
- * github.com/kubernetes/kubernetes: pkg/kubelet/kubelet_node_status.go (`tryRegisterWithAPIServer`) and
+ * Source: github.com/kubernetes/kubernetes: pkg/kubelet/kubelet_node_status.go (`tryRegisterWithAPIServer`) and
  * pkg/kubelet/network/dns/dns.go (a pod gets its name servers when it starts).
  */
 const usedLater: [setting: string, reason: string, evenAfterReboot?: true][] = [
-  ["cluster.etcd", "only used after the next one"],
-  ["machine.registries.config", "only used after the next one"],
+  ["cluster.etcd.advertisedSubnets", "only used after the next one"],
+  ["debug", "only used after the next one"],
   [
     "machine.kubelet.extraConfig.registerWithTaints",
     "the node keeps its taints until you change them with `kubectl taint`",
@@ -113,7 +111,10 @@ export class ConfigurationPreview extends Operation<ConfigurationPreviewOptions>
         return `${listed(paths)}, ${reboot ? "with a reboot " : ""}after the upgrade`;
       }
       const dryRun = await talosctl.dryRun(node, await write(`${node.name}.yaml`, next));
-      const reboot = dryRun.reboot || node.nextAddress !== undefined || changesBootSettings(running, next);
+      const reboot =
+        dryRun.reboot ||
+        node.nextAddress !== undefined ||
+        changesBootSettings(running, next, talosOf(node, this.options));
       if (reboot) await this.options.describeDrains?.([node.name]);
       const valueIn = (text: string, setting: string) => valueAt(mainDocumentOf(text), setting.split("."));
       const isChanged = (setting: string) => !isDeepStrictEqual(valueIn(running, setting), valueIn(next, setting));

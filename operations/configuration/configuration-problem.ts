@@ -7,6 +7,7 @@ import type { Talosctl } from "../clients/talosctl.ts";
 import { controlPlanesOf, type GateNode } from "../health/health.ts";
 import { advertisementProblem } from "./advertisement-problem.ts";
 import { documentsOf, mainDocumentOf } from "./configuration-diff.ts";
+import { lostKeyProblem } from "./encryption-keys.ts";
 import { endpointNameProblem } from "./endpoint-name.ts";
 import { hostNameProblem } from "./host-name.ts";
 
@@ -20,6 +21,7 @@ export async function configurationProblem(
 ): Promise<string | undefined> {
   const own =
     encryptionProblem(running, next) ??
+    lostKeyProblem(running, next) ??
     hostNameProblem(node.name, running, next) ??
     userVolumeProblem(running, next) ??
     systemDiskProblem(running, next) ??

@@ -10,7 +10,7 @@ import { uncordonAfter } from "../nodes/drain.ts";
 import { WaveDrain } from "../nodes/wave-drain.ts";
 import { describeAbsence, owingReboot } from "./absence.ts";
 import { notHealthy, refusal } from "./gate-errors.ts";
-import type { EtcdHealth, GateNode } from "./health.ts";
+import { controlPlanesOf, type EtcdHealth, type GateNode } from "./health.ts";
 import { Leaders, waitForLeaders } from "./leaders.ts";
 import type { Before } from "./node-health.ts";
 import { type GateOptions, type Passage, Passages } from "./passages.ts";
@@ -28,7 +28,14 @@ export class Gate extends Operation<GateOptions> {
   async enter(node: GateNode, tools: Tools, passage: Passage, etcd?: EtcdHealth[]): Promise<void> {
     this.passages.passing.set(node.name, passage);
     try {
-      const seen = await this.passages.waitForOthers(node, passage.reboot, tools, etcd);
+      let seen = await this.passages.waitForOthers(node, passage.reboot, tools, etcd);
+      // A setting that an interrupted run has left untested on one control plane must not reach a second one.
+      const others = controlPlanesOf(this.options.cluster.nodes).filter(({ name }) => name !== node.name);
+      const isRisky = passage.owesReboot && node.role === "controlplane";
+      for (const other of isRisky ? owingReboot(others, seen.nodes ?? []) : []) {
+        await this.finishReboot(other);
+        seen = await this.passages.waitForOthers(node, true, tools);
+      }
       const isLeading = passage.changesLeaders && node.role === "controlplane" && this.options.requireReady;
       if (isLeading) {
         await waitForLeaders(this.options, tools, passage.formerName ?? node.name);
@@ -135,9 +142,13 @@ export class Gate extends Operation<GateOptions> {
     const seen = await this.tools.use(async ({ kubectl }) => (await kubectl()).nodes()).catch(() => []);
     for (const node of owingReboot(this.options.cluster.nodes, seen)) {
       await beforeRepair?.();
-      this.options.log(describeAbsence({ node, remedy: "finish" }, this.options.cluster.name));
-      await this.reboot(node.name);
+      await this.finishReboot(node);
     }
+  }
+
+  private finishReboot(node: GateNode): Promise<void> {
+    this.options.log(describeAbsence({ node, remedy: "finish" }, this.options.cluster.name));
+    return this.reboot(node.name);
   }
 
   /** Waits until the cluster tolerates another system on these nodes, and changes none. @throws Error if it does not */

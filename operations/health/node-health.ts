@@ -82,6 +82,9 @@ async function observe(
     const status = await asked.status;
     const hasRebooted = before !== undefined && status.bootedAt !== before.bootedAt;
     if (rebooting && before && !hasRebooted) return because(`${name} has not rebooted yet`);
+    if (status.stage === "booting" && isControlPlane && !(await asked.etcd)) {
+      return because(`${name} is booting, and its etcd is not healthy, see \`talosctl -n ${node.address} logs etcd\``);
+    }
     if (status.stage !== "running") return because(`${name} is ${status.stage}`);
     const kubelet = await asked.kubelet;
     if (!kubelet.isHealthy) return because(kubeletReason(node, kubelet));

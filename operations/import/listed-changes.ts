@@ -4,6 +4,7 @@ import { isObject } from "../../config/is-object.ts";
 import { joinPath, pathOf } from "../../config/problems.ts";
 import { secretReference } from "../../config/secret-text.ts";
 import { documentId, type Plain } from "../../machines/config/stack-patches.ts";
+import { changesStartSettings } from "../configuration/start-settings.ts";
 import { type Difference, differencesBelow, isReadAtBoot } from "./differences.ts";
 import { isSecret } from "./setting-secrets.ts";
 
@@ -16,16 +17,20 @@ const longestValue = 300;
 export function listedChanges(differences: readonly Difference[], talos: string): string[] {
   return differences.flatMap((difference) => {
     const { path, running, planned } = difference;
-    if (path.length > 0) {
-      const isAtBoot = minorNumber(talos) < 14 ? isReadAtBoot(path) : /^machine\.(files|env)\b/.test(path.join("."));
-      return `${pathOf(path)} ${values(difference, path)}${isAtBoot ? ", with a reboot" : ""}`;
-    }
+    const effect = needsReboot(difference, talos) ? ", with a reboot" : "";
+    if (path.length > 0) return `${pathOf(path)} ${values(difference, path)}${effect}`;
     const document = (running ?? planned) as Plain;
     return (running && planned ? differencesBelow(difference) : [difference]).map(
       (each) =>
-        `${joinPath(documentId(document), pathOf(each.path))} ${values(each, [String(document.kind), ...each.path])}`,
+        `${joinPath(documentId(document), pathOf(each.path))} ${values(each, [String(document.kind), ...each.path])}${effect}`,
     );
   });
+}
+
+function needsReboot({ path, running, planned }: Difference, talos: string): boolean {
+  const alone = (value: unknown): Plain[] =>
+    [path.reduceRight((inner, key) => ({ [key]: inner }), value)].filter(isObject);
+  return (minorNumber(talos) < 14 && isReadAtBoot(path)) || changesStartSettings(alone(running), alone(planned), talos);
 }
 
 function values({ running, planned }: Difference, path: string[]): string {

@@ -15,6 +15,7 @@ import { Lock } from "../health/lock.ts";
 import type { GateOptions, Passage } from "../health/passages.ts";
 import { reporting } from "../health/progress.ts";
 import { sameVersions, versionsIn } from "../upgrade/node-versions.ts";
+import { repairEtcd } from "./etcd-repair.ts";
 import {
   describeMissing,
   findMachine,
@@ -30,6 +31,8 @@ export interface NodeChangesOptions extends OperationOptions, GateOptions {
   upgrade?: () => Promise<void>;
   /** True if the last successful `up` had another Kubernetes version. @default false */
   isUpgrade?: boolean;
+  /** Returns the Talos version of a node after the upgrade. @default that of the cluster */
+  talosOf?: (node: GateNode) => string;
 }
 
 export class NodeChanges extends Operation<NodeChangesOptions> {
@@ -55,6 +58,8 @@ export class NodeChanges extends Operation<NodeChangesOptions> {
     await this.tools.use(async (tools) => {
       refuseIf(name, (await secondMachineProblem(node, tools)) ?? (await unknownMachineProblem(node, tools)));
       const etcd = await readEtcdHealth(cluster.nodes, tools.talosctl);
+      const isDown = !etcd.some(({ healthy }) => healthy);
+      if (isDown && (await repairEtcd(node, this.options, tools))) return;
       if (await this.isEmpty(etcd, tools)) {
         // The cluster has lost its data. `rejoin` installs all empty machines together, and names the way out.
         const stage = cluster.isNew ? undefined : (await findMachine(node, tools))?.status.stage;
@@ -76,7 +81,7 @@ export class NodeChanges extends Operation<NodeChangesOptions> {
       if (changesOnlyInstaller(running, next)) return;
 
       const passage = await this.passageOf(node, running, next, tools);
-      await this.gate.enter(node, tools, passage, isUpgrade ? undefined : etcd);
+      await this.gate.enter(node, tools, passage, isUpgrade || isDown ? undefined : etcd);
     });
   }
 
@@ -150,7 +155,8 @@ export class NodeChanges extends Operation<NodeChangesOptions> {
     const { reboot } = await talosctl.dryRun(node, await write(`${node.name}.yaml`, next)).catch((error: unknown) => {
       throw refusal(this.options, node.name, error);
     });
-    const owesReboot = !reboot && changesBootSettings(running, next);
+    const talos = this.options.talosOf?.(node) ?? this.options.cluster.talos;
+    const owesReboot = !reboot && changesBootSettings(running, next, talos);
     return { reboot: reboot || owesReboot, owesReboot, cordoned: false, changesLeaders: changesLeaders(running, next) };
   }
 

@@ -14,6 +14,7 @@ import type { GateNode } from "../health/health.ts";
 import { whenKnown } from "../hooks/hooks.ts";
 import { CatchUp, type PlannedSystems } from "../upgrade/catch-up.ts";
 import type { SnapshotOptions } from "../upgrade/snapshot.ts";
+import { talosOf } from "../upgrade/survey.ts";
 import { Upgrade, type UpgradeOptions } from "../upgrade/upgrade.ts";
 import { AddressMoves } from "./address-moves.ts";
 import { Arrival } from "./arrival.ts";
@@ -87,7 +88,7 @@ export class NodeOperations {
     const rejoin = (change: "machines" | "configurations") => this.rejoin.runBefore(change);
     const upgrade = () => this.upgrade.run();
     this.diskGate = new DiskGate({ ...options, rejoin });
-    this.changes = new NodeChanges({ ...options, rejoin, upgrade, isUpgrade });
+    this.changes = new NodeChanges({ ...options, rejoin, upgrade, isUpgrade, talosOf: (node) => talosOf(node, args) });
     this.gate = this.changes.gate;
     this.upgrade = new Upgrade(this.upgradeOptions());
     this.catchUp = this.createCatchUp();

@@ -8,6 +8,10 @@ import type { Machine } from "../../talos/state.ts";
  */
 export function etcdServiceOf({ etcd }: TalosApi, machine: Machine) {
   if (machine.etcdStopped) return { state: "Finished", health: "?", event: "Service finished successfully" };
+  if (machine.etcdExits && machine.etcd) {
+    const event = 'Error running Containerd(etcd), going to restart forever: task "etcd" failed: exit code 2';
+    return { state: "Waiting", health: "Fail", event };
+  }
   const cluster = etcd.at(machine);
   if (!cluster && machine.etcd) {
     return {

@@ -103,13 +103,20 @@ describe("the effect of a changed machine configuration", () => {
     const etcd = (size: number) => `cluster: {etcd: {extraArgs: {quota: ${size}}}}`;
     const registry = (password: string) =>
       `machine: {registries: {config: {ghcr.io: {auth: {password: ${password}}}}}}`;
-    const later = "without a reboot, but only used after the next one";
-    assert.equal(await effect(etcd(1), etcd(2)), `cluster.etcd.extraArgs.quota, ${later}`);
+    assert.equal(
+      await effect("debug: false", "debug: true"),
+      "debug, without a reboot, but only used after the next one",
+    );
+    assert.equal(await effect(etcd(1), etcd(2)), "cluster.etcd.extraArgs.quota, with a reboot");
     assert.equal(
       await effect(registry("a"), registry("b")),
-      `machine.registries.config["ghcr.io"].auth.password, ${later}`,
+      'machine.registries.config["ghcr.io"].auth.password, with a reboot',
     );
-    assert.equal(await effect("machine: {}", registry("a")), `machine.registries, ${later}`, "the first credentials");
+    assert.equal(
+      await effect("machine: {}", registry("a")),
+      "machine.registries, with a reboot",
+      "the first credentials",
+    );
     assert.equal(
       await effect("machine: {}", "machine: {registries: {mirrors: {ghcr.io: {}}}}"),
       "machine.registries, without a reboot",

@@ -6,9 +6,9 @@ describe("the host name of a running node", () => {
   const named = (name: string) => `kind: HostnameConfig\nhostname: ${name}`;
 
   it("only changes with a drain and a reboot", () => {
-    assert.equal(changesBootSettings(named("a.example.net"), named("a.example.org")), true);
-    assert.equal(changesBootSettings("kind: HostnameConfig\nauto: stable", named("a")), true);
-    assert.equal(changesBootSettings("machine: {network: {hostname: a}}", named("a")), false);
+    assert.equal(changesBootSettings(named("a.example.net"), named("a.example.org"), "v1.14.1"), true);
+    assert.equal(changesBootSettings("kind: HostnameConfig\nauto: stable", named("a"), "v1.14.1"), true);
+    assert.equal(changesBootSettings("machine: {network: {hostname: a}}", named("a"), "v1.14.1"), false);
   });
 
   it("must keep the name that the stack file has for the node", () => {
