@@ -81,6 +81,8 @@ export class TalosCluster extends pulumi.ComponentResource {
 
   /** Waits until the nodes have changed. An update then restores absent ones, and a preview returns their names. */
   readonly settle: () => Promise<string[]>;
+  /** After {@link settle} in a preview: healthy nodes whose settings in Proxmox VE an update corrects. */
+  pendingNodes: readonly string[] = [];
   /** Returns whether the nodes run the release. */
   readonly isUpgraded: () => Promise<boolean>;
   readonly upgradeTimes: () => UpgradeTimes | undefined;
@@ -131,7 +133,9 @@ export class TalosCluster extends pulumi.ComponentResource {
     const changed = Promise.all(changing.map(({ urn }) => whenKnown(urn))).then(() => hooks.endRollout());
     this.settle = async () => {
       try {
-        return await hooks.rejoin(changed);
+        const { absent = [], pending = [] } = await hooks.rejoin(changed);
+        this.pendingNodes = pending;
+        return absent;
       } catch (error) {
         if (!(error instanceof NoUpdate)) await rejectUnlessDestroyed(`${name}-nodes`, messageOf(error));
         return [];

@@ -213,6 +213,8 @@ export interface DeployedNode {
     maintainedHost?: string;
     /** Whether `shutdown` has stopped it. */
     isShutDown: boolean;
+    /** Whether it runs, but still has the mark of `shutdown`. @default false */
+    hasOldMark?: true;
   };
   /** Name of the VM, if it is not that of the node yet. */
   vmName?: string;

@@ -7,6 +7,7 @@ import { VmControl } from "../../machines/proxmox/vm-control.ts";
 import { gapIn, type Inventory } from "../../machines/proxmox/vm-inventory.ts";
 import { readProgress, restoreRecordIn } from "../../operations/backup/restore-record.ts";
 import { type Condition, conditionsOf } from "../../operations/conditions/conditions.ts";
+import { describeOldMarks, vmsWithOldMarks } from "../../operations/conditions/old-marks.ts";
 import { type Action, refusalOf } from "../../operations/conditions/table.ts";
 import { withCurrentMarks } from "../../stacks/read/live-vms.ts";
 import { proxmoxOf } from "../access/proxmox.ts";
@@ -66,6 +67,14 @@ export class ConditionReader {
     const restore = progress?.isOutdated ? undefined : progress;
     const records = { resources: resourcesOf(stack.opened), deployed, restore };
     return conditionsOf(stack.name, records, (words) => fleetCommand(words, [], this.place));
+  }
+
+  /** Returns a warning if VMs have started without `power-on`; undefined if none has, or without Proxmox VE. */
+  async oldMarksWarning(stack: EngineStack): Promise<string | undefined> {
+    const { nodes } = await this.withMarks(stack, () => {}).catch(() => stack.deployed);
+    const vms = vmsWithOldMarks(nodes);
+    if (vms.length === 0) return undefined;
+    return `${describeOldMarks(vms)}; to remove it, run ${fleetCommand("power-on", [stack.name], this.place)}`;
   }
 
   private async withMarks({ name, deployed }: EngineStack, warn: (text: string) => void): Promise<Deployed> {

@@ -38,6 +38,8 @@ export async function status(run: StackRun): Promise<void> {
   const isReady = summary?.kind !== "cluster" || summary.nodes.every(({ state }) => state === "ready");
   const conditions = await run.readConditions(stack, (text) => void (isReady || warnings.push(text)));
   warnings.push(...conditions.map(describeCondition));
+  const marks = stack && (await run.fleet.conditions.oldMarksWarning(stack));
+  if (marks) warnings.push(marks);
   // A condition names its own way out, and can forbid an `up`.
   if (picture && conditions.length === 0) warnings.push(...(await undeployedWarnings(run, picture)));
   const store = storeOf(folders, run.stack);

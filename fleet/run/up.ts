@@ -114,6 +114,7 @@ async function skip(run: StackRun, stack: EngineStack): Promise<boolean> {
   run.begin("reading the result");
   const summary = await summaryOf(folders, run.stack, outputs);
   if (summary?.kind === "cluster" && summary.nodes.some(({ state }) => !state.startsWith("ready"))) return false;
+  if (await run.fleet.conditions.oldMarksWarning(stack)) return false;
   Object.assign(run.outcome, { upToDate: true, summary });
   return true;
 }

@@ -34,8 +34,10 @@ async function unfinishedRun(
   if (length === 0) return undefined;
   const hasFailed = await stack.hasFailedUp();
   const failed = "the last `up` has failed";
-  if (!hasOutputs)
-    return `the first \`up\` has not finished (resources so far: ${length})${hasFailed ? `: ${failed}` : ""}`;
+  if (!hasOutputs) {
+    const text = hasFailed ? `${failed}, and none has succeeded yet` : "the first `up` has not finished";
+    return `${text} (resources so far: ${length})`;
+  }
   if (hasFailed) return failed;
   // A run that is active or was killed has no result in the history.
   const isOpen = hasPendingOperations(state) || stored?.nodes.some(({ isUnfinished }) => isUnfinished);

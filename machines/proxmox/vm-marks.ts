@@ -12,7 +12,7 @@ export interface Marks {
   maintainedHost?: string;
   /** Whether `maintain` has disabled the start at boot. @default false */
   startsAtBoot?: boolean;
-  /** Whether `shutdown` has stopped the VM. The mark stays if its host starts it. @default false */
+  /** Whether `shutdown` has stopped the VM. If its host starts it, the mark stays until `up` or `power-on`. @default false */
   isShutDown?: boolean;
 }
 

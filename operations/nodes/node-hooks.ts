@@ -25,7 +25,7 @@ import { revertedUpgrade } from "../upgrade/upgrade-order.ts";
 import { locateNodes } from "./address-moves.ts";
 import { NodeOperations, once, runningCluster } from "./node-operations.ts";
 import { Repairs } from "./repairs.ts";
-import { RolloutEnd } from "./rollout-end.ts";
+import { type PlannedRepairs, RolloutEnd } from "./rollout-end.ts";
 import { RolloutLock } from "./rollout-lock.ts";
 import { vmHooks } from "./vm-hooks.ts";
 
@@ -139,7 +139,7 @@ export class NodeHooks {
    * @returns names of the nodes that are still absent: all of them in a preview
    * @throws Error if one of them does not become healthy in time
    */
-  rejoin(changed: Promise<unknown>): Promise<string[]> {
+  rejoin(changed: Promise<unknown>): Promise<PlannedRepairs> {
     const run = async () => {
       const { nodes } = await this.args.state;
       // Only an update gives a new VM its ID.

@@ -1,10 +1,11 @@
 import type * as pulumi from "@pulumi/pulumi";
-import { uncheckedNodes } from "../../facts/message.ts";
+import { messageOf, uncheckedNodes } from "../../facts/message.ts";
 import type { MachineContext } from "../../machines/infrastructure.ts";
 import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { ApartRule, haHost, keptApart } from "../../machines/proxmox/ha-apart-rule.ts";
 import { VmControl } from "../../machines/proxmox/vm-control.ts";
 import { whileAnswering } from "../../machines/tools/patience.ts";
+import { describeOldMarks, vmsWithOldMarks } from "../conditions/old-marks.ts";
 import { type Absence, describeAbsence } from "../health/absence.ts";
 import type { NodeOperations } from "./node-operations.ts";
 import { describePending, findPendingVms, restartVm } from "./pending-vms.ts";
@@ -22,6 +23,14 @@ interface RolloutEndArgs extends Pick<MachineContext, "facts" | "deployed"> {
   resourceOf: (node: string) => pulumi.Resource | undefined;
 }
 
+/** Nodes that `up` will act on although none of their resources changes. */
+export interface PlannedRepairs {
+  /** They must join again or restart. @default none */
+  absent?: string[];
+  /** They keep running, and only their settings in Proxmox VE change. @default none */
+  pending?: string[];
+}
+
 /** The work after the last node has changed. It finishes what the engine cannot see, such as an interrupted reboot. */
 export class RolloutEnd {
   private readonly args: RolloutEndArgs;
@@ -31,21 +40,25 @@ export class RolloutEnd {
   }
 
   /** A preview changes nothing, and returns the nodes that `up` would repair. */
-  async run(operations: NodeOperations): Promise<string[]> {
+  async run(operations: NodeOperations): Promise<PlannedRepairs> {
     // New nodes cannot be absent.
     if (this.args.facts.nodes.every((node) => operations.created.configurations.has(node.name))) {
-      if (!this.args.isBootstrapping) return [];
+      if (!this.args.isBootstrapping) return {};
       const isNew = this.newlyConfigured(operations);
       await operations.arrival.afterBootstrap(operations.options.cluster.nodes, isNew);
       await this.emptyDrives(operations);
-      return [];
+      return {};
     }
     if (this.args.isPreview) {
-      const steps = [this.describeNodes(operations), this.finishVms(operations), this.describeDrives(operations)];
-      const found = await Promise.all([...steps, this.finishMoves(operations)]);
-      return [...new Set(found.flat())];
+      const nodesOf = async (...steps: Promise<string[]>[]) => [...new Set((await Promise.all(steps)).flat())];
+      const [absent, pending] = await Promise.all([
+        nodesOf(this.describeNodes(operations), this.finishVms(operations)),
+        nodesOf(this.describeDrives(operations), this.finishMoves(operations), this.removeOldMarks(operations)),
+      ]);
+      return { absent, pending };
     }
     await this.args.lock.step(async () => {
+      await this.removeOldMarks(operations);
       await this.finishMoves(operations);
       await this.repair(operations);
       await operations.newEndpoint?.after();
@@ -54,7 +67,7 @@ export class RolloutEnd {
       await this.emptyDrives(operations);
       await this.args.lock.end();
     });
-    return [];
+    return {};
   }
 
   /** Returns whether this run has applied a node's first configuration. One that `up --target` skips has no ID. */
@@ -116,6 +129,26 @@ export class RolloutEnd {
       await rule.resume(members);
     }
     return members.map((node) => node.name);
+  }
+
+  /** Removes the mark of `shutdown` from running VMs, and returns their nodes. A preview only reports them. */
+  private async removeOldMarks({ options }: NodeOperations): Promise<string[]> {
+    const { deployed, isPreview, repairs, lock, proxmox } = this.args;
+    const vms = vmsWithOldMarks(deployed?.nodes);
+    if (vms.length === 0) return [];
+    if (isPreview) {
+      options.log(`${describeOldMarks(vms)}: \`up\` removes it`);
+    } else {
+      await repairs.requireUpdate();
+      // A `shutdown` has the lock while it marks the running VMs.
+      await lock.hold();
+      const control = new VmControl(proxmox);
+      // Proxmox VE refuses the change during a backup, but the node works.
+      const warn = (node: string, error: unknown) =>
+        options.log(`cannot remove the tag of \`shutdown\` from ${node}: ${messageOf(error)}; run \`up\` again`);
+      await Promise.all(vms.map((vm) => control.markShutdown(vm, false).catch((error) => warn(vm.node, error))));
+    }
+    return vms.map(({ node }) => node);
   }
 
   private async emptyDrives({ bootImages }: NodeOperations): Promise<void> {

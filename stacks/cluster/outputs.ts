@@ -67,7 +67,7 @@ export function clusterOutputs(
 }
 
 /**
- * Waits until the nodes have changed. Absent nodes only remain in a preview, where the output shows a pending change
+ * Waits until the nodes have changed. Absent and pending nodes only remain in a preview, where their outputs show a change
  * although no resource changes.
  * @param isLeaving whether this run removes or imports nodes, so that none joins
  */
@@ -89,6 +89,7 @@ async function changeNodes(
   return {
     ...(canaries ? { canaries } : {}),
     ...(absentNodes.length > 0 ? { absentNodes } : {}),
+    ...(talos.pendingNodes.length > 0 ? { pendingNodes: talos.pendingNodes } : {}),
     ...(upgradeTimes ? { upgradeTimes } : {}),
     ...(isUpgraded ? {} : { release }),
   };

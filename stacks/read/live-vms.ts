@@ -56,7 +56,8 @@ function withInventory(deployed: Deployed, inventory: Inventory, runs: (vmId: nu
     const isOffline = isHostOffline(inventory, host);
     const isRunning = !isOffline && runs(guest.vmId);
     const isShutDown = guest.isShutDown === true && !isRunning;
-    return [name, { ...node, live: { host, isOffline, isRunning, maintainedHost, isShutDown } }];
+    const mark = guest.isShutDown && isRunning ? { hasOldMark: true as const } : {};
+    return [name, { ...node, live: { host, isOffline, isRunning, maintainedHost, isShutDown, ...mark } }];
   });
   const offlineHosts = inventory.hosts.flatMap(({ name, status }) => (status === "offline" ? name : []));
   return { ...deployed, nodes: new Map(nodes), unavailableHosts: unavailableHosts(inventory), offlineHosts };

@@ -33,7 +33,7 @@ describe("the commands for a Cluster with arguments, whose program returns no ou
     // Whatever the order of the other resources, pve01 then has a VM without a configuration.
     const fault = { operation: "create", token: "ConfigurationApply", subject: "lunacp01", kind: "error" as const };
     assert.match(await site.pulumi("up", luna, { faults: [fault] }), /injected fault/);
-    assert.match((await status()).warnings.join(), /the first `up` has not finished/);
+    assert.match((await status()).warnings.join(), /the last `up` has failed, and none has succeeded yet/);
     const place = { lab: true, folder: site.folder };
     const terminal = { options: { display: () => silent, stop: neverStopped }, log() {} };
     const { error } = await maintainHost({ ...place, host: "pve01", dryRun: true }, terminal);

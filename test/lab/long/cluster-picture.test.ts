@@ -1,9 +1,14 @@
 import assert from "node:assert/strict";
 import { cpSync, existsSync, rmSync } from "node:fs";
 import { join } from "node:path";
+import { Tracker } from "../../../fleet/progress/tracker.ts";
 import { renderPage } from "../../../fleet/report/page.ts";
+import { ProxmoxApi } from "../../../machines/proxmox/api.ts";
+import { VmControl } from "../../../machines/proxmox/vm-control.ts";
+import { noImage, VmDrives } from "../../../machines/proxmox/vm-drive.ts";
 import { runCommand as runAsText } from "../support/certificates.ts";
 import { runCommand } from "../support/command-line.ts";
+import { stopVms, withLab } from "../support/outside-pulumi.ts";
 import { silent, TestSite } from "../support/site.ts";
 
 function siteOf(name: string): TestSite {
@@ -17,6 +22,7 @@ function siteOf(name: string): TestSite {
 
 async function failUp(site: TestSite, line: string): Promise<void> {
   assert.equal((await site.run(line, silent, { previewFirst: false })).ok, false);
+  await site.pass(120);
 }
 
 async function statusOf(site: TestSite): Promise<{ nodes: string[]; warnings: string[] }> {
@@ -35,10 +41,7 @@ describe("a cluster whose first `up` has failed in an add-on", () => {
   it("has its node and the failure in `status`", async () => {
     const { nodes, warnings } = await statusOf(site);
     assert.deepEqual(nodes, ["one controlplane 192.168.7.11 ready"]);
-    assert.match(
-      warnings.join(),
-      /^the first `up` has not finished .*: the last `up` has failed; to continue, run up x$/,
-    );
+    assert.match(warnings.join(), /^the last `up` has failed, and none has succeeded yet .*; to continue, run up x$/);
   });
 
   it("can be backed up", async () => {
@@ -94,6 +97,46 @@ describe("a cluster that differs from its last successful `up`", function () {
     edit({ id: 50 });
     assert.deepEqual((await statusOf(site)).warnings, [failed]);
     await site.succeed("up x --only", silent, true);
+    assert.deepEqual(await statusOf(site), { nodes, warnings: [] });
+  });
+
+  async function previewedNodes(): Promise<unknown[]> {
+    const tracker = new Tracker();
+    await site.withEngine("x", (stack, options) =>
+      stack.preview({ ...options, onEvent: (event) => tracker.take(event) }),
+    );
+    return [tracker.outputs?.absentNodes, tracker.outputs?.pendingNodes];
+  }
+  const vms = () => Object.values(site.world().parts.proxmox?.vms ?? {});
+  const upOrSkip = async () => assert.ok((await site.run("up x --only", silent, { skipUpToDate: true })).ok);
+  const withApi = (work: (api: ProxmoxApi) => Promise<unknown>) =>
+    withLab(site, ({ env }) => work(new ProxmoxApi({ insecure: false }, env)));
+
+  it("does not call a healthy node absent if its CD drive will be emptied", async () => {
+    const { summary } = (await site.succeed("status shared")).shared ?? {};
+    assert.ok(summary?.kind === "shared");
+    const vm = vms().find(({ vmId }) => vmId === 50_021) ?? assert.fail();
+    await withApi((api) => new VmDrives(api).boot(vm, summary.images.stable?.fileIds[vm.host] ?? ""));
+    await site.pass(300);
+    assert.deepEqual(await previewedNodes(), [undefined, ["xwk01"]]);
+    await upOrSkip();
+    await withApi(async (api) => assert.equal(await new VmDrives(api).read(vm), noImage));
+  });
+
+  it("loses the tag of `shutdown` after its hosts have started it, so that a crash can be repaired", async () => {
+    await runCommand(site, 0, "shutdown", "--yes");
+    await withApi((api) => Promise.all(vms().map((vm) => new VmControl(api).start(vm))));
+    await site.pass(300);
+    const tagged =
+      "running VMs still have the tag of `shutdown` (xcp01, xwk01), so a crash would count as a shutdown; to remove it, run power-on x";
+    assert.deepEqual(await statusOf(site), { nodes, warnings: [tagged] });
+    await upOrSkip();
+    assert.deepEqual(
+      vms().map(({ config }) => config.tags.includes("orrery-shutdown")),
+      [false, false],
+    );
+    await withLab(site, ({ env }) => stopVms(env, ["xwk01"]));
+    await site.succeed("up x --only --refresh");
     assert.deepEqual(await statusOf(site), { nodes, warnings: [] });
   });
 });
