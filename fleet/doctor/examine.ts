@@ -20,7 +20,7 @@ import { type CheckResult, error, findingOf, type Get, resultOf, skipped } from 
 import { checkGroups } from "./groups.ts";
 import { type Probes, realProbes } from "./probes.ts";
 import { withoutSteps, withSteps } from "./steps.ts";
-import { checkBackend, checkTools, pulumiJson } from "./workstation.ts";
+import { checkBackend, checkDownloads, checkTools, pulumiJson } from "./workstation.ts";
 
 /** @throws UsageError or ConfigError if the command line or a stack file is invalid */
 export async function examine(
@@ -51,7 +51,7 @@ async function runChecks(selection: Selection, folder: string, probes: Probes | 
   const found = (await Promise.all(addresses)).flat();
   const isUnknown = guests === undefined && found.length === 0;
   const checks = [
-    resultOf("tools", checkTools(selection)),
+    resultOf("tools", [...checkTools(selection), ...(await checkDownloads(folder))]),
     resultOf("backend", backend),
     lab ? skipped("secrets", "the lab has its own") : resultOf("secrets", secrets.map(findingOf)),
     ...results,

@@ -14,6 +14,7 @@ import { type Step, steps, titleOf } from "../../../fleet/doctor/steps.ts";
 import { tokenScript } from "../../../fleet/tokens/script.ts";
 import { planCluster } from "../../../stacks/plan/plan.ts";
 import { expectedSecrets } from "../../../stacks/plan/secrets.ts";
+import { missingPlugins } from "../../../tools/setup/plugins.js";
 import { granted, rolesIn, runTokenScript } from "../../support/pveum.ts";
 
 const root = join(import.meta.dirname, "../../..");
@@ -109,7 +110,8 @@ describe("doctor, on the way through docs/platform.md", function () {
     const tools = {
       pulumi: `if [ "$1" = whoami ]; then ${whoami}; else read -r text <config.json; echo "$text"; fi`,
       git: `exec '${execFileSync("sh", ["-c", "command -v git"], { encoding: "utf8" }).trim()}' "$@"`,
-      kubectl: "",
+      kubectl: "echo Client Version: v1.35.0",
+      ...Object.fromEntries(missingPlugins({ HOME: folder }).map(({ name }) => [`pulumi-resource-${name}`, ""])),
       ...(did("site") ? { talosctl: "" } : {}),
     };
     for (const [name, text] of Object.entries(tools))
