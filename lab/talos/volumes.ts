@@ -28,6 +28,16 @@ export function backingError({ active }: Machine, text: string): string | undefi
   );
 }
 
+/** Returns STATE and the user volumes by their IDs. Only a selector that asks for the system disk gets it. */
+export function volumeStatuses(text: string, systemDisk = "sda"): Record<string, object> {
+  const on = (disk: string) => ({ phase: "ready", type: "partition", parentLocation: `/dev/${disk}` });
+  const volumes = documentsOf(text).flatMap(({ kind, name, provisioning = {} }) => {
+    const isOnSystem = /(?<!!)system_disk/.test(JSON.stringify(provisioning));
+    return kind === "UserVolumeConfig" ? [[`u-${name}`, on(isOnSystem ? systemDisk : "sdz")]] : [];
+  });
+  return { STATE: on(systemDisk), ...Object.fromEntries(volumes) };
+}
+
 /** Returns the label of the partition in which a machine has a volume. */
 export function partitionWith({ active }: Machine, volume: string): string {
   return active?.ownPartitions?.includes(volume) ? volume : "EPHEMERAL";

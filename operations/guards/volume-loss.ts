@@ -1,9 +1,14 @@
 /** Decides whether a node can lose its disks. Pure functions. */
+
 import type { NodePlan } from "../../facts/facts.ts";
 import type { Observation } from "../picture/observation.ts";
+import type { Mounts } from "../picture/volume-mounts.ts";
 import type { Copy, VolumeCopies } from "../picture/volume-types.ts";
 
-export type DiskPlan = Pick<NodePlan, "vm" | "settings">;
+export type DiskPlan = Pick<NodePlan, "vm" | "settings"> & {
+  /** What the node reports. @default unknown */
+  mounts?: Mounts;
+};
 
 export interface Erasure {
   node: string;
@@ -70,13 +75,22 @@ function listOf(names: string[]): string {
 
 type Disk = "system" | "data" | "unknown";
 
-/** Talos mounts user volumes in `/var/mnt/<name>`; all other folders are on the system disk. */
-export function diskOf({ path, isDevice }: Pick<Copy, "path" | "isDevice">, { vm, settings }: DiskPlan): Disk {
+/** Talos mounts user volumes in `/var/mnt/<name>`; other folders are on the system disk, unless the node reports a mount. */
+export function diskOf(
+  { path, isDevice }: Pick<Copy, "path" | "isDevice">,
+  { vm, settings, mounts = {} }: DiskPlan,
+): Disk {
+  const folder = Object.keys(mounts)
+    .sort()
+    .findLast((each) => `${path}/`.startsWith(`${each}/`));
+  const seen = mounts[folder ?? ""];
+  if (seen) return seen;
   if (vm && vm.disks.length < 2) return "system";
   if (isDevice) return "data";
   if (path === undefined) return "unknown";
   const volume = settings.userVolumes?.find(({ name }) => `${path}/`.startsWith(`/var/mnt/${name}/`));
   // A patch can define further user volumes.
   if (!volume) return path.startsWith("/var/mnt/") ? "unknown" : "system";
-  return /(?<!!\s*)system_disk/.test(volume.diskMatch) ? "system" : "data";
+  if (/(?<!!\s*)system_disk/.test(volume.diskMatch)) return "system";
+  return volume.diskMatch.includes("system_disk") && !volume.diskMatch.includes("||") ? "data" : "unknown";
 }

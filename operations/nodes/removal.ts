@@ -18,6 +18,7 @@ import { Lock } from "../health/lock.ts";
 import { Recovery } from "../health/recovery.ts";
 import { type Observation, observe } from "../picture/observation.ts";
 import { readVolumeCopies } from "../picture/volume-copies.ts";
+import { readMounts } from "../picture/volume-mounts.ts";
 import type { VolumeCopies } from "../picture/volume-types.ts";
 import { bootstrapState } from "./bootstrap.ts";
 import { uncordonAfter, waitUntilDetached } from "./drain.ts";
@@ -174,8 +175,13 @@ export class Removal extends Operation<RemovalOptions> {
     }, healthTimeoutSeconds);
   }
 
-  private async refuseLoss({ name, keepsDataDisks }: LeavingNode, tools: Tools): Promise<void> {
-    const loss = this.lossOf({ node: name, keepsDataDisks }, await observe(() => copiesIn(tools)));
+  private async refuseLoss(node: LeavingNode, tools: Tools): Promise<void> {
+    const { name, keepsDataDisks: plan } = node;
+    const seen = await observe(() => copiesIn(tools));
+    const hasData = seen.isKnown && seen.value.holdings.some(({ copies }) => copies.some((copy) => copy.node === name));
+    const mounts = plan && hasData ? await observe(() => readMounts(node, tools.talosctl)) : undefined;
+    const keepsDataDisks = plan && mounts?.isKnown ? { ...plan, mounts: mounts.value } : plan;
+    const loss = this.lossOf({ node: name, keepsDataDisks }, seen);
     if (loss) throw new VolumeLossError(loss);
   }
 

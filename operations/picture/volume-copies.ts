@@ -71,7 +71,9 @@ function usedVolumes(volumes: VolumeObject[], claims: ClaimObject[]): SpecifiedV
     const isKept = status?.phase === "Released" && spec.persistentVolumeReclaimPolicy === "Retain";
     if (claim ? claim.deletionTimestamp : !isKept || metadata.deletionTimestamp) return [];
     return {
-      label: claim ? `${claim.namespace}/${claim.name}` : `the retained PersistentVolume ${metadata.name}`,
+      label: claim
+        ? `${claim.namespace}/${claim.name}`
+        : `${metadata.name} (no claim; delete this PersistentVolume instead)`,
       driver: spec.csi?.driver ?? builtInSources.find((source) => source in spec) ?? "unknown",
       handle: handleOf(volume),
       attributes: spec.csi?.volumeAttributes ?? {},

@@ -60,7 +60,8 @@ export async function readLonghorn(
   const labels = new Map(volumes.map(({ handle, label }) => [handle, label]));
   const holdings = [...byVolume].flatMap(([name, own]): Holding | [] => {
     // A volume that was created or restored in Longhorn itself has no PersistentVolume yet.
-    const label = labels.get(name) ?? (handles.has(name) ? undefined : `the Longhorn volume ${name}`);
+    const label =
+      labels.get(name) ?? (handles.has(name) ? undefined : `${name} (no claim; delete it in Longhorn instead)`);
     if (label === undefined) return [];
     const copies = copiesOf(own, disks);
     const harmOf = (lost: Copy[]): Harm | undefined =>

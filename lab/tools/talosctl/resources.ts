@@ -6,6 +6,7 @@ import { specOf, systemDiskOf } from "../../talos/disks.ts";
 import { isSigned, schematicOfInstaller } from "../../talos/installers.ts";
 import { addressesOf, hasUplink } from "../../talos/machines.ts";
 import type { Machine } from "../../talos/state.ts";
+import { volumeStatuses } from "../../talos/volumes.ts";
 import { timestamp } from "../../world/clock.ts";
 import { ToolFailure } from "../tool.ts";
 import type { Session } from "./client.ts";
@@ -90,6 +91,11 @@ const kinds: Record<string, Kind> = {
       const diskID = systemDiskOf(machine);
       return diskID ? { "system-disk": { diskID, devPath: `/dev/${diskID}` } } : {};
     },
+  },
+  volumestatus: {
+    type: "VolumeStatuses.block.talos.dev",
+    namespace: "runtime",
+    items: (api, machine) => volumeStatuses(api.activeConfiguration(machine) ?? "", systemDiskOf(machine)),
   },
   discoveredvolumes: {
     type: "DiscoveredVolumes.block.talos.dev",

@@ -7,6 +7,7 @@ import { readVolumeCopies } from "../../../../operations/picture/volume-copies.t
 describe("the disk of a local volume", () => {
   const userVolumes = [
     { name: "data", diskMatch: "!system_disk" },
+    { name: "large", diskMatch: "disk.size > 100u * GB" },
     { name: "scratch", diskMatch: "system_disk" },
   ];
   const nodeWith = (disks: number) => ({ vm: { disks: Array(disks).fill({}) }, settings: { userVolumes } }) as never;
@@ -18,6 +19,7 @@ describe("the disk of a local volume", () => {
     ["/var/mnt/scratch/pvc-1", 2, "system"],
     ["/var/mnt/database/pvc-1", 2, "unknown"],
     ["/var/mnt/data/pvc-1", 1, "system"],
+    ["/var/mnt/large/pvc-1", 2, "unknown"],
     [undefined, 1, "system"],
     [undefined, 2, "unknown"],
   ] as const) {
@@ -76,7 +78,7 @@ describe("the loss of volumes with a node", () => {
   const unreadable = { "replicas.longhorn.io": new Error("timeout") };
   check("a local volume, by the label of its node", volume(local), onlyCopy);
   check("a local volume of another node", volume(local), undefined, { node: "b" });
-  check("a retained volume", released("Retain"), /the retained PersistentVolume pv/);
+  check("a retained volume", released("Retain"), /pv \(no claim; delete this PersistentVolume/);
   check("a volume that is being deleted", released("Delete"));
   check("a disk of Proxmox VE", volume({ csi: { driver: "csi.proxmox.sinextra.dev" } }));
   check("a folder on any node", volume({ hostPath: { path: "/var/a" } }), doubt);
@@ -127,7 +129,11 @@ describe("the loss of volumes with a node", () => {
   check("a faulted volume", longhorn({ a: { failedAt: "3" }, b: { failedAt: "2" } }), /no healthy replica/);
   check("a replica on a data disk that stays", longhorn({ a: { diskPath: "/var/mnt/data" } }), undefined, replaced);
   check("a volume without replicas", longhorn({}), doubt);
-  check("a volume that only Longhorn has", { ...longhorn({ a: {} }), persistentvolumes: [] }, /the Longhorn volume v/);
+  check(
+    "a volume that only Longhorn has",
+    { ...longhorn({ a: {} }), persistentvolumes: [] },
+    /v \(no claim; delete it in Longhorn/,
+  );
 
   const ceph = ({ mons = "bcd", size = 3, details = {}, spec = {}, pool = "block" } = {}): Objects => {
     const daemon = (app: string) => (node: string) => ({

@@ -1,0 +1,33 @@
+/**
+ * Observes which disk has each user volume of a node. A volume stays on its disk when its selector changes.
+ * Source: github.com/siderolabs/talos, v1.13.9: pkg/machinery/resources/block/volume_status.go,
+ * internal/app/machined/pkg/controllers/block (internal/volumes/locate.go, user_disk_config.go).
+ */
+import { posix } from "node:path";
+import { type NodeAddress, objectsIn, type Talosctl } from "../clients/talosctl.ts";
+
+/** Disks by the folder in which they are mounted. */
+export type Mounts = Record<string, "system" | "data">;
+
+interface VolumeStatus {
+  metadata: { id: string };
+  spec: { phase?: string; location?: string; parentLocation?: string; mountSpec?: { targetPath?: string } };
+}
+
+/** @throws Error if the node does not answer */
+export async function readMounts(node: NodeAddress, talosctl: Pick<Talosctl, "call">): Promise<Mounts> {
+  const { stdout } = await talosctl.call(node, ["get", "volumestatus", "-o", "json"], { timeoutSeconds: 10 });
+  const volumes: VolumeStatus[] = objectsIn(stdout);
+  const system = volumes.find(({ metadata }) => metadata.id === "STATE")?.spec.parentLocation;
+  if (!system) throw new Error(`${node.name} reports no system disk`);
+  const mounts: Mounts = {};
+  for (const { metadata, spec } of volumes) {
+    // User volumes and existing volumes have a prefix. Those of `machine.disks` are named after their device.
+    const [, name] = /^[ue]-(.+)/.exec(metadata.id) ?? [];
+    const target = metadata.id.startsWith("/dev/") && spec.mountSpec?.targetPath;
+    const folder = name ? `/var/mnt/${name}` : target && posix.resolve("/var", target);
+    const disk = spec.parentLocation ?? spec.location ?? system;
+    if (folder && spec.phase === "ready") mounts[folder] = disk === system ? "system" : "data";
+  }
+  return mounts;
+}
