@@ -17,6 +17,8 @@ export async function applyThroughGate(
 ): Promise<void> {
   const changes = new NodeChanges({
     ...options,
+    // The caller does the upgrade.
+    upgrade: undefined,
     machineConfiguration: async (name) => pending.find(({ node }) => node.name === name)?.configuration ?? "",
   });
   for (const { node, configuration, reason } of pending) {
