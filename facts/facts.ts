@@ -353,6 +353,8 @@ export interface Deployed {
   upgradingTo?: Versions & { schematic?: string };
   /** Nodes that are ahead of `release`. @default none */
   canaries?: DeployedCanaries;
+  /** Whether a release waits that changes nothing on the canaries. @default false */
+  isReleasePaused?: true;
   /** Whether the nodes depend on Cilium in the state, and not Cilium on the nodes. @default false */
   isCiliumFirst?: true;
   /** Whether the last `up` encrypted snapshots with a password that anyone can compute. @default false */

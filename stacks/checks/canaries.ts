@@ -23,6 +23,8 @@ interface Pause {
   held?: Hold;
   /** `facts` has the new release, and only the canaries as nodes. */
   canaries?: Canaries & { facts: ClusterFacts };
+  /** Whether the release waits although it changes nothing on the canaries. @default false */
+  isIdle?: true;
   problems: Problem[];
 }
 
@@ -49,10 +51,10 @@ export async function pauseAtCanaries(
     problems: locate([{ path, message, hint }], stackFileName(stack), clusterKey),
   });
   if (wanted.length === 0) {
-    const isPaused = deployed.canaries && upgradingTo?.schematic === undefined;
+    const isPaused = (deployed.canaries || deployed.isReleasePaused) && upgradingTo?.schematic === undefined;
     if (!isPaused || !rollout?.canaries) return unpaused;
     return refuse(
-      `is empty while the upgrade pauses at ${deployed.canaries?.nodes.join(", ")}`,
+      "is empty while the upgrade pauses",
       "to roll the canaries back, set the previous release; to upgrade all nodes, remove the setting",
     );
   }
@@ -111,7 +113,7 @@ export async function pauseAtCanaries(
     each.nodes.flatMap((node) => (wanted.includes(node.name) ? installerOf(each.release, node) : [])).join();
   if (installersOf(facts) === installersOf(current.plan.facts)) {
     const reason = `the new release waits, and does not change Talos on the canaries; to continue, remove \`${path}\` and run \`up\``;
-    return { held: staged ?? { published, reason }, problems: [] };
+    return { held: staged ?? { published, reason }, isIdle: true, problems: [] };
   }
   const canaries = { nodes: nodes.map((node) => node.name), release, facts };
   const reason = describeCanaries(

@@ -38,6 +38,8 @@ export interface CheckedPlan extends ClusterPlan, ClusterRun {
   /** Outputs of the stack `shared`, with the cluster's current release while it waits for another cluster. */
   published: SharedFacts;
   canaries?: PlannedCanaries;
+  /** Whether a release waits that changes nothing on the canaries. @default false */
+  isReleasePaused?: true;
   /** Secrets of the stack, by configuration key. */
   secrets: Record<string, pulumi.Output<string>>;
 }
@@ -123,6 +125,7 @@ export async function checkedPlan(
     destroying,
     published,
     canaries,
+    isReleasePaused: pause?.isIdle,
     secrets: readSecrets(expectedSecrets(plan), stack),
   };
 }

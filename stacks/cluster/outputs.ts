@@ -57,6 +57,7 @@ export function clusterOutputs(
       delivery,
       ...(name === plugin ? { isCni: true } : {}),
     })),
+    ...(plan.isReleasePaused ? { releasePaused: true } : {}),
     routerConfiguration: network.routerConfiguration,
     nodeChanges: changeNodes(talos, platform, facts.release, deployed, keepsNodes, canaries),
     ...(requests.length > 0 ? { tenantClusters: Object.fromEntries(requests) } : {}),

@@ -8,6 +8,7 @@ const plain = [
   "addons",
   "upgradeTimes",
   "canaries",
+  "releasePaused",
   "purpose",
   "owner",
   "contacts",

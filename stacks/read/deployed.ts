@@ -94,6 +94,7 @@ export function deployedIn(state: State): Deployed {
         ? { talos: started.talos, kubernetes: started.kubernetes, ...(schematic ? { schematic } : {}) }
         : unsettled,
     canaries,
+    isReleasePaused: stack.releasePaused === true || undefined,
     upgradeTimes: stack.upgradeTimes as Deployed["upgradeTimes"],
     chartOf: charts.length > 0 ? (addon) => charts.find((each) => each.name === addon && each.values) : undefined,
     resources: all.length > 0 ? () => all : undefined,

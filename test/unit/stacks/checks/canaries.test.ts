@@ -38,6 +38,14 @@ describe("a release with canaries", () => {
     assert.deepEqual([canaries?.nodes, canaries?.release.talos, held], [["solcp02"], patch.talos, staged]);
   });
 
+  it("refuses an empty list only during a pause", async () => {
+    const [next, cluster] = [{ kubernetes: "1.34.2" }, { rollout: { canaries: [] } }];
+    const state = { isReleasePaused: (await pause(next)).isIdle };
+    assert.match((await pause(next, { cluster, state })).text, /is empty while the upgrade pauses/);
+    assert.equal((await pause(next, { cluster })).text, "");
+    assert.equal((await pause(next, { cluster: { rollout: {} }, state })).text, "");
+  });
+
   it("refuses an unknown node", async () => {
     assert.match(
       (await pause(patch, { cluster: { rollout: { canaries: ["solcp1"] } } })).text,
