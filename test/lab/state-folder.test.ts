@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { copyFileSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { runCli } from "../../fleet/engine/cli.ts";
-import { StateFolder } from "../../fleet/state/state-folder.ts";
+import { type HistoryEntry, StateFolder } from "../../fleet/state/state-folder.ts";
 import { silent, TestSite } from "./support/site.ts";
 import { startsDuring } from "./support/starts.ts";
 
@@ -49,6 +49,19 @@ describe("a file backend, read without the Pulumi CLI", () => {
       assert.equal(await listed(), before);
     });
     assert.equal((await run("preview shared"))?.upToDate, undefined);
+  });
+
+  it("has the same history as the CLI reports", async () => {
+    await site.refresh("shared");
+    await site.withEngine("shared", async (stack) => {
+      const reported: HistoryEntry[] = JSON.parse(await stack.run(["stack", "history", "--json", "--page-size", "2"]));
+      for (const history of [reported, find()?.history("shared", 2)]) {
+        assert.deepEqual(
+          history?.map(({ kind, result }) => `${kind} ${result}`),
+          ["refresh succeeded", "update succeeded"],
+        );
+      }
+    });
   });
 
   it("has the locks of other processes", () => {
