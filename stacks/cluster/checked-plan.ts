@@ -10,6 +10,7 @@ import { rejectUnlessDestroyed } from "../../operations/guards/rejection.ts";
 import { hookLog } from "../../operations/hooks/hooks.ts";
 import { withRunningVersions } from "../../operations/picture/running-release.ts";
 import { type PlannedCanaries, pauseAtCanaries, returnProblem } from "../checks/canaries.ts";
+import { deletedDiskWarnings } from "../checks/deleted-disks.ts";
 import { refuseTakeovers } from "../checks/foreign-objects.ts";
 import { checkJoiningControlPlanes } from "../checks/joining-control-planes.ts";
 import { checkLiveHazards } from "../checks/live-hazards.ts";
@@ -108,6 +109,7 @@ export async function checkedPlan(
     const warn = hookLog("warn");
     const hazards = args.importing ? [] : await checkLiveHazards(stack, plan, deployed, isPreview);
     for (const warning of hazards) warn(warning);
+    for (const warning of await deletedDiskWarnings(args.apiContext.api, plan.facts.nodes, deployed)) warn(warning);
     const start = isPreview ? undefined : (vm: UnfinishedVm) => leftovers.start(vm);
     leftovers.vms = await checkRunningNodes(stack, plan, deployed, guests, start, args.groups);
     const found = { published, guests, deployed, unfinished: leftovers.vms, heldBecause: held?.reason };
