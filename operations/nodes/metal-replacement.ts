@@ -55,14 +55,14 @@ export class MetalReplacement extends Operation<MetalReplacementOptions> {
   }
 
   /** @param isEmpty whether the machine is in maintenance mode */
-  private async requireInstallDisk(
-    node: GateNode,
-    at: NodeAddress,
-    isEmpty: boolean,
-    { talosctl }: Tools,
-  ): Promise<void> {
-    const disk = node.isKept ? undefined : await otherSystemDisk(at, this.options.plan.metal?.installDisk, talosctl);
+  private async requireInstallDisk(node: GateNode, at: NodeAddress, isEmpty: boolean, tools: Tools): Promise<void> {
+    const disk = node.isKept
+      ? undefined
+      : await otherSystemDisk(at, this.options.plan.metal?.installDisk, tools.talosctl);
     if (!disk) return;
+    // The hint below erases the disk without any check.
+    const leaving = { ...node, keepsRunning: false, isReplaced: true, keepsDataDisks: this.options.plan } as const;
+    if (!isEmpty) await new Removal(this.options).refuseLoss(leaving, tools);
     // Talos accepts no reset in maintenance mode.
     const erase = isEmpty
       ? "take that disk out or erase it"

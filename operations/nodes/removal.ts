@@ -43,7 +43,7 @@ interface Membership {
   witness: GateNode;
 }
 
-class VolumeLossError extends Error {}
+class NotReplacedError extends Error {}
 
 export class Removal extends Operation<RemovalOptions> {
   private readonly lock = new Lock();
@@ -106,8 +106,7 @@ export class Removal extends Operation<RemovalOptions> {
       if (node.keepsRunning && !replacement) await this.reset(node);
       if (member) this.unfinished = undefined;
     } catch (error) {
-      if (node.isReplaced && error instanceof VolumeLossError)
-        throw new Error(`${node.name} was not replaced, because ${error.message}`);
+      if (error instanceof NotReplacedError) throw error;
       throw new Error(
         `${node.name} was not removed, because cluster ${this.options.cluster.name} cannot lose it now: ${messageOf(error)}; ` +
           `fix the cause, then run ${node.isReplaced ? "`replace` again" : "`up` again, or add the node to the stack file again"}`,
@@ -175,14 +174,16 @@ export class Removal extends Operation<RemovalOptions> {
     }, healthTimeoutSeconds);
   }
 
-  private async refuseLoss(node: LeavingNode, tools: Tools): Promise<void> {
+  /** @throws Error if the node cannot lose its disks. Changes nothing. */
+  async refuseLoss(node: LeavingNode, tools: Tools): Promise<void> {
     const { name, keepsDataDisks: plan } = node;
     const seen = await observe(() => copiesIn(tools));
     const hasData = seen.isKnown && seen.value.holdings.some(({ copies }) => copies.some((copy) => copy.node === name));
     const mounts = plan && hasData ? await observe(() => readMounts(node, tools.talosctl)) : undefined;
     const keepsDataDisks = plan && mounts?.isKnown ? { ...plan, mounts: mounts.value } : plan;
     const loss = this.lossOf({ node: name, keepsDataDisks }, seen);
-    if (loss) throw new VolumeLossError(loss);
+    if (loss)
+      throw node.isReplaced ? new NotReplacedError(`${name} was not replaced, because ${loss}`) : new Error(loss);
   }
 
   private lossOf(erasure: Erasure, seen: Observation<VolumeCopies>): string | undefined {
