@@ -1,12 +1,13 @@
 /** What users and other tools do to a cluster between two commands, and what Orrery must keep of it. */
 import { isDeepStrictEqual } from "node:util";
+import type { AddonPlan } from "../../catalogue/addon.ts";
 import type { ClusterApi } from "../../lab/kubernetes/api.ts";
-import { chartSources, findChart } from "../../lab/kubernetes/charts.ts";
-import { applyChart, writeRevision } from "../../lab/kubernetes/helm.ts";
+import { chartSources } from "../../lab/kubernetes/charts.ts";
 import { readRecord, recordType } from "../../lab/kubernetes/helm-record.ts";
 import type { Machine } from "../../lab/talos/state.ts";
 import type { WorldState } from "../../lab/world/state.ts";
 import { type Hands, realCopies } from "../lab/support/by-hand.ts";
+import { installByHand } from "../lab/support/other-tools.ts";
 
 /** Version of all foreign charts, and size of all foreign disks, by which the invariants find them. */
 const foreign = { version: "0.0.1", sizeGiB: 7 };
@@ -32,21 +33,10 @@ export const deeds = {
 
 export type Deed = keyof typeof deeds;
 
-function createNamespace(api: ClusterApi, name: string): void {
-  const labels = { "pod-security.kubernetes.io/enforce": "privileged" };
-  if (!api.get("v1", "Namespace", name))
-    api.create({ apiVersion: "v1", kind: "Namespace", metadata: { name, labels } });
-}
-
-function install(api: ClusterApi, name: string, ownNamespace?: string): void {
+function install(api: ClusterApi, name: string, namespace?: string): void {
   const source = chartSources().find(({ chart }) => chart?.name === name);
-  const known = findChart(name, String(source?.chart?.version), source?.chart?.repository);
-  const chart = { ...known, version: foreign.version };
-  const namespace = ownNamespace ?? source?.namespace.name ?? name;
-  const release = { name, namespace, chart: name, values: { persistence: { defaultClass: false } } };
-  createNamespace(api, namespace);
-  applyChart(api, release, chart);
-  writeRevision(api, release, chart, 1, "deployed");
+  const addon = { ...source, values: { persistence: { defaultClass: false } } } as unknown as AddonPlan;
+  installByHand(api, addon, { release: name, namespace, version: foreign.version });
 }
 
 async function addVolume({ api, settle }: Hands, replicas: number, isAttached: boolean): Promise<void> {
@@ -54,7 +44,7 @@ async function addVolume({ api, settle }: Hands, replicas: number, isAttached: b
   const name = `${isAttached ? "attached" : "detached"}-${replicas}`;
   const metadata = { name: "data", namespace: name };
   const storage = { provisioner: "driver.longhorn.io", parameters: { numberOfReplicas: String(replicas) } };
-  createNamespace(api, name);
+  api.apply({ apiVersion: "v1", kind: "Namespace", metadata: { name } });
   api.apply({ apiVersion: "storage.k8s.io/v1", kind: "StorageClass", metadata: { name }, ...storage });
   api.apply({ apiVersion: "v1", kind: "PersistentVolumeClaim", metadata, spec: { storageClassName: name } });
   if (isAttached) api.apply({ apiVersion: "apps/v1", kind: "Deployment", metadata });
@@ -96,7 +86,7 @@ function takenReleases(before: WorldState, after: WorldState): string[] {
       .flatMap(({ objects }) => Object.values(objects))
       .filter(({ type }) => type === recordType);
   return recordsIn(before).flatMap((record) => {
-    if (readRecord(record).version !== foreign.version) return [];
+    if (readRecord(record).chart.version !== foreign.version) return [];
     const name = record.metadata.labels?.name;
     const now = recordsIn(after).filter(({ metadata }) => metadata.labels?.name === name);
     return isDeepStrictEqual(now, [record]) ? [] : `the foreign Helm release ${name} was changed`;

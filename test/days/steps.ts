@@ -352,7 +352,10 @@ export const sharedDays: fc.Arbitrary<Step[]> = fc
     fc.uniqueArray(outside(/gets a .*volume/), { minLength: 1, maxLength: 2 }),
     fc.oneof(
       fc.tuple(outside(/^Helm/), applied({ addons: [{ minio: true, reloader: true, "cert-manager": true }] })),
-      fc.tuple(outside(/gets a disk/), applied({ "nodes.diskGiB": [64], "nodes.dataDisksGiB": [[10]] })),
+      fc.tuple(
+        outside(/gets a disk/),
+        applied({ "nodes.diskGiB": [64], "workers.wk.diskGiB": [200], "nodes.dataDisksGiB": [[10]] }),
+      ),
       fc.tuple(outside(/^the Talos API/), fc.oneof(erasure, applied(disruptions))),
       fc.tuple(fc.oneof(outside(/evicts/), fc.constant<Step>({ lose: "lunawk01" })), erasure),
     ),
