@@ -54,7 +54,7 @@ describe("a cluster whose first `up` has failed in an add-on", () => {
   });
 
   it("needs an `up` before a rotation", async () => {
-    const { text } = await runAsText(site, "rotate x --talos --yes");
+    const { text } = await runAsText(site, "rotate x --talos");
     assert.match(text, /the first `up` of cluster x has not finished; run `.* up x --lab/);
   });
 });
