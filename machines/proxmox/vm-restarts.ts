@@ -5,7 +5,7 @@
  * and `vmPowerOffForPendingChanges`) and disk/disk.go (`Update`).
  */
 import { isObject } from "../../config/is-object.ts";
-import { disksGrow } from "./vm-changes.ts";
+import { disksGrow, isPodVolume } from "./vm-changes.ts";
 import type { VmConfig } from "./vm-control.ts";
 import { optionsIn } from "./vm-kept.ts";
 import { disksOf, movedVolumes, type VmValues } from "./vm-volumes.ts";
@@ -52,7 +52,8 @@ function restartsForDisks(state: VmValues, next: VmValues, config: VmConfig): bo
   if (disksGrow(state.disks, next.disks) && !hotplug.includes("disk") && !hotplug.includes("1")) return true;
   const moved = movedVolumes(state, next);
   return disksOf(next).some((disk) => {
-    if (config[disk.interface] === undefined) return false;
+    // The volume of a pod leaves the interface before the update.
+    if (config[disk.interface] === undefined || isPodVolume(config[disk.interface])) return false;
     const { aio, queues = 0 } = optionsIn(String(config[disk.interface]), "file");
     return moved.includes(disk.interface) || aio !== disk.aio || Number(queues) !== (disk.queues ?? 0);
   });
