@@ -72,7 +72,9 @@ function usesZones(stored: boolean | undefined, { config, deployed, addon }: Con
 function spreadCeph(planned: Values, context: Context): Values {
   const { facts, config, deployed, warnings } = context;
   const values: Values & CephValues = structuredClone(planned);
-  const stored: CephValues | undefined = deployed?.chartOf?.(ceph)?.values;
+  const chart = deployed?.chartOf?.(ceph);
+  // If its values are unknown, no pool of a deployed chart counts as new.
+  const stored: CephValues | undefined = chart && (chart.values ?? planned);
   const own = (valueAt(config.addons, [ceph, "values"]) ?? {}) as CephValues;
   const named = values.cephClusterSpec?.storage?.nodes?.map(({ name }) => name);
   const nodes = facts.nodes.filter((node) =>

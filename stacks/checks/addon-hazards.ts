@@ -10,5 +10,6 @@ export function isNewValue({ name, values, fromGit }: AddonPlan, value: unknown,
   const isIn = (tree: unknown) => leavesOf(tree).some(({ leaf }) => leaf === value);
   if (fromGit || !isIn(values)) return false;
   const running = deployed.chartOf?.(name);
-  return running ? !isIn(running.values) : !deployed.urns?.some((urn) => urn.includes(name));
+  if (running) return running.values !== undefined && !isIn(running.values);
+  return !deployed.urns?.some((urn) => urn.includes(name));
 }

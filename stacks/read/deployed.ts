@@ -96,7 +96,7 @@ export function deployedIn(state: State): Deployed {
     canaries,
     isReleasePaused: stack.releasePaused === true || undefined,
     upgradeTimes: stack.upgradeTimes as Deployed["upgradeTimes"],
-    chartOf: charts.length > 0 ? (addon) => charts.find((each) => each.name === addon && each.values) : undefined,
+    chartOf: charts.length > 0 ? (addon) => chartIn(charts, addon) : undefined,
     resources: all.length > 0 ? () => all : undefined,
     outputs: "nodes" in stack ? () => stack : undefined,
     namespaceOf: platform.length > 0 ? (addon) => deployedNamespaces(platform).get(addon) : undefined,
@@ -113,6 +113,12 @@ export function deployedIn(state: State): Deployed {
     hasSecrets: keys !== undefined,
     urns: Object.keys(state),
   };
+}
+
+/** An import that could not read a release has stored it with empty values. They are unknown, and not absent. */
+function chartIn(charts: ReturnType<typeof releaseIn>[], addon: string): ReturnType<typeof releaseIn> | undefined {
+  const chart = charts.find((each) => each.name === addon && each.values);
+  return chart && Object.keys(chart.values ?? {}).length === 0 ? { ...chart, values: undefined } : chart;
 }
 
 function ciliumObjectsIn(state: State): KubernetesObject[] | undefined {

@@ -1,14 +1,8 @@
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { extract } from "tar";
 import type { StackOutcome } from "../../../fleet/run/outcome.ts";
-import { setClock } from "../support/set-clock.ts";
-import { TestSite } from "../support/site.ts";
-
-/** Events that interrupt a node or a downstream machine. */
-const interruptions =
-  /^(node\.(reboot|upgrade|reset|install|drain|delete)|vm\.(create|clone|start|delete|renew)|machine\.(create|delete)|etcd\.(bootstrap|leave)|volume\.delete|helm\.uninstall)$/;
+import { storedSite } from "../support/stored-site.ts";
 
 /** A second profile for the namespace of Capsule, which Sveltos refused. The namespace stays. */
 const secondOwner = ["clusterprofile", "configmap"].map(
@@ -26,6 +20,7 @@ const releases = [
   { commit: "87616047", deleted: secondOwner },
   { commit: "009051c7", deleted: secondOwner },
   { commit: "28cedeac", deleted: [] },
+  { commit: "f477332a", deleted: [] },
 ];
 
 function namesOf(stacks: Record<string, StackOutcome>, ...operations: string[]): string[] {
@@ -37,31 +32,14 @@ function namesOf(stacks: Record<string, StackOutcome>, ...operations: string[]):
 
 for (const { commit, deleted, edit } of releases) {
   describe(`the stacks that ${commit} has stored`, () => {
-    const site = new TestSite([]);
-    let restoreClock = () => {};
-    let mark = 0;
-    const interrupted = () =>
-      site.recordsSince(mark).flatMap(({ kind, subject }) => (interruptions.test(kind) ? `${kind} ${subject}` : []));
-
-    before(async () => {
-      extract({ sync: true, file: join(import.meta.dirname, "../stored", `${commit}.tgz`), cwd: site.folder });
-      const { manifest } = JSON.parse(site.read(".orrery/lab/state/.pulumi/stacks/orrery/sol.json")).checkpoint.latest;
-      restoreClock = setClock(Date.parse(manifest.time) + 3_600_000);
-      // The controllers finish the downstream clusters.
-      await site.pass(1800);
-      mark = site.mark();
-    });
-    after(() => {
-      restoreClock();
-      site.remove();
-    });
+    const { site, records, interrupted } = storedSite(commit);
 
     it("are deployed without a replacement or a reboot", async () => {
       const stacks = await site.succeed("up sol");
       await site.pass(1800);
       assert.deepEqual(namesOf(stacks, "replace", "delete"), deleted);
       assert.deepEqual(interrupted(), []);
-      const removed = site.recordsSince(mark, "kubernetes.delete");
+      const removed = records("kubernetes.delete");
       assert.deepEqual(
         removed.filter(({ details }) => details?.kind === "Namespace"),
         [],

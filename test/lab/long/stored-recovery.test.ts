@@ -1,0 +1,47 @@
+import assert from "node:assert/strict";
+import { rmSync } from "node:fs";
+import { join } from "node:path";
+import { backUp, restore } from "../../../fleet/backup/commands.ts";
+import type { StackOutcome } from "../../../fleet/run/outcome.ts";
+import { importOf } from "../support/import.ts";
+import { stopVms, withLab } from "../support/outside-pulumi.ts";
+import { neverStopped, silent } from "../support/site.ts";
+import { storedSite } from "../support/stored-site.ts";
+
+const terminal = { options: { display: () => silent, stop: neverStopped }, log() {} };
+
+function assertReady({ sol }: Record<string, StackOutcome>): void {
+  assert.ok(sol?.summary?.kind === "cluster");
+  assert.deepEqual(
+    sol.summary.nodes.map(({ state }) => state),
+    Array(6).fill("ready"),
+  );
+}
+
+for (const commit of ["ab304d04", "87616047", "009051c7", "28cedeac", "f477332a"]) {
+  describe(`a cluster of ${commit} whose state is lost`, () => {
+    const { site, interrupted } = storedSite(commit);
+
+    it("is imported, and deployed without a replacement or a reboot", async () => {
+      rmSync(join(site.folder, ".orrery/lab/state"), { recursive: true });
+      assert.deepEqual((await importOf(site, "sol")).stacks, ["shared", "sol"]);
+      assertReady(await site.succeed("up sol"));
+      await site.pass(1800);
+      assert.deepEqual(interrupted(), []);
+    }).timeout(600_000);
+  });
+
+  describe(`a cluster of ${commit} whose control planes are lost`, () => {
+    const { site, records } = storedSite(commit);
+
+    it("returns from a snapshot, with the steps that `up` names", async () => {
+      const request = { lab: true, folder: site.folder };
+      const { snapshot } = await backUp("sol", request, terminal);
+      await withLab(site, ({ env }) => stopVms(env, ["solcp01", "solcp02", "solcp03"], "delete"));
+      await assert.rejects(site.succeed("up sol --refresh"), /has lost its data.*restore sol --from/);
+      await restore("sol", { ...request, from: snapshot, wipe: [] }, terminal);
+      assertReady(await site.succeed("up sol --only --refresh"));
+      assert.deepEqual(records("volume.delete"), []);
+    }).timeout(600_000);
+  });
+}
