@@ -64,7 +64,8 @@ export class Nodes {
     if (pid === undefined) return void this.seen.set(vmId, { ...before, host, pid });
     const config = await this.target.api.get(`/nodes/${host}/qemu/${vmId}/config?current=1`);
     const system = String(config.scsi0 ?? config.virtio0).split(",")[0];
-    if (before?.system !== undefined && before.system !== system) this.power.destroyed(key);
+    // Another volume on the same storage is empty. One on another storage was moved there with its data.
+    if (before?.system !== system && before?.system?.split(":")[0] === system.split(":")[0]) this.power.destroyed(key);
     this.seen.set(vmId, { host, pid, system });
     this.power.powerOn(hardwareOf(key, config));
   }
