@@ -47,29 +47,29 @@ export class MetalReplacement extends Operation<MetalReplacementOptions> {
       if (!found) return this.refuse(isBootedLater ? undefined : await describeMissing(node, tools));
       if (stage === "installing") return;
       await lock.use(async () => {
-        if (stage === "maintenance") return this.requireInstallDisk(node, found.at, true, tools);
+        if (stage === "maintenance") return this.refuse(await this.diskProblem(node, found.at, tools));
         if (stage !== "resetting") await this.reset(node, lock, tools);
         await this.waitUntilEmpty(node, tools);
       });
     });
   }
 
-  /** @param isEmpty whether the machine is in maintenance mode */
-  private async requireInstallDisk(node: GateNode, at: NodeAddress, isEmpty: boolean, tools: Tools): Promise<void> {
-    const disk = node.isKept
-      ? undefined
-      : await otherSystemDisk(at, this.options.plan.metal?.installDisk, tools.talosctl);
-    if (!disk) return;
-    // The hint below erases the disk without any check.
-    const leaving = { ...node, keepsRunning: false, isReplaced: true, keepsDataDisks: this.options.plan } as const;
-    if (!isEmpty) await new Removal(this.options).refuseLoss(leaving, tools);
+  /** Returns why Talos would not be on `installDisk`. @param waiting machine in maintenance mode. @default the running node */
+  private async diskProblem(
+    node: GateNode,
+    waiting: NodeAddress | undefined,
+    { talosctl }: Tools,
+  ): Promise<string | undefined> {
+    const disk =
+      !node.isKept && (await otherSystemDisk(waiting ?? node, this.options.plan.metal?.installDisk, talosctl));
+    if (!disk) return undefined;
     // Talos accepts no reset in maintenance mode.
-    const erase = isEmpty
+    const erase = waiting
       ? "take that disk out or erase it"
-      : `erase that disk and all volumes on it with \`talosctl -n ${at.address} -e ${at.address} reset --wipe-mode system-disk --reboot --wait=false\``;
-    this.refuse(
+      : `erase that disk and all volumes on it with \`talosctl -n ${node.address} -e ${node.address} reset --wipe-mode system-disk --reboot --wait=false\``;
+    return (
       `Talos would stay on ${disk}, which \`installDisk\` does not select; to keep it there, set \`installDisk: ${disk}\`; ` +
-        `to move it, ${erase}, boot the machine from the Talos image, then run \`replace\` again`,
+      `to move it, ${erase}, boot the machine from the Talos image, then run \`replace\` again`
     );
   }
 
@@ -93,11 +93,19 @@ export class MetalReplacement extends Operation<MetalReplacementOptions> {
       this.refuse(isSame ? this.returnProblem(node) : await successorProblem(node, tools));
     };
     await check();
-    const successor = await findWaiting(node, tools);
-    await this.requireInstallDisk(node, successor?.at ?? node, successor !== undefined, tools);
-    beforeStep(`removing ${node.name} from its cluster`);
     const removal = new Removal({ ...this.options, lock, cluster: { ...cluster, nodes: others } });
-    await removal.leave({ ...node, keepsRunning: false, isReplaced: true, keepsDataDisks: isSame ? plan : undefined });
+    const leaving = {
+      ...node,
+      keepsRunning: false,
+      isReplaced: true,
+      keepsDataDisks: isSame ? plan : undefined,
+    } as const;
+    const otherDisk = await this.diskProblem(node, (await findWaiting(node, tools))?.at, tools);
+    // Its hint erases the disk without any check.
+    if (otherDisk && !cluster.isNew) await removal.refuseLoss(leaving, tools);
+    this.refuse(otherDisk);
+    beforeStep(`removing ${node.name} from its cluster`);
+    await removal.leave(leaving);
     // The drain can take minutes.
     await check();
     beforeStep(`resetting the machine of ${node.name}`);

@@ -129,6 +129,23 @@ describe("the replacement of bare-metal machines", () => {
   it("names the steps that move Talos to another disk", async () => {
     change(11, ({ hardware }) => void hardware.disks.push({ name: "sdb", sizeGiB: 500 }));
     set("one", { installDisk: "/dev/sdb" });
+    const claimRef = { name: "orders", namespace: "default" };
+    const term = { matchExpressions: [{ key: "kubernetes.io/hostname", operator: "In", values: ["one"] }] };
+    const spec = {
+      claimRef,
+      local: { path: "/var/orders" },
+      nodeAffinity: { required: { nodeSelectorTerms: [term] } },
+    };
+    const claim = { metadata: claimRef, spec: { volumeName: "orders" }, status: { phase: "Bound" } };
+    const volume = {
+      "PersistentVolume.//orders": { apiVersion: "v1", kind: "PersistentVolume", metadata: { name: "orders" }, spec },
+      "PersistentVolumeClaim./default/orders": { apiVersion: "v1", kind: "PersistentVolumeClaim", ...claim },
+    };
+    const changeObjects = (edit: (objects: object) => unknown) =>
+      site.changeWorld(({ parts }) => edit(Object.values(parts.kubernetes?.clusters ?? {})[0]?.objects ?? {}));
+    changeObjects((objects) => Object.assign(objects, volume));
+    await refuses(replace("one"), /only copy .*default\/orders/);
+    changeObjects((objects) => Object.keys(volume).map((key) => Reflect.deleteProperty(objects, key)));
     const step = "-n 10.0.60.11 -e 10.0.60.11 reset --wipe-mode system-disk --reboot --wait=false";
     await refuses(replace("one"), new RegExp(`Talos would stay on /dev/sda.*talosctl ${step}`));
     const args = ["--talosconfig", `${site.folder}/.orrery/lab/home/talosconfig`, ...step.split(" ")];
