@@ -44,5 +44,5 @@ function kindOf(error: unknown, isThorough: boolean): Failure["kind"] {
   if (/no route to host|host is down|dial tcp .*(i\/o timeout|timed out)/.test(text)) return "silent";
   if (/connection refused/.test(text)) return "closed";
   if (/connection reset/.test(text)) return "error";
-  return /rpc error|tls: /.test(text) && !/while dialing|name resolver/i.test(text) ? "error" : "unknown";
+  return /rpc error/.test(text) && !/while dialing|name resolver/i.test(text) ? "error" : "unknown";
 }

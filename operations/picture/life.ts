@@ -3,7 +3,7 @@ import { waitUntil } from "../../machines/wait.ts";
 import type { RunningCluster, Tools } from "../clients/cluster-tools.ts";
 import { listObjects } from "../clients/kubectl.ts";
 import type { NodeAddress } from "../clients/talosctl.ts";
-import { readEtcdHealth } from "../health/health.ts";
+import { controlPlanesOf } from "../health/health.ts";
 import { type Answer, answerOf, isFaulty } from "./life-answer.ts";
 import { type Observation, observe } from "./observation.ts";
 
@@ -64,17 +64,26 @@ function judge({ name, address }: NodeAddress, answer: Answer, kubelets: Kubelet
 
 /** Polls until none of the named kubelets reports. */
 async function watchKubelets(names: string[], cluster: Cluster, tools: Asking, seconds: number): Promise<Kubelets> {
-  let found: Kubelets = { isKnown: true, value: new Map() };
+  const none: Kubelets = { isKnown: true, value: new Map() };
+  let found: Kubelets = none;
   if (names.length === 0 || cluster.isNew) return found;
   await waitUntil(async () => {
     const read = await observe(() => readKubelets(tools));
     // Without a quorum, no kubelet can report, and the recovery must be possible.
-    if (!read.isKnown && !(await readEtcdHealth(cluster.nodes, tools.talosctl)).some(({ healthy }) => healthy))
+    if (!read.isKnown && !(await hasQuorum(cluster, tools))) {
+      if (!found.isKnown) found = none;
       return [];
+    }
     found = read;
     return read.isKnown ? names.filter((name) => read.value.has(name)) : names;
   }, seconds);
   return found;
+}
+
+/** The status of a member can still name a leader that is lost. */
+async function hasQuorum({ nodes }: Cluster, { talosctl }: Asking): Promise<boolean> {
+  const lists = controlPlanesOf(nodes).map((node) => talosctl.etcdMembers(node));
+  return (await observe(() => Promise.any(lists))).isKnown;
 }
 
 /** A kubelet sets `Ready` to true or false. Kubernetes sets it to unknown when the kubelet has stopped. */

@@ -79,7 +79,7 @@ describe("update-hosts in the lab", () => {
 
   it("runs another command on all hosts, also on one whose first command has ended", async () => {
     const setBroken = (brokenStorages: string[]) =>
-      site.changeWorld(({ parts }) => Object.assign(parts.proxmox?.boots?.pve3 ?? assert.fail(), { brokenStorages }));
+      site.changeWorld(({ parts }) => Object.assign(parts.proxmox ?? {}, { boots: { pve3: { brokenStorages } } }));
     const hosts = ["pve4", "pve3"];
     setBroken(["ceph"]);
     assert.match(
