@@ -10,6 +10,11 @@ export function asSecret(value: unknown): Bag {
   return { [secretKey]: "1b47061264138c4ac30d75fd1eb44270", plaintext: JSON.stringify(value) };
 }
 
+/** Returns whether a value is a secret, encrypted or not. */
+export function isMarkedSecret(value: unknown): boolean {
+  return isObject(value) && secretKey in value;
+}
+
 /** Returns whether a value is a secret of an export with `--show-secrets`. */
 export function isPlainSecret(value: unknown): value is { plaintext: string } {
   return isObject(value) && typeof value.plaintext === "string" && secretKey in value;

@@ -1,0 +1,44 @@
+import assert from "node:assert/strict";
+import { rmSync } from "node:fs";
+import { join } from "node:path";
+import { exampleKey } from "../../../catalogue/addons/talos-backup/backup-store.ts";
+import { ownBackupSettings } from "../../support/backup-settings.ts";
+import { events, importOf } from "../support/import.ts";
+import { TestSite } from "../support/site.ts";
+
+describe("import of a cluster with settings that `up` only tolerates", () => {
+  const site = new TestSite();
+  after(() => site.remove());
+  const configure = (publicKey: string, registry: string) =>
+    site.edit("luna", (config) => {
+      const addons = {
+        "talos-backup": { settings: { ...ownBackupSettings, publicKey } },
+        spegel: { settings: { registries: [registry] } },
+      };
+      Object.assign(config, { controlPlanes: { count: 1, cores: 4 }, workers: {}, addons });
+    });
+
+  it("succeeds, and the next `up` warns and changes no node", async () => {
+    configure(ownBackupSettings.publicKey, "https://registry.example.net");
+    await site.succeed("up luna");
+    // As an earlier release would have deployed it.
+    configure(exampleKey, "https://registry.example.net/v2");
+    site.changeWorld((world) => {
+      const text = JSON.stringify(world).replaceAll(ownBackupSettings.publicKey, exampleKey);
+      Object.assign(world, JSON.parse(text.replaceAll("https://registry.example.net", "$&/v2")));
+    });
+    site.edit("shared", ({ proxmox }) => {
+      const { hosts } = Object(proxmox);
+      for (const host of Object.keys(hosts)) hosts[host] = { ...hosts[host], threads: 2 };
+    });
+    rmSync(join(site.folder, ".orrery/lab/state"), { recursive: true });
+    const mark = site.mark();
+
+    await importOf(site, "luna");
+    const warnings = (await site.succeed("up luna")).luna?.warnings.join("\n") ?? "";
+    for (const expected of [/lunacp01 has 4 cores/, /is the key of an example/, /spegel\.settings\.registries/]) {
+      assert.match(warnings, expected);
+    }
+    assert.doesNotMatch(events(site, mark).join("\n"), /^(node|vm)\./m);
+  });
+});
