@@ -16,8 +16,9 @@ import type { Deployed, KubernetesObject } from "../../facts/facts.ts";
 import { isOfFamily, types } from "../../facts/resource-types.ts";
 import { isPartOf } from "../../facts/urn.ts";
 import { ClusterTools, type RunningCluster } from "../../operations/clients/cluster-tools.ts";
+import { withKubectl } from "../../operations/clients/kubectl.ts";
 import { rejectUnlessDestroyed } from "../../operations/guards/rejection.ts";
-import { hookLog, refusalHook } from "../../operations/hooks/hooks.ts";
+import { hookLog, refusalHook, whenKnown } from "../../operations/hooks/hooks.ts";
 import { clusterInState } from "../../operations/nodes/deployed-nodes.ts";
 import { type Observation, observe } from "../../operations/picture/observation.ts";
 import type { ClusterPlan } from "../plan/plan.ts";
@@ -76,23 +77,26 @@ export async function refuseTakeovers(stack: string, plan: ClusterPlan, deployed
   if (found.isKnown) return reject(refusalIn(found.value));
   if (pulumi.runtime.isDryRun()) return warn(`cannot check ${subject}, so \`up\` checks it: ${found.reason}`);
 
-  // This run can be the one that repairs the cluster.
-  const nodes = plan.facts.nodes.map(({ name, role, addresses: [address = ""] }) => ({ name, role, address }));
-  beforeFirstObject(`${stack}-late-owners`, async () => {
-    const later = await observeForeign({ ...cluster, nodes }, question, 300);
-    if (later.isKnown) return refusalIn(later.value);
-    return `cannot check ${subject}: ${later.reason}; run \`up\` again when Kubernetes answers`;
+  // This run can be the one that repairs the cluster, or renews its credentials.
+  beforeFirstObject(plan.facts.name, async (kubeconfig) => {
+    const later = await observe(() =>
+      withKubectl(kubeconfig, `cannot check ${subject}`, (kubectl) => findForeign(kubectl, question)),
+    );
+    return later.isKnown ? refusalIn(later.value) : `${later.reason}; run \`up\` again when Kubernetes answers`;
   });
 }
 
-function beforeFirstObject(name: string, problemOf: () => Promise<string | undefined>): void {
+/** @param problemOf receives the kubeconfig of the provider that would create the object */
+function beforeFirstObject(cluster: string, problemOf: (kubeconfig: string) => Promise<string | undefined>): void {
+  let kubeconfig: pulumi.Input<string> = "";
   let problem: Promise<string | undefined> | undefined;
-  const hook = refusalHook(name, async ({ urn }) => {
+  const hook = refusalHook(`${cluster}-late-owners`, async ({ urn }) => {
     if (!isPartOf(urn, types.platformAddons) && !isPartOf(urn, types.downstreamClusters)) return undefined;
-    problem ??= problemOf();
+    problem ??= whenKnown(pulumi.output(kubeconfig)).then(problemOf);
     return problem;
   });
-  pulumi.runtime.registerStackTransformation(({ type, props, opts }) => {
+  pulumi.runtime.registerStackTransformation(({ type, name, props, opts }) => {
+    if (name === `${cluster}-kubernetes`) kubeconfig ||= props.kubeconfig;
     if (!isOfFamily(type, "kubernetes")) return undefined;
     const beforeCreate = [hook, ...(opts.hooks?.beforeCreate ?? [])];
     return { props, opts: { ...opts, hooks: { ...opts.hooks, beforeCreate } } };
