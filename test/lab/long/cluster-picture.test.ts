@@ -59,6 +59,19 @@ describe("a cluster whose first `up` has failed in an add-on", () => {
   });
 });
 
+describe("a cluster whose first `up` has failed before the bootstrap", () => {
+  const site = siteOf("status-advises-restart");
+
+  it("is only a problem for `kubeconfig` if the command names it", async () => {
+    const faults = [{ provider: "command", operation: "create", kind: "error" } as const];
+    assert.equal((await site.run("up x", silent, { faults })).ok, false);
+    const problemsOf = async (...names: string[]) =>
+      (await runCommand(site, 1, "kubeconfig", ...names)).problems.join();
+    assert.match(await problemsOf("x"), /^the first `up` of cluster x has not finished/);
+    assert.match(await problemsOf(), /^no cluster is deployed/);
+  });
+});
+
 describe("a cluster that differs from its last successful `up`", function () {
   this.bail(true);
   const site = siteOf("status-advises-restart");
