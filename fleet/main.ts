@@ -8,6 +8,7 @@ import { SetupError } from "../tools/setup/run-quietly.js";
 import { type EngineRequest, UsageError } from "./command-line/arguments.ts";
 import { exitCodes } from "./command-line/command.ts";
 import { commandTable } from "./command-line/command-table.ts";
+import { usesPlugins } from "./command-line/install-tools.ts";
 import { commandHelp, generalHelp, parseCall, splitCommand, unknownCommand } from "./command-line/parser.ts";
 import { prepare } from "./command-line/prepare.ts";
 import { printError, toolNote } from "./command-line/tool-hints.ts";
@@ -34,7 +35,7 @@ async function main(argv: string[]): Promise<number> {
     if (!call) return show(commandHelp(name, entry.summary, command));
     const request = call.options as Partial<EngineRequest>;
     if (request.lab) keepLabInHints();
-    await prepare(request, command.tools);
+    await prepare(request, command.tools, usesPlugins(name, call.names));
     const code = await Promise.resolve(call)
       .then(command.run)
       .catch((error) => report(error, name));

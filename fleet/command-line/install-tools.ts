@@ -10,12 +10,26 @@ import type { Command } from "./command.ts";
 /** Time for the check of the login before optional tools. In a power failure, a backend can stay silent for many minutes. */
 const loginSeconds = 10;
 
+/** The others, such as `restore` and `power-on`, must not wait for a download in an outage. */
+const commandsWithPlugins = ["destroy", "doctor", "drift", "images", "import", "replace", "setup", "up", "upgrade"];
+const pulumiWithPlugins = ["destroy", "import", "preview", "refresh", "up"];
+
+/** Returns whether a command runs the providers, or prepares for them. `preview` installs its tools itself. */
+export function usesPlugins(command: string, [program, ...args]: readonly string[]): boolean {
+  if (command !== "exec") return commandsWithPlugins.includes(command);
+  return program === "pulumi" && args.some((word) => pulumiWithPlugins.includes(word));
+}
+
 /**
  * Installs the missing tools for a project, and puts them on the PATH of this process. Installs nothing for a command
  * that is not logged in: the command checks its input as usual, and then reports the login.
  * @throws SetupError if a tool is not available, or the user has interrupted the set-up
  */
-export async function installTools({ folder, lab }: Partial<ProjectRequest>, tools?: Command["tools"]): Promise<void> {
+export async function installTools(
+  { folder, lab }: Partial<ProjectRequest>,
+  tools?: Command["tools"],
+  withPlugins = true,
+): Promise<void> {
   if (tools === "none") return;
   const needsLogin = !lab && tools !== "lab" && tools !== "all";
   const project = projectFolder({ folder });
@@ -39,7 +53,7 @@ export async function installTools({ folder, lab }: Partial<ProjectRequest>, too
     const mustCheck = needsLogin && (await isMissingTools(process.env, [project], forLab));
     if (!mustCheck || (await isLoggedIn())) {
       await install([project]);
-      const needsPlugins = !forLab && tools !== "optional" && (!needsLogin || hasLogin(project));
+      const needsPlugins = withPlugins && !forLab && (!needsLogin || hasLogin(project));
       if (needsPlugins) await setUpPlugins(process.env, stopped.signal, project);
     } else Object.assign(process.env, await environmentWithTools(process.env, [project]));
   } catch (error) {

@@ -8,14 +8,18 @@ import type { Command } from "./command.ts";
 import { installTools } from "./install-tools.ts";
 
 /** Gives this process the site's backend, credentials and tools, before a command runs. */
-export async function prepare(request: Partial<ProjectRequest>, tools?: Command["tools"]): Promise<void> {
+export async function prepare(
+  request: Partial<ProjectRequest>,
+  tools?: Command["tools"],
+  withPlugins = true,
+): Promise<void> {
   if (request.lab || tools === "none" || tools === "lab") return installTools(request, tools);
   const project = projectFolder(request);
   const shell = { ...process.env };
   useLocalBackend(project);
   useSavedAccess(project);
   const hasSettings = Object.entries(process.env).some(([name, value]) => shell[name] !== value);
-  await installTools(request, tools);
+  await installTools(request, tools, withPlugins);
   const worksInShell = (tool: string) => {
     const file = findOnPath(tool, shell);
     return file !== undefined && file === findOnPath(tool, process.env) && !(tool === "pulumi" && hasSettings);

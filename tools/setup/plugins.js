@@ -3,14 +3,14 @@
  * The files of a release have no such limit.
  * Source: github.com/pulumi/pulumi, v3.279.0: sdk/go/common/workspace/plugins.go.
  */
-import { existsSync, rmSync } from "node:fs";
+import { existsSync, readFileSync, rmSync } from "node:fs";
 import { createRequire } from "node:module";
 import path from "node:path";
 import { inTests } from "./in-tests.js";
 import { pulumiHome, toolsFolder } from "./places.js";
 import { findOnPath } from "./programs.js";
 import { downloadAsset } from "./release.js";
-import { runQuietly } from "./run-quietly.js";
+import { runQuietly, SetupError } from "./run-quietly.js";
 
 /** @typedef {{ name: string, version: string, repository: string }} Plugin */
 
@@ -40,7 +40,7 @@ export function missingPlugins(env) {
 }
 
 /**
- * Returns tasks for the missing plugins. A failed download stops nothing, because not every command needs every plugin.
+ * Returns tasks for the missing plugins. A failure stops nothing, because not every command needs every plugin.
  * @param {NodeJS.ProcessEnv} env in which the Pulumi CLI is found
  * @param {string} cwd of the CLI
  * @returns {import("./progress.js").Task[]}
@@ -58,8 +58,13 @@ export function planPlugins(env, cwd) {
         report("downloading");
         const { failure } = await downloadAsset(asset, archive, env, signal);
         if (failure) return `is not available: ${failure}`;
+        // The CLI would install any other file as the program of the plugin, such as the login page of a proxy.
+        if (!isGzip(archive)) return `is not available: the server's answer for ${asset.name} is not an archive`;
         const args = ["plugin", "install", "resource", plugin.name, plugin.version, "--exact", "--file", archive];
         return await runQuietly("pulumi", args, { cwd, env, signal, what: `installing ${asset.name}` });
+      } catch (error) {
+        if (signal.aborted || !(error instanceof SetupError)) throw error;
+        return `is not available: ${error.message}`;
       } finally {
         rmSync(archive, { force: true });
       }
@@ -74,6 +79,11 @@ export function planPlugins(env, cwd) {
 export function assetOf({ name, version, repository }) {
   const system = `${process.platform}-${process.arch === "x64" ? "amd64" : process.arch}`;
   return { repository, tag: `v${version}`, name: `pulumi-resource-${name}-v${version}-${system}.tar.gz` };
+}
+
+/** @param {string} file */
+function isGzip(file) {
+  return readFileSync(file).toString("hex", 0, 3) === "1f8b08";
 }
 
 /** @param {string} [value] of a variable of Pulumi */

@@ -16,6 +16,7 @@ describe("the plugins of the providers", () => {
   let home: string;
   let env: NodeJS.ProcessEnv;
   let requests: string[];
+  let contentOf: (name: string) => Buffer | string;
   let mirror: Awaited<ReturnType<typeof listenOnLoopback>>;
 
   const run = (file: string, ...args: string[]) => promisify(execFile)(file, args, { cwd: home, env });
@@ -32,11 +33,12 @@ describe("the plugins of the providers", () => {
   beforeEach(async () => {
     home = mkdtempSync(join(tmpdir(), "orrery-plugins-"));
     requests = [];
+    contentOf = archiveOf;
     const server = createServer(({ url = "" }, response) => {
       requests.push(url);
       const [, name = ""] = /pulumi-resource-(\w+)/.exec(url) ?? [];
       if (name === "talos") response.writeHead(404).end();
-      else response.end(archiveOf(name));
+      else response.end(contentOf(name));
     });
     mirror = await listenOnLoopback(server);
     env = {
@@ -73,6 +75,21 @@ describe("the plugins of the providers", () => {
     const listed: { name: string }[] = JSON.parse((await run("pulumi", "plugin", "ls", "--json")).stdout);
     assert.deepEqual(listed.map(({ name }) => name).sort(), ["command", "kubernetes", "proxmoxve", "talos"]);
     assert.equal((await setup()).stdout, `set-up: complete; the tools are in ${home}/.orrery/tools\n`);
+    assert.equal(requests.length, 4);
+  });
+
+  it("stay missing, and stop no command, if the mirror sends a web page or a damaged archive", async () => {
+    contentOf = (name) => (name === "command" ? archiveOf(name).subarray(0, 20) : "<html>Please log in</html>");
+    const { stdout } = await setup();
+    assert.match(stdout, /except for these plugins: proxmoxve, command, kubernetes, talos;/);
+  });
+
+  it("do not delay a command that runs no provider", async () => {
+    const exec = (...args: string[]) =>
+      run(process.execPath, join(projectFolder, "fleet/main.ts"), "exec", "--folder", ".", ...args);
+    await exec("true");
+    assert.equal(requests.length, 0);
+    await exec("pulumi", "up", "--help");
     assert.equal(requests.length, 4);
   });
 
