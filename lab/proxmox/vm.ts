@@ -289,7 +289,7 @@ export function openVirtualMachines(dataCenter: DataCenter, power: MachinePower)
   async function destroy(vmId: number): Promise<void> {
     const check = async (vm: VmState) => {
       const { config, status } = vm;
-      assertUnlocked(vm);
+      if (vm.lock !== "suspended") assertUnlocked(vm);
       if (config.protection === true) throw new ProxmoxError(500, `can't remove VM ${vmId} - protection mode enabled`);
       if (status === "running") throw new ProxmoxError(500, `VM ${vmId} is running - destroy failed`);
       await freeVolumes(dataCenter, vm);

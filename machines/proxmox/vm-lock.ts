@@ -17,6 +17,7 @@ export function lockOf(api: Pick<ProxmoxApi, "call">, vm: VmAddress): Promise<st
 }
 
 export function lockProblem({ vmId, host }: VmAddress, lock: string): string {
+  if (lock === "suspended") return `its VM is hibernated; run \`qm start ${vmId}\` on ${host} first`;
   return `its VM is locked (${lock}); wait until that task has ended, or run \`qm unlock ${vmId}\` on ${host} if it no longer runs`;
 }
 
@@ -41,3 +42,9 @@ export async function requireUnlocked(
   }
   if (lock) throw new Error(`${refusal}, because ${lockProblem(vm, lock)}`);
 }
+
+/** Like {@link requireUnlocked}, but Proxmox VE deletes a hibernated VM despite its lock (`destroy_vm`). */
+export const requireDeletable: typeof requireUnlocked = async (api, vm, refusal, log) => {
+  const lock = await lockOf(api, vm);
+  if (lock && lock !== "suspended") await requireUnlocked(api, vm, refusal, log);
+};

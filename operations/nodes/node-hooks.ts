@@ -10,7 +10,7 @@ import { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { ApartRule, haHost } from "../../machines/proxmox/ha-apart-rule.ts";
 import { HaMembership } from "../../machines/proxmox/ha-membership.ts";
 import { VmDrives } from "../../machines/proxmox/vm-drive.ts";
-import { requireUnlocked } from "../../machines/proxmox/vm-lock.ts";
+import { requireDeletable } from "../../machines/proxmox/vm-lock.ts";
 import { whileAnswering } from "../../machines/tools/patience.ts";
 import type { StoreAccess } from "../backup/store.ts";
 import { ClusterTools } from "../clients/cluster-tools.ts";
@@ -274,7 +274,7 @@ export class NodeHooks {
     if (!this.args.deployedStack.isDestroyed) {
       const { vmId, live } = (await this.args.state).nodes.get(node) ?? {};
       if (vmId !== undefined && live && !live.isOffline) {
-        await requireUnlocked(this.proxmox, { vmId, host: live.host }, `${node} was not removed`, options.progress);
+        await requireDeletable(this.proxmox, { vmId, host: live.host }, `${node} was not removed`, options.progress);
       }
       return removal.leave({ name: node, address, keepsRunning: endpoint !== undefined });
     }

@@ -4,7 +4,7 @@ import { types } from "../../facts/resource-types.ts";
 import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { blockingVolume, freeingHint, undeletedVolumes } from "../../machines/proxmox/leftover-volumes.ts";
 import { devicesDiffer } from "../../machines/proxmox/vm-changes.ts";
-import { requireUnlocked } from "../../machines/proxmox/vm-lock.ts";
+import { requireDeletable } from "../../machines/proxmox/vm-lock.ts";
 import { addressOf, cloudInit, storagesOf } from "../../machines/proxmox/vm-volumes.ts";
 import { endsWithEngine } from "../hooks/ends-with-engine.ts";
 import { hookLog, resourceHook } from "../hooks/hooks.ts";
@@ -63,7 +63,7 @@ export function registerStorageHooks(
   });
   return endsWithEngine(async ({ urn, name, oldOutputs = {} }) => {
     const vm = addressOf(oldOutputs);
-    await requireUnlocked(api, vm, `${name} was not deleted`, report);
+    await requireDeletable(api, vm, `${name} was not deleted`, report);
     await queue.enter(urn, oldOutputs, async () => !(await observeConfig(api, vm)).isKnown);
   });
 }

@@ -4,6 +4,7 @@
  */
 
 import * as pulumi from "@pulumi/pulumi";
+import { cli } from "../../config/command-name.ts";
 import { correctionHint } from "../../config/program-hints.ts";
 import type { DeployedNode } from "../../facts/facts.ts";
 import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
@@ -25,7 +26,7 @@ import { obstacleOf } from "../../machines/proxmox/vm-holds.ts";
 import { requireUnlocked } from "../../machines/proxmox/vm-lock.ts";
 import { restartingInputs } from "../../machines/proxmox/vm-restarts.ts";
 import { changedVmValues } from "../../machines/proxmox/vm-values.ts";
-import { addressOf } from "../../machines/proxmox/vm-volumes.ts";
+import { addressOf, movedVolumes } from "../../machines/proxmox/vm-volumes.ts";
 import { Lock } from "../health/lock.ts";
 import { hookLog, previewHook, resourceHook, valuesLog } from "../hooks/hooks.ts";
 import { observeConfig } from "../picture/vm-devices.ts";
@@ -78,7 +79,7 @@ export function vmHooks(name: string, gates: VmGates): pulumi.ResourceHookBindin
     await unlocked();
     const update = await updateOf(args, gates);
     const { old, next } = update;
-    const rejection = await rejectionOf(node, update, gates);
+    const rejection = await rejectionOf(node, oldInputs, update, gates);
     if (rejection) throw new Error(`${refusal}: ${rejection.reason}`);
     const drive = await driveFor(node, old, next, gates);
     if (drive?.needed !== undefined) await gates.drives.insert(drive.vm, drive.needed);
@@ -188,7 +189,7 @@ function effectOf(inputs: unknown, update: VmUpdate): "restarts" | "loses its ne
 }
 
 /** Returns the part of a VM that cannot change, and why; undefined if the update can succeed. */
-async function rejectionOf(node: string, update: VmUpdate, gates: VmGates) {
+async function rejectionOf(node: string, inputs: Machine, update: VmUpdate, gates: VmGates) {
   const { old, next, isImported } = update;
   const { site, deployedNode } = gates;
   // No plan moves a VM to another group, but the plan does not know the result of `pulumi up --refresh`.
@@ -198,6 +199,12 @@ async function rejectionOf(node: string, update: VmUpdate, gates: VmGates) {
   }
   const obstacle = obstacleOf(deployedNode?.(node), site.stack);
   if (obstacle) return { part: "VM", reason: obstacle };
+  // A failed move stores its planned values with the previous inputs. The gate would wait for the node that is off.
+  const isLeftOff = old.started !== false && deployedNode?.(node)?.live?.isRunning === false;
+  if (isLeftOff && !isImported && movedVolumes(inputs, old).length > 0) {
+    const reason = `its VM is off after an unfinished move to another storage; run \`${cli("pulumi")} refresh -s ${site.stack}\` first`;
+    return { part: "storage", reason };
+  }
   const drive = await driveFor(node, old, next, gates);
   const fileId = drive?.needed ?? drive?.found;
   const known = [
@@ -218,7 +225,7 @@ function describeChanges(name: string, gates: VmGates): pulumi.ResourceHook {
       const update = await updateOf(args, gates);
       const { old, next, config } = update;
       reportValues(node, changedVmValues(old, next, oldInputs));
-      const rejection = await rejectionOf(node, update, gates);
+      const rejection = await rejectionOf(node, oldInputs, update, gates);
       if (rejection) return `${rejection.part}, which \`up\` rejects: ${rejection.reason}`;
       if (config.isKnown && config.value.lock)
         report(`the VM of ${node} is locked by a backup, for which \`up\` waits`);

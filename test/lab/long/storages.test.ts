@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { ProxmoxState, VmState } from "../../../lab/proxmox/state.ts";
 import type { FaultRule } from "../../../lab/world/faults.ts";
+import { withPulumi } from "../support/automation.ts";
 import { withPlainStack } from "../support/plain-stack.ts";
 import { neverStopped, silent, TestSite } from "../support/site.ts";
 
@@ -109,6 +110,25 @@ describe("VMs on a stock host", () => {
     });
   }
 
+  it("finishes a move that has left the VM off, with the engine alone", async () => {
+    const plainUp = async () =>
+      (await withPulumi(site, "luna", async (stack, options) => void (await stack.up(options)))).join();
+    moveDisk("local-lvm", "raw");
+    await site.refresh("luna");
+    const faults: FaultRule[] = [{ operation: "POST /nodes/{node}/qemu/{vmid}/config", kind: "error" }];
+    await site.run("up luna --only", silent, { faults });
+    assert.equal(vm().status, "stopped");
+    assert.match(await plainUp(), /off after an unfinished move to another storage; run `.*pulumi refresh -s luna`/);
+    await site.refresh("luna");
+    assert.equal(await plainUp(), "");
+    assert.deepEqual(
+      [vm().status, vm().volumes.efidisk0?.storage, vm().volumes.ide2?.storage],
+      ["running", "local-lvm", "local-lvm"],
+    );
+    moveDisk("nfs", "raw");
+    await up(" --refresh");
+  });
+
   it("keeps a disk that was attached by hand when something else changes", async () => {
     byHand(({ config, volumes }) => {
       config.disks.push({ interface: "scsi1", datastoreId: "local-lvm", size: 500 });
@@ -143,14 +163,18 @@ describe("VMs on a stock host", () => {
     byHand((vm) => Object.assign(vm, { lock: "snapshot" }));
     setWorker({ count: 0 });
     byHand(({ volumes }) => Object.assign(volumes, { sata0: { storage: "local-lvm", sizeGiB: 9 } }));
-    assert.match((await run("preview")).warnings.join(), /the removal of lunawk01 also deletes sata0 /);
+    byHand(({ volumes }) => Object.assign(volumes, { unused0: { storage: "local-lvm", sizeGiB: 9 } }));
+    const { warnings } = await run("preview");
+    assert.match(warnings.join(), /the removal of lunawk01 also deletes sata0 /);
+    assert.match(warnings.join(), /also deletes the detached disk unused0 /);
     assert.match(await failure(), /^lunawk01 was not removed, because its VM is locked \(snapshot\)/);
     assert.deepEqual(
       actions().filter((kind) => kind === "node.delete"),
       [],
     );
     byHand((vm, state) => {
-      delete vm.lock;
+      // Proxmox VE deletes a hibernated VM.
+      vm.lock = "suspended";
       state.storageLocks = { nfs: Number.MAX_SAFE_INTEGER };
     });
     assert.match((await up()).warnings.join(), new RegExp(`all volumes of lunawk01; .* pvesm free ${leftover}`));

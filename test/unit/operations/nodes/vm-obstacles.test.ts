@@ -61,6 +61,19 @@ describe("obstacles to the update of a VM", () => {
     assert.equal(await find(moved, { ide2: "lvm:vm-7-cloudinit,media=cdrom" }, { content }), "");
   });
 
+  it("are a leftover drive after a failed move has deleted the previous one", async () => {
+    const call = async () => [{ volid: "nfs:7/vm-7-cloudinit.qcow2" }];
+    const config = { isKnown: true as const, value: {} };
+    const update = {
+      stack: "x",
+      old: { ...old, initialization: { datastoreId: "" } },
+      next: old,
+      config,
+      isImported: false,
+    };
+    assert.match((await findObstacle({ call } as unknown as ProxmoxApi, update))?.reason ?? "", /pvesm free nfs:7/);
+  });
+
   it("are local snapshots for a migration to a host without a replica", async () => {
     const replies = {
       migrate: { local_disks: [{ referenced_in_snapshot: { s: 1 } }] },
