@@ -16,6 +16,8 @@ export interface Question {
   /** The keys of the stack file with these names. */
   adopt: readonly string[];
   provided: readonly string[];
+  /** Add-ons that have this key. @default none */
+  existingSecrets?: readonly string[];
   /** @default false */
   isImport?: boolean;
 }
@@ -31,11 +33,12 @@ const manual = 'see "Software that already runs" in docs/import.md';
 
 /** @throws Error if the cluster does not answer */
 export async function findForeign(kubectl: Kubectl, question: Question): Promise<Findings> {
-  const { footprints, stored, adopt, isImport = false } = question;
+  const { footprints, stored, adopt, existingSecrets = [], isImport = false } = question;
   const planned = footprints.flatMap(({ release }) => release ?? []);
+  const needsWorkloads = planned.length > 0 || footprints.some(({ name }) => existingSecrets.includes(name));
   const inventory = await readInventory(kubectl, {
     objects: [...footprints.flatMap(({ objects }) => objects), ...planned.flatMap(({ others }) => others)],
-    records: isImport ? "all" : planned.length > 0 ? "current" : "none",
+    records: isImport ? "all" : needsWorkloads ? "current" : "none",
   });
   const owners = new Owners(inventory, { stored: storedIds(stored), planned, isImport });
   const findings: Findings = { foreign: [], refusals: missingEngines(question, inventory), warnings: [] };
@@ -45,6 +48,11 @@ export async function findForeign(kubectl: Kubectl, question: Question): Promise
     findings.foreign.push(footprint);
     const { name, path } = footprint;
     const message = `the cluster already has ${listOf(conflicts)}, which this stack has not installed`;
+    // Users must create the namespace before they can create the Secrets.
+    if (existingSecrets.includes(name) && conflicts.length === 1 && hasIdleNamespace(footprint, inventory)) {
+      findings.warnings.push({ path, message: `${message}; removing the add-on will delete it with its Secrets` });
+      continue;
+    }
     const steps = [...new Set(conflicts.flatMap(stepBefore))];
     const effect = effectOf(footprint, conflicts);
     if (adopt.includes(name) && steps.length === 0) {
@@ -55,6 +63,14 @@ export async function findForeign(kubectl: Kubectl, question: Question): Promise
     findings.refusals.push({ path, message, hint: `${keepHint(footprint)}. Otherwise, ${all}: ${effect}; ${manual}` });
   }
   return findings;
+}
+
+/** Returns whether the add-on's namespace exists, and has no workloads. */
+function hasIdleNamespace({ objects }: Footprint, { namespaces, workloads }: Inventory): boolean {
+  return objects.some(
+    ({ kind, metadata: { name } }) =>
+      kind === "Namespace" && namespaces.has(name) && !workloads.some(({ metadata }) => metadata.namespace === name),
+  );
 }
 
 function listOf(conflicts: Conflict[]): string {

@@ -12,6 +12,7 @@ import {
   problemIf,
   stackFileName,
 } from "../../config/index.ts";
+import { valueAt } from "../../config/schema-tree.ts";
 import type { Deployed, KubernetesObject } from "../../facts/facts.ts";
 import { isOfFamily, types } from "../../facts/resource-types.ts";
 import { isPartOf } from "../../facts/urn.ts";
@@ -42,7 +43,9 @@ export function ownershipQuestion(plan: ClusterPlan, deployed: Pick<Deployed, "r
     ...newFootprints(plan.addons, plan.facts, stored),
     ...newClusters(plan, outputsOf(types.downstreamClusters)),
   ];
-  return { footprints, stored, adopt: plan.config.adopt ?? [], provided: plan.config.provided };
+  const { addons: entries, adopt = [], provided } = plan.config;
+  const existingSecrets = Object.keys(entries).filter((name) => valueAt(entries, [name, "existingSecrets"]));
+  return { footprints, stored, adopt, provided, existingSecrets };
 }
 
 export function observeForeign(

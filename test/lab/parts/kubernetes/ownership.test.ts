@@ -142,6 +142,19 @@ describe("the owners of what an add-on would write", () => {
     assert.equal(await refusal(addon), "");
   });
 
+  for (const name of ["cloudflared", "talos-backup"]) {
+    it(`accepts a namespace that was created for the existing Secrets of ${name}`, async () => {
+      const [addon, more] = [planned(name, { existingSecrets: true }), { existingSecrets: [name] }];
+      const namespace = addon.namespace.name;
+      rig.apply(objectOf("v1", "Namespace", namespace));
+      assert.match(await refusal(addon), /has the Namespace/);
+      const { refusals, warnings } = await find(addon, more);
+      assert.deepEqual([refusals.length, warnings.length], [0, 1]);
+      installByHand(rig.api, planned("reloader"), { namespace });
+      assert.match(await refusal(addon, more), /has the Namespace/);
+    });
+  }
+
   it("only accepts another version of a release of Pulumi in an import", async () => {
     const [addon, how] = [planned("metrics-server"), { release: "metrics-server", manager: providerManager }];
     installByHand(rig.api, addon, how);
