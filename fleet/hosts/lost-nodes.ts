@@ -42,9 +42,10 @@ async function readLives(stack: EngineStack, names: readonly string[]): Promise<
     ...clusterInState(stack.deployed, stack.name),
     isNew: !stack.deployed.isBootstrapped,
     talosconfig: () => readFile(files.talosconfig, "utf8"),
+    storedKubeconfig: () => readFile(files.kubeconfig, "utf8"),
   };
   const lost = cluster.nodes.filter(({ name }) => names.includes(name));
   if (lost.length === 0) return [];
   await (await ClusterPicture.read(stack)).saveCredentials();
-  return livesOnHost(lost, cluster, files.kubeconfig);
+  return livesOnHost(lost, cluster);
 }

@@ -27,7 +27,8 @@ export async function emptyMetal(run: StackRun, stack: EngineStack, node: NodePl
   // Only the program checks the whole plan against the state. An `up` that it refuses would leave the node empty.
   await previewStack(run, stack, false, false);
   run.begin(`checking the machine of ${name}`);
-  await (await ClusterPicture.read(stack)).saveCredentials();
+  const picture = await ClusterPicture.read(stack);
+  await picture.saveCredentials();
   await clearLastUp(run, stack);
   const talosconfig = () => readFile(clusterFiles(run.fleet.engine.folders, run.stack).talosconfig, "utf8");
   // For the program, a node that still answers does not join.
@@ -36,7 +37,14 @@ export async function emptyMetal(run: StackRun, stack: EngineStack, node: NodePl
   const isNew = !stack.deployed.isBootstrapped;
   const replacement = new MetalReplacement({
     ...config.rollout,
-    cluster: { name: facts.name, talos: facts.release.talos, nodes: gateNodesOf(facts), isNew, talosconfig },
+    cluster: {
+      name: facts.name,
+      talos: facts.release.talos,
+      nodes: gateNodesOf(facts),
+      isNew,
+      talosconfig,
+      storedKubeconfig: () => picture.kubeconfig(),
+    },
     plan: node,
     hasBootAddress: Boolean(machineOf(config, node)?.machine.maintenanceAddress || metal?.dhcp || metal?.netboot),
     isBootedLater: metal?.netboot !== undefined && before.netbootMac !== macAddress,

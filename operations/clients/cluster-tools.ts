@@ -20,6 +20,8 @@ export interface RunningCluster {
   /** Whether this run changes the endpoint. @default false */
   hasNewEndpoint?: boolean;
   talosconfig: () => Promise<string>;
+  /** Access to Kubernetes that needs no Talos API. @default none */
+  storedKubeconfig?: () => Promise<string | undefined>;
 }
 
 export interface OperationOptions extends RecoveryOptions {

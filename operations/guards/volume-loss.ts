@@ -8,6 +8,8 @@ import type { Copy, VolumeCopies } from "../picture/volume-types.ts";
 export type DiskPlan = Pick<NodePlan, "vm" | "settings"> & {
   /** What the node reports. @default unknown */
   mounts?: Mounts;
+  /** Folders that cannot be decrypted without the system disk. @default none */
+  locked?: string[];
 };
 
 export interface Erasure {
@@ -40,9 +42,13 @@ export function volumeLoss(seen: Observation<VolumeCopies>, erasure: Erasure): s
       return lost.length > 0 ? harmOf([...lost, ...others]) : undefined;
     };
     const harm = harmOn("system");
+    const lockedOut = harmOn("system", "locked");
     const without = others.length > 0 ? `without ${listOf(others.map((copy) => copy.node))}, ` : "";
     if (harm) certain.push({ before: `${without}${subject} has ${harm.what}`, volumes, remedy: harm.remedy });
-    else if (harmOn("system", "unknown")) doubtful.push(...volumes.map((label) => ({ label, driver })));
+    else if (lockedOut) {
+      const before = `its system disk has the key (\`lockToState\`) of a user volume with ${lockedOut.what}`;
+      certain.push({ before, volumes, remedy: lockedOut.remedy });
+    } else if (harmOn("system", "locked", "unknown")) doubtful.push(...volumes.map((label) => ({ label, driver })));
   }
   const doubts = doubtful
     .filter(({ driver }) => !trusted.includes(driver) && !trusted.includes("*"))
@@ -73,17 +79,18 @@ function listOf(names: string[]): string {
   return [...new Set(names)].sort().join(", ");
 }
 
-type Disk = "system" | "data" | "unknown";
+type Disk = "system" | "data" | "locked" | "unknown";
 
 /** Talos mounts user volumes in `/var/mnt/<name>`; other folders are on the system disk, unless the node reports a mount. */
 export function diskOf(
   { path, isDevice }: Pick<Copy, "path" | "isDevice">,
-  { vm, settings, mounts = {} }: DiskPlan,
+  { vm, settings, mounts, locked = [] }: DiskPlan,
 ): Disk {
-  const folder = Object.keys(mounts)
+  if (locked.some((each) => `${path}/`.startsWith(`${each}/`))) return "locked";
+  const folder = Object.keys(mounts ?? {})
     .sort()
     .findLast((each) => `${path}/`.startsWith(`${each}/`));
-  const seen = mounts[folder ?? ""];
+  const seen = mounts?.[folder ?? ""];
   if (seen) return seen;
   if (vm && vm.disks.length < 2) return "system";
   if (isDevice) return "data";
@@ -92,5 +99,7 @@ export function diskOf(
   // A patch can define further user volumes.
   if (!volume) return path.startsWith("/var/mnt/") ? "unknown" : "system";
   if (/(?<!!\s*)system_disk/.test(volume.diskMatch)) return "system";
+  // The node has not mounted the volume, for example because it is not deployed yet.
+  if (mounts) return "unknown";
   return volume.diskMatch.includes("system_disk") && !volume.diskMatch.includes("||") ? "data" : "unknown";
 }

@@ -5,6 +5,7 @@ import type { RunningCluster, Tools } from "../clients/cluster-tools.ts";
 import type { MachineStatus, NodeAddress } from "../clients/talosctl.ts";
 import type { GateNode } from "../health/health.ts";
 import { lifeOf, signsOfLife } from "../picture/life.ts";
+import { withStoredAccess } from "../picture/life-access.ts";
 import { answerOf, isFaulty } from "../picture/life-answer.ts";
 import { unfitProblem } from "./unfit-machine.ts";
 
@@ -30,7 +31,7 @@ export async function oldMachineProblem(
   tools: Tools,
   isPreview = false,
 ): Promise<string | undefined> {
-  const signs = signsOfLife(await lifeOf([node], cluster, tools, isPreview));
+  const signs = signsOfLife(await lifeOf([node], cluster, withStoredAccess(tools, cluster), isPreview));
   return (
     signs &&
     `the old machine can still be running: ${signs}; restore access to it, or back up its volumes and power it off`

@@ -69,7 +69,7 @@ export class MetalReplacement extends Operation<MetalReplacementOptions> {
       : `erase that disk and all volumes on it with \`talosctl -n ${node.address} -e ${node.address} reset --wipe-mode system-disk --reboot --wait=false\``;
     return (
       `Talos would stay on ${disk}, which \`installDisk\` does not select; to keep it there, set \`installDisk: ${disk}\`; ` +
-      `to move it, ${erase}, boot the machine from the Talos image, then run \`replace\` again`
+      `to move it, ${erase}, boot the machine from the Talos image, then run \`replace\` again, which erases the new \`installDisk\``
     );
   }
 

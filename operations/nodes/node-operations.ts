@@ -76,6 +76,7 @@ export class NodeOperations {
       ...args.cluster,
       hasNewEndpoint: (deployed.endpoint ?? facts.addresses.endpoint) !== facts.addresses.endpoint,
       isNew: !deployed.isBootstrapped,
+      storedKubeconfig: async () => deployed.kubeconfig?.(),
       allowsPluginChange: config.allowNetworkPluginChange,
     };
     this.options = { ...config.rollout, cluster, machineConfiguration, log, progress, lock };
@@ -135,7 +136,8 @@ export class NodeOperations {
     const api = this.args.proxmox.of(this.args.deployed.nodes.get(node)?.host);
     const removal = this.removalFrom(nodes.filter((each) => each !== leaving));
     const keepsDataDisks = this.args.facts.nodes.find(({ name }) => name === node);
-    await removal.leave({ ...leaving, keepsRunning: false, isReplaced: true, keepsDataDisks });
+    const plannedConfiguration = () => this.options.machineConfiguration(node);
+    await removal.leave({ ...leaving, keepsRunning: false, isReplaced: true, keepsDataDisks, plannedConfiguration });
     await stopEmptied(leaving, vmId, api, this.options);
     return true;
   }

@@ -11,14 +11,14 @@ import { requireWithin, tryUntil } from "../../machines/wait.ts";
 import { ClusterTools, Operation, type OperationOptions, type Tools } from "../clients/cluster-tools.ts";
 import type { KubernetesNodes } from "../clients/kubernetes-nodes.ts";
 import type { EtcdMember, NodeAddress, Talosctl } from "../clients/talosctl.ts";
-import { type Erasure, volumeLoss } from "../guards/volume-loss.ts";
+import { type DiskPlan, type Erasure, volumeLoss } from "../guards/volume-loss.ts";
 import { type GateNode, memberStates, readEtcdHealth } from "../health/health.ts";
 import { waitForLeaders } from "../health/leaders.ts";
 import { Lock } from "../health/lock.ts";
 import { Recovery } from "../health/recovery.ts";
 import { type Observation, observe } from "../picture/observation.ts";
 import { readVolumeCopies } from "../picture/volume-copies.ts";
-import { readMounts } from "../picture/volume-mounts.ts";
+import { lockedFolders, readMounts } from "../picture/volume-mounts.ts";
 import type { VolumeCopies } from "../picture/volume-types.ts";
 import { bootstrapState } from "./bootstrap.ts";
 import { uncordonAfter, waitUntilDetached } from "./drain.ts";
@@ -34,6 +34,8 @@ interface LeavingNode extends NodeAddress, Pick<Erasure, "keepsDataDisks"> {
   keepsRunning: boolean;
   /** True if a user replaces this node by its name. @default false */
   isReplaced?: true;
+  /** Stands in for the machine configuration of a node that does not answer. @default none */
+  plannedConfiguration?: () => Promise<string>;
 }
 
 interface Membership {
@@ -83,7 +85,11 @@ export class Removal extends Operation<RemovalOptions> {
       await this.options.lock?.hold();
       const recovering = await this.waitForRecovery(node, tools);
       await this.refuseLoss(node, tools);
-      if (recovering.length > 0) throw new Error(recovering.join("; "));
+      if (recovering.length > 0) {
+        throw new Error(
+          `${recovering.join("; ")} (if this node is the cause, \`rollout.requireReady: false\` skips the wait)`,
+        );
+      }
       if (member && (this.unfinished ?? node.name) !== node.name)
         throw new Error(`the removal of ${this.unfinished} has failed`);
       if (member) this.unfinished = node.name;
@@ -179,8 +185,7 @@ export class Removal extends Operation<RemovalOptions> {
     const { name, keepsDataDisks: plan } = node;
     const seen = await observe(() => copiesIn(tools));
     const hasData = seen.isKnown && seen.value.holdings.some(({ copies }) => copies.some((copy) => copy.node === name));
-    const mounts = plan && hasData ? await observe(() => readMounts(node, tools.talosctl)) : undefined;
-    const keepsDataDisks = plan && mounts?.isKnown ? { ...plan, mounts: mounts.value } : plan;
+    const keepsDataDisks = plan && hasData ? { ...plan, ...(await disksOf(node, tools)) } : plan;
     const loss = this.lossOf({ node: name, keepsDataDisks }, seen);
     if (loss)
       throw node.isReplaced ? new NotReplacedError(`${name} was not replaced, because ${loss}`) : new Error(loss);
@@ -256,6 +261,18 @@ export class Removal extends Operation<RemovalOptions> {
     if (requireReady) throw new Error(reasons.join("; "));
     log(`${name} is still registered in Kubernetes: ${reasons.join("; ")}; run \`kubectl delete node ${name}\``);
   }
+}
+
+async function disksOf(node: LeavingNode, { talosctl }: Tools): Promise<Pick<DiskPlan, "mounts" | "locked">> {
+  const [mounts, running] = await Promise.all([
+    observe(() => readMounts(node, talosctl)),
+    observe(() => talosctl.machineConfiguration(node, { timeoutSeconds: 10 })),
+  ]);
+  const configuration = running.isKnown ? running.value : await node.plannedConfiguration?.();
+  return {
+    mounts: mounts.isKnown ? mounts.value : undefined,
+    locked: configuration ? lockedFolders(configuration) : undefined,
+  };
 }
 
 async function copiesIn({ kubectl }: Tools): Promise<VolumeCopies> {

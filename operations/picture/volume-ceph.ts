@@ -93,11 +93,12 @@ function quorumOf({ metadata }: CephCluster, monitors: Copy[], volumes: UsedVolu
   const harmOf = (lost: Copy[]): Harm | undefined => {
     const left = monitors.filter((copy) => copy.isUsable && !lost.includes(copy)).length;
     if (2 * left > monitors.length) return undefined;
+    const hasQuorum = 2 * monitors.filter((copy) => copy.isUsable).length > monitors.length;
     const step =
       monitors.length < 3 ? "run three monitors first" : "take away one node at a time, while all other monitors run";
     return {
       what: `a monitor that the quorum of Ceph needs (${left} of ${monitors.length} would remain), for`,
-      remedy: `${step}: ${guide}`,
+      remedy: `${hasQuorum ? step : "Ceph has no quorum now, so restore it first"}: ${guide}`,
     };
   };
   return { ...usersOf(volumes, `the CephCluster ${metadata.namespace}/${metadata.name}`), copies: monitors, harmOf };

@@ -49,7 +49,8 @@ export async function readVolumeCopies(kubectl: Kubectl): Promise<VolumeCopies> 
 /** Returns the claims whose pods can only run on one of these nodes. */
 export async function claimsBoundTo(kubectl: Kubectl, names: readonly string[]): Promise<string[]> {
   const [{ volumes, claims }, nodes] = await Promise.all([listVolumes(kubectl), readNodes(kubectl)]);
-  const bound = volumes.filter(({ status }) => status?.phase !== "Released");
+  const claimed = new Set(claims.flatMap(({ metadata, spec }) => (metadata.deletionTimestamp ? [] : spec?.volumeName)));
+  const bound = volumes.filter(({ metadata }) => claimed.has(metadata.name));
   return usedVolumes(bound, claims).flatMap(({ label, spec }) =>
     names.includes(pinnedNode(spec, nodes) ?? "") ? label : [],
   );
@@ -64,12 +65,12 @@ type SpecifiedVolume = UsedVolume & Pick<VolumeObject, "spec">;
 
 /** Returns the volumes that have a claim, or that Kubernetes keeps after the deletion of their claim. */
 function usedVolumes(volumes: VolumeObject[], claims: ClaimObject[]): SpecifiedVolume[] {
-  const claimOf = new Map(claims.map(({ spec, metadata }) => [spec?.volumeName, metadata]));
+  const staying = claims.filter(({ metadata }) => !metadata.deletionTimestamp);
+  const claimOf = new Map(staying.map(({ spec, metadata }) => [spec?.volumeName, metadata]));
   return volumes.flatMap((volume) => {
-    const { metadata, spec, status } = volume;
+    const { metadata, spec } = volume;
     const claim = claimOf.get(metadata.name);
-    const isKept = status?.phase === "Released" && spec.persistentVolumeReclaimPolicy === "Retain";
-    if (claim ? claim.deletionTimestamp : !isKept || metadata.deletionTimestamp) return [];
+    if (!claim && !isKept(volume)) return [];
     return {
       label: claim
         ? `${claim.namespace}/${claim.name}`
@@ -80,6 +81,15 @@ function usedVolumes(volumes: VolumeObject[], claims: ClaimObject[]): SpecifiedV
       spec,
     };
   });
+}
+
+/**
+ * To bind a retained volume again, users make it `Available`. So is an empty disk that waits for its first claim, but that
+ * one has no driver, and is not named after a claim.
+ */
+function isKept({ metadata, spec, status }: VolumeObject): boolean {
+  if (spec.persistentVolumeReclaimPolicy !== "Retain" || metadata.deletionTimestamp) return false;
+  return status?.phase !== "Available" || spec.csi !== undefined || metadata.name.startsWith("pvc-");
 }
 
 function handleOf({ metadata, spec }: VolumeObject): string {
@@ -99,15 +109,17 @@ function localCopies(volume: SpecifiedVolume, nodes: StorageNode[]): VolumeCopie
  * Returns the only node that can use a volume. Drivers name it with their own labels, such as `openebs.io/nodename`. The
  * node can already be deleted, and its label can be shorter than its name.
  */
-function pinnedNode({ nodeAffinity }: VolumeObject["spec"], nodes: StorageNode[]): string | undefined {
+function pinnedNode({ nodeAffinity, local }: VolumeObject["spec"], nodes: StorageNode[]): string | undefined {
   const pinned = (nodeAffinity?.required?.nodeSelectorTerms ?? []).map(
     ({ matchExpressions = [], matchFields = [] }) => {
       const names = [...matchFields, ...matchExpressions].flatMap(
         ({ key, operator, values: [value, ...more] = [] }) => {
           if (operator !== "In" || value === undefined || more.length > 0) return [];
           if (nodes.some(({ name }) => name === value)) return value;
-          if (!/(hostname|node(name|id)?|^metadata\.name)$/i.test(key)) return [];
           const matching = nodes.filter(({ labels }) => labels[key] === value);
+          // A storage class of OpenEBS can choose any label.
+          const isUnique = local !== undefined && matching.length === 1;
+          if (!isUnique && !/(hostname|node(name|id)?|^metadata\.name)$/i.test(key)) return [];
           return matching.length > 1 ? [] : (matching[0]?.name ?? value);
         },
       );

@@ -4,7 +4,9 @@
  * internal/app/machined/pkg/controllers/block (internal/volumes/locate.go, user_disk_config.go).
  */
 import { posix } from "node:path";
+import { listAt } from "../../machines/config/stack-patches.ts";
 import { type NodeAddress, objectsIn, type Talosctl } from "../clients/talosctl.ts";
+import { documentsOf } from "../configuration/configuration-diff.ts";
 
 /** Disks by the folder in which they are mounted. */
 export type Mounts = Record<string, "system" | "data">;
@@ -12,6 +14,16 @@ export type Mounts = Record<string, "system" | "data">;
 interface VolumeStatus {
   metadata: { id: string };
   spec: { phase?: string; location?: string; parentLocation?: string; mountSpec?: { targetPath?: string } };
+}
+
+/**
+ * Returns the folders of user volumes with a key that depends on a random value in STATE. Another key proves nothing,
+ * because Talos only adds it to the volume at the next boot. Source: internal/pkg/encryption (`syncKeys`, keys/salted.go).
+ */
+export function lockedFolders(configuration: string): string[] {
+  return documentsOf(configuration).flatMap(({ kind, name, encryption }) =>
+    kind === "UserVolumeConfig" && listAt(encryption, "keys").some((key) => key.lockToState) ? `/var/mnt/${name}` : [],
+  );
 }
 
 /** @throws Error if the node does not answer */

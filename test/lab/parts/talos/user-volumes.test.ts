@@ -18,9 +18,9 @@ describe("a claim on a user volume of a replaced node", () => {
   });
   afterEach(() => rig.close());
 
-  function replace(match: string, diskMatch: string): Promise<void> {
+  function replace(match: string, diskMatch: string, encryption?: object): Promise<void> {
     const provisioning = { diskSelector: { match }, minSize: "1GiB" };
-    const document = { apiVersion: "v1alpha1", kind: "UserVolumeConfig", name: "data", provisioning };
+    const document = { apiVersion: "v1alpha1", kind: "UserVolumeConfig", name: "data", provisioning, encryption };
     rig.installedWith("node21", `---\n${JSON.stringify(document)}\n`);
     const cluster = { ...rig.options.cluster, nodes: rig.options.cluster.nodes.slice(0, 1) };
     const keepsDataDisks = { settings: { userVolumes: [{ name: "data", diskMatch }] } } as never;
@@ -30,6 +30,11 @@ describe("a claim on a user volume of a replaced node", () => {
 
   it("is protected on the system disk, although the stack file selects another one by now", () =>
     assert.rejects(replace("system_disk", "!system_disk"), /its system disk has the only copy .* default\/db/));
+
+  it("is protected on a data disk whose key needs the system disk", () => {
+    const encryption = { provider: "luks2", keys: [{ slot: 0, nodeID: {}, lockToState: true }] };
+    return assert.rejects(replace("!system_disk", "!system_disk", encryption), /lockToState.* default\/db/);
+  });
 
   it("is no obstacle on a data disk, which only the node knows", async () => {
     await replace("disk.rotational", "disk.rotational");

@@ -80,6 +80,20 @@ describe("the loss of volumes with a node", () => {
   check("a local volume of another node", volume(local), undefined, { node: "b" });
   check("a retained volume", released("Retain"), /pv \(no claim; delete this PersistentVolume/);
   check("a volume that is being deleted", released("Delete"));
+  const retained = (name: string, phase: string): Objects => ({
+    persistentvolumes: [
+      { metadata: { name }, spec: { ...local, persistentVolumeReclaimPolicy: "Retain" }, status: { phase } },
+    ],
+    persistentvolumeclaims: [{ metadata: { name: "db", deletionTimestamp: "1" }, spec: { volumeName: "pv" } }],
+  });
+  check("a retained volume whose claim is being deleted", retained("pv", "Bound"), /pv \(no claim/);
+  check("a retained volume that waits for another claim", retained("pvc-1", "Available"), /pvc-1 \(no claim/);
+  check("a disk that waits for its first claim", retained("disk", "Available"));
+  const labeled = [{ metadata: { name: "a", labels: { shelf: "1" } } }];
+  check("a local volume, by any label", { ...volume({ ...local, ...pinned("shelf", "1") }), nodes: labeled }, onlyCopy);
+  check("a user volume that only the stack file has", volume({ ...local, local: { path: "/var/mnt/data/a" } }), doubt, {
+    keepsDataDisks: { settings: { userVolumes }, mounts: {} } as never,
+  });
   check("a disk of Proxmox VE", volume({ csi: { driver: "csi.proxmox.sinextra.dev" } }));
   check("a folder on any node", volume({ hostPath: { path: "/var/a" } }), doubt);
   check("an unknown driver", volume({ csi }), /shop\/db: check where the driver csi.example.net keeps/);
@@ -154,6 +168,7 @@ describe("the loss of volumes with a node", () => {
   check("one node of a healthy Ceph", ceph({ mons: "abc" }));
   check("the only monitor", ceph({ mons: "a" }), /^its system disk has a monitor .*\(0 of 1 .* shop\/db/, replaced);
   check("a monitor while another is down", { ...ceph({ mons: "abc" }), nodes: nodes("b") }, /1 of 3/, replaced);
+  check("the only monitor while it is down", { ...ceph({ mons: "a" }), nodes: nodes("a") }, /no quorum now/, replaced);
   check("a pool with one copy", ceph({ size: 1 }), /shop\/db: move the data off the OSDs of a,/);
   check("OSDs on data disks that stay", ceph({ size: 1 }), undefined, replaced);
   check("the OSDs of two nodes in one run", ceph(), /OSDs of a, b,/, { leaving: ["b"] });
