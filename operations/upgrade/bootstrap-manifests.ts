@@ -6,6 +6,7 @@
  */
 import { isDeepStrictEqual } from "node:util";
 import { put, take } from "../../machines/config/forms/paths.ts";
+import { legacyMaskFlag } from "../../machines/config/node-masks.ts";
 import { listAt, type Plain, settingAt } from "../../machines/config/stack-patches.ts";
 import { tryUntil } from "../../machines/wait.ts";
 import type { OperationOptions, Tools } from "../clients/cluster-tools.ts";
@@ -50,13 +51,11 @@ export function printableManifests(configuration: string, record: () => string):
 /** Returns the running configuration with the manifests of the next one; undefined if it already has them. */
 export function withPlannedManifests(running: string, next: string): string | undefined {
   const [before, after] = [parseDocuments(running), parseDocuments(next)];
-  const mainOf = (documents: Plain[]) => documents.find(({ kind }) => kind === undefined) ?? {};
-  const isManifest = ({ kind }: Plain) => kinds.includes(String(kind));
-  const [oldProxy, newProxy] = [before, after].map(
-    (documents) =>
-      documents.find(({ kind }) => kind === "KubeProxyConfig") ??
-      (settingAt(mainOf(documents), "cluster.proxy") as Plain | undefined),
-  );
+  const isNetwork = ({ kind }: Plain) => kind === "KubeNetworkConfig";
+  // The network must change its form as a whole. Talos rejects both together, and older keys without `cni` mean Flannel.
+  const changesForm = before.some(isNetwork) !== after.some(isNetwork);
+  const isManifest = (each: Plain) => kinds.includes(String(each.kind)) || (changesForm && isNetwork(each));
+  const [oldProxy, newProxy] = [before, after].map((each) => componentOf(each, "KubeProxyConfig", "proxy"));
   // `upgrade-k8s` changes this version after that of the API servers.
   if (oldProxy?.image && newProxy?.image) newProxy.image = oldProxy.image;
   const settingsOf = (documents: Plain[]) => [
@@ -64,12 +63,32 @@ export function withPlannedManifests(running: string, next: string): string | un
     new Set(documents.filter(isManifest)),
   ];
   if (isDeepStrictEqual(settingsOf(before), settingsOf(after))) return undefined;
-  for (const key of olderKeys) {
-    take(mainOf(before), key);
-    const value = settingAt(mainOf(after), key);
-    if (value !== undefined) put(mainOf(before), key, value);
-  }
+  for (const key of olderKeys) copy(key, mainOf(after), mainOf(before));
+  if (changesForm) copyOlderNetwork(after, before);
   return configurationText([...before.filter((each) => !isManifest(each)), ...after.filter(isManifest)]);
+}
+
+/** Includes the sizes of the nodes' pod ranges, which are flags of the controller manager in that form. */
+function copyOlderNetwork(from: Plain[], to: Plain[]): void {
+  copy("cluster.network", mainOf(from), mainOf(to));
+  const managerOf = (each: Plain[]) => componentOf(each, "KubeControllerManagerConfig", "controllerManager") ?? {};
+  for (const family of ["ipv4", "ipv6"]) copy(`extraArgs.${legacyMaskFlag}-${family}`, managerOf(from), managerOf(to));
+}
+
+function copy(path: string, from: Plain, to: Plain): void {
+  take(to, path);
+  const value = settingAt(from, path);
+  if (value !== undefined) put(to, path, value);
+}
+
+function mainOf(documents: Plain[]): Plain {
+  return documents.find(({ kind }) => kind === undefined) ?? {};
+}
+
+/** Returns the settings of a component in the form that it has. */
+function componentOf(documents: Plain[], kind: string, olderKey: string): Plain | undefined {
+  const older = settingAt(mainOf(documents), ["cluster", olderKey]) as Plain | undefined;
+  return documents.find((each) => each.kind === kind) ?? older;
 }
 
 /** @throws Error if a control plane keeps a manifest that is no longer planned */

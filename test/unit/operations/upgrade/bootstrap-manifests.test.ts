@@ -41,6 +41,19 @@ describe("the manifests before an upgrade of Kubernetes", () => {
     assert.deepEqual(supplied(running, [{}, proxy("2"), inline("new")]), [{}, proxy("1"), inline("new")]);
   });
 
+  it("change the form of the network as a whole, so that the removal of a CNI's URL does not start Flannel", () => {
+    const podSubnets = ["10.244.0.0/16"];
+    const manager = (image: string) => ({ kind: "KubeControllerManagerConfig", image });
+    const older = (version: string) => [
+      main(version, { network: { ...settings.network, podSubnets } }),
+      { ...manager(version), extraArgs: { "node-cidr-mask-size-ipv4": "25" } },
+    ];
+    const network = { kind: "KubeNetworkConfig", podSubnets, nodeCIDRMaskSizeIPv4: 25 };
+    const newer = (version: string) => [main(version), manager(version), network];
+    assert.deepEqual(supplied(older("1"), newer("2")), newer("1"));
+    assert.deepEqual(supplied(newer("1"), older("2")), older("1"));
+  });
+
   it("are only named if a patch has them in plain text", () => {
     const text = configurationText([main("1", { extraManifests: [url, "https://example.net/s3cret/b.yaml"] })]);
     const record = () => publicRecord([main("1", { extraManifests: [url] })]);
