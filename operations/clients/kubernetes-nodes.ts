@@ -15,6 +15,8 @@ export interface KubernetesNode {
   cordonedByRun: boolean;
   /** True if Talos has cordoned it for a shutdown. Talos undoes that after the next boot. @default false */
   cordonedByTalos?: boolean;
+  /** True if a run has begun to upgrade only this node, and has not applied its configuration. @default false */
+  isCatchingUp?: boolean;
   /** Versions that its kubelet last reported. @default unknown */
   versions?: Versions;
   /** Boot in which its kubelet last reported. @default unknown */
@@ -41,6 +43,7 @@ export interface MirrorPod {
 
 /** Annotation of nodes that this program has cordoned. */
 const cordonMark = "orrery/maintenance";
+const catchUpMark = "orrery/catching-up";
 const pendingMark = (what: Pending) => `orrery/pending-${what}`;
 
 export class KubernetesNodes {
@@ -79,6 +82,7 @@ export class KubernetesNodes {
       return {
         ...(bootId ? { bootId, pending: Object.fromEntries(pending) } : {}),
         ...(status?.nodeInfo?.osImage ? { versions: reportedVersions(status.nodeInfo) } : {}),
+        ...(metadata.annotations?.[catchUpMark] ? { isCatchingUp: true } : {}),
         name: metadata.name,
         ready: condition?.status === "True",
         message: condition?.message ?? "",
@@ -112,6 +116,11 @@ export class KubernetesNodes {
   /** Records for later runs what a node's next boot will do. The record ends with the current boot. */
   async markPending({ name, bootId = "" }: KubernetesNode, what: Pending, value: string): Promise<void> {
     await this.run("annotate", "node", name, `${pendingMark(what)}=${bootId} ${value}`, "--overwrite");
+  }
+
+  /** Sets {@link KubernetesNode.isCatchingUp}, which lasts through reboots. */
+  async markCatchUp(node: string, isUnfinished: boolean): Promise<void> {
+    await this.run("annotate", "node", node, `${catchUpMark}${isUnfinished ? "=true" : "-"}`, "--overwrite");
   }
 
   /** Cordons a node, and marks it so that a later run can detect who did it. */

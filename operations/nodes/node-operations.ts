@@ -154,10 +154,11 @@ export class NodeOperations {
 
   private createCatchUp(): CatchUp {
     const { systems, report } = this.args;
-    const upgrade = (nodes: GateNode[]) =>
+    const upgrade = (nodes: GateNode[], skipsKubernetes: boolean) =>
       new Upgrade({
         ...this.upgradeOptions(),
         isNew: (name) => !nodes.some((node) => node.name === name),
+        skipsKubernetes,
         removeNodes: async () => {},
         measured: () => {},
       }).run();

@@ -8,7 +8,7 @@ import { compareVersions, minorNumber } from "../../config/compatibility.ts";
 import { messageOf } from "../../facts/message.ts";
 import { Operation, type OperationOptions } from "../clients/cluster-tools.ts";
 import type { KubernetesNode } from "../clients/kubernetes-nodes.ts";
-import type { GateNode } from "../health/health.ts";
+import { controlPlanesOf, type GateNode, readEtcdHealth } from "../health/health.ts";
 import { observeRunning, type RunningSystem } from "../picture/running.ts";
 import { type ExpectedSystem, installerDifference, systemDifference } from "../picture/running-differences.ts";
 import { applyThroughGate } from "./apply-through-gate.ts";
@@ -28,13 +28,20 @@ interface CatchUpOptions extends OperationOptions {
   systems?: PlannedSystems;
   stack: string;
   /** Upgrades only these nodes. */
-  upgrade: (nodes: GateNode[]) => Promise<void>;
+  upgrade: (nodes: GateNode[], skipsKubernetes: boolean) => Promise<void>;
   report: (message: string) => void;
 }
 
 const keptUntilUpgrade = "to keep that after the next upgrade, set it in the stack files";
+const unfinished = { text: "has not finished its upgrade", isBehind: true };
 
 export class CatchUp extends Operation<CatchUpOptions> {
+  /**
+   * Whether {@link find} has seen an older Kubernetes on all control planes, so that the objects in etcd are old too.
+   * Otherwise `upgrade-k8s` would needlessly overwrite what other tools have changed in those of the bootstrap manifests.
+   */
+  private upgradesKubernetes = false;
+
   /**
    * Reports the nodes that run another system, and returns those that {@link run} can upgrade.
    * @param seen nodes that this run has already read from Kubernetes
@@ -43,21 +50,27 @@ export class CatchUp extends Operation<CatchUpOptions> {
     const { cluster, systems, log } = this.options;
     const suspects = cluster.nodes.filter((node) => this.isSuspect(node, seen));
     if (suspects.length === 0) return [];
-    const answers = await this.tools.use(({ talosctl }) => observeRunning(suspects, talosctl));
+    const [answers, etcd] = await this.tools.use(({ talosctl }) =>
+      Promise.all([observeRunning(suspects, talosctl), readEtcdHealth(suspects, talosctl)]),
+    );
     const found = suspects.flatMap((node) => {
       const [answer, expected] = [answers.get(node.name), systems?.nodes.get(node.name)];
       if (answer?.isKnown === false) log(`cannot check which system ${node.name} runs: ${answer.reason}`);
       if (!answer?.isKnown || !expected) return [];
-      const difference = systemDifference(answer.value, expected) ?? installerDifference(answer.value, expected);
+      const isMarked = seen.some(({ name, isCatchingUp }) => isCatchingUp && name === node.name);
+      const difference =
+        systemDifference(answer.value, expected) ??
+        (isMarked ? unfinished : installerDifference(answer.value, expected));
       if (!difference) return [];
-      const problem = difference.isBehind ? this.problemOf(node, answer.value, expected) : keptUntilUpgrade;
+      const lacksEtcd = etcd.some((each) => each.node === node && !each.healthy);
+      const problem = difference.isBehind ? this.problemOf(node, answer.value, expected, lacksEtcd) : keptUntilUpgrade;
       return [
         { node, text: difference.text, problem, skew: compareVersions(answer.value.kubernetes, expected.kubernetes) },
       ];
     });
     // `upgrade-k8s` changes all nodes, and a kubelet must not be newer than an API server.
     const other = found.find(({ node, problem, skew }) => problem && (node.role === "worker" ? skew > 0 : skew !== 0));
-    return found.flatMap(({ node, text, problem, skew }) => {
+    const behind = found.flatMap(({ node, text, problem, skew }) => {
       const reason = problem ?? (other && skew !== 0 ? `it waits for ${other.node.name}` : undefined);
       const effect = reason
         ? `; \`up\` leaves it unchanged: ${reason}`
@@ -65,39 +78,64 @@ export class CatchUp extends Operation<CatchUpOptions> {
       log(`${node.name} ${text}${effect}`);
       return reason ? [] : [node];
     });
+    const older = found.flatMap(({ node, skew }) => (skew !== 0 && behind.includes(node) ? node : []));
+    this.upgradesKubernetes = controlPlanesOf(cluster.nodes).every((node) => older.includes(node));
+    if (this.upgradesKubernetes) {
+      log("the upgrade of Kubernetes applies the bootstrap manifests again: docs/upgrade.md#bootstrap-manifests");
+    }
+    return [...controlPlanesOf(behind), ...behind.filter(({ role }) => role === "worker")];
   }
 
   async run(nodes: GateNode[]): Promise<void> {
     const { lock, upgrade, machineConfiguration, report } = this.options;
     try {
       await lock?.hold();
-      await upgrade(nodes);
+      // After the upgrade, a kubelet no longer shows that its node has an old configuration.
+      await this.mark(nodes, true);
+      await upgrade(nodes, !this.upgradesKubernetes);
       const reason = "applying its configuration again";
       const pending = await Promise.all(
         nodes.map(async (node) => ({ node, reason, configuration: await machineConfiguration(node.name) })),
       );
       await this.tools.use((tools) => applyThroughGate(pending, { ...this.options, log: report }, tools));
+      await this.mark(nodes, false);
     } catch (error) {
       throw new RunError(messageOf(error));
     }
   }
 
+  private mark(nodes: GateNode[], isUnfinished: boolean): Promise<void> {
+    return this.tools.use(async ({ kubectl }) => {
+      for (const { name } of nodes) await (await kubectl()).markCatchUp(name, isUnfinished);
+    });
+  }
+
   private isSuspect({ name }: GateNode, seen: readonly KubernetesNode[]): boolean {
     const { nodes, isRefreshed, obstacle } = this.options.systems ?? {};
     const expected = nodes?.get(name);
-    const { versions, ready } = seen.find((each) => each.name === name) ?? {};
+    const { versions, ready, isCatchingUp } = seen.find((each) => each.name === name) ?? {};
     // During a maintenance, nodes are off on purpose.
     if (!expected?.isDeployed || !versions || (obstacle && !ready)) return false;
-    return isRefreshed || versions.talos !== expected.talos || versions.kubernetes !== expected.kubernetes;
+    return (
+      isRefreshed || isCatchingUp || versions.talos !== expected.talos || versions.kubernetes !== expected.kubernetes
+    );
   }
 
   /** Returns why a node that is behind cannot be upgraded. */
-  private problemOf(node: GateNode, running: RunningSystem, expected: ExpectedSystem): string | undefined {
+  private problemOf(
+    node: GateNode,
+    running: RunningSystem,
+    expected: ExpectedSystem,
+    lacksEtcd: boolean,
+  ): string | undefined {
     const { systems, stack } = this.options;
+    const replace = `run \`${orrery(`replace ${stack} ${node.name}`)}\``;
+    // A rollback also takes back the member's log, and no upgrade repairs that.
+    if (lacksEtcd) return `its etcd is not healthy; if it stays so, ${replace}`;
     const skips = (["talos", "kubernetes"] as const).some(
       (part) => minorNumber(expected[part]) - minorNumber(running[part]) > 1,
     );
     if (!skips && upgradeOrder(running, expected)?.[0] === "talos") return systems?.obstacle;
-    return `one upgrade cannot get there; upgrade it with talosctl, one minor version at a time, or run \`${orrery(`replace ${stack} ${node.name}`)}\``;
+    return `one upgrade cannot get there; upgrade it with talosctl, one minor version at a time, or ${replace}`;
   }
 }

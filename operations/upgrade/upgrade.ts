@@ -26,6 +26,8 @@ export interface UpgradeOptions extends UpgradePreviewOptions, OperationOptions 
   /** Location of the etcd snapshot before the upgrade. */
   snapshot: SnapshotOptions;
   gate: TalosUpgradeOptions["gate"];
+  /** Whether the nodes get their Kubernetes version from their configurations afterwards. @default false */
+  skipsKubernetes?: boolean;
   /** Receives what nodes lose. @default not reported */
   warn?: (message: string) => void;
   /** Receives the durations of this upgrade when it has succeeded. */
@@ -142,6 +144,7 @@ export class Upgrade extends Operation<UpgradeOptions> {
 
   /** Whether Kubernetes is upgraded. Its last step, the manifests, shows only in the record of the last `up`. */
   private hasKubernetes({ otherKubernetes, to }: Survey): boolean {
+    if (this.options.skipsKubernetes) return true;
     return otherKubernetes.length === 0 && this.options.before?.kubernetes === to.kubernetes;
   }
 

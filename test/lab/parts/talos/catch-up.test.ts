@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { ClusterTools } from "../../../../operations/clients/cluster-tools.ts";
 import { CatchUp } from "../../../../operations/upgrade/catch-up.ts";
+import { Upgrade } from "../../../../operations/upgrade/upgrade.ts";
 import { installerOf, openRig, type Rig } from "./operations-rig.ts";
 
 describe("the search for nodes that are behind their release", () => {
@@ -50,5 +51,62 @@ describe("the search for nodes that are behind their release", () => {
     const { behind, text } = await find("v1.12.5");
     assert.deepEqual(behind, []);
     assert.match(text, /cannot check which system node21 runs/);
+  });
+});
+
+describe("a control plane that was rolled back", () => {
+  let rig: Rig;
+  afterEach(() => rig.close());
+  const talos = "v1.13.9";
+  const configuration = () => rig.lab.talos.api.activeConfiguration(rig.machineOf("node11")) ?? "";
+
+  /** Returns the nodes that have caught up. */
+  async function up(kubernetes: string, afterUpgrade = () => {}): Promise<string[]> {
+    const { options } = rig.upgrade({ to: talos, kubernetes });
+    const nodes = new Map([["node11", { talos, kubernetes, installer: installerOf(talos), isDeployed: true }]]);
+    const isNew = (name: string) => name !== "node11";
+    const catchUp = new CatchUp({
+      ...options,
+      systems: { nodes, isRefreshed: false },
+      stack: "luna",
+      upgrade: (_, skipsKubernetes) => new Upgrade({ ...options, isNew, skipsKubernetes }).run().then(afterUpgrade),
+      report: () => {},
+    });
+    const seen = await new ClusterTools(options.cluster).use(async ({ kubectl }) => (await kubectl()).nodes());
+    const behind = await catchUp.find(seen);
+    if (behind.length > 0) await catchUp.run(behind);
+    return behind.map(({ name }) => name);
+  }
+
+  it("gets its Kubernetes version without the bootstrap manifests", async () => {
+    rig = await openRig("v1.13.8", [11, 12, 13]);
+    await up("1.31.5");
+    assert.deepEqual(rig.events("node.upgrade", "kubernetes.upgrade"), ["node.upgrade node11"]);
+    assert.match(configuration(), /kube-apiserver:v1.31.5/);
+  });
+
+  it("also gets the manifests if it is the only one, with a warning", async () => {
+    rig = await openRig("v1.13.8", [11]);
+    await up("1.31.5");
+    assert.equal(rig.events("kubernetes.upgrade").length, 1);
+    assert.match(rig.logged.join(), /applies the bootstrap manifests again/);
+  });
+
+  it("gets its configuration from the next run after an interruption", async () => {
+    rig = await openRig("v1.13.8", [11]);
+    await assert.rejects(
+      up("1.31.4", () => assert.fail("interrupted")),
+      /interrupted/,
+    );
+    assert.deepEqual([await up("1.31.4"), await up("1.31.4")], [["node11"], []]);
+    assert.ok(configuration().includes(installerOf(talos)));
+    assert.equal(rig.events("node.upgrade").length, 1);
+  });
+
+  it("is only reported while its etcd is down", async () => {
+    rig = await openRig("v1.13.8", [11, 12, 13]);
+    await assert.rejects(rig.change("node11", { cluster: { etcd: { extraArgs: { "election-timout": "1" } } } }));
+    assert.deepEqual(await up("1.31.4"), []);
+    assert.match(rig.logged.join(), /its etcd is not healthy.*replace luna node11/);
   });
 });
