@@ -2,6 +2,7 @@ import { types } from "../../facts/resource-types.ts";
 import { nameOf } from "../../facts/urn.ts";
 import { manualChanges } from "../../operations/configuration/manual-changes.ts";
 import { storedSystem } from "../../operations/picture/running-differences.ts";
+import { versionsIn } from "../../operations/upgrade/node-versions.ts";
 import { deployedOf } from "../state/deployed.ts";
 import { type ExportedState, resourcesOf } from "../state/format.ts";
 import { revealed } from "../state/secrets.ts";
@@ -21,11 +22,13 @@ export function machineDrift(
   const deployed = deployedOf(revealed(state));
   const nodes = resourcesOf(state)
     .filter((each) => each.type === types.configurationApply && !each.delete && !stopped.includes(nameOf(each.urn)))
-    .map(({ urn, inputs = {} }) => ({
-      name: nameOf(urn),
-      system: storedSystem(deployed, nameOf(urn)),
-      address: String(revealed(inputs.node ?? "")),
-      configuration: String(revealed(inputs.machineConfigurationInputWo ?? "")),
-    }));
+    .map(({ urn, inputs = {} }) => {
+      const name = nameOf(urn);
+      const configuration = String(revealed(inputs.machineConfigurationInputWo ?? ""));
+      const stored = storedSystem(deployed, name);
+      // An imported node can keep another installer than that of its release.
+      const system = stored && { ...stored, installer: versionsIn(configuration).installer };
+      return { name, system, address: String(revealed(inputs.node ?? "")), configuration };
+    });
   return manualChanges(nodes, talos, talosconfig);
 }

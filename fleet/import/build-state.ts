@@ -4,6 +4,7 @@
  */
 
 import { compareVersions } from "../../config/compatibility.ts";
+import type { ClusterConfig } from "../../config/index.ts";
 import { isObject } from "../../config/is-object.ts";
 import { isOfFamily, types } from "../../facts/resource-types.ts";
 import { isPartOf, nameOf, providerReference } from "../../facts/urn.ts";
@@ -89,7 +90,7 @@ export async function buildState(run: Import): Promise<string[]> {
   const state = await stack.state.read();
   const exclude = unreadable(run, resourcesOf(state));
   await step("recording the guards", (options) => engine.refresh({ ...options, ...quiet, runProgram: true, exclude }));
-  await stack.state.edit((current) => completed(current, cluster?.survey.nodes ?? [], planned));
+  await stack.state.edit((current) => completed(current, cluster?.survey.nodes ?? [], planned, cluster?.plan.config));
   delete stack.purpose.importing;
   return warnings;
 }
@@ -176,11 +177,16 @@ function unreadable({ cluster }: Import, resources: DeploymentResource[]): strin
 }
 
 /** Removes the mark, and corrects what the program could not know. */
-export function completed(state: ExportedState, nodes: RunningNode[], planned: DeploymentResource[]): ExportedState {
+export function completed(
+  state: ExportedState,
+  nodes: RunningNode[],
+  planned: DeploymentResource[],
+  config?: ClusterConfig,
+): ExportedState {
   const lowest = (part: "talos" | "kubernetes") => nodes.map((node) => node[part]).sort(compareVersions)[0];
   const deployed = deployedOf(state);
   const runsRelease = nodes.every((node) => {
-    const stored = storedSystem(deployed, node.name);
+    const stored = storedSystem(deployed, node.name, config);
     if (!stored || stored.kubernetes !== node.kubernetes) return false;
     const running = { ...versionsIn(node.configuration), talos: node.talos, schematic: node.schematic };
     return runsInstaller(running, stored.talos, stored.installer);

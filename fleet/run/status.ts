@@ -56,7 +56,7 @@ export async function status(run: StackRun): Promise<void> {
     const cluster = await picture.running();
     const ready = summary.nodes.flatMap(({ name, state }) => (state.startsWith("ready") ? name : []));
     const nodes = cluster.nodes.filter(({ name }) => ready.includes(name));
-    warnings.push(...(await otherImages(picture.deployed, { ...cluster, nodes })));
+    warnings.push(...(await otherImages(picture.deployed, { ...cluster, nodes }, run.plan?.config)));
   }
   await reportHandedAddons(run);
   await reportDownstreamAddons(run);

@@ -15,8 +15,7 @@ type Ranges = Pick<AddressPlan, "podSubnets" | "serviceSubnets">;
 export function keptNodePatches(context: PatchContext, node: NodePlan, installer: string): Patch[] {
   const { config, facts } = context;
   const { labels, annotations, sysctls } = node.settings;
-  const own = keptEntryOf(config, node.name)?.installer;
-  const image = own?.insteadOf === installer.replace(/@sha256:\w+$/, "") ? own.image : installer;
+  const image = keptInstaller(config, node.name, installer);
   return [
     ...requestedPatches(config.machine, facts.addresses, node.role, image),
     ...encryptionPatches(context),
@@ -25,6 +24,12 @@ export function keptNodePatches(context: PatchContext, node: NodePlan, installer
     ...userVolumePatches(context, node),
     watchdogPatch(node),
   ].filter((patch) => patch !== undefined);
+}
+
+/** Returns the installer that an imported node keeps instead of Orrery's, or else that one. */
+export function keptInstaller(config: ClusterConfig | undefined, node: string, installer: string): string {
+  const own = config && keptEntryOf(config, node)?.installer;
+  return own?.insteadOf === installer.replace(/@sha256:\w+$/, "") ? own.image : installer;
 }
 
 /** Returns the patches for the installer, the ranges, and for the keys of `machine` that have a value. Those of `orrery:shared` do not apply. */

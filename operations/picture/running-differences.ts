@@ -1,7 +1,9 @@
 /** Compares what a node runs with what the state has stored, or with what the stack files want. Pure functions. */
 import { compareVersions } from "../../config/compatibility.ts";
+import type { ClusterConfig } from "../../config/index.ts";
 import type { Deployed, Versions } from "../../facts/facts.ts";
 import type { NodeImage } from "../../facts/node-image.ts";
+import { keptInstaller } from "../../machines/config/kept-nodes.ts";
 import { isSameInstaller, schematicIn } from "../upgrade/node-versions.ts";
 import type { RunningImage, RunningSystem } from "./running.ts";
 
@@ -20,8 +22,11 @@ export interface SystemDifference {
   isBehind: boolean;
 }
 
-/** Returns the system that the last successful `up` gave a node; undefined while an upgrade has not finished. */
-export function storedSystem(deployed: Deployed, node: string): ExpectedSystem | undefined {
+/**
+ * Returns the system that the last successful `up` gave a node; undefined while an upgrade has not finished.
+ * @param config has the installers that imported nodes keep. @default Orrery's installers
+ */
+export function storedSystem(deployed: Deployed, node: string, config?: ClusterConfig): ExpectedSystem | undefined {
   const { release, canaries, upgradingTo } = deployed;
   const { address, image } = deployed.nodes.get(node) ?? {};
   if (!release?.published || upgradingTo || address === undefined) return undefined;
@@ -31,7 +36,12 @@ export function storedSystem(deployed: Deployed, node: string): ExpectedSystem |
     return { talos: canaries.release.talos, kubernetes, installer: canaries.installers?.[node] ?? "" };
   }
   const installer = published.metalInstallers?.[node] ?? published.vmInstallers?.[node] ?? published.installer;
-  return { talos, kubernetes, installer: image?.installer ?? installer, content: contentOf(image, release) };
+  return {
+    talos,
+    kubernetes,
+    installer: keptInstaller(config, node, image?.installer ?? installer),
+    content: contentOf(image, release),
+  };
 }
 
 /** Returns undefined for a user's own installer, which can contain more than the stack file lists. */

@@ -1,5 +1,6 @@
 /** Asks the nodes in the state of a stack what they run, before the program registers resources. */
 import { compareVersions, minorNumber } from "../../config/compatibility.ts";
+import type { ClusterConfig } from "../../config/index.ts";
 import type { Deployed, Versions } from "../../facts/facts.ts";
 import { whileAnswering } from "../../machines/tools/patience.ts";
 import { ClusterTools, type RunningCluster, type Tools } from "../clients/cluster-tools.ts";
@@ -29,7 +30,11 @@ export async function runningSystems(
 }
 
 /** Describes the nodes whose image is not the deployed one, with one request for each. Kubelets only report versions. */
-export async function otherImages(deployed: Deployed, cluster: RunningCluster): Promise<string[]> {
+export async function otherImages(
+  deployed: Deployed,
+  cluster: RunningCluster,
+  config?: ClusterConfig,
+): Promise<string[]> {
   const nodes = cluster.nodes.filter(({ name }) => storedSystem(deployed, name));
   if (nodes.length === 0) return [];
   const ask = ({ talosctl }: Tools) => observeEach(nodes, (node) => readRunningImage(node, talosctl));
@@ -37,7 +42,7 @@ export async function otherImages(deployed: Deployed, cluster: RunningCluster): 
   if (!answers?.isKnown) return [`the extensions of the nodes are unknown: ${answers?.reason ?? "no node answers"}`];
   return [...answers.value].flatMap(([name, answer]) => {
     if (!answer.isKnown) return `the extensions of ${name} are unknown: ${answer.reason}`;
-    const stored = storedSystem(deployed, name);
+    const stored = storedSystem(deployed, name, config);
     const difference = stored && imageDifference(answer.value, stored);
     return difference ? `${name} does not run its deployed image: it ${difference.text}` : [];
   });

@@ -2,6 +2,7 @@
 import { installerOf } from "../../components/talos-image/image-plan.ts";
 import { ConfigError, clusterKey, locate, stackFileName } from "../../config/index.ts";
 import type { Deployed, NodePlan } from "../../facts/facts.ts";
+import { keptInstaller } from "../../machines/config/kept-nodes.ts";
 import { rejectUnlessDestroyed } from "../../operations/guards/rejection.ts";
 import { contentOf, systemDifference } from "../../operations/picture/running-differences.ts";
 import { runningSystems } from "../../operations/picture/running-release.ts";
@@ -33,7 +34,7 @@ export async function refuseUnpausedUpgrade(
     const running = systems.get(node.name);
     const isCanary = canaries.includes(node.name);
     if (!running) return isCanary || isRepeated ? [] : [`${node.name} does not answer`];
-    const installer = installerOf(release, node);
+    const installer = keptInstaller(config, node.name, installerOf(release, node));
     const hasSystem = runsInstaller(running, talos, installer);
     if ((isCanary || hasSystem) && running.kubernetes === kubernetes) return [];
     const expected = { talos, kubernetes, installer, content: contentOf(node.image, release) };

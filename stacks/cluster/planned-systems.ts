@@ -1,5 +1,6 @@
 import { installerOf } from "../../components/talos-image/image-plan.ts";
 import type { ClusterFacts, NodePlan } from "../../facts/facts.ts";
+import { keptInstaller } from "../../machines/config/kept-nodes.ts";
 import { contentOf, type ExpectedSystem, storedSystem } from "../../operations/picture/running-differences.ts";
 import type { PlannedSystems } from "../../operations/upgrade/catch-up.ts";
 import { isSameInstaller } from "../../operations/upgrade/node-versions.ts";
@@ -7,6 +8,7 @@ import type { CheckedPlan } from "./checked-plan.ts";
 
 /** Returns the system that each node must run after this `up`. */
 export function plannedSystems({
+  config,
   facts,
   canaries,
   deployed,
@@ -16,13 +18,13 @@ export function plannedSystems({
   const systemOf = ({ release }: ClusterFacts, node: NodePlan): ExpectedSystem => ({
     talos: release.talos,
     kubernetes: facts.release.kubernetes,
-    installer: installerOf(release, node),
+    installer: keptInstaller(config, node.name, installerOf(release, node)),
     content: contentOf(node.image, release),
   });
   // The entries of canaries replace those of the same nodes.
   const entries = [facts, ...(canaries ? [canaries.facts] : [])].flatMap((each) =>
     each.nodes.map((node) => {
-      const [planned, stored] = [systemOf(each, node), storedSystem(deployed, node.name)];
+      const [planned, stored] = [systemOf(each, node), storedSystem(deployed, node.name, config)];
       const isDeployed =
         stored?.talos === planned.talos &&
         stored.kubernetes === planned.kubernetes &&

@@ -2,10 +2,11 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
+import { findDrift } from "../../../fleet/drift/find-drift.ts";
 import { startForeignMetal } from "../support/foreign-metal.ts";
 import { changesOf, events, importOf } from "../support/import.ts";
 import { previewedUp } from "../support/previewed-up.ts";
-import { TestSite } from "../support/site.ts";
+import { neverStopped, silent, TestSite } from "../support/site.ts";
 
 describe("import of bare metal with a bond, a VLAN, a lease and extensions", () => {
   const site = new TestSite(["shared"]);
@@ -67,10 +68,17 @@ describe("import of bare metal with a bond, a VLAN, a lease and extensions", () 
       [["@patches/home/large.yaml"], ["@talos/192.168.1.60-0.yaml"]],
     );
 
+    site.edit("home", (config) => Object.assign(config, { rollout: { canaries: [second.name] } }));
     const { home } = await site.succeed("up home --only");
     assert.deepEqual(reboots(mark), []);
     assert.ok(home?.summary?.kind === "cluster" && home.summary.nodes.every(({ state }) => state === "ready"));
-    assert.deepEqual(changesOf((await site.succeed("preview home --only --refresh")).home), []);
+    const refreshed = (await site.succeed("preview home --only --refresh")).home;
+    assert.deepEqual(changesOf(refreshed), []);
+    const status = (await site.succeed("status home")).home;
+    assert.doesNotMatch([refreshed?.warnings, status?.warnings].join(), /runs the schematic|another installer/);
+    const search = { stacks: ["home"], only: true, lab: true, json: false, parallel: 2, folder: site.folder };
+    const { failures, drift } = await findDrift(search, { display: () => silent, stop: neverStopped });
+    assert.deepEqual([failures, drift], [[], []]);
 
     site.edit("home", (config) => delete config.kept);
     await previewedUp(site, "home");
