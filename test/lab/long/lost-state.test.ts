@@ -33,11 +33,14 @@ describe("import of a cluster whose state is lost", () => {
       Object.assign(config, {
         network: { mode: "sdn" },
         controlPlanes: { count: 1 },
-        workers: { wk: { count: 2 } },
+        workers: { wk: { count: 1 } },
         addons,
       });
     });
     await site.succeed("up luna");
+    // The volumes are on the first worker, so the second one can leave later.
+    site.edit("luna", (config) => Object.assign(config, { workers: { wk: { count: 2 } } }));
+    await site.succeed("up luna --only");
     await assert.rejects(importOf(site, "luna"), /stack luna already has a state/);
     const file = site.read("Pulumi.luna.yaml");
     rmSync(join(site.folder, ".orrery/lab/state"), { recursive: true });
