@@ -11,6 +11,7 @@ import { messageOf } from "../facts/message.ts";
 import { types } from "../facts/resource-types.ts";
 import { formOfNew } from "../machines/config/forms/versions.ts";
 import { machinesOf } from "../machines/infrastructures.ts";
+import { machineParts } from "../machines/nodes/machine-parts.ts";
 import { protectVms } from "../machines/proxmox/proxmox.ts";
 import { withShortTraces } from "../machines/tools/short-traces.ts";
 import { type IdentitySecrets, passwordOf } from "../operations/backup/identity.ts";
@@ -250,7 +251,8 @@ export class TalosCluster extends pulumi.ComponentResource {
       // quadratic.
       const isNewWorker = node.role === "worker" && !names;
       const after = before.length > 0 || isNewWorker ? before : [...machines.values()];
-      return [await afterTurn(node), ...(vm ? [vm] : network), ...after, ...((await cilium) ?? [])];
+      const own = vm ? [vm, ...(machineParts.get(vm) ?? [])] : network;
+      return [await afterTurn(node), ...own, ...after, ...((await cilium) ?? [])];
     };
     for (const node of waves.flat()) {
       const vm = machines.get(node.name);

@@ -6,6 +6,7 @@ import { RunError } from "@pulumi/pulumi";
 import { removalSteps } from "../../facts/adding-again.ts";
 import type { NodePlan } from "../../facts/facts.ts";
 import type { MachineContext } from "../infrastructure.ts";
+import { machineParts } from "../nodes/machine-parts.ts";
 import { providerOn } from "./group-providers.ts";
 import { importedArguments } from "./imported-vm.ts";
 import { vmArguments } from "./vm-arguments.ts";
@@ -66,10 +67,11 @@ export function createVm(node: NodePlan, context: MachineContext, common: pulumi
     { parent, provider, dependsOn: vm },
   );
   // Does not filter addresses, because Proxmox does not know loopbacks, the virtual IP and pods.
-  new OptionsLegacy(
+  const options = new OptionsLegacy(
     node.name,
     { ...target, enabled: true, inputPolicy: "DROP", outputPolicy: "ACCEPT", ipfilter: false, ndp: true, radv: false },
     { parent, provider, dependsOn: [vm, rules] },
   );
+  machineParts.set(vm, [rules, options]);
   return vm;
 }

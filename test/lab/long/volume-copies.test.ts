@@ -14,7 +14,11 @@ async function refusalOf(site: TestSite, replacedNode?: string): Promise<string>
 
 describe("the last replica of a Longhorn volume in the lab", () => {
   const site = new TestSite(["shared", "x"], "../test/lab/cases/longhorn-last-replica");
-  before(() => site.succeed("up x"));
+  before(() => {
+    const firewall = { enabled: true, managementRanges: ["10.0.0.0/8"] };
+    site.edit("shared", (config) => Object.assign(config, { firewall }));
+    return site.succeed("up x");
+  });
   after(() => site.remove());
 
   const copies = () => realCopies(site.world())["seaweedfs/seaweedfs"];
@@ -32,7 +36,11 @@ describe("the last replica of a Longhorn volume in the lab", () => {
     assert.match(await refusalOf(site, "xwk01"), reason);
     setWorkers(22);
     assert.match(JSON.stringify(await site.run("preview x --only")), reason);
+    const firewall = () =>
+      Object.entries(site.world().parts.proxmox?.firewall ?? {}).find(([key]) => key.includes("50021"));
+    const before = firewall() ?? assert.fail("no firewall");
     hint = await refusalOf(site);
+    assert.deepEqual(firewall(), before);
     assert.match(hint, reason);
     assert.deepEqual(copies(), ["vm/50021"]);
   });

@@ -1,0 +1,7 @@
+import type { Resource } from "@pulumi/pulumi";
+
+/**
+ * Resources that a machine needs until its node has left the cluster, such as its firewall rules. The node's configuration
+ * depends on them. Otherwise, the engine would delete them during the drain, and also if the removal is refused.
+ */
+export const machineParts: WeakMap<Resource, Resource[]> = new WeakMap();
