@@ -17,6 +17,7 @@ export const types = {
   rotation: "orrery:index:Rotation",
   /** Is in a state until its import is complete. */
   unfinishedImport: "orrery:index:UnfinishedImport",
+  importedLabels: "orrery:index:ImportedLabels",
 
   localCommand: "command:local:Command",
   remoteCommand: "command:remote:Command",

@@ -1,7 +1,7 @@
 /** The resources that an import writes before the engine runs, because no provider can read them. */
 import { createRequire } from "node:module";
 import { ConfigError, clusterKey, locate, stackFileName } from "../../config/index.ts";
-import type { DeployedNode } from "../../facts/facts.ts";
+import type { DeployedNode, KubernetesObject } from "../../facts/facts.ts";
 import { types } from "../../facts/resource-types.ts";
 import { providerReference, type StackName, urnOf } from "../../facts/urn.ts";
 import { keptIssuerIn } from "../../machines/config/token-issuer.ts";
@@ -20,6 +20,18 @@ export function markedStack(name: StackName): DeploymentResource[] {
   const root = { urn: rootOf(name), type: types.stack, custom: false };
   const urn = urnOf(name, [types.unfinishedImport], "import");
   return [root, { urn, type: types.unfinishedImport, custom: false, parent: root.urn }];
+}
+
+/** An import stores no Secrets. These records have their labels until the first complete `up`, which deletes them. */
+function labelRecords(name: StackName, secrets: KubernetesObject[] = []): DeploymentResource[] {
+  const type = types.importedLabels;
+  return secrets.map((outputs) => ({
+    urn: urnOf(name, [type], outputs.metadata.name),
+    type,
+    custom: false,
+    parent: rootOf(name),
+    outputs,
+  }));
 }
 
 /**
@@ -73,7 +85,13 @@ export function runningCluster(
     };
     return { ...child(types.configurationApply, node), id, inputs, outputs: withSchemaVersion(outputs, 1) };
   });
-  return [cluster, talos, secrets, ...configurations] satisfies DeploymentResource[];
+  return [
+    cluster,
+    talos,
+    secrets,
+    ...configurations,
+    ...labelRecords(name, survey.credentials),
+  ] satisfies DeploymentResource[];
 }
 
 /** @throws ConfigError if the stack file gives a node an image that it could not boot */

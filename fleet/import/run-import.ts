@@ -6,6 +6,7 @@ import { readStackFiles, type StackFiles, stackFileName } from "../../config/ind
 import type { NodePlan } from "../../facts/facts.ts";
 import { messageOf } from "../../facts/message.ts";
 import { ProxmoxApi } from "../../machines/proxmox/api.ts";
+import { downstreamSecrets } from "../../operations/import/downstream-secrets.ts";
 import { requireSecrets } from "../../operations/import/secrets-bundle.ts";
 import { discoverCluster, surveyCluster } from "../../operations/import/survey.ts";
 import { sharedStack } from "../../stacks/names.ts";
@@ -25,6 +26,7 @@ import { select } from "../run/stack-selection.ts";
 import type { Stop } from "../run/stop.ts";
 import { clusterFiles, writeClusterFiles } from "../summary/cluster-files.ts";
 import { buildState, type Import, isComplete } from "./build-state.ts";
+import { formerCredentials } from "./downstream-access.compat.ts";
 import { hostsOfVms, listedGuests } from "./existing-vms.ts";
 import { firstChanges } from "./first-changes.ts";
 import { requireBootableImages } from "./first-state.ts";
@@ -122,6 +124,7 @@ async function importStacks(run: ImportRun): Promise<ImportResult> {
   const foreign = survey.releases && (await foreignAddons(running, plan));
   warn(...(foreign?.warnings ?? []));
   if (request.dryRun) return { ...result, text: readFileSync(join(folders.project, stackFileName(name)), "utf8") };
+  if (survey.releases) survey.credentials = await formerCredentials(() => downstreamSecrets(running), plan);
   for (const each of isComplete(shared) ? [name] : [sharedStack, name]) {
     warn(...(await importStack(run, each, each === name ? { plan, survey, hosts, foreign } : undefined)));
     result.stacks.push(each);

@@ -1,4 +1,5 @@
 /** Finds the nodes of a running cluster. All requests only read. */
+import type { KubernetesObject as TypedObject } from "../../facts/facts.ts";
 import { messageOf } from "../../facts/message.ts";
 import { canonicalAddress } from "../../facts/ranges.ts";
 import { ClusterTools, type RunningCluster, type Tools } from "../clients/cluster-tools.ts";
@@ -11,6 +12,8 @@ export type Access = Pick<RunningCluster, "name" | "talos" | "talosconfig">;
 
 /** Running parts of a cluster that has a stack file. */
 export interface Survey {
+  /** Secrets of downstream clusters whose labels record former defaults, without their data. @default none */
+  credentials?: TypedObject[];
   /** Nodes that accept the credentials; at least one control plane. */
   nodes: RunningNode[];
   /** Nodes of the cluster that do not answer. */

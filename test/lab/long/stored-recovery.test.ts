@@ -22,10 +22,24 @@ for (const commit of ["ab304d04", "87616047", "009051c7", "28cedeac", "f477332a"
   describe(`a cluster of ${commit} whose state is lost`, () => {
     const { site, interrupted } = storedSite(commit);
 
-    it("is imported, and deployed without a replacement or a reboot", async () => {
+    it("is imported, and `up` replaces and reboots nothing", async () => {
+      // Other defaults would give downstream clusters other templates and other names of control planes.
+      const defaults = () =>
+        new Set(
+          site
+            .read(".orrery/lab/state/.pulumi/stacks/orrery/sol.json")
+            .match(/orrery\/(in-pool|vm-names|verifies-certificate)|"InfrastructureName"|ImportedLabels/g),
+        );
+      const before = defaults();
       rmSync(join(site.folder, ".orrery/lab/state"), { recursive: true });
       assert.deepEqual((await importOf(site, "sol")).stacks, ["shared", "sol"]);
+      if (commit === "ab304d04") {
+        // The new state of `shared` adds a digest to the installer, which would replace downstream control planes.
+        await assert.rejects(site.succeed("up sol"), /media: would get a new control plane.*Rename control planes/);
+        return assert.deepEqual(interrupted(), []);
+      }
       assertReady(await site.succeed("up sol"));
+      assert.deepEqual(defaults(), before);
       await site.pass(1800);
       assert.deepEqual(interrupted(), []);
     }).timeout(600_000);

@@ -1,0 +1,11 @@
+import { clusterLabel } from "../../facts/downstream-names.ts";
+import type { KubernetesObject } from "../../facts/facts.ts";
+import { ClusterTools, type RunningCluster } from "../clients/cluster-tools.ts";
+import { listObjects } from "../clients/kubectl.ts";
+
+/** @throws Error if Kubernetes does not answer */
+export function downstreamSecrets(cluster: RunningCluster): Promise<KubernetesObject[]> {
+  return new ClusterTools(cluster, AbortSignal.timeout(300_000)).use(async ({ kubectl }) =>
+    listObjects<KubernetesObject>((await kubectl()).kubectl, "secrets", "--all-namespaces", "--selector", clusterLabel),
+  );
+}
