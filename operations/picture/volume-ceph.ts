@@ -141,10 +141,13 @@ function poolHarm({ status }: CephCluster, pool: PoolSpec, osds: Copy[], lost: C
     return { what, remedy: `move the data off the OSDs of ${nodes}, and purge them: ${guide}` };
   }
   const { health = "no status", details = {} } = status?.ceph ?? {};
-  // OSDs that are down explain degraded data, and no longer serve any.
-  const codes = ["PG_AVAILABILITY", "OBJECT_UNFOUND", ...(lost.some((copy) => copy.isUsable) ? ["PG_DEGRADED"] : [])];
+  // OSDs that are down explain degraded data, and no longer serve any. Those of a node that is not ready can still run.
+  const areDown = "OSD_DOWN" in details && !lost.some((copy) => copy.isUsable);
+  const codes = ["PG_AVAILABILITY", "OBJECT_UNFOUND", ...(areDown ? [] : ["PG_DEGRADED"])];
   const problem = /^HEALTH_(OK|WARN)$/.test(health) ? codes.find((code) => code in details) : health;
-  return problem ? { what, remedy: `Ceph has ${problem}, so wait until it has recovered` } : undefined;
+  return problem
+    ? { what, remedy: `Ceph has ${problem}, so wait until it has recovered, or purge the OSDs that are lost: ${guide}` }
+    : undefined;
 }
 
 /** @param name stands in for the volumes if there are none, as for buckets */

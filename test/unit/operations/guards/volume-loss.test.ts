@@ -174,7 +174,9 @@ describe("the loss of volumes with a node", () => {
   check("the OSDs of two nodes in one run", ceph(), /OSDs of a, b,/, { leaving: ["b"] });
   check("OSDs while others are down", { ...ceph(), nodes: nodes("d") }, /OSDs of a, d,/);
   check("degraded data", degraded, /Ceph has PG_DEGRADED/);
-  check("the lost node that has degraded the data", { ...degraded, nodes: nodes("a") });
+  const down = ceph({ details: { PG_DEGRADED: {}, OSD_DOWN: {} } });
+  check("the lost node that has degraded the data", { ...down, nodes: nodes("a") });
+  check("running OSDs on a node that is not ready", { ...degraded, nodes: nodes("a") }, /Ceph has PG_DEGRADED/);
   check("a pool that Rook does not manage", ceph({ pool: "manual" }), /shop\/db: move the data/);
   check("an external Ceph", ceph({ size: 1, spec: { external: { enable: true } } }));
   check("a Ceph without Rook", volume({ csi: { driver: "rbd.csi.ceph.com" } }), doubt);
