@@ -22,7 +22,8 @@ export function lostKeyProblem(running: string, next: string): string | undefine
   if (locked.length === 0) return undefined;
   return (
     `no key of ${locked.join(" and ")} stays the same, so the node could not read its disk after the next boot; ` +
-    "keep the old key, add the new one in another slot with a patch, and run `up` before you remove the old one"
+    "keep the old key, add the new one in another slot with a patch, and run `up` before you remove the old one; " +
+    "to take back a change of the keys that no reboot has followed, use `talosctl edit machineconfig --mode no-reboot` instead"
   );
 }
 
