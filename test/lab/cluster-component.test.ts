@@ -164,7 +164,9 @@ describe("Cluster in a user's own program", () => {
   it("is shown by status, and skipped by the commands that run the program", async () => {
     writeFileSync(join(site.folder, "Pulumi.shop.yaml"), "config: {}\n");
     const { shared, luna, ...others } = await site.succeed("status");
-    assert.deepEqual([luna?.summary?.kind, luna?.warnings, others], ["cluster", [], {}]);
+    assert.deepEqual([luna?.summary?.kind, luna?.warnings.length, others], ["cluster", 1, {}]);
+    // It was refused for another address family.
+    assert.match(luna?.warnings[0] ?? "", /^the last `up` has failed; to continue, run .*pulumi up -s luna/);
     assert.equal(
       shared?.warnings.at(-1),
       "skipped stack shop, because Pulumi.shop.yaml has no orrery:cluster; restore it, or use pulumi for this stack if your program defines its cluster",
