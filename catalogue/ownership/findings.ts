@@ -2,8 +2,7 @@
 import { type Problem, problemIf } from "../../config/problems.ts";
 import { engineTypes } from "../../operations/addons/engines.ts";
 import { engineNames } from "../../operations/addons/git-readers.ts";
-import type { Kubectl } from "../../operations/clients/kubectl.ts";
-import { type Inventory, readInventory } from "../../operations/picture/owner-inventory.ts";
+import type { Inventory, InventoryReader } from "../../operations/picture/owner-inventory.ts";
 import { engineNamespace } from "../delivery/argocd.ts";
 import { fluxNamespaceName } from "../delivery/flux.ts";
 import { type Conflict, conflictsOf, withoutOwn } from "./conflicts.ts";
@@ -32,11 +31,11 @@ export interface Findings {
 const manual = 'see "Software that already runs" in docs/import.md';
 
 /** @throws Error if the cluster does not answer */
-export async function findForeign(kubectl: Kubectl, question: Question): Promise<Findings> {
+export async function findForeign(read: InventoryReader, question: Question): Promise<Findings> {
   const { footprints, stored, adopt, existingSecrets = [], isImport = false } = question;
   const planned = footprints.flatMap(({ release }) => release ?? []);
   const needsWorkloads = planned.length > 0 || footprints.some(({ name }) => existingSecrets.includes(name));
-  const inventory = await readInventory(kubectl, {
+  const inventory = await read({
     objects: [...footprints.flatMap(({ objects }) => objects), ...planned.flatMap(({ others }) => others)],
     records: isImport ? "all" : needsWorkloads ? "current" : "none",
   });

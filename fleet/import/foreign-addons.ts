@@ -1,11 +1,13 @@
+import { findForeign } from "../../catalogue/ownership/findings.ts";
 import { releaseId } from "../../catalogue/ownership/footprints.ts";
 import { downstreamData } from "../../catalogue/plan/lost-volumes.ts";
 import { describe } from "../../config/index.ts";
 import { identityOf } from "../../facts/lost-objects.ts";
 import { isOfFamily } from "../../facts/resource-types.ts";
 import { placeOf } from "../../operations/addons/git-readers.ts";
-import type { RunningCluster } from "../../operations/clients/cluster-tools.ts";
-import { observeForeign, ownershipQuestion } from "../../stacks/checks/foreign-objects.ts";
+import { observe } from "../../operations/picture/observation.ts";
+import type { InventoryReader } from "../../operations/picture/owner-inventory.ts";
+import { ownershipQuestion } from "../../stacks/checks/foreign-objects.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import type { DeploymentResource } from "../state/format.ts";
 
@@ -19,10 +21,10 @@ export interface ForeignAddons {
  * Finds the add-ons of a stack file that another tool has installed. In the state, they would count as the stack's own.
  * @throws Error if Kubernetes does not answer
  */
-export async function foreignAddons(cluster: RunningCluster, plan: ClusterPlan): Promise<ForeignAddons> {
+export async function foreignAddons(read: InventoryReader, plan: ClusterPlan): Promise<ForeignAddons> {
   const question = { ...ownershipQuestion(plan, {}), isImport: true };
   if (question.footprints.length === 0) return { has: () => false, warnings: [] };
-  const found = await observeForeign(cluster, question, 300);
+  const found = await observe(() => findForeign(read, question));
   if (!found.isKnown) {
     throw new Error(`cannot read who has installed the add-ons: ${found.reason}; run the same command again`);
   }

@@ -9,6 +9,7 @@ import { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { downstreamSecrets } from "../../operations/import/downstream-secrets.ts";
 import { requireSecrets } from "../../operations/import/secrets-bundle.ts";
 import { discoverCluster, surveyCluster } from "../../operations/import/survey.ts";
+import { inventoryOf } from "../../operations/picture/owner-inventory.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { checkCluster } from "../../stacks/plan/plan.ts";
 import { deployedIn } from "../../stacks/read/deployed.ts";
@@ -121,7 +122,7 @@ async function importStacks(run: ImportRun): Promise<ImportResult> {
   requireBootableImages(name, plan, survey);
   if (!isNew) warn(...firstChanges(plan, survey.nodes));
   const running = { ...access, talos: plan.facts.release.talos, nodes: survey.nodes };
-  const foreign = survey.releases && (await foreignAddons(running, plan));
+  const foreign = survey.releases && (await foreignAddons(inventoryOf(running, 300), plan));
   warn(...(foreign?.warnings ?? []));
   if (request.dryRun) return { ...result, text: readFileSync(join(folders.project, stackFileName(name)), "utf8") };
   if (survey.releases) survey.credentials = await formerCredentials(() => downstreamSecrets(running), plan);

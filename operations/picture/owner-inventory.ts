@@ -8,7 +8,8 @@ import { valueAt } from "../../config/schema-tree.ts";
 import { groupOf, type KubernetesObject } from "../../facts/facts.ts";
 import { engineTypes } from "../addons/engines.ts";
 import { idOfObject, type ObjectIdentity } from "../addons/git-readers.ts";
-import type { Kubectl } from "../clients/kubectl.ts";
+import { ClusterTools, type RunningCluster } from "../clients/cluster-tools.ts";
+import { type Kubectl, withKubectl } from "../clients/kubectl.ts";
 
 export interface LiveObject extends KubernetesObject {
   metadata: KubernetesObject["metadata"] & { managedFields?: { manager: string }[] };
@@ -51,6 +52,21 @@ export interface InventoryRequest {
 const workloadTypes = ["deployments.apps", "daemonsets.apps", "statefulsets.apps"];
 const delivererTypes = [...Object.values(engineTypes), "kustomizations.kustomize.toolkit.fluxcd.io"];
 const atOnce = 8;
+
+export type InventoryReader = (request: InventoryRequest) => Promise<Inventory>;
+
+/** Reads with a kubeconfig that a control plane issues. */
+export function inventoryOf(cluster: RunningCluster, timeoutSeconds: number): InventoryReader {
+  return (request) =>
+    new ClusterTools(cluster, AbortSignal.timeout(timeoutSeconds * 1000)).use(async ({ kubectl }) =>
+      readInventory((await kubectl()).kubectl, request),
+    );
+}
+
+/** @param failure begins the message of an error */
+export function inventoryWith(kubeconfig: string, failure: string): InventoryReader {
+  return (request) => withKubectl(kubeconfig, failure, (kubectl) => readInventory(kubectl, request));
+}
 
 /** @throws Error if a request fails */
 export async function readInventory(kubectl: Kubectl, request: InventoryRequest): Promise<Inventory> {

@@ -16,12 +16,11 @@ import { valueAt } from "../../config/schema-tree.ts";
 import type { Deployed, KubernetesObject } from "../../facts/facts.ts";
 import { isOfFamily, types } from "../../facts/resource-types.ts";
 import { isPartOf } from "../../facts/urn.ts";
-import { ClusterTools, type RunningCluster } from "../../operations/clients/cluster-tools.ts";
-import { withKubectl } from "../../operations/clients/kubectl.ts";
 import { rejectUnlessDestroyed } from "../../operations/guards/rejection.ts";
 import { hookLog, refusalHook, whenKnown } from "../../operations/hooks/hooks.ts";
 import { clusterInState } from "../../operations/nodes/deployed-nodes.ts";
-import { type Observation, observe } from "../../operations/picture/observation.ts";
+import { observe } from "../../operations/picture/observation.ts";
+import { inventoryOf, inventoryWith } from "../../operations/picture/owner-inventory.ts";
 import type { ClusterPlan } from "../plan/plan.ts";
 import { clusterOutputsIn } from "../read/cluster-outputs.ts";
 
@@ -48,15 +47,6 @@ export function ownershipQuestion(plan: ClusterPlan, deployed: Pick<Deployed, "r
   return { footprints, stored, adopt, provided, existingSecrets };
 }
 
-export function observeForeign(
-  cluster: RunningCluster,
-  question: Question,
-  timeoutSeconds: number,
-): Promise<Observation<Findings>> {
-  const tools = new ClusterTools(cluster, AbortSignal.timeout(timeoutSeconds * 1000));
-  return observe(() => tools.use(async ({ kubectl }) => findForeign((await kubectl()).kubectl, question)));
-}
-
 /** Only queries the cluster if the plan has a Helm release or an object that the state does not have. */
 export async function refuseTakeovers(stack: string, plan: ClusterPlan, deployed: Deployed): Promise<void> {
   if (!deployed.isBootstrapped) return;
@@ -76,15 +66,13 @@ export async function refuseTakeovers(stack: string, plan: ClusterPlan, deployed
   if (question.footprints.length === 0) return;
 
   const cluster = clusterInState(deployed, plan.facts.name);
-  const found = await observeForeign(cluster, question, 30);
+  const found = await observe(() => findForeign(inventoryOf(cluster, 30), question));
   if (found.isKnown) return reject(refusalIn(found.value));
   if (pulumi.runtime.isDryRun()) return warn(`cannot check ${subject}, so \`up\` checks it: ${found.reason}`);
 
   // This run can be the one that repairs the cluster, or renews its credentials.
   beforeFirstObject(plan.facts.name, async (kubeconfig) => {
-    const later = await observe(() =>
-      withKubectl(kubeconfig, `cannot check ${subject}`, (kubectl) => findForeign(kubectl, question)),
-    );
+    const later = await observe(() => findForeign(inventoryWith(kubeconfig, `cannot check ${subject}`), question));
     return later.isKnown ? refusalIn(later.value) : `${later.reason}; run \`up\` again when Kubernetes answers`;
   });
 }

@@ -14,6 +14,7 @@ import { newFootprints, objectOf } from "../../catalogue/ownership/footprints.ts
 import { planAddons } from "../../catalogue/plan/addon-plan.ts";
 import { namespacesOf } from "../../catalogue/plan/namespaces.ts";
 import { kubectlFor } from "../../operations/clients/kubectl.ts";
+import { readInventory } from "../../operations/picture/owner-inventory.ts";
 import { repositoryPart } from "../../stacks/plan/git-repository.ts";
 import { fluxBootstrap, photos } from "../lab/support/other-tools.ts";
 import { configOf, factsOf } from "../unit/catalogue/facts.ts";
@@ -53,7 +54,10 @@ describe("a cluster with software of other tools", function () {
       stored,
       footprints: newFootprints(plan(config), facts, stored),
     };
-    const { refusals } = await findForeign(kubectlFor(`${servers.env.KUBECONFIG}`), question);
+    const { refusals } = await findForeign(
+      (request) => readInventory(kubectlFor(`${servers.env.KUBECONFIG}`), request),
+      question,
+    );
     return refusals.map(({ message, hint }) => `${message}; ${hint}`).join();
   }
 

@@ -7,6 +7,7 @@ import { newFootprints, objectOf } from "../../../../catalogue/ownership/footpri
 import { planAddons } from "../../../../catalogue/plan/addon-plan.ts";
 import { noteProvider, providerManager, withManagers } from "../../../../lab/kubernetes/managers.ts";
 import type { Kubectl } from "../../../../operations/clients/kubectl.ts";
+import { readInventory } from "../../../../operations/picture/owner-inventory.ts";
 import { repositoryPart } from "../../../../stacks/plan/git-repository.ts";
 import { configOf, factsOf } from "../../../unit/catalogue/facts.ts";
 import { fluxBootstrap, installByHand } from "../../support/other-tools.ts";
@@ -36,7 +37,7 @@ describe("the owners of what an add-on would write", () => {
     return JSON.stringify({ kind: "List", items: items.map((each) => withManagers(rig.api, each)) });
   };
   const find = (addon: AddonPlan, more: Partial<Question> = {}, client = kubectl): Promise<Findings> =>
-    findForeign(client, {
+    findForeign((request) => readInventory(client, request), {
       footprints: newFootprints([addon], facts, stored),
       stored,
       adopt: [],
