@@ -1,7 +1,7 @@
 import { clearLastUps, counters, type FleetRun, runFleet, stateBytes } from "./fleet-run.ts";
 import { measureFloorMs } from "./floor.ts";
 import { median } from "./numbers.ts";
-import { type Scenario, writeScenario } from "./scenario.ts";
+import { type Scenario, withChange, writeScenario } from "./scenario.ts";
 import { measureUpgrade, type UpgradeTime } from "./upgrade.ts";
 
 export interface Measurement {
@@ -15,6 +15,8 @@ export interface Measurement {
   floorMs: number;
   /** `preview` of all stacks that have not changed since their last `up`. */
   skipped: Cost;
+  /** The same after an edit of the stack file; only for a single cluster. */
+  changed?: Cost;
   stateBytes: number;
   resources: number;
   /** Boot images that hosts downloaded or received, in all runs. */
@@ -55,6 +57,8 @@ export async function measure(
   };
   const up = await repeat("up", [], 1);
   const skipped = await repeat("preview", [], size.clusters === 1 ? 1 : runs);
+  const changed =
+    size.clusters === 1 ? await withChange(scenario, stack, () => repeat("preview", [], runs)) : undefined;
   const { preview, floorMs } =
     size.clusters === 1
       ? await comparePreviews(scenario, stack, runs, report)
@@ -71,6 +75,7 @@ export async function measure(
     preview,
     floorMs,
     skipped,
+    changed,
     stateBytes: bytes,
     resources,
     downloads,

@@ -147,6 +147,7 @@ export function sizesTable(measurements: Measurement[]): string {
     "first `up`",
     "memory",
     "`preview`, unchanged",
+    "`preview`, changed",
     "`preview` by the engine",
     "state each",
   ];
@@ -159,6 +160,7 @@ export function sizesTable(measurements: Measurement[]): string {
       duration(at.up.wallMs),
       megabytes(at.up.peakMiB),
       duration(at.skipped.wallMs),
+      at.changed ? duration(at.changed.wallMs) : "",
       previewOf(at.preview),
       bytes(at.stateBytes),
     ]),

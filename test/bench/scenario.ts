@@ -43,6 +43,16 @@ export function writeScenario(folder: string, clusters: number, nodes: number): 
   return { folder, stacks, images };
 }
 
+/** Runs `work` while a stack file gives the control planes more memory. */
+export async function withChange<T>({ folder }: Scenario, stack: string, work: () => Promise<T>): Promise<T> {
+  const file = join(folder, `Pulumi.${stack}.yaml`);
+  const text = readFileSync(file, "utf8");
+  const content = parse(text);
+  content.config["orrery:cluster"].controlPlanes.memoryMiB = 12_288;
+  writeFileSync(file, stringify(content));
+  return work().finally(() => writeFileSync(file, text));
+}
+
 /** Removes the capacity limits of the hosts, because all measured clusters run on three hosts. */
 function sharedFile() {
   const file = parse(readFileSync(join(stackFiles, "Pulumi.shared.yaml"), "utf8"));
