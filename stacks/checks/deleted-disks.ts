@@ -6,27 +6,41 @@ import type { Deployed, NodePlan } from "../../facts/facts.ts";
 import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { foreignDisks, observeConfig } from "../../operations/picture/vm-devices.ts";
 
-export async function deletedDiskWarnings(
+export interface DeletedDisk {
+  message: string;
+  /** False for a disk that the user has detached, such as the source of a move to another storage. */
+  isRefused: boolean;
+}
+
+const reassign = "give it to another VM (Disk Action > Reassign Owner)";
+
+export async function deletedDisks(
   api: Pick<ProxmoxApi, "call">,
   planned: readonly Pick<NodePlan, "name">[],
   { nodes }: Pick<Deployed, "nodes">,
-): Promise<string[]> {
-  const warnings = [...nodes].map(async ([name, { vmId, live, disks }]) => {
+): Promise<DeletedDisk[]> {
+  const found = [...nodes].map(async ([name, { vmId, live, disks }]): Promise<DeletedDisk[]> => {
     if (vmId === undefined || !live || live.isOffline || planned.some((node) => node.name === name)) return [];
     const config = await observeConfig(api, { vmId, host: live.host });
-    if (!config.isKnown) return [`cannot read which disks are deleted with the VM of ${name}: ${config.reason}`];
+    if (!config.isKnown) {
+      const message = `cannot read which disks are deleted with the VM of ${name}: ${config.reason}; remove the node when ${live.host} answers`;
+      return [{ message, isRefused: true }];
+    }
     const isDeleted = (volume: unknown) => String(volume).includes(`vm-${vmId}-`);
-    const reassign = "give it to another VM first (Disk Action > Reassign Owner)";
     const attached = foreignDisks(config.value, { disks })
       .filter(({ volume }) => isDeleted(volume))
-      .map(
-        (disk) =>
-          `${disk.interface} (${disk.volume}, ${disk.sizeGiB} GiB), which was attached by hand; to keep it, detach it in Proxmox VE and ${reassign}`,
-      );
-    const detached = Object.entries(config.value)
-      .filter(([key, volume]) => key.startsWith("unused") && isDeleted(volume))
-      .map(([key, volume]) => `the detached disk ${key} (${volume}); to keep it, ${reassign}`);
-    return [...attached, ...detached.sort()].map((disk) => `the removal of ${name} also deletes ${disk}`);
+      .map((disk) => ({
+        message: `the removal of ${name} would delete ${disk.interface} (${disk.volume}, ${disk.sizeGiB} GiB), which was attached by hand; detach it in Proxmox VE, then remove it or ${reassign}`,
+        isRefused: true,
+      }));
+    const detached = Object.keys(config.value)
+      .filter((key) => key.startsWith("unused") && isDeleted(config.value[key]))
+      .sort()
+      .map((key) => ({
+        message: `the removal of ${name} also deletes the detached disk ${key} (${config.value[key]}); to keep it, first ${reassign}`,
+        isRefused: false,
+      }));
+    return [...attached, ...detached];
   });
-  return (await Promise.all(warnings)).flat();
+  return (await Promise.all(found)).flat();
 }

@@ -163,9 +163,13 @@ describe("VMs on a stock host", () => {
     byHand((vm) => Object.assign(vm, { lock: "snapshot" }));
     setWorker({ count: 0 });
     byHand(({ volumes }) => Object.assign(volumes, { sata0: { storage: "local-lvm", sizeGiB: 9 } }));
-    byHand(({ volumes }) => Object.assign(volumes, { unused0: { storage: "local-lvm", sizeGiB: 9 } }));
+    assert.match(await failure(), /the removal of lunawk01 would delete sata0 .* detach it/);
+    assert.deepEqual(actions(), []);
+    byHand(({ volumes }) => {
+      Object.assign(volumes, { unused0: volumes.sata0 });
+      delete volumes.sata0;
+    });
     const { warnings } = await run("preview");
-    assert.match(warnings.join(), /the removal of lunawk01 also deletes sata0 /);
     assert.match(warnings.join(), /also deletes the detached disk unused0 /);
     assert.match(await failure(), /^lunawk01 was not removed, because its VM is locked \(snapshot\)/);
     assert.deepEqual(
