@@ -226,7 +226,7 @@ export interface DeployedNode {
   /** Settings of its resource for high availability, as text. @default it has none */
   haSettings?: string;
   disks?: VmPlan["disks"];
-  /** The VM's cloud-init drive. @default it is no file */
+  /** The VM's cloud-init drive. @default it is not a file */
   cloudInitFile?: { storage: string; format: string };
   /** Interface of a missing disk at which a refresh has read the volume of a pod. @default none */
   takenDisk?: string;

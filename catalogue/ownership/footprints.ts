@@ -23,7 +23,7 @@ export interface PlannedRelease extends ChartPlace {
   others: KubernetesObject[];
 }
 
-/** What the state has. */
+/** Objects and add-ons in the state. */
 export interface StoredObjects {
   /** Outputs of the Helm releases and the Kubernetes objects of add-ons. */
   outputs: readonly Record<string, unknown>[];

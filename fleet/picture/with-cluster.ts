@@ -25,7 +25,7 @@ import { resourcesOf } from "../state/format.ts";
 import type { ClusterPicture } from "./cluster-picture.ts";
 import { readPictures } from "./many-stacks.ts";
 
-/** What a command needs to act on a cluster and its snapshots. */
+/** Inputs of a command that acts on a cluster and its snapshots. */
 export interface ClusterCommand extends BackupOptions {
   picture: ClusterPicture;
   /** Folder with the cluster's credentials. */

@@ -1,4 +1,4 @@
-/** What a machine configuration means for the kubelet, etcd and the static pods. Talos does not check their settings. */
+/** Effects of a machine configuration on the kubelet, etcd and the static pods. Talos does not check their settings. */
 import { distance } from "fastest-levenshtein";
 import { minorNumber } from "../../config/compatibility.ts";
 import { sha256 } from "../../machines/tools/checksums.ts";

@@ -6,7 +6,7 @@ import type { Mounts } from "../picture/volume-mounts.ts";
 import type { Copy, VolumeCopies } from "../picture/volume-types.ts";
 
 export type DiskPlan = Pick<NodePlan, "vm" | "settings"> & {
-  /** What the node reports. @default unknown */
+  /** As reported by the node. @default unknown */
   mounts?: Mounts;
   /** Folders that cannot be decrypted without the system disk. @default none */
   locked?: string[];

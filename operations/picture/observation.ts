@@ -1,6 +1,6 @@
 import { messageOf } from "../../facts/message.ts";
 
-/** What a running system has answered, or why that is unknown. "Unknown" never permits a destructive step. */
+/** The answer of a running system, or why it is unknown. "Unknown" never permits a destructive step. */
 export type Observation<T> = { isKnown: true; value: T } | { isKnown: false; reason: string };
 
 /** Asks a running system. A failed request means "unknown", never "absent". */

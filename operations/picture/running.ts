@@ -1,4 +1,4 @@
-/** What does a node run? Its own answer, which differs from the state after a rollback or an upgrade by hand. */
+/** Reads the system that a node runs, which differs from the state after a rollback or an upgrade by hand. */
 import { type NodeAddress, objectsIn, type Talosctl } from "../clients/talosctl.ts";
 import { imageOf } from "../import/running-node.ts";
 import { type RunningVersions, versionsIn } from "../upgrade/node-versions.ts";

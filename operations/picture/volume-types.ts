@@ -1,4 +1,4 @@
-/** What each storage reports about the places of its data. */
+/** The places of data, as each storage reports them. */
 
 export interface Copy {
   node: string;

@@ -17,7 +17,7 @@ import { upgradeOrder } from "./upgrade-order.ts";
 export interface PlannedSystems {
   /** By node name. `isDeployed` means that the state has the same system, so that no resource starts an upgrade. */
   nodes: ReadonlyMap<string, ExpectedSystem & { isDeployed: boolean }>;
-  /** Whether all nodes are asked, and not only those whose kubelet reports other versions. */
+  /** Whether all nodes are queried, and not only those whose kubelet reports other versions. */
   isRefreshed: boolean;
   /** Why no node can be upgraded now. @default they can */
   obstacle?: string;
