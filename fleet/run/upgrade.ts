@@ -1,7 +1,7 @@
-import { minorNumber, minorOf } from "../../config/compatibility.ts";
+import { compareVersions, minorNumber, minorOf } from "../../config/compatibility.ts";
 import { clusterKey, sharedKey, stackFileName } from "../../config/load.ts";
 import type { Release } from "../../config/shared.ts";
-import type { Deployed } from "../../facts/facts.ts";
+import type { Deployed, Versions } from "../../facts/facts.ts";
 import { refusalOf } from "../../operations/conditions/table.ts";
 import { waitingFor } from "../../stacks/checks/staging.ts";
 import { sharedStack } from "../../stacks/names.ts";
@@ -59,16 +59,7 @@ export async function runUpgrade(
   const problem = after === undefined ? undefined : predecessorProblem(after, soak, target, predecessor);
 
   const { release: before, upgradingTo } = summary;
-  // An interrupted step can have upgraded all nodes, but not the add-ons.
-  const parts = ["talos", "kubernetes"] as const;
-  const isInStep =
-    upgradingTo &&
-    parts.every((part) => {
-      const [from, to] = [minorNumber(before[part]), minorNumber(upgradingTo[part])];
-      return to - from <= 1 && minorNumber((running ?? before)[part]) <= to;
-    });
-  const { talos, kubernetes, cilium = target.cilium } = isInStep ? before : (running ?? before);
-  const path = upgradePath({ talos, kubernetes, cilium }, target);
+  const path = remainingPath(before, running ?? before, target, upgradingTo);
   if (path.length > 1 && rollout?.canaries?.length) {
     throw new UsageError(
       `\`rollout.canaries\` would pause the first of ${path.length} steps; remove it, or change the release by one minor version and run \`up\``,
@@ -90,6 +81,21 @@ export async function runUpgrade(
     if (!outcome?.ok) return outcome;
   }
   return undefined;
+}
+
+type Start = Versions & { cilium?: string };
+
+/** Begins with what the nodes run, unless they are within a step. It can have upgraded all nodes, but not the add-ons. */
+function remainingPath(stored: Start, running: Start, target: Release, started?: Versions): ReleaseVersions[] {
+  const from = ({ talos, kubernetes, cilium = target.cilium }: Start) =>
+    upgradePath({ talos, kubernetes, cilium }, target);
+  const isInStep = (["talos", "kubernetes"] as const).every((part) => {
+    const [before, now] = [minorNumber(stored[part]), minorNumber(running[part])];
+    if (started) return minorNumber(started[part]) - before <= 1 && now <= minorNumber(started[part]);
+    // A killed run may not have recorded its step.
+    return now >= before && compareVersions(running[part], (from(stored)[0] ?? target)[part]) <= 0;
+  });
+  return from(isInStep ? stored : running);
 }
 
 /**
