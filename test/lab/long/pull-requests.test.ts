@@ -39,9 +39,12 @@ describe("the comment on a pull request", () => {
         openebs: { settings: { defaultClass: true } },
         shop: { manifests: [claim] },
       };
-      Object.assign(config, { workers: { wk: { count: 2 } }, addons });
+      Object.assign(config, { workers: { wk: { count: 1 } }, addons });
     });
     await site.succeed("up luna");
+    // The volume is on the first worker, so the second one can leave.
+    site.edit("luna", (config) => Object.assign(config.workers.wk, { count: 2 }));
+    await site.succeed("up luna --only");
     files = ["Pulumi.shared.yaml", "Pulumi.luna.yaml"].map((name) => [name, site.read(name)]);
   });
   afterEach(() => {

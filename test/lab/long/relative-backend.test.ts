@@ -3,6 +3,7 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { appendFileSync, existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
+import { types } from "../../../facts/resource-types.ts";
 import { asSecret } from "../../../fleet/state/secrets.ts";
 import { projectFolder } from "../../../tools/setup/places.js";
 import { TestSite } from "../support/site.ts";
@@ -64,7 +65,15 @@ describe("a backend in a relative folder", () => {
     const urn = "urn:pulumi:luna::orrery::pulumi:pulumi:Stack::orrery-luna";
     const { encryptionsalt: salt } = parse(readFileSync(join(project, "Pulumi.luna.yaml"), "utf8"));
     state.deployment.secrets_providers = { type: "passphrase", state: { salt } };
-    state.deployment.resources = [{ urn, type: "pulumi:pulumi:Stack", outputs }];
+    state.deployment.resources = [
+      { urn, type: "pulumi:pulumi:Stack", outputs },
+      {
+        urn: `urn:pulumi:luna::orrery::${types.talosCluster}::luna`,
+        type: types.talosCluster,
+        parent: urn,
+        outputs: { release },
+      },
+    ];
     pulumi(["import"], JSON.stringify(state));
     for (const stack of ["shared", "luna"]) appendFileSync(join(project, `Pulumi.${stack}.yaml`), "typo: [\n");
 
