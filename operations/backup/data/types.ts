@@ -1,0 +1,56 @@
+/** What the program and the commands know about the backups of applications' data. */
+import type { Kubectl } from "../../clients/kubectl.ts";
+import type { StoreAccess } from "../store.ts";
+
+/** Something whose data has backups. */
+export interface BackupItem {
+  kind: "volume" | "database" | "openbao" | "secret";
+  namespace: string;
+  name: string;
+  /** Add-on that creates it. @default it belongs to the user */
+  addon?: string;
+  /** True if it may start without the data of its backups. @default false */
+  startEmpty?: true;
+}
+
+export interface DataContext {
+  cluster: string;
+  kubectl: Kubectl;
+  access: StoreAccess;
+  /** Encrypts Restic's repositories and the saved objects; secret. */
+  password: string;
+  /** Cron expression with five fields, in UTC. */
+  schedule: string;
+  keepDays: number;
+  keepAtLeast: number;
+  progress: (message: string) => void;
+}
+
+/** A complete backup, or a time to which a database can be replayed. */
+export interface RestorePoint {
+  /** Folder in the bucket, without a slash at the end. */
+  folder: string;
+  id: string;
+  /** ISO 8601. */
+  time: string;
+}
+
+/** How one kind of item is backed up. Each step can be repeated after an interruption, and throws if a request fails. */
+export interface BackupMethod {
+  /** Schedules the backups, and saves the objects that a restore needs. Returns false if the item does not exist. */
+  protect(item: BackupItem, context: DataContext): Promise<boolean>;
+  /** Ends the scheduled backups, and keeps those in the bucket. */
+  unprotect(item: BackupItem, context: DataContext): Promise<void>;
+  /** Takes a backup, and waits for it. */
+  backUp(item: BackupItem, context: DataContext): Promise<void>;
+  /** Returns the backups in all folders of the item, oldest first. Needs no cluster. */
+  list(item: BackupItem, context: DataContext): Promise<RestorePoint[]>;
+  /** Keeps an item from starting empty if it has backups and does not exist. Needs no add-on. Returns whether it is held. */
+  holdIfLost(item: BackupItem, context: DataContext): Promise<boolean>;
+  /** Restores a held item from its newest backup, and releases it. Leaves other items alone, and returns undefined. */
+  recover(item: BackupItem, context: DataContext): Promise<RestorePoint | undefined>;
+  /** Restores a backup beside the original, deletes this copy, and returns a description of its contents. */
+  drill(item: BackupItem, point: RestorePoint, context: DataContext): Promise<string>;
+  /** Replaces the item's data. Deletes nothing until the backup has been restored beside the original. */
+  rollBack(item: BackupItem, point: RestorePoint, context: DataContext): Promise<void>;
+}
