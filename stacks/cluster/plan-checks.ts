@@ -1,0 +1,140 @@
+/** The checks of a cluster's plan against what runs, in their order. */
+import { join } from "node:path";
+import type { Deployed, SharedFacts } from "../../facts/facts.ts";
+import type { UnfinishedVm } from "../../machines/proxmox/leftovers.ts";
+import { exposedWarnings } from "../../operations/backup/exposed-snapshots.compat.ts";
+import { rejectUnlessDestroyed } from "../../operations/guards/rejection.ts";
+import { type PlannedCanaries, returnProblem } from "../checks/canaries.ts";
+import { deletedDisks } from "../checks/deleted-disks.ts";
+import { refuseTakeovers } from "../checks/foreign-objects.ts";
+import { checkJoiningControlPlanes } from "../checks/joining-control-planes.ts";
+import { checkLiveHazards } from "../checks/live-hazards.ts";
+import { droppedVmWarnings, unseenVmProblem } from "../checks/misread-vms.ts";
+import { refuseOutdatedState } from "../checks/outdated-state.ts";
+import { checkRunningNodes } from "../checks/running-nodes.ts";
+import { refuseUnsignedUpgrade } from "../checks/secure-boot.ts";
+import { newVmProblem } from "../checks/unavailable-hosts.ts";
+import { unfitHostProblem } from "../checks/unfit-hosts.ts";
+import { refuseUnpausedUpgrade } from "../checks/unpaused-canaries.ts";
+import { provideCharts } from "../plan/charts.ts";
+import type { ClusterPlan } from "../plan/plan.ts";
+import type { ClusterRun } from "./run.ts";
+import type { Surroundings } from "./surroundings.ts";
+import { clusterWarnings } from "./warnings.ts";
+
+/** A preview has the kind of the run that it previews. */
+export type RunKind = "up" | "import" | "destroy";
+
+export interface CheckContext {
+  stack: string;
+  plan: ClusterPlan;
+  run: ClusterRun;
+  isPreview: boolean;
+  deployed: Deployed;
+  /** Like `deployed`, with the versions and the Secure Boot status that the nodes report. */
+  confirmed: Deployed;
+  guests: Surroundings["guests"];
+  published: SharedFacts;
+  canaries?: PlannedCanaries;
+  /** Why the cluster keeps its current release. */
+  heldBecause?: string;
+  warn: (message: string) => void;
+}
+
+interface PlanCheck {
+  /** Also names the resource that fails for a refusal. */
+  name: string;
+  runs: readonly RunKind[];
+  /** Returns a refusal, unless it has none or has failed the run itself. */
+  check: (context: CheckContext) => string | undefined | Promise<string | undefined> | Promise<void>;
+}
+
+const checks: readonly PlanCheck[] = [
+  {
+    name: "state",
+    runs: ["up", "import", "destroy"],
+    check: ({ plan, deployed, guests }) => refuseOutdatedState(plan, deployed, guests),
+  },
+  {
+    name: "conditions",
+    runs: ["up", "import", "destroy"],
+    check: ({ run, plan, canaries, deployed }) => run.conditions.check({ ...plan, canaries }, deployed),
+  },
+  {
+    name: "canaries",
+    runs: ["up", "import"],
+    check: ({ deployed, plan, canaries }) => returnProblem(deployed, plan.facts, canaries),
+  },
+  { name: "hosts", runs: ["up"], check: placementProblem },
+  {
+    name: "unfit-hosts",
+    runs: ["up"],
+    check: ({ run, plan, deployed, guests }) =>
+      unfitHostProblem(run.apiContext.api, plan.shared, plan.facts.nodes, deployed, guests),
+  },
+  {
+    name: "unpaused-upgrade",
+    runs: ["up"],
+    check: ({ stack, plan, deployed, published }) =>
+      refuseUnpausedUpgrade(stack, plan, deployed, published.images[plan.facts.releaseName]?.schematic),
+  },
+  { name: "secure-boot", runs: ["up"], check: checkSecureBoot },
+  { name: "takeovers", runs: ["up"], check: ({ stack, plan, deployed }) => refuseTakeovers(stack, plan, deployed) },
+  {
+    name: "joining-control-planes",
+    runs: ["up"],
+    check: ({ stack, plan, deployed, run }) => checkJoiningControlPlanes(stack, plan, deployed, run.emptiedNode),
+  },
+  { name: "hazards", runs: ["up"], check: checkHazards },
+  { name: "disks", runs: ["up", "import"], check: diskProblem },
+  { name: "running-nodes", runs: ["up", "import"], check: findUnfinishedVms },
+  { name: "warnings", runs: ["up", "import"], check: warnOfSettings },
+  { name: "charts", runs: ["up", "import"], check: ({ plan, run }) => provideCharts(plan, run.folder) },
+  { name: "dropped-vms", runs: ["up", "import", "destroy"], check: warnOfDroppedVms },
+];
+
+export async function checkPlan(kind: RunKind, context: CheckContext): Promise<void> {
+  for (const { name, check } of checks.filter(({ runs }) => runs.includes(kind))) {
+    const refusal = await check(context);
+    if (refusal) await rejectUnlessDestroyed(`${context.stack}-${name}`, refusal);
+  }
+}
+
+function placementProblem({ run, plan, deployed }: CheckContext): string | undefined {
+  const silent = run.groups.flatMap(({ hosts, silence }) => (silence ? hosts : []));
+  return unseenVmProblem(plan.facts.nodes, deployed, silent) ?? newVmProblem(plan.facts.nodes, deployed);
+}
+
+async function checkSecureBoot({ stack, plan, confirmed, canaries }: CheckContext): Promise<void> {
+  await refuseUnsignedUpgrade(stack, plan, confirmed);
+  if (canaries) await refuseUnsignedUpgrade(stack, { ...plan, facts: canaries.facts }, confirmed);
+}
+
+async function checkHazards({ stack, plan, deployed, isPreview, warn }: CheckContext): Promise<void> {
+  for (const warning of await checkLiveHazards(stack, plan, deployed, isPreview)) warn(warning);
+}
+
+async function diskProblem({ run, plan, deployed, warn }: CheckContext): Promise<string> {
+  const disks = await deletedDisks(run.apiContext.api, plan.facts.nodes, deployed);
+  for (const { message, isRefused } of disks) if (!isRefused) warn(message);
+  return disks.flatMap(({ message, isRefused }) => (isRefused ? message : [])).join("\n");
+}
+
+/** Later checks read the result from `leftovers`. */
+async function findUnfinishedVms({ stack, plan, deployed, guests, run, isPreview }: CheckContext): Promise<void> {
+  const start = isPreview ? undefined : (vm: UnfinishedVm) => run.leftovers.start(vm);
+  run.leftovers.vms = await checkRunningNodes(stack, plan, deployed, guests, start, run.groups);
+}
+
+async function warnOfSettings(context: CheckContext): Promise<void> {
+  const { stack, plan, run, published, guests, deployed, heldBecause, warn } = context;
+  const found = { published, guests, deployed, unfinished: run.leftovers.vms, heldBecause };
+  const snapshots = join(run.folder, ".orrery", "snapshots");
+  const exposed = await exposedWarnings({ stack, cluster: plan.facts.name }, snapshots, deployed.hasPublicSnapshots);
+  for (const warning of [...clusterWarnings(stack, plan, found), ...exposed]) warn(warning);
+}
+
+function warnOfDroppedVms({ run, guests, deployed, warn }: CheckContext): undefined {
+  const staying = guests.filter(({ name }) => !run.leftovers.vms.some((vm) => vm.name === name));
+  for (const warning of droppedVmWarnings(deployed, staying)) warn(warning);
+}
