@@ -3,7 +3,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { orrery } from "../../config/command-name.ts";
 import { withPrivateFolder } from "../../machines/tools/private-folder.ts";
 import { sharedStack } from "../../stacks/names.ts";
-import { deployedIn } from "../backend/deployed-stacks.ts";
+import { stacksInBackend } from "../backend/deployed-stacks.ts";
 import { UsageError } from "../command-line/arguments.ts";
 import type { Engine } from "../engine/engine.ts";
 import { ClusterPicture } from "../picture/cluster-picture.ts";
@@ -45,7 +45,7 @@ export async function withToolAccess(
       throw new Error(`stack ${name} has no kubeconfig yet, because none of its control planes answers; ${next}`);
     }
     const lab = foldersOf(engine.folders.project, true);
-    if (engine.folders.root !== lab.root && deployedIn(lab.state).includes(name)) {
+    if (engine.folders.root !== lab.root && stacksInBackend(lab.state).includes(name)) {
       throw new Error(`cluster "${name}" is only deployed in the lab; put --lab before the word ${program}`);
     }
     throw new Error(`cluster "${name}" is not deployed; ${next}`);

@@ -2,7 +2,7 @@ import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 
 /** Returns the stacks of a file backend that have resources. `stack init` and a preview leave empty ones. */
-export function deployedIn(folder: string): string[] {
+export function stacksInBackend(folder: string): string[] {
   const stacks = join(folder, ".pulumi", "stacks");
   const files = globSync(["*.json{,.gz,.zst}", "*/*.json{,.gz,.zst}"], { cwd: stacks });
   const names = files

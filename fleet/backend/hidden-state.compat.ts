@@ -2,14 +2,14 @@
 import { existsSync, realpathSync } from "node:fs";
 import { join } from "node:path";
 import type { FileBackend } from "../engine/cli.ts";
-import { deployedIn } from "./deployed-stacks.ts";
+import { stacksInBackend } from "./deployed-stacks.ts";
 
 const manual = "docs/update-orrery.md#a-state-in-a-relative-folder";
 
 /** @throws Error if both places have deployed stacks */
 export function chooseBackend(own: FileBackend, earlier: FileBackend, warn: (text: string) => void): FileBackend {
   if (isSame(own.folder, earlier.folder)) return own;
-  const [hidden, visible] = [earlier, own].map(({ folder }) => deployedIn(folder)) as [string[], string[]];
+  const [hidden, visible] = [earlier, own].map(({ folder }) => stacksInBackend(folder)) as [string[], string[]];
   const [from, to] = [earlier, own].map(({ folder }) => join(folder, ".pulumi"));
   if (hidden.length > 0 && visible.length > 0) {
     throw new Error(
@@ -28,7 +28,7 @@ export function chooseBackend(own: FileBackend, earlier: FileBackend, warn: (tex
 
 export function warnOfLeftState(used: FileBackend | undefined, work: string, warn: (text: string) => void): void {
   // The user can have left `file://.` for another backend.
-  const left = used && isSame(used.folder, work) ? [] : deployedIn(work);
+  const left = used && isSame(used.folder, work) ? [] : stacksInBackend(work);
   if (left.length > 0) warn(`${join(work, ".pulumi")} has another state of ${left.join(", ")}; see ${manual}`);
 }
 

@@ -1,4 +1,4 @@
-import { deployedIn } from "../backend/deployed-stacks.ts";
+import { stacksInBackend } from "../backend/deployed-stacks.ts";
 import { hasLogin } from "../backend/login.ts";
 import { fleetCommand } from "../command-line/arguments.ts";
 import { defineCommand } from "../command-line/command.ts";
@@ -22,7 +22,7 @@ The Pulumi program does not run.`,
   async run(call) {
     const request = fleetRequest("status", call);
     const project = projectFolder(request);
-    if (request.lab || request.json || deployedIn(foldersOf(project, true).state).length === 0)
+    if (request.lab || request.json || stacksInBackend(foldersOf(project, true).state).length === 0)
       return performOnStacks(request);
     const hint = `to see the stacks in the lab, run ${fleetCommand("status", request.stacks, { ...request, lab: true })}`;
     if (!hasLogin(project)) throw new Error(`this machine has no state of real clusters; ${hint}`);

@@ -4,9 +4,9 @@ import type { NodePlan } from "../../facts/facts.ts";
 import { differenceOf, identityOf } from "../../facts/lost-objects.ts";
 import { isOfFamily, types } from "../../facts/resource-types.ts";
 import { isPartOf, nameOf, resourceOf } from "../../facts/urn.ts";
-import { withoutLostDisks } from "../resume/vm-disks.ts";
 import type { DeploymentResource } from "../state/format.ts";
 import { asCreated, asCreatedRelease } from "../state/private-fields.ts";
+import { withoutLostDisks } from "../state-repair/vm-disks.ts";
 import type { ListedGuest } from "./existing-vms.ts";
 
 /** Resources that the provider finds by their inputs, whatever their ID is. */

@@ -16,11 +16,11 @@ import {
 import { type Change, configurationAfter } from "../../operations/rotation/configuration.ts";
 import type { Api, Authority, RotationRecord } from "../../operations/rotation/record.ts";
 import type { Bag, DeploymentResource } from "../state/format.ts";
-import { asSecret, isPlainSecret, revealed } from "../state/secrets.ts";
+import { asSecret, isDecryptedSecret, revealed } from "../state/secrets.ts";
 
 /** Applies `edit` to every value, innermost first. Secrets stay secret. */
 function edited(value: unknown, edit: (value: unknown) => unknown): unknown {
-  if (isPlainSecret(value)) return asSecret(edited(JSON.parse(value.plaintext), edit));
+  if (isDecryptedSecret(value)) return asSecret(edited(JSON.parse(value.plaintext), edit));
   if (Array.isArray(value)) return value.map((item) => edited(item, edit));
   if (!isObject(value)) return edit(value);
   return edit(Object.fromEntries(Object.entries(value).map(([key, item]) => [key, edited(item, edit)])));

@@ -6,7 +6,6 @@ import type { Credentials } from "../../operations/rotation/certificates.ts";
 import type { Change } from "../../operations/rotation/configuration.ts";
 import type { Api, Authority, RotationRecord } from "../../operations/rotation/record.ts";
 import type { EngineStack } from "../engine/engine.ts";
-import { breakStaleLocks } from "../resume/locks.ts";
 import { deployedOf } from "../state/deployed.ts";
 import {
   type DeploymentResource,
@@ -17,6 +16,7 @@ import {
   withResources,
 } from "../state/format.ts";
 import { revealed } from "../state/secrets.ts";
+import { breakStaleLocks } from "../state-repair/locks.ts";
 import { writeClusterFiles } from "../summary/cluster-files.ts";
 import { authorityIn, recordIn, withAuthority, withClient, withRecord } from "./state-edits.ts";
 

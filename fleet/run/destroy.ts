@@ -1,8 +1,8 @@
 import { join } from "node:path";
 import { abandonRestore, restoreRecordIn } from "../../operations/backup/restore-record.ts";
 import { setLabSecrets } from "../lab/random-secrets.ts";
-import { settle } from "../resume/settle.ts";
 import { resourcesOf } from "../state/format.ts";
+import { settle } from "../state-repair/settle.ts";
 import { removeClusterFiles } from "../summary/cluster-files.ts";
 import type { StackRun } from "./stack-run.ts";
 

@@ -6,7 +6,7 @@ import type { ConditionReader } from "../conditions/condition-reader.ts";
 import type { Engine, EngineStack, OperationOptions } from "../engine/engine.ts";
 import type { Display } from "../progress/display.ts";
 import { type Change, Tracker } from "../progress/tracker.ts";
-import type { Settled } from "../resume/settle.ts";
+import type { Settled } from "../state-repair/settle.ts";
 import { emptyOutcome, type StackOutcome } from "./outcome.ts";
 import type { RunOptions } from "./run-options.ts";
 import type { Selection } from "./stack-selection.ts";

@@ -16,14 +16,14 @@ export function isMarkedSecret(value: unknown): boolean {
 }
 
 /** Returns whether a value is a secret of an export with `--show-secrets`. */
-export function isPlainSecret(value: unknown): value is { plaintext: string } {
+export function isDecryptedSecret(value: unknown): value is { plaintext: string } {
   return isObject(value) && typeof value.plaintext === "string" && secretKey in value;
 }
 
 /** Returns a value of an export with `--show-secrets` without the marks of its secrets. */
 export function revealed<T>(value: unknown): T {
   return JSON.parse(JSON.stringify(value), (_, item) =>
-    isPlainSecret(item) ? revealed(JSON.parse(item.plaintext)) : item,
+    isDecryptedSecret(item) ? revealed(JSON.parse(item.plaintext)) : item,
   );
 }
 

@@ -10,7 +10,7 @@ import type { EngineStack } from "../engine/engine.ts";
 import type { Folders } from "../project/folders.ts";
 import { machineSecretsIn } from "../rotation/state-edits.ts";
 import type { DeploymentResource } from "../state/format.ts";
-import { isPlainSecret, revealed } from "../state/secrets.ts";
+import { isDecryptedSecret, revealed } from "../state/secrets.ts";
 
 /** Values that only look secret by their place are often words such as `true`, which all logs contain. */
 const shortestGuess = 8;
@@ -51,7 +51,7 @@ export async function secretsInConfig(stack: EngineStack): Promise<string[]> {
 export function secretsInState(resources: DeploymentResource[]): string[] {
   const keys = leavesOf(machineSecretsIn(resources)).flatMap(({ leaf }) => (typeof leaf === "string" ? leaf : []));
   const encrypted = (value: unknown, key = ""): string[] => {
-    if (isPlainSecret(value)) return secretsIn({ [key]: revealed(value) });
+    if (isDecryptedSecret(value)) return secretsIn({ [key]: revealed(value) });
     if (typeof value !== "object" || value === null) return [];
     return Object.entries(value).flatMap(([name, inner]) => encrypted(inner, name));
   };

@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node
 import { hostname, tmpdir } from "node:os";
 import { join } from "node:path";
 import { backendFolder } from "../../fleet/engine/cli.ts";
-import { isStale } from "../../fleet/resume/locks.ts";
+import { isStale } from "../../fleet/state-repair/locks.ts";
 import { withPlainStack } from "./support/plain-stack.ts";
 import { silent, TestSite } from "./support/site.ts";
 

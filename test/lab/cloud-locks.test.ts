@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { Engine, EngineStack } from "../../fleet/engine/engine.ts";
 import { copyStackFiles } from "../../fleet/engine/work-copy.ts";
 import { foldersOf } from "../../fleet/project/folders.ts";
-import { breakStaleLocks } from "../../fleet/resume/locks.ts";
+import { breakStaleLocks } from "../../fleet/state-repair/locks.ts";
 import { TestSite } from "./support/site.ts";
 
 describe("a lock in Pulumi Cloud, through the Pulumi CLI and a stand-in for the API", () => {

@@ -24,7 +24,7 @@ import {
   withoutSecrets,
 } from "../../../../fleet/engine/work-copy.ts";
 import { foldersOf } from "../../../../fleet/project/folders.ts";
-import { removeTornSidecars } from "../../../../fleet/resume/sidecars.ts";
+import { removeTornSidecars } from "../../../../fleet/state-repair/sidecars.ts";
 import { clusterFiles, writeClusterFiles } from "../../../../fleet/summary/cluster-files.ts";
 
 describe("fleet/work-copy", () => {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { candidateOf, finishedWork } from "../../../../fleet/import/existing-objects.ts";
-import { repair } from "../../../../fleet/resume/repair.ts";
+import { repair } from "../../../../fleet/state-repair/repair.ts";
 
 const planned = (type: string, inputs: Record<string, unknown>) => ({ urn: `urn:${type}::x`, type, inputs });
 const vnet = planned("proxmoxve:sdn/vnet:Vnet", { resourceId: "vnet102", zone: "evpnz1" });

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { types } from "../../../../facts/resource-types.ts";
 import { urnOf } from "../../../../facts/urn.ts";
-import { withoutMisreadVms } from "../../../../fleet/resume/endpoints.ts";
 import { deployedOf } from "../../../../fleet/state/deployed.ts";
+import { withoutMisreadVms } from "../../../../fleet/state-repair/endpoints.ts";
 import { droppedVmWarnings, misreadProblem, unseenVmProblem } from "../../../../stacks/checks/misread-vms.ts";
 
 describe("a state after a refresh at a former endpoint", () => {

@@ -5,9 +5,9 @@ import { join } from "node:path";
 import { differenceOf } from "../../../../facts/lost-objects.ts";
 import type { EngineStack } from "../../../../fleet/engine/engine.ts";
 import { Tracker } from "../../../../fleet/progress/tracker.ts";
-import { withNotes } from "../../../../fleet/resume/pending-creations.ts";
-import { settle, settleFailed } from "../../../../fleet/resume/settle.ts";
 import type { DeploymentResource, ExportedState } from "../../../../fleet/state/format.ts";
+import { withNotes } from "../../../../fleet/state-repair/pending-creations.ts";
+import { settle, settleFailed } from "../../../../fleet/state-repair/settle.ts";
 import { MemoryStack } from "../../../support/memory-state.ts";
 
 const types = {

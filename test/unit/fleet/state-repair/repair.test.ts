@@ -3,10 +3,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { identityOf } from "../../../../facts/lost-objects.ts";
 import type { EngineStack } from "../../../../fleet/engine/engine.ts";
-import { withEndpoints } from "../../../../fleet/resume/endpoints.ts";
-import { repair } from "../../../../fleet/resume/repair.ts";
-import { settle } from "../../../../fleet/resume/settle.ts";
 import type { DeploymentResource, ExportedState } from "../../../../fleet/state/format.ts";
+import { withEndpoints } from "../../../../fleet/state-repair/endpoints.ts";
+import { repair } from "../../../../fleet/state-repair/repair.ts";
+import { settle } from "../../../../fleet/state-repair/settle.ts";
 import { MemoryStack } from "../../../support/memory-state.ts";
 
 function resource(type: string, name: string, inputs: Record<string, unknown>, id?: string): DeploymentResource {

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import type { AddonPlan, Delivery } from "../../../../catalogue/addon.ts";
 import { planAddons } from "../../../../catalogue/plan/addon-plan.ts";
-import { managedByGitIn } from "../../../../fleet/resume/git-managed.ts";
 import { without } from "../../../../fleet/state/format.ts";
+import { managedByGitIn } from "../../../../fleet/state-repair/git-managed.ts";
 import { configOf, factsOf } from "../../catalogue/facts.ts";
 
 const facts = factsOf("luna");
@@ -30,7 +30,7 @@ const resources = [
 ];
 const state = { version: 3, deployment: { manifest: {}, resources } };
 
-describe("fleet/resume/git-managed", () => {
+describe("fleet/state-repair/git-managed", () => {
   it("finds resources that only Git manages, without the engine, namespaces and releases", () => {
     const found = resources.slice(1, 3).map((each) => each.urn);
     assert.deepEqual(managedByGitIn(state, plan(true)), found);
