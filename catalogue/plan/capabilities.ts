@@ -27,6 +27,7 @@ export function dependenciesOf(
   const problems = conflictingProviders(providers);
   const canProvide = capabilitiesOf(invalid, facts);
   const dependencies = new Map<string, string[]>();
+  const reported = new Set<string>();
   const deliveries = new Map(selected.map(({ addon, delivery }) => [addon.name, delivery]));
   for (const { addon, settings, delivery } of selected) {
     const before = new Set<string>();
@@ -34,6 +35,7 @@ export function dependenciesOf(
       const found = providers.get(need.capability) ?? [];
       if (!need.anytime) for (const name of found) before.add(name);
       if (found.length > 0 || external.includes(need.capability) || canProvide(need.capability)) continue;
+      reported.add(need.capability);
       const rest = catalogue.filter((entry) => !selected.some((one) => one.addon === entry));
       const chosen = selected.map((one) => one.addon);
       problems.push(
@@ -60,14 +62,12 @@ export function dependenciesOf(
     dependencies.set(addon.name, [...before].sort());
   }
   orderAfterSecretStore(dependencies, selected, providers.get("crd:external-secrets.io")?.[0]);
-  // Add-ons that need a network have already reported it.
-  const isReported = problems.some(({ message }) => message.startsWith("needs cni,"));
   if (external.includes("cni")) {
     const message = "would be a second network plugin, because `provided` contains cni";
     for (const name of providers.get("cni") ?? []) {
       problems.push({ path: `addons.${name}`, message, hint: "set it to false" });
     }
-  } else if (!providers.has("cni") && !canProvide("cni") && !isReported) {
+  } else if (!providers.has("cni") && !canProvide("cni") && !reported.has("cni")) {
     problems.push({
       path: "addons",
       message: "no enabled add-on provides cni, which nodes need to become ready",

@@ -6,7 +6,7 @@
 
 import { rmSync } from "node:fs";
 import { orrery } from "../../config/command-name.ts";
-import { messageOf } from "../../facts/message.ts";
+import { messageOf, withoutAdvice } from "../../facts/message.ts";
 import { etcdPartition } from "../../machines/nodes/system-partitions.ts";
 import { requireWithin, waitUntil } from "../../machines/wait.ts";
 import { Operation, type Tools } from "../clients/cluster-tools.ts";
@@ -100,7 +100,7 @@ export class Restore extends Operation<RestoreOptions> {
           await waitForVoters(request, tools.talosctl);
         });
       } catch (error) {
-        const reason = messageOf(error).replace(/, then run `up` again$/, "");
+        const reason = withoutAdvice(error);
         throw new Error(`the restore of cluster ${cluster.name} has stopped: ${reason}; the same command continues it`);
       }
       rmSync(record, { force: true });

@@ -1,6 +1,6 @@
 /** Bootstraps the cluster's etcd once, and waits until Kubernetes is available and all control planes vote. */
 
-import { messageOf } from "../../facts/message.ts";
+import { AdvisedError, messageOf } from "../../facts/message.ts";
 import { shortName } from "../../facts/node-names.ts";
 import { withPrivateFolder } from "../../machines/tools/private-folder.ts";
 import { requireTools } from "../../machines/tools/required-tools.ts";
@@ -140,9 +140,10 @@ export async function waitForKubernetes(
   for (const node of request.controlPlanes) {
     missing.push(...(await obstaclesOf(node, talosctl)).map((obstacle) => `${node.name}: ${obstacle}`));
   }
-  throw new Error(
+  throw new AdvisedError(
     `cluster ${request.cluster} is bootstrapped, but Kubernetes is not available: ${missing.join("; ")}; ` +
-      "check `talosctl health` and `talosctl services` on the control planes, then run `up` again",
+      "check `talosctl health` and `talosctl services` on the control planes",
+    ", then run `up` again",
   );
 }
 
@@ -172,8 +173,9 @@ export async function waitForVoters(
     }, timeoutSeconds);
   }
   if (missing.length === 0) return;
-  throw new Error(
+  throw new AdvisedError(
     `cluster ${cluster} is bootstrapped, but not all control planes are voting members of etcd after ${timeoutSeconds} seconds: ` +
-      `${missing.join("; ")}; check \`talosctl logs etcd\` on them, then run \`up\` again`,
+      `${missing.join("; ")}; check \`talosctl logs etcd\` on them`,
+    ", then run `up` again",
   );
 }
