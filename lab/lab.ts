@@ -13,6 +13,7 @@ import { hostTokens } from "./proxmox/endpoints.ts";
 import { endpoint, openProxmox } from "./proxmox/open.ts";
 import { openRest } from "./proxmox/rest.ts";
 import { createPulumiHome } from "./pulumi-home.ts";
+import { serveBuckets } from "./s3/server.ts";
 import type { MachinePower } from "./talos/interface.ts";
 import type { TalosLab } from "./talos/open.ts";
 import { recordVersions } from "./tools/offline.js";
@@ -91,10 +92,11 @@ async function openParts(world: World, { folder, site, kubeconfig }: LabOptions,
   for (const url of site.repositories) repositories.create(url, site.repositoryContent);
   const proxmox = openProxmox(dataCenter, site, talos.power);
   const tools = openLabTools(world, talos);
-  const [transit, charts, rest] = await Promise.all([
+  const [transit, charts, rest, buckets] = await Promise.all([
     openTransit(folder),
     openChartRepositories(world, site.releases),
     openRest(dataCenter, proxmox.vms),
+    serveBuckets(world),
   ]);
   const speed = Number(process.env.ORRERY_LAB_SPEED);
   const env: Record<string, string> = {
@@ -103,6 +105,7 @@ async function openParts(world: World, { folder, site, kubeconfig }: LabOptions,
     ...(kubeconfig ? {} : { ORRERY_CHART_MIRROR: charts.url, PULUMI_HOME: createPulumiHome(folder) }),
     ORRERY_IMAGE_MIRROR: charts.url,
     ORRERY_LAB: await tools.listen(folder),
+    ORRERY_LAB_BUCKETS: buckets.url,
     // Controllers of a real cluster need real time.
     ...(speed > 0 ? {} : { ORRERY_POLL_INTERVAL_MS: kubeconfig ? "200" : "5" }),
     PATH: [kubeconfig && realKubectl(folder), toolsFolder, process.env.PATH].filter(Boolean).join(delimiter),
@@ -131,7 +134,7 @@ async function openParts(world: World, { folder, site, kubeconfig }: LabOptions,
       // Calls can end after the lab is closed, and their faults would kill the engine of the next command.
       world.faults.clear();
       stopClock?.();
-      for (const part of [command, ...served, tools, transit, charts, rest, store]) part.close();
+      for (const part of [command, ...served, tools, transit, charts, rest, buckets, store]) part.close();
     },
   };
 }

@@ -5,6 +5,7 @@ import { openKubernetes } from "./kubernetes/open.ts";
 import { proxmoxHypervisor } from "./proxmox/clones.ts";
 import { diskHost } from "./proxmox/csi-volumes.ts";
 import { DataCenter } from "./proxmox/datacenter.ts";
+import { openBuckets } from "./s3/buckets.ts";
 import { openTalos } from "./talos/open.ts";
 import type { World } from "./world/world.ts";
 
@@ -14,6 +15,7 @@ import type { World } from "./world/world.ts";
  * @param kubeconfig of a real Kubernetes cluster, which replaces those of the lab. @default none
  */
 export function openClusters(world: World, folder: string, kubeconfig?: string) {
+  openBuckets(world, folder);
   const talos = openTalos(world, folder, kubeconfig);
   const repositories = new Repositories(join(folder, "repositories"));
   const { provider, clusters } = openKubernetes(world, talos.clusters, repositories);

@@ -1,0 +1,63 @@
+/**
+ * The S3 API of the lab's buckets. It checks no signature.
+ * Source: Amazon S3 API Reference: ListObjectsV2, GetObject, PutObject, DeleteObject.
+ */
+import type { IncomingMessage } from "node:http";
+import { buffer } from "node:stream/consumers";
+import { messageOf } from "../../facts/message.ts";
+import { type LoopbackServer, serveHttp } from "../loopback.ts";
+import type { World } from "../world/world.ts";
+import { bucketOf, type LabBucket } from "./buckets.ts";
+
+type Reply = [status: number, body: string | Buffer];
+
+const pageSize = 1000;
+
+/** Faults and counters see the provider `s3`, the operations `list`, `get`, `put` and `delete`, and the key. */
+export function serveBuckets(world: World): Promise<LoopbackServer> {
+  return serveHttp(async (request, response) => {
+    const [status, body] = await answer(world, request).catch((error) => failure(503, messageOf(error)));
+    response.writeHead(status).end(body);
+  });
+}
+
+async function answer(world: World, request: IncomingMessage): Promise<Reply> {
+  const { pathname, searchParams } = new URL(request.url ?? "", "http://lab");
+  const [, name = "", ...path] = pathname.split("/").map(decodeURIComponent);
+  const key = path.join("/");
+  const operation = key ? String(request.method).toLowerCase() : "list";
+  const call = { provider: "s3", operation, token: "", subject: key || (searchParams.get("prefix") ?? "") };
+  const content = await buffer(request);
+  await world.enter(call);
+  const bucket = bucketOf(world, name);
+  let body: string | Buffer | undefined = "";
+  if (operation === "list") body = listing(bucket, searchParams);
+  else if (operation === "put") bucket.write(key, content);
+  else if (operation === "delete") bucket.delete(key);
+  else body = bucket.read(key);
+  await world.leave(call);
+  return body === undefined ? failure(404, "NoSuchKey") : [200, body];
+}
+
+function listing(bucket: LabBucket, query: URLSearchParams): string {
+  const prefix = query.get("prefix") ?? "";
+  const entries = new Set(
+    bucket.list(prefix).map(({ key, time, bytes }) => {
+      const slash = query.has("delimiter") ? key.indexOf("/", prefix.length) : -1;
+      if (slash >= 0) return `<CommonPrefixes>${element("Prefix", key.slice(0, slash + 1))}</CommonPrefixes>`;
+      return `<Contents>${element("Key", key)}${element("LastModified", time)}${element("Size", bytes)}</Contents>`;
+    }),
+  );
+  const start = Number(query.get("continuation-token"));
+  const end = start + pageSize;
+  const next = end < entries.size ? element("NextContinuationToken", end) : "";
+  return `<ListBucketResult>${[...entries].slice(start, end).join("")}${next}</ListBucketResult>`;
+}
+
+function failure(status: number, code: string): Reply {
+  return [status, `<Error>${element("Code", code)}</Error>`];
+}
+
+function element(name: string, value: string | number): string {
+  return `<${name}>${String(value).replaceAll("&", "&amp;")}</${name}>`;
+}

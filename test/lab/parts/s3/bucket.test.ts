@@ -1,0 +1,57 @@
+import assert from "node:assert/strict";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { emptyWorld } from "../../../../lab/world/store.ts";
+import { World } from "../../../../lab/world/world.ts";
+import { Bucket } from "../../../../operations/backup/bucket.ts";
+import { openBucketRig } from "./bucket-rig.ts";
+
+describe("a bucket in the lab", () => {
+  const world = new World(emptyWorld(), () => {});
+  let folder: string;
+  let rig: Awaited<ReturnType<typeof openBucketRig>>;
+  before(async () => {
+    folder = mkdtempSync(join(tmpdir(), "orrery-bucket-"));
+    rig = await openBucketRig(world, folder);
+  });
+  after(() => {
+    rig.close();
+    rmSync(folder, { recursive: true });
+  });
+
+  it("lists objects and folders on several pages", async () => {
+    const bucket = new Bucket(rig.access);
+    for (let index = 0; index < 1001; index += 1) rig.files.write(`data/a/${index}`, "");
+    await bucket.write("data/b & c/d/e", "text");
+    assert.equal((await bucket.list("data/")).length, 1002);
+    assert.deepEqual(await bucket.folders("data"), ["data/a", "data/b & c"]);
+  });
+
+  it("does not take a failed request for a missing object", async () => {
+    const bucket = new Bucket(rig.access);
+    await bucket.write("key", "text");
+    assert.equal(String(await bucket.read("key")), "text");
+    await bucket.delete("key");
+    assert.equal(await bucket.read("key"), undefined);
+    world.faults.add({ provider: "s3", kind: "error", times: 3 });
+    await assert.rejects(bucket.read("key"), { status: 503 });
+  });
+
+  it("replaces any other endpoint", async () => {
+    const { env } = process;
+    const bucket = new Bucket({
+      ...rig.access,
+      endpoint: rig.access.endpoint.replace("http://127.0.0.1", "https://localhost"),
+    });
+    try {
+      process.env = { ...env, ORRERY_LAB: "" };
+      await assert.rejects(bucket.write("other", "text"), /the lab is not running$/);
+      process.env.ORRERY_LAB_BUCKETS = rig.access.endpoint;
+      await bucket.write("other", "text");
+      assert.equal(String(rig.files.read("other")), "text");
+    } finally {
+      process.env = env;
+    }
+  });
+});
