@@ -1,5 +1,6 @@
 import { z } from "zod";
 import { clusterAddon, delivery, providedElsewhere } from "./addons.ts";
+import { clusterBackup } from "./backup.ts";
 import { downstreamSchema } from "./downstream.ts";
 import { healthCheck } from "./health-check.ts";
 import { keptSchema } from "./kept.ts";
@@ -311,6 +312,11 @@ export const clusterSchema = z.strictObject({
         .optional(),
     })
     .prefault({}),
+  /**
+   * Your own data for the site's backups: [backups.md](backups.md). With `false`, the cluster does not use `backup` of
+   * `orrery:shared`. @default etcd, OpenBAO and the databases of add-ons
+   */
+  backup: z.union([z.literal(false), clusterBackup]).optional(),
   /** Labels that select add-ons; also on the cluster's objects. */
   labels: labels.default({}),
   /**

@@ -1,4 +1,5 @@
 import { z } from "zod";
+import { siteBackup } from "./backup.ts";
 import { defaultTimeServers } from "./default-time-servers.ts";
 import { officialExtensionName } from "./node.ts";
 import {
@@ -347,6 +348,8 @@ export const sharedSchema = z.strictObject({
   routers: z.record(dnsLabel, routerSchema).default({}),
   /** Mirrors of container registries for all clusters, by registry. A change replaces the machines of downstream clusters. */
   registryMirrors: registryMirrors.default({}),
+  /** Bucket for the backups of all clusters, and for the recovery file: [backups.md](backups.md). @default no backups */
+  backup: siteBackup.optional(),
   /** Tags of all VMs. */
   tags: z.record(z.string(), z.string()).default({}),
 });

@@ -10,7 +10,7 @@ import { sharedStack } from "./names.ts";
 import type { Outputs, ProgramOptions } from "./options.ts";
 import { credentialProblems } from "./plan/credentials.ts";
 import { checkCluster, problemsOfOthers, readSite } from "./plan/plan.ts";
-import { expectedSecrets } from "./plan/secrets.ts";
+import { expectedSecrets, inheritedKeys } from "./plan/secrets.ts";
 import { vnetRangeProblems } from "./plan/vnet-collisions.ts";
 import { readExistingImages } from "./read/existing-images.ts";
 import { readSecrets } from "./read/read-secrets.ts";
@@ -46,7 +46,11 @@ export async function program(options: ProgramOptions): Promise<Outputs> {
 function missingSecretsOf(stack: string, files: StackFiles): readonly Problem[] {
   const { plan } = stack in files.clusters ? checkCluster(stack, files) : {};
   try {
-    if (plan) readSecrets(expectedSecrets(plan), stack);
+    if (plan)
+      readSecrets(
+        expectedSecrets(plan).filter(({ configKey }) => !inheritedKeys(plan).includes(configKey)),
+        stack,
+      );
     return [];
   } catch (error) {
     return error instanceof ConfigError ? error.problems : [];

@@ -1,6 +1,7 @@
 import { Pci } from "@muhlba91/pulumi-proxmoxve/hardware/mapping/pci.js";
 import { Usb } from "@muhlba91/pulumi-proxmoxve/hardware/mapping/usb.js";
 import * as pulumi from "@pulumi/pulumi";
+import { backupSecretKey } from "../catalogue/addons/talos-backup/backup-store.ts";
 import type { ApiContext } from "../components/network/api-resources.ts";
 import { uploadGuard } from "../components/talos-image/existing-upload.ts";
 import { type DeployedImages, ImageRecords } from "../components/talos-image/image-checksums.ts";
@@ -75,7 +76,15 @@ export async function shared(
   const retiredReleases = Object.fromEntries(
     Object.values(retired).map(({ releaseName, release }) => [releaseName, release]),
   );
-  return { releases: config.releases, images, ...(zone ? { sdn: zone } : {}), retiredReleases };
+  // Clusters read it from here, so that it is set once.
+  const secret = config.backup && new pulumi.Config("orrery").getSecret(backupSecretKey);
+  return {
+    releases: config.releases,
+    images,
+    ...(zone ? { sdn: zone } : {}),
+    retiredReleases,
+    ...(secret ? { [backupSecretKey]: secret } : {}),
+  };
 }
 
 /**

@@ -46,7 +46,9 @@ async function runChecks(selection: Selection, folder: string, probes: Probes | 
     checkBackend(folder, hasKeyService),
     checkProxmox(selection, folder),
   ]);
-  const secrets = Object.entries(plans).flatMap(([stack, plan]) => secretProblems(stack, texts[stack] ?? "", plan));
+  const secrets = Object.entries(plans).flatMap(([stack, plan]) =>
+    secretProblems(stack, texts[stack] ?? "", plan, folder),
+  );
   const addresses = Object.values(plans).map((plan) => checkAddresses(plan, guests, probes?.port ?? probeInLab));
   const found = (await Promise.all(addresses)).flat();
   const isUnknown = guests === undefined && found.length === 0;

@@ -7,12 +7,14 @@ import { writeAtomically } from "../../machines/tools/write-atomically.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import { expectedSecrets } from "../../stacks/plan/secrets.ts";
 import type { Folders } from "../project/folders.ts";
+import { keysFromShared } from "../project/stack-secrets.ts";
 
 /**
  * Sets the expected secrets of a stack in the lab. They are generated once and stored in the copy of the stack file.
  */
 export async function setLabSecrets(stack: string, folders: Folders, plan: ClusterPlan): Promise<void> {
   const keys = new Set(expectedSecrets(plan).map(({ configKey }) => `orrery:${configKey}`));
+  for (const key of keysFromShared(folders.work, plan)) keys.delete(`orrery:${key}`);
   const path = join(folders.work, stackFileName(stack));
   const text = readFileSync(path, "utf8");
   const file = parseStackYaml(text);

@@ -66,7 +66,7 @@ export function select(project: string, request: SelectionRequest): Selection {
       problems.push(...own);
       if (!plan) continue;
       plans[stack] = plan;
-      if (needsSecrets) problems.push(...secretProblems(stack, textOf(project, stack), plan));
+      if (needsSecrets) problems.push(...secretProblems(stack, textOf(project, stack), plan, project));
     }
     const readable = stacks.filter((name) => name === sharedStack || name in checked.clusters);
     const texts = Object.fromEntries(readable.map((stack) => [stack, textOf(project, stack)]));

@@ -4,7 +4,7 @@ import { type ExpectedSecret, secretPlaceholder } from "../../facts/facts.ts";
 import { messageOf } from "../../facts/message.ts";
 import { shellWord } from "../../facts/shell-word.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
-import { type Expected, expectedSecrets } from "../../stacks/plan/secrets.ts";
+import { type Expected, expectedSecrets, inheritedKeys } from "../../stacks/plan/secrets.ts";
 import { tokensOf } from "../doctor/tokens.ts";
 import { UnstoredCluster } from "./existing-cluster.ts";
 import { formats } from "./formats.ts";
@@ -20,11 +20,13 @@ export interface SecretResult {
 /**
  * Yields the result for each secret key, after it is stored.
  * @param ask returns the user's answer; an empty one skips the key
+ * @param inherit receives the keys that the cluster takes from the stack `shared`
  */
 export async function* completeSecrets(
   plan: ClusterPlan,
   store: SecretStore,
   ask: (question: string) => Promise<string>,
+  inherit: (key: string, note?: string) => void = () => {},
 ): AsyncGenerator<SecretResult> {
   const expected = Map.groupBy(expectedSecrets(plan), ({ configKey }) => `orrery:${configKey}`);
   if (expected.size === 0) return;
@@ -35,7 +37,11 @@ export async function* completeSecrets(
       yield { key, result: "kept" };
       continue;
     }
-    const fix = `${cli("pulumi")} config set --secret ${key} --stack ${store.stack}`;
+    if (inheritedKeys(plan).some((each) => `orrery:${each}` === key)) {
+      inherit(key, uses[0]?.description);
+      continue;
+    }
+    const fix = setCommandOf(key, store);
     const random = uses.find(({ secret }) => secret?.random)?.secret?.random;
     const format = random && formats[random];
     const obstacle = format && (await obstacleOf(uses, store, fix));
@@ -53,6 +59,22 @@ export async function* completeSecrets(
     answers.set(subject, value);
     yield value === "" ? missing : { key, result: (await store.add(key, value)) ? "entered" : "kept" };
   }
+}
+
+/** Sets a key of the stack `shared` that clusters inherit. */
+export async function completeShared(
+  { key, note }: Pick<SecretResult, "key" | "note">,
+  store: SecretStore,
+  ask: (question: string) => Promise<string>,
+): Promise<SecretResult> {
+  if ((await store.keys()).includes(key)) return { key, result: "kept" };
+  const value = await ask(`${store.stack} ${key}: ${note}`);
+  if (value === "") return { key, result: "missing", note, fix: setCommandOf(key, store) };
+  return { key, result: (await store.add(key, value)) ? "entered" : "kept" };
+}
+
+function setCommandOf(key: string, { stack }: SecretStore): string {
+  return `${cli("pulumi")} config set --secret ${key} --stack ${stack}`;
 }
 
 /** Returns why a key must not get a new value; undefined if no value is in use. */

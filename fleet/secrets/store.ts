@@ -30,7 +30,8 @@ export interface SecretStore {
   hasSecret(secret: ExpectedSecret): Promise<boolean>;
 }
 
-export function storeOf(engine: Engine, stack: string, plan: ClusterPlan): SecretStore {
+/** @param plan undefined for the stack `shared` */
+export function storeOf(engine: Engine, stack: string, plan?: ClusterPlan): SecretStore {
   const { project } = engine.folders;
   // In the engine's folder, the CLI would change a copy of the stack file.
   const config = async (args: string[], input?: string) =>
@@ -49,7 +50,7 @@ export function storeOf(engine: Engine, stack: string, plan: ClusterPlan): Secre
   }
 
   function kubeconfig(): Promise<string | undefined> {
-    access ??= open().then((found) => existingKubeconfig(found, plan));
+    access ??= open().then((found) => plan && existingKubeconfig(found, plan));
     return access;
   }
 

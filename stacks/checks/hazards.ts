@@ -14,6 +14,7 @@ import { types } from "../../facts/resource-types.ts";
 import { stackingEntries } from "../../machines/config/checks/link-selectors.ts";
 import { stackPatches } from "../../machines/config/stack-patches.ts";
 import { repeatedExtensions } from "../../machines/nodes/node-extensions.ts";
+import { usesSiteBucket } from "../plan/backups/settings.ts";
 import { addonPaths } from "../plan/downstream/addons.ts";
 import { isNewValue } from "./addon-hazards.ts";
 import { volumeOwnerHazards } from "./volume-owner.ts";
@@ -99,7 +100,9 @@ function downstreamKeyProblems({ config }: Planned): Problem[] {
   );
 }
 
-function backupKeyHazards({ addons, config }: Planned, deployed?: Deployed): Hazard[] {
+function backupKeyHazards({ addons, config, shared }: Planned, deployed?: Deployed): Hazard[] {
+  // The schema checks the site's key.
+  if (shared.backup?.publicKey === exampleKey && usesSiteBucket(config, shared)) return [];
   const path = ["addons", backupAddon, "settings", "publicKey"];
   if (valueAt(config, path) !== exampleKey || !addons.some(({ name }) => name === backupAddon)) return [];
   const isNew = deployed !== undefined && !canHaveExampleKey(deployed);

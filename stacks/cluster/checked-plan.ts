@@ -12,11 +12,12 @@ import { withConfirmedSecureBoot } from "../checks/secure-boot.ts";
 import { holdRelease } from "../checks/staging.ts";
 import { reusedIdProblems } from "../checks/vm-id-conflicts.ts";
 import { type ClusterPlan, checkCluster, planCluster } from "../plan/plan.ts";
-import { expectedSecrets } from "../plan/secrets.ts";
+import { expectedSecrets, inheritedKeys } from "../plan/secrets.ts";
 import { deployedIn } from "../read/deployed.ts";
 import { withLocatedMachines } from "../read/located-machines.ts";
 import { readSecrets } from "../read/read-secrets.ts";
 import { readStateOf } from "../read/read-state.ts";
+import { readSharedSecrets } from "../read/shared-facts.ts";
 import { checkPlan, type RunKind } from "./plan-checks.ts";
 import type { ClusterRun } from "./run.ts";
 import type { Surroundings } from "./surroundings.ts";
@@ -36,7 +37,7 @@ export interface CheckedPlan extends ClusterPlan, ClusterRun {
 export async function checkedPlan(
   stack: string,
   files: StackFiles,
-  { available, guests, deployed: stored }: Surroundings,
+  { available, guests, deployed: stored, reference }: Surroundings & { reference: pulumi.StackReference },
   args: ClusterRun,
 ): Promise<CheckedPlan> {
   const own = files.clusters[stack];
@@ -57,6 +58,7 @@ export async function checkedPlan(
   const plan = planCluster(stack, files, { ...existing, ...(destroying ? { destroying } : { deployed: confirmed }) });
   const found = { deployed, confirmed, guests, published, canaries, heldBecause: held?.reason };
   await checkPlan(kind, { ...found, stack, plan, run: args, isPreview, warn: hookLog("warn") });
+  const inherited = await readSharedSecrets(reference, inheritedKeys(plan), args.afterShared);
   return {
     ...args,
     deployed,
@@ -65,7 +67,7 @@ export async function checkedPlan(
     published,
     canaries,
     isReleasePaused: pause?.isIdle,
-    secrets: readSecrets(expectedSecrets(plan), stack),
+    secrets: readSecrets(expectedSecrets(plan), stack, inherited),
   };
 }
 

@@ -6,6 +6,7 @@ import { ownNetworkPlugin } from "../../config/network-plugin.ts";
 import type { Release } from "../../config/shared.ts";
 import { type Canaries, hasCanaries, unfinished } from "../../facts/canaries.ts";
 import type { Deployed } from "../../facts/facts.ts";
+import { dataPassword } from "../../operations/backup/data/record.ts";
 import { isSameRelease } from "../checks/staging.ts";
 import type { Outputs } from "../options.ts";
 import { backupStoreOf } from "./backup-store.ts";
@@ -30,6 +31,7 @@ export function clusterOutputs(
     talosconfig: pulumi.secret(talos.talosconfig),
     snapshotPassword: talos.snapshotPassword,
     ...(backupStore ? { backupStore } : {}),
+    ...(plan.backups ? { backups: plan.backups, backupPassword: talos.snapshotPassword.apply(dataPassword) } : {}),
     purpose: facts.purpose,
     owner: facts.owner,
     contacts: facts.contacts,

@@ -14,6 +14,7 @@ const plain = [
   "contacts",
   "tokenIssuer",
   "downstream",
+  "backups",
 ];
 const secret = ["kubeconfig", "talosconfig", "backupStore"];
 

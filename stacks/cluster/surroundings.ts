@@ -1,5 +1,5 @@
 /** Reads what a cluster finds outside of its own stack: the outputs of `shared`, and the guests on the hosts. */
-import { RunError } from "@pulumi/pulumi";
+import { RunError, type StackReference } from "@pulumi/pulumi";
 import type { StackFiles } from "../../config/index.ts";
 import type { Deployed, SharedFacts } from "../../facts/facts.ts";
 import { ProxmoxApi } from "../../machines/proxmox/api.ts";
@@ -9,7 +9,7 @@ import { type Guest, hasVms, vmsOf } from "../checks/vm-id-conflicts.ts";
 import { hiddenVms, listGuests } from "../read/guests.ts";
 import { withLiveVms } from "../read/live-vms.ts";
 import { withRefreshedVms } from "../read/refreshed-vms.ts";
-import { readShared } from "../read/shared-facts.ts";
+import { readShared, sharedReference } from "../read/shared-facts.ts";
 import { publishedImages } from "../shared.ts";
 import type { ClusterRun } from "./run.ts";
 
@@ -31,12 +31,13 @@ export async function readSurroundings(
     afterShared,
     afterRefresh,
   }: Pick<ClusterRun, "deployed" | "groups" | "afterShared" | "afterRefresh">,
-): Promise<Surroundings> {
+): Promise<Surroundings & { reference: StackReference }> {
   const misread = misreadProblem(stack, deployed, files.shared.proxmox);
   if (misread) throw new RunError(misread);
   const usesHosts = hasVms(files.clusters[stack], stack) || vmsOf(deployed).length > 0;
+  const reference = sharedReference();
   const [outputs, listed] = await Promise.all([
-    readShared(afterShared ? { releases: {}, images: {} } : undefined),
+    readShared(afterShared ? { releases: {}, images: {} } : undefined, reference),
     usesHosts ? listGuests(groups, deployed.nodes) : [],
   ]);
   const api = new ProxmoxApi(files.shared.proxmox);
@@ -57,5 +58,5 @@ export async function readSurroundings(
         ...(sdn ? { sdn: { ...sdn, mtu: files.shared.sdn?.mtu ?? sdn.mtu } } : {}),
       }
     : outputs;
-  return { available, guests, deployed: afterRefresh ? await withRefreshedVms(live, api) : live };
+  return { reference, available, guests, deployed: afterRefresh ? await withRefreshedVms(live, api) : live };
 }

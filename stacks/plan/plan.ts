@@ -31,6 +31,7 @@ import { repeatedSettings } from "../../machines/config/repeated-settings.ts";
 import { keptIssuer } from "../../machines/config/token-issuer.ts";
 import { planNodes } from "../../machines/nodes/node-plan.ts";
 import type { WithGroups } from "../../machines/proxmox/group-providers.ts";
+import type { DataBackups } from "../../operations/backup/data/record.ts";
 import { addressChangeProblems } from "../checks/address-changes.ts";
 import { downstreamMachineProblems } from "../checks/downstream-machines.ts";
 import { fixedDiskProblems, takenDiskProblems } from "../checks/fixed-disks.ts";
@@ -42,6 +43,8 @@ import { moveProblems, oneGroupProblems } from "../checks/separate-hosts.ts";
 import { interfaceProblems, replacementProblems, versionProblems } from "../checks/version-changes.ts";
 import { type Guest, takenVmProblems } from "../checks/vm-id-conflicts.ts";
 import { addonStorageProblems } from "./addon-storages.ts";
+import { planBackups } from "./backups/items.ts";
+import { withBackupAddons } from "./backups/settings.ts";
 import { collisionProblems } from "./collisions.ts";
 import { credentialProblems } from "./credentials.ts";
 import { checkedLookups, deadlockProblems, localNameProblems } from "./dns/name-problems.ts";
@@ -61,6 +64,8 @@ export interface ClusterPlan {
   /** In the order of their installation. */
   addons: AddonPlan[];
   downstream?: Downstream;
+  /** @default only etcd can have backups */
+  backups?: DataBackups;
   config: ClusterConfig;
   shared: SharedConfig;
   /** Warnings about the patches of the nodes. @default none */
@@ -175,7 +180,7 @@ export function checkCluster(stack: string, site: Site, existing: Existing = {})
 function tryCluster(stack: string, site: Site, existing: Existing): Checked {
   const { published, installers, isHeld = false, guests, deployed, target } = existing;
   const written = site.clusters[stack];
-  const config = written && withPatchedScheduling(written, stack);
+  const config = written && withBackupAddons(withPatchedScheduling(written, stack), site.shared);
   const file = stackFileName(stack);
   if (!config) {
     const problems = unknownName("", stack, "cluster", Object.keys(site.clusters));
@@ -246,6 +251,8 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
   if (deployed && [...fixed, ...addresses.problems].length === 0)
     problems.push(...addressChangeProblems(deployed, config, facts));
   const { addons: chosen, problems: addonProblems } = planAddons(config, facts, undefined, target);
+  const { backups, problems: backupProblems } = planBackups(config, shared, chosen);
+  if (addonProblems.length === 0) problems.push(...backupProblems);
   const planned = withHostSpread(chosen, config, facts, deployed);
   problems.push(...addonProblems, ...referenceProblems(config, planned));
   problems.push(
@@ -304,7 +311,7 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
   // Without the published digests of installers, all machines would seem to change.
   if (known && published) problems.push(...downstreamMachineProblems(known, plan));
   return {
-    plan: { ...plan, ...names, ...(tolerated.length > 0 ? { tolerated } : {}) },
+    plan: { ...plan, ...names, ...(backups ? { backups } : {}), ...(tolerated.length > 0 ? { tolerated } : {}) },
     problems: locate(withoutRangeEffects(problems, addresses.problems, config), file, clusterKey),
   };
 }

@@ -1,9 +1,12 @@
+import { backupSecretKey } from "../../catalogue/addons/talos-backup/backup-store.ts";
 import { cli } from "../../config/command-name.ts";
 import { clusterKey, stackFileName } from "../../config/load.ts";
 import { secretReferences } from "../../config/plain-secrets.ts";
 import type { Problem } from "../../config/problems.ts";
 import { referenceTo } from "../../config/secret-text.ts";
 import type { ExpectedSecret } from "../../facts/facts.ts";
+import { sharedStack } from "../names.ts";
+import { usesSiteBucket } from "./backups/settings.ts";
 import { routerKey } from "./network/router-access.ts";
 import type { ClusterPlan } from "./plan.ts";
 
@@ -42,7 +45,18 @@ function neededBy(user: string, secrets: readonly ExpectedSecret[]): Expected[] 
   }));
 }
 
-export function missingSecrets(expected: Expected[], stack: string, present: string[]): Problem[] {
+/** Returns the keys whose values a cluster takes from the stack `shared`, unless it has its own. */
+export function inheritedKeys({ config, shared }: Pick<ClusterPlan, "config" | "shared">): string[] {
+  return usesSiteBucket(config, shared) ? [backupSecretKey] : [];
+}
+
+/** @param inherited keys that belong into the stack `shared` */
+export function missingSecrets(
+  expected: Expected[],
+  stack: string,
+  present: string[],
+  inherited: string[] = [],
+): Problem[] {
   const missing = new Map<string, { description: string; neededBy: string[] }>();
   for (const { configKey, description, neededBy } of expected) {
     if (present.includes(configKey)) continue;
@@ -50,10 +64,10 @@ export function missingSecrets(expected: Expected[], stack: string, present: str
     missing.set(configKey, { description, neededBy: [...others, neededBy] });
   }
   return [...missing].map(([configKey, { description, neededBy }]) => ({
-    file: stackFileName(stack),
+    file: stackFileName(inherited.includes(configKey) ? sharedStack : stack),
     path: `orrery:${configKey}`,
     message: `is missing, and ${neededBy.join(" and ")} ${neededBy.length > 1 ? "need" : "needs"} it`,
     allowed: description,
-    hint: `${cli("pulumi")} config set --secret orrery:${configKey} --stack ${stack}`,
+    hint: `${cli("pulumi")} config set --secret orrery:${configKey} --stack ${inherited.includes(configKey) ? `${sharedStack}, then deploy that stack` : stack}`,
   }));
 }

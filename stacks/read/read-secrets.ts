@@ -5,13 +5,20 @@ import { type Expected, missingSecrets } from "../plan/secrets.ts";
 /**
  * Returns the values of secrets by configuration key. They are top-level secret keys of the stack file, because Pulumi
  * returns secrets inside an object in plain text.
+ * @param inherited values for keys that the stack does not set; undefined if the stack `shared` lacks them too
  * @throws ConfigError with every missing key and the command that sets it
  */
-export function readSecrets(expected: Expected[], stack: string): Record<string, pulumi.Output<string>> {
+export function readSecrets(
+  expected: Expected[],
+  stack: string,
+  inherited: Record<string, pulumi.Output<string> | undefined> = {},
+): Record<string, pulumi.Output<string>> {
   const config = new pulumi.Config("orrery");
   const keys = new Set(expected.map(({ configKey }) => configKey));
-  const present = [...keys].filter((key) => config.getSecret(key) !== undefined);
-  const problems = missingSecrets(expected, stack, present);
+  const present = [...keys].filter((key) => (config.getSecret(key) ?? inherited[key]) !== undefined);
+  const problems = missingSecrets(expected, stack, present, Object.keys(inherited));
   if (problems.length > 0) throw new ConfigError(problems);
-  return Object.fromEntries(present.map((key) => [key, config.requireSecret(key)]));
+  return Object.fromEntries(
+    present.map((key) => [key, config.getSecret(key) ?? (inherited[key] as pulumi.Output<string>)]),
+  );
 }

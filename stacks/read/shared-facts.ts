@@ -2,20 +2,46 @@ import * as pulumi from "@pulumi/pulumi";
 import { cli } from "../../config/command-name.ts";
 import type { SharedFacts } from "../../facts/facts.ts";
 
+function sharedName(): string {
+  return `${pulumi.getOrganization()}/${pulumi.getProject()}/shared`;
+}
+
+/** A run can only create it once. */
+export function sharedReference(): pulumi.StackReference {
+  return new pulumi.StackReference(sharedName());
+}
+
+/**
+ * Returns secret outputs of the stack `shared` by their keys; undefined for those that it lacks.
+ * @param isPlanned whether this is a preview that follows one of `shared`, which can add them
+ */
+export async function readSharedSecrets(
+  reference: pulumi.StackReference,
+  keys: readonly string[],
+  isPlanned: boolean,
+): Promise<Record<string, pulumi.Output<string> | undefined>> {
+  const entries = keys.map(async (key) => {
+    const { secretValue = isPlanned ? "not deployed yet" : undefined } = await reference.getOutputDetails(key);
+    return [key, typeof secretValue === "string" ? pulumi.secret(secretValue) : undefined] as const;
+  });
+  return Object.fromEntries(await Promise.all(entries));
+}
+
 /**
  * Reads the outputs of the stack `shared` as plain values, so that names and counts are known in a preview.
  * @param whileMissing result if the stack has not been deployed
  * @throws pulumi.RunError if the stack has not been deployed
  */
-export async function readShared(whileMissing?: SharedFacts): Promise<SharedFacts> {
-  const name = `${pulumi.getOrganization()}/${pulumi.getProject()}/shared`;
-  const reference = new pulumi.StackReference(name);
+export async function readShared(
+  whileMissing?: SharedFacts,
+  reference: pulumi.StackReference = sharedReference(),
+): Promise<SharedFacts> {
   const [releases, images, sdn] = await Promise.all(
     ["releases", "images", "sdn"].map(async (output) => (await reference.getOutputDetails(output)).value),
   );
   if (releases === undefined || images === undefined) {
     if (whileMissing) return whileMissing;
-    throw new pulumi.RunError(`stack "${name}" has no outputs; deploy it first: ${cli("pulumi")} up -s shared`);
+    throw new pulumi.RunError(`stack "${sharedName()}" has no outputs; deploy it first: ${cli("pulumi")} up -s shared`);
   }
   return { releases, images, sdn };
 }

@@ -1,0 +1,89 @@
+/** Schemas of `backup`, in `orrery:shared` and in `orrery:cluster`. */
+import { createRequire } from "node:module";
+import { z } from "zod";
+
+/** Public key of examples. */
+export const exampleKey = "age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p";
+const exampleEndpoint = "https://s3.example.net";
+
+const expectedKey = 'a public key from age-keygen, which starts with "age1"';
+
+/** Settings that the site and the add-on talos-backup have in common. */
+export const bucketSettings = z.strictObject({
+  /** URL of an S3 server outside this cluster: `https://s3.eu-central-1.amazonaws.com`. */
+  endpoint: z
+    .string()
+    .refine(
+      (url) => /^https?:\/\/[^/?#@\s]+\/?$/.test(url) && URL.canParse(url),
+      'a URL with https:// or http:// and without a path, such as "https://s3.example.net"',
+    ),
+  /** Region of the bucket. @default us-east-1 */
+  region: z
+    .string()
+    .regex(/^[\w-]+$/, 'a region such as "eu-central-1"')
+    .default("us-east-1"),
+  /** An existing bucket. Clusters can share it: each has its own folders. */
+  bucket: z.string().regex(/^[A-Za-z0-9][A-Za-z0-9.-]{1,61}[A-Za-z0-9]$/, "3 to 63 letters, digits, dots and hyphens"),
+  /** ID of the access key; its secret is `orrery:backupSecretKey`. */
+  accessKeyId: z.string().min(1),
+  /** Public key from `age-keygen`, which encrypts the snapshots. Keep the private key outside the cluster and the state. */
+  publicKey: z
+    .string()
+    .refine((key) => !/AGE-SECRET-KEY-/i.test(key), {
+      error: `${expectedKey}; this is a private key, so create a new pair`,
+      abort: true,
+    })
+    .regex(/^age1[02-9ac-hj-np-z]{58}$/, { error: expectedKey, abort: true })
+    .refine(hasChecksum, "a public key with a correct checksum; copy it again from age-keygen -y <file>"),
+  /** Hours between two snapshots. After two missed ones, an alert fires. @default 1 */
+  everyHours: z.literal([1, 2, 3, 4, 6, 8, 12, 24]).default(1),
+  /** Days after which backups are deleted. @default 14 */
+  keepDays: z.number().int().min(2).default(14),
+  /** Number of backups that are kept, however old they are. @default 7 */
+  keepAtLeast: z.number().int().min(1).default(7),
+});
+
+/** Each one divides a day. */
+const dataEveryHours = z.literal([1, 2, 3, 4, 6, 8, 12, 24]);
+
+export const siteBackup = bucketSettings
+  .extend({
+    /** Hours between two backups of a volume, a database or OpenBAO. Databases also archive their WAL. @default 24 */
+    dataEveryHours: dataEveryHours.optional(),
+  })
+  .refine(({ publicKey, endpoint }) => publicKey !== exampleKey || endpoint === exampleEndpoint, {
+    path: ["publicKey"],
+    error: "your own public key instead of the example's; create one with `age-keygen -o ~/backup-key.txt`",
+  });
+
+const itemName = z
+  .string()
+  .regex(
+    /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?\/[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$/,
+    'a namespace and a name, such as "photos/library"',
+  );
+
+export const clusterBackup = z.strictObject({
+  /** Your own PVCs, as `<namespace>/<name>`. They enable the add-ons `volsync` and `snapshot-controller`. @default none */
+  volumes: z.array(itemName).optional(),
+  /** Your own CloudNativePG clusters, as `<namespace>/<name>`. Those of add-ons need no entry. @default none */
+  databases: z.array(itemName).optional(),
+  /**
+   * Volumes, databases or `openbao/openbao` that start empty instead of being restored. Their next backups become the
+   * latest ones. Remove the entries afterwards. @default none
+   */
+  startEmpty: z.array(itemName).optional(),
+  /** Hours between two backups of a volume, a database or OpenBAO. @default that of `orrery:shared` */
+  dataEveryHours: dataEveryHours.optional(),
+});
+
+function hasChecksum(key: string): boolean {
+  // Loaded on demand, because most clusters do not need it.
+  const age: typeof import("age-encryption") = createRequire(import.meta.url)("age-encryption");
+  try {
+    new age.Encrypter().addRecipient(key);
+    return true;
+  } catch {
+    return false;
+  }
+}

@@ -1,0 +1,25 @@
+/** Gives commands access to the backups of a cluster's volumes, databases and OpenBAO. */
+import { withPrivateFolder } from "../../machines/tools/private-folder.ts";
+import { backupsIn, type DataBackups, dataPassword } from "../../operations/backup/data/record.ts";
+import type { DataContext } from "../../operations/backup/data/types.ts";
+import { kubectlFor } from "../../operations/clients/kubectl.ts";
+import type { ClusterCommand } from "../picture/with-cluster.ts";
+
+/**
+ * Runs `work` with the items of the last successful `up`. The cluster only has to answer if `work` calls kubectl.
+ * @returns undefined if only etcd can have backups
+ */
+export async function withDataContext<T>(
+  { picture, cluster, store, identity, log }: ClusterCommand,
+  work: (context: DataContext & DataBackups) => Promise<T>,
+): Promise<T | undefined> {
+  const backups = backupsIn(picture.outputs);
+  if (!backups || !store) return undefined;
+  const password = dataPassword((await identity()).password);
+  const kubeconfig = await picture.kubeconfig();
+  if (kubeconfig === undefined) throw new Error(`the state of cluster ${cluster.name} has no kubeconfig`);
+  return withPrivateFolder(async ({ write }) => {
+    const kubectl = kubectlFor(await write("kubeconfig", kubeconfig));
+    return work({ ...backups, cluster: cluster.name, kubectl, access: store.access, password, progress: log });
+  });
+}
