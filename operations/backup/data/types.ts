@@ -24,6 +24,8 @@ export interface DataContext {
   keepDays: number;
   keepAtLeast: number;
   progress: (message: string) => void;
+  /** Receives what the user must know after the run. @default `progress` */
+  warn?: (message: string) => void;
 }
 
 /** A complete backup, or a time to which a database can be replayed. */
@@ -33,6 +35,8 @@ export interface RestorePoint {
   id: string;
   /** ISO 8601. */
   time: string;
+  /** True if the item has started empty although it had earlier backups. Such a backup is never "latest". @default false */
+  isUnrelated?: true;
 }
 
 /** How one kind of item is backed up. Each step can be repeated after an interruption, and throws if a request fails. */

@@ -1,0 +1,149 @@
+/**
+ * The folders of an item in the bucket. Each object that the item has been, an *incarnation*, has its own, so a new
+ * cluster never expires the backups of a lost one:
+ *
+ *     data/<cluster>/<kind>/<namespace>/<name>/<incarnation>/...
+ *     data/<cluster>/<kind>/<namespace>/<name>/objects/<number>.<incarnation>.<new|successor>.json.age
+ *
+ * The second file is a Kubernetes List, which age encrypts with the password. Its number does not depend on a clock.
+ */
+import type { KubernetesObject } from "../../../facts/facts.ts";
+import { Bucket } from "../bucket.ts";
+import type { BackupItem, DataContext, RestorePoint } from "./types.ts";
+
+/** Marks an object that has the data of a backup. Its value is the backup's folder. */
+export const restoredAnnotation = "orrery/restored-from";
+
+/** An object from the API server. */
+export interface Incarnation {
+  metadata: { uid?: string; creationTimestamp?: string; annotations?: Record<string, string> };
+}
+
+interface Entry {
+  key: string;
+  number: number;
+  folder: string;
+  /** True if it replaces the earlier incarnations: it was restored, or the user has allowed it to start empty. */
+  isSuccessor: boolean;
+}
+
+type Context = Pick<DataContext, "cluster" | "access" | "password">;
+
+/** The password has 256 random bits, so a slow derivation adds nothing. */
+const scryptWorkFactor = 10;
+
+export function folderOf(item: BackupItem, { metadata }: Incarnation, context: Pick<Context, "cluster">): string {
+  const { uid, creationTimestamp } = metadata;
+  if (!uid || !creationTimestamp) throw new Error(`${item.kind} ${item.namespace}/${item.name} has no UID`);
+  return `${rootOf(item, context)}/${creationTimestamp.replaceAll(/[-:]|\.\d+/g, "")}-${uid.slice(0, 8)}`;
+}
+
+/** Records an incarnation with the objects that create it again, and returns its folder. Only recorded folders are listed. */
+export async function saveObjects(
+  item: BackupItem,
+  live: Incarnation,
+  objects: readonly KubernetesObject[],
+  context: Context,
+  isRestored: boolean = live.metadata.annotations?.[restoredAnnotation] !== undefined,
+): Promise<string> {
+  const [root, folder] = [rootOf(item, context), folderOf(item, live, context)];
+  const entries = await entriesIn(root, context);
+  const own = entries.find((entry) => entry.folder === folder);
+  const number = own?.number ?? (entries.at(-1)?.number ?? 0) + 1;
+  const origin = own?.isSuccessor || isRestored || item.startEmpty ? "successor" : "new";
+  const encrypter = new (await import("age-encryption")).Encrypter();
+  encrypter.setPassphrase(passwordIn(context));
+  encrypter.setScryptWorkFactor(scryptWorkFactor);
+  const content = await encrypter.encrypt(JSON.stringify({ apiVersion: "v1", kind: "List", items: objects }));
+  const key = `${root}/objects/${number}.${folder.slice(root.length + 1)}.${origin}.json.age`;
+  await new Bucket(context.access).write(key, content);
+  return folder;
+}
+
+/** Returns the objects that were last saved for a folder. @throws Error if they are missing or damaged */
+export async function loadObjects(folder: string, context: Context): Promise<KubernetesObject[]> {
+  const entries = await entriesIn(folder.slice(0, folder.lastIndexOf("/")), context);
+  const key = entries.find((entry) => entry.folder === folder)?.key;
+  const content = key && (await new Bucket(context.access).read(key));
+  const bucket = `s3://${context.access.bucket}`;
+  if (!content) throw new Error(`the saved objects of ${bucket}/${folder} do not exist`);
+  const decrypter = new (await import("age-encryption")).Decrypter();
+  decrypter.addPassphrase(passwordIn(context));
+  try {
+    return JSON.parse(await decrypter.decrypt(content, "text")).items;
+  } catch {
+    throw new Error(`cannot decrypt ${bucket}/${key}: it is from a cluster with other secrets, or damaged`);
+  }
+}
+
+/** Returns the recorded folders of an item, oldest first. */
+export async function foldersOf(item: BackupItem, context: Context): Promise<string[]> {
+  return (await entriesIn(rootOf(item, context), context)).map(({ folder }) => folder);
+}
+
+/** Returns the backups of all incarnations, oldest first. @param pointsIn returns the complete backups in a folder */
+export async function listPoints(
+  item: BackupItem,
+  context: Context,
+  pointsIn: (folder: string) => Promise<RestorePoint[]>,
+): Promise<RestorePoint[]> {
+  const all: RestorePoint[] = [];
+  for (const { folder, isSuccessor } of await entriesIn(rootOf(item, context), context)) {
+    const points = (await pointsIn(folder)).toSorted((a, b) => Date.parse(a.time) - Date.parse(b.time));
+    const mark = isSuccessor || all.length === 0 ? {} : { isUnrelated: true as const };
+    all.push(...points.map((point) => ({ ...point, ...mark })));
+  }
+  return all;
+}
+
+/** Returns the backup that a recovery uses. An item that has started empty does not hide the data before it. */
+export function latestOf(points: readonly RestorePoint[]): RestorePoint | undefined {
+  return points.findLast(({ isUnrelated }) => !isUnrelated);
+}
+
+/** Reports that a recovery would not use the backups in the folder of the live object. */
+export async function warnIfUnrelated(
+  item: BackupItem,
+  folder: string,
+  points: readonly RestorePoint[],
+  context: DataContext,
+): Promise<void> {
+  const latest = latestOf(points);
+  if (!latest || latest.folder === folder) return;
+  const entries = await entriesIn(rootOf(item, context), context);
+  if (entries.some((entry) => entry.folder === folder && !entry.isSuccessor)) {
+    (context.warn ?? context.progress)(unrelatedWarning(item, latest));
+  }
+}
+
+export function unrelatedWarning({ kind, namespace, name }: BackupItem, latest: RestorePoint): string {
+  return (
+    `${kind} ${namespace}/${name} was created again without its data, so a recovery uses the backup from ${latest.time}; ` +
+    `restore that backup, or accept the new data: add ${namespace}/${name} to backup.startEmpty for one \`up\``
+  );
+}
+
+/** Returns an object without its status, its owners, and the metadata that the API server sets. */
+export function manifestOf({ status: _, metadata, ...rest }: KubernetesObject): KubernetesObject {
+  const { name, namespace, labels, annotations: { [restoredAnnotation]: _folder, ...annotations } = {} } = metadata;
+  return { ...rest, metadata: { name, ...(namespace && { namespace }), ...(labels && { labels }), annotations } };
+}
+
+function rootOf({ kind, namespace, name }: BackupItem, { cluster }: Pick<Context, "cluster">): string {
+  return `data/${cluster}/${kind}/${namespace}/${name}`;
+}
+
+async function entriesIn(root: string, { access }: Context): Promise<Entry[]> {
+  const entries = (await new Bucket(access).list(`${root}/objects/`)).flatMap(({ key }): Entry[] => {
+    const [, number, name, origin] = /\/(\d+)\.([\w-]+)\.(new|successor)\.json\.age$/.exec(key) ?? [];
+    return name ? [{ key, number: Number(number), folder: `${root}/${name}`, isSuccessor: origin !== "new" }] : [];
+  });
+  // An incarnation that has become a successor later has both files.
+  entries.sort((a, b) => a.number - b.number || a.key.localeCompare(b.key));
+  return [...new Map(entries.map((entry) => [entry.folder, entry])).values()];
+}
+
+function passwordIn({ password }: Context): string {
+  if (!password) throw new Error("the password of the backups is missing, because the cluster secret is not known");
+  return password;
+}

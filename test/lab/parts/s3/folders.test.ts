@@ -1,0 +1,72 @@
+import assert from "node:assert/strict";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { emptyWorld } from "../../../../lab/world/store.ts";
+import { World } from "../../../../lab/world/world.ts";
+import {
+  latestOf,
+  listPoints,
+  loadObjects,
+  saveObjects,
+  warnIfUnrelated,
+} from "../../../../operations/backup/data/folders.ts";
+import type { BackupItem, DataContext } from "../../../../operations/backup/data/types.ts";
+import { openBucketRig } from "./bucket-rig.ts";
+
+const item: BackupItem = { kind: "volume", namespace: "photos", name: "library" };
+const liveOf = (uid: string, year = 2026) => ({ metadata: { uid, creationTimestamp: `${year}-01-31T04:00:00Z` } });
+
+describe("the folders of an item", () => {
+  let folder: string;
+  let rig: Awaited<ReturnType<typeof openBucketRig>>;
+  let context: DataContext;
+  /** @param empty folders without a backup */
+  const points = (...empty: string[]) =>
+    listPoints(item, context, async (folder) =>
+      empty.includes(folder) ? [] : [{ folder, id: "1", time: "2026-02-01T00:00:00Z" }],
+    );
+  beforeEach(async () => {
+    folder = mkdtempSync(join(tmpdir(), "orrery-bucket-"));
+    rig = await openBucketRig(new World(emptyWorld(), () => {}), folder);
+    context = { cluster: "luna", access: rig.access, password: "password" } as DataContext;
+  });
+  afterEach(() => {
+    rig.close();
+    rmSync(folder, { recursive: true });
+  });
+
+  it("keep objects that only the cluster's password opens", async () => {
+    const secret = { apiVersion: "v1", kind: "Secret", metadata: { name: "app" } };
+    const saved = await saveObjects(item, liveOf("a"), [secret], context);
+    assert.equal(saved, "data/luna/volume/photos/library/20260131T040000Z-a");
+    assert.deepEqual(await loadObjects(saved, context), [secret]);
+    await assert.rejects(loadObjects(saved, { ...context, password: "other" }), /from a cluster with other secrets/);
+  });
+
+  it("do not let an item that has started empty hide the earlier one, until startEmpty has named it", async () => {
+    const warnings: string[] = [];
+    context.warn = (message) => warnings.push(message);
+    const lost = await saveObjects(item, liveOf("a"), [], context);
+    const empty = await saveObjects(item, liveOf("b"), [], context);
+    await warnIfUnrelated(item, empty, await points(empty), context);
+    assert.equal(latestOf(await points())?.folder, lost);
+    assert.equal(latestOf(await points(lost))?.folder, empty);
+    await saveObjects({ ...item, startEmpty: true }, liveOf("b"), [], context);
+    await saveObjects(item, liveOf("b"), [], context);
+    await warnIfUnrelated(item, empty, await points(empty), context);
+    assert.deepEqual(
+      (await points()).map(({ folder }) => folder),
+      [lost, empty],
+    );
+    assert.equal(latestOf(await points())?.folder, empty);
+    assert.equal(warnings.length, 1);
+  });
+
+  it("prefer a restored item once it has a backup, even if its clock is behind", async () => {
+    const lost = await saveObjects(item, liveOf("a"), [], context);
+    const restored = await saveObjects(item, liveOf("b", 1970), [], context, true);
+    assert.equal(latestOf(await points(restored))?.folder, lost);
+    assert.equal(latestOf(await points())?.folder, restored);
+  });
+});
