@@ -97,7 +97,7 @@ export class ClusterPicture {
 
   /** Returns valid credentials for Talos. It needs no node. */
   talosconfig(): Promise<string | undefined> {
-    this.talosAccess ??= validTalosconfig(this.outputs.talosconfig, this.state, this.stored?.release?.talos ?? "");
+    this.talosAccess ??= validTalosconfig(this.outputs.talosconfig, this.state);
     return this.talosAccess;
   }
 

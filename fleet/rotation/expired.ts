@@ -30,12 +30,8 @@ export function expiryProblem({ stack, fleet }: StackRun, outputs: StackOutputs)
  * restore needs it, because no `up` succeeds before it.
  * @param state with secrets in plain text
  */
-export async function validTalosconfig(
-  stored: unknown,
-  state: ExportedState,
-  talos: string,
-): Promise<string | undefined> {
+export async function validTalosconfig(stored: unknown, state: ExportedState): Promise<string | undefined> {
   if (typeof stored !== "string") return undefined;
   if (!isExpired(stored)) return stored;
-  return withCredentials(stored, await issueTalosClient(authorityIn(resourcesOf(state), "talos"), talos));
+  return withCredentials(stored, issueTalosClient(authorityIn(resourcesOf(state), "talos")));
 }

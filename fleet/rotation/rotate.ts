@@ -2,10 +2,11 @@
 
 import type { ClusterConfig } from "../../config/cluster.ts";
 import { messageOf } from "../../facts/message.ts";
+import { createAuthority } from "../../operations/access/client-certificate.ts";
 import type { Action } from "../../operations/conditions/table.ts";
 import { ClusterLock } from "../../operations/guards/cluster-lock.ts";
 import { controlPlanesOf } from "../../operations/health/health.ts";
-import { createAuthority, issueTalosClient, joined, withCredentials } from "../../operations/rotation/certificates.ts";
+import { issueTalosClient, joined, withCredentials } from "../../operations/rotation/certificates.ts";
 import { KubernetesSteps } from "../../operations/rotation/kubernetes-steps.ts";
 import { readNodes, requireLost, requireStartable } from "../../operations/rotation/preflight.ts";
 import { type Api, apiNames, flagsOf, type RotationRecord, type Step } from "../../operations/rotation/record.ts";
@@ -51,7 +52,7 @@ export async function rotate(cluster: string, request: RotateRequest, terminal: 
       await lock.use(async () => {
         if (!stored.record) {
           await requireStartable(options, [...stored.deployed.nodes.keys()], apis.includes("kubernetes"));
-          await stored.save(await newRecord(apis, 0, options));
+          await stored.save(newRecord(apis, 0));
         }
         while (stored.record) await finish(stored.record, stored, request, { ...options, lock });
       });
@@ -125,13 +126,13 @@ async function currentTalosconfig(stored: StoredRotation, { cluster }: ClusterCo
   const old = stored.authority("talos");
   const next = record?.api === "talos" ? record : undefined;
   const issuer = next && next.step !== "accept" ? next.authority : old;
-  const client = { ...(await issueTalosClient(issuer, cluster.talos)), ca: joined(old.crt, next?.authority.crt ?? "") };
+  const client = { ...issueTalosClient(issuer), ca: joined(old.crt, next?.authority.crt ?? "") };
   return withCredentials(await cluster.talosconfig(), client);
 }
 
-async function newRecord(apis: Api[], index: number, { cluster }: Options): Promise<RotationRecord> {
+function newRecord(apis: Api[], index: number): RotationRecord {
   const api = apis[index] as Api;
-  return { apis, api, step: "accept", rebooted: [], authority: await createAuthority(api, cluster.talos) };
+  return { apis, api, step: "accept", rebooted: [], authority: createAuthority(api) };
 }
 
 /** Runs the remaining steps for one API. The state records each step before the next one starts. */
@@ -139,7 +140,7 @@ async function finish(first: RotationRecord, stored: StoredRotation, request: Ro
   const { apis, api, authority } = first;
   const record = () => stored.record ?? first;
   const change = { api, old: stored.authority(api), next: authority };
-  const client = await issueTalosClient(stored.authority("talos"), common.cluster.talos);
+  const client = issueTalosClient(stored.authority("talos"));
   const talosconfig = async () => withCredentials(await common.cluster.talosconfig(), client);
   const options = { ...common, change, cluster: { ...common.cluster, talosconfig } };
   const steps =
@@ -159,7 +160,7 @@ async function finish(first: RotationRecord, stored: StoredRotation, request: Ro
     const following = apis.indexOf(api) + 1;
     if (next) await stored.save({ ...record(), step: next }, credentials);
     else {
-      const nextRecord = following < apis.length ? await newRecord(apis, following, common) : undefined;
+      const nextRecord = following < apis.length ? newRecord(apis, following) : undefined;
       await stored.finish(change, credentials, request.without, nextRecord);
     }
   }

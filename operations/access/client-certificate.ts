@@ -1,9 +1,11 @@
 /**
- * Issues client certificates for the APIs of Talos and Kubernetes. `talosctl gen crt` cannot do this: it only supports
- * Ed25519 authorities and Talos' own roles, and it writes no name.
+ * Issues certificates for the APIs of Talos and Kubernetes. `talosctl gen crt` cannot do this: it only supports Ed25519
+ * authorities and Talos' own roles, and it writes no name. Certificates and keys are PEM, base64 encoded.
  */
 import { createPrivateKey, generateKeyPairSync, type KeyObject, randomBytes, sign, X509Certificate } from "node:crypto";
-import type { Authority } from "../rotation/record.ts";
+import { createRequire } from "node:module";
+import type { Extension, Name } from "@peculiar/asn1-x509";
+import type { Api, Authority } from "../rotation/record.ts";
 
 export interface Client {
   user: string;
@@ -13,44 +15,58 @@ export interface Client {
   untilMs: number;
 }
 
-/** Signature algorithms by the type of the authority's key, as the contents of an `AlgorithmIdentifier`. */
-const algorithms: Record<string, { id: string; digest: string | null }> = {
-  ed25519: { id: "06032b6570", digest: null },
-  ec: { id: "06082a8648ce3d040302", digest: "sha256" },
-  rsa: { id: "06092a864886f70d01010b0500", digest: "sha256" },
+interface Template extends Pick<Client, "fromMs" | "untilMs"> {
+  subject: Name;
+  keys: { publicKey: KeyObject; privateKey: KeyObject };
+  extensions: Extension[];
+}
+
+const organization = "2.5.4.10";
+const commonName = "2.5.4.3";
+
+/** Signature algorithms by the type of the authority's key. */
+const algorithms: Record<string, { algorithm: string; parameters?: null; digest: string | null }> = {
+  ed25519: { algorithm: "1.3.101.112", digest: null },
+  ec: { algorithm: "1.2.840.10045.4.3.2", digest: "sha256" },
+  rsa: { algorithm: "1.2.840.113549.1.1.11", parameters: null, digest: "sha256" },
 };
 
-/** Returns a certificate and its new private key. Like the authority, both are PEM, base64 encoded. */
+/** Returns a client certificate and its new private key. */
 export function issueCertificate(authority: Authority, { user, group, fromMs, untilMs }: Client): Authority {
-  const { publicKey, privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
-  const signer = privateKeyOf(atob(authority.key));
-  const algorithm = algorithms[signer.asymmetricKeyType ?? ""];
-  if (!algorithm) throw new Error(`cannot sign with a key of the type ${signer.asymmetricKeyType}`);
-  const body = der(
-    0x30,
-    der(0xa0, der(2, "02")),
-    der(2, "5a", randomBytes(15)),
-    der(0x30, algorithm.id),
-    subjectOf(new X509Certificate(atob(authority.crt))),
-    der(0x30, time(fromMs), time(untilMs)),
-    der(0x30, attribute("55040a", group), attribute("550403", user)),
-    publicKey.export({ type: "spki", format: "der" }),
-    der(
-      0xa3,
-      der(
-        0x30,
-        // Key usage: digitalSignature.
-        der(0x30, der(6, "551d0f"), der(1, "ff"), der(4, der(3, "0780"))),
-        // Extended key usage: client authentication.
-        der(0x30, der(6, "551d25"), der(4, der(0x30, der(6, "2b06010505070302")))),
-      ),
-    ),
-  );
-  const signed = der(0x30, body, der(0x30, algorithm.id), der(3, "00", sign(algorithm.digest, body, signer)));
-  return {
-    crt: btoa(new X509Certificate(signed).toString()),
-    key: btoa(privateKey.export({ type: "sec1", format: "pem" }).toString()),
-  };
+  const x509 = library();
+  const { raw } = new X509Certificate(atob(authority.crt));
+  const issuer = x509.AsnConvert.parse(raw, x509.Certificate).tbsCertificate.subject;
+  const subject = nameOf({ [organization]: group, [commonName]: user });
+  const keys = generateKeyPairSync("ec", { namedCurve: "P-256" });
+  const extensions = [
+    extension(x509.id_ce_keyUsage, new x509.KeyUsage(x509.KeyUsageFlags.digitalSignature), true),
+    extension(x509.id_ce_extKeyUsage, new x509.ExtendedKeyUsage([x509.id_kp_clientAuth])),
+  ];
+  return signed({ subject, keys, extensions, fromMs, untilMs }, issuer, privateKeyOf(atob(authority.key)));
+}
+
+/**
+ * Returns a new authority, with the same properties as those of Talos.
+ * Source: github.com/siderolabs/talos, v1.14.1: pkg/machinery/config/generate/secrets/ca.go.
+ */
+export function createAuthority(api: Api): Authority {
+  const x509 = library();
+  const subject = nameOf({ [organization]: api });
+  const keys = api === "talos" ? generateKeyPairSync("ed25519") : generateKeyPairSync("ec", { namedCurve: "P-256" });
+  const { digitalSignature, keyCertSign } = x509.KeyUsageFlags;
+  const extensions = [
+    extension(x509.id_ce_keyUsage, new x509.KeyUsage(digitalSignature | keyCertSign), true),
+    extension(x509.id_ce_extKeyUsage, new x509.ExtendedKeyUsage([x509.id_kp_serverAuth, x509.id_kp_clientAuth])),
+    extension(x509.id_ce_basicConstraints, new x509.BasicConstraints({ cA: true }), true),
+    // During a rotation, two authorities have the same name.
+    extension(x509.id_ce_subjectKeyIdentifier, new x509.SubjectKeyIdentifier(randomBytes(20))),
+  ];
+  return signed({ subject, keys, extensions, ...validFor(3650) }, subject, keys.privateKey);
+}
+
+/** Starts five minutes ago, because the clock of a node can be behind. */
+export function validFor(days: number): Pick<Client, "fromMs" | "untilMs"> {
+  return { fromMs: Date.now() - 300_000, untilMs: Date.now() + days * 86_400_000 };
 }
 
 /** Parses a key that Talos has written. Talos uses its own label for Ed25519 keys. */
@@ -58,43 +74,51 @@ export function privateKeyOf(pem: string): KeyObject {
   return createPrivateKey(pem.replaceAll("ED25519 PRIVATE KEY", "PRIVATE KEY"));
 }
 
-/** Returns the subject as it is encoded, because Go compares the bytes of names. */
-function subjectOf({ raw }: X509Certificate): Buffer {
-  const [body = raw] = elementsOf(raw);
-  // Version, serial number, algorithm, issuer and validity come first.
-  const subject = elementsOf(body)[5];
-  if (!subject) throw new Error("the certificate of the authority has no subject");
-  return subject;
+function keyText(key: KeyObject): string {
+  if (key.asymmetricKeyType === "ec") return key.export({ type: "sec1", format: "pem" }).toString();
+  return key.export({ type: "pkcs8", format: "pem" }).toString().replaceAll("PRIVATE KEY", "ED25519 PRIVATE KEY");
 }
 
-/** Returns the elements of a sequence in DER. */
-function elementsOf(sequence: Buffer): Buffer[] {
-  const boundsAt = (offset: number): { start: number; end: number } => {
-    const size = sequence.readUInt8(offset + 1);
-    const digits = size < 0x80 ? 0 : size - 0x80;
-    const start = offset + 2 + digits;
-    return { start, end: start + (digits === 0 ? size : sequence.readUIntBE(offset + 2, digits)) };
-  };
-  const elements: Buffer[] = [];
-  for (let offset = boundsAt(0).start; offset < sequence.length; offset = boundsAt(offset).end) {
-    elements.push(sequence.subarray(offset, boundsAt(offset).end));
-  }
-  return elements;
+function signed({ subject, keys, extensions, fromMs, untilMs }: Template, issuer: Name, signer: KeyObject): Authority {
+  const x509 = library();
+  const { AsnConvert } = x509;
+  const { digest, ...identifier } = algorithms[signer.asymmetricKeyType ?? ""] ?? {};
+  if (digest === undefined) throw new Error(`cannot sign with a key of the type ${signer.asymmetricKeyType}`);
+  const signatureAlgorithm = new x509.AlgorithmIdentifier(identifier);
+  const publicKey = keys.publicKey.export({ type: "spki", format: "der" });
+  const tbsCertificate = new x509.TBSCertificate({
+    version: x509.Version.v3,
+    // The first byte keeps the number positive.
+    serialNumber: Uint8Array.of(0x5a, ...randomBytes(15)).buffer,
+    signature: signatureAlgorithm,
+    issuer,
+    validity: new x509.Validity({ notBefore: new Date(fromMs), notAfter: new Date(untilMs) }),
+    subject,
+    subjectPublicKeyInfo: AsnConvert.parse(publicKey, x509.SubjectPublicKeyInfo),
+    extensions: new x509.Extensions(extensions),
+  });
+  const signatureValue = Uint8Array.from(
+    sign(digest, Buffer.from(AsnConvert.serialize(tbsCertificate)), signer),
+  ).buffer;
+  const der = AsnConvert.serialize(new x509.Certificate({ tbsCertificate, signatureAlgorithm, signatureValue }));
+  return { crt: btoa(new X509Certificate(Buffer.from(der)).toString()), key: btoa(keyText(keys.privateKey)) };
 }
 
-/** Encodes an element in DER. Parts as text are hexadecimal digits. */
-function der(tag: number, ...parts: (Buffer | string)[]): Buffer {
-  const value = Buffer.concat(parts.map((part) => (typeof part === "string" ? Buffer.from(part, "hex") : part)));
-  const { length } = value;
-  const size = length < 0x80 ? [length] : length < 0x100 ? [0x81, length] : [0x82, length >> 8, length & 0xff];
-  return Buffer.concat([Buffer.from([tag, ...size]), value]);
+function nameOf(attributes: Record<string, string>): Name {
+  const x509 = library();
+  const parts = Object.entries(attributes).map(
+    ([type, utf8String]) => new x509.AttributeTypeAndValue({ type, value: new x509.AttributeValue({ utf8String }) }),
+  );
+  return new x509.Name(parts.map((part) => new x509.RelativeDistinguishedName([part])));
 }
 
-function attribute(type: string, text: string): Buffer {
-  return der(0x31, der(0x30, der(6, type), der(0x0c, Buffer.from(text))));
+function extension(extnID: string, value: object, critical = false): Extension {
+  const x509 = library();
+  return new x509.Extension({ extnID, critical, extnValue: new x509.OctetString(x509.AsnConvert.serialize(value)) });
 }
 
-function time(ms: number): Buffer {
-  const digits = new Date(ms).toISOString().replace(/[-:T]/g, "").slice(2, 14);
-  return der(0x17, Buffer.from(`${digits}Z`));
+/** Loaded on demand, because most commands issue no certificate. */
+function library(): typeof import("@peculiar/asn1-x509") & typeof import("@peculiar/asn1-schema") {
+  const load = createRequire(import.meta.url);
+  return { ...load("@peculiar/asn1-schema"), ...load("@peculiar/asn1-x509") };
 }

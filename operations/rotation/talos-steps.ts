@@ -28,8 +28,8 @@ export class TalosSteps implements Steps {
     if (step === "restart") throw new Error("a rotation of the Talos API restarts nothing");
     const { cluster, change, healthTimeoutSeconds, progress } = this.options;
     const ca = joined(change.old.crt, change.next.crt);
-    const old = { ...(await issueTalosClient(change.old, cluster.talos)), ca };
-    const next = await issueTalosClient(change.next, cluster.talos);
+    const old = { ...issueTalosClient(change.old), ca };
+    const next = issueTalosClient(change.next);
     const both = { ...next, ca };
     // A worker gets its certificate and the accepted authorities from a control plane when its own configuration changes.
     for (const node of new Set([...controlPlanesOf(cluster.nodes), ...cluster.nodes])) {
