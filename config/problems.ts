@@ -1,6 +1,7 @@
 import { isObject } from "./is-object.ts";
 import { printable } from "./printable.ts";
-import { canContainSecret, redacted, withoutJoinedSecrets, withoutNamedSecret } from "./secret-text.ts";
+import { canContainSecret } from "./secret-names.ts";
+import { redacted, withoutJoinedSecrets, withoutNamedSecret } from "./secret-text.ts";
 
 export interface Problem {
   /** Path in the object, such as `workers.gpu.suffixes[1]`. Empty for the object itself or the whole file. */

@@ -1,12 +1,10 @@
+import { canContainSecret, isSecretName } from "./secret-names.ts";
 /** Matches `${secret:registryPassword}`: the value of the flat key `orrery:registryPassword`. */
 export const secretReference = /\$\{secret:([A-Za-z][\w-]*)\}/g;
 
 export function referenceTo(name: string): string {
   return `\${secret:${name}}`;
 }
-
-const secretNames =
-  /^(.*[-_.])?(.*password|passwd|passphrase|token|(api|auth|access|admin|bearer|bot|refresh|root|session|tunnel)[-_]?token|(api|auth|private|preshared)[-_]?key|secret[-_]?access[-_]?key|client[-_]?secret|authorization)$/i;
 
 const secretForms = [
   /-----BEGIN [A-Z ]*PRIVATE KEY-----/,
@@ -23,9 +21,6 @@ const parameterInUrl = /([?&](?:token|password|secret|key|apikey|access_token)=)
 const assignments = /^[ \t-]*["']?([\w.][\w.-]*)["']?[ \t]*[:=][ \t]*["']?([^\s"'#].*?)["']?$/gm;
 const secretKind = /^[ \t]*kind: Secret$/m;
 const secretData = /^[ \t]*(string)?[dD]ata:[ \t]*(\{|$)/m;
-
-/** Keys beside those for secrets, into which users paste a secret by mistake. */
-const credentialNames = /token|(^|[-_])secret$|secret[-_]?(id|key)|access[-_]?key|(client|role)[-_]?id|credentials?$/i;
 
 /** Removes passwords and tokens from a text, so that a message can contain it. */
 export function redacted(text: string): string {
@@ -67,17 +62,6 @@ export function isPlainSecret(key: string, value: string): boolean {
     // Values of a Secret are in base64, and its keys can have any name.
     (text === value && secretKind.test(text) && secretData.test(text.slice(text.search(secretKind))))
   );
-}
-
-/** Returns whether a key usually contains a secret, such as `password` and `apiToken`. */
-export function isSecretName(key: string): boolean {
-  // Only the end decides, and the expression is slow for long texts.
-  return secretNames.test(key.slice(-64));
-}
-
-/** Returns whether messages must not contain the value of a key: `password`, and also `tokenId`. */
-export function canContainSecret(key: string): boolean {
-  return isSecretName(key) || credentialNames.test(key);
 }
 
 /**

@@ -3,8 +3,8 @@ import { schematicId } from "../../components/talos-image/schematic.ts";
 import { type Problem, problemIf, type Release } from "../../config/index.ts";
 import type { Plain } from "../../machines/config/stack-patches.ts";
 import { releaseExtensions } from "../../machines/nodes/node-extensions.ts";
+import { isSecretSetting } from "../../operations/configuration/secret-settings.ts";
 import { hasSignedInstaller, ownInstallerOf } from "../../operations/import/installed-image.ts";
-import { isSecret } from "../../operations/import/setting-secrets.ts";
 import type { FoundNode } from "./describe-network.ts";
 
 /** Returns the settings of a node for its extensions, its kernel arguments and its installer. */
@@ -87,7 +87,7 @@ function argumentsOf({ image }: FoundNode): string[] {
 }
 
 function isSecretArgument(argument: string): boolean {
-  return isSecret(["machine", "install", "extraKernelArgs"], argument);
+  return isSecretSetting(["machine", "install", "extraKernelArgs"], argument);
 }
 
 function hasSecureBoot({ image }: Release): boolean {

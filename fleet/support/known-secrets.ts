@@ -5,7 +5,8 @@ import { parseAllDocuments } from "yaml";
 import { readPatchFile } from "../../config/check-file.ts";
 import { isObject } from "../../config/is-object.ts";
 import { leavesOf } from "../../config/leaves.ts";
-import { isSecret } from "../../operations/import/setting-secrets.ts";
+import { canContainSecret } from "../../config/secret-names.ts";
+import { isSecretSetting } from "../../operations/configuration/secret-settings.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import type { Folders } from "../project/folders.ts";
 import { machineSecretsIn } from "../rotation/state-edits.ts";
@@ -17,7 +18,7 @@ const shortestGuess = 8;
 
 export function secretsInEnvironment(env: NodeJS.ProcessEnv): string[] {
   const values = Object.entries(env).flatMap(([name, value = ""]) =>
-    /(TOKEN|TICKET|PASSWORD|PASSPHRASE|SECRET|_KEY(_ID)?)$|^PROXMOX_VE_API_TOKEN_/i.test(name) ? value : [],
+    canContainSecret(name) && !/^(OLD)?PWD$|_FILE$|ASKPASS$/.test(name) && !/^(true|false)$/.test(value) ? value : [],
   );
   const file = env.PULUMI_CONFIG_PASSPHRASE_FILE;
   if (file && statSync(file, { throwIfNoEntry: false })?.isFile()) values.push(readFileSync(file, "utf8"));
@@ -66,7 +67,7 @@ export function secretsIn(value: unknown): string[] {
     const documents = documentsIn(leaf);
     if (documents.length > 0) return documents.flatMap(secretsIn);
     const keys = path.filter((key) => typeof key === "string");
-    return /^(data|stringData)$/.test(keys.at(-2) ?? "") || isSecret(keys, leaf) ? leaf : [];
+    return /^(data|stringData)$/.test(keys.at(-2) ?? "") || isSecretSetting(keys, leaf) ? leaf : [];
   });
 }
 

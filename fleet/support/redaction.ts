@@ -1,4 +1,6 @@
 /** Removes secrets from texts that other programs have written. */
+
+import { canContainSecret } from "../../config/secret-names.ts";
 import { redacted } from "../../config/secret-text.ts";
 
 const mark = "[secret]";
@@ -15,28 +17,31 @@ const forms = [
   /(?<=https?:\/\/)[^\s/"]+(?=@)|(?<=talos\.config\.(inline|early)=)\S+/g,
   /(?<=https?:\/\/[^\s"?]+\?)[^\s"]+/g,
   /(?<=\b(Bearer|Basic) )[\w.~+/=-]{8,}/g,
-  /(?<=(password|passwd|passphrase|token|secret|key|signature|credential)=)(\\?"[^"\n]*"|[^\s&"]+)/gi,
-  /(?<=(password|passwd|passphrase|token|secret|(api|auth|access|private)[-_]?key)\\?": ?\\?")[^"\n]+/gi,
 ];
+
+/** A name in a command line, a log line or JSON, followed by its value. A value can contain the next name. */
+const assignments = /(?<![\w.-])([\w.-]+)(?:=(?=(\\?"[^"\n]*"|[^\s&"]+))|\\?": ?\\?"(?=([^"\n]+)))/g;
 
 /** Returns a function that replaces these secrets, their encodings, and all text that looks like a secret. */
 export function redactor(secrets: Iterable<string>): (text: string) => string {
   const known = new Set([...new Set(secrets)].flatMap(partsOf).flatMap(encodingsOf));
-  return (text) =>
-    forms
-      .reduce((rest, form) => rest.replace(form, mark), without(text, known))
-      .split("\n")
-      .map(redacted)
-      .join("\n");
+  return (text) => without(text, known).split("\n").map(redacted).join("\n");
 }
 
 /** Finds all places first, because secrets can overlap. */
 function without(text: string, known: ReadonlySet<string>): string {
-  const places: [number, number][] = [];
+  const places = forms.flatMap((form) =>
+    [...text.matchAll(form)].map(({ 0: found, index }): [number, number] => [index, index + found.length]),
+  );
   for (const secret of known) {
     for (let at = text.indexOf(secret); at >= 0; at = text.indexOf(secret, at + 1)) {
       places.push([at, at + secret.length]);
     }
+  }
+  for (const { 0: start, 1: name = "", 2: plain, 3: quoted = "", index } of text.matchAll(assignments)) {
+    // In JSON, taints and selectors also have a `key`.
+    if (!canContainSecret(name) && !(plain && /key$/i.test(name))) continue;
+    places.push([index + start.length, index + start.length + (plain ?? quoted).length]);
   }
   let [result, done] = ["", 0];
   for (const [start, end] of places.sort(([a], [b]) => a - b)) {

@@ -3,7 +3,7 @@ import { stringify } from "yaml";
 import { isObject } from "../../config/is-object.ts";
 import { clusterKey, sharedKey } from "../../config/load.ts";
 import type { Problem } from "../../config/problems.ts";
-import { canContainSecret } from "../../config/secret-text.ts";
+import { canContainSecret } from "../../config/secret-names.ts";
 
 /** Keys below which users can write any text. */
 const freeKeys =

@@ -5,9 +5,9 @@
  */
 import { createHash } from "node:crypto";
 import { isObject } from "../../config/is-object.ts";
-import { redacted, secretReference } from "../../config/secret-text.ts";
+import { secretReference } from "../../config/secret-text.ts";
 import type { Plain } from "../../machines/config/stack-patches.ts";
-import { isSecret } from "../import/setting-secrets.ts";
+import { isSecretSetting } from "./secret-settings.ts";
 
 /** A setting of a document, without the positions in lists. */
 export interface Place {
@@ -44,17 +44,8 @@ function digestOf({ document: { kind, name }, keys }: Place, value: unknown): st
   return createHash("sha256").update(text).digest("base64url").slice(0, 10);
 }
 
-/** The user of a URL, and a parameter with any name, can be a token. */
-const urlWithCredentials = /:\/\/([^\s/@]+@|[^\s?]+\?)/;
-
 /** A patch can also have a secret in plain text. */
 function looksSecret({ document: { kind }, keys }: Place, text: string, sibling: string): boolean {
-  const key = keys.at(-1) ?? "";
-  // A file with one line is often a token. Longer ones only appear as their size.
-  if (/^contents?$/.test(key) && !text.trim().includes("\n")) return true;
-  if (/(secret|pass|pwd|psk)$/i.test(key) || urlWithCredentials.test(text)) return true;
-  // Taints and selectors also have a `key`.
-  const isKey = /key$/i.test(key) && /^[\w+/=]{24,}$/.test(text);
   const path = kind === undefined ? [...keys] : [String(kind), ...keys];
-  return isKey || text.search(secretReference) >= 0 || redacted(text) !== text || isSecret(path, text, sibling);
+  return text.search(secretReference) >= 0 || isSecretSetting(path, text, sibling);
 }

@@ -4,9 +4,9 @@ import { isObject } from "../../config/is-object.ts";
 import { joinPath, pathOf } from "../../config/problems.ts";
 import { secretReference } from "../../config/secret-text.ts";
 import { documentId, type Plain } from "../../machines/config/stack-patches.ts";
+import { isSecretSetting } from "../configuration/secret-settings.ts";
 import { changesStartSettings } from "../configuration/start-settings.ts";
 import { type Difference, differencesBelow, isReadAtBoot } from "./differences.ts";
-import { isSecret } from "./setting-secrets.ts";
 
 const longestValue = 300;
 
@@ -50,7 +50,7 @@ function masked(value: unknown, path: string[], sibling = ""): unknown {
   }
   if (typeof value !== "string" && typeof value !== "number") return value;
   const text = String(value);
-  if (isSecret(path, text, sibling) || /(^|\.)(key|secret)$/.test(path.join("."))) return "[secret]";
   if (text.includes("\n") || /^contents?$/.test(path.at(-1) ?? "")) return `[${Buffer.byteLength(text)} bytes]`;
+  if (isSecretSetting(path, text, sibling) || /(^|\.)(key|secret)$/.test(path.join("."))) return "[secret]";
   return typeof value === "string" ? text.replace(secretReference, "[secret]") : value;
 }

@@ -1,0 +1,29 @@
+/**
+ * The names that indicate a secret, for stack files, previews, imports and support bundles. Each level includes the one
+ * before it. A wrong guess at the first level refuses a valid stack file, so new names belong to the later ones.
+ */
+
+const certain =
+  /^(.*[-_.])?(.*password|passwd|passphrase|token|(api|auth|access|admin|bearer|bot|refresh|root|session|tunnel)[-_]?token|(api|auth|private|preshared)[-_]?key|secret[-_]?access[-_]?key|client[-_]?secret|authorization)$/i;
+
+const likely =
+  /token|secret[-_]?(id|key)|(api|auth|access|license)[-_]?key|(client|role)[-_]?id|(secret|credentials?|(?<!by|com)pass|passwd|passphrase|privatekey|pwd|psk|ticket|signature|_key(_id)?)$/i;
+
+const possible = /passw|passphrase|secret|token|credential|private|(api|auth|access|license)[-_]?key/i;
+
+/** Returns whether a stack file must not give this key a plain value: `password`, `apiToken`. */
+export function isSecretName(key: string): boolean {
+  // Only the end decides, and the expression is slow for long texts.
+  return certain.test(key.slice(-64));
+}
+
+/** Returns whether the value of a key must be neither printed nor written to a file: also `DB_PASS` and `tokenId`. */
+export function canContainSecret(key: string): boolean {
+  return isSecretName(key) || likely.test(key);
+}
+
+/** Returns whether a free text, such as a script, names a secret or assigns one. */
+export function mentionsSecret(text: string): boolean {
+  const assigned = [...text.matchAll(/(?<![\w.-])([\w.-]+)["']?[ \t]*[:=]/g)];
+  return possible.test(text) || assigned.some(([, name = ""]) => canContainSecret(name));
+}
