@@ -204,7 +204,7 @@ function strayKeys(config: Record<string, unknown>, file: string): Problem[] {
     const place = settingPlace(key.slice(namespace.length + 1));
     if (place) return [{ file, path: key, message: "is not a separate key", hint: `set ${place}` }];
     if (!isObject(value)) {
-      const hint = `revoke it, and set a new one with ${cli("pulumi")} config set --secret ${key}`;
+      const hint = `revoke it, and set a new one with ${cli("pulumi", "<stack>")} config set --secret ${key}`;
       return [{ file, path: key, message: "is a secret in plain text", hint }];
     }
     const hint = suggestion(key, [sharedKey, clusterKey]);

@@ -1,39 +1,113 @@
+/**
+ * Builds the commands that messages suggest. They fit the lab, the folder and the user's own program. Only for messages:
+ * a command must not become part of a resource or of a generated file.
+ */
 import { sep } from "node:path";
+import { hasArguments, hintedStack, invocation } from "./hint-context.ts";
 
 /** True if Orrery runs as a dependency of a site, and false in its own repository. */
 export const isInstalled: boolean = import.meta.dirname.includes(`${sep}node_modules${sep}`);
 
-/** A variable, so that it also applies to the commands that the engine starts. */
-const labHints = "ORRERY_LAB_HINTS";
+export const programCommandsPage = "docs/site.md#commands-for-a-cluster-with-arguments";
 
-/** Command lines that have `--lab` already, or do not accept it at their end. */
-const withoutLab = /^(init|exec|start|render|secrets|stages|completion)\b|--(lab|help)\b/;
+type Tool = "pulumi" | "kubectl" | "talosctl";
+
+interface HintOptions {
+  /** @default as in the user's command */
+  lab?: boolean;
+  /** Whether Kubernetes is known to answer. Without it, `pulumi refresh` of all resources fails. @default false */
+  isRunning?: boolean;
+}
+
+const withoutLab = ["init", "start", "render", "secrets", "stages", "completion"];
+const withoutFolder = ["completion"];
+
+/** Commands that run the program. For a `Cluster` with arguments, only Pulumi can do that. */
+const pulumiVerbs = ["up", "preview", "destroy"];
+
+/** Returns the fleet program as the user calls it: `npx orrery` or `npm run fleet --`. */
+export function commandName(): string {
+  return process.env.ORRERY_COMMAND || (isInstalled ? "npx orrery" : "npm run fleet --");
+}
 
 /**
- * Returns a command line of the fleet program as the user calls it: `npx orrery up luna` or `npm run fleet -- up luna`.
- * Only for messages: the result must not become part of a resource or of a generated file.
+ * Returns a command of the fleet program, or those of Pulumi that do the same for a `Cluster` with arguments.
+ * @param words the whole command without `--lab` and `--folder`, with its names before its options: `up luna --refresh`
  */
-export function orrery(words = "", env: NodeJS.ProcessEnv = process.env): string {
-  const name = env.ORRERY_COMMAND || (isInstalled ? "npx orrery" : "npm run fleet --");
-  const needsLab = env[labHints] !== undefined && words !== "" && !withoutLab.test(words);
-  return [name, words, needsLab ? "--lab" : ""].filter(Boolean).join(" ");
+export function orrery(words: string, options: HintOptions = {}): string {
+  const [verb = "", ...rest] = words.split(" ");
+  if (!pulumiVerbs.includes(verb)) return commandLine(words, options);
+  const names = rest.filter((_, index) => !rest.slice(0, index + 1).some((word) => word.startsWith("-")));
+  const flags = rest.slice(names.length);
+  const ofPrograms = names.length === 0 && hasArguments() ? [hintedStack()] : names.filter(hasArguments);
+  if (ofPrograms.length === 0) return commandLine(words, options);
+  const ofFiles = names.filter((name) => !ofPrograms.includes(name));
+  return [
+    ...(ofFiles.length > 0 ? [commandLine([verb, ...ofFiles, ...flags].join(" "), options)] : []),
+    ...ofPrograms.flatMap((stack) => pulumiCommands(verb, stack, flags.includes("--refresh"), options)),
+  ].join(" && ");
 }
 
-/** Adds `--lab` to all later command lines in messages, because the same line without it would change real clusters. */
-export function keepLabInHints(env: NodeJS.ProcessEnv = process.env): void {
-  env[labHints] = "1";
-  // A shell that `exec` has started has this variable, and `exec` without `--lab` uses the real backend.
-  delete env[execHints];
+/**
+ * Returns a command in backticks that reads the cluster from its stack file, and that Pulumi has no equivalent of. For a
+ * `Cluster` with arguments, the step that must come first follows it.
+ */
+export function stackFileCommand(words: string, stack?: string): string {
+  const first = ` (first move the arguments of Cluster to the stack file: ${programCommandsPage})`;
+  return `\`${commandLine(words)}\`${hasArguments(stack) ? first : ""}`;
 }
 
-/** Has the names of the tools that the user's shell lacks, or that need the settings of the site. */
-const execHints = "ORRERY_EXEC_HINTS";
-
-/** Returns a tool as the user calls it: `pulumi` or `npx orrery exec pulumi`. Only for messages, like {@link orrery}. */
-export function cli(tool: "pulumi" | "kubectl" | "talosctl", env: NodeJS.ProcessEnv = process.env): string {
-  return env[execHints]?.split(",").includes(tool) ? orrery(`exec ${tool}`, env) : tool;
+/** Returns the hint for a state that only `orrery up` can correct, because `pulumi up` edits no state. */
+export function correctionHint(stack: string): string {
+  return `run ${stackFileCommand(`up ${stack}`, stack)}, which corrects the state`;
 }
 
-export function useExecInHints(tools: string[], env: NodeJS.ProcessEnv = process.env): void {
-  env[execHints] = tools.join(",");
+/** Returns the command that deploys another stack, for users who may only use Pulumi. */
+export function deployCommand(stack: string): string {
+  return invocation()?.lab ? orrery(`up ${stack}`) : `${cliWithoutStack("pulumi")} up -s ${stack}`;
+}
+
+/**
+ * Returns a tool that acts on a stack or its cluster: `npx orrery exec --stack luna kubectl`. In the user's shell, the
+ * tool can be missing or use another cluster.
+ * @param stack @default the one that hints are about
+ */
+export function cli(tool: Tool, stack?: string): string {
+  const called = invocation();
+  if (!called) return tool;
+  // A command for a cluster can also deploy `shared`.
+  const name = stack ?? hintedStack(tool === "pulumi" ? undefined : called.cluster);
+  return `${commandLine(`exec --stack ${name}`)} ${tool}`;
+}
+
+/** Like {@link cli}, for a command that names its stack or its credentials, or needs none. */
+export function cliWithoutStack(tool: Tool): string {
+  const { lab, folder, execTools } = invocation() ?? {};
+  return lab || folder !== undefined || execTools?.includes(tool) ? `${commandLine("exec")} ${tool}` : tool;
+}
+
+/** Returns where the user changes the settings of the cluster that hints are about. */
+export function settingsPlace(): string {
+  return hasArguments() ? "your program" : "the stack file";
+}
+
+/** Keeps `--lab` and `--folder`, because the same line without them would change other clusters. */
+function commandLine(words: string, { lab = invocation()?.lab }: HintOptions = {}): string {
+  const [verb = ""] = words.split(" ");
+  const folder = invocation()?.folder;
+  return [
+    commandName(),
+    words,
+    ...(lab && !withoutLab.includes(verb) ? ["--lab"] : []),
+    ...(folder !== undefined && !withoutFolder.includes(verb) ? ["--folder", folder] : []),
+  ].join(" ");
+}
+
+function pulumiCommands(verb: string, stack: string, refresh: boolean, { isRunning }: HintOptions): string[] {
+  const pulumi = cliWithoutStack("pulumi");
+  const command = `${pulumi} ${verb} -s ${stack}`;
+  if (verb === "destroy") return [`${command} --run-program`];
+  if (!refresh) return [command];
+  if (verb === "preview") return [`${command} --refresh`];
+  return [`${pulumi} refresh -s ${stack}${isRunning ? "" : " --target '**$proxmoxve:**'"}`, command];
 }

@@ -43,5 +43,5 @@ function remedy(place: string): string {
     return "remove it and replace the secret; docs/add-ons.md lists the secret keys of each add-on";
   }
   if (!referencePaths.test(place)) return "remove it and replace the secret, because this file has exposed it";
-  return `write ${referenceTo("<name>")} instead, and set it: ${cli("pulumi")} config set --secret orrery:<name>`;
+  return `write ${referenceTo("<name>")} instead, and set it: ${cli("pulumi", "<stack>")} config set --secret orrery:<name>`;
 }

@@ -1,3 +1,4 @@
+import { hasArguments, hintedStack } from "./hint-context.ts";
 import { isObject } from "./is-object.ts";
 import { printable } from "./printable.ts";
 import { canContainSecret } from "./secret-names.ts";
@@ -16,6 +17,8 @@ export interface Problem {
   allowed?: string;
   /** Next step for the user: `did you mean "release"?` */
   hint?: string;
+  /** Whether the hint is a command that solves the problem. @default false */
+  isCommand?: boolean;
   /** Name of the stack file: `Pulumi.luna.yaml`. */
   file?: string;
 }
@@ -46,10 +49,19 @@ export function describe(problem: Problem): string {
     if (typeof text === "string") hint = hint?.replaceAll(text, () => withoutNamedSecret(text));
   }
   const details = [facts.join(", "), hint ?? ""].filter((detail) => detail !== "").join("; ");
-  const place = [problem.file, problem.path].filter(Boolean).join(": ");
+  const place = placeOf(problem).filter(Boolean).join(": ");
   return printable(
     withoutJoinedSecrets(`${place ? `${place}: ` : ""}${problem.message}${details ? ` (${details})` : ""}`),
   );
+}
+
+export const argumentsPlace = "arguments of Cluster";
+
+/** Planners locate all settings of a cluster in its stack file, even if they are the arguments of a `Cluster`. */
+function placeOf({ file = "", path }: Problem): string[] {
+  const key = "orrery:cluster";
+  const isArgument = file === `Pulumi.${hintedStack()}.yaml` && path.startsWith(key) && hasArguments();
+  return isArgument ? [argumentsPlace, path.slice(key.length).replace(/^\./, "")] : [file, path];
 }
 
 /** Returns the problem as a list, which is empty if the condition is false. */

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { enableCompileCache } from "node:module";
 import { join } from "node:path";
-import { keepLabInHints, orrery } from "../config/command-name.ts";
+import { commandName } from "../config/command-name.ts";
 import { ConfigError } from "../config/problems.ts";
 import { projectFolder } from "../tools/setup/places.js";
 import { SetupError } from "../tools/setup/run-quietly.js";
@@ -11,7 +11,6 @@ import { commandTable } from "./command-line/command-table.ts";
 import { usesPlugins } from "./command-line/install-tools.ts";
 import { commandHelp, generalHelp, parseCall, splitCommand, unknownCommand } from "./command-line/parser.ts";
 import { prepare } from "./command-line/prepare.ts";
-import { printError, toolNote } from "./command-line/tool-hints.ts";
 import { remedyFor } from "./run/failure.ts";
 
 // Caches compiled code between runs. Only affects modules that are loaded later, which is most of the program.
@@ -34,17 +33,10 @@ async function main(argv: string[]): Promise<number> {
     const call = parseCall(name, command, rest);
     if (!call) return show(commandHelp(name, entry.summary, command));
     const request = call.options as Partial<EngineRequest>;
-    if (request.lab) keepLabInHints();
-    await prepare(request, command.tools, usesPlugins(name, call.names));
-    const code = await Promise.resolve(call)
-      .then(command.run)
-      .catch((error) => report(error, name));
-    if (request.json || command.passesOn) return code;
-    const lab = request.lab === true || name === "start";
     // A host can have the name of a cluster.
     const stacks = /cluster|stack/.test(command.names ?? "") ? call.names : [];
-    process.stderr.write(await toolNote({ ...request, lab }, stacks).catch(() => ""));
-    return code;
+    await prepare({ ...request, stacks }, command.tools, usesPlugins(name, call.names));
+    return await command.run(call);
   } catch (error) {
     return report(error, entry && name);
   }
@@ -61,7 +53,7 @@ function version(): string {
 
 function report(error: unknown, command?: string): number {
   if (error instanceof UsageError) {
-    printError(`error: ${error.message}\nsee ${orrery(command ? `${command} --help` : "--help")}\n`);
+    process.stderr.write(`error: ${error.message}\nsee ${commandName()} ${command ? `${command} ` : ""}--help\n`);
     return exitCodes.wrong;
   }
   if (error instanceof SetupError) {
@@ -69,12 +61,12 @@ function report(error: unknown, command?: string): number {
     return error.message === "interrupted" ? 130 : exitCodes.failed;
   }
   if (error instanceof ConfigError) {
-    printError(`error: ${error.message}\nnothing was started\n`);
+    process.stderr.write(`error: ${error.message}\nnothing was started\n`);
     return exitCodes.wrong;
   }
   const text = textOf(error);
   const remedy = remedyFor([text]);
-  printError(`error: ${text}\n${remedy ? `next: ${remedy}, then run the command again\n` : ""}`);
+  process.stderr.write(`error: ${text}\n${remedy ? `next: ${remedy}, then run the command again\n` : ""}`);
   return exitCodes.failed;
 }
 

@@ -1,6 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
 import { types } from "../facts/resource-types.ts";
-import { hintsOfRun, useProgramHints } from "../operations/hooks/hints.ts";
 import { readOwnState } from "../operations/hooks/read-state.ts";
 import { holdProgram } from "../operations/sdk-patches/held-program.ts";
 import { isProtected } from "../operations/sdk-patches/inherited-options.ts";
@@ -78,7 +77,6 @@ export class Cluster extends pulumi.ComponentResource {
     signal: AbortSignal,
   ): Promise<Outputs> {
     const hold = holdProgram();
-    if (args) useProgramHints();
     try {
       const cluster = args && plainArguments({ name, ...args });
       const onComponents = (components: Components): void => {
@@ -90,7 +88,6 @@ export class Cluster extends pulumi.ComponentResource {
       return await runInSite(site, signal, { ...own, onComponents, onRegistered: hold.release });
     } catch (error) {
       if (pulumi.RunError.isInstance(error)) {
-        error.message = hintsOfRun()(error.message);
         // After a program has returned, the SDK prints the stack trace of every error.
         error.stack = error.message;
       }

@@ -1,10 +1,10 @@
 import * as pulumi from "@pulumi/pulumi";
+import { aboutStack } from "../config/hint-context.ts";
 import type { StackFiles } from "../config/load.ts";
 import { ConfigError, type Problem } from "../config/problems.ts";
 import { withoutStackTrace } from "../operations/sdk-patches/failed-calls.ts";
 import { checkSdk } from "../operations/sdk-patches/supported-sdk.ts";
 import { registerAllResources } from "../operations/sdk-patches/whole-program.ts";
-import { inArguments } from "./cluster/arguments.ts";
 import { guardedStack } from "./guards/stack-guard.ts";
 import { sharedStack } from "./names.ts";
 import type { Outputs, ProgramOptions } from "./options.ts";
@@ -21,7 +21,11 @@ import { readSecrets } from "./read/read-secrets.ts";
  */
 export async function program(options: ProgramOptions): Promise<Outputs> {
   checkSdk();
-  const stack = pulumi.getStack();
+  const name = pulumi.getStack();
+  return aboutStack({ name, hasArguments: options.own?.cluster !== undefined }, () => runStack(name, options));
+}
+
+async function runStack(stack: string, options: ProgramOptions): Promise<Outputs> {
   let files: StackFiles | undefined;
   try {
     const settings = options.env && { ...pulumi.runtime.allConfig(), ...options.env };
@@ -37,9 +41,7 @@ export async function program(options: ProgramOptions): Promise<Outputs> {
   } catch (error) {
     if (!(error instanceof ConfigError)) throw withoutStackTrace(error);
     const others = files ? [...missingSecretsOf(stack, files), ...problemsOfOthers([stack], files)] : [];
-    const problems = [...error.problems, ...others];
-    const located = options.own?.cluster === undefined ? problems : inArguments(problems, stack);
-    throw new pulumi.RunError(new ConfigError(located).message);
+    throw new pulumi.RunError(new ConfigError([...error.problems, ...others]).message);
   }
 }
 

@@ -1,7 +1,7 @@
 /** Rejects deletions that would lose data, or delete objects that only Git manages now. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { cli, orrery } from "../../config/command-name.ts";
+import { cli, stackFileCommand } from "../../config/command-name.ts";
 import { type Deployed, groupOf } from "../../facts/facts.ts";
 import { readNames, readVolumes, type Volume } from "../../operations/clients/persistent-volumes.ts";
 import type { DeployedStack } from "../../operations/guards/deployed-stack.ts";
@@ -50,10 +50,10 @@ export function keepHook(name: string, args: PlatformHookArgs): pulumi.ResourceH
         "kind" in (oldInputs as object) && managedByGit.has(objectId(oldInputs as KubernetesObject));
       if (isManagedByGit && preview) {
         // The fleet program also previews these deletions, and removes the resources from the state instead.
-        once(info, gitWarning);
+        once(info, gitWarning());
       } else if (isManagedByGit) {
         throw new Error(
-          `only Git manages it now, so it must be kept; remove it from Pulumi's state instead: run ${orrery("up")}, or ${cli("pulumi")} state delete '${urn}' --target-dependents`,
+          `only Git manages it now, so it must be kept; remove it from Pulumi's state instead: run ${stackFileCommand("up")}, or ${cli("pulumi")} state delete '${urn}' --target-dependents`,
         );
       } else {
         const deletion = deletionOf(resource, oldInputs);
@@ -83,7 +83,8 @@ export function keepHook(name: string, args: PlatformHookArgs): pulumi.ResourceH
   );
 }
 
-const gitWarning = `\`pulumi up\` rejects the deletion of objects that only Git manages now; \`${orrery("up")}\` removes them from Pulumi's state instead`;
+const gitWarning = (): string =>
+  `\`pulumi up\` rejects the deletion of objects that only Git manages now; ${stackFileCommand("up")} removes them from Pulumi's state instead`;
 
 /**
  * Returns a function that describes which data a deletion would lose; undefined if none. Deletions that are checked at

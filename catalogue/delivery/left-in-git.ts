@@ -4,7 +4,8 @@
  */
 
 import type * as pulumi from "@pulumi/pulumi";
-import { orrery } from "../../config/command-name.ts";
+import { stackFileCommand } from "../../config/command-name.ts";
+import { hintedStack } from "../../config/hint-context.ts";
 import { engineTypes } from "../../operations/addons/engines.ts";
 import {
   engineNames,
@@ -144,7 +145,7 @@ export function deletionProblem(
 }
 
 function remedy(cluster: string, file: string | undefined, engine: string, options = ""): string {
-  return `delete ${file ?? "it"} from the repository (${orrery("render")} ${cluster} --to <folder>${options}, then commit and push), and retry after ${engine} has synchronized`;
+  return `delete ${file ?? "it"} from the repository (${stackFileCommand(`render ${hintedStack(cluster)} --to <folder>${options}`)}, then commit and push), and retry after ${engine} has synchronized`;
 }
 
 function fileOf(cluster: string, addons: readonly AddonPlan[], delivery: string, name: string): string {

@@ -1,3 +1,4 @@
+import { cli } from "../../config/command-name.ts";
 import type { Delivery, KubernetesObject, Values } from "../addon.ts";
 import { valuesInTemplate } from "./sveltos-templates.ts";
 
@@ -22,7 +23,7 @@ export function pauseStep(inputs: unknown): string {
   if (kind !== "Application") return "";
   const application = `applications.argoproj.io ${metadata?.name} --namespace ${metadata?.namespace}`;
   const patch = JSON.stringify({ spec: { syncPolicy: { automated: null } } });
-  return `pause Argo CD with \`kubectl patch ${application} --type merge --patch '${patch}'\`, `;
+  return `pause Argo CD with \`${cli("kubectl")} patch ${application} --type merge --patch '${patch}'\`, `;
 }
 
 /** Returns the name and the chart values of an add-on from the inputs of the resource that installs it. */

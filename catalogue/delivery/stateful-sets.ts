@@ -1,4 +1,5 @@
 import type * as pulumi from "@pulumi/pulumi";
+import { cli } from "../../config/command-name.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import { type Claim, readClaims, readStatefulSet, statefulSetNames } from "../../operations/addons/volumes.ts";
 import { refusalHook, valueForHook } from "../../operations/hooks/hooks.ts";
@@ -40,7 +41,7 @@ export function fixedClaimsHook(name: string, kubeconfig: pulumi.Output<string>)
     const found = await statefulSetNames(config, purpose, namespace);
     const set = sets.find((each) => found.includes(each.name));
     if (!set) return undefined;
-    return `${change}: Kubernetes does not change the claims of a StatefulSet; to enlarge volumes, enlarge each claim with kubectl, ${pauseStep(newInputs)}run \`kubectl delete statefulset ${set.name} --namespace ${namespace} --cascade=orphan\`, then run \`up\` again`;
+    return `${change}: Kubernetes does not change the claims of a StatefulSet; to enlarge volumes, enlarge each claim with kubectl, ${pauseStep(newInputs)}run \`${cli("kubectl")} delete statefulset ${set.name} --namespace ${namespace} --cascade=orphan\`, then run \`up\` again`;
   });
 }
 
@@ -78,6 +79,6 @@ export function quorumHook(name: string, kubeconfig: pulumi.Output<string>): pul
     const purpose = `cannot read the number of servers of add-on ${addon.name}`;
     const set = await readStatefulSet(config, purpose, namespace, addon.name);
     if (!set || (set.spec?.replicas ?? servers) <= wanted) return undefined;
-    return `cannot change ${value} of add-on ${addon.name} from ${servers} to ${wanted}: the remaining servers would wait for the votes of the others; ${pauseStep(newInputs)}remove each of the others with \`${removal}\`, run \`kubectl scale statefulset ${addon.name} --namespace ${namespace} --replicas=${wanted}\`, then run \`up\` again`;
+    return `cannot change ${value} of add-on ${addon.name} from ${servers} to ${wanted}: the remaining servers would wait for the votes of the others; ${pauseStep(newInputs)}remove each of the others with \`${removal}\`, run \`${cli("kubectl")} scale statefulset ${addon.name} --namespace ${namespace} --replicas=${wanted}\`, then run \`up\` again`;
   });
 }

@@ -1,4 +1,5 @@
 /** Compares new add-ons with the running cluster, and words the refusals. */
+import { settingsPlace } from "../../config/command-name.ts";
 import { type Problem, problemIf } from "../../config/problems.ts";
 import { engineTypes } from "../../operations/addons/engines.ts";
 import { engineNames } from "../../operations/addons/git-readers.ts";
@@ -98,7 +99,7 @@ function stepBefore({ subject, obstacle }: Conflict): string[] {
 }
 
 function effectOf({ release }: Footprint, conflicts: Conflict[]): string {
-  if (!release) return "`up` overwrites these objects, and deletes them when they leave the stack file";
+  if (!release) return `\`up\` overwrites these objects, and deletes them when they leave ${settingsPlace()}`;
   const installs = `\`up\` installs chart ${release.chart} ${release.version} with the stack's values`;
   return conflicts.some(({ isElsewhere }) => isElsewhere)
     ? `${installs} as a second installation, which takes over all objects with the same names`

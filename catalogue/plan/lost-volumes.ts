@@ -2,6 +2,7 @@
  * Determines which volumes a deletion loses, and whether the stack file allows it.
  * Volumes with the reclaim policy `Retain` count like all others.
  */
+import { settingsPlace } from "../../config/command-name.ts";
 import { type ClusterConfig, either, type Problem, problemIf, suggestion } from "../../config/index.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import { groupOf } from "../../facts/facts.ts";
@@ -159,7 +160,7 @@ export const partialDeletionHint = "back up what you need, delete the claims wit
 function remedyFor(removed: readonly Addon[]): string {
   const names = removed.map(({ name }) => name).join(" or ");
   const [{ name = "" } = {}] = removed;
-  return `enable ${names} again, or permanently delete the data with \`allowDataLoss: [${name}]\` in the stack file`;
+  return `enable ${names} again, or permanently delete the data with \`allowDataLoss: [${name}]\` in ${settingsPlace()}`;
 }
 
 /** Add-ons in the stack file must not be listed, because a later mistake would then delete their data. */

@@ -4,7 +4,7 @@
  */
 
 import type * as pulumi from "@pulumi/pulumi";
-import { cli } from "../../config/command-name.ts";
+import { cli, settingsPlace } from "../../config/command-name.ts";
 import { clusterLabel } from "../../facts/downstream-names.ts";
 import type { KubernetesObject } from "../../facts/facts.ts";
 import { types } from "../../facts/resource-types.ts";
@@ -129,7 +129,7 @@ function replacementHook(name: string, { downstream, deployed }: DeletionArgs): 
       (each) => each.name === (object.metadata.namespace ?? object.metadata.name),
     );
     const loss = cluster
-      ? `all machines of cluster ${cluster.name} would be deleted, but it is still in the stack file; to replace its machines, change downstream.clusters.${cluster.name}.renewal`
+      ? `all machines of cluster ${cluster.name} would be deleted, but it is still in ${settingsPlace()}; to replace its machines, change downstream.clusters.${cluster.name}.renewal`
       : "downstream clusters need it";
     return `cannot replace the ${nameOf(object)}: ${loss}; ${ifLost}`;
   });

@@ -1,4 +1,4 @@
-import { cli } from "../../config/command-name.ts";
+import { deployCommand } from "../../config/command-name.ts";
 import type { Release, SharedConfig } from "../../config/index.ts";
 import type { NodePlan, PublishedImage } from "../../facts/facts.ts";
 import { ownExtensions, releaseExtensions } from "../../machines/nodes/node-extensions.ts";
@@ -108,7 +108,7 @@ function planInstaller(release: Release, machine: MetalMachine, platform: Releas
   };
 }
 
-const remedy = () => `run: ${cli("pulumi")} up -s shared`;
+const remedy = () => `run: ${deployCommand("shared")}`;
 
 export function unusableReason(
   releaseName: string,

@@ -34,7 +34,7 @@ export async function collectAccess(
       if (!picture?.isDeployed) continue;
       const paths = clusterFiles(folders, stack);
       if (!existsSync(paths.kubeconfig)) {
-        if (request.stacks.includes(stack)) problems.push(unfinishedUp(stack, request).message);
+        if (request.stacks.includes(stack)) problems.push(unfinishedUp(stack).message);
         continue;
       }
       const [kubeconfig, talosconfig] = [

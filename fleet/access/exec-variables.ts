@@ -1,4 +1,5 @@
 /** Gives a program that `exec` runs the credentials of one cluster. */
+
 import { existsSync, readFileSync } from "node:fs";
 import { orrery } from "../../config/command-name.ts";
 import { withPrivateFolder } from "../../machines/tools/private-folder.ts";
@@ -8,7 +9,6 @@ import { UsageError } from "../command-line/arguments.ts";
 import type { Engine } from "../engine/engine.ts";
 import { ClusterPicture } from "../picture/cluster-picture.ts";
 import { type Folders, foldersOf } from "../project/folders.ts";
-import { withHintsFor } from "../project/program-clusters.ts";
 import { isExpired } from "../rotation/expired.ts";
 import { clusterFiles } from "../summary/cluster-files.ts";
 
@@ -40,7 +40,7 @@ export async function withToolAccess(
   };
   // `talosctl` needs no credentials for a node in maintenance mode.
   if (program !== "talosctl" && !credentials.kubeconfig) {
-    const next = withHintsFor(engine.folders.project, name, `run ${orrery(`up ${name}`)}`);
+    const next = `run ${orrery(`up ${name}`)}`;
     if (credentials.talosconfig) {
       throw new Error(`stack ${name} has no kubeconfig yet, because none of its control planes answers; ${next}`);
     }

@@ -1,7 +1,6 @@
 /** Requests that command lines describe, and command lines in messages. */
 import { orrery } from "../../config/command-name.ts";
 import { ConfigError } from "../../config/problems.ts";
-import { shellWord } from "../../facts/shell-word.ts";
 
 /** Selects the project and the data center of a command. */
 export interface ProjectRequest {
@@ -54,12 +53,7 @@ export function isBadInput(error: unknown): boolean {
 export function fleetCommand(
   verb: string,
   stacks: string[],
-  { lab, folder, only }: ProjectRequest & Pick<FleetRequest, "only">,
+  { only }: ProjectRequest & Pick<FleetRequest, "only">,
 ): string {
-  const flags = [
-    ...(only ? ["--only"] : []),
-    ...(lab ? ["--lab"] : []),
-    ...(folder === undefined ? [] : ["--folder", shellWord(folder)]),
-  ];
-  return orrery([verb, ...stacks, ...flags].join(" "));
+  return orrery([verb, ...stacks, ...(only ? ["--only"] : [])].join(" "));
 }

@@ -1,5 +1,5 @@
 import { basename } from "node:path";
-import { orrery } from "../../config/command-name.ts";
+import { commandName } from "../../config/command-name.ts";
 import { UsageError } from "./arguments.ts";
 
 /** Programs that are known not to have the options of `exec`. A user's own script can have them. */
@@ -18,6 +18,6 @@ export function refuseMisplacedOptions([program = "", ...args]: string[]): void 
     return given.includes(flag) && !(tool === "pulumi" && flag === "--stack");
   });
   if (misplaced.length === 0) return;
-  const example = orrery(`exec ${misplaced.join(" ")} ${tool} ...`);
+  const example = `${commandName()} exec ${misplaced.join(" ")} ${tool} ...`;
   throw new UsageError(`${tool} gets all words after its name, so put the options of exec before it: ${example}`);
 }

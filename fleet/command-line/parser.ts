@@ -1,6 +1,7 @@
 /** Reads command lines and writes help texts with Commander. */
+
 import { CommanderError, Option as Flag, Command as Parser } from "commander";
-import { orrery } from "../../config/command-name.ts";
+import { commandName } from "../../config/command-name.ts";
 import { either, suggestion } from "../../config/suggest.ts";
 import { UsageError } from "./arguments.ts";
 import type { Call, Command, Option } from "./command.ts";
@@ -55,7 +56,7 @@ export function parseCall(name: string, command: Command, words: string[]): Call
 }
 
 export function generalHelp(): string {
-  const parser = newParser(orrery())
+  const parser = newParser(commandName())
     .usage("<command> [options]")
     .description("Deploys and operates Kubernetes clusters on Talos Linux, on Proxmox VE and bare metal.")
     .option("--version", "print the version of Orrery")
@@ -71,7 +72,7 @@ Exit codes:
   3    drift has found differences
   130  Ctrl-C has stopped a command that deploys nothing, such as backup
 
-For the options of a command, run ${orrery("<command> --help")}
+For the options of a command, run ${commandName()} <command> --help
 `;
 }
 
@@ -95,7 +96,7 @@ function newParser(name: string): Parser {
 }
 
 function parserOf(name: string, command: Command): Parser {
-  const parser = newParser(orrery(name)).passThroughOptions(command.passesOn === true);
+  const parser = newParser(`${commandName()} ${name}`).passThroughOptions(command.passesOn === true);
   if (command.names) parser.arguments(command.names);
   for (const [key, option] of Object.entries(command.options)) parser.addOption(flagOf(key, option));
   return parser;

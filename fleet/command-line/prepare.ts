@@ -1,18 +1,16 @@
-import { useExecInHints } from "../../config/command-name.ts";
 import { findOnPath } from "../../tools/setup/programs.js";
 import { useLocalBackend } from "../backend/local-backend.ts";
 import { projectFolder } from "../project/folders.ts";
 import { useSavedAccess } from "../project/saved-access.ts";
-import type { ProjectRequest } from "./arguments.ts";
 import type { Command } from "./command.ts";
 import { installTools } from "./install-tools.ts";
+import type { HintRequest } from "./invocation.ts";
 
-/** Gives this process the site's backend, credentials and tools, before a command runs. */
-export async function prepare(
-  request: Partial<ProjectRequest>,
-  tools?: Command["tools"],
-  withPlugins = true,
-): Promise<void> {
+/** Gives this process the site's backend, credentials, tools and hints, before a command runs. */
+export async function prepare(request: HintRequest, tools?: Command["tools"], withPlugins = true): Promise<void> {
+  // Imported on demand, because help texts need no stack files.
+  const { useInHints } = await import("./invocation.ts");
+  useInHints(request);
   if (request.lab || tools === "none" || tools === "lab") return installTools(request, tools);
   const project = projectFolder(request);
   const shell = { ...process.env };
@@ -24,5 +22,8 @@ export async function prepare(
     const file = findOnPath(tool, shell);
     return file !== undefined && file === findOnPath(tool, process.env) && !(tool === "pulumi" && hasSettings);
   };
-  useExecInHints(["pulumi", "kubectl", "talosctl"].filter((tool) => !worksInShell(tool)));
+  useInHints(
+    request,
+    ["pulumi", "kubectl", "talosctl"].filter((tool) => !worksInShell(tool)),
+  );
 }

@@ -4,7 +4,6 @@ import { messageOf } from "../../facts/message.ts";
 import { isBadInput } from "./arguments.ts";
 import { exitCodes } from "./command.ts";
 import { openTerminal, print, type Terminal } from "./terminal.ts";
-import { printError } from "./tool-hints.ts";
 
 /** Opens the terminal. The first interrupt finishes the current node, and the second one ends the process. */
 export function openStoppable(options: { json: boolean; lab: boolean }): Terminal {
@@ -17,7 +16,7 @@ export function openStoppable(options: { json: boolean; lab: boolean }): Termina
 export async function printResult(outcome: { ok: boolean; error?: string }, json: boolean, success: string) {
   if (json) await print(`${JSON.stringify(outcome, undefined, 2)}\n`);
   else if (outcome.ok) await print(`${success}\n`);
-  else printError(`error: ${(outcome.error ?? "").split("\n").map(printable).join("\n")}\n`);
+  else process.stderr.write(`error: ${(outcome.error ?? "").split("\n").map(printable).join("\n")}\n`);
   return outcome.ok ? exitCodes.ok : exitCodes.failed;
 }
 

@@ -7,7 +7,6 @@ import { stopOn } from "../run/stop.ts";
 import { renderOutcome } from "../summary/outcome-text.ts";
 import { UsageError } from "./arguments.ts";
 import { exitCodes } from "./command.ts";
-import { recordHints } from "./tool-hints.ts";
 
 /** Connects a command to its user. Tests and benchmarks create their own. */
 export interface Terminal {
@@ -20,8 +19,7 @@ export interface Terminal {
 /** Connects a run to the terminal, or to the pipes, of this process. */
 export function openTerminal({ json, lab }: { json: boolean; lab: boolean }): Terminal {
   const isTerminal = process.stdout.isTTY && process.stdout.columns > 0 && !json;
-  const log = (line: string) =>
-    void (json ? process.stderr : process.stdout).write(`${printable(recordHints(line))}\n`);
+  const log = (line: string) => void (json ? process.stderr : process.stdout).write(`${printable(line)}\n`);
   const screen = { notice: "", columns: () => process.stdout.columns };
   const notify = (text: string) => {
     if (isTerminal) screen.notice = text;
@@ -39,7 +37,7 @@ export function openTerminal({ json, lab }: { json: boolean; lab: boolean }): Te
 
 /** Writes to standard output, and waits until a pipe has accepted all of the text. */
 export function print(text: string): Promise<void> {
-  return new Promise((written) => process.stdout.write(recordHints(text), () => written()));
+  return new Promise((written) => process.stdout.write(text, () => written()));
 }
 
 /** Prints the result of a run and returns its exit code. */

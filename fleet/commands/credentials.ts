@@ -1,3 +1,4 @@
+import { cli } from "../../config/command-name.ts";
 import { roles, userLabel } from "../../operations/access/roles.ts";
 import { UsageError } from "../command-line/arguments.ts";
 import { commonOptions, defineCommand } from "../command-line/command.ts";
@@ -42,7 +43,7 @@ Talos cannot revoke a certificate, so choose a short lifetime. docs/fleet.md has
         `  ${kubeconfig}`,
         `  ${talosconfig}`,
         "The talosconfig cannot be revoked, and can read the token with which nodes join: only hand it to people you trust.",
-        `To revoke the kubeconfig: kubectl delete clusterrolebindings -l ${userLabel}=${name}`,
+        `To revoke the kubeconfig: ${cli("kubectl")} delete clusterrolebindings -l ${userLabel}=${name}`,
       ].join("\n"),
     );
   },

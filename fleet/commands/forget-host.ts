@@ -1,4 +1,4 @@
-import { fleetCommand } from "../command-line/arguments.ts";
+import { orrery } from "../../config/command-name.ts";
 import { commonOptions, defineCommand } from "../command-line/command.ts";
 
 export default defineCommand({
@@ -23,7 +23,7 @@ or one of its nodes answers, or Kubernetes reports such a node as ready.`,
     return report(options.json, forgetHosts(request, openTerminal(options)), ({ stacks, vms }) =>
       [
         stacks.length > 0 ? `forgotten: ${what(vms)}` : `no state has ${what([])}`,
-        `remove lost hosts from the stack files, then run ${fleetCommand("up", [], options)}`,
+        `remove lost hosts from the stack files, then run ${orrery("up")}`,
       ].join("\n"),
     );
   },

@@ -1,4 +1,5 @@
-import { fleetCommand, UsageError } from "../command-line/arguments.ts";
+import { orrery } from "../../config/command-name.ts";
+import { UsageError } from "../command-line/arguments.ts";
 import { commonOptions, defineCommand } from "../command-line/command.ts";
 
 export default defineCommand({
@@ -63,7 +64,7 @@ export default defineCommand({
         ...(file ? [[file, ...patchFiles].join(", ")] : []),
         `the state of ${stacks.join(" and ")}`,
       ].join(" and ");
-      const next = fleetCommand("preview", [stack], options);
+      const next = orrery(`preview ${stack}`);
       return `wrote ${written}; no node was changed\nto see what the first up changes, run ${next}`;
     });
   },

@@ -8,7 +8,6 @@ import { mergeKubeconfig, mergeTalosconfig } from "../access/merge.ts";
 import { commonOptions, defineCommand, exitCodes } from "../command-line/command.ts";
 import { interruptible } from "../command-line/result.ts";
 import { openTerminal, print } from "../command-line/terminal.ts";
-import { printError } from "../command-line/tool-hints.ts";
 import { foldersOf, projectFolder } from "../project/folders.ts";
 
 export default defineCommand({
@@ -65,7 +64,7 @@ export default defineCommand({
     const ok = problems.length === 0;
     const text = options.json ? [JSON.stringify({ ok, files, problems }, undefined, 2)] : lines;
     await print(text.map((line) => `${line}\n`).join(""));
-    if (!options.json) for (const problem of problems) printError(`error: ${problem}\n`);
+    if (!options.json) for (const problem of problems) process.stderr.write(`error: ${problem}\n`);
     return ok ? exitCodes.ok : exitCodes.failed;
   },
 });

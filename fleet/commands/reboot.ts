@@ -1,6 +1,5 @@
 import { UsageError } from "../command-line/arguments.ts";
 import { commonOptions, defineCommand, exitCodes } from "../command-line/command.ts";
-import { printError } from "../command-line/tool-hints.ts";
 
 export default defineCommand({
   names: "[cluster] [nodes...]",
@@ -30,7 +29,7 @@ export default defineCommand({
     else if (outcome.ok) await print(`rebooted ${outcome.rebooted.join(", ")}\n`);
     else {
       const remaining = outcome.remaining.length > 0 ? `not finished: ${outcome.remaining.join(", ")}\n` : "";
-      printError(`error: ${outcome.error}\n${remaining}`);
+      process.stderr.write(`error: ${outcome.error}\n${remaining}`);
     }
     return outcome.ok ? exitCodes.ok : exitCodes.failed;
   },

@@ -1,6 +1,5 @@
-import { fleetCommand } from "../command-line/arguments.ts";
+import { orrery } from "../../config/command-name.ts";
 import { commonOptions, defineCommand } from "../command-line/command.ts";
-import { projectFolder } from "../project/folders.ts";
 
 export default defineCommand({
   names: "<cluster>",
@@ -25,18 +24,12 @@ export default defineCommand({
     ...commonOptions,
   },
   async run({ names: [cluster = ""], options }) {
-    const [{ openTerminal }, { noSnapshot, restore }, { interruptible, report }, { withHintsFor }] = await Promise.all([
+    const [{ openTerminal }, { noSnapshot, restore }, { interruptible, report }] = await Promise.all([
       import("../command-line/terminal.ts"),
       import("../backup/commands.ts"),
       import("../command-line/result.ts"),
-      import("../project/program-clusters.ts"),
     ]);
-    const next = withHintsFor(
-      projectFolder(options),
-      cluster,
-      fleetCommand("up", [cluster, "--refresh"], options),
-      true,
-    );
+    const next = orrery(`up ${cluster} --refresh`, { isRunning: true });
     const work = restore(cluster, options, interruptible(openTerminal(options)));
     return report(options.json, work, ({ snapshot, continued }) => {
       if (continued) {

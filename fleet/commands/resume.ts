@@ -1,5 +1,5 @@
+import { orrery } from "../../config/command-name.ts";
 import { commonOptions, defineCommand } from "../command-line/command.ts";
-import { projectFolder } from "../project/folders.ts";
 
 export default defineCommand({
   names: "<host>",
@@ -17,10 +17,9 @@ export default defineCommand({
     ]);
     if (options.abandon) {
       const { abandonMaintenance } = await import("../conditions/abandon-maintenance.ts");
-      const { refreshCommands } = await import("../project/program-clusters.ts");
       return report(options.json, abandonMaintenance({ ...options, host }, openStoppable(options)), (result) => {
         if (result.abandoned.length === 0) return `${host} is not in maintenance`;
-        const next = refreshCommands(projectFolder(options), result.clusters, options).join(", and then ");
+        const next = orrery(["up", ...result.clusters, "--refresh"].join(" "));
         return `no longer in maintenance: ${result.abandoned.join(", ")}\nto start and repair the nodes, run ${next}`;
       });
     }

@@ -1,6 +1,6 @@
-import { fleetCommand, UsageError } from "../command-line/arguments.ts";
+import { orrery, stackFileCommand } from "../../config/command-name.ts";
+import { UsageError } from "../command-line/arguments.ts";
 import { commonOptions, defineCommand } from "../command-line/command.ts";
-import { projectFolder } from "../project/folders.ts";
 
 export default defineCommand({
   names: "<cluster>",
@@ -25,23 +25,20 @@ export default defineCommand({
   },
   async run({ names: [cluster = ""], options }) {
     const apis = (["talos", "kubernetes"] as const).filter((api) => options[api]);
-    const [{ openTerminal }, { rotate }, { interruptible, report }, { apiNames }, { withHintsFor }] = await Promise.all(
-      [
-        import("../command-line/terminal.ts"),
-        import("../rotation/rotate.ts"),
-        import("../command-line/result.ts"),
-        import("../../operations/rotation/record.ts"),
-        import("../project/program-clusters.ts"),
-      ],
-    );
+    const [{ openTerminal }, { rotate }, { interruptible, report }, { apiNames }] = await Promise.all([
+      import("../command-line/terminal.ts"),
+      import("../rotation/rotate.ts"),
+      import("../command-line/result.ts"),
+      import("../../operations/rotation/record.ts"),
+    ]);
     const request = { ...options, apis, reboot: !options["no-reboot"] };
-    const command = (line: string) => fleetCommand(line, [], options);
-    const leftOut = (node: string) => `${node} has the old authority; run ${command(`replace ${cluster} ${node}`)}`;
+    const leftOut = (node: string) =>
+      `${node} has the old authority; run ${stackFileCommand(`replace ${cluster} ${node}`, cluster)}`;
     const lines = [
       ...apis.map((api) => `rotated the certificate authority of the ${apiNames[api]} API of cluster ${cluster}`),
-      `to update your own credentials, run ${command(`kubeconfig ${cluster} --replace`)}`,
+      `to update your own credentials, run ${orrery(`kubeconfig ${cluster} --replace`)}`,
       ...(options.kubernetes && !request.reboot ? ["restart all pods that use the Kubernetes API"] : []),
-      ...options.without.map((node) => withHintsFor(projectFolder(options), cluster, leftOut(node))),
+      ...options.without.map(leftOut),
     ];
     return report(options.json, rotate(cluster, request, interruptible(openTerminal(options))), () => lines.join("\n"));
   },

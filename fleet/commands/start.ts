@@ -1,5 +1,4 @@
 import { readdirSync, statSync } from "node:fs";
-import { keepLabInHints } from "../../config/command-name.ts";
 import { siteFolder } from "../../tools/setup/places.js";
 import { defineCommand } from "../command-line/command.ts";
 import {
@@ -16,9 +15,10 @@ export default defineCommand({
   options: { ...planOptions, ...engineOptions, lab: { ...engineOptions.lab, hidden: true } },
   tools: "lab",
   check: checkEngineOptions,
-  run({ names, options }) {
-    keepLabInHints();
+  async run({ names, options }) {
     const stacks = names.length > 0 ? names : [firstCluster(options.folder)];
+    const { useInHints } = await import("../command-line/invocation.ts");
+    useInHints({ ...options, lab: true, stacks });
     return performOnStacks(fleetRequest("up", { names: stacks, options: { ...options, lab: true } }));
   },
 });

@@ -1,6 +1,6 @@
+import { orrery } from "../../config/command-name.ts";
 import { stacksInBackend } from "../backend/deployed-stacks.ts";
 import { hasLogin } from "../backend/login.ts";
-import { fleetCommand } from "../command-line/arguments.ts";
 import { defineCommand } from "../command-line/command.ts";
 import {
   checkEngineOptions,
@@ -24,7 +24,7 @@ The Pulumi program does not run.`,
     const project = projectFolder(request);
     if (request.lab || request.json || stacksInBackend(foldersOf(project, true).state).length === 0)
       return performOnStacks(request);
-    const hint = `to see the stacks in the lab, run ${fleetCommand("status", request.stacks, { ...request, lab: true })}`;
+    const hint = `to see the stacks in the lab, run ${orrery(["status", ...request.stacks].join(" "), { lab: true })}`;
     if (!hasLogin(project)) throw new Error(`this machine has no state of real clusters; ${hint}`);
     return perform(request, async ({ options, log }) => {
       const outcome = await (await import("../run/run.ts")).runFleet(request, options);

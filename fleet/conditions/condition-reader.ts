@@ -1,5 +1,7 @@
 /** Collects the records of conditions for the commands: the state, the marks of the VMs, and the file of a restore. */
+
 import { join } from "node:path";
+import { orrery } from "../../config/command-name.ts";
 import type { ProxmoxServer } from "../../config/host-groups.ts";
 import type { Deployed } from "../../facts/facts.ts";
 import { messageOf } from "../../facts/message.ts";
@@ -11,7 +13,6 @@ import { describeOldMarks, vmsWithOldMarks } from "../../operations/conditions/o
 import { type Action, refusalOf } from "../../operations/conditions/table.ts";
 import { withCurrentMarks } from "../../stacks/read/live-vms.ts";
 import { proxmoxOf } from "../access/proxmox.ts";
-import { fleetCommand, type ProjectRequest } from "../command-line/arguments.ts";
 import type { Engine, EngineStack } from "../engine/engine.ts";
 import { resourcesOf } from "../state/format.ts";
 
@@ -28,28 +29,22 @@ export function requireAllowed(action: Action, conditions: readonly Condition[],
 export async function readConditions(
   engine: Engine,
   stack: string,
-  place: ProjectRequest,
+  _place: object,
   vms: VmControl,
   log: (line: string) => void,
 ): Promise<Condition[]> {
-  return new ConditionReader(engine, place, vms).read(await engine.open(stack), (text) => log(`warning: ${text}`));
+  return new ConditionReader(engine, vms).read(await engine.open(stack), (text) => log(`warning: ${text}`));
 }
 
 /** Asks Proxmox VE once for all clusters, so a command that changes conditions needs a new reader afterwards. */
 export class ConditionReader {
   private readonly engine: Engine;
-  private readonly place: ProjectRequest;
   private readonly server: ProxmoxServer | VmControl;
   private inventory?: Promise<Inventory>;
 
   /** @param server or a client for it. @default that of the environment, for an invalid file of the stack `shared` */
-  constructor(
-    engine: Engine,
-    { lab, folder }: ProjectRequest,
-    server: ProxmoxServer | VmControl = { insecure: false },
-  ) {
+  constructor(engine: Engine, server: ProxmoxServer | VmControl = { insecure: false }) {
     this.engine = engine;
-    this.place = { lab, folder };
     this.server = server;
   }
 
@@ -66,7 +61,7 @@ export class ConditionReader {
     const progress = readProgress(restoreRecordIn(join(this.engine.folders.root, stack.name)));
     const restore = progress?.isOutdated ? undefined : progress;
     const records = { resources: resourcesOf(stack.opened), deployed, restore };
-    return conditionsOf(stack.name, records, (words) => fleetCommand(words, [], this.place));
+    return conditionsOf(stack.name, records);
   }
 
   /** Returns a warning if VMs have started without `power-on`; undefined if none has, or without Proxmox VE. */
@@ -74,7 +69,7 @@ export class ConditionReader {
     const { nodes } = await this.withMarks(stack, () => {}).catch(() => stack.deployed);
     const vms = vmsWithOldMarks(nodes);
     if (vms.length === 0) return undefined;
-    return `${describeOldMarks(vms)}; to remove it, run ${fleetCommand("power-on", [stack.name], this.place)}`;
+    return `${describeOldMarks(vms)}; to remove it, run ${orrery(`power-on ${stack.name}`)}`;
   }
 
   private async withMarks({ name, deployed }: EngineStack, warn: (text: string) => void): Promise<Deployed> {

@@ -1,9 +1,10 @@
 /** Checks the tools of this machine, and its access to the backend of Pulumi. */
+
 import { execFile } from "node:child_process";
 import { accessSync, constants } from "node:fs";
 import { delimiter, resolve } from "node:path";
 import { promisify } from "node:util";
-import { cli, orrery } from "../../config/command-name.ts";
+import { cliWithoutStack, orrery } from "../../config/command-name.ts";
 import { talosctlProgram } from "../../machines/tools/required-tools.ts";
 import { kubectlOnPath } from "../../tools/setup/kubectl.js";
 import { assetOf, missingPlugins } from "../../tools/setup/plugins.js";
@@ -36,7 +37,7 @@ export async function checkDownloads(folder: string, env: NodeJS.ProcessEnv = pr
     return warning(
       `the plugin ${plugin.name} ${plugin.version} is not installed, so \`up\` fails unless Pulumi can download it`,
       `run \`${orrery("setup")}\`, or copy its file from the releases of github.com/${repository} and run ` +
-        `\`${cli("pulumi")} plugin install resource ${plugin.name} ${plugin.version} --file ${file}\``,
+        `\`${cliWithoutStack("pulumi")} plugin install resource ${plugin.name} ${plugin.version} --file ${file}\``,
     );
   });
   const kubectl = await kubectlOnPath(env, folder);
@@ -63,7 +64,7 @@ export async function checkBackend(folder: string, hasKeyService: boolean): Prom
   try {
     ({ url } = await pulumiJson<{ url: string }>(["whoami"], folder));
   } catch (reason) {
-    const fix = `run \`${cli("pulumi")} login\` or \`${cli("pulumi")} login file://<folder>\`, or set PULUMI_BACKEND_URL`;
+    const fix = `run \`${cliWithoutStack("pulumi")} login\` or \`${cliWithoutStack("pulumi")} login file://<folder>\`, or set PULUMI_BACKEND_URL`;
     return [error(`Pulumi has no backend for the state: ${(reason as Error).message}`, fix)];
   }
   const { PULUMI_CONFIG_PASSPHRASE: passphrase, PULUMI_CONFIG_PASSPHRASE_FILE: file } = process.env;

@@ -1,4 +1,5 @@
 /** Creates the stack file of a cluster that has none, together with its encrypted secrets. */
+
 import { existsSync, readFileSync, rmSync } from "node:fs";
 import { join, relative, resolve, sep } from "node:path";
 import { readPatchFile } from "../../config/check-file.ts";
@@ -94,9 +95,7 @@ export async function saveNewStack(
   }
   const shared = await engine.sharedOutputs();
   if (!hasShared || !(file.release in ((shared?.releases as object) ?? {}))) {
-    throw new UsageError(
-      `release "${file.release}" is not published yet; first run ${orrery(`up ${sharedStack}${request.lab ? " --lab" : ""}`)}`,
-    );
+    throw new UsageError(`release "${file.release}" is not published yet; first run ${orrery(`up ${sharedStack}`)}`);
   }
   await writeStackFile(engine, name, file, request.lab);
 }

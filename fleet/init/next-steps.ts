@@ -11,7 +11,7 @@ export function nextSteps(folder: string, site: NewSite | undefined, env: NodeJS
   const hasPassphrase = local || env.PULUMI_CONFIG_PASSPHRASE || env.PULUMI_CONFIG_PASSPHRASE_FILE;
   const steps = [
     ...(site?.steps ?? []),
-    ...(hasLogin(folder, env) ? [] : [orrery("exec pulumi login")]),
+    ...(hasLogin(folder, env) ? [] : [`${orrery("exec")} pulumi login`]),
     ...(hasPassphrase || canBeCloud(backendUrl(folder, env)) ? [] : ["export PULUMI_CONFIG_PASSPHRASE_FILE=<file>"]),
     orrery("up"),
   ];

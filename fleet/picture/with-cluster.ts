@@ -1,7 +1,10 @@
 /** Runs a command on one cluster. The state has everything, so errors in stack files must not prevent a backup. */
+
 import { join } from "node:path";
 import { backupAddon } from "../../catalogue/addons/talos-backup/backup-store.ts";
 import { checkFile } from "../../config/check-file.ts";
+import { orrery } from "../../config/command-name.ts";
+import { aboutStack } from "../../config/hint-context.ts";
 import type { ClusterConfig } from "../../config/index.ts";
 import { checkStackFiles, clusterStacksIn, renameHint, stackFileName } from "../../config/load.ts";
 import { ConfigError } from "../../config/problems.ts";
@@ -13,13 +16,13 @@ import type { Action } from "../../operations/conditions/table.ts";
 import { controlPlanesOf } from "../../operations/health/health.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { storeOf } from "../backup/backup-status.ts";
-import { fleetCommand, type ProjectRequest, UsageError } from "../command-line/arguments.ts";
+import { type ProjectRequest, UsageError } from "../command-line/arguments.ts";
 import type { Terminal } from "../command-line/terminal.ts";
 import { ConditionReader, requireAllowed } from "../conditions/condition-reader.ts";
-import type { EngineStack } from "../engine/engine.ts";
+import type { Engine, EngineStack } from "../engine/engine.ts";
 import { withEngine } from "../engine/with-engine.ts";
 import { projectFolder } from "../project/folders.ts";
-import { emptyFileHint, withHintsFor, withoutSettings } from "../project/program-clusters.ts";
+import { emptyFileHint, withoutSettings } from "../project/program-clusters.ts";
 import { machineSecretsIn } from "../rotation/state-edits.ts";
 import { resourcesOf } from "../state/format.ts";
 import type { ClusterPicture } from "./cluster-picture.ts";
@@ -81,7 +84,7 @@ export async function withStoredCluster<T>(
   const invalid = [...new Set(problems.flatMap(({ file }) => file ?? []))];
   if (invalid.length > 0) log(`warning: ignoring errors in ${invalid.join(", ")}; a preview lists them`);
   const files = shared && { shared, clusters };
-  return withEngine(request, { ...options, files, skipped: invalid }, async (engine) => {
+  const run = async (engine: Engine): Promise<T | undefined> => {
     const { picture, error } = (await readPictures(engine, [name])).get(name) ?? {};
     if (error) throw new Error(`cannot read stack ${name}: ${messageOf(error)}`);
     const cluster = picture?.isDeployed ? await picture.running() : undefined;
@@ -89,14 +92,14 @@ export async function withStoredCluster<T>(
     // A stack has no cluster at the start of its import.
     const opened = action && (picture?.stack ?? (await engine.open(name)));
     if (action && opened) {
-      const reader = new ConditionReader(engine, request, shared?.proxmox);
+      const reader = new ConditionReader(engine, shared?.proxmox);
       const conditions = await reader.read(opened, (text) => log(`warning: ${text}`));
       const controlPlanes = controlPlanesOf(cluster?.nodes ?? []).map((node) => node.name);
       requireAllowed(typeof action === "string" ? action : action(opened), conditions, controlPlanes);
     }
     if (!picture || !cluster) return undefined;
     if (!picture.stored?.hasOutputs && !picture.deployed.isBootstrapped) {
-      if (action) throw unfinishedUp(name, request);
+      if (action) throw unfinishedUp(name);
       return undefined;
     }
     const { folders } = engine;
@@ -112,11 +115,8 @@ export async function withStoredCluster<T>(
       identity: async () => identityIn(machineSecretsIn(resourcesOf(picture.state)), `the state of stack ${name}`),
       log,
     });
-  }).catch((error: unknown) => {
-    const message = withHintsFor(project, name, messageOf(error));
-    if (error instanceof Error && message !== messageOf(error)) error.message = message;
-    throw error;
-  });
+  };
+  return aboutStack({ name }, () => withEngine(request, { ...options, files, skipped: invalid }, run));
 }
 
 /** @throws UsageError if a cluster has no stack file */
@@ -132,8 +132,8 @@ export function requireCluster(project: string, name: string): void {
   throw new UsageError(`${problem}; available: ${known.join(", ")}${hint ? `; ${hint}` : ""}`);
 }
 
-export function unfinishedUp(cluster: string, request: ProjectRequest): UsageError {
-  const command = fleetCommand("up", [cluster], request);
+export function unfinishedUp(cluster: string): UsageError {
+  const command = orrery(`up ${cluster}`);
   return new UsageError(`the first \`up\` of cluster ${cluster} has not finished; run \`${command}\``);
 }
 

@@ -3,12 +3,10 @@
 import { join } from "node:path";
 import { checkFile } from "../../config/check-file.ts";
 import type { ClusterConfig } from "../../config/cluster.ts";
-import { cli } from "../../config/command-name.ts";
+import { cliWithoutStack, programCommandsPage } from "../../config/command-name.ts";
 import { checkGiven, stackFileName } from "../../config/load.ts";
 import type { Problem } from "../../config/problems.ts";
-import { programCommandsPage, withProgramHints, withPulumiCommands } from "../../config/program-hints.ts";
 import { types } from "../../facts/resource-types.ts";
-import { fleetCommand, type ProjectRequest } from "../command-line/arguments.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import { type ExportedState, recordedOutputs, resourcesOf } from "../state/format.ts";
 import { revealed } from "../state/secrets.ts";
@@ -39,7 +37,7 @@ export async function readSettings(stack: EngineStack): Promise<ClusterConfig | 
 
 /** Adds the ways out to the problem of a file without a cluster, for a command that also accepts stored settings. */
 export function withoutSettings(missing: Problem, stack: string): Problem {
-  const hint = `restore it; if your program defines the cluster, run ${cli("pulumi")} up -s ${stack}, which stores its arguments in the state`;
+  const hint = `restore it; if your program defines the cluster, run ${cliWithoutStack("pulumi")} up -s ${stack}, which stores its arguments in the state`;
   return { ...missing, hint };
 }
 
@@ -54,27 +52,7 @@ export function missingCluster(project: string, stack: string): Problem | undefi
   return checkFile(join(project, stackFileName(stack)), stackFileName(stack)).missingCluster;
 }
 
-/** Adapts the hints of a message to the place where a cluster is defined. */
-export function withHintsFor(project: string, stack: string, message: string, isRunning = false): string {
-  return missingCluster(project, stack) ? withProgramHints(message, stack, isRunning) : message;
-}
-
-/** Adapts the commands in a message about several clusters. */
-export function withCommandsFor(project: string, stacks: readonly string[], message: string): string {
-  const ofPrograms = stacks.filter((stack) => missingCluster(project, stack));
-  return ofPrograms.reduce((text, stack) => withPulumiCommands(text, stack), message);
-}
-
-/** Returns the commands that refresh and deploy clusters: one for all that have stack files, and one for each other. */
-export function refreshCommands(project: string, stacks: readonly string[], request: ProjectRequest): string[] {
-  const command = (names: string[]) => fleetCommand("up", [...names, "--refresh"], request);
-  const ofPrograms = stacks.filter((stack) => missingCluster(project, stack));
-  const others = stacks.filter((stack) => !ofPrograms.includes(stack));
-  return [
-    ...(others.length > 0 ? [command(others)] : []),
-    ...ofPrograms.map((stack) => withPulumiCommands(command([stack]), stack)),
-  ];
-}
-
 /** For a stack that has no file, as in Pulumi Cloud without any configuration. */
 export const emptyFileHint = "if your program defines the cluster, create the file with the line `config: {}`";
+
+export const withCommandsFor = (_project: string, _stacks: string[], message: string): string => message;

@@ -1,7 +1,8 @@
 /** Commands for a cluster whose client certificates in the state have expired. Only an `up` renews those. */
+
 import { X509Certificate } from "node:crypto";
+import { orrery } from "../../config/command-name.ts";
 import { credentialsIn, issueTalosClient, pemOf, withCredentials } from "../../operations/rotation/certificates.ts";
-import { fleetCommand } from "../command-line/arguments.ts";
 import type { StackOutputs } from "../engine/engine.ts";
 import type { StackRun } from "../run/stack-run.ts";
 import { type ExportedState, resourcesOf } from "../state/format.ts";
@@ -17,11 +18,11 @@ export function isExpired(config: unknown): boolean {
 }
 
 /** Returns what has expired and how to renew it; undefined if nothing has. */
-export function expiryProblem({ stack, fleet }: StackRun, outputs: StackOutputs): string | undefined {
+export function expiryProblem({ stack }: StackRun, outputs: StackOutputs): string | undefined {
   const expired = ["kubeconfig", "talosconfig"].filter((name) => isExpired(outputs[name]));
   if (expired.length === 0) return undefined;
   const [verb, pronoun] = expired.length > 1 ? ["have", "them"] : ["has", "it"];
-  const command = fleetCommand("up", [stack], fleet.request);
+  const command = orrery(`up ${stack}`);
   return `the ${expired.join(" and the ")} in the state ${verb} expired; to renew ${pronoun}, run ${command}`;
 }
 

@@ -1,6 +1,7 @@
 /** The command `rotate`, without its command line. The Pulumi program does not run, so nothing else is deployed. */
 
 import type { ClusterConfig } from "../../config/cluster.ts";
+import { orrery } from "../../config/command-name.ts";
 import { messageOf } from "../../facts/message.ts";
 import { createAuthority } from "../../operations/access/client-certificate.ts";
 import type { Action } from "../../operations/conditions/table.ts";
@@ -12,7 +13,7 @@ import { readNodes, requireLost, requireStartable } from "../../operations/rotat
 import { type Api, apiNames, flagsOf, type RotationRecord, type Step } from "../../operations/rotation/record.ts";
 import type { StepOptions } from "../../operations/rotation/steps.ts";
 import { TalosSteps } from "../../operations/rotation/talos-steps.ts";
-import { fleetCommand, type ProjectRequest, UsageError } from "../command-line/arguments.ts";
+import { type ProjectRequest, UsageError } from "../command-line/arguments.ts";
 import type { Terminal } from "../command-line/terminal.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import { type ClusterCommand, notDeployed, unfinishedUp, withCluster } from "../picture/with-cluster.ts";
@@ -36,14 +37,14 @@ export async function rotate(cluster: string, request: RotateRequest, terminal: 
   const action = ({ opened }: EngineStack): Action => {
     const record = recordIn(resourcesOf(opened));
     if (record && record.apis.join() !== apis.join()) {
-      const command = fleetCommand("rotate", [cluster, ...flagsOf(record.apis)], request);
+      const command = orrery(["rotate", cluster, ...flagsOf(record.apis)].join(" "));
       throw new UsageError(`another rotation has not finished; first run ${command}`);
     }
     return record ? "rotate, to continue" : "rotate";
   };
   const result = await withCluster(cluster, { ...request, action }, terminal, async (found) => {
     // The outputs hold the credentials between the steps.
-    if (!found.picture.stored?.hasOutputs) throw unfinishedUp(cluster, request);
+    if (!found.picture.stored?.hasOutputs) throw unfinishedUp(cluster);
     const stored = await StoredRotation.open(found.picture.stack);
     try {
       const options = await prepare(cluster, stored, request, found);
@@ -90,7 +91,7 @@ async function prepare(
   const unknown = without.find((node) => !names.includes(node));
   if (unknown) throw new UsageError(`--without must be one of ${names.join(", ")}, got "${unknown}"`);
   if (stored.isBusy) {
-    throw new Error(`an \`up\` has not finished; wait for it, or run ${fleetCommand("up", [stack], request)}`);
+    throw new Error(`an \`up\` has not finished; wait for it, or run ${orrery(`up ${stack}`)}`);
   }
 
   const first = await currentTalosconfig(stored, found);

@@ -1,4 +1,4 @@
-import { cli } from "../../config/command-name.ts";
+import { cli, cliWithoutStack } from "../../config/command-name.ts";
 import { lostEngine } from "../../facts/message.ts";
 import { types } from "../../facts/resource-types.ts";
 import { fullTypeOf, nameOf, resourceOf } from "../../facts/urn.ts";
@@ -42,7 +42,7 @@ const stopped = [
 const remedies = () => [
   {
     pattern: /PULUMI_ACCESS_TOKEN must be set|not logged in to a backend/,
-    remedy: `log in to a backend (${cli("pulumi")} login, ${cli("pulumi")} login file://<folder>, or set PULUMI_BACKEND_URL)`,
+    remedy: `log in to a backend (${cliWithoutStack("pulumi")} login, ${cliWithoutStack("pulumi")} login file://<folder>, or set PULUMI_BACKEND_URL)`,
   },
   {
     pattern: /A region must be set when sending requests to S3/,

@@ -1,6 +1,7 @@
+import { orrery } from "../../config/command-name.ts";
 import { sharedKey } from "../../config/load.ts";
 import { sharedStack } from "../../stacks/names.ts";
-import { type FleetRequest, fleetCommand, type ImagesRequest, UsageError } from "../command-line/arguments.ts";
+import { type FleetRequest, type ImagesRequest, UsageError } from "../command-line/arguments.ts";
 import { withChangedStackFiles } from "../engine/work-copy.ts";
 import { foldersOf, projectFolder } from "../project/folders.ts";
 import type { FleetOutcome } from "./outcome.ts";
@@ -19,11 +20,11 @@ export async function runImages(
   const fleet: FleetRequest = { ...request, verb: "status", stacks: [sharedStack] };
   if (!prune) return runFleet(fleet, options);
   const up: FleetRequest = { ...fleet, verb: "up", only: true };
-  const command = fleetCommand("images", ["--prune"], request);
+  const command = orrery("images --prune");
   const preview = await runFleet({ ...up, verb: "preview" }, options);
   if (!preview?.ok) return preview;
   if (preview.stacks.some(({ result }) => result === "planned")) {
-    const deploy = fleetCommand("up", [sharedStack], request);
+    const deploy = orrery(`up ${sharedStack}`);
     throw new UsageError(
       `stack "${sharedStack}" has other changes, which would be deployed too; run \`${deploy}\` first`,
     );

@@ -1,6 +1,6 @@
+import { orrery } from "../../config/command-name.ts";
 import { lostEngine } from "../../facts/message.ts";
 import { sharedStack } from "../../stacks/names.ts";
-import { fleetCommand } from "../command-line/arguments.ts";
 import { requireAllowed } from "../conditions/condition-reader.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import { setLabSecrets } from "../lab/random-secrets.ts";
@@ -20,7 +20,7 @@ export async function preview(run: StackRun): Promise<void> {
   const afterShared = selection.stacks.includes(sharedStack);
   if (!afterShared && !(await engine.sharedOutputs())) {
     run.outcome.result = "skipped";
-    const deploy = fleetCommand("up", [sharedStack], { ...request, only: false });
+    const deploy = orrery(`up ${sharedStack}`);
     run.outcome.skipped = `because clusters need the images of ${sharedStack}; deploy it first: ${deploy}`;
     return;
   }

@@ -1,4 +1,5 @@
-import { type FleetRequest, fleetCommand, type ReplaceRequest } from "../command-line/arguments.ts";
+import { orrery } from "../../config/command-name.ts";
+import type { FleetRequest, ReplaceRequest } from "../command-line/arguments.ts";
 import { projectFolder } from "../project/folders.ts";
 import type { FleetOutcome } from "./outcome.ts";
 import { runFleet } from "./run.ts";
@@ -18,5 +19,5 @@ export async function runReplace(request: ReplaceRequest, options: RunOptions): 
     const isNode = select(projectFolder(up), up).plans[stack]?.facts.nodes.some(({ name }) => name === node);
     if (isNode && !(await options.confirmReplace(node))) return undefined;
   }
-  return runFleet(up, { ...options, replacedNode: node, command: fleetCommand("replace", [stack, node], request) });
+  return runFleet(up, { ...options, replacedNode: node, command: orrery(`replace ${stack} ${node}`) });
 }

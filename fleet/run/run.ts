@@ -1,8 +1,9 @@
 import { existsSync } from "node:fs";
+import { orrery } from "../../config/command-name.ts";
+import { aboutStack } from "../../config/hint-context.ts";
 import { netbootServers } from "../../config/netboot.ts";
-import { withProgramHints } from "../../config/program-hints.ts";
 import { sharedStack } from "../../stacks/names.ts";
-import { type FleetRequest, fleetCommand, type Verb } from "../command-line/arguments.ts";
+import type { FleetRequest, Verb } from "../command-line/arguments.ts";
 import { ConditionReader } from "../conditions/condition-reader.ts";
 import { withEngine } from "../engine/with-engine.ts";
 import type { LineResult } from "../progress/display.ts";
@@ -51,7 +52,7 @@ export async function runFleet(
     try {
       const state = await engine.backendFolder();
       const settings = { skipUpToDate: true, previewFirst: true, ...options };
-      const conditions = new ConditionReader(engine, request, selection.files.shared.proxmox);
+      const conditions = new ConditionReader(engine, selection.files.shared.proxmox);
       const fleet = { request, options: settings, selection, engine, display, conditions, afterStack };
       const stacks = await runStacks(steps, fleet);
       for (const stack of stacks) stack.warnings.push(...warnings);
@@ -96,7 +97,7 @@ async function runStacks(steps: Steps, fleet: FleetRun): Promise<StackOutcome[]>
   await runSteps(
     steps,
     fleet.request.parallel,
-    (stack) => runStack(runs.get(stack) as StackRun),
+    (stack) => aboutStack({ name: stack }, () => runStack(runs.get(stack) as StackRun)),
     (stack, causes) => {
       const { outcome } = runs.get(stack) as StackRun;
       outcome.result = "skipped";
@@ -128,7 +129,7 @@ async function runStack(run: StackRun): Promise<boolean> {
       tracker: run.tracker,
       touched: run.touched,
       command: retryCommand(run),
-      restore: fleetCommand("restore", [stack, "--from <snapshot>"], { ...fleet.request, only: false }),
+      restore: orrery(`restore ${stack} --from <snapshot>`),
       interrupted: run.stopped.aborted,
     });
   }
@@ -141,11 +142,7 @@ async function runStack(run: StackRun): Promise<boolean> {
     outcome.moves = [...own, ...downstreamMovesOf(stack, outcome.changes)];
   }
   outcome.warnings.unshift(...run.warnings);
-  if (fleet.selection.withoutCluster.has(stack)) {
-    outcome.definedByProgram = true;
-    outcome.warnings = outcome.warnings.map((text) => withProgramHints(text, stack));
-    for (const condition of outcome.conditions ?? []) condition.next = withProgramHints(condition.next, stack);
-  }
+  if (fleet.selection.withoutCluster.has(stack)) outcome.definedByProgram = true;
   fleet.display.finish(stack, lineOf(outcome));
   return outcome.result !== "failed";
 }
@@ -159,7 +156,8 @@ function retryCommand({ stack, command, fleet: { request } }: StackRun): string 
   const all = stack === sharedStack && builds && !request.only;
   // Without the refresh, the command would report no changes.
   const refresh = request.refresh ? ["--refresh"] : [];
-  return fleetCommand(request.verb, [...(all ? request.stacks : [stack]), ...refresh], request);
+  const only = request.only ? ["--only"] : [];
+  return orrery([request.verb, ...(all ? request.stacks : [stack]), ...refresh, ...only].join(" "));
 }
 
 function lineOf(outcome: StackOutcome): LineResult {

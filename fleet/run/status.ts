@@ -1,9 +1,9 @@
+import { orrery } from "../../config/command-name.ts";
 import { describeCanaries, nodesToCome } from "../../facts/canaries.ts";
 import { describeCondition } from "../../operations/conditions/conditions.ts";
 import { otherImages } from "../../operations/picture/running-release.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { backupStatus, storeOf } from "../backup/backup-status.ts";
-import { fleetCommand } from "../command-line/arguments.ts";
 import { ClusterPicture } from "../picture/cluster-picture.ts";
 import { expiryProblem } from "../rotation/expired.ts";
 import { clusterFiles } from "../summary/cluster-files.ts";
@@ -61,7 +61,7 @@ export async function status(run: StackRun): Promise<void> {
   await reportHandedAddons(run);
   await reportDownstreamAddons(run);
   if (run.stack === sharedStack) {
-    const prune = fleetCommand("images", ["--prune"], request);
+    const prune = orrery("images --prune");
     run.outcome.warnings.push(...(await unusedImageNotices(run, outputs, prune)));
   }
   // Imported on demand, because it loads the Pulumi SDK.

@@ -1,3 +1,4 @@
+import { orrery } from "../../config/command-name.ts";
 import { compareVersions, minorNumber, minorOf } from "../../config/compatibility.ts";
 import { clusterKey, sharedKey, stackFileName } from "../../config/load.ts";
 import type { Release } from "../../config/shared.ts";
@@ -5,7 +6,7 @@ import type { Deployed, Versions } from "../../facts/facts.ts";
 import { refusalOf } from "../../operations/conditions/table.ts";
 import { waitingFor } from "../../stacks/checks/staging.ts";
 import { sharedStack } from "../../stacks/names.ts";
-import { type FleetRequest, fleetCommand, type UpgradeRequest, UsageError } from "../command-line/arguments.ts";
+import { type FleetRequest, type UpgradeRequest, UsageError } from "../command-line/arguments.ts";
 import { withChangedStackFiles } from "../engine/work-copy.ts";
 import { Tracker } from "../progress/tracker.ts";
 import { foldersOf, projectFolder } from "../project/folders.ts";
@@ -46,14 +47,14 @@ export async function runUpgrade(
   // The first step would deploy the stack `shared` before the program of the cluster refuses.
   const own = status.stacks.find(({ stack }) => stack === request.stack);
   const refusal = refusalOf("upgrade", own?.conditions ?? []);
-  const command = fleetCommand("upgrade", [request.stack], request);
+  const command = orrery(`upgrade ${request.stack}`);
   if (own && refusal) {
     const context = { during: "planning", tracker: new Tracker(), touched: false, command, interrupted: false };
     const failed = { ...own, result: "failed" as const, warnings: [], failure: failureOf(refusal, context) };
     return { ...status, verb: "up", ok: false, stacks: [failed] };
   }
   if (summary?.kind !== "cluster") {
-    const up = fleetCommand("up", [request.stack], request);
+    const up = orrery(`up ${request.stack}`);
     throw new UsageError(`cluster "${request.stack}" is not deployed; to deploy it, run \`${up}\``);
   }
   const problem = after === undefined ? undefined : predecessorProblem(after, soak, target, predecessor);

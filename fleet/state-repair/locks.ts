@@ -1,6 +1,6 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { hostname } from "node:os";
-import { cli } from "../../config/command-name.ts";
+import { cliWithoutStack } from "../../config/command-name.ts";
 import { isRunning } from "../../machines/tools/is-running.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import type { Lock } from "../state/locks.ts";
@@ -35,7 +35,7 @@ async function cancelStaleUpdate(stack: EngineStack, endedHost?: string): Promis
 
 function lockedBy(holder: string, { name }: EngineStack): Error {
   return new Error(
-    `stack "${name}" is locked by ${holder}; wait for it, or if it has ended, run: ${cli("pulumi")} cancel --stack ${name}`,
+    `stack "${name}" is locked by ${holder}; wait for it, or if it has ended, run: ${cliWithoutStack("pulumi")} cancel --stack ${name}`,
   );
 }
 

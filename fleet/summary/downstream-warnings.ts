@@ -3,7 +3,7 @@
  * Source: github.com/argoproj/argo-cd, v3.2.3: pkg/apis/application/v1alpha1/types.go (`status.conditions`; a
  * ComparisonError prevents it from reading the folder).
  */
-import { orrery } from "../../config/command-name.ts";
+import { cli, stackFileCommand } from "../../config/command-name.ts";
 import { queryCluster } from "../../operations/clients/query-cluster.ts";
 import { noMachines } from "./downstream-states.ts";
 import type { ClusterSummary } from "./stack-summary.ts";
@@ -28,7 +28,7 @@ export function machineWarnings(
     .filter(({ state }) => state === noMachines)
     .map(
       ({ name }) =>
-        `the downstream cluster ${name} has no machines: ${why} kubectl get clusters.cluster.x-k8s.io,events --namespace ${name}`,
+        `the downstream cluster ${name} has no machines: ${why} ${cli("kubectl")} get clusters.cluster.x-k8s.io,events --namespace ${name}`,
     );
 }
 
@@ -49,7 +49,7 @@ export function folderWarnings(management: string, text: string, paths: readonly
   if (!first) return [];
   const names = missing.map(({ name }) => name).sort();
   return [
-    `Argo CD cannot read the files of ${names.join(", ")} from the repository (${first.message}): if they were not pushed yet, run ${orrery("render")} ${management} --to <folder>, commit and push`,
+    `Argo CD cannot read the files of ${names.join(", ")} from the repository (${first.message}): if they were not pushed yet, run ${stackFileCommand(`render ${management} --to <folder>`)}, commit and push`,
   ];
 }
 

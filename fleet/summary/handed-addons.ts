@@ -2,9 +2,11 @@
  * Reads the add-ons that Argo CD and Sveltos install in the cluster itself. Hooks wait for them, but Pulumi does not
  * repeat a hook that has failed after its resource was stored, so the next `up` finds nothing to do.
  */
+
 import type { AddonPlan } from "../../catalogue/addon.ts";
 import { automated, engineNamespace } from "../../catalogue/delivery/argocd.ts";
 import { managementReference } from "../../catalogue/delivery/sveltos-cluster.ts";
+import { cli } from "../../config/command-name.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import { type Application, unmetBy } from "../../operations/addons/argocd-wait.ts";
 import { engineTypes } from "../../operations/addons/engines.ts";
@@ -29,7 +31,7 @@ async function argoWarnings(addons: AddonPlan[], kubeconfig: string): Promise<st
     if (!application) return [];
     if (!valueAt(application, ["spec", "syncPolicy", "automated"])) {
       const patch = JSON.stringify({ spec: { syncPolicy: { automated } } });
-      return `the Application ${name} is paused; resume it: kubectl patch ${engineTypes.argocd} ${name} --namespace ${engineNamespace} --type merge --patch '${patch}'`;
+      return `the Application ${name} is paused; resume it: ${cli("kubectl")} patch ${engineTypes.argocd} ${name} --namespace ${engineNamespace} --type merge --patch '${patch}'`;
     }
     return awaited
       ? unmetBy(application).map((reason) => `Argo CD has not deployed the add-on ${name}: ${reason}`)

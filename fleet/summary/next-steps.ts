@@ -1,17 +1,17 @@
 import { isAbsolute, relative } from "node:path";
 import { fileURLToPath } from "node:url";
-import { cli } from "../../config/command-name.ts";
-import { withPulumiCommands } from "../../config/program-hints.ts";
-import { fleetCommand } from "../command-line/arguments.ts";
+import { cliWithoutStack, orrery } from "../../config/command-name.ts";
+import { shellWord } from "../../facts/shell-word.ts";
 import type { FleetOutcome } from "../run/outcome.ts";
 
 const kubectl = fileURLToPath(new URL("../../lab/bin/kubectl", import.meta.url));
 
 export function nextSteps(outcome: FleetOutcome, folder: string): string[] {
   if (!outcome.ok) return [];
+  const only = outcome.only ? ["--only"] : [];
   if (outcome.verb === "preview") {
     const changed = outcome.stacks.filter(({ result }) => result === "planned").map(({ stack }) => stack);
-    return changed.length > 0 ? [fleetCommand("up", changed, outcome)] : [];
+    return changed.length > 0 ? [orrery(["up", ...changed, ...only].join(" "))] : [];
   }
   if (outcome.verb === "destroy") return [];
   const waysOut = outcome.stacks.flatMap(({ conditions = [] }) => conditions.map(({ next }) => next));
@@ -19,14 +19,10 @@ export function nextSteps(outcome: FleetOutcome, folder: string): string[] {
   const clusters = outcome.stacks.flatMap((stack) => (stack.summary?.kind === "cluster" ? [stack] : []));
   const first = clusters[0];
   if (first?.summary?.kind !== "cluster") return [];
-  const preview = fleetCommand("preview", [first.stack], outcome);
-  // `pulumi` does not use the lab.
-  const inProgram = `change your program${outcome.lab ? "" : `, then: ${withPulumiCommands(preview, first.stack)}`}`;
-  const change = first.definedByProgram ? inProgram : `change Pulumi.${first.stack}.yaml, then: ${preview}`;
+  const preview = orrery(["preview", first.stack, ...only].join(" "));
+  const change = `change ${first.definedByProgram ? "your program" : `Pulumi.${first.stack}.yaml`}, then: ${preview}`;
   if (outcome.lab) {
-    // `status` does not support --only.
-    const place = { ...outcome, only: false };
-    const status = outcome.verb === "status" ? [] : [fleetCommand("status", [], place)];
+    const status = outcome.verb === "status" ? [] : [orrery("status")];
     // The lab's kubectl reads the data of the current checkout.
     const look =
       outcome.folder === undefined
@@ -34,10 +30,12 @@ export function nextSteps(outcome: FleetOutcome, folder: string): string[] {
         : [];
     return [change, ...look, ...status];
   }
+  // With --folder, `exec` runs the tool in that folder.
+  const pathOf = (file: string) => shellWord(outcome.folder === undefined ? shortPath(file, folder) : file);
   return [
-    `${cli("kubectl")} --kubeconfig ${shortPath(first.summary.kubeconfig, folder)} get pods -A`,
+    `${cliWithoutStack("kubectl")} --kubeconfig ${pathOf(first.summary.kubeconfig)} get pods -A`,
     // The talosconfig names no nodes.
-    `${cli("talosctl")} --talosconfig ${shortPath(first.summary.talosconfig, folder)} -n ${first.summary.nodes[0]?.addresses[0]} dashboard`,
+    `${cliWithoutStack("talosctl")} --talosconfig ${pathOf(first.summary.talosconfig)} -n ${first.summary.nodes[0]?.addresses[0]} dashboard`,
     change,
   ];
 }

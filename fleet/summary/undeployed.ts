@@ -1,6 +1,6 @@
 /** Reports what a stack still needs an `up` for. */
+import { orrery, settingsPlace } from "../../config/command-name.ts";
 import { isOfFamily } from "../../facts/resource-types.ts";
-import { fleetCommand } from "../command-line/arguments.ts";
 import type { ClusterPicture } from "../picture/cluster-picture.ts";
 import type { StackRun } from "../run/stack-run.ts";
 import { hasPendingOperations, resourcesOf } from "../state/format.ts";
@@ -9,10 +9,10 @@ import { hasPendingOperations, resourcesOf } from "../state/format.ts";
 const namedChanges = 5;
 
 export async function undeployedWarnings(run: StackRun, picture: ClusterPicture): Promise<string[]> {
-  const { plan, outcome, fleet } = run;
+  const { plan, outcome } = run;
   const { summary } = outcome;
   const { stored, deployed } = picture;
-  const up = fleetCommand("up", [run.stack], fleet.request);
+  const up = orrery(`up ${run.stack}`);
   const unfinished = await unfinishedRun(picture, stored?.hasOutputs ?? summary !== undefined);
   const warnings = unfinished ? [`${unfinished}; to continue, run ${up}`] : [];
   if (!plan || summary?.kind !== "cluster" || !stored?.hasOutputs) return warnings;
@@ -23,7 +23,7 @@ export async function undeployedWarnings(run: StackRun, picture: ClusterPicture)
   if (changes.length === 0) return warnings;
   const others = changes.length > namedChanges ? `, and ${changes.length - namedChanges} more` : "";
   const list = changes.slice(0, namedChanges).join(", ") + others;
-  return [...warnings, `the stack file has changes that are not deployed (${list}); to deploy them, run ${up}`];
+  return [...warnings, `${settingsPlace()} has changes that are not deployed (${list}); to deploy them, run ${up}`];
 }
 
 async function unfinishedRun(

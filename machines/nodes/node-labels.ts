@@ -1,4 +1,5 @@
 /** Labels and taints that a node cannot set on itself. */
+import { cli } from "../../config/command-name.ts";
 import type { ClusterConfig } from "../../config/index.ts";
 import { joinPath, type Problem, pathOf } from "../../config/problems.ts";
 import type { Member } from "./node-members.ts";
@@ -34,7 +35,7 @@ export function restrictedLabels(path: string, labels: object = {}): Problem[] {
     .map((key) => {
       const hint = ofKubelet.test(key)
         ? "remove it: the kubelet sets it"
-        : `use another domain, or set it as an administrator: kubectl label node <name> ${key}=<value>`;
+        : `use another domain, or set it as an administrator: ${cli("kubectl")} label node <name> ${key}=<value>`;
       return { path: joinPath(path, pathOf([key])), message, hint };
     });
 }

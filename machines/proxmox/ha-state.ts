@@ -4,6 +4,8 @@
  * Sources: github.com/bpg/terraform-provider-proxmox, v0.111.1: fwprovider/cluster/ha/model_haresource.go
  * (`toRequestBase`); github.com/pulumi/pulumi-terraform-bridge, pkg/pf/tfbridge/provider_update.go.
  */
+import { orrery } from "../../config/command-name.ts";
+import { hintedStack } from "../../config/hint-context.ts";
 import type { ProxmoxApi } from "./api.ts";
 import { VmControl } from "./vm-control.ts";
 
@@ -28,7 +30,7 @@ export async function requireState(api: Api, node: string, id: string, sent: unk
   const requested = await requestedState(api, id);
   if (requested === sent) return;
   throw new Error(
-    `the high availability of ${node} was not changed, because that would set its state from ${requested} to ${sent}; run \`up --refresh\``,
+    `the high availability of ${node} was not changed, because that would set its state from ${requested} to ${sent}; run \`${orrery(`up ${hintedStack()} --refresh`)}\``,
   );
 }
 

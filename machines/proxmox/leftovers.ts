@@ -3,8 +3,10 @@
  * over an unfinished VM, and refuses the others: "Existing rules detected", "already defined". This also replaces VMs
  * that were deleted too early and the system disks of emptied nodes, and disables firewalls without rules.
  */
+
 import * as pulumi from "@pulumi/pulumi";
-import { orrery } from "../../config/command-name.ts";
+import { stackFileCommand } from "../../config/command-name.ts";
+import { hintedStack } from "../../config/hint-context.ts";
 import type { Deployed } from "../../facts/facts.ts";
 import { apiPathOf, isOwnReply } from "../../facts/lost-objects.ts";
 import { types } from "../../facts/resource-types.ts";
@@ -84,7 +86,7 @@ export class Leftovers {
     const host = this.nodes.get(node)?.host;
     if (host === undefined || name === node || this.api.of(host) === this.api.of(String(nodeName))) return;
     throw new Error(
-      `VM ${vmId} "${name}" on ${nodeName} was not deleted, because a refresh has mistaken it for that of ${node} on ${host}; continue with \`${orrery("up")}\` or \`${orrery("destroy")}\`, which correct the state, and delete the VM on ${host} yourself`,
+      `VM ${vmId} "${name}" on ${nodeName} was not deleted, because a refresh has mistaken it for that of ${node} on ${host}; continue with ${stackFileCommand(`up ${hintedStack()}`)} or ${stackFileCommand(`destroy ${hintedStack()}`)}, which correct the state, and delete the VM on ${host} yourself`,
     );
   }
 

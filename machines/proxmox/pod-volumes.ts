@@ -3,7 +3,7 @@
  * configuration, including unused ones, and all others with `destroy-unreferenced-disks`, which is the provider's default.
  * Source: github.com/proxmox/qemu-server, src/PVE/QemuServer.pm (`destroy_vm`).
  */
-import { cli, orrery } from "../../config/command-name.ts";
+import { cliWithoutStack, stackFileCommand } from "../../config/command-name.ts";
 import { stackOf } from "../../facts/urn.ts";
 import type { ProxmoxApi } from "./api.ts";
 import { isPodVolume } from "./vm-changes.ts";
@@ -13,7 +13,7 @@ export const volumeOwnerId = 9999;
 
 /** Source: github.com/proxmox/pve-access-control, src/PVE/AccessControl.pm (`remove_vm_access`). */
 export function lostGrantHint(): string {
-  return `its deletion also removes the roles on /vms/${volumeOwnerId}, so run the script of \`${orrery("tokens")}\` afterwards`;
+  return `its deletion also removes the roles on /vms/${volumeOwnerId}, so run the script of ${stackFileCommand("tokens")} afterwards`;
 }
 
 /** @param vm as the state has it, which decides how it is deleted. @throws Error if that would delete volumes of pods */
@@ -42,7 +42,7 @@ export async function requireKeptVolumes(
     );
     if (!volumes.some(({ volid }) => isPodVolume(volid))) continue;
     // A refresh of all resources needs Kubernetes, which a destroy has already stopped.
-    const refresh = `${cli("pulumi")} refresh -s ${stackOf(urn).stack} --target '${urn}'`;
+    const refresh = `${cliWithoutStack("pulumi")} refresh -s ${stackOf(urn).stack} --target '${urn}'`;
     throw new Error(
       `${refusal}; run \`qm stop ${vmId} && qm destroy ${vmId}\` on ${host}, which keeps them, then \`${refresh}\` and the command again; ${lostGrantHint()}`,
     );

@@ -1,7 +1,7 @@
 /** Determines whether an update of a VM changes its disks, its network or other hardware, as the provider does. */
 
 import { isDeepStrictEqual } from "node:util";
-import { cli } from "../../config/command-name.ts";
+import { cli, cliWithoutStack, settingsPlace } from "../../config/command-name.ts";
 import { movedVolumes, storagesOf } from "./vm-volumes.ts";
 
 /** A disk or network device in the inputs or outputs of a VM, as passed to resource hooks. */
@@ -163,8 +163,8 @@ export function driveMoveProblem(
   if (!volume || old?.started === false || next?.rebootAfterUpdate === true) return undefined;
   return (
     `its ${volume} only moves to ${storagesOf(next).get(volume)} while the VM is off, and the VM has no guest agent; for one node at a time, ` +
-    `drain and stop it with \`talosctl -n <address of ${node}> shutdown\`, then run \`${cli("pulumi")} refresh -s ${stack}\` and ` +
-    `\`${cli("pulumi")} up -s ${stack} --target '**VmLegacy::${node}'\``
+    `drain and stop it with \`${cli("talosctl")} -n <address of ${node}> shutdown\`, then run \`${cliWithoutStack("pulumi")} refresh -s ${stack}\` and ` +
+    `\`${cliWithoutStack("pulumi")} up -s ${stack} --target '**VmLegacy::${node}'\``
   );
 }
 
@@ -193,7 +193,7 @@ export function migrationProblem(
   const isKept = (list: "hostpcis" | "usbs") =>
     devicesOf(old?.[list])?.some(({ mapping }, index) => devicesOf(next?.[list])?.[index]?.mapping === mapping);
   if (old?.started !== false && (isKept("hostpcis") || isKept("usbs"))) {
-    return `Proxmox VE cannot migrate it while it uses devices of its host: ${keep}, or remove its devices from the stack file`;
+    return `Proxmox VE cannot migrate it while it uses devices of its host: ${keep}, or remove its devices from ${settingsPlace()}`;
   }
   const [storage = ""] = ((old?.cdrom as { fileId?: string } | undefined)?.fileId ?? "").split(":");
   if (storages[storage]?.shared !== false) return undefined;
@@ -202,7 +202,7 @@ export function migrationProblem(
   return (
     "Proxmox VE cannot migrate it, because its CD drive contains an image on a local storage: " +
     `${keep}, or run \`qm set ${old?.vmId} --ide0 none,media=cdrom\` there ` +
-    `and \`${cli("pulumi")} refresh -s ${stack}\`, then \`up\``
+    `and \`${cliWithoutStack("pulumi")} refresh -s ${stack}\`, then \`up\``
   );
 }
 

@@ -1,5 +1,5 @@
 /** Decides which VMs `up` leaves as they are, because of their hosts or of other commands. Pure functions. */
-import { cli } from "../../config/command-name.ts";
+import { cliWithoutStack } from "../../config/command-name.ts";
 import type { Deployed, DeployedNode } from "../../facts/facts.ts";
 
 /**
@@ -35,6 +35,6 @@ export function reachableHost(node: string, planned: string, deployed?: Deployed
 export function obstacleOf({ live, host }: DeployedNode = {}, stack: string): string | undefined {
   if (live?.isOffline) return `its host ${live.host} is offline; start the host first`;
   if (live && live.host !== host)
-    return `it was moved to ${live.host}; run \`${cli("pulumi")} refresh -s ${stack}\` first`;
+    return `it was moved to ${live.host}; run \`${cliWithoutStack("pulumi")} refresh -s ${stack}\` first`;
   return undefined;
 }

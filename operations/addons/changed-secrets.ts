@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import type { ResourceHookArgs } from "@pulumi/pulumi";
+import { cli } from "../../config/command-name.ts";
 import type { KubernetesObject } from "../../facts/facts.ts";
 import { listObjects, patchObject, withKubectl } from "../clients/kubectl.ts";
 import { contentOf } from "./fixed-secrets.ts";
@@ -19,7 +20,7 @@ export async function restartUsers({ oldInputs, newInputs }: ResourceHookArgs, k
   const reference = new RegExp(`"(secretName|name)":"${name}"`);
   const annotations = { "kubectl.kubernetes.io/restartedAt": new Date().toISOString() };
   const change = { spec: { template: { metadata: { annotations } } } };
-  const purpose = `the Secret ${namespace}/${name} has changed, but not all pods that use it have restarted; restart them with \`kubectl rollout restart\``;
+  const purpose = `the Secret ${namespace}/${name} has changed, but not all pods that use it have restarted; restart them with \`${cli("kubectl")} rollout restart\``;
   await withKubectl(kubeconfig, purpose, async (kubectl) => {
     for (const type of types) {
       const found = await listObjects<KubernetesObject>(kubectl, type, "--namespace", namespace);

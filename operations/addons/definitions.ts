@@ -1,4 +1,5 @@
 /** Definitions of custom resources in a running cluster. */
+import { cli } from "../../config/command-name.ts";
 import { tryUntil } from "../../machines/wait.ts";
 import { fieldManager, withKubectl } from "../clients/kubectl.ts";
 
@@ -32,6 +33,7 @@ export async function waitForType(
   const purpose = `${workload.name} has not registered ${type} after ${timeoutSeconds} seconds`;
   await withKubectl(kubeconfig, purpose, async (kubectl) => {
     const [problem] = await tryUntil(async () => void (await kubectl("get", type, "--output", "name")), timeoutSeconds);
-    if (problem) throw new Error(`${problem}; check its pods: kubectl get pods --namespace ${workload.namespace}`);
+    if (problem)
+      throw new Error(`${problem}; check its pods: ${cli("kubectl")} get pods --namespace ${workload.namespace}`);
   });
 }

@@ -29,7 +29,7 @@ export function fixedSecretsHook(
     // A Secret of another tool can have more keys.
     const isSame = Object.entries(after).every(([key, text]) => before[key] === text);
     if (!isValid || isSame) return undefined;
-    return `cannot change orrery:${configKey}, because it encrypts ${encrypts.data}; to restore the old value, run \`kubectl get secret ${secret.name} --namespace ${namespace} --output jsonpath={.data.${Object.keys(keys)[0]}} | base64 --decode | ${cli("pulumi")} config set --secret orrery:${configKey}\``;
+    return `cannot change orrery:${configKey}, because it encrypts ${encrypts.data}; to restore the old value, run \`${cli("kubectl")} get secret ${secret.name} --namespace ${namespace} --output jsonpath={.data.${Object.keys(keys)[0]}} | base64 --decode | ${cli("pulumi")} config set --secret orrery:${configKey}\``;
   });
 }
 

@@ -6,6 +6,7 @@
 
 import { rmSync } from "node:fs";
 import { orrery } from "../../config/command-name.ts";
+import { hintedStack } from "../../config/hint-context.ts";
 import { messageOf, withoutAdvice } from "../../facts/message.ts";
 import { etcdPartition } from "../../machines/nodes/system-partitions.ts";
 import { requireWithin, waitUntil } from "../../machines/wait.ts";
@@ -65,7 +66,7 @@ export class Restore extends Operation<RestoreOptions> {
       const [first] = configured;
       if (!first) {
         throw new Error(
-          `no control plane of cluster ${cluster.name} has a configuration; run ${orrery(`up ${cluster.name} --refresh`)}, ` +
+          `no control plane of cluster ${cluster.name} has a configuration; run ${orrery(`up ${hintedStack(cluster.name)} --refresh`)}, ` +
             'which applies it and stops with "has lost its data", then restore the snapshot',
         );
       }
@@ -142,7 +143,7 @@ export class Restore extends Operation<RestoreOptions> {
     if (reasons.flat().length === 0) return found;
     throw new Error(
       `cannot restore cluster ${cluster.name}, because not all control planes are available: ${reasons.flat().join("; ")}; ` +
-        `start them, or create lost ones again with ${orrery(`up ${cluster.name} --refresh`)}`,
+        `start them, or create lost ones again with ${orrery(`up ${hintedStack(cluster.name)} --refresh`)}`,
     );
   }
 

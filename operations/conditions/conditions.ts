@@ -36,33 +36,29 @@ export interface Records {
 }
 
 type LiveNode = NonNullable<DeployedNode["live"]> & { name: string };
-type CommandLine = (words: string) => string;
 
-/**
- * Returns the conditions in the order in which they must be ended.
- * @param command returns the command line for its words
- */
-export function conditionsOf(stack: string, records: Records, command: CommandLine = orrery): Condition[] {
+/** Returns the conditions in the order in which they must be ended. */
+export function conditionsOf(stack: string, records: Records): Condition[] {
   const { resources, deployed, restore } = records;
   const nodes = [...deployed.nodes].flatMap(([name, { live }]) => (live ? [{ name, ...live }] : []));
   nodes.sort((a, b) => a.name.localeCompare(b.name));
-  const [shutdown, maintenances] = [shutdownOf(stack, nodes, command), maintenancesOf(nodes, deployed, command)];
+  const [shutdown, maintenances] = [shutdownOf(stack, nodes), maintenancesOf(nodes, deployed)];
   const controlPlanes = nodes.filter(({ name }) => deployed.nodes.get(name)?.role !== "worker");
   const isHeld = hostsWithQuorum(controlPlanes).length > 0;
   const found = isHeld ? [...maintenances, ...shutdown] : [...shutdown, ...maintenances];
   if (resources.some(({ type }) => type === types.unfinishedImport)) {
     const text = `the import of stack ${stack} was interrupted, so its state is incomplete`;
-    found.push({ kind: "import", text, next: command(`import ${stack}`) });
+    found.push({ kind: "import", text, next: orrery(`import ${stack}`) });
   }
   if (restore) {
     const text = `the restore of cluster ${stack} from ${restore.startedAt} has not finished`;
     const from = restore.snapshot === undefined ? "<snapshot>" : shellWord(restore.snapshot);
-    found.push({ kind: "restore", text, next: command(`restore ${stack} --from ${from}`) });
+    found.push({ kind: "restore", text, next: orrery(`restore ${stack} --from ${from}`) });
   }
   const rotation = resources.find(({ type }) => type === types.rotation)?.outputs as RotationRecord | undefined;
   if (rotation) {
     const text = `the rotation of the ${apiNames[rotation.api]} certificate authority of ${stack} has not finished`;
-    found.push({ kind: "rotation", text, next: command(["rotate", stack, ...flagsOf(rotation.apis)].join(" ")) });
+    found.push({ kind: "rotation", text, next: orrery(["rotate", stack, ...flagsOf(rotation.apis)].join(" ")) });
   }
   if (deployed.upgradingTo) {
     const { talos, kubernetes, schematic } = deployed.upgradingTo;
@@ -71,7 +67,7 @@ export function conditionsOf(stack: string, records: Records, command: CommandLi
         ? `the change of the canaries of cluster ${stack}`
         : `the upgrade of cluster ${stack} to Talos ${talos} and Kubernetes ${kubernetes}`;
     const text = `${subject} has not finished`;
-    found.push({ kind: "upgrade", text, next: command(`up ${stack}`) });
+    found.push({ kind: "upgrade", text, next: orrery(`up ${stack}`) });
   }
   return found;
 }
@@ -85,21 +81,21 @@ export function hostsWithQuorum(controlPlanes: readonly Partial<LiveNode>[]): st
 }
 
 /** Once a node runs, only those count that `power-on` can start. A host that does not return is an outage. */
-function shutdownOf(stack: string, nodes: LiveNode[], command: CommandLine): Condition[] {
+function shutdownOf(stack: string, nodes: LiveNode[]): Condition[] {
   const isOff = !nodes.some(({ isRunning }) => isRunning);
   const canStart = ({ host, isOffline, maintainedHost }: LiveNode) => !isOffline && host !== maintainedHost;
   const stopped = namesOf(nodes, (node) => node.isShutDown && (isOff || canStart(node)));
   if (stopped.length === 0) return [];
   const text = `cluster ${stack} is ${isOff ? "" : "partly "}shut down`;
-  return [{ kind: "shutdown", text, next: command(`power-on ${stack}`), stopped }];
+  return [{ kind: "shutdown", text, next: orrery(`power-on ${stack}`), stopped }];
 }
 
-function maintenancesOf(nodes: LiveNode[], deployed: Records["deployed"], command: CommandLine): Condition[] {
+function maintenancesOf(nodes: LiveNode[], deployed: Records["deployed"]): Condition[] {
   const hosts = new Set(nodes.flatMap(({ maintainedHost }) => maintainedHost ?? []));
   return [...hosts].sort().map((host) => {
     const marked = nodes.filter(({ maintainedHost }) => maintainedHost === host);
     return {
-      ...{ kind: "maintenance", text: `host ${host} is in maintenance`, next: command(`resume ${host}`), host },
+      ...{ kind: "maintenance", text: `host ${host} is in maintenance`, next: orrery(`resume ${host}`), host },
       ...(deployed.offlineHosts?.includes(host) ? { isHostOffline: true } : {}),
       stopped: namesOf(marked, (node) => !node.isRunning),
       drained: namesOf(marked, (node) => node.isRunning && node.host === host),

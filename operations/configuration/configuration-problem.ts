@@ -1,3 +1,4 @@
+import { cli, settingsPlace } from "../../config/command-name.ts";
 import { stackedVlanProblem } from "../../machines/config/checks/link-selectors.ts";
 import { isEphemeralUnlimited, volumesOnSystemDisk } from "../../machines/config/checks/volumes.ts";
 import { documentId, listAt, settingAt } from "../../machines/config/stack-patches.ts";
@@ -86,8 +87,8 @@ export function userVolumeProblem(running: string, next: string): string | undef
   const missing = before.find((name) => !after.includes(name));
   if (missing === undefined) return undefined;
   return (
-    `pods would find an empty folder instead of the data in the user volume ${missing}; restore the volume in the stack file, ` +
-    "or, if its data is not needed, first delete its UserVolumeConfig with `talosctl edit machineconfig`"
+    `pods would find an empty folder instead of the data in the user volume ${missing}; restore the volume in ${settingsPlace()}, ` +
+    `or, if its data is not needed, first delete its UserVolumeConfig with \`${cli("talosctl")} edit machineconfig\``
   );
 }
 
@@ -224,7 +225,7 @@ export function rangeProblem(running: string, next: string): string | undefined 
     if (missing === undefined) continue;
     return (
       `\`network.${key}\` no longer contains ${missing}, but nodes and services have addresses from it; ` +
-      "restore it in the stack file"
+      `restore it in ${settingsPlace()}`
     );
   }
   return undefined;

@@ -2,6 +2,7 @@
  * Deletes a `Cluster`, or the `TenantCluster` that created it, waits until Cluster API has deleted all of its machines,
  * and reports the progress. The provider would also wait, but without any messages.
  */
+import { cli } from "../../config/command-name.ts";
 import { type Kubectl, watch, watchSeconds, withKubectl } from "../clients/kubectl.ts";
 import { describeMachines, machinesOf, resourceTypes } from "./machines.ts";
 
@@ -44,7 +45,7 @@ export async function deleteCluster(
     if (waited >= timeoutSeconds) {
       throw new Error(
         `it still exists after ${timeoutSeconds} seconds, with ${left || "no machines"}; ` +
-          `check kubectl get machines --namespace ${name} --output yaml, fix the cause, then run the same command again`,
+          `check ${cli("kubectl")} get machines --namespace ${name} --output yaml, fix the cause, then run the same command again`,
       );
     }
     report(`cluster ${name}: ${left ? `still has ${left}` : "all machines are deleted"}`);
@@ -59,7 +60,7 @@ export async function namespaceProblem(kubectl: Kubectl, name: string): Promise<
   if (!(await clusterExists(kubectl, name))) return undefined;
   return (
     `the cluster ${name} still exists, and its machines would be kept; delete it from the repository, or ` +
-    `run kubectl delete ${resourceTypes.cluster} ${name} --namespace ${name}, then run the same command again`
+    `run ${cli("kubectl")} delete ${resourceTypes.cluster} ${name} --namespace ${name}, then run the same command again`
   );
 }
 

@@ -4,7 +4,9 @@
  * The API server accepts changes to such a namespace, but rejects new objects in it and still deletes it. The
  * engine keeps a resource in the state if its deletion was interrupted, so it does not create it again.
  */
+
 import type * as pulumi from "@pulumi/pulumi";
+import { cli } from "../../config/command-name.ts";
 import { type Kubectl, listObjects, watch, watchSeconds, withKubectl } from "../clients/kubectl.ts";
 import { hookLog, resourceHook, whenKnown } from "../hooks/hooks.ts";
 
@@ -91,6 +93,6 @@ async function untilGone(kubectl: Kubectl, namespace: string): Promise<void> {
     if (await watch(kubectl, ["namespace", namespace], "delete")) return;
   }
   throw new Error(
-    `the old one is still being deleted after ${timeoutSeconds} seconds; its conditions show the remaining objects: kubectl get namespace ${namespace} --output yaml`,
+    `the old one is still being deleted after ${timeoutSeconds} seconds; its conditions show the remaining objects: ${cli("kubectl")} get namespace ${namespace} --output yaml`,
   );
 }

@@ -2,8 +2,10 @@
  * Hooks that protect the secrets and machines of a deployed cluster from replacements by changes, `--replace`, or a new
  * provider version. The checks before the first resource find most causes earlier and explain them better.
  */
+
 import type * as pulumi from "@pulumi/pulumi";
-import { cli, orrery } from "../../config/command-name.ts";
+import { cli, settingsPlace, stackFileCommand } from "../../config/command-name.ts";
+import { hintedStack } from "../../config/hint-context.ts";
 import type { Deployed, NodePlan } from "../../facts/facts.ts";
 import { refusalHook } from "../hooks/hooks.ts";
 import type { DeployedStack } from "./deployed-stack.ts";
@@ -21,7 +23,7 @@ export function keepSecrets(cluster: string, state: Promise<Deployed>): pulumi.R
 }
 
 export function replacedMachine(name: string): string {
-  return `${name} cannot be replaced in place, because the cluster still needs its data; to replace it, run \`${orrery(`replace <cluster> ${name}`)}\``;
+  return `${name} cannot be replaced in place, because the cluster still needs its data; to replace it, run ${stackFileCommand(`replace ${hintedStack("<cluster>")} ${name}`)}`;
 }
 
 /**
@@ -37,7 +39,7 @@ export function machineGuard(cluster: string, nodes: readonly NodePlan[], isProt
       if (isProtected) return `cluster ${cluster} is protected; set \`protect: false\` to destroy it`;
       // The deletion guard does not depend on the machines of an `up` that has failed.
       return stack?.isReplaced()
-        ? `${name} is only deleted with its whole cluster; to delete it alone, remove the node from the stack file and run \`up\``
+        ? `${name} is only deleted with its whole cluster; to delete it alone, remove the node from ${settingsPlace()} and run \`up\``
         : undefined;
     }
     return replacedMachine(name);

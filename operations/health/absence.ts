@@ -1,5 +1,6 @@
 /** Finds planned nodes that are outside their cluster although their machines run, and the remedy for each. */
 
+import { cli } from "../../config/command-name.ts";
 import { shortName } from "../../facts/node-names.ts";
 import { etcdPartition } from "../../machines/nodes/system-partitions.ts";
 import { tryUntil, waitUntil } from "../../machines/wait.ts";
@@ -157,7 +158,7 @@ export function describeAbsence({ node: { name, address }, remedy, problem }: Ab
     const [label, more] = remedy === "wipe" ? ["EPHEMERAL", ", and all volumes on its system disk"] : ["ETCD", ""];
     return (
       `${name} is not a member of etcd in cluster ${cluster}, and cannot join with its old data: ` +
-      `\`talosctl -n ${address} -e ${address} reset --graceful=false --reboot --system-labels-to-wipe ${label}\` deletes it${more}; ` +
+      `\`${cli("talosctl")} -n ${address} -e ${address} reset --graceful=false --reboot --system-labels-to-wipe ${label}\` deletes it${more}; ` +
       "then run `up` again"
     );
   }

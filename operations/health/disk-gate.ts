@@ -10,6 +10,7 @@
  * attached between the preview and the update.
  */
 
+import { cli } from "../../config/command-name.ts";
 import { messageOf } from "../../facts/message.ts";
 import { requireWithin, tryUntil } from "../../machines/wait.ts";
 import { Operation, type OperationOptions } from "../clients/cluster-tools.ts";
@@ -56,7 +57,7 @@ export class DiskGate extends Operation<DiskGateOptions> {
     try {
       const reasons = passage.cordoned ? await this.uncordon(name) : [];
       if (reasons.length === 0) return;
-      throw new Error(`${name} is still cordoned: ${reasons.join("; ")}; run \`kubectl uncordon ${name}\``);
+      throw new Error(`${name} is still cordoned: ${reasons.join("; ")}; run \`${cli("kubectl")} uncordon ${name}\``);
     } finally {
       passage.done();
     }

@@ -1,3 +1,4 @@
+import { cli, settingsPlace } from "../../config/command-name.ts";
 import { messageOf } from "../../facts/message.ts";
 import { LockedError } from "../guards/cluster-lock.ts";
 import type { GateNode } from "./health.ts";
@@ -24,10 +25,10 @@ export function notHealthy(
   { cordoned, change }: Passage,
   missing: string[],
 ): Error {
-  const revert = change || retry ? "" : "if the change is the cause, revert it in the stack file, ";
+  const revert = change || retry ? "" : `if the change is the cause, revert it in ${settingsPlace()}, `;
   return new Error(
     `${name} ${change ?? "applied its new configuration"} but is not healthy after ${seconds} seconds: ${missing.join("; ")}; ` +
-      `check \`talosctl -n ${address} dmesg\` and \`talosctl -n ${address} services\`${revert ? `; ${revert}` : ", "}then run \`${retry ?? "up"}\` again` +
-      `${cordoned ? ` and \`kubectl uncordon ${name}\`` : ""}`,
+      `check \`${cli("talosctl")} -n ${address} dmesg\` and \`${cli("talosctl")} -n ${address} services\`${revert ? `; ${revert}` : ", "}then run \`${retry ?? "up"}\` again` +
+      `${cordoned ? ` and \`${cli("kubectl")} uncordon ${name}\`` : ""}`,
   );
 }

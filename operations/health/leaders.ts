@@ -4,6 +4,7 @@
  * Source: github.com/kubernetes/client-go, tools/leaderelection: a leader exits if it cannot renew its lease, and
  * candidates take a lease that has not changed for its duration. Each process has its own identity, `<host>_<UUID>`.
  */
+import { cli } from "../../config/command-name.ts";
 import { pause, requireWithin } from "../../machines/wait.ts";
 import type { OperationOptions, Tools } from "../clients/cluster-tools.ts";
 import type { MirrorPod } from "../clients/kubernetes-nodes.ts";
@@ -97,7 +98,7 @@ export class Leaders {
     }
     return [
       `the ${what} on ${node} stops when it becomes the leader, see ` +
-        `\`kubectl -n kube-system logs --previous ${component}-${node}\`; if a changed setting is the cause, revert it`,
+        `\`${cli("kubectl")} -n kube-system logs --previous ${component}-${node}\`; if a changed setting is the cause, revert it`,
     ];
   }
 

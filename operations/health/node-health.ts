@@ -3,6 +3,7 @@
  * shows a node and its pods as before for about a minute after its kubelet has stopped. Therefore each part is queried
  * itself, what is left from before a reboot does not count, and the result must last.
  */
+import { cli } from "../../config/command-name.ts";
 import { messageOf } from "../../facts/message.ts";
 import { pause } from "../../machines/wait.ts";
 import type { KubernetesNodes, MirrorPod } from "../clients/kubernetes-nodes.ts";
@@ -83,7 +84,9 @@ async function observe(
     const hasRebooted = before !== undefined && status.bootedAt !== before.bootedAt;
     if (rebooting && before && !hasRebooted) return because(`${name} has not rebooted yet`);
     if (status.stage === "booting" && isControlPlane && !(await asked.etcd)) {
-      return because(`${name} is booting, and its etcd is not healthy, see \`talosctl -n ${node.address} logs etcd\``);
+      return because(
+        `${name} is booting, and its etcd is not healthy, see \`${cli("talosctl")} -n ${node.address} logs etcd\``,
+      );
     }
     if (status.stage !== "running") return because(`${name} is ${status.stage}`);
     const kubelet = await asked.kubelet;
@@ -129,13 +132,13 @@ function runsWith(pod: MirrorPod, annotations: Record<string, string>, stale: Be
 function restartReason({ name, address }: NodeAddress, what: string): string {
   const [component] = Object.entries(components).find(([, description]) => description === what) ?? [];
   const logs = component
-    ? `kubectl -n kube-system logs --previous ${component}-${name}`
-    : `talosctl -n ${address} logs kubelet`;
+    ? `${cli("kubectl")} -n kube-system logs --previous ${component}-${name}`
+    : `${cli("talosctl")} -n ${address} logs kubelet`;
   return `the ${what} on ${name} has restarted, see \`${logs}\``;
 }
 
 export function kubeletReason({ name, address }: NodeAddress, { state, event }: ServiceStatus): string {
-  return `the kubelet on ${name} is not healthy (${state}: ${event}), see \`talosctl -n ${address} logs kubelet\``;
+  return `the kubelet on ${name} is not healthy (${state}: ${event}), see \`${cli("talosctl")} -n ${address} logs kubelet\``;
 }
 
 /** Returns the static pods of a control plane that are not ready, with whichever configuration. */
@@ -148,5 +151,5 @@ export function staticPodReasons(node: string, pods: MirrorPod[]): string[] {
 }
 
 function causeOf(pod: MirrorPod | undefined): string {
-  return pod?.problem ? ` (${pod.problem}), see \`kubectl -n kube-system logs ${pod.name}\`` : "";
+  return pod?.problem ? ` (${pod.problem}), see \`${cli("kubectl")} -n kube-system logs ${pod.name}\`` : "";
 }

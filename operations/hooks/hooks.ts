@@ -1,9 +1,10 @@
 /** Common parts of resource hooks: log messages, previews and waiting for values. */
+
 import { AsyncResource } from "node:async_hooks";
 import * as pulumi from "@pulumi/pulumi";
+import { aboutThisStack } from "../../config/hint-context.ts";
 import { effectPrefix, messageOf, refusalPrefix, valuesPrefix } from "../../facts/message.ts";
 import { endsWithEngine } from "./ends-with-engine.ts";
-import { hintsOfRun } from "./hints.ts";
 
 /** Logs a message for the user. @param about another resource that the message is about */
 export type HookLog = (message: string, about?: pulumi.Resource) => void;
@@ -15,14 +16,13 @@ export type HookLog = (message: string, about?: pulumi.Resource) => void;
  */
 export function hookLog(level: "info" | "warn", resource?: pulumi.Resource): HookLog {
   return AsyncResource.bind((message: string, about?: pulumi.Resource) => {
-    void pulumi.log[level](hintsOfRun()(message), about ?? resource);
+    void pulumi.log[level](message, about ?? resource);
   });
 }
 
 /** Creates a log function for a preview's warnings of what `up` refuses. The fleet program tells them from other warnings. */
 export function refusalLog(): HookLog {
-  return AsyncResource.bind((text: string) => {
-    const message = hintsOfRun()(text);
+  return AsyncResource.bind((message: string) => {
     void pulumi.log.warn(message);
     void pulumi.log.debug(`${refusalPrefix}${message}`);
   });
@@ -102,16 +102,7 @@ export function resourceHook(
   callback: pulumi.ResourceHookFunction,
   options?: pulumi.ResourceHookOptions,
 ): pulumi.ResourceHook {
-  const adapt = hintsOfRun();
-  const withHints: pulumi.ResourceHookFunction = async (args) => {
-    try {
-      await callback(args);
-    } catch (error) {
-      if (error instanceof Error && adapt(error.message) !== error.message) throw new Error(adapt(error.message));
-      throw error;
-    }
-  };
-  return new pulumi.ResourceHook(name, endsWithEngine(withHints), options);
+  return new pulumi.ResourceHook(name, endsWithEngine(aboutThisStack(callback)), options);
 }
 
 /**

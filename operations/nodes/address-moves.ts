@@ -3,6 +3,7 @@
  * new configuration. Talos then updates the peer URL of its member, for which etcd needs its quorum.
  * Source: github.com/siderolabs/talos, v1.14.1: internal/app/machined/pkg/controllers/etcd/advertised_peer.go.
  */
+import { cli } from "../../config/command-name.ts";
 import type { Deployed } from "../../facts/facts.ts";
 import { shortName } from "../../facts/node-names.ts";
 import { requireWithin } from "../../machines/wait.ts";
@@ -107,5 +108,8 @@ async function peerReasons(node: GateNode, { talosctl }: Tools): Promise<string[
   const [members, own] = await Promise.all([talosctl.etcdMembers(node), talosctl.addresses(node)]);
   return members
     .filter(({ hostname, address }) => hostname === shortName(node.name) && !own.includes(address))
-    .map(({ address }) => `etcd still has ${node.name} at ${address}; check \`talosctl -n ${node.address} logs etcd\``);
+    .map(
+      ({ address }) =>
+        `etcd still has ${node.name} at ${address}; check \`${cli("talosctl")} -n ${node.address} logs etcd\``,
+    );
 }

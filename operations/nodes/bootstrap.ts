@@ -1,5 +1,6 @@
 /** Bootstraps the cluster's etcd once, and waits until Kubernetes is available and all control planes vote. */
 
+import { cli } from "../../config/command-name.ts";
 import { AdvisedError, messageOf } from "../../facts/message.ts";
 import { shortName } from "../../facts/node-names.ts";
 import { withPrivateFolder } from "../../machines/tools/private-folder.ts";
@@ -142,7 +143,7 @@ export async function waitForKubernetes(
   }
   throw new AdvisedError(
     `cluster ${request.cluster} is bootstrapped, but Kubernetes is not available: ${missing.join("; ")}; ` +
-      "check `talosctl health` and `talosctl services` on the control planes",
+      `check \`${cli("talosctl")} health\` and \`${cli("talosctl")} services\` on the control planes`,
     ", then run `up` again",
   );
 }
@@ -175,7 +176,7 @@ export async function waitForVoters(
   if (missing.length === 0) return;
   throw new AdvisedError(
     `cluster ${cluster} is bootstrapped, but not all control planes are voting members of etcd after ${timeoutSeconds} seconds: ` +
-      `${missing.join("; ")}; check \`talosctl logs etcd\` on them`,
+      `${missing.join("; ")}; check \`${cli("talosctl")} logs etcd\` on them`,
     ", then run `up` again",
   );
 }

@@ -1,3 +1,4 @@
+import { cli } from "../../config/command-name.ts";
 import { messageOf } from "../../facts/message.ts";
 import { waitUntil } from "../../machines/wait.ts";
 import type { OperationOptions } from "../clients/cluster-tools.ts";
@@ -15,7 +16,7 @@ export async function cordonFor(
 ): Promise<boolean> {
   const { name, cordoned } = node;
   if (cordoned)
-    log(`${name} was already cordoned and stays cordoned; to change that, run \`kubectl uncordon ${name}\``);
+    log(`${name} was already cordoned and stays cordoned; to change that, run \`${cli("kubectl")} uncordon ${name}\``);
   else await kubectl.cordon(name);
   try {
     await work();
@@ -34,7 +35,7 @@ export async function uncordonAfter(error: unknown, name: string, kubectl: Kuber
     await kubectl.uncordon(name);
     return error;
   } catch {
-    return new Error(`${messageOf(error)}; ${name} is still cordoned, run \`kubectl uncordon ${name}\``);
+    return new Error(`${messageOf(error)}; ${name} is still cordoned, run \`${cli("kubectl")} uncordon ${name}\``);
   }
 }
 

@@ -2,7 +2,9 @@
  * Corrects the settings of etcd in a cluster that has no healthy member. The gate would wait for a quorum, which only this
  * change can bring back. A member that does not run cannot be lost, and no pod can move without Kubernetes.
  */
+
 import { isDeepStrictEqual } from "node:util";
+import { cli } from "../../config/command-name.ts";
 import { pause, tryUntil } from "../../machines/wait.ts";
 import type { OperationOptions, Tools } from "../clients/cluster-tools.ts";
 import type { Talosctl } from "../clients/talosctl.ts";
@@ -53,7 +55,9 @@ export async function repairEtcd(node: GateNode, options: OperationOptions, tool
   );
   if (!hasData) return true;
   await waitFor(healthTimeoutSeconds, async () =>
-    (await keepsRunning(node, talosctl)) ? [] : [`etcd does not start, see \`talosctl -n ${node.address} logs etcd\``],
+    (await keepsRunning(node, talosctl))
+      ? []
+      : [`etcd does not start, see \`${cli("talosctl")} -n ${node.address} logs etcd\``],
   );
   if ((await Promise.all(others.map((other) => isEtcdDown(other, talosctl)))).some(Boolean)) return true;
   await waitFor(healthTimeoutSeconds, async () => nodeReasons(node, before, true, talosctl, await tools.kubectl()));

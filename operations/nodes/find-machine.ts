@@ -1,6 +1,7 @@
 /** Finds the machine of a node. Without a configuration, bare metal can have another address. */
 
-import { orrery } from "../../config/command-name.ts";
+import { settingsPlace, stackFileCommand } from "../../config/command-name.ts";
+import { hintedStack } from "../../config/hint-context.ts";
 import type { RunningCluster, Tools } from "../clients/cluster-tools.ts";
 import type { MachineStatus, NodeAddress } from "../clients/talosctl.ts";
 import type { GateNode } from "../health/health.ts";
@@ -98,7 +99,7 @@ export async function secondMachineProblem(node: GateNode, tools: Asking): Promi
   if (!old || old.status.stage === "maintenance") return undefined;
   return (
     `its new machine waits at ${node.maintenanceAddress}, but the old one still runs at ${node.address}; ` +
-    `\`${orrery(`replace <cluster> ${node.name}`)}\` drains and erases the old one, and installs the new one`
+    `${stackFileCommand(`replace ${hintedStack("<cluster>")} ${node.name}`)} drains and erases the old one, and installs the new one`
   );
 }
 
@@ -110,7 +111,7 @@ export async function movedProblem(node: GateNode, tools: Asking): Promise<strin
   const found = await findMachine(node, tools);
   if (found && found.at.address === node.maintenanceAddress) return undefined;
   const stage = found?.status.stage;
-  const remove = "remove its `maintenanceAddress` from the stack file";
+  const remove = `remove its \`maintenanceAddress\` from ${settingsPlace()}`;
   if (stage === "installing") return "it is still installing Talos; wait until that has succeeded or failed";
   if (stage !== undefined) return `it now has the address ${node.address}; ${remove}`;
   return (

@@ -5,6 +5,7 @@
  * Source: github.com/longhorn/longhorn-manager, v1.12.1: controller/node_controller.go (`findNotReadyAndReadyDiskMaps`),
  * webhook/resources/node/validator.go (`Delete`).
  */
+import { cli } from "../../config/command-name.ts";
 import { messageOf } from "../../facts/message.ts";
 import type { Tools } from "../clients/cluster-tools.ts";
 import { fieldManager, listType } from "../clients/kubectl.ts";
@@ -34,7 +35,9 @@ export async function renewLonghornDisks(
       );
       if (!spec?.evictionRequested) continue;
       const patch = JSON.stringify({ spec: { allowScheduling: true, evictionRequested: false } });
-      log(`Longhorn puts no replicas on ${name} until you run \`kubectl ${command.join(" ")} --patch '${patch}'\``);
+      log(
+        `Longhorn puts no replicas on ${name} until you run \`${cli("kubectl")} ${command.join(" ")} --patch '${patch}'\``,
+      );
     }
   } catch (error) {
     log(

@@ -4,6 +4,7 @@
  * Source: github.com/siderolabs/talos, v1.14.1: cmd/talosctl/cmd/talos/reset.go (without `--reboot`, a machine shuts down).
  */
 
+import { cli } from "../../config/command-name.ts";
 import type { NodePlan } from "../../facts/facts.ts";
 import { waitUntil } from "../../machines/wait.ts";
 import { Operation, type Tools } from "../clients/cluster-tools.ts";
@@ -66,7 +67,7 @@ export class MetalReplacement extends Operation<MetalReplacementOptions> {
     // Talos accepts no reset in maintenance mode.
     const erase = waiting
       ? "take that disk out or erase it"
-      : `erase that disk and all volumes on it with \`talosctl -n ${node.address} -e ${node.address} reset --wipe-mode system-disk --reboot --wait=false\``;
+      : `erase that disk and all volumes on it with \`${cli("talosctl")} -n ${node.address} -e ${node.address} reset --wipe-mode system-disk --reboot --wait=false\``;
     return (
       `Talos would stay on ${disk}, which \`installDisk\` does not select; to keep it there, set \`installDisk: ${disk}\`; ` +
       `to move it, ${erase}, boot the machine from the Talos image, then run \`replace\` again, which erases the new \`installDisk\``

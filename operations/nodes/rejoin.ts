@@ -6,7 +6,8 @@
  */
 
 import { RunError } from "@pulumi/pulumi";
-import { orrery } from "../../config/command-name.ts";
+import { cli, orrery, stackFileCommand } from "../../config/command-name.ts";
+import { hintedStack } from "../../config/hint-context.ts";
 import { messageOf } from "../../facts/message.ts";
 import { shortName } from "../../facts/node-names.ts";
 import { requireTools } from "../../machines/tools/required-tools.ts";
@@ -169,7 +170,7 @@ export class Rejoin extends Operation<RejoinOptions> {
       } catch (error) {
         throw new RunError(
           `cannot restore ${node.name} in cluster ${cluster.name}: ${messageOf(error)}; ` +
-            `check \`talosctl -n ${node.address} dmesg\`, then run \`up\` again`,
+            `check \`${cli("talosctl")} -n ${node.address} dmesg\`, then run \`up\` again`,
         );
       }
     }
@@ -254,7 +255,7 @@ export class Rejoin extends Operation<RejoinOptions> {
     }
     throw new RunError(
       `cluster ${cluster.name} has lost its data: no control plane has a working etcd member; the control planes have their ` +
-        `configuration and wait for a snapshot: \`${orrery(`restore ${cluster.name} --from <snapshot>`)}\` restores it, ` +
+        `configuration and wait for a snapshot: \`${orrery(`restore ${hintedStack(cluster.name)} --from <snapshot>`)}\` restores it, ` +
         "and `--from none` starts an empty cluster",
     );
   }
@@ -278,7 +279,7 @@ export class Rejoin extends Operation<RejoinOptions> {
     const failure = (reason: string) =>
       new RunError(
         `cannot restore ${node.name} in cluster ${cluster.name}: ${reason}; ` +
-          `check the console of VM ${vm.vmId}, or run \`${orrery(`replace ${cluster.name} ${node.name}`)}\``,
+          `check the console of VM ${vm.vmId}, or run ${stackFileCommand(`replace ${hintedStack(cluster.name)} ${node.name}`)}`,
       );
     await bootImages?.boot(vm).catch((error: unknown) => Promise.reject(failure(messageOf(error))));
     if (await stageOf(node, tools.talosctl, healthTimeoutSeconds)) return true;

@@ -5,6 +5,7 @@
  * `remove-member` on another one with the ID); etcd.io/docs: more than half of the remaining members must be healthy.
  */
 
+import { cli, settingsPlace } from "../../config/command-name.ts";
 import { messageOf } from "../../facts/message.ts";
 import { shortName } from "../../facts/node-names.ts";
 import { requireWithin, tryUntil } from "../../machines/wait.ts";
@@ -115,7 +116,7 @@ export class Removal extends Operation<RemovalOptions> {
       if (error instanceof NotReplacedError) throw error;
       throw new Error(
         `${node.name} was not removed, because cluster ${this.options.cluster.name} cannot lose it now: ${messageOf(error)}; ` +
-          `fix the cause, then run ${node.isReplaced ? "`replace` again" : "`up` again, or add the node to the stack file again"}`,
+          `fix the cause, then run ${node.isReplaced ? "`replace` again" : `\`up\` again, or add the node to ${settingsPlace()} again`}`,
       );
     }
   }
@@ -131,7 +132,7 @@ export class Removal extends Operation<RemovalOptions> {
         const { name, address } = node;
         this.options.log(
           `${name} was removed but not reset: ${messageOf(error)}; it joins again at its next boot unless you run ` +
-            `\`talosctl -n ${address} reset --graceful=false --reboot\``,
+            `\`${cli("talosctl")} -n ${address} reset --graceful=false --reboot\``,
         );
       }
     });
@@ -259,7 +260,9 @@ export class Removal extends Operation<RemovalOptions> {
     const reasons = await tryUntil(async () => (await kubectl()).deleteNode(name), healthTimeoutSeconds);
     if (reasons.length === 0) return;
     if (requireReady) throw new Error(reasons.join("; "));
-    log(`${name} is still registered in Kubernetes: ${reasons.join("; ")}; run \`kubectl delete node ${name}\``);
+    log(
+      `${name} is still registered in Kubernetes: ${reasons.join("; ")}; run \`${cli("kubectl")} delete node ${name}\``,
+    );
   }
 }
 

@@ -4,7 +4,9 @@
  * Source: github.com/siderolabs/talos, v1.14.1: cmd/installer/pkg/install/install.go (`Force`, which machined always sets,
  * wipes any disk) and pkg/machinery/resources/block/discovered_volume.go.
  */
+
 import { basename } from "node:path";
+import { cli } from "../../config/command-name.ts";
 import type { NodeAddress, Talosctl } from "../clients/talosctl.ts";
 import type { GateNode } from "../health/health.ts";
 
@@ -34,7 +36,7 @@ async function diskProblem({ name, installDisk, isKept }: GateNode, at: NodeAddr
   const used = all.filter(({ disk, format, label }) => disk === installDisk && format !== "gpt" && (format || label));
   // The disk of another operating system has an EFI partition.
   if (used.length === 0 || used.some(({ format }) => format === "vfat")) return undefined;
-  const command = (words: string) => `\`talosctl -n ${at.leasedAddress ?? at.address} ${words} --insecure\``;
+  const command = (words: string) => `\`${cli("talosctl")} -n ${at.leasedAddress ?? at.address} ${words} --insecure\``;
   return (
     `the installation would erase ${installDisk}, which has data (${used.map(({ format, label }) => label || format).join(", ")}); ` +
     `set \`installDisk\` to the empty disk in ${command("get discoveredvolumes")}, or erase this one with ${command(`wipe disk ${basename(installDisk)}`)}`

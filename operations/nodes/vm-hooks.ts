@@ -4,8 +4,7 @@
  */
 
 import * as pulumi from "@pulumi/pulumi";
-import { cli } from "../../config/command-name.ts";
-import { correctionHint } from "../../config/program-hints.ts";
+import { cliWithoutStack, correctionHint, settingsPlace } from "../../config/command-name.ts";
 import type { DeployedNode } from "../../facts/facts.ts";
 import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import type { ApartRule } from "../../machines/proxmox/ha-apart-rule.ts";
@@ -118,7 +117,7 @@ export function vmHooks(name: string, gates: VmGates): pulumi.ResourceHookBindin
     await leave(node);
     if (!wasOnlyRead(oldOutputs, newOutputs, newInputs)) return;
     throw new Error(
-      `the VM of ${node} still has other cores, memory, disks or devices than the stack file, because an earlier change has failed or another tool has changed it; run \`up\` again`,
+      `the VM of ${node} still has other cores, memory, disks or devices than ${settingsPlace()}, because an earlier change has failed or another tool has changed it; run \`up\` again`,
     );
   };
   const before = resourceHook(`${name}-disks`, (args) => step((operations) => enter(args, operations)));
@@ -202,7 +201,7 @@ async function rejectionOf(node: string, inputs: Machine, update: VmUpdate, gate
   // A failed move stores its planned values with the previous inputs. The gate would wait for the node that is off.
   const isLeftOff = old.started !== false && deployedNode?.(node)?.live?.isRunning === false;
   if (isLeftOff && !isImported && movedVolumes(inputs, old).length > 0) {
-    const reason = `its VM is off after an unfinished move to another storage; run \`${cli("pulumi")} refresh -s ${site.stack}\` first`;
+    const reason = `its VM is off after an unfinished move to another storage; run \`${cliWithoutStack("pulumi")} refresh -s ${site.stack}\` first`;
     return { part: "storage", reason };
   }
   const drive = await driveFor(node, old, next, gates);

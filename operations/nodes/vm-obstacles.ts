@@ -1,5 +1,5 @@
 /** Finds what Proxmox VE has that an update of a VM would detach, or at which it would fail halfway. */
-import { cli, orrery } from "../../config/command-name.ts";
+import { cliWithoutStack, orrery, settingsPlace } from "../../config/command-name.ts";
 import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { freeingHint, isDriveOf, volumesOn } from "../../machines/proxmox/leftover-volumes.ts";
 import { devicesDiffer, isEmptied, mtuProblem } from "../../machines/proxmox/vm-changes.ts";
@@ -75,7 +75,7 @@ async function revertProblem(
 ): Promise<string | undefined> {
   const reverted = await revertedSettings(old, next, isImported, async () => read());
   if (reverted.length === 0) return undefined;
-  return `the provider would revert changes in Proxmox VE (${reverted.join(", ")}); run \`${cli("pulumi")} refresh -s ${stack}\` first`;
+  return `the provider would revert changes in Proxmox VE (${reverted.join(", ")}); run \`${cliWithoutStack("pulumi")} refresh -s ${stack}\` first`;
 }
 
 async function bridgeProblem(api: Api, { old, next }: VmUpdate): Promise<string | undefined> {
@@ -98,14 +98,14 @@ function diskProblem({ stack, old, next }: VmUpdate, config: VmConfig): string |
     resizes.length > 0 && `run \`${resizes.join("; ")}\` on ${host} and then \`${orrery(`up ${stack} --refresh`)}\``,
     `detach ${disks.map((disk) => disk.interface).join(", ")} in Proxmox VE until \`up\` has finished`,
   ];
-  return `the provider would detach or take over ${listed}, which the stack file does not name; ${ways.filter(Boolean).join(", or ")}`;
+  return `the provider would detach or take over ${listed}, which ${settingsPlace()} does not name; ${ways.filter(Boolean).join(", or ")}`;
 }
 
 function cardProblem({ next }: VmUpdate, config: VmConfig): string | undefined {
   const cards = foreignCards(config, next).map(({ name, bridge }) => `${name} (bridge ${bridge})`);
   if (cards.length === 0) return undefined;
   return (
-    `the provider would remove or take over ${cards.join(", ")}, which the stack file does not name; add each card to ` +
+    `the provider would remove or take over ${cards.join(", ")}, which ${settingsPlace()} does not name; add each card to ` +
     "this node's `networkDevices` in `overrides`, which changes its MAC address, or remove it in Proxmox VE"
   );
 }

@@ -3,6 +3,7 @@
  * Source: github.com/longhorn/longhorn-manager, v1.12.1: k8s/pkg/apis/longhorn/v1beta2/replica.go and node.go,
  * controller/volume_controller.go (`isSafeAsLastReplica`), controller/node_controller.go (`shouldEvictReplica`).
  */
+import { cli } from "../../config/command-name.ts";
 import { type Kubectl, listType } from "../clients/kubectl.ts";
 import {
   type Conditions,
@@ -103,7 +104,8 @@ function remedyFor(lost: Copy[], namespace: string): string {
   }
   const patch = JSON.stringify({ spec: { allowScheduling: false, evictionRequested: true } });
   const commands = nodes.map(
-    (node) => `\`kubectl patch nodes.longhorn.io ${node} --namespace ${namespace} --type merge --patch '${patch}'\``,
+    (node) =>
+      `\`${cli("kubectl")} patch nodes.longhorn.io ${node} --namespace ${namespace} --type merge --patch '${patch}'\``,
   );
   return `move the replicas to another node of Longhorn with ${commands.join(" and ")}, and wait until they have moved; or ${onlyCopy.remedy}`;
 }

@@ -1,5 +1,6 @@
 /** Checks of a cluster before a rotation starts or continues. They change nothing. */
 
+import { cli } from "../../config/command-name.ts";
 import { messageOf } from "../../facts/message.ts";
 import { tryUntil, waitUntil } from "../../machines/wait.ts";
 import { ClusterTools, type OperationOptions, type RunningCluster } from "../clients/cluster-tools.ts";
@@ -87,7 +88,7 @@ export async function requireStartable(
     if (unknown.length > 0) {
       throw new Error(
         `Kubernetes has nodes that the stack does not have, and that would be locked out (${unknown.join(", ")}); ` +
-          "add them to the stack, or delete them with `kubectl delete node`",
+          `add them to the stack, or delete them with \`${cli("kubectl")} delete node\``,
       );
     }
     if (!needsHealth) return;

@@ -4,7 +4,9 @@
  * Source: github.com/siderolabs/talos, v1.11.6 to 1.14: pkg/cluster/kubernetes/talos_managed.go (`getManifests`), and
  * internal/app/machined/pkg/controllers/k8s: control_plane.go, extra_manifest.go, manifest_apply.go.
  */
+
 import { isDeepStrictEqual } from "node:util";
+import { cli } from "../../config/command-name.ts";
 import { put, take } from "../../machines/config/forms/paths.ts";
 import { legacyMaskFlag } from "../../machines/config/node-masks.ts";
 import { listAt, type Plain, settingAt } from "../../machines/config/stack-patches.ts";
@@ -124,6 +126,6 @@ async function formerManifestReasons(node: GateNode, next: string, talosctl: Tal
   if (!hasFormer) return [];
   return [
     `${node.name} keeps a removed manifest until it has loaded all others; ` +
-      `correct or remove the one that \`talosctl -n ${node.address} logs controller-runtime\` reports`,
+      `correct or remove the one that \`${cli("talosctl")} -n ${node.address} logs controller-runtime\` reports`,
   ];
 }

@@ -2,8 +2,9 @@
  * Upgrades nodes that have fallen behind their cluster, such as a VM that was rolled back to a snapshot. The engine sees
  * no change in them. Nodes that are ahead are only reported.
  */
+
 import { RunError } from "@pulumi/pulumi";
-import { orrery } from "../../config/command-name.ts";
+import { stackFileCommand } from "../../config/command-name.ts";
 import { compareVersions, minorNumber } from "../../config/compatibility.ts";
 import { messageOf } from "../../facts/message.ts";
 import { Operation, type OperationOptions } from "../clients/cluster-tools.ts";
@@ -129,7 +130,7 @@ export class CatchUp extends Operation<CatchUpOptions> {
     lacksEtcd: boolean,
   ): string | undefined {
     const { systems, stack } = this.options;
-    const replace = `run \`${orrery(`replace ${stack} ${node.name}`)}\``;
+    const replace = `run ${stackFileCommand(`replace ${stack} ${node.name}`)}`;
     // A rollback also takes back the member's log, and no upgrade repairs that.
     if (lacksEtcd) return `its etcd is not healthy; if it stays so, ${replace}`;
     const skips = (["talos", "kubernetes"] as const).some(

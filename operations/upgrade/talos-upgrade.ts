@@ -6,6 +6,7 @@
  * gets a mark in Kubernetes, which later runs read.
  * Source: github.com/siderolabs/talos, v1.13.9: internal/app/lifecycle, and bootloader/grub (`flip`) of machined.
  */
+import { cli } from "../../config/command-name.ts";
 import { messageOf } from "../../facts/message.ts";
 import type { OperationOptions, Tools } from "../clients/cluster-tools.ts";
 import { pullInstaller, writeAndReboot, writeSystem } from "../clients/installer.ts";
@@ -102,7 +103,7 @@ export class TalosUpgrade {
       after.talos === talos ? ["its previous system", "the new one"] : [`Talos ${after.talos}`, talos];
     throw new Error(
       `${node.name} returned to ${old}, because ${failed} did not start on it${reason ? `: ${reason}` : ""}; ` +
-        `check \`talosctl -n ${node.address} dmesg\` and the console of the machine`,
+        `check \`${cli("talosctl")} -n ${node.address} dmesg\` and the console of the machine`,
     );
   }
 

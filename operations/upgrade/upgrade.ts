@@ -3,6 +3,7 @@
  * New machine configurations are applied afterwards: one with another Kubernetes version would only upgrade a single
  * node, without any check.
  */
+import { settingsPlace } from "../../config/command-name.ts";
 import type { UpgradeTimes } from "../../facts/facts.ts";
 import { messageOf } from "../../facts/message.ts";
 import { tryUntil } from "../../machines/wait.ts";
@@ -190,5 +191,5 @@ async function refuseUnsignedSystems({ waves }: Survey, { talosctl }: Tools): Pr
 function requireAllNodes({ problems }: Survey): void {
   if (problems.length === 0) return;
   const them = problems.length > 1 ? "them" : "it";
-  throw new Error(`${problems.join("; ")}; start ${them}, or remove ${them} from the stack file`);
+  throw new Error(`${problems.join("; ")}; start ${them}, or remove ${them} from ${settingsPlace()}`);
 }

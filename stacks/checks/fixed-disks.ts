@@ -1,8 +1,7 @@
 /** Disks of deployed machines that a plan would shrink, move or remove. Pure functions. */
 
-import { cli } from "../../config/command-name.ts";
+import { cli, correctionHint } from "../../config/command-name.ts";
 import { type ClusterConfig, type Problem, problemIf, uniqueByPath } from "../../config/index.ts";
-import { correctionHint } from "../../config/program-hints.ts";
 import type { Deployed, NodePlan } from "../../facts/facts.ts";
 import { settingsPath } from "../../machines/nodes/node-settings.ts";
 

@@ -2,6 +2,7 @@
  * Finds settings that Pulumi passes to the program, but that have no effect. Each stack also checks the files of all
  * others, which Pulumi does not pass, so the program reads only files.
  */
+import { hasArguments } from "../../config/hint-context.ts";
 import { clusterKey, clusterSchema, pathOf, sharedKey, sharedSchema, stackFileName } from "../../config/index.ts";
 import { isObject } from "../../config/is-object.ts";
 import { credentialKeys, endpointKey, type Variables } from "../../machines/proxmox/credentials.ts";
@@ -39,6 +40,7 @@ export function ignoredSettings(
       name === "cluster" || Object.hasOwn(clusterSchema.shape, name)
         ? clusterKey
         : (name === "shared" || Object.hasOwn(sharedSchema.shape, name)) && sharedKey;
+    if (place === clusterKey && hasArguments()) return `${key} is ignored; set it in the arguments of Cluster`;
     return place ? `${key} is ignored; set it inside ${place} in the stack file` : [];
   });
   return [...objects, ...keys];

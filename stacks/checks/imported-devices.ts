@@ -1,7 +1,6 @@
 /** Devices of imported VMs that differ from the stack file, or that the provider cannot keep. Pure functions. */
-import { cli } from "../../config/command-name.ts";
+import { cli, correctionHint, settingsPlace } from "../../config/command-name.ts";
 import { type ClusterConfig, type Problem, problemIf, uniqueByPath } from "../../config/index.ts";
-import { correctionHint } from "../../config/program-hints.ts";
 import type { Deployed, DeployedNode, NodePlan } from "../../facts/facts.ts";
 import { settingsLayers, settingsPath } from "../../machines/nodes/node-settings.ts";
 
@@ -25,7 +24,7 @@ function gapProblems(stack: string, { gaps = [] }: DeployedNode, config: Cluster
     ...problemIf(gaps.includes("disks"), {
       path: settingsPath(config, node, "dataDisksGiB"),
       message: `${node.name} has lost a disk, and the provider cannot change the VM while its state has an entry for it`,
-      hint: `remove its size from the stack file, then ${correctionHint(stack)}`,
+      hint: `remove its size from ${settingsPlace()}, then ${correctionHint(stack)}`,
     }),
     ...problemIf(gaps.includes("networkDevices"), {
       path: settingsLayers(config, node).at(-1)?.path ?? "overrides",

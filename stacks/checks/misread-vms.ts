@@ -3,9 +3,8 @@
  * a VM by its ID alone: it removes the VM from the state, or stores another VM with that ID in its place. Pure functions.
  * Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: proxmoxtf/resource/vm/vm.go (`vmRead`).
  */
-import { orrery } from "../../config/command-name.ts";
+import { correctionHint, orrery } from "../../config/command-name.ts";
 import { type ProxmoxServer, separation } from "../../config/host-groups.ts";
-import { correctionHint } from "../../config/program-hints.ts";
 import type { Deployed, DeployedNode, NodePlan } from "../../facts/facts.ts";
 import type { Guest } from "./vm-id-conflicts.ts";
 

@@ -1,7 +1,7 @@
 /** Detects a state that does not describe the running cluster: an old copy, or that of an earlier cluster with its name. */
 
 import { RunError } from "@pulumi/pulumi";
-import { cli } from "../../config/command-name.ts";
+import { cli, cliWithoutStack, settingsPlace } from "../../config/command-name.ts";
 import { hostOfEndpoint } from "../../facts/endpoint.ts";
 import type { Deployed } from "../../facts/facts.ts";
 import { shortName } from "../../facts/node-names.ts";
@@ -12,7 +12,7 @@ import type { ClusterPlan } from "../plan/plan.ts";
 import type { Guest } from "./vm-id-conflicts.ts";
 
 const remedy = () =>
-  `\`${cli("pulumi")} whoami --verbose\` shows the backend in use; log in to the one that has the current state, or restore that state with \`${cli("pulumi")} stack import\``;
+  `\`${cliWithoutStack("pulumi")} whoami --verbose\` shows the backend in use; log in to the one that has the current state, or restore that state with \`${cli("pulumi")} stack import\``;
 
 /** @throws RunError if Pulumi would change another cluster, or create a second one next to the running one */
 export async function refuseOutdatedState({ facts }: ClusterPlan, deployed: Deployed, guests: Guest[]): Promise<void> {
@@ -41,7 +41,7 @@ export async function refuseOutdatedState({ facts }: ClusterPlan, deployed: Depl
   const others = [...new Set([...vms, ...members])].filter((name) => !isKnown(name)).sort();
   if (others.length === 0) return;
   throw new RunError(
-    `the state of this stack is older than cluster ${facts.name}, which runs on control planes that neither the state nor the stack file has ` +
+    `the state of this stack is older than cluster ${facts.name}, which runs on control planes that neither the state nor ${settingsPlace()} has ` +
       `(${others.join(", ")}); nothing was changed; do not bootstrap it again; ${remedy()}, and use the current stack file`,
   );
 }

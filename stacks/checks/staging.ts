@@ -1,6 +1,8 @@
 /** Delays a release until another cluster has run it for some time. */
+
 import { isDeepStrictEqual } from "node:util";
 import { RunError } from "@pulumi/pulumi";
+import { settingsPlace } from "../../config/command-name.ts";
 import { minorOf } from "../../config/compatibility.ts";
 import { type ClusterConfig, type Release, releaseSchema } from "../../config/index.ts";
 import type { Deployed, PublishedImage, SharedFacts, Versions } from "../../facts/facts.ts";
@@ -47,7 +49,7 @@ export async function holdRelease(
     published: current,
     reason:
       `the cluster keeps Talos ${before.talos} and Kubernetes ${before.kubernetes}, because ${reason}; ` +
-      "all other changes are applied; to upgrade it now, remove `after` from the stack file",
+      `all other changes are applied; to upgrade it now, remove \`after\` from ${settingsPlace()}`,
   };
 }
 

@@ -1,4 +1,5 @@
 /** Finds what would make Proxmox VE refuse new objects after `up` has created others. It reports unreadable hosts itself. */
+import { settingsPlace } from "../../config/command-name.ts";
 import type { SharedConfig } from "../../config/index.ts";
 import type { Deployed, NodePlan } from "../../facts/facts.ts";
 import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
@@ -34,7 +35,7 @@ async function haProblems(api: ProxmoxApi, joining: NodePlan[]): Promise<string[
   if (!found.isKnown || Number.parseFloat(found.value.release) >= 9) return [];
   const names = joining.map(({ name }) => name).join(", ");
   return [
-    `cannot enable \`ha\` for ${names}, because it needs Proxmox VE 9, and the endpoint runs ${found.value.release}; remove \`ha\` from the stack file, or upgrade all hosts`,
+    `cannot enable \`ha\` for ${names}, because it needs Proxmox VE 9, and the endpoint runs ${found.value.release}; remove \`ha\` from ${settingsPlace()}, or upgrade all hosts`,
   ];
 }
 

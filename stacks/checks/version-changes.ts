@@ -2,8 +2,9 @@
 
 import { isDeepStrictEqual } from "node:util";
 import type { AddonPlan } from "../../catalogue/addon.ts";
-import { cli, orrery } from "../../config/command-name.ts";
+import { deployCommand, stackFileCommand } from "../../config/command-name.ts";
 import { ciliumWarning, minorNumber } from "../../config/compatibility.ts";
+import { hintedStack } from "../../config/hint-context.ts";
 import { type ClusterConfig, type Release, type SharedConfig, sharedKey, stackFileName } from "../../config/index.ts";
 import { type Problem, problemIf } from "../../config/problems.ts";
 import { either } from "../../config/suggest.ts";
@@ -75,14 +76,14 @@ export function versionProblems(
   const problems = checked.flatMap((part) => {
     const versions = new Set(releases.map((release) => release[part]));
     return [...versions].flatMap((version): Problem[] => {
-      const between = `to upgrade through all versions between them, run \`${orrery("upgrade <cluster>")}\``;
+      const between = `to upgrade through all versions between them, run ${stackFileCommand(`upgrade ${hintedStack("<cluster>")}`)}`;
       const problem = stepProblem(clusterName, part, before[part] ?? version, version, between);
       if (!problem) return [];
       if (before.name !== name)
         return [{ ...problem, path: "release", value: `${name}, with ${parts[part]} ${version}` }];
       const path = `${sharedKey}.releases.${name}.${part}`;
       const isPublishedOnly = version !== shared.releases[name]?.[part];
-      const hint = `stack "${sharedStack}" has published it; to publish the version in the file: ${cli("pulumi")} up -s ${sharedStack}`;
+      const hint = `stack "${sharedStack}" has published it; to publish the version in the file: ${deployCommand(sharedStack)}`;
       return [
         { ...problem, file: stackFileName(sharedStack), path, value: version, ...(isPublishedOnly ? { hint } : {}) },
       ];
@@ -160,7 +161,7 @@ export function releaseWarnings(
     .map((key) => (typeof after[key] === "string" ? `${key} ${before[key]} -> ${after[key]}` : key));
   if (changes.length === 0) return [];
   return [
-    `release "${name}" has changes that stack "${sharedStack}" has not published (${changes.join(", ")}); after \`${cli("pulumi")} up -s ${sharedStack}\`, the next \`up\` of this cluster applies them to all nodes`,
+    `release "${name}" has changes that stack "${sharedStack}" has not published (${changes.join(", ")}); after \`${deployCommand(sharedStack)}\`, the next \`up\` of this cluster applies them to all nodes`,
   ];
 }
 

@@ -1,7 +1,8 @@
 /** Finds planned VM IDs that are already used on the Proxmox hosts. Pure functions. */
 
 import { isDeepStrictEqual } from "node:util";
-import { cli, orrery } from "../../config/command-name.ts";
+import { cliWithoutStack, stackFileCommand } from "../../config/command-name.ts";
+import { hintedStack } from "../../config/hint-context.ts";
 import { type ProxmoxServer, separation } from "../../config/host-groups.ts";
 import type { ClusterConfig, Problem } from "../../config/index.ts";
 import type { Deployed, NodePlan } from "../../facts/facts.ts";
@@ -32,8 +33,8 @@ export function vmsOf({ nodes }: Pick<Deployed, "nodes">): Guest[] {
 }
 
 export const wrongBackendHint = (): string =>
-  `\`${cli("pulumi")} whoami --verbose\` shows the backend in use; log in to the one that has the state, ` +
-  `rebuild a lost state with \`${orrery("import")}\`, ` +
+  `\`${cliWithoutStack("pulumi")} whoami --verbose\` shows the backend in use; log in to the one that has the state, ` +
+  `rebuild a lost state with ${stackFileCommand(`import ${hintedStack("<cluster>")}`)}, ` +
   "or delete the VMs on their hosts if they are not needed";
 
 /** Returns whether a cluster has VMs. If not, Proxmox is not queried. */
@@ -147,7 +148,7 @@ export function lostVmWarnings(nodes: NodePlan[], guests: Guest[], deployed: Dep
   return nodes.flatMap(({ name, vm }) =>
     vm && deployed.nodes.get(name)?.vmId === vm.vmId && !existing.has(vm.vmId)
       ? [
-          `VM ${vm.vmId} of ${name} ${lostVm}; if it was deleted, run \`${cli("pulumi")} refresh -s ${stack}\`, then \`up\` creates it again`,
+          `VM ${vm.vmId} of ${name} ${lostVm}; if it was deleted, run \`${cliWithoutStack("pulumi")} refresh -s ${stack}\`, then \`up\` creates it again`,
         ]
       : [],
   );
@@ -165,7 +166,7 @@ export function movedVmWarnings(nodes: NodePlan[], guests: Guest[], deployed: De
         ? ""
         : `; \`up\` can then move it to ${vm.host}, unless \`overrides.${overrideKey(node)}.host\` is ${guest.host}`;
     return [
-      `VM ${vmId} of ${name} was moved from ${host} to ${guest.host}, and Pulumi cannot change it there; run \`${cli("pulumi")} refresh -s ${stack}\`${next}`,
+      `VM ${vmId} of ${name} was moved from ${host} to ${guest.host}, and Pulumi cannot change it there; run \`${cliWithoutStack("pulumi")} refresh -s ${stack}\`${next}`,
     ];
   });
 }

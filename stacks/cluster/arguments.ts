@@ -1,10 +1,7 @@
-/** Turns the arguments of `Cluster` into the content of a stack file, and its problems back. */
+/** Turns the arguments of `Cluster` into the content of a stack file. */
 import * as pulumi from "@pulumi/pulumi";
-import { clusterKey, stackFileName } from "../../config/index.ts";
 import { isObject } from "../../config/is-object.ts";
-import { ConfigError, type Problem, pathOf } from "../../config/problems.ts";
-
-const place = "arguments of Cluster";
+import { argumentsPlace, ConfigError, type Problem, pathOf } from "../../config/problems.ts";
 
 /**
  * Returns a copy without undefined properties.
@@ -15,7 +12,7 @@ export function plainArguments(args: object): unknown {
   const copy = (value: unknown, path: PropertyKey[]): unknown => {
     if (pulumi.Output.isInstance(value) || value instanceof Promise) {
       const hint = "the cluster is planned before any resource exists; pass a plain value";
-      problems.push({ file: place, path: pathOf(path), message: "is an output or a promise", hint });
+      problems.push({ file: argumentsPlace, path: pathOf(path), message: "is an output or a promise", hint });
       return undefined;
     }
     if (Array.isArray(value)) return value.map((item, index) => copy(item, [...path, index]));
@@ -26,13 +23,4 @@ export function plainArguments(args: object): unknown {
   const plain = copy(args, []);
   if (problems.length > 0) throw new pulumi.RunError(new ConfigError(problems).message);
   return plain;
-}
-
-/** Moves the problems of a stack's cluster from its file to the arguments. */
-export function inArguments(problems: readonly Problem[], stack: string): Problem[] {
-  return problems.map((problem) =>
-    problem.file === stackFileName(stack) && problem.path.startsWith(clusterKey)
-      ? { ...problem, file: place, path: problem.path.slice(clusterKey.length).replace(/^\./, "") }
-      : problem,
-  );
 }

@@ -3,7 +3,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { outputsOf } from "../../components/network/api-resources.ts";
 import type { SdnObject } from "../../components/network/sdn-objects.ts";
-import { cli } from "../../config/command-name.ts";
+import { deployCommand } from "../../config/command-name.ts";
 import type { ClusterConfig, SharedConfig, StackFiles } from "../../config/index.ts";
 import { settingsIn } from "../../facts/api-settings.ts";
 import { types } from "../../facts/resource-types.ts";
@@ -85,7 +85,7 @@ export async function refuseLostResources(
     if (unknown.length > 0) users.push({ stack: "<stack>", names: unknown });
     if (users.length === 0) continue;
     const names = users.flatMap((user) => user.names).join(", ");
-    const commands = users.map(({ stack }) => `${cli("pulumi")} up -s ${stack}`).join(", ");
+    const commands = users.map(({ stack }) => deployCommand(stack)).join(", ");
     const remedy =
       what === "network" && isRenamed
         ? `restore \`sdn.zone: ${zone.resourceId}\``

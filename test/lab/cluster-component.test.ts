@@ -166,7 +166,7 @@ describe("Cluster in a user's own program", () => {
     const { shared, luna, ...others } = await site.succeed("status");
     assert.deepEqual([luna?.summary?.kind, luna?.warnings.length, others], ["cluster", 1, {}]);
     // It was refused for another address family.
-    assert.match(luna?.warnings[0] ?? "", /^the last `up` has failed; to continue, run .* up luna --lab/);
+    assert.match(luna?.warnings[0] ?? "", /^the last `up` has failed; to continue, run .* up luna/);
     assert.equal(
       shared?.warnings.at(-1),
       "skipped stack shop, because Pulumi.shop.yaml has no orrery:cluster; restore it, or use pulumi for this stack if your program defines its cluster",

@@ -91,7 +91,7 @@ describe("exec in a site that has deployed nothing", function () {
   it("is only suggested with --lab by a command in the lab", () => {
     const cluster = { id: 102, release: "stable", workers: { wk: { count: 1, labels: { "kubernetes.io/a": "b" } } } };
     writeFileSync(join(site, "Pulumi.luna.yaml"), JSON.stringify({ config: { "orrery:cluster": cluster } }));
-    assert.match(fleet("machine-config luna lunawk01"), /put this before it: .* exec --stack luna --folder/);
-    assert.match(fleet("start"), /put this before it: .* exec --stack luna --lab --folder/);
+    assert.match(fleet("machine-config luna lunawk01"), / exec --stack luna --folder \S+ kubectl label/);
+    assert.match(fleet("start"), / exec --stack luna --lab --folder \S+ kubectl label/);
   });
 });

@@ -32,11 +32,11 @@ describe("hints in the lab", () => {
     assert.equal(existsSync(readFileSync(join(site.folder, "used"), "utf8")), false);
   });
 
-  it("end with the way to run their tools", async () => {
+  it("include the way to run their tools", async () => {
     await site.succeed("up luna");
     const text = await fleet("credentials luna ada");
-    const [, hint] = /To revoke the kubeconfig: (.*)/.exec(text) ?? assert.fail(text);
-    const [, prefix] = /put this before it: .* (exec --stack luna --lab .*)\n$/.exec(text) ?? assert.fail(text);
+    const [, prefix, hint] =
+      /To revoke the kubeconfig: .* (exec --stack luna --lab .*) (kubectl .*)/.exec(text) ?? assert.fail(text);
     assert.match(await fleet(`${prefix} ${hint}`), /^0 /);
     assert.match(await fleet(`${prefix} pulumi stack --show-name`), /^0 luna\n/);
   });
@@ -47,7 +47,7 @@ describe("hints in the lab", () => {
     const args = ["fleet/main.ts", "credentials", "luna", "bo", "--lab", "--folder", folder];
     const { stdout, stderr } = await run(process.execPath, args, { cwd: projectFolder, timeoutSeconds: 300 });
     unlinkSync(folder);
-    assert.ok(`${stdout}${stderr}`.includes(`exec --stack luna --lab --folder '${folder}'\n`), stdout + stderr);
+    assert.ok(`${stdout}${stderr}`.includes(`exec --stack luna --lab --folder '${folder}' kubectl`), stdout + stderr);
   });
 
   it("can be followed after the saved credentials have expired", async () => {

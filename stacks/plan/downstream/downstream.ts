@@ -25,6 +25,7 @@ import { reservedNameProblems } from "../../../components/downstream-clusters/re
 import { type VyosPlan, vyosCommands } from "../../../components/network/router-vyos.ts";
 import { publishedInstaller } from "../../../components/talos-image/image-names.ts";
 import { type ImagePlan, planImage } from "../../../components/talos-image/image-plan.ts";
+import { cli, settingsPlace } from "../../../config/command-name.ts";
 import { downstreamSchema } from "../../../config/downstream.ts";
 import {
   type DownstreamClusterConfig,
@@ -94,7 +95,7 @@ export function planDownstream(management: Management): { downstream?: Downstrea
     const problems = problemIf(downstream?.crossplane, {
       path: "downstream.crossplane",
       value: true,
-      message: "requires a downstream cluster in the stack file, because tenants get their add-ons from its profiles",
+      message: `requires a downstream cluster in ${settingsPlace()}, because tenants get their add-ons from its profiles`,
       hint: "add a cluster below downstream.clusters, or remove this setting",
     });
     return { problems };
@@ -451,7 +452,7 @@ function clusterProblems(
         path: `${path}.replace[${index}]`,
         value: machine,
         message: `is not a machine of ${name}`,
-        allowed: `a name such as ${name}-workers-x7k2p; to list them, run kubectl get machines --namespace ${name}`,
+        allowed: `a name such as ${name}-workers-x7k2p; to list them, run ${cli("kubectl")} get machines --namespace ${name}`,
       }),
     ),
     ...problemIf(!provided.includes(`infrastructure:${infrastructure}`), {

@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
+import { setInvocation } from "../../../config/hint-context.ts";
+import { useInHints } from "../../../fleet/command-line/invocation.ts";
 import { maintainHost } from "../../../fleet/hosts/maintenance.ts";
 import { rebootNodes } from "../../../fleet/hosts/reboot.ts";
 import { Cluster, type ClusterArgs } from "../../../stacks/public.ts";
@@ -27,6 +29,7 @@ describe("the commands for a Cluster with arguments, whose program returns no ou
   before(() => site.succeed("up shared"));
   // Each command must work on a machine that has never used the cluster.
   beforeEach(() => rmSync(join(site.folder, ".orrery/lab/luna"), { recursive: true, force: true }));
+  afterEach(() => setInvocation(undefined));
   after(() => site.remove());
 
   it("reports a first `up` that has failed", async () => {
@@ -35,11 +38,15 @@ describe("the commands for a Cluster with arguments, whose program returns no ou
     assert.match(await site.pulumi("up", luna, { faults: [fault] }), /injected fault/);
     assert.match((await status()).warnings.join(), /the last `up` has failed, and none has succeeded yet/);
     const place = { lab: true, folder: site.folder };
+    useInHints(place);
     const terminal = { options: { display: () => silent, stop: neverStopped }, log() {} };
     const { error } = await maintainHost({ ...place, host: "pve01", dryRun: true }, terminal);
-    assert.match(String(error), /has not finished; run `pulumi up -s luna`/);
+    assert.match(String(error), /has not finished; run `.* exec --lab --folder \S+ pulumi up -s luna`/);
     const reboot = rebootNodes({ ...place, cluster: "luna", nodes: ["lunacp01"] }, terminal.options, terminal.log);
-    await assert.rejects(reboot, /the first `up` of cluster luna has not finished; run `pulumi up -s luna`/);
+    await assert.rejects(
+      reboot,
+      /the first `up` of cluster luna has not finished; run `.* exec --lab --folder \S+ pulumi up -s luna`/,
+    );
     assert.equal(await site.pulumi("up", luna), "");
   });
 
@@ -93,7 +100,7 @@ describe("the commands for a Cluster with arguments, whose program returns no ou
       Object.assign(parts.talos?.machines["vm/102021"] ?? assert.fail(), { phase: "off" }),
     );
     const { text } = await runAsText(site, "rotate luna --talos --without lunawk01");
-    assert.match(text, /lunawk01 has the old authority; .*`replace` cannot read the arguments of Cluster, so see /);
+    assert.match(text, /lunawk01 has the old authority; .* \(first move the arguments of Cluster to the stack file/);
   });
 
   it("is destroyed by its program", async () => {

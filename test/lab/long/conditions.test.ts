@@ -120,7 +120,7 @@ describe("conditions of a cluster in the lab", () => {
       it("is no outage in `status`, the report and `drift`", async () => {
         const outcome = await site.run("status --json");
         const text = renderOutcome(outcome, site.folder);
-        assert.match(text, /next steps:\n {2}.* (resume pve01|power-on luna) --lab --folder \S+\n$/);
+        assert.match(text, /next steps:\n {2}.* (resume pve01|power-on luna)\n$/);
         assert.doesNotMatch(text, /not ready|unknown|rpc error|destroy/);
         const view = viewOf(outcome, Date.now());
         assert.equal(view.clusters[0]?.health.text, kind === "shutdown" ? "Shut down" : "In maintenance");

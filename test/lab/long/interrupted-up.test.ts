@@ -39,10 +39,7 @@ describe("an interrupted first up in the lab", () => {
 
   it("succeeds if it is repeated, and then has no more changes", async () => {
     const unfinished = (await site.succeed("status luna")).luna?.warnings.join("\n") ?? "";
-    assert.match(
-      unfinished,
-      /^the first `up` has not finished \(resources so far: \d+\); to continue, run .* up luna --lab/,
-    );
+    assert.match(unfinished, /^the first `up` has not finished \(resources so far: \d+\); to continue, run .* up luna/);
     const first = await site.succeed("up luna --only");
     assert.ok(first.luna?.summary?.kind === "cluster");
     assert.deepEqual(

@@ -107,7 +107,7 @@ describe("the replacement of bare-metal machines", () => {
     setData(true);
     await refuses(replace("two"), /the installation would erase \/dev\/sda/);
     setData(false);
-    await refuses(up, /the old one still runs at 10.0.60.12; `.*replace <cluster> two`/);
+    await refuses(up, /the old one still runs at 10.0.60.12; `.*replace \w+ two`/);
     assert.deepEqual(await effectsOf(replace("two")), ["node.reset two", "node.install two"]);
     assert.deepEqual(members().sort(), [11, 98, 99]);
     const { phase, persisted } = site.world().parts.talos?.machines[`metal/${mac(12)}`] ?? assert.fail();

@@ -192,7 +192,7 @@ describe("a broken node in the lab", () => {
         Object.assign(machine, { phase, ready: phase === "running" });
       });
     setPhase("booting");
-    await assert.rejects(site.replace("luna", "lunacp01"), /lunacp01 was not removed.* replace luna lunacp01 --lab/);
+    await assert.rejects(site.replace("luna", "lunacp01"), /lunacp01 was not removed.* replace luna lunacp01/);
     setPhase("running");
   });
 
@@ -202,7 +202,7 @@ describe("a broken node in the lab", () => {
   });
 
   it("is refused if it does not exist, with the command to repeat", async () => {
-    const message = /cannot replace lunawk09: .*available: lunacp01, .* replace luna lunawk09 --lab/;
+    const message = /cannot replace lunawk09: .*available: lunacp01, .* replace luna lunawk09/;
     await assert.rejects(site.replace("luna", "lunawk09"), message);
   });
 });
@@ -233,7 +233,7 @@ describe("an upgrade through several minor versions in the lab", () => {
       const machine = { name: "lunabm01", role: "worker", suffix: 31, installDisk: "/dev/nvme0n1" };
       config.metal = [{ ...machine, releaseExtensions: false, extensions: ["siderolabs/intel-ucode"] }];
     });
-    await assert.rejects(site.upgrade("luna"), /cluster "luna" is not deployed; .*npm run fleet -- up luna --lab/);
+    await assert.rejects(site.upgrade("luna"), /cluster "luna" is not deployed; .*npm run fleet -- up luna/);
     await assert.rejects(site.replace("luna", "lunawk01"), /cannot replace lunawk01: cluster luna is not deployed/);
     await site.succeed("up luna terra");
     const schematics = () =>
@@ -277,7 +277,7 @@ describe("an upgrade through several minor versions in the lab", () => {
     const fault = { provider: "talosctl", operation: "upgrade", kind: "error" } as const;
     await assert.rejects(
       site.upgrade("terra", { faults: [fault] }),
-      /the upgrade of cluster terra .* has stopped.*npm run fleet -- upgrade terra --lab/,
+      /the upgrade of cluster terra .* has stopped.*npm run fleet -- upgrade terra/,
     );
     const setPhase = (phase: "booting" | "running") =>
       site.changeWorld((world) => {

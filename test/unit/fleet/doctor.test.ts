@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { describe, it } from "mocha";
-import { cli, useExecInHints } from "../../../config/command-name.ts";
+import { cli } from "../../../config/command-name.ts";
 import { type Answer, checkAddresses, probePort } from "../../../fleet/doctor/addresses.ts";
 import { checkDataCenter } from "../../../fleet/doctor/data-center.ts";
 import { findingOf, type Get, renderResults } from "../../../fleet/doctor/findings.ts";
@@ -189,11 +189,8 @@ describe("doctor", () => {
   });
 
   it("has only the command as the fix of a missing secret, even if pulumi needs exec", () => {
-    const before = process.env.ORRERY_EXEC_HINTS;
-    useExecInHints(["pulumi"]);
     const hint = `${cli("pulumi")} config set --secret orrery:key --stack sol`;
     const { fix } = findingOf({ path: "orrery:key", message: "is missing", allowed: "a password", hint });
-    process.env.ORRERY_EXEC_HINTS = before ?? "";
     assert.equal(fix, hint);
   });
 

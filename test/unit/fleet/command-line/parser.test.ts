@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { keepLabInHints, orrery } from "../../../../config/command-name.ts";
 import { UsageError } from "../../../../fleet/command-line/arguments.ts";
 import { commandTable, loadCommands } from "../../../../fleet/command-line/command-table.ts";
 import {
@@ -160,21 +159,6 @@ describe("fleet/command-line/parser", function () {
       output("--version"),
       `${JSON.parse(readFileSync(join(repository, "package.json"), "utf8")).version}\n`,
     );
-  });
-
-  it("keeps --lab in the hints for every command that accepts it", async () => {
-    const env = { ORRERY_COMMAND: "orrery" };
-    keepLabInHints(env);
-    for (const { name, command } of await loadCommands()) {
-      const hasLab = command.options.lab !== undefined && name !== "start" && !command.passesOn;
-      assert.equal(orrery(`${name} luna`, env), `orrery ${name} luna${hasLab ? " --lab" : ""}`);
-    }
-    assert.equal(orrery("up --lab --only", env), "orrery up --lab --only");
-  });
-
-  it("names the program as the user has called it", () => {
-    assert.equal(orrery("up luna", {}), "npm run fleet -- up luna");
-    assert.equal(orrery("up luna", { ORRERY_COMMAND: "npx orrery" }), "npx orrery up luna");
   });
 });
 

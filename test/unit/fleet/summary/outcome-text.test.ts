@@ -5,6 +5,7 @@ import { downstreamMovesOf, movesOf } from "../../../../fleet/summary/moves.ts";
 import { renderOutcome } from "../../../../fleet/summary/outcome-text.ts";
 import { clusterSummary, sharedSummary } from "../../../../fleet/summary/stack-summary.ts";
 import { parseMachines } from "../../../../operations/downstream/machines.ts";
+import { calledWith } from "../../../support/hints.ts";
 
 const outputs = {
   purpose: "staging",
@@ -111,7 +112,7 @@ describe("fleet/summary", () => {
     ];
     const stack: StackOutcome = { ...emptyOutcome("luna"), result: "planned", changes, unchangedResources: 7 };
     assert.equal(
-      renderOutcome(outcomeOf(stack, { verb: "preview", folder: "/p" }), "/"),
+      calledWith({ lab: true, folder: "/p" }, () => renderOutcome(outcomeOf(stack, { verb: "preview" }), "/")),
       [
         "luna: 1 to create, 1 to replace, 7 unchanged",
         "  + create  Vm lunacp01",
@@ -127,7 +128,7 @@ describe("fleet/summary", () => {
   it("suggests commands with --only after such a run, if the command supports it", () => {
     const next = (extra: Partial<FleetOutcome>, stack: Partial<StackOutcome>) => {
       const outcome = outcomeOf({ ...emptyOutcome("luna"), ...stack }, { only: true, ...extra });
-      const text = renderOutcome(outcome, "/p");
+      const text = calledWith({ lab: true }, () => renderOutcome(outcome, "/p"));
       return text.match(/npm run fleet -- .*/g);
     };
     assert.deepEqual(next({ verb: "preview" }, { result: "planned" }), ["npm run fleet -- up luna --only --lab"]);

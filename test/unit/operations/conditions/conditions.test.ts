@@ -22,7 +22,7 @@ function read(vms: Record<string, Live>, others: string[] = []): Condition[] {
   ];
   const upgradingTo = others.includes("upgrade") ? { talos: "v1.14.1", kubernetes: "1.35.1" } : undefined;
   const restore = others.includes("restore") ? { startedAt: "noon", snapshot: "it's here.db" } : undefined;
-  return conditionsOf("luna", { resources, deployed: { nodes, upgradingTo, offlineHosts }, restore }, (words) => words);
+  return conditionsOf("luna", { resources, deployed: { nodes, upgradingTo, offlineHosts }, restore });
 }
 
 function subsetsOf<T>([first, ...rest]: T[]): T[][] {
@@ -38,12 +38,12 @@ describe("conditions of a cluster", () => {
     const marked = { maintainedHost: "pve1" };
     const vms = { a: { ...marked, ...off }, b: { ...marked, host: "pve2" }, c: marked, d: shutDown };
     assert.deepEqual(read(vms, ["upgrade", "rotation", "restore", "import"]).map(describeCondition), [
-      "cluster luna is partly shut down (off: d); to end this, run `power-on luna`",
-      "host pve1 is in maintenance (off: a; drained: c; migrated: b); to end this, run `resume pve1`",
-      "the import of stack luna was interrupted, so its state is incomplete; to finish it, run `import luna`",
-      "the restore of cluster luna from noon has not finished; to finish it, run `restore luna --from 'it'\\''s here.db'`",
-      "the rotation of the Talos certificate authority of luna has not finished; to finish it, run `rotate luna --talos --kubernetes`",
-      "the upgrade of cluster luna to Talos v1.14.1 and Kubernetes 1.35.1 has not finished; to finish it, run `up luna`",
+      "cluster luna is partly shut down (off: d); to end this, run `npm run fleet -- power-on luna`",
+      "host pve1 is in maintenance (off: a; drained: c; migrated: b); to end this, run `npm run fleet -- resume pve1`",
+      "the import of stack luna was interrupted, so its state is incomplete; to finish it, run `npm run fleet -- import luna`",
+      "the restore of cluster luna from noon has not finished; to finish it, run `npm run fleet -- restore luna --from 'it'\\''s here.db'`",
+      "the rotation of the Talos certificate authority of luna has not finished; to finish it, run `npm run fleet -- rotate luna --talos --kubernetes`",
+      "the upgrade of cluster luna to Talos v1.14.1 and Kubernetes 1.35.1 has not finished; to finish it, run `npm run fleet -- up luna`",
     ]);
   });
 
@@ -96,8 +96,11 @@ describe("the table of conditions", () => {
   it("names a maintenance before a shutdown if the cluster cannot start without its host", () => {
     const held = { ...shutDown, maintainedHost: "pve1" };
     const advice = (cp2: Live) => refusalOf("up with changes", read({ cp1: held, cp2, cp3: shutDown }));
-    assert.match(advice(held) ?? "", /; run `resume pve1` and then `power-on luna` first$/);
-    assert.match(advice(shutDown) ?? "", /; run `power-on luna` first$/);
+    assert.match(
+      advice(held) ?? "",
+      /; run `npm run fleet -- resume pve1` and then `npm run fleet -- power-on luna` first$/,
+    );
+    assert.match(advice(shutDown) ?? "", /; run `npm run fleet -- power-on luna` first$/);
   });
 
   it("keeps the ways for an emergency open", () => {
@@ -115,7 +118,7 @@ describe("the table of conditions", () => {
     assert.equal(
       refusalOf("up", read({ cp1: { ...off, isOffline: true, maintainedHost: "pve1" } }, ["rotation"])),
       "host pve1 is in maintenance, and the rotation of the Talos certificate authority of luna has not finished; " +
-        "run `resume pve1` and then `rotate luna --talos --kubernetes` first; " +
+        "run `npm run fleet -- resume pve1` and then `npm run fleet -- rotate luna --talos --kubernetes` first; " +
         "if pve1 does not return, see docs/recovery.md#a-host-is-lost",
     );
   });

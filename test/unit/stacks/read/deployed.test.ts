@@ -297,7 +297,7 @@ describe("VMs of a cluster that are not in the state", () => {
 
   it("are rejected if the state is empty", () => {
     const wrongBackend = [
-      ": the VMs of this cluster exist (lunacp01, lunacp02, lunacp03, lunawk01, lunadb01), but the state of its stack is empty: wrong backend? (`pulumi whoami --verbose` shows the backend in use; log in to the one that has the state, rebuild a lost state with `npm run fleet -- import`, or delete the VMs on their hosts if they are not needed)",
+      ": the VMs of this cluster exist (lunacp01, lunacp02, lunacp03, lunawk01, lunadb01), but the state of its stack is empty: wrong backend? (`pulumi whoami --verbose` shows the backend in use; log in to the one that has the state, rebuild a lost state with `npm run fleet -- import <cluster>`, or delete the VMs on their hosts if they are not needed)",
     ];
     assert.deepEqual(problems({}, empty, guests), wrongBackend);
     assert.deepEqual(problems({ id: 103 }, empty, guests), wrongBackend);

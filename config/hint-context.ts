@@ -1,0 +1,66 @@
+/** What the hints of `command-name.ts` depend on: the user's command line, and the stack that a message is about. */
+import { AsyncLocalStorage } from "node:async_hooks";
+
+/** How the user has called the fleet program. */
+export interface Invocation {
+  lab: boolean;
+  /** Value of `--folder`, as one word of a shell command. @default none */
+  folder?: string;
+  /** The only cluster that the command can be about. @default unknown */
+  cluster?: string;
+  /** Tools that the user's shell lacks, or that need the settings of the site. @default none */
+  execTools?: string[];
+}
+
+interface HintedStack {
+  name: string;
+  /** Whether a `Cluster` with arguments defines it. @default its stack file decides */
+  hasArguments?: boolean;
+}
+
+/** A variable, so that it also applies to the programs that the engine and `exec` start. */
+const variable = "ORRERY_HINTS";
+
+/** Several stacks can run in one process. */
+const stacks = new AsyncLocalStorage<HintedStack | undefined>();
+
+let lacksCluster: ((stack: string) => boolean) | undefined;
+
+/**
+ * Sets the command line of this process.
+ * @param isLeftToProgram returns whether the file of a stack has no cluster
+ */
+export function setInvocation(value: Invocation | undefined, isLeftToProgram?: (stack: string) => boolean): void {
+  if (value) process.env[variable] = JSON.stringify(value);
+  else delete process.env[variable];
+  lacksCluster = isLeftToProgram;
+}
+
+/** Returns undefined if the user has called Pulumi directly. */
+export function invocation(): Invocation | undefined {
+  const text = process.env[variable];
+  return text ? JSON.parse(text) : undefined;
+}
+
+/** Runs `work`, whose hints are about a stack. */
+export function aboutStack<T>(stack: HintedStack, work: () => T): T {
+  return stacks.run(stack, work);
+}
+
+/** Binds the function of a hook to the current stack, because the engine calls it outside of the program's run. */
+export function aboutThisStack<A extends unknown[], R>(work: (...args: A) => R): (...args: A) => R {
+  const stack = stacks.getStore();
+  return (...args) => stacks.run(stack, work, ...args);
+}
+
+/** Returns the stack that hints are about. Commands need this name, which can differ from that of its cluster. */
+export function hintedStack(fallback = "<stack>"): string {
+  return stacks.getStore()?.name ?? fallback;
+}
+
+/** Returns whether a `Cluster` with arguments defines a stack. @param stack @default the one that hints are about */
+export function hasArguments(stack: string | undefined = stacks.getStore()?.name): boolean {
+  if (stack === undefined) return false;
+  const current = stacks.getStore();
+  return (current?.name === stack ? current.hasArguments : undefined) ?? lacksCluster?.(stack) ?? false;
+}

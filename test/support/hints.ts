@@ -1,0 +1,14 @@
+import { type Invocation, setInvocation } from "../../config/hint-context.ts";
+
+/**
+ * Runs `work` with the hints of a command line.
+ * @param ofPrograms stacks that a `Cluster` with arguments defines
+ */
+export function calledWith<T>(invocation: Invocation | undefined, work: () => T, ofPrograms: string[] = []): T {
+  setInvocation(invocation, (stack) => ofPrograms.includes(stack));
+  try {
+    return work();
+  } finally {
+    setInvocation(undefined);
+  }
+}
