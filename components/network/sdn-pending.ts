@@ -6,6 +6,7 @@
  * 9.2.11: PVE/API2/Network.pm (`index`, `reload_network_config`) and www/manager6/sdn/RouteMapPanel.js.
  */
 
+import { hasStatus } from "../../facts/request-error.ts";
 import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { isSilence } from "../../machines/proxmox/connection.ts";
 
@@ -77,7 +78,7 @@ async function changedFilters(api: Api): Promise<string[]> {
 /** @param none result if this version of Proxmox VE does not have such objects */
 function listIfKnown<T>(api: Api, path: string, none: T): Promise<T> {
   return api.call<T>("GET", `/cluster/sdn/${path}?pending=1`).catch((error: Error) => {
-    if (/: 501 /.test(error.message)) return none;
+    if (hasStatus(error, 501)) return none;
     throw error;
   });
 }

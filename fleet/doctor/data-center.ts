@@ -1,5 +1,6 @@
 /** Runs the checks that need the API of Proxmox VE. None of them changes anything. */
 import { messageOf } from "../../facts/message.ts";
+import { hasStatus } from "../../facts/request-error.ts";
 import type { Guest } from "../../stacks/checks/vm-id-conflicts.ts";
 import {
   type CheckResult,
@@ -17,8 +18,10 @@ import { checkVmIds, readGuests } from "./vm-ids.ts";
 
 export const dataCenterChecks = ["privileges", "hosts", "storages", "bridges", "VM IDs"];
 
+const checkToken =
+  "check the name and the secret of the token; `pveum user token list <user>` shows whether it has expired";
+/** By the messages of Node.js. */
 const remedies: [RegExp, string][] = [
-  [/: 401 /, "check the name and the secret of the token; `pveum user token list <user>` shows whether it has expired"],
   [
     /altnames|hostname/i,
     "use a name from the host's certificate in the endpoint, or set proxmox.insecure: true in Pulumi.shared.yaml",
@@ -44,7 +47,7 @@ export async function checkDataCenter(
   } catch (reason) {
     const message = messageOf(reason);
     const fix = remedies.find(([pattern]) => pattern.test(message))?.[1] ?? reachEndpoint;
-    return { results: withoutApi([error(message, fix)]) };
+    return { results: withoutApi([error(message, hasStatus(reason, 401) ? checkToken : fix)]) };
   }
   const [{ version }, hosts, guests] = found;
   const [major = 0, minor = 0] = version.split(".").map(Number);

@@ -2,7 +2,7 @@
 
 import { cli, orrery } from "../../config/command-name.ts";
 import { imageStorageOf } from "../../config/shared.ts";
-import { messageOf } from "../../facts/message.ts";
+import { hasStatus } from "../../facts/request-error.ts";
 import { shellWord } from "../../facts/shell-word.ts";
 import { withAccess } from "../../machines/proxmox/cluster-api-access.ts";
 import { offersOf } from "../../stacks/plan/downstream/management.ts";
@@ -44,7 +44,7 @@ export async function checkTokens(
     if (!secret) continue;
     const [user, name] = account.split("!").map(shellWord);
     const rejected = (reason: unknown) =>
-      /: 401 /.test(messageOf(reason))
+      hasStatus(reason, 401)
         ? [
             error(
               `Proxmox VE rejects the token ${account} with the secret in orrery:${key}`,

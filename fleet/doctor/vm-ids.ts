@@ -1,6 +1,6 @@
 /** Source: github.com/proxmox/pve-manager: PVE/API2/Cluster.pm (`resources` omits guests without `VM.Audit`, `nextid`). */
 import { clusterKey, describe, locate, stackFileName } from "../../config/index.ts";
-import { messageOf } from "../../facts/message.ts";
+import { hasStatus } from "../../facts/request-error.ts";
 import { type Guest, takenVmProblems } from "../../stacks/checks/vm-id-conflicts.ts";
 import { error, type Finding, type Get, type Planned, plannedVms } from "./findings.ts";
 
@@ -33,7 +33,7 @@ export async function checkVmIds(planned: Planned, get: Get, guests: Guest[]): P
     if (guests.some((guest) => guest.vmId === vmId)) continue;
     const isUsed = await get(`/cluster/nextid?vmid=${vmId}`).then(
       () => false,
-      (reason: unknown) => (/: 400 /.test(messageOf(reason)) ? true : Promise.reject(reason)),
+      (reason: unknown) => (hasStatus(reason, 400) ? true : Promise.reject(reason)),
     );
     if (!isUsed) continue;
     findings.push(

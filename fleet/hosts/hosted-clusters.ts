@@ -14,6 +14,7 @@ import { messageOf } from "../../facts/message.ts";
 import { podsOnControlPlanes } from "../../facts/scheduling.ts";
 import { withPatchedScheduling } from "../../machines/config/patched-scheduling.ts";
 import { ProxmoxApi } from "../../machines/proxmox/api.ts";
+import { lacksAccess } from "../../machines/proxmox/connection.ts";
 import { stackVariables, type Variables } from "../../machines/proxmox/credentials.ts";
 import { VmControl } from "../../machines/proxmox/vm-control.ts";
 import type { Inventory } from "../../machines/proxmox/vm-inventory.ts";
@@ -52,10 +53,12 @@ export interface ClustersRequest extends ProjectRequest {
 /** A deployed cluster. It has no picture if its state was not read. */
 export type FoundCluster = HostedCluster & { picture?: ClusterPicture; conditions: () => Promise<Condition[]> };
 
-/** What Proxmox VE has answered at the start. It has neither field if no host is used. */
+/** What Proxmox VE has answered at the start. It has no field if no host is used. */
 export interface FirstAnswer {
   inventory?: Inventory;
   problem?: string;
+  /** Whether the credentials are missing or rejected. */
+  lacksAccess?: boolean;
 }
 
 /** @throws UsageError before `work` starts; Error if a stack cannot be read */
@@ -92,6 +95,7 @@ export async function withClusters<T>(
     if (hasVms || hosts.length > 0 || !shared) {
       first.inventory = await vms.inventory().catch((error: unknown) => {
         first.problem = messageOf(error);
+        first.lacksAccess = lacksAccess(error);
         return undefined;
       });
     }

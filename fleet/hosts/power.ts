@@ -80,7 +80,7 @@ export function powerOn(request: PowerRequest, terminal: Terminal): Promise<Powe
   return outcomeOf(
     withClusters({ ...request, withoutState: true }, terminal, async (clusters, vms, first) => {
       // Hosts that still boot get time, but not wrong credentials.
-      if (hasVms(clusters) && /is not set|: 40[13] /.test(first.problem ?? "")) throw new Error(first.problem);
+      if (hasVms(clusters) && first.lacksAccess) throw new Error(first.problem);
       const results = await Promise.all(
         clusters.map((each) =>
           new PowerOn(each).run().catch((error: unknown) => ({

@@ -2,6 +2,7 @@
 
 import { isIPv6 } from "node:net";
 import { messageOf } from "../../facts/message.ts";
+import { hasStatus } from "../../facts/request-error.ts";
 import { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { hasCredentials, tokenVariable, type Variables } from "../../machines/proxmox/credentials.ts";
 import { UsageError } from "../command-line/arguments.ts";
@@ -92,9 +93,12 @@ async function logIn(
     }
     const api = new ProxmoxApi(server, { ...credentials, PROXMOX_VE_ENDPOINT: endpoint });
     const get: Get = (path) => api.call("GET", path);
-    const refusal = await get("/version").then(() => undefined, messageOf);
+    const refusal = await get("/version").then(
+      () => undefined,
+      (error: Error) => error,
+    );
     if (!refusal) return { api, get, account: accountOf(credentials), token: credentials.PROXMOX_VE_API_TOKEN };
-    if (!/: 40[01] /.test(refusal)) throw new Error(`${endpoint}: ${refusal}`);
+    if (!hasStatus(refusal, 400, 401)) throw new Error(`${endpoint}: ${messageOf(refusal)}`);
     const problem = credentials.PROXMOX_VE_API_TOKEN
       ? `${endpoint} rejects the token; check its ID and its secret (user@realm!name=<secret>)`
       : `${endpoint} rejects the user or the password; a user with a second factor must use an API token`;

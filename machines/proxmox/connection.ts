@@ -1,7 +1,7 @@
 /** Requests to one endpoint of Proxmox VE, with the settings of its provider. */
 
 import type { HostGroup, ProxmoxServer } from "../../config/host-groups.ts";
-import { messageOf } from "../../facts/message.ts";
+import { hasStatus, RequestError, type RequestFailure } from "../../facts/request-error.ts";
 import { useSystemNetwork } from "../tools/system-network.js";
 import { groupVariables, hasCredentials, usualTokenVariable, type Variables } from "./credentials.ts";
 
@@ -13,9 +13,8 @@ export type Method = "GET" | "POST" | "PUT" | "DELETE";
 const connectMs = 10_000;
 
 const readAttempts = 3;
-/** Errors of Node.js, of a reverse proxy, and of a host that passes a request on. A timeout is not repeated. */
-const brokenConnection =
-  /\b(ECONNRESET|EPIPE)\b|socket (hang up|disconnected)|: 502 |: 59\d (Broken pipe|Connection reset)/;
+
+class MissingVariable extends Error {}
 
 /** Source: pve.proxmox.com/wiki/Proxmox_VE_API. */
 export class Connection {
@@ -29,8 +28,9 @@ export class Connection {
     this.group = group;
     this.certificate = server.certificate;
     this.env = groupVariables(server, group, env);
-    if (!hasCredentials(this.env)) throw new Error(`${usualTokenVariable(group)} is not set`);
-    if (!this.env.PROXMOX_VE_ENDPOINT && !env.ORRERY_PROXMOX_MIRROR) throw new Error("PROXMOX_VE_ENDPOINT is not set");
+    if (!hasCredentials(this.env)) throw new MissingVariable(`${usualTokenVariable(group)} is not set`);
+    if (!this.env.PROXMOX_VE_ENDPOINT && !env.ORRERY_PROXMOX_MIRROR)
+      throw new MissingVariable("PROXMOX_VE_ENDPOINT is not set");
   }
 
   async reply(method: Method, path: string, parameters?: Record<string, string>): Promise<Reply> {
@@ -45,7 +45,7 @@ export class Connection {
         return await this.send(method, path, headers, new URLSearchParams(parameters).toString());
       } catch (error) {
         // Any other request can have been carried out.
-        if (method !== "GET" || attempt === readAttempts || !brokenConnection.test(messageOf(error))) throw error;
+        if (method !== "GET" || attempt === readAttempts || !isBroken(error)) throw error;
       }
     }
   }
@@ -85,27 +85,32 @@ export class Connection {
       timeout: connectMs,
     };
     return new Promise((resolve, reject) => {
-      const fail = (reason: string) =>
-        reject(new Error(`Proxmox VE${own ? ` at ${own}` : ""}: ${method} ${path}: ${reason}`));
+      const fail = (reason: string, failure?: RequestFailure) =>
+        reject(new RequestError(`Proxmox VE${own ? ` at ${own}` : ""}: ${method} ${path}: ${reason}`, failure));
       const sent = request(url, options, (response) => {
         const chunks: Buffer[] = [];
         response.on("data", (chunk) => chunks.push(chunk));
         response.on("end", () => {
           const text = Buffer.concat(chunks).toString("utf8");
-          const { statusCode, statusMessage = "" } = response;
-          if (statusCode !== 200) return fail(`${statusCode} ${reasonOf(statusMessage, text)}`);
+          const { statusCode = 0, statusMessage = "" } = response;
+          if (statusCode !== 200) {
+            const reason = reasonOf(statusMessage, text);
+            // A host that passes a request on has its own statuses, with the error of its connection.
+            const code = /^(Broken pipe|Connection reset)/.test(reason) && statusCode >= 590 ? "ECONNRESET" : undefined;
+            return fail(`${statusCode} ${reason}`, { status: statusCode, code });
+          }
           try {
             return resolve({ ...JSON.parse(text) });
           } catch {
             return fail("the response is not from the API of Proxmox VE");
           }
         });
-        response.on("error", (error: NodeJS.ErrnoException) => fail(`${error.message} (${error.code})`));
+        response.on("error", (error: NodeJS.ErrnoException) => fail(`${error.message} (${error.code})`, error));
       });
       // This limit replaces the first one once the connection exists.
       sent.setTimeout(30_000);
-      sent.on("timeout", () => sent.destroy(new Error("no response")));
-      sent.on("error", (error) => fail(error.message || String((error as NodeJS.ErrnoException).code)));
+      sent.on("timeout", () => sent.destroy(new RequestError("no response", { code: "ETIMEDOUT" })));
+      sent.on("error", (error: NodeJS.ErrnoException) => fail(error.message || String(error.code), error));
       sent.end(body);
     });
   }
@@ -129,7 +134,18 @@ function reasonOf(statusMessage: string, body: string): string {
 
 /** Returns whether an endpoint is down. A rejected token or certificate is a mistake that no waiting corrects. */
 export function isSilence(error: unknown): boolean {
-  return /\b(ECONN\w+|E\w+UNREACH|EHOSTDOWN|ETIMEDOUT|ENOTFOUND|EAI_AGAIN|EPIPE)\b|no response|socket (hang up|disconnected)|: (50[234]|59\d) /.test(
-    messageOf(error),
-  );
+  if (!(error instanceof RequestError)) return false;
+  const { status = 0, code = "" } = error;
+  const isUnreachable = /^(ECONN\w+|E\w+UNREACH|EHOSTDOWN|ETIMEDOUT|ENOTFOUND|EAI_AGAIN|EPIPE)$/.test(code);
+  return isUnreachable || hasStatus(error, 502, 503, 504) || status >= 590;
+}
+
+/** Returns whether a connection broke, also behind a reverse proxy. A timeout is not repeated. */
+function isBroken(error: unknown): boolean {
+  return error instanceof RequestError && (error.status === 502 || ["ECONNRESET", "EPIPE"].includes(error.code ?? ""));
+}
+
+/** Returns whether the endpoint or the credentials are missing, or the credentials are rejected. */
+export function lacksAccess(error: unknown): boolean {
+  return error instanceof MissingVariable || hasStatus(error, 401, 403);
 }

@@ -1,5 +1,6 @@
 /** Reaches the groups of hosts, some of which can be down. */
 import { messageOf } from "../../facts/message.ts";
+import { hasStatus } from "../../facts/request-error.ts";
 import type { ProxmoxApi } from "./api.ts";
 import { isSilence } from "./connection.ts";
 import { tokenVariable } from "./credentials.ts";
@@ -58,5 +59,5 @@ export async function checkEndpoints({ groups }: ProxmoxApi): Promise<EndpointCh
 
 /** A group without its own token has tried the common one. */
 function tokenHint(error: unknown, { hosts: [first = ""] }: ProxmoxApi): string {
-  return /: 401 /.test(messageOf(error)) ? `; check the endpoint, and set its token in ${tokenVariable(first)}` : "";
+  return hasStatus(error, 401) ? `; check the endpoint, and set its token in ${tokenVariable(first)}` : "";
 }

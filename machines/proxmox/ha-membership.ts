@@ -5,6 +5,8 @@
  * Sources: github.com/bpg/terraform-provider-proxmox, v0.111.1: proxmoxtf/resource/vm/vm.go (`migrateStoppedHAVM`);
  * github.com/proxmox/pve-ha-manager, 5.2.0: src/PVE/HA/Config.pm (`delete_service_from_config`).
  */
+
+import { hasStatus } from "../../facts/request-error.ts";
 import type { ProxmoxApi } from "./api.ts";
 import { type Client, clientOf } from "./group-access.ts";
 import { VmControl } from "./vm-control.ts";
@@ -60,7 +62,7 @@ export class HaMembership {
   /** Proxmox VE 8 has no rules. */
   private rules(api: Client): Promise<Rule[]> {
     return api.call<Rule[]>("GET", "/cluster/ha/rules").catch((error: Error) => {
-      if (/: 501 /.test(error.message)) return [];
+      if (hasStatus(error, 501)) return [];
       throw error;
     });
   }

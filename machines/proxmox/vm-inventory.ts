@@ -54,7 +54,7 @@ export async function readInventory(api: Client): Promise<Inventory> {
   const { groups = [] } = api;
   if (groups.length < 2) return readGroup(api);
   const parts = await Promise.all(
-    groups.map(async (client): Promise<Inventory> => {
+    groups.map(async (client): Promise<Inventory & { error?: unknown }> => {
       try {
         const { hosts, guests } = await readGroup(client);
         const group = hosts.map(({ name }) => name);
@@ -62,12 +62,12 @@ export async function readInventory(api: Client): Promise<Inventory> {
         if (missing.length === client.hosts.length) throw new Error(`its endpoint only has ${group.join(", ")}`);
         return { hosts, guests: guests.map((guest) => ({ ...guest, group })) };
       } catch (error) {
-        return { hosts: client.hosts.map((name) => silentHost(name, messageOf(error))), guests: [] };
+        return { hosts: client.hosts.map((name) => silentHost(name, messageOf(error))), guests: [], error };
       }
     }),
   );
   const hosts = parts.flatMap((part) => part.hosts);
-  if (hosts.every(({ problem }) => problem)) throw new Error(hosts[0]?.problem);
+  if (hosts.every(({ problem }) => problem)) throw parts[0]?.error;
   return { hosts, guests: parts.flatMap((part) => part.guests) };
 }
 

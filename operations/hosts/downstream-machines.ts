@@ -6,6 +6,7 @@
  */
 import { orrery } from "../../config/command-name.ts";
 import { messageOf } from "../../facts/message.ts";
+import { hasStatus } from "../../facts/request-error.ts";
 import { managementIdOf } from "../../machines/proxmox/cluster-api.ts";
 import type { Inventory, ListedGuest } from "../../machines/proxmox/vm-inventory.ts";
 import type { ClusterTools } from "../clients/cluster-tools.ts";
@@ -58,7 +59,7 @@ export const roleHint =
 
 /** Returns the error of a request for a downstream machine, with a hint if the token may not change it. */
 export function explainRefusal(error: unknown): string {
-  return /: 403 /.test(messageOf(error)) ? `${messageOf(error)}; ${roleHint}` : messageOf(error);
+  return hasStatus(error, 403) ? `${messageOf(error)}; ${roleHint}` : messageOf(error);
 }
 
 /** Migrates downstream machines off a host, and back. None is shut down, because Cluster API would replace it. */

@@ -4,6 +4,7 @@
  * its options and a network device enable the firewall, and its default input policy is DROP), src/PVE/API2/Firewall.
  */
 
+import { hasStatus } from "../../../facts/request-error.ts";
 import type { ProxmoxApi } from "../../../machines/proxmox/api.ts";
 import { isNodeDescription } from "../../../machines/proxmox/vm-arguments.ts";
 import { type ListedGuest, readInventory } from "../../../machines/proxmox/vm-inventory.ts";
@@ -48,7 +49,7 @@ export async function findDormantRules(api: Api): Promise<DormantRules> {
 }
 
 function ifSupported<T>(request: Promise<T>, none: T): Promise<T> {
-  return request.catch((error: Error) => (/: 501 /.test(error.message) ? none : Promise.reject(error)));
+  return request.catch((error: Error) => (hasStatus(error, 501) ? none : Promise.reject(error)));
 }
 
 async function isFiltered(api: Api, { host, isVm, vmId }: ListedGuest): Promise<boolean> {

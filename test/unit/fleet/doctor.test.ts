@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { describe, it } from "mocha";
 import { cli } from "../../../config/command-name.ts";
+import { RequestError } from "../../../facts/request-error.ts";
 import { type Answer, checkAddresses, probePort } from "../../../fleet/doctor/addresses.ts";
 import { checkDataCenter } from "../../../fleet/doctor/data-center.ts";
 import { findingOf, type Get, renderResults } from "../../../fleet/doctor/findings.ts";
@@ -131,7 +132,8 @@ describe("doctor", () => {
     });
   }
 
-  const refusal = (text: string) => new Error(`Proxmox VE: GET /x: ${text}`);
+  const refusal = (text: string) =>
+    new RequestError(`Proxmox VE: GET /x: ${text}`, { status: Number.parseInt(text, 10) });
   const cases: [Record<string, unknown>, RegExp][] = [
     [
       { "/version": refusal("401 invalid token value!") },

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { foreignChanges } from "../../../components/network/sdn-pending.ts";
+import { RequestError } from "../../../facts/request-error.ts";
 import { findDormantRules } from "../../../stacks/shared/firewall/dormant-rules.ts";
 
 function failingAt(failing: string, reason: string) {
@@ -8,7 +9,7 @@ function failingAt(failing: string, reason: string) {
     "/cluster/sdn/vnets": [{ vnet: "dmz" }],
   };
   const call = async <T>(_method: string, path: string): Promise<T> => {
-    if (path === failing) throw new Error(`Proxmox VE: GET ${path}: ${reason}`);
+    if (path === failing) throw new RequestError(reason, { status: Number.parseInt(reason, 10) });
     return (path.includes("fabrics") ? { fabrics: [], nodes: [] } : (lists[path] ?? [])) as T;
   };
   return { call, reply: call<Record<string, unknown>> };
