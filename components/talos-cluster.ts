@@ -109,7 +109,7 @@ export class TalosCluster extends pulumi.ComponentResource {
       ...args,
       state: this.state,
       snapshots: { folder: args.snapshotFolder ?? ".orrery/snapshots", password: this.snapshotPassword },
-      talosconfig: this.talosconfig,
+      talosconfig: knownCredentials(this.talosconfig, secrets, args.deployed?.talosconfig),
       configurations,
       deployedStack: args.deployedStack ?? new DeployedStack([], args.destroying),
       beforeChanges: args.beforeChanges ?? (async () => {}),
@@ -186,7 +186,7 @@ export class TalosCluster extends pulumi.ComponentResource {
     );
   }
 
-  private renderTalosconfig({ facts, deployed }: TalosClusterArgs, secrets: Secrets): pulumi.Output<string> {
+  private renderTalosconfig({ facts }: TalosClusterArgs, secrets: Secrets): pulumi.Output<string> {
     const { talosConfig } = getClientConfiguration(
       {
         clusterName: facts.name,
@@ -195,7 +195,8 @@ export class TalosCluster extends pulumi.ComponentResource {
       },
       { parent: this },
     );
-    return knownCredentials(talosConfig, deployed?.talosconfig);
+    // The SDK drops the dependencies of a function whose arguments a preview does not know.
+    return pulumi.secret(pulumi.all([talosConfig, secrets.urn]).apply(([text]) => text));
   }
 
   private createMachines(
@@ -325,17 +326,21 @@ export class TalosCluster extends pulumi.ComponentResource {
         additionalSecretOutputs: ["clientConfiguration", "kubernetesClientConfiguration"],
       },
     );
-    const known = knownCredentials(kubeconfig.kubeconfigRaw, deployed?.kubeconfig);
+    const known = knownCredentials(kubeconfig.kubeconfigRaw, kubeconfig, deployed?.kubeconfig);
     return facts.tokenIssuer ? known.apply((text) => withEndpoint(text, facts.addresses.endpoint)) : known;
   }
 }
 
 /**
  * Returns credentials as a secret. In the month before they expire, a preview does not know the renewed ones, and every
- * add-on would appear to change. It uses the current ones.
+ * add-on would appear to change. It uses the current ones, with the same dependency.
  */
-function knownCredentials(renewed: pulumi.Output<string>, current?: () => string): pulumi.Output<string> {
-  return pulumi.secret(current && pulumi.runtime.isDryRun() ? current() : renewed);
+function knownCredentials(
+  renewed: pulumi.Output<string>,
+  source: pulumi.Resource,
+  current?: () => string,
+): pulumi.Output<string> {
+  return pulumi.secret(current && pulumi.runtime.isDryRun() ? source.urn.apply(current) : renewed);
 }
 
 /** The provider and `additionalSecretOutputs` both mark the value as secret, and the SDK only removes one mark. */

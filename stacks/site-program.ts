@@ -1,4 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
+import { afterUp } from "../operations/hooks/after-up.ts";
 import { readOwnState } from "../operations/hooks/read-state.ts";
 import { fleetRun } from "./fleet-run.ts";
 import { sharedStack } from "./names.ts";
@@ -13,9 +14,11 @@ export async function program(options: SiteOptions = {}): Promise<Outputs> {
   return fleetRun.getStore() || !pulumi.runtime.isDryRun() ? outputs : shortened(outputs);
 }
 
-/** The CLI prints all outputs of a new stack below the plan. The long ones are therefore left out of its first preview. */
+/** The CLI prints all outputs of a new stack below the plan. The long ones are therefore unknown in its first preview. */
 async function shortened(outputs: Outputs): Promise<Outputs> {
   if (!isEmpty(await readOwnState())) return outputs;
   const long = ["nodes", "release", "addons", "routerConfiguration", "downstream", "releases", "images"];
-  return Object.fromEntries(Object.entries(outputs).filter(([name]) => !long.includes(name)));
+  return Object.fromEntries(
+    Object.entries(outputs).map(([name, value]) => [name, long.includes(name) ? afterUp(value) : value]),
+  );
 }

@@ -5,7 +5,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { types } from "../../facts/resource-types.ts";
 import { fullTypeOf, nameOf } from "../../facts/urn.ts";
 import { hintsOfRun } from "../hooks/hints.ts";
-import { hookLog, refusalHook, whenRegistered } from "../hooks/hooks.ts";
+import { hookLog, refusalHook, resourceHook, whenRegistered } from "../hooks/hooks.ts";
 import type { DeployedStack } from "./deployed-stack.ts";
 
 interface DeletionGuardArgs {
@@ -99,21 +99,30 @@ export class DeletionGuard extends pulumi.ComponentResource {
 
 /**
  * Collects all resources that are registered from now on.
+ * @param state URNs in the state
  * @returns a function that returns those that exist: they are in the state, or this run has created them. A destroy
  * and an `up --target` skip new resources, and also everything that depends on them
  */
-export function collectResources(): (state: readonly string[]) => Promise<pulumi.Resource[]> {
+export function collectResources(state: readonly string[]): () => Promise<pulumi.Resource[]> {
+  const keyOf = (urn: string) => `${fullTypeOf(urn)} ${nameOf(urn)}`;
+  const keys = new Set(state.map(keyOf));
   const resources: { resource: pulumi.Resource; key: string }[] = [];
-  pulumi.runtime.registerStackTransformation(({ resource, type, name }) => {
-    resources.push({ resource, key: `${type} ${name}` });
-    return undefined;
+  // In a preview, a new resource has no ID. Only a hook tells it from a skipped one.
+  let note: pulumi.ResourceHook | undefined;
+  pulumi.runtime.registerStackTransformation(({ resource, type, name, props, opts }) => {
+    const key = `${type} ${name}`;
+    resources.push({ resource, key });
+    if (keys.has(key) || !pulumi.runtime.isDryRun()) return undefined;
+    note ??= resourceHook("is-planned", ({ urn }) => void keys.add(keyOf(urn)), { onDryRun: true });
+    const beforeCreate = [...(opts.hooks?.beforeCreate ?? []), note];
+    return { props, opts: { ...opts, hooks: { ...opts.hooks, beforeCreate } } };
   });
-  return async (state) => {
-    const keys = new Set(state.map((urn) => `${fullTypeOf(urn)} ${nameOf(urn)}`));
-    const existing = resources.filter(({ key }) => keys.has(key)).map(({ resource }) => resource);
-    const added = resources.filter(({ key }) => !keys.has(key)).map(({ resource }) => resource);
+  return async () => {
+    const all = [...resources];
+    const added = await created(all.filter(({ key }) => !keys.has(key)).map(({ resource }) => resource));
+    const existing = all.filter(({ key }) => keys.has(key)).map(({ resource }) => resource);
     // A component stands for all its children, including skipped ones.
-    return [...existing, ...(await created(added))].filter(pulumi.CustomResource.isInstance);
+    return [...existing, ...added].filter(pulumi.CustomResource.isInstance);
   };
 }
 

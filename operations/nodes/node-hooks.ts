@@ -19,7 +19,16 @@ import type { DeployedStack } from "../guards/deployed-stack.ts";
 import { replacedMachine } from "../guards/replacement-hooks.ts";
 import { vipHolder } from "../health/vip.ts";
 import { endsWithEngine } from "../hooks/ends-with-engine.ts";
-import { deletionLog, hookLog, previewHook, refusalHook, resourceHook, valuesLog, whenKnown } from "../hooks/hooks.ts";
+import {
+  deletionLog,
+  hookLog,
+  previewHook,
+  refusalHook,
+  resourceHook,
+  valuesLog,
+  whenKnown,
+  whenRegistered,
+} from "../hooks/hooks.ts";
 import type { PlannedSystems } from "../upgrade/catch-up.ts";
 import { revertedUpgrade } from "../upgrade/upgrade-order.ts";
 import { locateNodes } from "./address-moves.ts";
@@ -116,8 +125,8 @@ export class NodeHooks {
           }),
       ),
     );
-    this.machine = this.machineHooks();
-    this.configuration = this.configurationHooks();
+    this.machine = this.withPreviewedSteps("machine", this.machineHooks());
+    this.configuration = this.withPreviewedSteps("configuration", this.configurationHooks());
     this.beforeBootstrap = resourceHook(`${name}-installed`, () =>
       this.step(async ({ arrival }) => {
         await arrival.beforeBootstrap();
@@ -144,14 +153,16 @@ export class NodeHooks {
       const { nodes } = await this.args.state;
       // Only an update gives a new VM its ID.
       for (const { name } of this.args.facts.nodes.filter(({ name }) => nodes.get(name)?.vmId === undefined)) {
-        (this.args.machineOf(name) as pulumi.CustomResource | undefined)?.id.apply(
-          (id) => id && this.repairs.noteUpdate(),
-        );
+        const vm = this.args.machineOf(name) as pulumi.CustomResource | undefined;
+        vm?.id.apply((id) => id && this.repairs.noteUpdate());
+        if (vm && this.isPreview) this.repairs.noteUpdate();
       }
       await changed;
       const { lock, repairs, proxmox, stack, isPreview, isBootstrapping } = this;
       const end = new RolloutEnd({ ...this.args, lock, repairs, proxmox, stack, isPreview, isBootstrapping });
-      return end.run(await this.operations());
+      const planned = await end.run(await this.operations());
+      if (Object.values(planned).flat().length > 0) await this.announceRepairs();
+      return planned;
     };
     return this.repairs.during(endsWithEngine(run));
   }
@@ -178,6 +189,21 @@ export class NodeHooks {
   private step<T>(work: (operations: NodeOperations) => Promise<T>): Promise<T> {
     this.repairs.noteUpdate();
     return this.lock.step(async () => work(await this.operations()));
+  }
+
+  /** Lets a preview notice where `up` runs a {@link step}. */
+  private withPreviewedSteps(kind: string, hooks: pulumi.ResourceHookBinding): pulumi.ResourceHookBinding {
+    if (!this.isPreview) return hooks;
+    const note = resourceHook(`${this.name}-${kind}-step`, () => this.repairs.noteUpdate(), { onDryRun: true });
+    const noted = (list: pulumi.ResourceHookBinding["beforeCreate"]) => (list?.length ? [...list, note] : list);
+    return { ...hooks, beforeCreate: noted(hooks.beforeCreate), beforeUpdate: noted(hooks.beforeUpdate) };
+  }
+
+  /** `up` only needs the resource for repairs if it runs no {@link step} before them. */
+  private async announceRepairs(): Promise<void> {
+    const { facts, resourceOf, state } = this.args;
+    await whenRegistered(facts.nodes.flatMap(({ name }) => resourceOf(name) ?? []));
+    if (!this.revert && (await state).isBootstrapped) this.repairs.announce();
   }
 
   private machineHooks(): pulumi.ResourceHookBinding {

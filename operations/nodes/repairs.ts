@@ -48,6 +48,13 @@ export class Repairs {
     }
   }
 
+  /** Shows in a preview what {@link requireUpdate} does in `up`. */
+  announce(): void {
+    if (this.isUpdate) return;
+    this.resource ??= this.register();
+    this.time.resolve(pulumi.runtime.unknownValue);
+  }
+
   /** @throws NoUpdate in a destroy, a refresh, and an update that targets other resources */
   async requireUpdate(): Promise<void> {
     if (this.isUpdate) return;

@@ -7,6 +7,7 @@ import type { Release } from "../../config/shared.ts";
 import { type Canaries, hasCanaries, unfinished } from "../../facts/canaries.ts";
 import type { Deployed } from "../../facts/facts.ts";
 import { dataPassword } from "../../operations/backup/data/record.ts";
+import { afterUp } from "../../operations/hooks/after-up.ts";
 import { isSameRelease } from "../checks/staging.ts";
 import type { Outputs } from "../options.ts";
 import { backupStoreOf } from "./backup-store.ts";
@@ -51,7 +52,9 @@ export function clusterOutputs(
         ...(Object.keys(image.metalInstallers).length > 0 ? { metalInstallers: image.metalInstallers } : {}),
         ...(Object.keys(image.vmInstallers).length > 0 ? { vmInstallers: image.vmInstallers } : {}),
       },
-      since: (isSameRelease(deployed.release, facts.release) && deployed.release?.since) || new Date().toISOString(),
+      since:
+        (isSameRelease(deployed.release, facts.release) && deployed.release?.since) ||
+        afterUp(new Date().toISOString()),
     },
     addons: addons.map(({ name, version, delivery }) => ({
       name,
@@ -70,8 +73,7 @@ export function clusterOutputs(
 }
 
 /**
- * Waits until the nodes have changed. Absent and pending nodes only remain in a preview, where their outputs show a change
- * although no resource changes.
+ * Waits until the nodes have changed. Absent and pending nodes only remain in a preview.
  * @param isLeaving whether this run removes or imports nodes, so that none joins
  */
 async function changeNodes(
@@ -83,16 +85,17 @@ async function changeNodes(
   planned?: Canaries,
 ): Promise<Outputs> {
   const absentNodes = isLeaving ? [] : await talos.settle();
-  const upgradeTimes = talos.upgradeTimes();
-  const isCurrent =
-    !release || (isSameRelease(release, next) && hasCanaries(before, planned)) || pulumi.runtime.isDryRun();
+  const keepsRelease = !release || (isSameRelease(release, next) && hasCanaries(before, planned));
+  const upgradeTimes = keepsRelease && absentNodes.length === 0 ? talos.upgradeTimes() : afterUp(talos.upgradeTimes());
+  const isCurrent = keepsRelease || pulumi.runtime.isDryRun();
+  // `up` would violate a saved plan with these outputs, and Pulumi does not tell the program that it saves one.
+  const repaired = process.env.ORRERY_SAVE_PLAN ? {} : { absentNodes, pendingNodes: talos.pendingNodes };
   // The run that removes a node upgrades no other node.
   const isUpgraded = isCurrent || (!isLeaving && (await talos.isUpgraded()) && (await platform.hasCilium()));
   const canaries = isUpgraded ? planned : unfinished(before);
   return {
     ...(canaries ? { canaries } : {}),
-    ...(absentNodes.length > 0 ? { absentNodes } : {}),
-    ...(talos.pendingNodes.length > 0 ? { pendingNodes: talos.pendingNodes } : {}),
+    ...Object.fromEntries(Object.entries(repaired).filter(([, nodes]) => nodes.length > 0)),
     ...(upgradeTimes ? { upgradeTimes } : {}),
     ...(isUpgraded ? {} : { release }),
   };

@@ -42,8 +42,8 @@ export async function guardedStack(stack: string, files: StackFiles, options: Pr
   const { folder, destroying = false, afterShared = false, unprotected = false, emptiedNode, importing, own } = options;
   const ignored = ignoredSettings(stack, pulumi.runtime.allConfig(), (name) => writtenConfig(folder, name));
   for (const warning of ignored) hookLog("warn")(warning);
-  const resources = collectResources();
   const state = await readOwnState();
+  const resources = collectResources(Object.keys(state));
   // The checks can need what the component depends on.
   if (own) await whenRegistered([own.component]);
   options.signal?.throwIfAborted();
@@ -121,7 +121,7 @@ export async function guardedStack(stack: string, files: StackFiles, options: Pr
   const all = Promise.resolve(nodeChanges as Outputs | undefined).then((late) => ({ ...others, ...late }));
   // An own program has its own outputs, and the next run needs those of the cluster.
   const record = own && all.then(recordOf, () => recordOf(clusterOutputsIn(state)));
-  const before = resources(urns);
+  const before = resources();
   const guard = new DeletionGuard({ problem, protect, before, deployed: deployedStack, isIndivisible, record });
   if (own) await Promise.all([all, whenRegistered([guard])]).then(own.onRegistered);
   return all;

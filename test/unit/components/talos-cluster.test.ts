@@ -125,11 +125,12 @@ describe("TalosCluster", () => {
   });
 
   // In the month before they expire, the provider 0.8.1 plans to renew them.
-  it("previews with the current credentials, because the renewed ones are unknown", async () => {
+  it("previews with the current kubeconfig, because a renewed one is unknown", async () => {
     const current = { talosconfig: () => "current talosconfig", kubeconfig: () => "current kubeconfig" };
     const deployed: Deployed = { nodes: new Map(), clusterNames: ["sol"], hasSecrets: true, urns: [], ...current };
     const { result } = await mocked({}, { deployed });
-    assert.equal(await resolved(result.talosconfig), "current talosconfig");
+    // A new control plane changes the talosconfig, which a preview must show.
+    assert.equal(await resolved(result.talosconfig), "talosconfig-secret");
     assert.equal(await resolved(result.kubeconfig), "current kubeconfig");
   });
 

@@ -1,0 +1,61 @@
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { rebootNodes } from "../../../fleet/hosts/reboot.ts";
+import { withPulumi } from "../support/automation.ts";
+import { changed } from "../support/judge.ts";
+import { neverStopped, silent, TestSite } from "../support/site.ts";
+
+describe("`pulumi preview --save-plan`, followed by `pulumi up --plan`", () => {
+  const site = new TestSite();
+  const plan = join(site.folder, "plan.json");
+  const set = (settings) => site.edit("luna", (config) => Object.assign(config, settings));
+  const deploy = async (name) => {
+    const errors = await withPulumi(site, name, async (stack, options) => {
+      await stack.preview({ ...options, plan });
+      await stack.up({ ...options, plan });
+    });
+    assert.deepEqual(errors, []);
+  };
+  before(() => set({ controlPlanes: { count: 1 }, workers: { wk: { count: 1 } }, addons: {} }));
+  after(() => {
+    delete process.env.ORRERY_SAVE_PLAN;
+    site.remove();
+  });
+
+  for (const title of ["creates a site", "deploys no change"]) {
+    it(title, async () => {
+      await deploy("shared");
+      await deploy("luna");
+    });
+  }
+
+  it("adds control planes, a patch and an add-on", async () => {
+    const patches = [{ machine: { env: { GRPC_GO_LOG_SEVERITY_LEVEL: "info" } } }];
+    set({ controlPlanes: { count: 3 }, machine: { patches }, addons: { "cert-manager": true } });
+    await deploy("luna");
+  });
+
+  it("repairs a node, with the resource that the preview has announced", async () => {
+    process.env.ORRERY_SAVE_PLAN = "1";
+    const options = { display: () => silent, stop: neverStopped, faults: [{ operation: "uncordon", kind: "error" }] };
+    for (const operation of ["create", "update"]) {
+      await rebootNodes({ cluster: "luna", nodes: ["lunawk01"], lab: true, folder: site.folder }, options, () => {});
+      assert.deepEqual(changed((await site.succeed("preview luna --only")).luna, operation), ["Command luna-repairs"]);
+      const mark = site.mark();
+      await deploy("luna");
+      assert.equal(site.recordsSince(mark, "node.uncordon").length, 1);
+    }
+    delete process.env.ORRERY_SAVE_PLAN;
+  });
+
+  it("upgrades Kubernetes, and removes a node", async () => {
+    site.edit("shared", ({ releases }) => {
+      for (const release of Object.values(releases)) {
+        release.kubernetes = release.kubernetes.replace(/\d+$/, (patch) => Number(patch) + 1);
+      }
+    });
+    set({ workers: {} });
+    await deploy("shared");
+    await deploy("luna");
+  });
+});
