@@ -1,6 +1,6 @@
 import { readFileSync, statSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { orrery } from "../../config/command-name.ts";
+import { commandName } from "../../config/command-name.ts";
 import { messageOf } from "../../facts/message.ts";
 import { writeAtomically } from "../../machines/tools/write-atomically.ts";
 import { UsageError } from "../command-line/arguments.ts";
@@ -9,7 +9,7 @@ import { generator, renderPage } from "../report/page.ts";
 
 export default defineCommand({
   details: `Writes index.html, a page with the clusters, the hosts and the address plan, from the data of
-${orrery("status --json")}. The page contains no secrets and loads no other files.
+${commandName()} status --json. The page contains no secrets and loads no other files.
 The exit code is 1 if a stack cannot be read; the page then shows the reason.`,
   options: {
     to: { type: "string", value: "folder", required: true, description: "folder for the page" },

@@ -1,5 +1,5 @@
 /** Checks before the first `up` what would otherwise fail halfway. */
-import { cli } from "../../config/command-name.ts";
+import { cliWithoutStack } from "../../config/command-name.ts";
 import { hostGroups, type ProxmoxServer } from "../../config/host-groups.ts";
 import { usesProxmox } from "../../config/index.ts";
 import { messageOf } from "../../facts/message.ts";
@@ -83,7 +83,7 @@ async function checkProxmox(selection: Selection, folder: string): Promise<Proxm
   try {
     config = await stackConfig(selection, folder);
   } catch (reason) {
-    const fix = `create the stack with \`${cli("pulumi")} stack init\`, and set its passphrase or log in to its backend`;
+    const fix = `create the stack with \`${cliWithoutStack("pulumi")} stack init\`, and set its passphrase or log in to its backend`;
     return { results: withoutApi([error(`the credentials of the stack cannot be read: ${messageOf(reason)}`, fix)]) };
   }
   const problems = credentialProblems({ ...config, ...process.env }, shared);

@@ -66,7 +66,7 @@ export async function checkPowerdns(plan: ClusterPlan, ask: Ask): Promise<Findin
   if (!address || !zone) return [];
   if ((await ask(address, zone, "SOA")) !== "found") {
     const message = `PowerDNS does not answer at ${address}`;
-    const pods = `check \`${cli("kubectl")} get pods,services -n powerdns\``;
+    const pods = `check \`${cli("kubectl", name)} get pods,services -n powerdns\``;
     if (!addresses.sdn || !addresses.bgp) return [inStep("deploy", warning(message, pods))];
     const script = `the hosts only learn this address with the script of \`${orrery(`network ${name} hosts`)}\``;
     return [inStep("hosts", warning(message, `${script}; if they have it, ${pods}`))];
@@ -74,7 +74,7 @@ export async function checkPowerdns(plan: ClusterPlan, ask: Ask): Promise<Findin
   const findings: Finding[] = [];
   for (const host of Object.values(serviceNamesOf(offersOf(plan.config), domain))) {
     if (!host || !zones.some((each) => isInZone(host, each)) || (await ask(address, host, "A")) === "found") continue;
-    const fix = `check \`${cli("kubectl")} get gateways,certificates -A\` and the log of external-dns`;
+    const fix = `check \`${cli("kubectl", name)} get gateways,certificates -A\` and the log of external-dns`;
     findings.push(inStep("deploy", warning(`PowerDNS has no record for ${host}`, fix)));
   }
   return findings;

@@ -1,5 +1,6 @@
 /** Reboots nodes of deployed clusters through the gate. The Pulumi program does not run, and no state changes. */
 import { orrery } from "../../config/command-name.ts";
+import { aboutStack } from "../../config/hint-context.ts";
 import { messageOf } from "../../facts/message.ts";
 import type { VmControl } from "../../machines/proxmox/vm-control.ts";
 import { type Inventory, vmOfNode } from "../../machines/proxmox/vm-inventory.ts";
@@ -68,13 +69,15 @@ export async function rebootNodes(
           return node && inventory && vmOfNode(inventory, each.tag, node);
         };
         const restarts = powerCycle ? { vms, vmOf } : undefined;
-        await Reboot.onRequest({ ...each, endpoint: each.picture?.deployed.endpoint ?? "", restarts }, names, {
-          before(node) {
-            options.stop.run.throwIfAborted();
-            log(`rebooting ${node} of cluster ${each.cluster.name}`);
-          },
-          after: (node) => void rebooted.push(node),
-        });
+        await aboutStack(each.cluster, () =>
+          Reboot.onRequest({ ...each, endpoint: each.picture?.deployed.endpoint ?? "", restarts }, names, {
+            before(node) {
+              options.stop.run.throwIfAborted();
+              log(`rebooting ${node} of cluster ${each.cluster.name}`);
+            },
+            after: (node) => void rebooted.push(node),
+          }),
+        );
       }
     });
     return { ok: true, rebooted, remaining: [] };

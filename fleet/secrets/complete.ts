@@ -1,5 +1,5 @@
 /** Sets the secrets that a stack lacks. */
-import { cli } from "../../config/command-name.ts";
+import { cli, cliWithoutStack } from "../../config/command-name.ts";
 import { type ExpectedSecret, secretPlaceholder } from "../../facts/facts.ts";
 import { messageOf } from "../../facts/message.ts";
 import { shellWord } from "../../facts/shell-word.ts";
@@ -74,7 +74,7 @@ export async function completeShared(
 }
 
 function setCommandOf(key: string, { stack }: SecretStore): string {
-  return `${cli("pulumi")} config set --secret ${key} --stack ${stack}`;
+  return `${cliWithoutStack("pulumi")} config set --secret ${key} --stack ${stack}`;
 }
 
 /** Returns why a key must not get a new value; undefined if no value is in use. */
@@ -84,13 +84,12 @@ async function obstacleOf(
   setCommand: string,
 ): Promise<Pick<SecretResult, "note" | "fix"> | undefined> {
   const secrets = uses.flatMap((use) => use.secret ?? []);
-  const copy = (read?: string) =>
-    read ? `with the kubeconfig of ${store.stack}, run ${read} | ${setCommand}` : setCommand;
+  const copy = (read?: string) => (read ? `run ${cli("kubectl", store.stack)} ${read} | ${setCommand}` : setCommand);
   try {
     for (const secret of secrets) {
       if (!(await store.hasSecret(secret))) continue;
       const note = `the cluster already has its value, in the Secret ${secret.namespace}/${secret.name}`;
-      return { note, fix: copy(readCommand(secret)) };
+      return { note, fix: copy(readArguments(secret)) };
     }
     // The state does not show which settings were filled from a key.
     const reference = uses.find(({ secret }) => !secret);
@@ -99,15 +98,15 @@ async function obstacleOf(
   } catch (error) {
     if (error instanceof UnstoredCluster) {
       const note = `the cluster can already have its value: the state does not have the cluster, but ${error.message}; see docs/recovery.md#the-state-is-lost`;
-      return { note, fix: copy(secrets.map(readCommand).find(Boolean)) };
+      return { note, fix: copy(secrets.map(readArguments).find(Boolean)) };
     }
     const note = `the cluster can already have its value; ${messageOf(error)}`;
     return { note, fix: `repeat this command when the cluster and its hosts answer, or run ${setCommand}` };
   }
 }
 
-function readCommand({ name, namespace, keys }: ExpectedSecret): string | undefined {
+function readArguments({ name, namespace, keys }: ExpectedSecret): string | undefined {
   const key = Object.keys(keys).find((each) => keys[each] === secretPlaceholder);
   const output = key && shellWord(`jsonpath={.data.${key.replaceAll(".", "\\.")}}`);
-  return output && `kubectl get secret ${name} --namespace ${namespace} --output ${output} | base64 --decode`;
+  return output && `get secret ${name} --namespace ${namespace} --output ${output} | base64 --decode`;
 }

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { cli } from "../../config/command-name.ts";
+import { cliWithoutStack } from "../../config/command-name.ts";
 import { stackFileName } from "../../config/load.ts";
 import type { ExpectedSecret, KubernetesObject } from "../../facts/facts.ts";
 import { types } from "../../facts/resource-types.ts";
@@ -45,7 +45,7 @@ export function storeOf(engine: Engine, stack: string, plan?: ClusterPlan): Secr
     opened ??= await engine.open(stack);
     if (opened) return opened;
     throw new UsageError(
-      `the backend has no stack ${stack}; log in to the backend with its state, or create it: ${cli("pulumi")} stack init ${stack}`,
+      `the backend has no stack ${stack}; log in to the backend with its state, or create it: ${cliWithoutStack("pulumi")} stack init ${stack}`,
     );
   }
 

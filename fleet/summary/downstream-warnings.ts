@@ -22,7 +22,7 @@ export function machineWarnings(
 ): string[] {
   const why =
     delivery === "git"
-      ? `run render ${management} --to <folder>, commit and push; if Argo CD has already applied the result, see`
+      ? `run ${stackFileCommand(`render ${management} --to <folder>`)}, commit and push; if Argo CD has already applied the result, see`
       : "see";
   return downstream
     .filter(({ state }) => state === noMachines)

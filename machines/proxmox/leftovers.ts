@@ -6,7 +6,7 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { stackFileCommand } from "../../config/command-name.ts";
-import { hintedStack } from "../../config/hint-context.ts";
+import { aboutThisStack, hintedStack } from "../../config/hint-context.ts";
 import type { Deployed } from "../../facts/facts.ts";
 import { apiPathOf, isOwnReply } from "../../facts/lost-objects.ts";
 import { types } from "../../facts/resource-types.ts";
@@ -48,18 +48,27 @@ export class Leftovers {
   constructor(urns: readonly string[], api: ProxmoxApi) {
     this.urns = new Set(urns.map(withoutCluster));
     this.api = api;
-    const clear = new pulumi.ResourceHook("leftovers", (args) => this.clear(args));
-    const renew = new pulumi.ResourceHook("system-disk", async (args) => {
-      await this.disableFirewall(args);
-      await this.renewDisk(args);
-    });
-    const replace = new pulumi.ResourceHook("missing-vm", async (args) => {
-      const { urn, name, oldOutputs = {} } = args;
-      this.requireSameGroup(name, oldOutputs);
-      await this.replaceMissing(oldOutputs);
-      await requireKeptVolumes(api, urn, oldOutputs);
-      await this.beforeDeletion?.(args);
-    });
+    const clear = new pulumi.ResourceHook(
+      "leftovers",
+      aboutThisStack((args) => this.clear(args)),
+    );
+    const renew = new pulumi.ResourceHook(
+      "system-disk",
+      aboutThisStack(async (args) => {
+        await this.disableFirewall(args);
+        await this.renewDisk(args);
+      }),
+    );
+    const replace = new pulumi.ResourceHook(
+      "missing-vm",
+      aboutThisStack(async (args) => {
+        const { urn, name, oldOutputs = {} } = args;
+        this.requireSameGroup(name, oldOutputs);
+        await this.replaceMissing(oldOutputs);
+        await requireKeptVolumes(api, urn, oldOutputs);
+        await this.beforeDeletion?.(args);
+      }),
+    );
     const filter = new pulumi.ResourceHook("vm-firewall", (args) => this.enableFirewall(args));
     const hooksOf: Record<string, Partial<Record<"beforeUpdate" | "beforeDelete", pulumi.ResourceHook>>> = {
       [types.vm]: { beforeUpdate: renew, beforeDelete: replace },

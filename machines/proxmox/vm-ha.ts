@@ -2,9 +2,11 @@
  * High availability of Proxmox VE 9, which starts the VMs of a failed host on other hosts.
  * Source: github.com/proxmox/pve-ha-manager: src/PVE/API2/HA/{Resources,Rules}.pm and src/PVE/HA/Rules/.
  */
+
 import { Haresource } from "@muhlba91/pulumi-proxmoxve/haresource.js";
 import { Harule } from "@muhlba91/pulumi-proxmoxve/harule.js";
 import * as pulumi from "@pulumi/pulumi";
+import { aboutThisStack } from "../../config/hint-context.ts";
 import type { NodePlan } from "../../facts/facts.ts";
 import type { MachineContext } from "../infrastructure.ts";
 import { waitUntil } from "../wait.ts";
@@ -52,8 +54,11 @@ export function createHighAvailability(
     deleteLeftover(api, newInputs),
   );
   const changed = new Set<string>();
-  const keep = new pulumi.ResourceHook(`${facts.name}-ha-state`, ({ name, id, newInputs = {}, oldOutputs = {} }) =>
-    requireState(api, name, id, (changed.has(name) ? newInputs : oldOutputs).state),
+  const keep = new pulumi.ResourceHook(
+    `${facts.name}-ha-state`,
+    aboutThisStack(({ name, id, newInputs = {}, oldOutputs = {} }) =>
+      requireState(api, name, id, (changed.has(name) ? newInputs : oldOutputs).state),
+    ),
   );
   const resources = new Map<NodePlan, pulumi.Resource>();
   for (const node of facts.nodes.filter(isManaged)) {

@@ -1,4 +1,5 @@
 /** Empties a host for all clusters. */
+import { aboutStack } from "../../config/hint-context.ts";
 import type { VmControl } from "../../machines/proxmox/vm-control.ts";
 import type { Inventory } from "../../machines/proxmox/vm-inventory.ts";
 import { DownstreamMoves } from "./downstream-machines.ts";
@@ -34,9 +35,11 @@ export async function planMaintenance(
   const inventory = await vms.inventory();
   requireOnline(host, inventory);
   const targets = migrates ? new MigrationTargets(vms, inventory) : undefined;
-  const evacuations = clusters.map((cluster) => new Evacuation(cluster, host));
+  const evacuations = clusters.map((each) => ({ cluster: each.cluster, evacuation: new Evacuation(each, host) }));
   const plans = [];
-  for (const evacuation of evacuations) plans.push(await evacuation.plan(inventory, targets));
+  for (const { cluster, evacuation } of evacuations) {
+    plans.push(await aboutStack(cluster, () => evacuation.plan(inventory, targets)));
+  }
   const moves = clusters.map((cluster) => new DownstreamMoves(cluster, host));
   for (const move of moves) plans.push(await move.plan(inventory, targets));
   const ways = "run `maintain` in its site, or migrate or stop it yourself";
@@ -51,7 +54,7 @@ export async function planMaintenance(
     async run(control) {
       if (problems.length > 0) throw new Error(problems.join("; "));
       for (const move of moves) await move.leave(control);
-      for (const evacuation of evacuations) await evacuation.run(control);
+      for (const { cluster, evacuation } of evacuations) await aboutStack(cluster, () => evacuation.run(control));
       const now = await vms.inventory();
       // Another run or the manager for high availability can have added a VM in the meantime.
       for (const { node, vm } of accountedVms(clusters, now)) {

@@ -1,4 +1,5 @@
 /** Ends the maintenance of a host for one cluster. A VM keeps its mark until its node is back, so a later run continues. */
+import { aboutStack } from "../../config/hint-context.ts";
 import { messageOf } from "../../facts/message.ts";
 import type { Inventory } from "../../machines/proxmox/vm-inventory.ts";
 import { requireWithin } from "../../machines/wait.ts";
@@ -33,7 +34,7 @@ export class Resumption extends HostOperation {
    * @param done receives each node that is back
    */
   async run(signal: AbortSignal, done: (node: string) => void): Promise<void> {
-    await this.returnNodes(signal, done);
+    await aboutStack(this.options.cluster, () => this.returnNodes(signal, done));
     await new DownstreamMoves(this.options, this.host).return(signal, done);
   }
 

@@ -5,6 +5,7 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { cliWithoutStack, correctionHint, settingsPlace } from "../../config/command-name.ts";
+import { aboutThisStack } from "../../config/hint-context.ts";
 import type { DeployedNode } from "../../facts/facts.ts";
 import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import type { ApartRule } from "../../machines/proxmox/ha-apart-rule.ts";
@@ -123,10 +124,13 @@ export function vmHooks(name: string, gates: VmGates): pulumi.ResourceHookBindin
   const before = resourceHook(`${name}-disks`, (args) => step((operations) => enter(args, operations)));
   const after = resourceHook(`${name}-disks-changed`, (args) => step(() => finish(args)));
   // No other hook runs after a failed update.
-  const failed = new pulumi.ErrorHook(`${name}-disks-failed`, async ({ name: node }) => {
-    await step(() => leave(node).finally(gates.end));
-    return false;
-  });
+  const failed = new pulumi.ErrorHook(
+    `${name}-disks-failed`,
+    aboutThisStack(async ({ name: node }) => {
+      await step(() => leave(node).finally(gates.end));
+      return false;
+    }),
+  );
   const isPreview = pulumi.runtime.isDryRun();
   return {
     beforeUpdate: [isPreview ? describeChanges(name, gates) : before],

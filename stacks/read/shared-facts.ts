@@ -1,5 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
-import { cli } from "../../config/command-name.ts";
+import { deployCommand } from "../../config/command-name.ts";
 import type { SharedFacts } from "../../facts/facts.ts";
 
 function sharedName(): string {
@@ -41,7 +41,7 @@ export async function readShared(
   );
   if (releases === undefined || images === undefined) {
     if (whileMissing) return whileMissing;
-    throw new pulumi.RunError(`stack "${sharedName()}" has no outputs; deploy it first: ${cli("pulumi")} up -s shared`);
+    throw new pulumi.RunError(`stack "${sharedName()}" has no outputs; deploy it first: ${deployCommand("shared")}`);
   }
   return { releases, images, sdn };
 }
