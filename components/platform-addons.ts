@@ -4,6 +4,7 @@ import { Release } from "@pulumi/kubernetes/helm/v3/release.js";
 import { Provider } from "@pulumi/kubernetes/provider.js";
 import * as pulumi from "@pulumi/pulumi";
 import type { AddonPlan, Chart, ExpectedSecret, KubernetesObject } from "../catalogue/addon.ts";
+import { backupAddon } from "../catalogue/addons/talos-backup/backup-store.ts";
 import { archivePath } from "../catalogue/charts/archive.ts";
 import { type DeliveryHooks, type DeliveryHooksArgs, deliveryHooks } from "../catalogue/delivery/delivery-hooks.ts";
 import { type EngineObjects, engineObjectsOf } from "../catalogue/delivery/engine-objects.ts";
@@ -17,6 +18,8 @@ import { withShortTraces } from "../machines/tools/short-traces.ts";
 import { DeployedStack } from "../operations/guards/deployed-stack.ts";
 import { whenKnown } from "../operations/hooks/hooks.ts";
 import { KubernetesResource } from "./downstream-clusters/kubernetes-object.ts";
+import { backupHooks } from "./platform-addons/backup-hooks.ts";
+import { BackupSteps, type BackupStepsArgs } from "./platform-addons/backup-steps.ts";
 import { resolveValues, type SecretKeys, secretInputs } from "./secrets/secret-references.ts";
 import { type NodeSummary, resourceOf } from "./talos-cluster/node-summary.ts";
 
@@ -33,6 +36,8 @@ export interface PlatformAddonsArgs extends Omit<DeliveryHooksArgs, "allowDataLo
   nodes?: (pulumi.Resource | NodeSummary)[];
   /** Objects of the deployed Cilium, which stay in the cluster if it is disabled. @default none */
   ciliumObjects?: readonly KubernetesObject[];
+  /** Data that is restored before its add-ons, and backed up after them. @default none */
+  backups?: BackupStepsArgs;
 }
 
 /**
@@ -57,6 +62,7 @@ export class PlatformAddons extends pulumi.ComponentResource {
   /** By namespace and name, because add-ons can share a Secret. */
   private readonly secrets = new Map<string, Secret>();
   private readonly applied = new Map<string, pulumi.Resource[]>();
+  private readonly backups?: BackupSteps;
 
   constructor(name: string, args: PlatformAddonsArgs, opts: pulumi.ComponentResourceOptions = {}) {
     super(types.platformAddons, name, {}, opts);
@@ -69,7 +75,9 @@ export class PlatformAddons extends pulumi.ComponentResource {
     this.handed = engineObjectsOf(args.addons, args.facts);
 
     this.createNamespaces();
+    this.backups = args.backups && this.createBackupSteps(args.backups);
     for (const addon of args.addons) withShortTraces(() => this.apply(addon));
+    this.backups?.finish();
     if (!this.applied.has("cilium")) this.retainCiliumObjects();
 
     this.registerOutputs({});
@@ -106,6 +114,22 @@ export class PlatformAddons extends pulumi.ComponentResource {
     }
   }
 
+  private createBackupSteps(args: BackupStepsArgs): BackupSteps | undefined {
+    if (args.backups.items.length === 0) {
+      backupHooks(this.name, args);
+      return undefined;
+    }
+    return new BackupSteps(this.name, args, {
+      parent: this,
+      clusterUid: (this.namespaces.get(backupAddon) as Namespace).metadata.uid,
+      resourcesOf: (addons) => this.resourcesOf(...addons),
+      contentsOf: (namespace) => [
+        ...this.inNamespace(namespace),
+        ...[...this.secrets].flatMap(([place, secret]) => (place.startsWith(`${namespace}/`) ? secret : [])),
+      ],
+    });
+  }
+
   /** Applies the Secrets, release and objects of an add-on. Its dependencies must be applied first. */
   private apply(addon: AddonPlan): void {
     const { nodes = [] } = this.args;
@@ -119,6 +143,7 @@ export class PlatformAddons extends pulumi.ComponentResource {
       this.applied.set(addon.name, before);
       return;
     }
+    before.push(...(this.backups?.before(addon.name) ?? []));
     const ready = [...before, ...this.inNamespace(addon.namespace.name), ...secrets];
     const early = addon.objectsBefore.map((object) => this.createObject(addon, object, ready));
     const chart = this.createChart(addon, [...ready, ...early]);

@@ -1,5 +1,6 @@
 import { Pci } from "@muhlba91/pulumi-proxmoxve/hardware/mapping/pci.js";
 import { Usb } from "@muhlba91/pulumi-proxmoxve/hardware/mapping/usb.js";
+import { Command } from "@pulumi/command/local/command.js";
 import * as pulumi from "@pulumi/pulumi";
 import { backupSecretKey } from "../catalogue/addons/talos-backup/backup-store.ts";
 import type { ApiContext } from "../components/network/api-resources.ts";
@@ -78,6 +79,8 @@ export async function shared(
   );
   // Clusters read it from here, so that it is set once.
   const secret = config.backup && new pulumi.Config("orrery").getSecret(backupSecretKey);
+  // The events of a preview hide a change of a secret output, but not that of a resource.
+  if (secret) new Command("backup-secret", { environment: { ORRERY_SECRET: secret }, addPreviousOutputInEnv: false });
   return {
     releases: config.releases,
     images,

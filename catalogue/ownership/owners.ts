@@ -4,6 +4,7 @@
  * provider/pkg/version/version.go (the user agent, after which the API server names the manager of Helm's records).
  */
 import { type GitReader, idOfObject, placeOf, readersIn, readerWith } from "../../operations/addons/git-readers.ts";
+import { restoredAnnotation } from "../../operations/backup/data/folders.ts";
 import {
   type ChartPlace,
   chartsOf,
@@ -55,6 +56,8 @@ export class Owners {
     const { name, labels = {}, annotations = {} } = object.metadata;
     const release = releaseIdOf(object);
     if (this.hasOwnMark(object) || (release !== undefined && this.ownsRelease(release))) return true;
+    // A restore creates a volume or a database before its add-on.
+    if (restoredAnnotation in annotations && this.delivererOf(object) === undefined) return true;
     // A removed add-on or an interrupted move leaves objects without records.
     const isOrphan = !this.inventory.releases.some((each) => releaseId(each) === release);
     const isPlanned = this.known.planned.some((each) => releaseId(each) === release);

@@ -125,11 +125,11 @@ export class Engine {
   }
 
   /**
-   * Returns the outputs of the stack `shared` without secrets; undefined if it is not deployed. Reads them once, because
+   * Returns the outputs of the stack `shared`, with secrets encrypted; undefined if it is not deployed. Reads them once, because
    * a run completes this stack before any cluster.
    */
   sharedOutputs(): Promise<Bag | undefined> {
-    this.shared ??= this.readState(sharedStack).then((state) => state && plainOutputs(state));
+    this.shared ??= this.readState(sharedStack).then((state) => state && plainOutputs(state) && outputsIn(state));
     return this.shared;
   }
 

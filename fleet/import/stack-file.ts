@@ -42,6 +42,12 @@ export async function describeCluster(request: Request, found: FoundNode[]): Pro
     given.flatMap(({ documents }) => documents),
   );
   const { settings, warnings } = description;
+  if (request.files.shared.backup) {
+    Object.assign(settings, { backup: false });
+    warnings.push(
+      "the cluster has no backups yet, because they change the configuration of its control planes; remove `backup: false` from its stack file after the first `up`",
+    );
+  }
   const secrets = new Map<string, string>();
   const unpatched = given.length > 0 ? check(request, stackText(settings), () => ({})).plan : undefined;
   addPatches(description, nodes, { files: given, plan: unpatched }, secrets);

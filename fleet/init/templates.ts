@@ -77,6 +77,13 @@ ${pool === "none" ? "" : `      # Resource pool of the VMs. It must exist.\n    
         image: { source: factory }
         extensions:
           - name: siderolabs/qemu-guest-agent
+
+    # Backups of all clusters, in a bucket outside the site: node_modules/orrery/docs/backups.md.
+    # backup:
+    #   endpoint: https://s3.example.net
+    #   bucket: backups
+    #   accessKeyId: orrery # npx orrery secrets asks for its secret
+    #   publicKey: age1... # age-keygen -o ~/backup-key.txt
 `;
 }
 

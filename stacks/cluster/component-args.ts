@@ -14,6 +14,7 @@ import type { TalosImage, TalosImageArgs } from "../../components/talos-image.ts
 import type { ClusterFacts } from "../../facts/facts.ts";
 import { withRevertedImages } from "../plan/images/reverted.ts";
 import { downstreamRouterOf, routerKey, routerOf } from "../plan/network/router-access.ts";
+import { backupArgs } from "./backup-args.ts";
 import { backupStoreOf } from "./backup-store.ts";
 import type { CheckedPlan } from "./checked-plan.ts";
 import { metalInstallersIn } from "./metal-installers.compat.ts";
@@ -112,6 +113,7 @@ export function platformArgs(plan: CheckedPlan, talos: TalosCluster): PlatformAd
     deployed: deployedStack,
     namespaceOf: plan.deployed.namespaceOf,
     ciliumObjects: plan.deployed.ciliumObjects,
+    backups: backupArgs(plan, talos),
     folder,
   };
 }

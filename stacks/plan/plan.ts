@@ -43,7 +43,7 @@ import { moveProblems, oneGroupProblems } from "../checks/separate-hosts.ts";
 import { interfaceProblems, replacementProblems, versionProblems } from "../checks/version-changes.ts";
 import { type Guest, takenVmProblems } from "../checks/vm-id-conflicts.ts";
 import { addonStorageProblems } from "./addon-storages.ts";
-import { planBackups } from "./backups/items.ts";
+import { planBackups } from "./backups/backups.ts";
 import { withBackupAddons } from "./backups/settings.ts";
 import { collisionProblems } from "./collisions.ts";
 import { credentialProblems } from "./credentials.ts";
@@ -251,9 +251,9 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
   if (deployed && [...fixed, ...addresses.problems].length === 0)
     problems.push(...addressChangeProblems(deployed, config, facts));
   const { addons: chosen, problems: addonProblems } = planAddons(config, facts, undefined, target);
-  const { backups, problems: backupProblems } = planBackups(config, shared, chosen);
+  const { backups, addons: ordered, problems: backupProblems } = planBackups(facts.name, config, shared, chosen);
   if (addonProblems.length === 0) problems.push(...backupProblems);
-  const planned = withHostSpread(chosen, config, facts, deployed);
+  const planned = withHostSpread(ordered, config, facts, deployed);
   problems.push(...addonProblems, ...referenceProblems(config, planned));
   problems.push(
     ...oneGroupProblems(

@@ -1,16 +1,15 @@
 /** Lists the volumes, databases and other data of a cluster that get backups. */
 import type { AddonPlan, KubernetesObject } from "../../../catalogue/addon.ts";
 import { backupAddon } from "../../../catalogue/addons/talos-backup/backup-store.ts";
+import { operatorCapabilities } from "../../../catalogue/plan/restore-order.ts";
 import { type ClusterConfig, type Problem, problemIf, type SharedConfig, unknownName } from "../../../config/index.ts";
 import { valueAt } from "../../../config/schema-tree.ts";
 import { type DataBackups, itemId } from "../../../operations/backup/data/record.ts";
 import type { BackupItem } from "../../../operations/backup/data/types.ts";
-import { bucketOf, entryOf, volsyncCapability } from "./settings.ts";
-
-export const postgresCapability = "crd:postgresql.cnpg.io";
+import { bucketOf, entryOf } from "./settings.ts";
 
 /** @param config with the add-ons that backups need */
-export function planBackups(
+export function planItems(
   config: ClusterConfig,
   shared: SharedConfig,
   addons: readonly AddonPlan[],
@@ -43,8 +42,8 @@ export function planBackups(
   return {
     backups: { items, schedule, keepDays, keepAtLeast, maxAgeHours: 2 * hours + 1 },
     problems: [
-      ...missing("volumes", volumes, volsyncCapability, "volsync"),
-      ...missing("databases", databases, postgresCapability, "cloudnative-pg"),
+      ...missing("volumes", volumes, operatorCapabilities.volume, "volsync"),
+      ...missing("databases", databases, operatorCapabilities.database, "cloudnative-pg"),
       ...startEmpty.flatMap((name, index) =>
         unknownName(`backup.startEmpty[${index}]`, name, "volume or database with backups", items.map(placeOf)),
       ),
@@ -71,20 +70,18 @@ function listed(kind: BackupItem["kind"], places: readonly string[]): BackupItem
 }
 
 function itemsOf({ name: addon, namespace: { name: namespace }, objectsBefore, objects }: AddonPlan): BackupItem[] {
-  const items = [...objectsBefore, ...objects]
-    .filter(isDatabaseWithoutBackup)
-    .map(
-      ({ metadata }): BackupItem => ({
-        kind: "database",
-        namespace: metadata.namespace ?? namespace,
-        name: metadata.name,
-        addon,
-      }),
-    );
+  const items = [...objectsBefore, ...objects].filter(isDatabaseWithoutBackup).map(
+    ({ metadata }): BackupItem => ({
+      kind: "database",
+      namespace: metadata.namespace ?? namespace,
+      name: metadata.name,
+      addon,
+    }),
+  );
   if (addon === "openbao") items.push({ kind: "openbao", namespace, name: addon, addon });
-  // Zitadel only creates the token of its login page when its database is empty.
-  if (addon === "zitadel") items.push({ kind: "secret", namespace, name: "login-client", addon });
-  return items;
+  // Zitadel only creates these credentials when its database is empty.
+  const secrets = addon === "zitadel" ? ["login-client", "iam-admin", "iam-admin-pat"] : [];
+  return [...items, ...secrets.map((name): BackupItem => ({ kind: "secret", namespace, name, addon }))];
 }
 
 function isDatabaseWithoutBackup({ apiVersion, kind, spec }: KubernetesObject): boolean {

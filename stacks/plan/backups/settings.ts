@@ -6,11 +6,10 @@ import {
   backupSettings,
 } from "../../../catalogue/addons/talos-backup/backup-store.ts";
 import { isChosen } from "../../../catalogue/plan/addon-selection.ts";
+import { operatorCapabilities } from "../../../catalogue/plan/restore-order.ts";
 import type { ClusterConfig, SharedConfig } from "../../../config/index.ts";
 
 type Addons = ClusterConfig["addons"];
-
-export const volsyncCapability = "crd:volsync.backube";
 
 /** Adds the add-ons that backups need. Entries of the stack file take precedence. */
 export function withBackupAddons(config: ClusterConfig, { backup: site }: SharedConfig): ClusterConfig {
@@ -27,7 +26,7 @@ export function withBackupAddons(config: ClusterConfig, { backup: site }: Shared
 
 function volumeAddons(config: ClusterConfig): Addons {
   const hasFork = catalogue().some((addon) => addon.name === "volsync-kopia" && isChosen(addon, config));
-  if (hasFork || config.provided.includes(volsyncCapability)) return {};
+  if (hasFork || config.provided.includes(operatorCapabilities.volume)) return {};
   const hasSnapshots = config.provided.includes("crd:snapshot.storage.k8s.io");
   return { volsync: true, ...(hasSnapshots ? {} : { "snapshot-controller": true }) };
 }

@@ -107,6 +107,7 @@ describe("fleet/last-up", () => {
       "fleet/project/stack-secrets.ts",
       "machines/proxmox/credentials.ts",
       "machines/tools/checksums.ts",
+      "operations/backup/data/step-record.ts",
       "stacks/names.ts",
     ]) {
       mkdirSync(dirname(join(folder, file)), { recursive: true });

@@ -1,0 +1,214 @@
+/**
+ * Alerts for backups that fail and for storage that lacks copies. kube-state-metrics reads the status of the operators'
+ * objects, so Prometheus needs no further targets, and an operator that is down does not hide a missing backup.
+ *
+ * Source: github.com/kubernetes/kube-state-metrics, v2.20.0: pkg/customresourcestate/registry_factory.go;
+ * github.com/backube/volsync: api/v1alpha1; github.com/cloudnative-pg/cloudnative-pg: api/v1/cluster_types.go;
+ * github.com/rook/rook: pkg/apis/ceph.rook.io/v1/types.go; github.com/longhorn/longhorn-manager:
+ * k8s/pkg/apis/longhorn/v1beta2/volume.go.
+ */
+import { valueAt } from "../../../config/schema-tree.ts";
+import { type DataBackups, itemId } from "../../../operations/backup/data/record.ts";
+import type { BackupItem } from "../../../operations/backup/data/types.ts";
+import type { AddonPlan, Values } from "../../addon.ts";
+import { mergeValues } from "../../merge.ts";
+
+interface Source {
+  groupVersionKind: { group: string; version: string; kind: string };
+  /** Path of the label `name`. @default metadata.name */
+  name?: string;
+  /** By their names after `orrery_`. */
+  metrics: Record<string, Values>;
+  rules: Values[];
+}
+
+const time = (path: string): Values => ({ type: "Gauge", gauge: { path: path.split("."), nilIsZero: true } });
+const state = (path: string, ...list: string[]): Values => ({
+  type: "StateSet",
+  stateSet: { labelName: "state", path: path.split("."), list },
+});
+
+function rule(
+  alert: string,
+  expr: string,
+  duration: string,
+  severity: string,
+  summary: string,
+  labels: Values = {},
+): Values {
+  return { alert, expr, for: duration, labels: { severity, ...labels }, annotations: { summary } };
+}
+
+const sources: readonly Source[] = [
+  {
+    groupVersionKind: { group: "volsync.backube", version: "v1alpha1", kind: "ReplicationSource" },
+    name: "spec.sourcePVC",
+    metrics: {
+      volume_backup_time: time("status.lastSyncTime"),
+      volume_created: time("metadata.creationTimestamp"),
+      volume_backup_result: state("status.latestMoverStatus.result", "Failed"),
+    },
+    rules: [
+      rule(
+        "VolumeBackupFailed",
+        "orrery_volume_backup_result == 1",
+        "15m",
+        "warning",
+        "The last backup of a volume has failed. Check the status of its ReplicationSource.",
+      ),
+    ],
+  },
+  {
+    groupVersionKind: { group: "postgresql.cnpg.io", version: "v1", kind: "Cluster" },
+    metrics: {
+      database_backup_time: time("status.lastSuccessfulBackup"),
+      database_created: time("metadata.creationTimestamp"),
+      database_backup_failure_time: time("status.lastFailedBackup"),
+      database_archiving: state("status.conditions.[type=ContinuousArchiving].status", "False"),
+    },
+    rules: [
+      rule(
+        "DatabaseBackupFailed",
+        "orrery_database_backup_failure_time > orrery_database_backup_time",
+        "15m",
+        "warning",
+        "The last backup of a database has failed. Check the Backups in its namespace.",
+      ),
+      rule(
+        "DatabaseArchivingFailed",
+        "orrery_database_archiving == 1",
+        "15m",
+        "critical",
+        "A database cannot archive its WAL, which fills its volume. Check the bucket.",
+      ),
+    ],
+  },
+  {
+    groupVersionKind: { group: "ceph.rook.io", version: "v1", kind: "CephCluster" },
+    metrics: { ceph_health: state("status.ceph.health", "HEALTH_WARN", "HEALTH_ERR") },
+    rules: [
+      rule(
+        "CephDegraded",
+        'orrery_ceph_health{state="HEALTH_WARN"} == 1',
+        "30m",
+        "warning",
+        "Ceph reports a warning, and can lack copies. Check the status of the CephCluster.",
+      ),
+      rule(
+        "CephFailed",
+        'orrery_ceph_health{state="HEALTH_ERR"} == 1',
+        "5m",
+        "critical",
+        "Ceph reports an error. Check the status of the CephCluster.",
+      ),
+    ],
+  },
+  {
+    groupVersionKind: { group: "longhorn.io", version: "v1beta2", kind: "Volume" },
+    metrics: { longhorn_robustness: state("status.robustness", "degraded", "faulted") },
+    rules: [
+      rule(
+        "LonghornVolumeDegraded",
+        'orrery_longhorn_robustness{state="degraded"} == 1',
+        "30m",
+        "warning",
+        "A volume of Longhorn lacks replicas. Check its nodes and their free space.",
+      ),
+      rule(
+        "LonghornVolumeFaulted",
+        'orrery_longhorn_robustness{state="faulted"} == 1',
+        "5m",
+        "critical",
+        "A volume of Longhorn has no healthy replica.",
+      ),
+    ],
+  },
+];
+
+/** Adds the alerts to kube-prometheus-stack. @param external capabilities that other tools provide */
+export function withDataAlerts(
+  addons: AddonPlan[],
+  cluster: string,
+  backups: DataBackups,
+  external: readonly string[],
+): AddonPlan[] {
+  const provided = [...external, ...addons.flatMap(({ provides }) => provides)];
+  const used = sources.filter(({ groupVersionKind: { group } }) => provided.includes(`crd:${group}`));
+  // Other clusters can report their metrics to this one, so it gets the rules of all sources.
+  const rules = [
+    ...sources.flatMap((each) => each.rules),
+    ...backups.items.flatMap((item) => rulesOf(item, cluster, backups)),
+  ];
+  const alerts = { additionalPrometheusRulesMap: { data: { groups: [{ name: "data", rules }] } } };
+  const changed = <T extends { values: Values }>(content: T): T => ({
+    ...content,
+    values: withMetrics(mergeValues(alerts, content.values), used),
+  });
+  return addons.map((addon) =>
+    addon.name === "kube-prometheus-stack"
+      ? { ...changed(addon), ...(addon.template && { template: changed(addon.template) }) }
+      : addon,
+  );
+}
+
+/** Keeps the entries of the stack file, which a merge would replace. */
+function withMetrics(values: Values, used: readonly Source[]): Values {
+  if (used.length === 0) return values;
+  const chart = "kube-state-metrics";
+  const own = (path: string): unknown[] => [valueAt(values, [chart, ...path.split(".")]) ?? []].flat();
+  const extraRules = used.map(({ groupVersionKind: { group, kind } }) => ({
+    apiGroups: [group],
+    resources: [`${kind.toLowerCase()}s`],
+    verbs: ["list", "watch"],
+  }));
+  const resources = used.map(({ groupVersionKind, name = "metadata.name", metrics }) => ({
+    groupVersionKind,
+    metricNamePrefix: "orrery",
+    labelsFromPath: { namespace: ["metadata", "namespace"], name: name.split("."), object: ["metadata", "name"] },
+    metrics: Object.entries(metrics).map(([metric, each]) => ({
+      name: metric,
+      help: metric.replaceAll("_", " "),
+      each,
+    })),
+  }));
+  return mergeValues(values, {
+    [chart]: {
+      rbac: { extraRules: [...own("rbac.extraRules"), ...extraRules] },
+      customResourceState: {
+        enabled: true,
+        config: { spec: { resources: [...own("customResourceState.config.spec.resources"), ...resources] } },
+      },
+    },
+  });
+}
+
+/** Also fires for an item without a schedule. The creation time stands in for a backup that has not been due yet. */
+function rulesOf(item: BackupItem, cluster: string, { maxAgeHours }: DataBackups): Values[] {
+  const { kind, namespace, name } = item;
+  if (kind === "secret") return [];
+  const isJob = kind === "openbao";
+  const selector = `{cluster="${cluster}", namespace="${namespace}", ${isJob ? `cronjob="${name}-backup"` : `name="${name}"`}}`;
+  const [last, created] = isJob
+    ? ["kube_cronjob_status_last_successful_time", "kube_cronjob_created"]
+    : [`orrery_${kind}_backup_time`, `orrery_${kind}_created`];
+  const recent = [last, created].map((metric) => `time() - ${metric}${selector} < ${maxAgeHours * 3600}`).join(" or ");
+  const summary = `The ${itemId(item)} has no backup from the last ${maxAgeHours} hours. Run orrery backup to see why.`;
+  const missing = rule("DataBackupMissing", `absent(${recent})`, "1h", "critical", summary, {
+    cluster,
+    namespace,
+    name,
+    kind,
+  });
+  if (!isJob) return [missing];
+  const failed = `kube_cronjob_status_last_schedule_time${selector} > (${last}${selector} or ${created}${selector})`;
+  return [
+    missing,
+    rule(
+      "OpenBaoBackupFailed",
+      failed,
+      "1h",
+      "warning",
+      `The last backup of OpenBAO has failed. Check the jobs in ${namespace}.`,
+    ),
+  ];
+}

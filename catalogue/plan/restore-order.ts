@@ -1,0 +1,58 @@
+/** Places the restores of data among the add-ons: after those that a restore needs, and before those that use the data. */
+import type { BackupItem } from "../../operations/backup/data/types.ts";
+import type { AddonPlan } from "../addon.ts";
+import { inOrder } from "./order.ts";
+
+/** Capabilities of the operators that restore each kind. */
+export const operatorCapabilities: Readonly<Record<"volume" | "database", string>> = {
+  volume: "crd:volsync.backube",
+  database: "crd:postgresql.cnpg.io",
+};
+
+/** Returns the names of the add-ons that must be applied before an item is restored. */
+export function neededFor(item: BackupItem, addons: readonly AddonPlan[]): string[] {
+  if (item.kind === "secret") return [];
+  const capabilities = [
+    ...(item.kind === "openbao" ? [] : [operatorCapabilities[item.kind]]),
+    "cni",
+    "dns",
+    "storage-class",
+  ];
+  return addons.filter(({ provides }) => provides.some((each) => capabilities.includes(each))).map(({ name }) => name);
+}
+
+/** Returns the names of the add-ons that wait until an item is restored. The contents of charts are not known. */
+export function waitingFor(item: BackupItem, addons: readonly AddonPlan[]): string[] {
+  const needed = withDependencies(neededFor(item, addons), addons);
+  const usesIt = ({ name, namespace, objects }: AddonPlan): boolean => {
+    if (item.addon) return name === item.addon;
+    return [namespace.name, ...objects.map(({ metadata }) => metadata.namespace)].includes(item.namespace);
+  };
+  return addons.filter((addon) => !needed.has(addon.name) && usesIt(addon)).map(({ name }) => name);
+}
+
+/** Returns add-ons with all those that they depend on. */
+export function withDependencies(names: readonly string[], addons: readonly AddonPlan[]): Set<string> {
+  const all = new Set(names);
+  for (const name of all) for (const other of addons.find((addon) => addon.name === name)?.after ?? []) all.add(other);
+  return all;
+}
+
+/**
+ * Orders the add-ons with data after those that restore it. Otherwise, Argo CD could wait for a held add-on in one wave,
+ * and never install VolSync in the next.
+ */
+export function withRestoreOrder(addons: AddonPlan[], items: readonly BackupItem[]): AddonPlan[] {
+  if (items.length === 0) return addons;
+  const changed = items.reduce((all, item) => {
+    const waiting = waitingFor(item, all);
+    return all.map((addon) => {
+      if (!waiting.includes(addon.name)) return addon;
+      const known = withDependencies(addon.after, all);
+      return { ...addon, after: [...addon.after, ...neededFor(item, all).filter((name) => !known.has(name))].sort() };
+    });
+  }, addons);
+  const order = inOrder(new Map(changed.map(({ name, after }) => [name, after])));
+  if ("cycle" in order) throw new Error(`dependency cycle: ${order.cycle.join(" -> ")}`);
+  return changed.toSorted((a, b) => order.names.indexOf(a.name) - order.names.indexOf(b.name));
+}

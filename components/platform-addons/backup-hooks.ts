@@ -1,0 +1,161 @@
+/** Hooks of the steps in `backup-steps.ts`. */
+import { isDeepStrictEqual } from "node:util";
+import * as pulumi from "@pulumi/pulumi";
+import type { AddonPlan } from "../../catalogue/addon.ts";
+import { neededFor } from "../../catalogue/plan/restore-order.ts";
+import { orrery } from "../../config/command-name.ts";
+import { effectPrefix, messageOf } from "../../facts/message.ts";
+import { methodOf } from "../../operations/backup/data/methods.ts";
+import { presentItems, waitForOperator } from "../../operations/backup/data/presence.ts";
+import { type DataBackups, itemId } from "../../operations/backup/data/record.ts";
+import { type StepRecord, stepIn } from "../../operations/backup/data/step-record.ts";
+import type { BackupItem, DataContext } from "../../operations/backup/data/types.ts";
+import type { StoreAccess } from "../../operations/backup/store.ts";
+import { withKubectl } from "../../operations/clients/kubectl.ts";
+import type { DeployedStack } from "../../operations/guards/deployed-stack.ts";
+import { hookLog, resourceHook, whenKnown } from "../../operations/hooks/hooks.ts";
+
+export interface BackupHooksArgs {
+  backups: DataBackups;
+  addons: readonly AddonPlan[];
+  kubeconfig: pulumi.Output<string>;
+  access: pulumi.Output<StoreAccess>;
+  password: pulumi.Output<string>;
+  deployed: DeployedStack;
+}
+
+export type BackupHooks = Record<"hold" | "restore" | "schedule", pulumi.ResourceHookBinding>;
+
+interface Step {
+  /** Beginning of its errors. */
+  purpose: string;
+  /** Returns the lines of a preview. */
+  describe(next: StepRecord, last: StepRecord): string[];
+  run(next: StepRecord, last: StepRecord, context: DataContext): Promise<void>;
+}
+
+/** Creates the hooks. The run that removes the last item needs them too. */
+export function backupHooks(
+  cluster: string,
+  { backups, addons, kubeconfig, access, password, deployed }: BackupHooksArgs,
+  resourceOf: (name: string) => pulumi.Resource | undefined = () => undefined,
+): BackupHooks {
+  const [report, warn] = [hookLog("info"), hookLog("warn")];
+  const isPreview = pulumi.runtime.isDryRun();
+  const again = `run ${orrery(`up ${pulumi.getStack()}`)} again`;
+  const binding = (name: string, { purpose, describe, run }: Step): pulumi.ResourceHookBinding => {
+    const work = async ({ name: resource, newInputs, oldOutputs }: pulumi.ResourceHookArgs): Promise<void> => {
+      if (deployed.isDestroyed) return;
+      const [next, last] = [stepIn(newInputs), stepIn(oldOutputs)];
+      const progress = (message: string): void => report(message, resourceOf(resource));
+      if (isPreview) {
+        const lines = describe(next, last);
+        if (lines.length > 0) progress(effectPrefix + lines.join("\n"));
+        return;
+      }
+      const secrets = { access: await whenKnown(access), password: await whenKnown(password) };
+      await withKubectl(await whenKnown(kubeconfig), purpose, (kubectl) =>
+        run(next, last, { ...backups, ...secrets, cluster, kubectl, progress, warn }),
+      );
+    };
+    const hooks = [resourceHook(`${cluster}-backups-${name}`, work, { onDryRun: true })];
+    if (name !== "hold") return { beforeCreate: hooks, beforeUpdate: hooks };
+    // A step that is still planned is only deleted by a destroy or a replacement.
+    const end = resourceHook(
+      `${cluster}-backups-end`,
+      async (args) => {
+        if (backups.items.length === 0) await work({ ...args, newInputs: undefined });
+      },
+      { onDryRun: true },
+    );
+    return { beforeCreate: hooks, beforeUpdate: hooks, beforeDelete: [end] };
+  };
+  return {
+    hold: binding("hold", holdStep(again)),
+    restore: binding("restore", restoreStep(addons, again)),
+    schedule: binding("schedule", scheduleStep(again)),
+  };
+}
+
+/** It is the first step, so it also ends the backups of removed items: one of them can still be held. */
+function holdStep(again: string): Step {
+  const removed = (next: StepRecord, last: StepRecord): BackupItem[] =>
+    last.items.filter((item) => !next.items.map(itemId).includes(itemId(item)));
+  return {
+    purpose: "cannot check for lost data",
+    describe: (next, last) =>
+      removed(next, last).map((item) => `ends the backups of ${itemId(item)}; the bucket keeps the existing ones`),
+    async run(next, last, context) {
+      const isRebuilt = next.clusterUid !== last.clusterUid;
+      await forEach(removed(next, last), again, (item) => methodOf(item).unprotect(item, context));
+      // Exactly these items have a step that restores them in this run.
+      const due = next.items.filter((item) => isRebuilt || !last.items.some((other) => isDeepStrictEqual(item, other)));
+      await forEach(due, orEmpty(again), (item) => methodOf(item).holdIfLost(item, context));
+    },
+  };
+}
+
+function restoreStep(addons: readonly AddonPlan[], again: string): Step {
+  const restore = async (item: BackupItem, context: DataContext): Promise<void> => {
+    const method = methodOf(item);
+    if (!(await method.holdIfLost(item, context))) return;
+    const needed = neededFor(item, addons);
+    const deployments = addons
+      .filter(({ name, fromGit }) => fromGit && needed.includes(name))
+      .flatMap(({ workloads, namespace }) => workloads.map((each) => ({ namespace: namespace.name, ...each })))
+      .filter(({ kind }) => kind === "Deployment");
+    if (deployments.length > 0)
+      context.progress(`waiting for Git to install ${deployments.map(({ name }) => name).join(", ")}`);
+    await waitForOperator(item, deployments, context.kubectl);
+    const point = await method.recover(item, context);
+    if (point) context.warn?.(`${itemId(item)} was restored from its backup of ${point.time}`);
+  };
+  return {
+    purpose: "cannot restore lost data",
+    describe: ({ items }) =>
+      items.map((item) =>
+        item.startEmpty
+          ? `allows ${itemId(item)} to start without the data of its backups`
+          : `restores ${itemId(item)} if it has backups and does not exist`,
+      ),
+    run: ({ items }, _, context) => forEach(items, orEmpty(again), (item) => restore(item, context)),
+  };
+}
+
+function scheduleStep(again: string): Step {
+  return {
+    purpose: "cannot schedule backups",
+    describe: ({ items }, { present = {} }) =>
+      items.map((item) => {
+        const isRestarted = item.kind === "database" && !(itemId(item) in present);
+        return `backs up ${itemId(item)}${isRestarted ? "; its pods restart once" : ""}`;
+      }),
+    async run({ items }, _, context) {
+      const present = await presentItems(items, context.kubectl);
+      await forEach(
+        items.filter((item) => itemId(item) in present),
+        again,
+        (item) => methodOf(item).protect(item, context),
+      );
+    },
+  };
+}
+
+function orEmpty(again: string): string {
+  return `${again}; to start without the data, add its name to backup.startEmpty`;
+}
+
+/** One item that fails does not stop the others. @throws Error with all problems */
+async function forEach(
+  items: readonly BackupItem[],
+  hint: string,
+  work: (item: BackupItem) => Promise<unknown>,
+): Promise<void> {
+  const failed = (item: BackupItem): Promise<string[]> =>
+    work(item).then(
+      () => [],
+      (error: unknown) => [`${itemId(item)}: ${messageOf(error)}`],
+    );
+  const problems = (await Promise.all(items.map(failed))).flat();
+  if (problems.length > 0) throw new Error(`${problems.join("\n")}\nfix the cause, and ${hint}`);
+}

@@ -1,0 +1,153 @@
+/**
+ * Steps that hold lost data, restore it, and schedule its backups. Each is a command without a script, whose hook does the
+ * work. A preview therefore shows them, a destroy skips them, and the next `up` repeats one that has not finished.
+ */
+import { Command } from "@pulumi/command/local/command.js";
+import * as pulumi from "@pulumi/pulumi";
+import { neededFor, waitingFor, withDependencies } from "../../catalogue/plan/restore-order.ts";
+import { orrery } from "../../config/command-name.ts";
+import { sha256 } from "../../machines/tools/checksums.ts";
+import { presentItems } from "../../operations/backup/data/presence.ts";
+import { itemId } from "../../operations/backup/data/record.ts";
+import { missingItems, type StepEnvironment, type StepRecord } from "../../operations/backup/data/step-record.ts";
+import type { BackupItem } from "../../operations/backup/data/types.ts";
+import { withKubectl } from "../../operations/clients/kubectl.ts";
+import { endsWithEngine } from "../../operations/hooks/ends-with-engine.ts";
+import { hookLog } from "../../operations/hooks/hooks.ts";
+import { observe } from "../../operations/picture/observation.ts";
+import { type BackupHooks, type BackupHooksArgs, backupHooks } from "./backup-hooks.ts";
+
+export interface BackupStepsArgs extends BackupHooksArgs {
+  /** @default no backups have been scheduled */
+  scheduled?: StepRecord;
+  /** Whether to search for items that were recreated outside of Pulumi. */
+  isRefreshed: boolean;
+}
+
+/** The parts of the platform that the steps depend on. */
+export interface StepPlatform {
+  parent: pulumi.Resource;
+  clusterUid: pulumi.Output<string>;
+  resourcesOf(addons: string[]): pulumi.Resource[];
+  /** Returns a namespace and its Secrets, if Pulumi has registered them. */
+  contentsOf(namespace: string): pulumi.Resource[];
+}
+
+export class BackupSteps {
+  private readonly name: string;
+  private readonly args: BackupStepsArgs;
+  private readonly platform: StepPlatform;
+  private readonly hooks: BackupHooks;
+  private readonly commands = new Map<string, Command>();
+  private readonly hold: Command;
+  private readonly waiting: ReadonlyMap<BackupItem, string[]>;
+  private readonly network: ReadonlySet<string>;
+
+  constructor(name: string, args: BackupStepsArgs, platform: StepPlatform) {
+    this.name = name;
+    this.args = args;
+    this.platform = platform;
+    const {
+      addons,
+      backups: { items },
+    } = args;
+    this.hooks = backupHooks(name, args, (resource) => this.commands.get(resource));
+    this.hold = this.step("hold", items, {
+      hooks: this.hooks.hold,
+      dependsOn: items.flatMap(({ namespace }) => platform.contentsOf(namespace)),
+    });
+    this.waiting = new Map(items.map((item) => [item, waitingFor(item, addons)]));
+    this.network = withDependencies(
+      addons.flatMap((addon) => (addon.provides.includes("cni") ? addon.name : [])),
+      addons,
+    );
+  }
+
+  /** Returns the steps that an add-on waits for. Nodes become ready even if the bucket does not answer. */
+  before(addon: string): pulumi.Resource[] {
+    if (this.network.has(addon)) return [];
+    return [
+      this.hold,
+      ...[...this.waiting].flatMap(([item, names]) => (names.includes(addon) ? this.restore(item) : [])),
+    ];
+  }
+
+  /** Registers the remaining restores, and the step that schedules the backups. Call it after all add-ons. */
+  finish(): void {
+    const { addons, backups, access, password } = this.args;
+    const { items, ...settings } = backups;
+    const dependsOn = [
+      ...this.platform.resourcesOf(addons.map(({ name }) => name)),
+      ...items.map((item) => this.restore(item)),
+    ];
+    // With the password in it, the digest tells nothing about the bucket's secret.
+    const digest = pulumi.all([access, password]).apply((values) => sha256(JSON.stringify([...values, settings])));
+    this.step(
+      "schedule",
+      items,
+      { hooks: this.hooks.schedule, dependsOn },
+      {
+        ORRERY_BACKUP_SETTINGS: pulumi.unsecret(digest),
+        ORRERY_PRESENT_ITEMS: pulumi.jsonStringify(this.present(dependsOn)),
+      },
+    );
+  }
+
+  private restore(item: BackupItem): Command {
+    const { resourcesOf, contentsOf } = this.platform;
+    const dependsOn = [this.hold, ...resourcesOf(neededFor(item, this.args.addons)), ...contentsOf(item.namespace)];
+    return this.step(`restore-${item.kind}-${item.namespace}.${item.name}`, [item], {
+      hooks: this.hooks.restore,
+      dependsOn,
+    });
+  }
+
+  /** Only asks the cluster while an item is new or missing, because Git can create it at any time. */
+  private present(resources: pulumi.Resource[]): pulumi.Output<Record<string, string>> {
+    const {
+      backups: { items },
+      scheduled,
+      isRefreshed,
+      kubeconfig,
+      deployed,
+    } = this.args;
+    const warn = hookLog("warn");
+    const command = orrery(`up ${pulumi.getStack()}`);
+    const ask = endsWithEngine(async (config: string, known: Record<string, string>) => {
+      const found = await observe(() =>
+        withKubectl(config, "cannot list the data to back up", (kubectl) => presentItems(items, kubectl)),
+      );
+      if (!found.isKnown) {
+        warn(found.reason);
+        return known;
+      }
+      for (const item of missingItems({ items, present: found.value })) {
+        const needs = item.kind === "volume" ? "it is bound and VolSync is installed" : "it exists";
+        warn(`${itemId(item)} has no scheduled backups yet; when ${needs}, run ${command}`);
+      }
+      return found.value;
+    });
+    const ids = pulumi.all(resources.map((resource) => (resource as pulumi.CustomResource).id));
+    return this.platform.clusterUid.apply((uid) => {
+      const present = (uid === scheduled?.clusterUid && scheduled.present) || {};
+      const isComplete = missingItems({ items, present }).length === 0 && Object.keys(present).length === items.length;
+      if (deployed.isDestroyed || (isComplete && !isRefreshed)) return pulumi.output(present);
+      return pulumi.unsecret(pulumi.all([kubeconfig, ids]).apply(([config]) => ask(config, present)));
+    });
+  }
+
+  private step(
+    step: string,
+    items: readonly BackupItem[],
+    opts: pulumi.CustomResourceOptions,
+    more: { [Key in keyof StepEnvironment]?: pulumi.Input<string> } = {},
+  ): Command {
+    const name = `${this.name}-backups-${step}`;
+    const { parent, clusterUid } = this.platform;
+    const environment = { ORRERY_BACKUP_ITEMS: JSON.stringify(items), ORRERY_CLUSTER_UID: clusterUid, ...more };
+    const command =
+      this.commands.get(name) ?? new Command(name, { environment, addPreviousOutputInEnv: false }, { ...opts, parent });
+    this.commands.set(name, command);
+    return command;
+  }
+}

@@ -1,0 +1,79 @@
+/** Finds out which items exist in a cluster, and whether the operators that restore them run. */
+import { valueAt } from "../../../config/schema-tree.ts";
+import { requireWithin } from "../../../machines/wait.ts";
+import { type Kubectl, listType, readObject } from "../../clients/kubectl.ts";
+import { itemId } from "./record.ts";
+import type { BackupItem } from "./types.ts";
+
+interface Live {
+  metadata: { name: string; namespace: string; uid: string };
+  status?: { phase?: string; readyReplicas?: number };
+}
+
+/** Custom resources with which each kind is backed up. */
+const operatorTypes: Partial<Record<BackupItem["kind"], string>> = {
+  volume: "replicationsources.volsync.backube",
+  database: "clusters.postgresql.cnpg.io",
+};
+
+/** Time for Argo CD or Flux to install an operator and the storage before it, in seconds. */
+const operatorSeconds = 1800;
+
+/** Returns a text for each item that can be backed up, by its ID. It changes if the item is recreated or resized. */
+export async function presentItems(items: readonly BackupItem[], kubectl: Kubectl): Promise<Record<string, string>> {
+  const entries = [...Map.groupBy(items, ({ kind }) => kind)].map(async ([kind, ofKind]) => {
+    const objects = await objectsOf(kind, ofKind, kubectl);
+    return ofKind.flatMap((item) => {
+      const live = objects.find(
+        (each) => each?.metadata.name === item.name && each.metadata.namespace === item.namespace,
+      );
+      const size = valueAt(live, [
+        "spec",
+        ...(kind === "volume" ? ["resources", "requests", "storage"] : ["storage", "size"]),
+      ]);
+      return live ? [[itemId(item), [live.metadata.uid, size].join(" ").trim()] as const] : [];
+    });
+  });
+  return Object.fromEntries((await Promise.all(entries)).flat());
+}
+
+async function objectsOf(
+  kind: BackupItem["kind"],
+  items: BackupItem[],
+  kubectl: Kubectl,
+): Promise<(Live | undefined)[]> {
+  if (kind === "database") return listType<Live>(kubectl, "clusters.postgresql.cnpg.io");
+  if (kind === "volume") {
+    if (!(await hasOperatorType(kind, kubectl))) return [];
+    return (await listType<Live>(kubectl, "persistentvolumeclaims")).filter(({ status }) => status?.phase === "Bound");
+  }
+  const type = kind === "secret" ? "secrets" : "statefulsets";
+  return Promise.all(
+    items.map(({ name, namespace }) => readObject<Live>(kubectl, type, name, "--namespace", namespace)),
+  );
+}
+
+async function hasOperatorType(kind: BackupItem["kind"], kubectl: Kubectl): Promise<boolean> {
+  const type = operatorTypes[kind];
+  return (
+    !type ||
+    (await kubectl("get", "customresourcedefinitions", type, "--ignore-not-found", "--output", "name")).trim() !== ""
+  );
+}
+
+/** Waits for an operator that Pulumi does not install. @param deployments those that are known */
+export function waitForOperator(
+  { kind }: BackupItem,
+  deployments: readonly { name: string; namespace: string }[],
+  kubectl: Kubectl,
+): Promise<void> {
+  const hint = "check that Git has the files of `render`, and that Argo CD or Flux applies them";
+  return requireWithin(operatorSeconds, async () => {
+    if (!(await hasOperatorType(kind, kubectl))) return [`the cluster does not have ${operatorTypes[kind]}`, hint];
+    for (const { name, namespace } of deployments) {
+      const live = await readObject<Live>(kubectl, "deployments", name, "--namespace", namespace);
+      if (!live?.status?.readyReplicas) return [`Deployment ${namespace}/${name} is not ready`, hint];
+    }
+    return [];
+  });
+}

@@ -1,0 +1,48 @@
+/** What the state records about a step that holds, restores or schedules backups. */
+import { valueAt } from "../../../config/schema-tree.ts";
+import type { Deployed } from "../../../facts/facts.ts";
+import { itemId } from "./record.ts";
+import type { BackupItem } from "./types.ts";
+
+/** Environment of the step's command. The step runs again if one of the values changes. */
+export interface StepEnvironment {
+  /** The items, as JSON. */
+  ORRERY_BACKUP_ITEMS: string;
+  /** UID of a namespace, which changes when the cluster is rebuilt. */
+  ORRERY_CLUSTER_UID: string;
+  /** Digest of the bucket's settings and of the schedule. */
+  ORRERY_BACKUP_SETTINGS?: string;
+  /** Result of `presentItems`, as JSON. */
+  ORRERY_PRESENT_ITEMS?: string;
+}
+
+export interface StepRecord {
+  items: BackupItem[];
+  clusterUid?: string;
+  /** Only for the step that schedules. */
+  present?: Record<string, string>;
+}
+
+/** @param properties inputs or outputs of a resource */
+export function stepIn(properties: unknown): StepRecord {
+  const environment = (valueAt(properties, ["environment"]) ?? {}) as Partial<StepEnvironment>;
+  const {
+    ORRERY_BACKUP_ITEMS: items = "[]",
+    ORRERY_CLUSTER_UID: clusterUid,
+    ORRERY_PRESENT_ITEMS: present,
+  } = environment;
+  // In a preview, an unknown value is a placeholder.
+  return { items: JSON.parse(items), clusterUid, present: present?.startsWith("{") ? JSON.parse(present) : undefined };
+}
+
+/** Returns the record of the step that schedules the backups; undefined if it has not run. */
+export function deployedSchedule({ resources }: Pick<Deployed, "resources">): StepRecord | undefined {
+  return resources?.()
+    .map(({ outputs }) => stepIn(outputs))
+    .find(({ present }) => present);
+}
+
+/** Returns the items that had no object when their backups were to be scheduled. */
+export function missingItems({ items, present = {} }: StepRecord = { items: [] }): BackupItem[] {
+  return items.filter((item) => !(itemId(item) in present));
+}

@@ -1,0 +1,28 @@
+import * as pulumi from "@pulumi/pulumi";
+import type { BackupStepsArgs } from "../../components/platform-addons/backup-steps.ts";
+import type { TalosCluster } from "../../components/talos-cluster.ts";
+import { dataPassword } from "../../operations/backup/data/record.ts";
+import { deployedSchedule, stepIn } from "../../operations/backup/data/step-record.ts";
+import type { StoreAccess } from "../../operations/backup/store.ts";
+import { backupStoreOf } from "./backup-store.ts";
+import type { CheckedPlan } from "./checked-plan.ts";
+
+/** Returns undefined if neither the plan nor the state has data with backups. */
+export function backupArgs(plan: CheckedPlan, talos: TalosCluster): BackupStepsArgs | undefined {
+  const { backups, addons, deployed, deployedStack, isRefreshed = false } = plan;
+  // The first `up` after an import creates the steps.
+  if (plan.importing) return undefined;
+  const hadItems = deployed.resources?.().some(({ outputs }) => stepIn(outputs).items.length > 0);
+  if (!backups?.items.length && !hadItems) return undefined;
+  return {
+    // Ending the backups of the last items needs neither a schedule nor the bucket.
+    backups: backups ?? { items: [], schedule: "", keepDays: 0, keepAtLeast: 0, maxAgeHours: 0 },
+    access: backupStoreOf(plan) ?? pulumi.output({} as StoreAccess),
+    password: talos.snapshotPassword.apply(dataPassword),
+    kubeconfig: talos.kubeconfig,
+    addons,
+    deployed: deployedStack,
+    scheduled: deployedSchedule(deployed),
+    isRefreshed,
+  };
+}

@@ -1,0 +1,122 @@
+import assert from "node:assert/strict";
+import { deliveredBy } from "../../../../catalogue/delivery/delivered.ts";
+import { exampleKey, siteBackup } from "../../../../config/backup.ts";
+import { clusterSchema, describe as line, readStackFiles } from "../../../../config/index.ts";
+import { valueAt } from "../../../../config/schema-tree.ts";
+import { itemId } from "../../../../operations/backup/data/record.ts";
+import { bucketOf } from "../../../../stacks/plan/backups/settings.ts";
+import { type ClusterPlan, checkCluster, planCluster } from "../../../../stacks/plan/plan.ts";
+import { expectedSecrets, inheritedKeys, missingSecrets } from "../../../../stacks/plan/secrets.ts";
+import { ownBackupSettings } from "../../../support/backup-settings.ts";
+
+const { shared } = readStackFiles("examples/fleet");
+const backup = siteBackup.parse({ ...ownBackupSettings, region: "auto" });
+const storage = { openebs: { settings: { defaultClass: true } } };
+const services = {
+  ...storage,
+  "cert-manager": true,
+  "cloudnative-pg": true,
+  zitadel: true,
+  openbao: { settings: { replicas: 1 } },
+};
+const volumes = ["photos/library"];
+
+function siteWith(more: object, hasBackup = true) {
+  const nodes = { network: { mode: "vlan" }, controlPlanes: { count: 1 }, workers: {} };
+  const x = clusterSchema.parse({ id: 50, release: "stable", domain: "x.example.net", ...nodes, ...more });
+  return { shared: hasBackup ? { ...shared, backup } : shared, clusters: { x } };
+}
+const planOf = (more: object, hasBackup?: boolean): ClusterPlan => planCluster("x", siteWith(more, hasBackup));
+const problemsOf = (more: object, hasBackup?: boolean): string[] =>
+  checkCluster("x", siteWith(more, hasBackup)).problems.map(line);
+const namesOf = ({ addons }: ClusterPlan): string[] => addons.map(({ name }) => name).sort();
+
+describe("the setting backup", () => {
+  it("enables talos-backup, and VolSync only for listed volumes", () => {
+    const added = (more: object) => namesOf(planOf(more)).filter((name) => !["cilium", "gateway-api"].includes(name));
+    assert.deepEqual(added({}), ["talos-backup"]);
+    assert.deepEqual(added({ backup: { volumes } }), ["snapshot-controller", "talos-backup", "volsync"]);
+    assert.deepEqual(added({ backup: { volumes }, provided: ["crd:volsync.backube"] }), ["talos-backup"]);
+    assert.deepEqual(added({ backup: false }), []);
+  });
+
+  it("covers the data of add-ons, and starts Zitadel's tokens empty with its database", () => {
+    const databases = ["shop/orders", "zitadel/zitadel-database"];
+    const { backups } = planOf({ addons: services, backup: { volumes, databases, startEmpty: databases.slice(1) } });
+    assert.deepEqual(
+      backups?.items.map((item) => `${itemId(item)}${item.startEmpty ? " empty" : ""}`),
+      [
+        "database shop/orders",
+        "database zitadel/zitadel-database empty",
+        "openbao openbao/openbao",
+        "secret zitadel/iam-admin empty",
+        "secret zitadel/iam-admin-pat empty",
+        "secret zitadel/login-client empty",
+        "volume photos/library",
+      ],
+    );
+  });
+
+  it("leaves a cluster its own bucket, secret and generations", () => {
+    const settings = { ...ownBackupSettings, endpoint: "https://other.example.net", databases: { generation: 2 } };
+    const addons = { ...services, "talos-backup": { settings } };
+    const [plan, before] = [planOf({ addons }), planOf({ addons }, false)];
+    assert.equal(before.backups, undefined);
+    assert.deepEqual(bucketOf(plan.config), bucketOf(before.config));
+    assert.deepEqual(inheritedKeys(plan), []);
+    assert.deepEqual(
+      plan.backups?.items.filter(({ kind }) => kind === "database"),
+      [],
+    );
+  });
+
+  it("completes single settings of a cluster with the site's, and asks for the secret in shared", () => {
+    const plan = planOf({ addons: { "talos-backup": { settings: { keepDays: 90 } } } });
+    assert.deepEqual(bucketOf(plan.config), { ...backup, keepDays: 90 });
+    const missing = missingSecrets(expectedSecrets(plan), "x", [], inheritedKeys(plan));
+    assert.deepEqual(
+      missing.map(({ file, path }) => [file, path]),
+      [["Pulumi.shared.yaml", "orrery:backupSecretKey"]],
+    );
+  });
+
+  it("refuses data that it cannot back up, and the example's key for a real bucket", () => {
+    const listed = (addons: object, hasBackup?: boolean) =>
+      problemsOf({ addons, backup: { volumes } }, hasBackup).join();
+    assert.match(listed({}, false), /backup: needs a bucket/);
+    assert.match(listed({ "talos-backup": false }), /backup: needs the add-on talos-backup/);
+    assert.match(listed({ "talos-backup": { existingSecrets: true } }), /backup: needs the secret of the bucket/);
+    assert.match(listed({ volsync: false }), /backup.volumes: needs the add-on volsync/);
+    assert.match(problemsOf({ backup: { databases: ["a/b"] } }).join(), /needs the add-on cloudnative-pg/);
+    assert.match(problemsOf({ backup: { volumes, startEmpty: ["photos/librar"] } }).join(), /did you mean.*library/);
+    const { error } = siteBackup.safeParse({ ...backup, endpoint: "https://other.example.net", publicKey: exampleKey });
+    assert.deepEqual(error?.issues[0]?.path, ["publicKey"]);
+  });
+
+  it("gives VolSync an earlier wave than an add-on whose volume it restores", () => {
+    const argocd = { settings: { repository: { url: "https://git.example.net/x.git", takesOver: true } } };
+    const photos = { chart: { repository: "https://charts.example.net", version: "1.0.0" } };
+    const plan = planOf({ delivery: "argocd", addons: { ...storage, argocd, photos }, backup: { volumes } });
+    const steps = new Map(deliveredBy("argocd", plan.addons).map(({ name, step }) => [name, step]));
+    assert.ok(Number(steps.get("volsync")) < Number(steps.get("photos")));
+  });
+
+  it("has an alert for each item, and keeps the user's rules for kube-state-metrics", () => {
+    const own = { apiGroups: ["example.net"], resources: ["shops"], verbs: ["list"] };
+    const monitoring = { values: { "kube-state-metrics": { rbac: { extraRules: [own] } } } };
+    const plan = planOf({ addons: { ...services, "kube-prometheus-stack": monitoring }, backup: { volumes } });
+    const { values } = plan.addons.find(({ name }) => name === "kube-prometheus-stack") ?? assert.fail();
+    const rules = valueAt(values, ["additionalPrometheusRulesMap", "data", "groups", 0, "rules"]) as {
+      labels: { name?: string };
+    }[];
+    assert.deepEqual(
+      rules.flatMap(({ labels }) => labels.name ?? []),
+      ["zitadel-database", "openbao", "library"],
+    );
+    const access = valueAt(values, ["kube-state-metrics", "rbac", "extraRules"]) as (typeof own)[];
+    assert.deepEqual(
+      access.flatMap(({ resources }) => resources),
+      ["shops", "replicationsources", "clusters"],
+    );
+  });
+});
