@@ -12,6 +12,7 @@ import { type DataBackups, itemId } from "../../../operations/backup/data/record
 import type { BackupItem } from "../../../operations/backup/data/types.ts";
 import type { AddonPlan, Values } from "../../addon.ts";
 import { mergeValues } from "../../merge.ts";
+import { withContent } from "../../plan/addon-content.ts";
 
 interface Source {
   groupVersionKind: { group: string; version: string; kind: string };
@@ -140,15 +141,9 @@ export function withDataAlerts(
     ...backups.items.flatMap((item) => rulesOf(item, cluster, backups)),
   ];
   const alerts = { additionalPrometheusRulesMap: { data: { groups: [{ name: "data", rules }] } } };
-  const changed = <T extends { values: Values }>(content: T): T => ({
-    ...content,
-    values: withMetrics(mergeValues(alerts, content.values), used),
-  });
-  return addons.map((addon) =>
-    addon.name === "kube-prometheus-stack"
-      ? { ...changed(addon), ...(addon.template && { template: changed(addon.template) }) }
-      : addon,
-  );
+  return withContent(addons, "kube-prometheus-stack", ({ values }) => ({
+    values: withMetrics(mergeValues(alerts, values), used),
+  }));
 }
 
 /** Keeps the entries of the stack file, which a merge would replace. */

@@ -1,11 +1,13 @@
 import type { AddonPlan } from "../../../catalogue/addon.ts";
 import { withDataAlerts } from "../../../catalogue/addons/kube-prometheus-stack/data-alerts.ts";
+import { withBucketPolicies } from "../../../catalogue/plan/bucket-policy.ts";
 import { withRestoreOrder } from "../../../catalogue/plan/restore-order.ts";
 import type { ClusterConfig, Problem, SharedConfig } from "../../../config/index.ts";
 import type { DataBackups } from "../../../operations/backup/data/record.ts";
 import { planItems } from "./items.ts";
+import { bucketOf } from "./settings.ts";
 
-/** Plans the backups of a cluster's data, and adds their order and their alerts to its add-ons. */
+/** Plans the backups of a cluster's data, and adds their order, network policies and alerts to its add-ons. */
 export function planBackups(
   cluster: string,
   config: ClusterConfig,
@@ -13,10 +15,12 @@ export function planBackups(
   addons: AddonPlan[],
 ): { backups?: DataBackups; addons: AddonPlan[]; problems: Problem[] } {
   const { backups, problems } = planItems(config, shared, addons);
-  if (!backups) return { addons, problems };
+  const bucket = backups && bucketOf(config);
+  if (!backups || !bucket) return { addons, problems };
+  const ordered = withRestoreOrder(withBucketPolicies(addons, backups.items, bucket.endpoint), backups.items);
   return {
     backups,
     problems,
-    addons: withDataAlerts(withRestoreOrder(addons, backups.items), cluster, backups, config.provided),
+    addons: withDataAlerts(ordered, cluster, backups, config.provided),
   };
 }

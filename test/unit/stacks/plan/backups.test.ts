@@ -8,6 +8,7 @@ import { bucketOf } from "../../../../stacks/plan/backups/settings.ts";
 import { type ClusterPlan, checkCluster, planCluster } from "../../../../stacks/plan/plan.ts";
 import { expectedSecrets, inheritedKeys, missingSecrets } from "../../../../stacks/plan/secrets.ts";
 import { ownBackupSettings } from "../../../support/backup-settings.ts";
+import { importForeign, sharedWith } from "../../../support/foreign.ts";
 
 const { shared } = readStackFiles("examples/fleet");
 const backup = siteBackup.parse({ ...ownBackupSettings, region: "auto" });
@@ -99,6 +100,29 @@ describe("the setting backup", () => {
     const plan = planOf({ delivery: "argocd", addons: { ...storage, argocd, photos }, backup: { volumes } });
     const steps = new Map(deliveredBy("argocd", plan.addons).map(({ name, step }) => [name, step]));
     assert.ok(Number(steps.get("volsync")) < Number(steps.get("photos")));
+  });
+
+  it("opens the way to the bucket in namespaces that network-policies closes", () => {
+    const egressTo = (endpoint: string): unknown => {
+      const addons = { "network-policies": true, "talos-backup": { settings: { ...backup, endpoint } } };
+      const objects = planOf({ addons, backup: { volumes } }).addons.flatMap((addon) => addon.objects);
+      return valueAt(
+        objects.find(({ metadata }) => metadata.name === "volume-backups"),
+        ["spec", "egress", 0],
+      );
+    };
+    assert.deepEqual(egressTo("http://[fd00::9]:8333"), {
+      toCIDR: ["fd00::9/128"],
+      toPorts: [{ ports: [{ port: "8333", protocol: "TCP" }] }],
+    });
+    assert.deepEqual(valueAt(egressTo("https://s3.example.net/"), ["toFQDNs", 0]), { matchName: "s3.example.net" });
+  });
+
+  it("changes no node of an imported cluster", async () => {
+    const spec = { endpoint: "https://192.168.7.11:6443", nodes: [{ name: "one", address: "192.168.7.11/24" }] };
+    const { config, error, changes } = await importForeign(spec, { ...sharedWith(), backup });
+    assert.deepEqual([config.backup, error], [false, undefined]);
+    assert.match(changes.join("\n"), /^the cluster has no backups yet.*$/);
   });
 
   it("has an alert for each item, and keeps the user's rules for kube-state-metrics", () => {
