@@ -5,6 +5,7 @@ import type { CallContext } from "../protocol/provider.ts";
 import type { FieldChange, KubernetesObject, Yaml } from "../talos/interface.ts";
 import { timestamp } from "../world/clock.ts";
 import type { World } from "../world/world.ts";
+import { policyRefusal } from "./admission-policies.ts";
 import { validateDatabase } from "./cloudnative-pg.ts";
 import { admit } from "./cluster-api/webhooks.ts";
 import { ApiError, noMatch, notFound } from "./errors.ts";
@@ -49,6 +50,8 @@ export class ClusterApi {
       const why = `unable to create new content in namespace ${namespace} because it is being terminated`;
       throw new ApiError("Forbidden", `${what}: ${why}`);
     }
+    const refusal = before ? undefined : policyRefusal(this, object);
+    if (refusal) throw new ApiError("Forbidden", refusal);
     validateDatabase(object, before);
     const admitted = admit(this.defined(kind, object, before), before);
     this.state.revision += 1;

@@ -1,0 +1,147 @@
+/**
+ * A *hold* keeps applications away from an item until its data is back, whichever tool deploys them. It is an admission
+ * policy, so it needs no controller. Its binding is also the record of an unfinished restore.
+ * Source: kubernetes.io/docs/reference/access-authn-authz/validating-admission-policy.
+ */
+import { randomUUID } from "node:crypto";
+import type { KubernetesObject } from "../../../facts/facts.ts";
+import { sha256 } from "../../../machines/tools/checksums.ts";
+import { pause, requireWithin } from "../../../machines/wait.ts";
+import { type Kubectl, listObjects } from "../../clients/kubectl.ts";
+import { findObject, mergeInto, placeOf, putObject } from "./objects.ts";
+import { itemId } from "./record.ts";
+import type { BackupItem, DataContext, RestorePoint } from "./types.ts";
+
+const passLabel = "orrery/restore";
+
+/** Labels of a pod or a database that a hold admits. */
+export const passLabels: Readonly<Record<string, string>> = { [passLabel]: "true" };
+
+export interface Hold {
+  /** Backup that is being restored. @default the newest */
+  point?: RestorePoint;
+  /** PVCs that no pod can mount. @default the one with the item's name */
+  claims?: string[];
+}
+
+export interface ClaimPod extends KubernetesObject {
+  spec: { volumes?: { name: string; persistentVolumeClaim?: { claimName: string } }[] };
+  status?: { phase?: string };
+}
+
+type Context = Pick<DataContext, "kubectl">;
+
+const group = "admissionregistration.k8s.io";
+const bindings = `validatingadmissionpolicybindings.${group}`;
+const noteAnnotation = "orrery/hold";
+
+/** API servers load changed policies once a second. */
+const reloadSeconds = 2;
+const stopSeconds = 900;
+
+/** Refuses the creation of a database, or of pods that mount the item's PVCs. Replaces the note of an earlier hold. */
+export async function hold<Note extends Hold>(item: BackupItem, { kubectl }: Context, note?: Note): Promise<void> {
+  const name = nameOf(item);
+  await putObject(kubectl, policyOf(item, note?.claims ?? [item.name]));
+  await putObject(kubectl, {
+    apiVersion: `${group}/v1`,
+    kind: "ValidatingAdmissionPolicyBinding",
+    metadata: { name, annotations: { [noteAnnotation]: JSON.stringify(note ?? {}) } },
+    spec: { policyName: name, validationActions: ["Deny"] },
+  });
+  await pause(reloadSeconds);
+}
+
+/** Returns the note of an item's hold; undefined if it has none. */
+export async function readHold<Note extends Hold>(item: BackupItem, { kubectl }: Context): Promise<Note | undefined> {
+  const binding = await findObject(kubectl, bindings, nameOf(item));
+  return binding && JSON.parse(binding.metadata.annotations?.[noteAnnotation] ?? "{}");
+}
+
+/** Ends the hold of an item, if it has one. */
+export async function release(item: BackupItem, { kubectl }: Context): Promise<void> {
+  const policy = [`validatingadmissionpolicies.${group}`, nameOf(item)];
+  await kubectl("delete", bindings, nameOf(item), "--ignore-not-found");
+  if (!(await findObject(kubectl, ...policy))) return;
+  await pause(reloadSeconds);
+  if (item.kind !== "database") await wakeWorkloads(item.namespace, kubectl);
+  await kubectl("delete", ...policy, "--ignore-not-found");
+}
+
+/** Returns the pods that mount one of the PVCs, including those that have ended. */
+export async function podsWith(namespace: string, claims: readonly string[], kubectl: Kubectl): Promise<ClaimPod[]> {
+  return (await listObjects<ClaimPod>(kubectl, "pods", "--namespace", namespace)).filter(({ spec }) =>
+    spec.volumes?.some(({ persistentVolumeClaim }) => claims.includes(persistentVolumeClaim?.claimName ?? "")),
+  );
+}
+
+/** Returns whether a hold would refuse this pod, and it has not ended. */
+export function mustStop({ metadata, status }: ClaimPod): boolean {
+  return !metadata.labels?.[passLabel] && status?.phase !== "Succeeded" && status?.phase !== "Failed";
+}
+
+/** Deletes the pods that use a held item, and waits until they have ended. */
+export function stopPods(item: BackupItem, context: DataContext, claims = [item.name]): Promise<void> {
+  const { kubectl, progress } = context;
+  return requireWithin(stopSeconds, async () => {
+    const pods = (await podsWith(item.namespace, claims, kubectl)).filter(mustStop);
+    for (const pod of pods.filter(({ metadata }) => !("deletionTimestamp" in metadata))) {
+      progress(`stopping pod ${item.namespace}/${pod.metadata.name}`);
+      await kubectl("delete", ...placeOf(pod), "--ignore-not-found", "--wait=false");
+    }
+    return pods.map(({ metadata }) => `pod ${item.namespace}/${metadata.name} has not stopped`);
+  });
+}
+
+function nameOf(item: BackupItem): string {
+  return `orrery-restore-${item.namespace}-${sha256(itemId(item)).slice(0, 10)}`;
+}
+
+function policyOf(item: BackupItem, names: readonly string[]): KubernetesObject {
+  const [apiGroup, resource, isHeld] =
+    item.kind === "database"
+      ? ["postgresql.cnpg.io", "clusters", "object.metadata.name in variables.held"]
+      : [
+          "",
+          "pods",
+          "has(object.spec.volumes) && object.spec.volumes.exists(v, " +
+            "has(v.persistentVolumeClaim) && v.persistentVolumeClaim.claimName in variables.held)",
+        ];
+  return {
+    apiVersion: `${group}/v1`,
+    kind: "ValidatingAdmissionPolicy",
+    metadata: { name: nameOf(item) },
+    spec: {
+      matchConstraints: {
+        namespaceSelector: { matchLabels: { "kubernetes.io/metadata.name": item.namespace } },
+        objectSelector: { matchExpressions: [{ key: passLabel, operator: "DoesNotExist" }] },
+        resourceRules: [{ apiGroups: [apiGroup], apiVersions: ["v1"], operations: ["CREATE"], resources: [resource] }],
+      },
+      variables: [{ name: "held", expression: JSON.stringify(names) }],
+      validations: [
+        {
+          expression: `!(${isHeld})`,
+          reason: "Forbidden",
+          message: `Orrery has not finished restoring ${itemId(item)}; if its command has stopped, run it again`,
+        },
+      ],
+    },
+  };
+}
+
+interface Workload extends KubernetesObject {
+  spec: { replicas?: number };
+  status?: { replicas?: number; desiredNumberScheduled?: number; currentNumberScheduled?: number };
+}
+
+/** After refused pods, a controller waits up to 17 minutes, unless its workload changes. */
+async function wakeWorkloads(namespace: string, kubectl: Kubectl): Promise<void> {
+  for (const type of ["replicasets", "statefulsets", "daemonsets"]) {
+    for (const workload of await listObjects<Workload>(kubectl, type, "--namespace", namespace)) {
+      const { spec, status = {} } = workload;
+      const wanted = spec?.replicas ?? status.desiredNumberScheduled ?? 0;
+      if ((status.replicas ?? status.currentNumberScheduled ?? 0) >= wanted) continue;
+      await mergeInto(kubectl, placeOf(workload), { metadata: { annotations: { "orrery/released": randomUUID() } } });
+    }
+  }
+}
