@@ -30,7 +30,8 @@ async function runStack(stack: string, options: ProgramOptions): Promise<Outputs
   try {
     const settings = options.env && { ...pulumi.runtime.allConfig(), ...options.env };
     const given = options.own?.cluster;
-    const site = (given === undefined && options.files) || readSite(stack, options.folder, settings, given);
+    const site =
+      (given === undefined && options.files) || readSite(stack, options.source ?? options.folder, settings, given);
     files = site;
     const missing = options.files && settings ? credentialProblems(settings, site.shared) : [];
     const problems = [...missing, ...(stack === sharedStack ? vnetRangeProblems(site) : [])];

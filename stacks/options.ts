@@ -58,6 +58,8 @@ export interface OwnProgram {
 export interface ProgramOptions extends Purpose {
   /** Folder with `Pulumi.yaml` and the stack files. */
   folder: string;
+  /** Folder from which the stack files and their patches are read. @default `folder` */
+  source?: string;
   /** Checked stack files. @default read from the folder */
   files?: StackFiles;
   /** Environment with the credentials for Proxmox VE. @default not checked here */

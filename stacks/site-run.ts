@@ -23,7 +23,9 @@ export async function runInSite(
   own?: OwnProgram,
 ): Promise<Outputs> {
   const run = fleetRun.getStore();
-  const options = run?.options ?? { folder, env: process.env };
+  // `exec --lab` sets it. The lab's charts, checksums and snapshots must not get into the site.
+  const work = process.env.ORRERY_LAB_WORK;
+  const options = run?.options ?? { folder: work ?? folder, source: folder, env: process.env };
   if (run) run.isStarted = true;
   else useAddonsOf(folder);
   try {

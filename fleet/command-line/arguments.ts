@@ -1,5 +1,4 @@
-/** Requests that command lines describe, and command lines in messages. */
-import { orrery } from "../../config/command-name.ts";
+/** Requests that command lines describe. */
 import { ConfigError } from "../../config/problems.ts";
 
 /** Selects the project and the data center of a command. */
@@ -47,13 +46,4 @@ export class UsageError extends Error {}
 /** Returns whether an error ends a command with exit code 2, and without an outcome. */
 export function isBadInput(error: unknown): boolean {
   return error instanceof UsageError || error instanceof ConfigError;
-}
-
-/** Returns the command that the user can run next. */
-export function fleetCommand(
-  verb: string,
-  stacks: string[],
-  { only }: ProjectRequest & Pick<FleetRequest, "only">,
-): string {
-  return orrery([verb, ...stacks, ...(only ? ["--only"] : [])].join(" "));
 }

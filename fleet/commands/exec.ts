@@ -17,6 +17,9 @@ import { commonOptions, defineCommand } from "../command-line/command.ts";
 import { refuseMisplacedOptions } from "../command-line/misplaced-options.ts";
 import { foldersOf, projectFolder } from "../project/folders.ts";
 
+/** Commands of Pulumi before which a missing stack is created. */
+const createStack = ["config", "preview", "up"];
+
 export default defineCommand({
   names: "<program> [arguments...]",
   details: `The program finds the tools that Orrery has installed, and gets the passphrase, tokens and certificate authorities that
@@ -55,6 +58,7 @@ that folder.`,
         ...process.env,
         // The lab does not replace programs such as helm, which would use the user's clusters.
         ...(lab && { KUBECONFIG: join(folders.root, "kubeconfig"), TALOSCONFIG: join(folders.root, "talosconfig") }),
+        ...(lab && { ORRERY_LAB_WORK: folders.work }),
         ...variables,
         ...(stack && { PULUMI_STACK: stack }),
         PATH,
@@ -69,9 +73,12 @@ that folder.`,
     const { withEngine } = await import("../engine/with-engine.ts");
     const { usableFiles } = await import("../hosts/usable-files.ts");
     const sources = lab ? { files: readStackFiles(project) } : { skipped: usableFiles(folders).skipped };
-    return withEngine(options, sources, (engine) =>
-      cluster && !saved ? withToolAccess(engine, cluster, program, start) : start(saved),
-    );
+    return withEngine(options, sources, async (engine) => {
+      const call = isPulumi ? pulumiCall(args, stack) : undefined;
+      if (call?.stack && known.includes(call.stack) && createStack.includes(call.command))
+        await engine.openOrCreate(call.stack);
+      return cluster && !saved ? withToolAccess(engine, cluster, program, start) : start(saved);
+    });
   },
 });
 
@@ -86,25 +93,29 @@ async function runProgram(program: string, args: string[], cwd: string, env: Nod
   return code ?? 128 + constants.signals[signal as NodeJS.Signals];
 }
 
-/** Checks that the CLI will use the site's own state, and creates a missing stack as `orrery up` does. */
-async function preparePulumi(project: string, cwd: string, args: string[], selected?: string): Promise<void> {
-  checkLocalBackend(project);
+function pulumiCall(args: string[], selected?: string): { command: string; stack?: string; folder?: string } {
   const { values, positionals } = parseArgs({
     args,
     strict: false,
     options: { stack: { type: "string", short: "s" }, cwd: { type: "string", short: "C" } },
   });
-  if (typeof values.cwd === "string" && resolve(cwd, values.cwd) !== project) {
+  const text = (value: unknown): string | undefined => (typeof value === "string" ? value : undefined);
+  return { command: positionals[0] ?? "", stack: text(values.stack ?? selected), folder: text(values.cwd) };
+}
+
+/** Checks that the CLI will use the site's own state, and creates a missing stack as `orrery up` does. */
+async function preparePulumi(project: string, cwd: string, args: string[], selected?: string): Promise<void> {
+  checkLocalBackend(project);
+  const { command, stack, folder } = pulumiCall(args, selected);
+  if (folder !== undefined && resolve(cwd, folder) !== project) {
     throw new UsageError(
-      `pulumi would run in ${values.cwd} with the backend and tokens of ${project}; ` +
+      `pulumi would run in ${folder} with the backend and tokens of ${project}; ` +
         "instead of -C or --cwd, put --folder before the word pulumi",
     );
   }
-  const { stack = selected } = values;
-  if (typeof stack !== "string" || !existsSync(join(project, stackFileName(stack)))) return;
-  const [command = ""] = positionals;
+  if (stack === undefined || !existsSync(join(project, stackFileName(stack)))) return;
   if (["config", "preview", "up", "refresh", "destroy"].includes(command)) requireYaml(project, stackFileName(stack));
-  if (["config", "preview", "up"].includes(command)) await createLocalStack(project, stack);
+  if (createStack.includes(command)) await createLocalStack(project, stack);
 }
 
 /** The CLI quotes an unknown alias, which can be a password that starts with `*`. @throws ConfigError */

@@ -1,4 +1,3 @@
-import { cli } from "../../config/command-name.ts";
 import { describe, type Problem, type StackFiles } from "../../config/index.ts";
 import type { NodePlan, VmPlan } from "../../facts/facts.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
@@ -37,8 +36,7 @@ export function warning(message: string, fix: string): Finding {
   return { severity: "warning", message, fix };
 }
 
-export function findingOf({ hint, allowed, ...problem }: Problem): Finding {
-  const isCommand = hint?.startsWith(`${cli("pulumi")} `);
+export function findingOf({ hint, isCommand, allowed, ...problem }: Problem): Finding {
   const fix = isCommand ? hint : [allowed && `set it to ${allowed}`, hint].filter(Boolean).join(", ");
   return error(describe(problem), fix ?? "");
 }

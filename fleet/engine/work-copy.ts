@@ -12,7 +12,7 @@ import {
   unlinkSync,
   writeFileSync,
 } from "node:fs";
-import { dirname, join } from "node:path";
+import { dirname, join, relative } from "node:path";
 import { chartsFolder } from "../../catalogue/charts/archive.ts";
 import { chartFoldersIn, patchFilesIn, stackFileName, stackFilesIn } from "../../config/load.ts";
 import { parseStackYaml, stackYaml } from "../../config/stack-yaml.ts";
@@ -51,7 +51,10 @@ export function copyStackFiles(folders: Folders, lab: boolean, source = folders.
   }
   const program = join(import.meta.dirname, "../..");
   const [projectFile = ""] = [folders.project, program].map((folder) => join(folder, "Pulumi.yaml")).filter(existsSync);
-  writeAtomically(join(folders.work, "Pulumi.yaml"), readFileSync(projectFile, "utf8"), 0o600);
+  // `exec --lab pulumi` starts Node.js in the working directory, which lacks the modules of the project.
+  const modules = lab ? relative(folders.work, dirname(projectFile)) : ".";
+  const settings = readFileSync(projectFile, "utf8").replaceAll("--import=./", () => `--import=${modules}/`);
+  writeAtomically(join(folders.work, "Pulumi.yaml"), settings, 0o600);
   // The project file refers to the program, and commands refer to files and output folders of the project.
   link(
     join(folders.work, "index.ts"),

@@ -2,6 +2,7 @@
 
 import { readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
+import { orrery } from "../../config/command-name.ts";
 import { readStackFiles, type StackFiles, stackFileName } from "../../config/index.ts";
 import type { NodePlan } from "../../facts/facts.ts";
 import { messageOf } from "../../facts/message.ts";
@@ -135,8 +136,10 @@ async function importStacks(run: ImportRun): Promise<ImportResult> {
       `nodes do not answer, so the next \`up\` configures them again: ${survey.silent.map((node) => node.name).join(", ")}`,
     );
   }
-  if (!survey.releases)
-    warn("Kubernetes does not answer, so all add-ons count as installed; once it does, run `up --refresh`");
+  if (!survey.releases) {
+    const refresh = orrery(`up ${name} --refresh`);
+    warn(`Kubernetes does not answer, so all add-ons count as installed; once it does, run \`${refresh}\``);
+  }
   return result;
 }
 

@@ -1,8 +1,10 @@
 import { join, resolve } from "node:path";
 import { withExistingImages } from "../../components/talos-image/late-digests.ts";
+import { orrery } from "../../config/command-name.ts";
 import type { SharedConfig } from "../../config/index.ts";
 import { checkStackFiles } from "../../config/load.ts";
 import { ConfigError } from "../../config/problems.ts";
+import { shellWord } from "../../facts/shell-word.ts";
 import { renderedAccess } from "../../machines/proxmox/cluster-api-access.compat.ts";
 import { imagesFolder, pinnedImages } from "../../machines/tools/checksums.ts";
 import { repositoryPart } from "../../stacks/plan/git-repository.ts";
@@ -103,7 +105,7 @@ export function renderedText({ stack, to, direct, secrets, kept, ...written }: R
     ...(kept.length > 0
       ? [
           `  kept, because Argo CD would otherwise delete clusters with all machines: ${kept.join(", ")}`,
-          `    commit and push, wait until Argo CD has synced the revision, and run up ${stack}; after that has succeeded: render ${stack} --to ${to} --taken-back, commit and push`,
+          `    commit and push, wait until Argo CD has synced the revision, and run ${orrery(`up ${stack}`)}; after that has succeeded: ${orrery(`render ${stack} --to ${shellWord(to)} --taken-back`)}, commit and push`,
         ]
       : []),
     ...(secrets.length > 0 ? [`  Secrets, applied by Pulumi: ${secrets.join(", ")}`] : []),

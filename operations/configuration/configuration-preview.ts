@@ -4,6 +4,7 @@
  */
 
 import { isDeepStrictEqual } from "node:util";
+import { cli } from "../../config/command-name.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import type { Canaries } from "../../facts/canaries.ts";
 import { messageOf } from "../../facts/message.ts";
@@ -38,17 +39,17 @@ const named = 4;
  * Source: github.com/kubernetes/kubernetes: pkg/kubelet/kubelet_node_status.go (`tryRegisterWithAPIServer`) and
  * pkg/kubelet/network/dns/dns.go (a pod gets its name servers when it starts).
  */
-const usedLater: [setting: string, reason: string, evenAfterReboot?: true][] = [
+const usedLater = (): [setting: string, reason: string, evenAfterReboot?: true][] => [
   ["cluster.etcd.advertisedSubnets", "only used after the next one"],
   ["debug", "only used after the next one"],
   [
     "machine.kubelet.extraConfig.registerWithTaints",
-    "the node keeps its taints until you change them with `kubectl taint`",
+    `the node keeps its taints until you change them with \`${cli("kubectl")} taint\``,
     true,
   ],
   [
     "machine.network.nameservers",
-    "CoreDNS keeps the previous name servers until you run `kubectl -n kube-system rollout restart deployment coredns`",
+    `CoreDNS keeps the previous name servers until you run \`${cli("kubectl")} -n kube-system rollout restart deployment coredns\``,
   ],
 ];
 
@@ -118,7 +119,7 @@ export class ConfigurationPreview extends Operation<ConfigurationPreviewOptions>
       if (reboot) await this.options.describeDrains?.([node.name]);
       const valueIn = (text: string, setting: string) => valueAt(mainDocumentOf(text), setting.split("."));
       const isChanged = (setting: string) => !isDeepStrictEqual(valueIn(running, setting), valueIn(next, setting));
-      const later = usedLater.flatMap(([setting, reason, evenAfterReboot = false]) =>
+      const later = usedLater().flatMap(([setting, reason, evenAfterReboot = false]) =>
         (evenAfterReboot || !reboot) && isChanged(setting) ? [`, but ${reason}`] : [],
       );
       return `${listed(paths)}, ${reboot ? "with" : "without"} a reboot${[...new Set(later)].join("")}`;

@@ -1,5 +1,5 @@
 import { backupSecretKey } from "../../catalogue/addons/talos-backup/backup-store.ts";
-import { cli } from "../../config/command-name.ts";
+import { cliWithoutStack } from "../../config/command-name.ts";
 import { clusterKey, stackFileName } from "../../config/load.ts";
 import { secretReferences } from "../../config/plain-secrets.ts";
 import type { Problem } from "../../config/problems.ts";
@@ -68,6 +68,7 @@ export function missingSecrets(
     path: `orrery:${configKey}`,
     message: `is missing, and ${neededBy.join(" and ")} ${neededBy.length > 1 ? "need" : "needs"} it`,
     allowed: description,
-    hint: `${cli("pulumi")} config set --secret orrery:${configKey} --stack ${inherited.includes(configKey) ? `${sharedStack}, then deploy that stack` : stack}`,
+    hint: `${cliWithoutStack("pulumi")} config set --secret orrery:${configKey} --stack ${inherited.includes(configKey) ? `${sharedStack}, then deploy that stack` : stack}`,
+    isCommand: true,
   }));
 }

@@ -67,6 +67,6 @@ describe("a failed function of a provider in the lab", () => {
     const { failure } = stacks[0] ?? {};
     assert.equal(failure?.interrupted, true);
     assert.doesNotMatch(JSON.stringify(failure), /rpc error|grpc/i);
-    assert.match(failure.next, /up luna --only --lab .*\(continues from here\)$/);
+    assert.match(failure.next, /up luna --only \(continues from here\)$/);
   });
 });

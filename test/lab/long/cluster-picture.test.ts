@@ -30,7 +30,7 @@ async function statusOf(site: TestSite): Promise<{ nodes: string[]; warnings: st
   assert.ok(summary?.kind === "cluster");
   return {
     nodes: summary.nodes.map(({ name, role, addresses, state }) => `${name} ${role} ${addresses} ${state}`),
-    warnings: warnings.map((text) => text.replace(/run .* (\S+ x) --lab.*/, "run $1")),
+    warnings: warnings.map((text) => text.replace(/run .* (\S+ x)$/, "run $1")),
   };
 }
 

@@ -6,7 +6,7 @@ import { TestSite } from "../support/site.ts";
 describe("a cluster that was left alone for 13 months", () => {
   const site = new TestSite();
   const addresses = ["fd00:102::11", "fd00:102::21"];
-  const expired = /the kubeconfig and the talosconfig in the state have expired; to renew them, run .* up luna .*--lab/;
+  const expired = /the kubeconfig and the talosconfig in the state have expired; to renew them, run .* up luna/;
   let old: ReturnType<typeof credentialsOf>;
 
   before(async () => {

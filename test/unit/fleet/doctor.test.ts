@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { describe, it } from "mocha";
-import { cli } from "../../../config/command-name.ts";
 import { RequestError } from "../../../facts/request-error.ts";
 import { type Answer, checkAddresses, probePort } from "../../../fleet/doctor/addresses.ts";
 import { checkDataCenter } from "../../../fleet/doctor/data-center.ts";
@@ -12,6 +11,7 @@ import { documentedRoles } from "../../../fleet/doctor/roles.ts";
 import { checkTools } from "../../../fleet/doctor/workstation.ts";
 import { tokenScript } from "../../../fleet/tokens/script.ts";
 import { planCluster } from "../../../stacks/plan/plan.ts";
+import { missingSecrets } from "../../../stacks/plan/secrets.ts";
 import { freePort } from "../../support/ports.ts";
 import { granted, runTokenScript } from "../../support/pveum.ts";
 import { externalNetwork, testCluster, testShared } from "../../support/site.ts";
@@ -190,10 +190,9 @@ describe("doctor", () => {
     }
   });
 
-  it("has only the command as the fix of a missing secret, even if pulumi needs exec", () => {
-    const hint = `${cli("pulumi")} config set --secret orrery:key --stack sol`;
-    const { fix } = findingOf({ path: "orrery:key", message: "is missing", allowed: "a password", hint });
-    assert.equal(fix, hint);
+  it("has only the command as the fix of a missing secret", () => {
+    const [problem] = missingSecrets([{ configKey: "key", description: "a password", neededBy: "a" }], "sol", []);
+    assert.equal(findingOf(problem).fix, "pulumi config set --secret orrery:key --stack sol");
   });
 
   it("warns if a host has the network of the nodes with another VLAN tag", async () => {

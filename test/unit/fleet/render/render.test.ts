@@ -327,7 +327,7 @@ describe("fleet render", () => {
       renderedText(back).includes(
         [
           `  kept, because Argo CD would otherwise delete clusters with all machines: ${kept.join(", ")}`,
-          `    commit and push, wait until Argo CD has synced the revision, and run up sol; after that has succeeded: render sol --to ${repository} --taken-back, commit and push`,
+          `    commit and push, wait until Argo CD has synced the revision, and run npm run fleet -- up sol; after that has succeeded: npm run fleet -- render sol --to ${repository} --taken-back, commit and push`,
         ].join("\n"),
       ),
       renderedText(back),
