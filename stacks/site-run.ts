@@ -25,7 +25,9 @@ export async function runInSite(
   const run = fleetRun.getStore();
   // `exec --lab` sets it. The lab's charts, checksums and snapshots must not get into the site.
   const work = process.env.ORRERY_LAB_WORK;
-  const options = run?.options ?? { folder: work ?? folder, source: folder, env: process.env };
+  // The copy lacks the patches that only the arguments of `Cluster` name.
+  const source = own?.cluster === undefined ? undefined : folder;
+  const options = run?.options ?? { folder: work ?? folder, source, env: process.env };
   if (run) run.isStarted = true;
   else useAddonsOf(folder);
   try {

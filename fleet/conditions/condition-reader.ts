@@ -29,7 +29,6 @@ export function requireAllowed(action: Action, conditions: readonly Condition[],
 export async function readConditions(
   engine: Engine,
   stack: string,
-  _place: object,
   vms: VmControl,
   log: (line: string) => void,
 ): Promise<Condition[]> {

@@ -2,6 +2,7 @@
  * Access to deployed clusters and to Proxmox VE. The Pulumi program does not run, and no state changes. The states and
  * Proxmox VE tell which nodes exist. The stack files only add settings, so their problems are warnings.
  */
+
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { clusterSchema } from "../../config/cluster.ts";
@@ -33,7 +34,7 @@ import { withEngine } from "../engine/with-engine.ts";
 import type { ClusterPicture } from "../picture/cluster-picture.ts";
 import { listStacks, readPictures, timeLimit } from "../picture/many-stacks.ts";
 import { type Folders, foldersOf, projectFolder } from "../project/folders.ts";
-import { missingCluster, withCommandsFor, withoutSettings } from "../project/program-clusters.ts";
+import { missingCluster, withoutSettings } from "../project/program-clusters.ts";
 import { clusterFiles } from "../summary/cluster-files.ts";
 import { type UsableFiles, usableFiles } from "./usable-files.ts";
 
@@ -105,7 +106,7 @@ export async function withClusters<T>(
     const known = shared ? hosts : (first.inventory?.hosts.map(({ name }) => name) ?? []);
     const found = [...stored].map(([stack, picture]) => {
       const sources = { stack, picture, plan: plans.get(stack), hosts: known };
-      const conditions = () => readConditions(engine, stack, request, vms, log);
+      const conditions = () => readConditions(engine, stack, vms, log);
       const hosted = { ...clusterOf(sources, files, folders, vms, log), conditions };
       return { id: picture?.stored?.id ?? files.configOf(stack)?.id, hosted };
     });
@@ -116,11 +117,7 @@ export async function withClusters<T>(
       const adopted = adoptedNodes(candidates, hosted.tag, id);
       hosted.cluster.nodes.push(...adopted.map((node) => ({ ...node, hosts: known, isUnfinished: true })));
     }
-    return work(clusters, vms, first).catch((error: unknown) => {
-      const message = withCommandsFor(folders.project, [...stored.keys()], messageOf(error));
-      if (error instanceof Error && message !== messageOf(error)) error.message = message;
-      throw error;
-    });
+    return work(clusters, vms, first);
   });
 }
 

@@ -1,4 +1,5 @@
 /** `shutdown` and `power-on`. */
+import { aboutStack } from "../../config/hint-context.ts";
 import { messageOf } from "../../facts/message.ts";
 import { shutdownSeconds } from "../../machines/proxmox/vm-control.ts";
 import { type HostedCluster, nodesOf } from "../../operations/hosts/hosted-cluster.ts";
@@ -83,7 +84,7 @@ export function powerOn(request: PowerRequest, terminal: Terminal): Promise<Powe
       if (hasVms(clusters) && first.lacksAccess) throw new Error(first.problem);
       const results = await Promise.all(
         clusters.map((each) =>
-          new PowerOn(each).run().catch((error: unknown) => ({
+          aboutStack(each.cluster, () => new PowerOn(each).run()).catch((error: unknown) => ({
             healthy: [] as string[],
             failures: nodesOf(each).map(({ name }) => ({ node: name, error: messageOf(error) })),
           })),

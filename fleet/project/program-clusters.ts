@@ -54,5 +54,3 @@ export function missingCluster(project: string, stack: string): Problem | undefi
 
 /** For a stack that has no file, as in Pulumi Cloud without any configuration. */
 export const emptyFileHint = "if your program defines the cluster, create the file with the line `config: {}`";
-
-export const withCommandsFor = (_project: string, _stacks: string[], message: string): string => message;

@@ -2,9 +2,9 @@ import { AsyncResource } from "node:async_hooks";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { Command } from "@pulumi/command/local/command.js";
 import * as pulumi from "@pulumi/pulumi";
+import { settingsPlace } from "../../config/command-name.ts";
 import { types } from "../../facts/resource-types.ts";
 import { fullTypeOf, nameOf } from "../../facts/urn.ts";
-import { hintsOfRun } from "../hooks/hints.ts";
 import { hookLog, refusalHook, resourceHook, whenRegistered } from "../hooks/hooks.ts";
 import type { DeployedStack } from "./deployed-stack.ts";
 
@@ -23,9 +23,9 @@ interface DeletionGuardArgs {
   record?: Promise<pulumi.Inputs>;
 }
 
-const partialDestroy =
+const partialDestroy = (): string =>
   "a cluster can only be destroyed as a whole, without --target, --exclude and --exclude-protected; " +
-  "to delete a node or an add-on, remove it from the stack file and run `up`";
+  `to delete a node or an add-on, remove it from ${settingsPlace()} and run \`up\``;
 
 /**
  * Decides whether its stack can be destroyed. It exists only in the state and depends on all other resources, so the
@@ -77,14 +77,14 @@ export class DeletionGuard extends pulumi.ComponentResource {
     const isUndecided = pulumi.runtime.isDryRun() && !deployed.isDestroyed;
     const check = async () => {
       const reason = await problemOf();
-      if (reason === undefined && isUndecided) report(partialDestroy);
+      if (reason === undefined && isUndecided) report(partialDestroy());
       return reason;
     };
     new Command(
       "whole-stack",
       {
         delete: 'echo "$REFUSAL"; exit 1',
-        environment: { REFUSAL: `nothing was deleted: ${hintsOfRun()(partialDestroy)}` },
+        environment: { REFUSAL: `nothing was deleted: ${partialDestroy()}` },
         logging: "none",
         addPreviousOutputInEnv: false,
       },

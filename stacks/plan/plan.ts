@@ -4,7 +4,7 @@ import { relative } from "node:path";
 import { type AddonPlan, machineRequirements, planAddons } from "../../catalogue/plan/addon-plan.ts";
 import { dataProblems } from "../../catalogue/plan/fixed-settings.ts";
 import { withHostSpread } from "../../catalogue/plan/host-spread.ts";
-import { cli } from "../../config/command-name.ts";
+import { deployCommand } from "../../config/command-name.ts";
 import { minorOf } from "../../config/compatibility.ts";
 import {
   type ClusterConfig,
@@ -339,7 +339,7 @@ function releaseProblems(config: ClusterConfig, shared: SharedConfig, published?
     path: "release",
     value: config.release,
     message: "is not published yet",
-    hint: `deploy the shared stack first: ${cli("pulumi")} up -s shared`,
+    hint: `deploy the shared stack first: ${deployCommand("shared")}`,
   });
 }
 
