@@ -1,6 +1,6 @@
 /**
  * The S3 API of the lab's buckets. It checks no signature.
- * Source: Amazon S3 API Reference: ListObjectsV2, GetObject, PutObject, DeleteObject.
+ * Source: Amazon S3 API Reference: ListObjectsV2, GetObject, PutObject, CopyObject, DeleteObject.
  */
 import type { IncomingMessage } from "node:http";
 import { buffer } from "node:stream/consumers";
@@ -27,9 +27,11 @@ async function answer(world: World, request: IncomingMessage): Promise<Reply> {
   const key = path.join("/");
   const operation = key ? String(request.method).toLowerCase() : "list";
   const call = { provider: "s3", operation, token: "", subject: key || (searchParams.get("prefix") ?? "") };
-  const content = await buffer(request);
-  await world.enter(call);
   const bucket = bucketOf(world, name);
+  const source = request.headers["x-amz-copy-source"]?.toString().slice(`/${name}/`.length);
+  const content = source ? bucket.read(decodeURIComponent(source)) : await buffer(request);
+  await world.enter(call);
+  if (!content) return failure(404, "NoSuchKey");
   let body: string | Buffer | undefined = "";
   if (operation === "list") body = listing(bucket, searchParams);
   else if (operation === "put") bucket.write(key, content);

@@ -84,7 +84,18 @@ export class Bucket {
 
   /** S3 only shows an object after its upload is complete. */
   async upload(key: string, file: string): Promise<void> {
-    await this.request("upload", key, { method: "PUT", body: await openAsBlob(file), timeoutMs: transferMs }, textOf);
+    // If it may follow a redirect, `fetch` keeps a copy of the whole body in memory.
+    const init = { method: "PUT", body: await openAsBlob(file), redirect: "error", window: null } as const;
+    await this.request("upload", key, { ...init, timeoutMs: transferMs }, textOf);
+  }
+
+  /** The server copies the object. It can report a failure with the status 200. */
+  async copy(source: string, key: string): Promise<void> {
+    const headers = { "x-amz-copy-source": pathOf(`${this.access.bucket}/${source}`) };
+    await this.request("create", key, { method: "PUT", headers, timeoutMs: transferMs }, async (response) => {
+      const code = element(await response.text(), "Code");
+      if (code) throw new Error(code);
+    });
   }
 
   download(key: string, file: string): Promise<void> {
@@ -120,7 +131,7 @@ export class Bucket {
     const failed = `cannot ${verb} ${this.locationOf(key)} at ${endpoint}`;
     const server = serverOf(endpoint);
     if (!server) throw new BucketError(`${failed}: the lab is not running`);
-    const path = query ? `?${query}` : `/${key.split("/").map(encodeURIComponent).join("/")}`;
+    const path = query ? `?${query}` : pathOf(key);
     const url = `${server.replace(/\/+$/, "")}/${bucket}${path}`;
     useSystemNetwork(url);
     const client = new AwsClient({ accessKeyId, secretAccessKey, region, service: "s3", retries: 2 });
@@ -137,6 +148,10 @@ export class Bucket {
 /** Returns the server for an endpoint. The lab replaces all that are not on this machine; undefined if it is closed. */
 export function serverOf(endpoint: string, isLab = "ORRERY_LAB" in process.env): string | undefined {
   return isLab && new URL(endpoint).hostname !== "127.0.0.1" ? process.env.ORRERY_LAB_BUCKETS : endpoint;
+}
+
+function pathOf(key: string): string {
+  return `/${key.split("/").map(encodeURIComponent).join("/")}`;
 }
 
 function textOf(response: Response): Promise<string> {

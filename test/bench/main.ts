@@ -7,6 +7,7 @@ import { install, pack, useShellEnvironment } from "./installation.ts";
 import { type Measurement, measure } from "./measure.ts";
 import { resultText, writePage } from "./page.ts";
 import { measurePlainPreview } from "./plain-preview.ts";
+import { measureSnapshot, type SnapshotMemory } from "./snapshot-memory.ts";
 
 const help = `Measures the packed package in sites in the lab. Takes about fifteen minutes on two cores.
 
@@ -61,9 +62,14 @@ async function run(): Promise<void> {
     install(folder, tarball || pack(folder));
     print("plain `pulumi preview`");
     const plainPreview = await measurePlainPreview(join(folder, "plain"), runs);
+    print("memory for snapshots");
+    const snapshots: SnapshotMemory[] = [];
+    for (const sizeMiB of quick || tarball ? [] : [100, 1000]) {
+      snapshots.push(await measureSnapshot(join(folder, "snapshot"), sizeMiB));
+    }
     // Results are kept even if a later size fails.
     const keep = () => {
-      const results = { nodes, clusters, plainPreview, tarball };
+      const results = { nodes, clusters, plainPreview, snapshots, tarball };
       if (hasPage) writePage(resolve(import.meta.dirname, "../../docs/benchmarks.md"), results);
       return results;
     };

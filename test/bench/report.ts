@@ -1,6 +1,7 @@
 import type { Cost, Measurement } from "./measure.ts";
 import { bytes, duration, slope } from "./numbers.ts";
 import type { CpuParts, PlainPreview } from "./plain-preview.ts";
+import type { SnapshotMemory } from "./snapshot-memory.ts";
 
 /** One result with its aim. */
 export interface Line {
@@ -16,12 +17,14 @@ export interface Results {
   /** A growing number of clusters of the same size. */
   clusters: Measurement[];
   plainPreview?: PlainPreview;
+  /** A small and a large snapshot of etcd. */
+  snapshots?: SnapshotMemory[];
   /** The measured package, unless it was packed from this repository. */
   tarball?: string;
 }
 
 /** Compares the results with the aims. Durations are ratios within one run, so that they apply to other machines. */
-export function linesOf({ nodes, clusters, plainPreview }: Results): Line[] {
+export function linesOf({ nodes, clusters, plainPreview, snapshots = [] }: Results): Line[] {
   return [
     ...nodes.flatMap(upgradeLine),
     ...unchangedFleetLines(clusters),
@@ -29,6 +32,7 @@ export function linesOf({ nodes, clusters, plainPreview }: Results): Line[] {
     ...additionalCostLines(nodes),
     ...growthLines("nodes", nodes, (at) => at.nodesPerCluster),
     ...growthLines("clusters", clusters, (at) => at.clusters),
+    ...snapshotLines(snapshots),
     ...clusters.slice(-1).map(({ clusters: count, images, downloads }) => ({
       what: `image downloads, ${count} clusters`,
       aim: `${images}: one for each storage and image`,
@@ -43,6 +47,12 @@ function upgradeLine({ nodesPerCluster, upgrade }: Measurement): Line[] {
   const { totalMs, leastMs } = upgrade;
   const what = `upgrade of ${nodesPerCluster} nodes, in the lab's time`;
   return [ratioLine(what, 1.3, "what drains, installations and reboots need", [totalMs, leastMs], duration)];
+}
+
+function snapshotLines([small, large]: SnapshotMemory[]): Line[] {
+  if (!small || !large) return [];
+  const what = `memory to save and open a snapshot of ${large.sizeMiB} MiB`;
+  return [ratioLine(what, 1.3, `that for ${small.sizeMiB} MiB`, [large.peakMiB, small.peakMiB], megabytes)];
 }
 
 function unchangedFleetLines(clusters: Measurement[]): Line[] {
