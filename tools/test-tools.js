@@ -15,6 +15,7 @@ import { requiredVersions } from "./setup/talosctl.js";
 const environments = {
   conda: ["actionlint=1.7.12", "seaweedfs=4.18", "shellcheck=0.11.0"],
   etcd: ["etcd=3.4.16"],
+  rclone: ["rclone=1.73.3"],
 };
 
 /** Folders with the tests that `npm test` does not run. */
@@ -26,6 +27,7 @@ const otherTests = ["lab/long", "netboot", "proxmox", "pulumi", "real", "service
 const users = {
   conda: ["test/lab/long", "test/services"],
   etcd: ["test/lab/long", "test/talos"],
+  rclone: ["test/lab/long/snapshot-retention.test.ts"],
   chromium: ["test/lab/long/report.test.ts"],
   "Crossplane's functions": ["test/lab/long", "test/services"],
   "older talosctl": otherTests,
@@ -67,7 +69,7 @@ function overlaps([part, ...pattern], [name, ...place]) {
 export function installTestTools(needs) {
   return needs.flatMap((need) => {
     try {
-      if (need === "conda" || need === "etcd") install(need);
+      if (need === "conda" || need === "etcd" || need === "rclone") install(need);
       if (need === "chromium") installChromium();
       return [];
     } catch (error) {
@@ -100,11 +102,11 @@ export function basicTools(stackFolders, env) {
 
 /**
  * Returns the path of a program from conda-forge.
- * @param {"actionlint" | "shellcheck" | "weed" | "etcd"} name
+ * @param {"actionlint" | "shellcheck" | "weed" | "etcd" | "rclone"} name
  * @throws {Error} if it is not installed, so that a test fails and is not skipped
  */
 export function testTool(name) {
-  const environment = name === "etcd" ? "etcd" : "conda";
+  const environment = name === "etcd" || name === "rclone" ? name : "conda";
   if (!isInstalled(environment)) {
     throw new Error(
       `${name} is not installed, and a test must not install it; put micromamba on the PATH, and run: node tools/test-tools.js`,
@@ -142,7 +144,7 @@ function install(environment) {
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {
-  const problems = installTestTools(["conda", "etcd", "chromium"]);
+  const problems = installTestTools(["conda", "etcd", "rclone", "chromium"]);
   for (const problem of problems) console.error(`set-up: ${problem}`);
   process.exitCode = problems.length > 0 ? 1 : 0;
 }

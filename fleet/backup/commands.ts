@@ -80,7 +80,7 @@ type Drillable = Omit<ClusterCommand, "files" | "picture">;
 
 /** Decrypts a snapshot into a folder, and checks it like a restore. It needs no node. */
 export async function openSnapshot(found: Drillable, { from, key }: Source, cwd: string, folder: PrivateFolder) {
-  const { name, file, time } = await findSnapshot(from, cwd, found, folder);
+  const { name, file, time } = await findSnapshot(from, cwd, found, folder, true);
   const identity = await found.identity();
   const plain = await folder.write("drill.db", "");
   const identities = () => readIdentities(key && resolve(cwd, key));

@@ -4,6 +4,7 @@ import { join, resolve } from "node:path";
 import type { PrivateFolder } from "../../machines/tools/private-folder.ts";
 import type { BackupOptions } from "../../operations/backup/backup.ts";
 import { exposedWarning } from "../../operations/backup/exposed-snapshots.compat.ts";
+import { latestProblem } from "../../operations/backup/kept-snapshots.ts";
 import { hasPublicPassword } from "../../operations/backup/snapshot-file.ts";
 import { UsageError } from "../command-line/arguments.ts";
 
@@ -17,12 +18,14 @@ export interface FoundSnapshot {
 /**
  * @param from a file, a name in the folder or the store, or `latest` for the newest in the store
  * @param cwd folder that a relative path starts from
+ * @param isDrill only warns if `latest` is from a cluster that started empty
  */
 export async function findSnapshot(
   from: string,
   cwd: string,
   { cluster, folder, store, log, earlierFolder = folder }: BackupOptions & { earlierFolder?: string },
   { write }: PrivateFolder,
+  isDrill = false,
 ): Promise<FoundSnapshot> {
   const isFile = (path: string) => existsSync(path) && statSync(path).isFile();
   const paths = [resolve(cwd, from), join(folder, from), join(earlierFolder, from)];
@@ -37,7 +40,11 @@ export async function findSnapshot(
   }
   const all = await store.list();
   if (all.length === 0) throw new Error(`${store.location} has no snapshot of etcd`);
-  const found = from === "latest" ? all.at(-1) : all.find(({ name }) => [name, store.location + name].includes(from));
+  const problem = from === "latest" && (await latestProblem(store, all));
+  if (problem && !isDrill) throw new Error(problem);
+  if (problem) log(`warning: ${problem}`);
+  const wanted = from.replace(store.location, "");
+  const found = from === "latest" ? all.at(-1) : all.find(({ name }) => [wanted, `kept/${wanted}`].includes(name));
   if (!found) {
     const newest = all.slice(-5).map(({ name }) => name);
     throw new UsageError(`--from ${from} is neither a file nor in ${store.location}; the newest: ${newest.join(", ")}`);

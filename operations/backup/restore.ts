@@ -23,12 +23,13 @@ import { readStorageFolders } from "../picture/volume-folders.ts";
 import { keepSnapshot } from "../upgrade/snapshot.ts";
 import { type BackupOptions, fileTime } from "./backup.ts";
 import { identityOf } from "./identity.ts";
+import { keepSnapshots, renewJobAccount } from "./kept-snapshots.ts";
 import { abandonRestore, type Progress, readProgress, writeProgress } from "./restore-record.ts";
 import { decrypt, requireFrom, requireIntact, type SnapshotKeys } from "./snapshot-file.ts";
 import { readWorkers, restartWorkers } from "./stale-workers.ts";
 import { copyDatabase, transferSeconds, withQuorum } from "./take.ts";
 
-export interface RestoreOptions extends Omit<BackupOptions, "store"> {
+export interface RestoreOptions extends BackupOptions {
   /** `name` is for messages. @default etcd starts empty */
   snapshot?: { name: string; file: string };
   identities: SnapshotKeys["identities"];
@@ -54,7 +55,7 @@ export class Restore extends Operation<RestoreOptions> {
    */
   run(): Promise<string | undefined> {
     return this.tools.use(async (tools) => {
-      const { cluster, record, log } = this.options;
+      const { cluster, record, store, hasJob, log } = this.options;
       const readQuorum = () => withQuorum(controlPlanesOf(cluster.nodes), tools.talosctl);
       let working = await readQuorum();
       const found = readProgress(record);
@@ -77,11 +78,13 @@ export class Restore extends Operation<RestoreOptions> {
       const used = working.length > 0 ? [] : configured.filter(({ state }) => state === "has-data");
       await this.requireConsent(used, tools);
       try {
+        let areKept = false;
         if (working.length === 0 || !begun) {
           const workers = cluster.nodes.filter(({ role }) => role === "worker");
           const snapshot = this.options.snapshot?.name ?? "none";
           begun = { checksum, snapshot, workers: await readWorkers(workers, tools.talosctl) };
           await this.wipe(used, password, tools);
+          areKept = store !== undefined && (await keepSnapshots(store, file, log));
           await this.recover(first, file, begun, tools);
         }
         log("waiting for Kubernetes");
@@ -91,6 +94,7 @@ export class Restore extends Operation<RestoreOptions> {
         const { workers } = begun;
         // Until now, there was no API to hold the lock.
         await new ClusterLock({ cluster, command: "restore", progress: log }).use(async () => {
+          if (hasJob && !areKept) await renewJobAccount((await tools.kubectl()).kubectl);
           await renewLonghornDisks(
             cluster.nodes.map(({ name }) => name),
             tools,

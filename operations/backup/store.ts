@@ -38,7 +38,7 @@ export class Store {
     const prefix = this.keyOf("");
     const found = (await this.bucket.list(prefix)).flatMap(({ key, time }) => {
       const name = key.slice(prefix.length);
-      return /^[^/]+\.snap(\.zst)?\.age$/.test(name) ? [{ name, time: timeOf(name, time) }] : [];
+      return /^(kept\/)?[^/]+\.snap(\.zst)?\.age$/.test(name) ? [{ name, time: timeOf(name, time) }] : [];
     });
     return found.sort((a, b) => a.time.localeCompare(b.time) || a.name.localeCompare(b.name));
   }
@@ -51,7 +51,7 @@ export class Store {
     return this.bucket.download(this.keyOf(name), file);
   }
 
-  private keyOf(name: string): string {
+  keyOf(name: string): string {
     return `${this.access.prefix}/${name}`;
   }
 }

@@ -1,8 +1,10 @@
 import { generateIdentity, identityToRecipient } from "age-encryption";
 import talosBackup from "../../catalogue/addons/talos-backup/talos-backup.ts";
 
+export const ownBackupKey: string = await generateIdentity();
+
 /** Settings of talos-backup that `up` accepts. */
 export const ownBackupSettings = {
   ...(talosBackup.example as object),
-  publicKey: await identityToRecipient(await generateIdentity()),
+  publicKey: await identityToRecipient(ownBackupKey),
 };

@@ -1,3 +1,4 @@
+import { rcloneImage, rcloneVariables, thenExpire } from "../../../operations/backup/rclone.ts";
 import { type ClusterFacts, defineAddon, type KubernetesObject, type Values } from "../../addon.ts";
 import {
   type BackupSettings,
@@ -60,7 +61,7 @@ export default defineAddon({
 
 /** talos-backup deletes nothing. rclone only runs after it has succeeded, so the newest snapshot always remains. */
 function cronJob({ name: cluster }: ClusterFacts, settings: BackupSettings): KubernetesObject {
-  const { endpoint, region, bucket, publicKey, everyHours, keepDays } = settings;
+  const { endpoint, region, bucket, publicKey, everyHours, keepDays, keepAtLeast } = settings;
   const prefix = snapshotPrefix(cluster);
   const snapshot = {
     name: "snapshot",
@@ -85,16 +86,20 @@ function cronJob({ name: cluster }: ClusterFacts, settings: BackupSettings): Kub
   };
   const retention = {
     name: "retention",
-    image: "docker.io/rclone/rclone:1.71.2",
-    args: ["delete", `:s3:${bucket}/${prefix}`, `--min-age=${keepDays}d`, "--include=/*.snap.age"],
+    image: rcloneImage,
+    command: thenExpire(new URL("./keep-earlier.sh", import.meta.url)),
+    workingDir: "/tmp",
     ...container({
-      RCLONE_CONFIG: "/dev/null",
-      RCLONE_S3_PROVIDER: "Other",
-      RCLONE_S3_ENV_AUTH: "true",
-      RCLONE_S3_ENDPOINT: endpoint,
-      RCLONE_S3_REGION: region,
-      RCLONE_USE_SERVER_MODTIME: "true",
+      ...rcloneVariables(settings, prefix),
+      PATTERN: "/*.snap.age",
+      KEEP_DAYS: String(keepDays),
+      KEEP_AT_LEAST: String(keepAtLeast),
+      TOKEN_FILE: "/account/token",
     }),
+    volumeMounts: [
+      { name: "tmp", mountPath: "/tmp" },
+      { name: "account", mountPath: "/account" },
+    ],
   };
   const pod = {
     restartPolicy: "Never",
@@ -111,6 +116,8 @@ function cronJob({ name: cluster }: ClusterFacts, settings: BackupSettings): Kub
     volumes: [
       { name: "tmp", emptyDir: {} },
       { name: "talos", secret: { secretName: name } },
+      // Kubernetes does not accept a token with this audience.
+      { name: "account", projected: { sources: [{ serviceAccountToken: { path: "token", audience: name } }] } },
     ],
   };
   return {

@@ -8,7 +8,7 @@ import { testTool } from "../../../tools/test-tools.js";
 
 describe("shell scripts", () => {
   const cwd = join(import.meta.dirname, "../../..");
-  const inPods = globSync("{catalogue,components}/**/*.sh", { cwd });
+  const inPods = globSync("{catalogue,components,operations/backup}/**/*.sh", { cwd });
 
   function shellcheck(args: string[], input = ""): void {
     const { status, stdout, stderr } = spawnSync(testTool("shellcheck"), args, { cwd, input, encoding: "utf8" });

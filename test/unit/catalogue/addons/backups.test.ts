@@ -13,8 +13,10 @@ describe("catalogue: backups", () => {
     const [, job] = planned("luna", "talos-backup", backup({ keepDays: 30 })).objects;
     const pod = at(job, "spec", "jobTemplate", "spec", "template", "spec");
     assert.deepEqual(at(pod, "initContainers", 0, "command"), ["/talos-backup"]);
-    const args = ["delete", ":s3:backups/etcd/luna", "--min-age=30d", "--include=/*.snap.age"];
-    assert.deepEqual(at(pod, "containers", 0, "args"), args);
+    assert.match(
+      JSON.stringify(at(pod, "containers", 0, "env")),
+      /":s3:backups\/etcd\/luna".*"KEEP_DAYS","value":"30"/,
+    );
   });
 
   it("adds an alert to Prometheus", () => {

@@ -86,12 +86,41 @@ sol:
                 containers:
                   - name: retention
                     image: docker.io/rclone/rclone:1.71.2
-                    args:
-                      - delete
-                      - :s3:backups/etcd/sol
-                      - --min-age=14d
-                      - --include=/*.snap.age
+                    command:
+                      - sh
+                      - -c
+                      - |
+                        set -eu
+                        claims=$(cut -d . -f 2 "$TOKEN_FILE" | tr _- /+ | awk '{ while (length($0) % 4) $0 = $0 "="; print }' | base64 -d)
+                        account=$(printf '%s\n' "$claims" | sed -n 's/.*"serviceaccount":{[^}]*"uid":"\([0-9a-f-]*\)".*/\1/p')
+                        if [ -z "$account" ]; then
+                          echo "the token of the service account has no UID" >&2
+                          exit 1
+                        fi
+                        mkdir -p kept
+                        rclone copy "$FOLDER" . --include '/kept/*.txt'
+                        list="kept/account-$account.txt"
+                        if [ ! -f "$list" ]; then
+                          rclone lsf "$FOLDER" --files-only --include "$PATTERN" --format tp >all.txt
+                          sort all.txt | sed '$d' | cut -d ';' -f 2 >"$list"
+                          rclone copyto "$list" "$FOLDER/$list"
+                        fi
+                        set -eu
+                        mkdir -p kept
+                        find kept -type f -exec cat {} + >kept.txt
+                        rclone lsf "$FOLDER" --files-only --include "$PATTERN" --format tp >all.txt
+                        rclone lsf "$FOLDER" --files-only --include "$PATTERN" --min-age "$KEEP_DAYS"d >old.txt
+                        sort -r all.txt >sorted.txt
+                        awk -F ';' -v minimum="$KEEP_AT_LEAST" '
+                          FILENAME == "kept.txt" { kept[$0]; next }
+                          FILENAME == "old.txt" { old[$0]; next }
+                          !($2 in kept) && ++count > minimum + 0 && ($2 in old) { print $2 }
+                        ' kept.txt old.txt sorted.txt >expired.txt
+                        if [ -s expired.txt ]; then rclone delete "$FOLDER" --files-from-raw expired.txt --verbose; fi
+                    workingDir: /tmp
                     env:
+                      - name: FOLDER
+                        value: :s3:backups/etcd/sol
                       - name: RCLONE_CONFIG
                         value: /dev/null
                       - name: RCLONE_S3_PROVIDER
@@ -102,8 +131,18 @@ sol:
                         value: https://s3.example.net
                       - name: RCLONE_S3_REGION
                         value: us-east-1
+                      - name: RCLONE_S3_NO_CHECK_BUCKET
+                        value: "true"
                       - name: RCLONE_USE_SERVER_MODTIME
                         value: "true"
+                      - name: PATTERN
+                        value: /*.snap.age
+                      - name: KEEP_DAYS
+                        value: "14"
+                      - name: KEEP_AT_LEAST
+                        value: "7"
+                      - name: TOKEN_FILE
+                        value: /account/token
                     envFrom:
                       - secretRef:
                           name: backup-store
@@ -120,12 +159,23 @@ sol:
                       capabilities:
                         drop:
                           - ALL
+                    volumeMounts:
+                      - name: tmp
+                        mountPath: /tmp
+                      - name: account
+                        mountPath: /account
                 volumes:
                   - name: tmp
                     emptyDir: {}
                   - name: talos
                     secret:
                       secretName: talos-backup
+                  - name: account
+                    projected:
+                      sources:
+                        - serviceAccountToken:
+                            path: token
+                            audience: talos-backup
   secrets:
     - configKey: backupSecretKey
       description: secret of the access key for the bucket with backups
@@ -149,12 +199,12 @@ sol:
 luna:
   objects/1/spec/jobTemplate/spec/template/spec/initContainers/0/env/3/value: etcd/luna
   objects/1/spec/jobTemplate/spec/template/spec/initContainers/0/env/4/value: luna
-  objects/1/spec/jobTemplate/spec/template/spec/containers/0/args/1: :s3:backups/etcd/luna
+  objects/1/spec/jobTemplate/spec/template/spec/containers/0/env/0/value: :s3:backups/etcd/luna
 terra:
   objects/1/spec/jobTemplate/spec/template/spec/initContainers/0/env/3/value: etcd/terra
   objects/1/spec/jobTemplate/spec/template/spec/initContainers/0/env/4/value: terra
-  objects/1/spec/jobTemplate/spec/template/spec/containers/0/args/1: :s3:backups/etcd/terra
+  objects/1/spec/jobTemplate/spec/template/spec/containers/0/env/0/value: :s3:backups/etcd/terra
 home:
   objects/1/spec/jobTemplate/spec/template/spec/initContainers/0/env/3/value: etcd/home
   objects/1/spec/jobTemplate/spec/template/spec/initContainers/0/env/4/value: home
-  objects/1/spec/jobTemplate/spec/template/spec/containers/0/args/1: :s3:backups/etcd/home
+  objects/1/spec/jobTemplate/spec/template/spec/containers/0/env/0/value: :s3:backups/etcd/home

@@ -1,0 +1,69 @@
+/**
+ * Protects the snapshots of a lost cluster from the cluster that replaces it. In the folder of the snapshots:
+ * - `kept/*.txt` list snapshots that the scheduled job never deletes. A restore adds a list, and so does the first job
+ *   of a new cluster.
+ * - `started-empty.txt` names the last snapshot before etcd started empty. After a later restore, its second line names
+ *   the last snapshot of the empty cluster.
+ */
+import { randomUUID } from "node:crypto";
+import { messageOf } from "../../facts/message.ts";
+import type { Kubectl } from "../clients/kubectl.ts";
+import { copyFromEarlierJob } from "./earlier-job.compat.ts";
+import type { Store, StoredSnapshot } from "./store.ts";
+
+const emptyStart = "started-empty.txt";
+
+type Log = (message: string) => void;
+
+/**
+ * Runs before etcd starts again, because Kubernetes then runs a missed job at once.
+ * @param restored the decrypted snapshot; undefined if etcd starts empty
+ * @returns false if the bucket is not available, which must not prevent a restore from a file
+ */
+export async function keepSnapshots(store: Store, restored: string | undefined, log: Log): Promise<boolean> {
+  const write = (name: string, lines: string[]) => store.bucket.write(store.keyOf(name), `${lines.join("\n")}\n`);
+  try {
+    const all = await store.list();
+    const newest = all.at(-1)?.name;
+    if (!newest) return true;
+    await write(
+      `kept/restore-${randomUUID()}.txt`,
+      all.map(({ name }) => name),
+    );
+    const before = await beforeEmptyStart(store, all);
+    if (!restored) await write(emptyStart, [before ?? newest]);
+    else if (before) await write(emptyStart, [before, newest]);
+    if (restored) await copyFromEarlierJob(store, all, restored, log);
+    return true;
+  } catch (error) {
+    log(`warning: cannot protect the earlier snapshots, so keep a copy of them: ${messageOf(error)}`);
+    return false;
+  }
+}
+
+/** Makes the next scheduled job list the snapshots itself. Kubernetes creates the account again, with another UID. */
+export async function renewJobAccount(kubectl: Kubectl): Promise<void> {
+  await kubectl("delete", "serviceaccount", "default", "--namespace", "talos-backup", "--ignore-not-found");
+}
+
+/** Returns the last snapshot before etcd started empty; undefined if it is deleted, or the cluster has its data again. */
+async function beforeEmptyStart(store: Store, all: readonly StoredSnapshot[]): Promise<string | undefined> {
+  const [before, lastEmpty] = String((await store.bucket.read(store.keyOf(emptyStart))) ?? "").split("\n");
+  if (lastEmpty && lastEmpty !== all.at(-1)?.name) return undefined;
+  return all.find(({ name }) => name === before)?.name;
+}
+
+/** Allows the snapshots of a cluster that started empty to be `latest`, once its applications have their data again. */
+export function acceptEmptyStart(store: Store): Promise<void> {
+  return store.bucket.delete(store.keyOf(emptyStart));
+}
+
+/** Returns why `latest` is not clear; undefined if it is. */
+export async function latestProblem(store: Store, all: readonly StoredSnapshot[]): Promise<string | undefined> {
+  const [before, newest] = [await beforeEmptyStart(store, all), all.at(-1)?.name];
+  if (!before || before === newest) return undefined;
+  return (
+    `the newest snapshot is from a cluster that started empty; use --from ${before} for the cluster before it, or ` +
+    `--from ${newest}; to accept the new cluster as latest, delete ${store.location}${emptyStart}`
+  );
+}

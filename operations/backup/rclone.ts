@@ -1,0 +1,29 @@
+/** rclone in the pods that move snapshots. Source: rclone.org/s3, rclone.org/docs. */
+import { shellScript } from "../../machines/tools/shell-script.ts";
+import type { BucketAccess } from "./bucket.ts";
+
+/** Based on Alpine, so it has a shell. */
+export const rcloneImage = "docker.io/rclone/rclone:1.71.2";
+
+/** Returns the variables for a folder of the bucket, without the credentials. */
+export function rcloneVariables(
+  { endpoint, region, bucket }: Pick<BucketAccess, "endpoint" | "region" | "bucket">,
+  folder: string,
+): Record<string, string> {
+  return {
+    FOLDER: `:s3:${bucket}/${folder}`,
+    RCLONE_CONFIG: "/dev/null",
+    RCLONE_S3_PROVIDER: "Other",
+    RCLONE_S3_ENV_AUTH: "true",
+    RCLONE_S3_ENDPOINT: endpoint,
+    RCLONE_S3_REGION: region,
+    // The key need not be allowed to create buckets.
+    RCLONE_S3_NO_CHECK_BUCKET: "true",
+    RCLONE_USE_SERVER_MODTIME: "true",
+  };
+}
+
+/** Returns a command that runs a script, and then deletes old snapshots. It writes to its working directory. */
+export function thenExpire(script: URL): string[] {
+  return ["sh", "-c", shellScript(script) + shellScript(new URL("./expire.sh", import.meta.url))];
+}

@@ -1,0 +1,176 @@
+import assert from "node:assert/strict";
+import { execFile } from "node:child_process";
+import { randomUUID } from "node:crypto";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import { promisify } from "node:util";
+import { findSnapshot } from "../../../fleet/backup/snapshot-source.ts";
+import type { Yaml } from "../../../lab/talos/interface.ts";
+import { withPrivateFolder } from "../../../machines/tools/private-folder.ts";
+import { Backup } from "../../../operations/backup/backup.ts";
+import { acceptEmptyStart, keepSnapshots } from "../../../operations/backup/kept-snapshots.ts";
+import { Restore } from "../../../operations/backup/restore.ts";
+import { Store } from "../../../operations/backup/store.ts";
+import { testTool } from "../../../tools/test-tools.js";
+import { measureSnapshot } from "../../bench/snapshot-memory.ts";
+import { ownBackupSettings } from "../../support/backup-settings.ts";
+import { startS3 } from "../../support/s3.ts";
+import { planned } from "../../unit/catalogue/addons/planned.ts";
+import { openRig } from "../parts/talos/operations-rig.ts";
+
+describe("old snapshots of etcd, with rclone and SeaweedFS", () => {
+  let folder: string;
+  let s3: Awaited<ReturnType<typeof startS3>>;
+  let rig: Awaited<ReturnType<typeof openRig>>;
+  let store: Store;
+  let account: string;
+  let count = 0;
+  const startMs = Date.now();
+
+  before(async () => {
+    folder = mkdtempSync(join(tmpdir(), "orrery-retention-"));
+    s3 = await startS3(join(folder, "s3"), "backups");
+    rig = await openRig("v1.13.9", [11]);
+    const place = { endpoint: s3.endpoint, region: "us-east-1", bucket: "backups", prefix: "etcd/luna" };
+    store = new Store({ ...ownBackupSettings, ...place, accessKeyId: "test", secretAccessKey: "test", maxAgeHours: 3 });
+  });
+  beforeEach(async () => {
+    account = randomUUID();
+    for (const { key } of await store.bucket.list("")) await store.bucket.delete(key);
+  });
+  after(async () => {
+    rig?.close();
+    await s3?.stop();
+    rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
+  });
+
+  /** Uploads snapshots that are a month old, and returns their names. */
+  async function upload(snapshots: number, ageDays = 30): Promise<string[]> {
+    const times = Array.from({ length: snapshots }, () => new Date(startMs - ageDays * 86_400_000 + count++ * 1000));
+    const nameOf = (time: Date) => `luna-${time.toISOString().replace(/\.\d+/, "")}.snap.age`;
+    for (const time of times) {
+      const headers = { "x-amz-meta-mtime": String(time.getTime() / 1000) };
+      assert.ok((await s3.call(`/etcd/luna/${nameOf(time)}`, { method: "PUT", body: "data", headers })).ok);
+    }
+    return times.map(nameOf);
+  }
+
+  /** Runs the container that follows talos-backup. */
+  async function expire(otherCommand?: string[]): Promise<void> {
+    const settings = { ...ownBackupSettings, endpoint: s3.endpoint, keepAtLeast: 2 };
+    const [, job]: Yaml = planned("luna", "talos-backup", { settings }).objects;
+    const [container] = job.spec.jobTemplate.spec.template.spec.containers;
+    const cwd = mkdtempSync(join(folder, "pod-"));
+    const claims = { pod: { name: "job", uid: randomUUID() }, serviceaccount: { name: "default", uid: account } };
+    writeFileSync(
+      join(cwd, "token"),
+      `a.${Buffer.from(JSON.stringify({ "kubernetes.io": claims })).toString("base64url")}.b`,
+    );
+    const env = {
+      ...Object.fromEntries(container.env.map(({ name, value }: Yaml) => [name, value])),
+      PATH: `${dirname(testTool("rclone"))}:${process.env.PATH}`,
+      AWS_ACCESS_KEY_ID: "test",
+      AWS_SECRET_ACCESS_KEY: "test",
+      TOKEN_FILE: "token",
+      // A test cannot set the time of an upload.
+      RCLONE_USE_SERVER_MODTIME: "false",
+    };
+    const [program, ...args] = otherCommand ?? container.command;
+    await promisify(execFile)(program, args, { cwd, env });
+  }
+
+  /** Runs the first job of a cluster, and returns its snapshot and three later ones. */
+  async function runForWeeks(): Promise<string[]> {
+    const first = await upload(1);
+    await expire();
+    return [...first, ...(await upload(3))];
+  }
+
+  async function restore(file?: string, more = {}): Promise<void> {
+    rig.lab.talos.api.machines.wipe(rig.machineOf("node11"), true);
+    await rig.lab.world.clock.sleep(60_000);
+    const snapshot = file ? { name: file, file } : undefined;
+    const rest = { identities: () => [], wipe: [], record: join(folder, "restoring"), healthTimeoutSeconds: 3000 };
+    await new Restore({ ...rig.options, ...rest, folder, store, hasJob: true, snapshot, ...more }).run();
+  }
+
+  const names = async () => (await store.list()).map(({ name }) => name);
+  const save = () => new Backup({ ...rig.options, folder }).run();
+  const find = (from = "latest") =>
+    withPrivateFolder(async (to) => (await findSnapshot(from, folder, { ...rig.options, folder, store }, to)).name);
+
+  it("expire, except a minimum number, recent ones, and other files", async () => {
+    const others = ["etcd/luna/notes.txt", "etcd/luna2/a.snap.age"];
+    for (const key of others)
+      await s3.call(`/${key}`, { method: "PUT", body: "a", headers: { "x-amz-meta-mtime": "1" } });
+    const old = await runForWeeks();
+    await expire();
+    assert.deepEqual(await names(), old.slice(-2));
+    const recent = await upload(3, 13);
+    await expire();
+    assert.deepEqual(await names(), recent);
+    for (const key of others) assert.ok(await store.bucket.read(key));
+  });
+
+  it("remain if they are from an earlier release, or from an earlier cluster of the same name", async () => {
+    const lost = [...(await upload(3)), ...(await runForWeeks())];
+    account = randomUUID();
+    const own = await runForWeeks();
+    await expire();
+    assert.deepEqual(await names(), [...lost, ...own.slice(-2)]);
+  });
+
+  it("remain after a restore, which brings back the same job", async () => {
+    const lost = await runForWeeks();
+    await restore(await save());
+    const own = await upload(3);
+    await expire();
+    assert.deepEqual(await names(), [...lost, ...own.slice(-2)]);
+    assert.equal(await find(), own.at(-1));
+  });
+
+  it("remain after a restore that brings back the job of an earlier release", async () => {
+    const lost = await upload(2);
+    const args = ["delete", ":s3:backups/etcd/luna", "--min-age=14d", "--include=/*.snap.age"];
+    // As in Protocol Buffers.
+    writeFileSync(join(folder, "db"), args.map((arg) => `"${String.fromCharCode(arg.length)}${arg}`).join(""));
+    assert.ok(await keepSnapshots(store, join(folder, "db"), () => {}));
+    await expire(["rclone", ...args]);
+    assert.deepEqual(
+      await names(),
+      lost.map((name) => `kept/${name}`),
+    );
+    assert.equal(await find(lost[0]), `kept/${lost[0]}`);
+  });
+
+  it("are not hidden by a cluster that started empty", async () => {
+    const [file, [lost]] = [await save(), await upload(1)];
+    await restore();
+    assert.equal(await find(), lost);
+    const [empty] = await upload(1);
+    const choice = new RegExp(`started empty; use --from ${lost} .* --from ${empty};`);
+    await assert.rejects(find(), choice);
+    assert.deepEqual([await find(lost), await find(empty)], [lost, empty]);
+    for (const from of [undefined, file]) {
+      await restore(from);
+      await assert.rejects(find(), choice);
+    }
+    assert.deepEqual(await upload(1), [await find()]);
+    await restore();
+    await acceptEmptyStart(store);
+    assert.deepEqual(await upload(1), [await find()]);
+  });
+
+  it("do not prevent a restore from a file while the bucket is not available", async () => {
+    const lines: string[] = [];
+    const refusing = new Store({ ...store.access, secretAccessKey: "wrong" });
+    await restore(await save(), { store: refusing, log: (line: string) => lines.push(line) });
+    assert.match(lines.join("\n"), /warning: cannot protect the earlier snapshots.*SignatureDoesNotMatch/);
+  });
+
+  it("are transferred without being held in memory", async () => {
+    const { sizeMiB, peakMiB } = await measureSnapshot(join(folder, "memory"), 512, "transfer");
+    assert.ok(peakMiB < sizeMiB, `${peakMiB} MiB`);
+  });
+});
