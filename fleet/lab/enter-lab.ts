@@ -34,7 +34,8 @@ export async function enterLab(
     // incomplete.
     PULUMI_BACKEND_URL: `${pathToFileURL(folders.state).href}?metadata=skip`,
   };
-  const restore = applyEnvironment(env);
+  const { timestamp } = await import("../../lab/world/clock.ts");
+  const restore = applyEnvironment({ ...env, ORRERY_LAB_TIME: timestamp(lab.world.clock.nowMs) });
   const folder = process.cwd();
   process.chdir(folders.work);
   return {

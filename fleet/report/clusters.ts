@@ -1,4 +1,5 @@
 import { backupText } from "../backup/backup-status.ts";
+import { type ItemStatus, itemText } from "../backup/data-status.ts";
 import { type ClusterView, expiryOf, type FleetView, isControlPlane, levelOf, type NodeView } from "./fleet-view.ts";
 import { badge, type Content, count, gib, type Html, html, idOf, lines, message, span, table } from "./html.ts";
 
@@ -59,18 +60,26 @@ function inside(cluster: ClusterView, view: FleetView): Html {
     ["Pending changes", pending],
     ["Certificates", expiries],
     ["Backup of etcd", summary?.backup ? [backupText(summary.backup)] : []],
+    ["Backups of data", summary?.data?.problem ? [summary.data.problem] : []],
     ["Endpoint", summary ? [html`<code>${summary.endpoint}</code>`] : []],
     ["Owner", [summary?.owner, ...(summary?.contacts ?? [])].filter(Boolean)],
     ["Downstream clusters", summary?.downstream.map(({ name, state }) => `${name}: ${state}`) ?? []],
   ];
   const columns = ["Node", "State", "Role", "Host", "VM ID", "Size", "Addresses"];
   const rows = nodes.map((node) => nodeRow(name, node));
+  const data = summary?.data?.items.map(dataRow) ?? [];
   return html`<div class="inside">
     ${notes.map(({ level, text }) => html`<p>${badge(level, message(text))}</p>`)}
     <dl>${facts.map(([term, values]) => values.length > 0 && html`<div><dt>${term}</dt><dd>${lines(values)}</dd></div>`)}</dl>
     ${rows.length > 0 && table("nodes", columns, rows)}
+    ${data.length > 0 && html`<h3>Data</h3>${table("data", ["Name", "Kind", "Last backup"], data)}`}
     ${addons.length > 0 && html`<h3>Add-ons</h3><ul class="addons">${addons}</ul>`}
   </div>`;
+}
+
+function dataRow(item: ItemStatus): Html {
+  const level = item.backup === "found" && !item.problem ? "ok" : "warn";
+  return html`<tr><th>${item.namespace}/${item.name}<td>${item.kind}<td>${badge(level, itemText(item))}</tr>`;
 }
 
 function releaseLines({ summary, details }: ClusterView): Content[] {

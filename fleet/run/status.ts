@@ -1,9 +1,11 @@
 import { orrery } from "../../config/command-name.ts";
 import { describeCanaries, nodesToCome } from "../../facts/canaries.ts";
+import { quickKubectl } from "../../operations/clients/query-cluster.ts";
 import { describeCondition } from "../../operations/conditions/conditions.ts";
 import { otherImages } from "../../operations/picture/running-release.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { backupStatus, storeOf } from "../backup/backup-status.ts";
+import { dataStatus, listedItems } from "../backup/data-status.ts";
 import { ClusterPicture } from "../picture/cluster-picture.ts";
 import { expiryProblem } from "../rotation/expired.ts";
 import { clusterFiles } from "../summary/cluster-files.ts";
@@ -46,6 +48,14 @@ export async function status(run: StackRun): Promise<void> {
   if (store && run.outcome.summary?.kind === "cluster") {
     run.outcome.summary.backup = await backupStatus(store);
     if (run.outcome.summary.backup.problem) run.outcome.warnings.push(run.outcome.summary.backup.problem);
+  }
+  if (summary?.kind === "cluster") {
+    const isAvailable = summary.nodes.some(({ state }) => state !== "unknown");
+    const listed = store && picture && listedItems(run.stack, picture, store);
+    // The lab's objects have the times of its own clock.
+    const nowMs = Date.parse(process.env.ORRERY_LAB_TIME ?? "") || Date.now();
+    summary.data = await dataStatus(isAvailable ? quickKubectl(summary.kubeconfig) : undefined, listed, nowMs);
+    warnings.push(...summary.data.items.flatMap(({ problem }) => problem ?? []));
   }
   if (run.plan && run.outcome.summary) {
     run.outcome.warnings.push(

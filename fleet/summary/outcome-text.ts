@@ -3,6 +3,7 @@ import { printable } from "../../config/printable.ts";
 import { nameOf, resourceOf, typeOf } from "../../facts/urn.ts";
 import { type Condition, plannedAbsence } from "../../operations/conditions/conditions.ts";
 import { backupText } from "../backup/backup-status.ts";
+import { type DataStatus, itemText } from "../backup/data-status.ts";
 import { duration, withNodeNames } from "../progress/format.ts";
 import { renderFailure } from "../run/failure.ts";
 import { countChanges, describeChanges, type FleetOutcome, type StackOutcome } from "../run/outcome.ts";
@@ -105,10 +106,17 @@ function renderCluster(cluster: ClusterSummary, conditions: Condition[], folder:
     ["add-ons", cluster.addons.map(renderAddon).join(", ")],
     ["downstream", cluster.downstream.flatMap(downstreamLines).join("\n")],
     ["backup", backupText(cluster.backup)],
+    ["data", cluster.data?.problem ?? ""],
     ["kubeconfig", shortPath(cluster.kubeconfig, folder)],
     ["talosconfig", shortPath(cluster.talosconfig, folder)],
   ];
-  return indent([table.toString(), ...factLines(facts)].join("\n"));
+  return indent([table.toString(), ...dataLines(cluster.data), ...factLines(facts)].join("\n"));
+}
+
+function dataLines({ items }: DataStatus = { items: [] }): string[] {
+  const table = new Table({ head: ["data", "kind", "last backup"], style: { head: [], border: [], compact: true } });
+  for (const item of items) table.push([`${item.namespace}/${item.name}`, item.kind, itemText(item)]);
+  return items.length > 0 ? [table.toString()] : [];
 }
 
 function downstreamLines({ name, state, addons = [] }: ClusterSummary["downstream"][number]): string[] {

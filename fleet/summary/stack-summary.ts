@@ -5,6 +5,7 @@ import type { Progress } from "../../operations/addons/sveltos-wait.ts";
 import { readNodeStates } from "../../operations/health/node-states.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import type { BackupStatus } from "../backup/backup-status.ts";
+import type { DataStatus } from "../backup/data-status.ts";
 import type { StackOutputs } from "../engine/engine.ts";
 import type { Folders } from "../project/folders.ts";
 import { clusterFiles } from "./cluster-files.ts";
@@ -43,6 +44,8 @@ export interface ClusterSummary extends Omit<z.output<typeof clusterOutputs>, "n
   canaries?: { talos: string; nodes: string[]; remaining: string[] };
   /** Only from `status`, for a cluster with the add-on talos-backup. */
   backup?: BackupStatus;
+  /** Only from `status`. */
+  data?: DataStatus;
   downstream: {
     name: string;
     /** State of the machines: `3 of 3 machines ready`. */

@@ -1,0 +1,122 @@
+/** What a cluster would lose: each PVC and database, with the age of its last complete backup. */
+import { orrery } from "../../config/command-name.ts";
+import type { Deployed } from "../../facts/facts.ts";
+import { type Coverage, readCoverage } from "../../operations/backup/data/coverage.ts";
+import { latestOf, unrelatedWarning } from "../../operations/backup/data/folders.ts";
+import { methodOf } from "../../operations/backup/data/methods.ts";
+import { backupsIn, type DataBackups, itemId } from "../../operations/backup/data/record.ts";
+import type { BackupItem, RestorePoint } from "../../operations/backup/data/types.ts";
+import type { Store } from "../../operations/backup/store.ts";
+import type { Kubectl } from "../../operations/clients/kubectl.ts";
+import { observe } from "../../operations/picture/observation.ts";
+import { ageText } from "./backup-status.ts";
+
+export interface ItemStatus extends Pick<BackupItem, "kind" | "namespace" | "name"> {
+  backup: "found" | "none" | "unknown";
+  /** Only with `found`. */
+  newest?: { time: string; ageSeconds: number };
+  /** Database or OpenBAO whose backups have the data of this volume. @default none */
+  partOf?: string;
+  /** @default none */
+  problem?: string;
+}
+
+export interface DataStatus {
+  items: ItemStatus[];
+  /** Why only the items of the setting `backup` are listed. @default all are */
+  problem?: string;
+}
+
+/** The items of the setting `backup`, whose backups are read from the bucket. */
+export interface ListedItems extends Pick<DataBackups, "items" | "maxAgeHours"> {
+  stack: string;
+  pointsOf: (item: BackupItem) => Promise<RestorePoint[]>;
+}
+
+export function listedItems(
+  stack: string,
+  { outputs, deployed }: { outputs: Record<string, unknown>; deployed: Deployed },
+  { access }: Store,
+): ListedItems | undefined {
+  const backups = backupsIn(outputs);
+  if (!backups) return undefined;
+  const kubectl: Kubectl = () => Promise.reject(new Error("a list of backups must not need the cluster"));
+  const [cluster = stack] = deployed.clusterNames;
+  const context = {
+    ...backups,
+    cluster,
+    kubectl,
+    access,
+    password: String(outputs.backupPassword ?? ""),
+    progress() {},
+  };
+  return { ...backups, stack, pointsOf: (item) => methodOf(item).list(item, context) };
+}
+
+/** @param kubectl undefined if the cluster does not answer */
+export async function dataStatus(
+  kubectl: Kubectl | undefined,
+  listed: ListedItems | undefined,
+  nowMs: number,
+): Promise<DataStatus> {
+  const [live, ...stored] = await Promise.all([
+    kubectl ? observe(() => readCoverage(kubectl)) : { isKnown: false as const, reason: "Kubernetes does not answer" },
+    ...(listed?.items.filter(({ kind }) => kind !== "secret").map((item) => inBucket(item, listed, nowMs)) ?? []),
+  ]);
+  const others = new Map(stored.map((item) => [itemId(item), item]));
+  const items = (live.isKnown ? live.value : []).map(({ lastBackup, problem, ...place }): ItemStatus => {
+    const failure = problem && { problem: `${itemId(place)}: ${problem}` };
+    const own = others.get(itemId(place));
+    if (others.delete(itemId(place)) && own) return { ...failure, ...own };
+    const whole = stored.find((item) => contains(item, place));
+    if (whole)
+      return { ...place, backup: whole.backup, ...(whole.newest && { newest: whole.newest }), partOf: whole.name };
+    return { ...place, ...failure, ...stateOf(place, lastBackup, nowMs) };
+  });
+  const keyOf = ({ namespace, name }: ItemStatus): string => `${namespace} ${name}`;
+  return {
+    items: [...others.values(), ...items].sort((a, b) => keyOf(a).localeCompare(keyOf(b))),
+    ...(live.isKnown ? {} : { problem: `cannot list the PVCs and databases: ${live.reason}` }),
+  };
+}
+
+/** `3 hours old`, `none` or `unknown` */
+export function itemText({ backup, newest, partOf }: ItemStatus): string {
+  return `${newest ? `${ageText(newest.ageSeconds)} old` : backup}${partOf ? ` (part of ${partOf})` : ""}`;
+}
+
+async function inBucket(
+  item: BackupItem,
+  { stack, pointsOf, maxAgeHours }: ListedItems,
+  nowMs: number,
+): Promise<ItemStatus> {
+  const { kind, namespace, name } = item;
+  const points = await observe(() => pointsOf(item));
+  if (!points.isKnown) return { kind, namespace, name, ...stateOf(item, points, nowMs) };
+  const latest = latestOf(points.value);
+  const status = { kind, namespace, name, ...stateOf(item, { isKnown: true, value: latest?.time }, nowMs) };
+  if (latest && latest !== points.value.at(-1)) return { ...status, problem: unrelatedWarning(item, latest) };
+  if (status.newest && status.newest.ageSeconds <= maxAgeHours * 3600) return status;
+  const problem = latest
+    ? `the last backup of ${itemId(item)} is ${itemText(status)}`
+    : `${itemId(item)} has no backup yet`;
+  return { ...status, problem: `${problem}; \`${orrery(`backup ${stack}`)}\` takes one, or reports why it cannot` };
+}
+
+function stateOf(
+  item: BackupItem,
+  time: Coverage["lastBackup"],
+  nowMs: number,
+): Pick<ItemStatus, "backup" | "newest" | "problem"> {
+  if (!time.isKnown)
+    return { backup: "unknown", problem: `the backups of ${itemId(item)} are unknown: ${time.reason}` };
+  if (time.value === undefined) return { backup: "none" };
+  const ageSeconds = Math.max(0, Math.round((nowMs - Date.parse(time.value)) / 1000));
+  return { backup: "found", newest: { time: time.value, ageSeconds } };
+}
+
+function contains({ kind, namespace, name }: ItemStatus, volume: Omit<Coverage, "lastBackup">): boolean {
+  if (namespace !== volume.namespace) return false;
+  if (kind === "database") return volume.partOf === name;
+  return kind === "openbao" && volume.name.replace(/-\d+$/, "") === `data-${name}`;
+}

@@ -1,0 +1,112 @@
+/**
+ * The PVCs and databases of a cluster, with the last backup that VolSync or CloudNativePG reports for each.
+ * Source: github.com/backube/volsync, v0.16.0: internal/controller/statemachine/machine.go (`lastSyncTime` only changes
+ * after a success), mover-restic/entry.sh; github.com/cloudnative-pg/cloudnative-pg, v1.30.0: api/v1/backup_types.go.
+ */
+import { type Kubectl, listObjects, listType } from "../../clients/kubectl.ts";
+import { type Observation, observe } from "../../picture/observation.ts";
+import { passLabels } from "./hold.ts";
+
+export interface Coverage {
+  kind: "volume" | "database";
+  namespace: string;
+  name: string;
+  /** Time of the last complete backup in ISO 8601; undefined if there is none. */
+  lastBackup: Observation<string | undefined>;
+  /** Database that a volume belongs to. @default none */
+  partOf?: string;
+  /** Why the next backup is in doubt. @default no failure is known */
+  problem?: string;
+}
+
+interface Named {
+  metadata: {
+    name: string;
+    namespace: string;
+    creationTimestamp: string;
+    labels?: Record<string, string>;
+    ownerReferences?: { apiVersion: string; name: string }[];
+  };
+}
+
+interface Source extends Named {
+  spec: { sourcePVC?: string; restic?: object; kopia?: object; rclone?: object };
+  status?: { lastSyncTime?: string; latestMoverStatus?: { result?: string; logs?: string } };
+}
+
+interface Database extends Named {
+  status?: { lastSuccessfulBackup?: string; conditions?: { type: string; status: string; reason?: string }[] };
+}
+
+interface Backup extends Named {
+  spec: { cluster: { name: string } };
+  status?: { phase?: string; stoppedAt?: string };
+}
+
+const databaseFailures: Record<string, string> = {
+  ContinuousArchivingFailing: "it cannot archive its WAL",
+  LastBackupFailed: "its last backup has failed",
+};
+
+/** Omits the caches and copies of backups. @throws Error if the PVCs or the databases cannot be listed */
+export async function readCoverage(kubectl: Kubectl): Promise<Coverage[]> {
+  const [claims, clusters] = await Promise.all([
+    listObjects<Named>(kubectl, "persistentvolumeclaims", "--all-namespaces"),
+    listType<Database>(kubectl, "clusters.postgresql.cnpg.io"),
+  ]);
+  const listFor = <T>(subjects: Named[], type: string): Promise<Observation<T[]>> =>
+    observe(async () => (subjects.length > 0 ? listType<T>(kubectl, type) : []));
+  const [sources, backups] = await Promise.all([
+    listFor<Source>(claims, "replicationsources.volsync.backube"),
+    listFor<Backup>(clusters, "backups.postgresql.cnpg.io"),
+  ]);
+  const databases = clusters.map((cluster) => ofDatabase(cluster, backups));
+  const volumes = claims
+    .filter(
+      (claim) =>
+        !ownerOf(claim, "volsync.backube") && !Object.keys(passLabels).some((label) => claim.metadata.labels?.[label]),
+    )
+    .map((claim): Coverage => {
+      const own = ofVolume(claim, sources);
+      const partOf = ownerOf(claim, "postgresql.cnpg.io");
+      const database = databases.find(({ name, namespace }) => name === partOf && namespace === own.namespace);
+      return database ? { ...own, lastBackup: database.lastBackup, partOf } : own;
+    });
+  return [...databases, ...volumes];
+}
+
+function ofVolume(claim: Named, sources: Observation<Source[]>): Coverage {
+  const { namespace, name } = claim.metadata;
+  if (!sources.isKnown) return { kind: "volume", namespace, name, lastBackup: sources };
+  // The other movers keep a second volume in sync.
+  const statuses = sources.value
+    .filter(({ metadata, spec }) => metadata.namespace === namespace && spec.sourcePVC === name)
+    .flatMap(({ spec, status }) => (status && (spec.restic ?? spec.kopia ?? spec.rclone) ? status : []));
+  const saved = statuses.filter(({ latestMoverStatus }) => !/Directory is empty/i.test(latestMoverStatus?.logs ?? ""));
+  const times = saved.map(({ lastSyncTime }) => lastSyncTime);
+  const hasFailed = statuses.some(({ latestMoverStatus }) => latestMoverStatus?.result === "Failed");
+  const problem = hasFailed && { problem: "its last backup has failed" };
+  return { kind: "volume", namespace, name, lastBackup: newestFor(claim, times), ...problem };
+}
+
+/** Backups by a plugin do not appear in the status of the database. */
+function ofDatabase(database: Database, backups: Observation<Backup[]>): Coverage {
+  const { namespace, name } = database.metadata;
+  const { lastSuccessfulBackup, conditions = [] } = database.status ?? {};
+  const times = (backups.isKnown ? backups.value : [])
+    .filter(({ metadata, spec }) => metadata.namespace === namespace && spec.cluster.name === name)
+    .map(({ status }) => (status?.phase === "completed" ? status.stoppedAt : undefined));
+  const lastBackup = backups.isKnown ? newestFor(database, [lastSuccessfulBackup, ...times]) : backups;
+  const problem = conditions.flatMap(({ reason = "" }) => databaseFailures[reason] ?? []).join(", and ");
+  return { kind: "database", namespace, name, lastBackup, ...(problem && { problem }) };
+}
+
+/** A backup from before the creation of an object has the data of an earlier one with the same name. */
+function newestFor({ metadata }: Named, times: (string | undefined)[]): Coverage["lastBackup"] {
+  const own = times.filter((time) => time !== undefined && time >= metadata.creationTimestamp);
+  return { isKnown: true, value: own.sort().at(-1) };
+}
+
+function ownerOf({ metadata }: Named, group: string): string | undefined {
+  return metadata.ownerReferences?.find(({ apiVersion }) => apiVersion.startsWith(`${group}/`))?.name;
+}
