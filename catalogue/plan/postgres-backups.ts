@@ -3,16 +3,12 @@
  * Source: github.com/cloudnative-pg/cloudnative-pg, v1.27.1: docs/src/appendixes/backup_barmanobjectstore.md,
  * docs/src/recovery.md. CloudNativePG 1.31 replaces `barmanObjectStore` with a plugin.
  */
+import { objectStore, withChecksumVariables } from "../../operations/backup/data/postgres/barman.ts";
+import { generationFolder } from "../../operations/backup/data/postgres/generations.ts";
 import type { ClusterFacts, ExpectedSecret, KubernetesObject, Values } from "../addon.ts";
 import { type BackupSettings, backupAddon, storeSecret, storeSecretName } from "../addons/talos-backup/backup-store.ts";
 
 const apiVersion = "postgresql.cnpg.io/v1";
-
-/**
- * By default, Barman's S3 client sends checksums that several S3 services refuse.
- * Source: github.com/cloudnative-pg/plugin-barman-cloud, object_stores.md, "S3-Compatible Storage Providers".
- */
-const checksumVariables = ["AWS_REQUEST_CHECKSUM_CALCULATION", "AWS_RESPONSE_CHECKSUM_VALIDATION"];
 
 /** Adds WAL archiving and a daily backup to each database without its own. @param settings of all add-ons */
 export function withDatabaseBackups(
@@ -29,27 +25,15 @@ export function withDatabaseBackups(
       | undefined;
     if (object.apiVersion !== apiVersion || object.kind !== "Cluster" || spec?.backup) return object;
     const { name, namespace } = object.metadata;
-    const folder = (number: number) => ({
-      endpointURL: store.endpoint,
-      destinationPath: `s3://${store.bucket}/postgres/${cluster}/${namespace}`,
-      serverName: `${name}-${number}`,
-      s3Credentials: {
-        accessKeyId: { name: storeSecretName, key: "AWS_ACCESS_KEY_ID" },
-        secretAccessKey: { name: storeSecretName, key: "AWS_SECRET_ACCESS_KEY" },
-        region: { name: storeSecretName, key: "AWS_REGION" },
-      },
-      wal: { compression: "gzip" },
-      data: { compression: "gzip" },
-    });
+    const folder = (number: number) =>
+      objectStore(store, generationFolder(cluster, { namespace: String(namespace), name }, number), storeSecretName);
     const { database = "app", owner = database } = spec?.bootstrap?.initdb ?? {};
     const recovery = restoreFrom && {
       bootstrap: { recovery: { source: "backup", database, owner } },
       externalClusters: [{ name: "backup", barmanObjectStore: folder(restoreFrom) }],
     };
     const backup = { barmanObjectStore: folder(generation), retentionPolicy: `${store.keepDays}d` };
-    const own = spec?.env ?? [];
-    const missing = checksumVariables.filter((variable) => !own.some(({ name }) => name === variable));
-    const env = [...own, ...missing.map((name) => ({ name, value: "when_required" }))];
+    const env = withChecksumVariables(spec?.env);
     return [
       { ...object, spec: { ...spec, ...(recovery || {}), env, backup } },
       {

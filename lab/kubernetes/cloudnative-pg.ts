@@ -6,9 +6,14 @@ import { bytesOf } from "../../catalogue/plan/database-sizes.ts";
 import type { KubernetesObject } from "../talos/interface.ts";
 import { ApiError } from "./errors.ts";
 
-/** @throws ApiError if the object is a database whose volumes would become smaller */
+/** @throws ApiError if the object is a database whose volumes would become smaller, or that has two origins */
 export function validateDatabase(object: KubernetesObject, before: KubernetesObject | undefined): void {
-  if (object.apiVersion !== "postgresql.cnpg.io/v1" || object.kind !== "Cluster" || !before) return;
+  if (object.apiVersion !== "postgresql.cnpg.io/v1" || object.kind !== "Cluster") return;
+  if (Object.keys(object.spec.bootstrap ?? {}).length > 1) {
+    const problem = "spec.bootstrap: Forbidden: Only one bootstrap method can be specified at a time";
+    throw new ApiError("Invalid", `Cluster "${object.metadata.name}" is invalid: ${problem}`);
+  }
+  if (!before) return;
   const [from, to] = [before.spec.storage?.size, object.spec.storage?.size];
   if (bytesOf(to) < bytesOf(from)) {
     const problem = `spec.storage: can't shrink existing storage from ${from} to ${to}`;

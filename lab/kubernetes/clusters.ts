@@ -8,6 +8,7 @@ import { assignAddresses, forwardEvents } from "./cluster-api/events.ts";
 import type { Hypervisor } from "./cluster-api/hypervisor.ts";
 import { downstreamKey, parseClusterKey } from "./cluster-keys.ts";
 import { runCrossplane } from "./crossplane/crossplane.ts";
+import { runDatabases } from "./databases.ts";
 import { runInside } from "./downstream/controllers.ts";
 import { argocdFor } from "./engines/argocd.ts";
 import { sveltosFor } from "./engines/sveltos.ts";
@@ -78,6 +79,7 @@ export class Clusters {
     publishRootCa(api, this.machines.runningNodes(clusterId));
     const running = this.machines.runningNodes(clusterId);
     provisionVolumes(api, running);
+    runDatabases(api);
     runLonghorn(api, running);
     runRook(api, running);
     if (this.diskHost) attachVolumes(api, this.diskHost);

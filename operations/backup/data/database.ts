@@ -1,0 +1,211 @@
+/** Backups of a CloudNativePG database, whichever tool deploys it. */
+import { orrery } from "../../../config/command-name.ts";
+import type { KubernetesObject } from "../../../facts/facts.ts";
+import { messageOf } from "../../../facts/message.ts";
+import {
+  folderOf,
+  foldersOf,
+  latestOf,
+  listPoints,
+  loadObjects,
+  restoredAnnotation,
+  saveObjects,
+  warnIfUnrelated,
+} from "./folders.ts";
+import { type Hold, hold, readHold, release } from "./hold.ts";
+import { createMissing, mergeInto, placeOf } from "./objects.ts";
+import { pointsIn } from "./postgres/barman.ts";
+import { type Database, hasOwnArchive, partsOf, readDatabase } from "./postgres/cluster.ts";
+import { testBackup } from "./postgres/copy.ts";
+import { generationsOf } from "./postgres/generations.ts";
+import {
+  deleteDatabase,
+  handOver,
+  isRecovering,
+  recoveryOf,
+  startRecovery,
+  waitForRecovery,
+} from "./postgres/recovery.ts";
+import { generatedSecrets, objectsOf } from "./postgres/saved-objects.ts";
+import { flushWal, schedule, takeBackup, unschedule } from "./postgres/schedule.ts";
+import { itemId } from "./record.ts";
+import type { BackupItem, BackupMethod, DataContext, RestorePoint } from "./types.ts";
+
+interface Restore extends Hold {
+  /** Folder whose saved objects create the database. */
+  objects?: string;
+  /** UID of the database that the restore deletes. @default none */
+  replaces?: string;
+}
+
+export const databaseMethod: BackupMethod = {
+  protect,
+  list,
+  holdIfLost,
+  recover,
+  rollBack,
+
+  async unprotect(item, context) {
+    await unschedule(item, context.kubectl);
+    await release(item, context);
+  },
+
+  async backUp(item, context) {
+    const live = await readDatabase(item, context.kubectl);
+    const problem = live ? whyUnprotected(live) : "it does not exist";
+    if (!live || problem) throw new Error(`cannot back up ${itemId(item)}: ${problem}`);
+    await takeBackup(item, live, folderOf(item, live, context), context);
+  },
+
+  async drill(item, point, context) {
+    const objects = await loadObjects(await objectsFor(item, point, context), context);
+    return testBackup(item, objects.at(-1) as Database, point, context);
+  },
+};
+
+async function protect(item: BackupItem, context: DataContext): Promise<boolean> {
+  const live = await readDatabase(item, context.kubectl);
+  if (!live) return false;
+  const problem = whyUnprotected(live);
+  if (problem) {
+    const hint = `when that has changed, run \`${orrery(`backup ${context.cluster}`)}\``;
+    (context.warn ?? context.progress)(`${itemId(item)} gets no backups from the setting backup: ${problem}; ${hint}`);
+    return true;
+  }
+  // This fails if the bucket does, before PostgreSQL fills its volume with WAL that it cannot archive.
+  const folder = await saveObjects(item, live, await objectsOf(live, context.kubectl), context);
+  await schedule(item, live, folder, context);
+  await warnIfUnrelated(item, folder, await ownPoints(item, context), context);
+  return true;
+}
+
+function whyUnprotected(live: Database): string | undefined {
+  if (isRecovering(live)) return "its restore has not finished";
+  return hasOwnArchive(live) ? "its manifest sets another archive for its WAL" : undefined;
+}
+
+async function list(item: BackupItem, context: DataContext): Promise<RestorePoint[]> {
+  const [generations, own] = await Promise.all([
+    generationsOf(context.cluster, item, context.access),
+    ownPoints(item, context),
+  ]);
+  return [...generations.flatMap(({ points }) => points), ...own];
+}
+
+function ownPoints(item: BackupItem, context: DataContext): Promise<RestorePoint[]> {
+  return listPoints(item, context, (folder) => pointsIn(folder, context.access));
+}
+
+async function holdIfLost(item: BackupItem, context: DataContext): Promise<boolean> {
+  const { kubectl } = context;
+  const isHeld = (await readHold(item, context)) !== undefined;
+  if (isHeld && item.startEmpty && !(await withoutFailedRecovery(item, context))) {
+    await release(item, context);
+    return false;
+  }
+  if (isHeld || item.startEmpty || (await readDatabase(item, kubectl))) return isHeld;
+  // A new database adopts the PVCs that a user has kept.
+  const claims = await partsOf(item, kubectl, "persistentvolumeclaims");
+  if (claims.some(({ metadata }) => !("ownerReferences" in metadata))) return false;
+  const point = latestOf(await list(item, context));
+  if (point) await hold<Restore>(item, context, { point, objects: await objectsFor(item, point, context) });
+  return point !== undefined;
+}
+
+async function recover(item: BackupItem, context: DataContext): Promise<RestorePoint | undefined> {
+  const { kubectl, progress } = context;
+  const { point, objects: folder, replaces } = (await readHold<Restore>(item, context)) ?? {};
+  if (!point || !folder) return undefined;
+  const live = await withoutFailedRecovery(item, context);
+  // Only `rollBack` deletes a database, which can have new data by now.
+  if (live && (live.metadata.uid === replaces || live.metadata.annotations?.[restoredAnnotation] !== point.folder)) {
+    await release(item, context);
+    return undefined;
+  }
+  const objects = await loadObjects(folder, context);
+  const saved = objects.pop() as Database;
+  progress(`restoring ${itemId(item)} from ${point.time}`);
+  if (!live) {
+    for (const object of objects) await createMissing(kubectl, object);
+    await startRecovery(item, saved, point, context);
+  }
+  await waitForRecovery(item, `cannot restore ${itemId(item)}`, kubectl).catch((error: unknown) => {
+    const others = orrery(`restore ${context.cluster} --database ${item.namespace}/${item.name}`);
+    throw new Error(
+      `${messageOf(error)}; fix the cause and run the command again, or choose another backup with \`${others}\``,
+    );
+  });
+  await handOver(item, saved, kubectl);
+  await protect(item, context);
+  await release(item, context);
+  return point;
+}
+
+async function rollBack(item: BackupItem, point: RestorePoint, context: DataContext): Promise<void> {
+  const { kubectl } = context;
+  const [note, live] = await Promise.all([readHold<Restore>(item, context), readDatabase(item, kubectl)]);
+  if (live && hasOwnArchive(live)) throw new Error(`cannot restore ${itemId(item)}: ${whyUnprotected(live)}`);
+  const isSame =
+    note?.point?.folder === point.folder &&
+    note.point.id === point.id &&
+    (point.id !== "" || note.point.time === point.time);
+  if (!isSame || (live && live.metadata.uid === note.replaces)) {
+    const folder =
+      live && !isRecovering(live)
+        ? await saveObjects(item, live, await objectsOf(live, kubectl), context)
+        : (note?.objects ?? (await objectsFor(item, point, context)));
+    const objects = await loadObjects(folder, context);
+    if (live) {
+      await archiveChanges(item, live, context);
+      await testBackup(item, objects.at(-1) as Database, point, context);
+    }
+    await hold<Restore>(item, context, { point, objects: folder, replaces: live?.metadata.uid });
+    if (live) await deleteOriginal(item, live, objects, context);
+  }
+  if (!(await recover(item, context))) {
+    throw new Error(`cannot restore ${itemId(item)}: another tool has created it again; run the command again`);
+  }
+}
+
+async function deleteOriginal(
+  item: BackupItem,
+  live: Database,
+  objects: KubernetesObject[],
+  context: DataContext,
+): Promise<void> {
+  // Applications that keep running must not get another password.
+  for (const secret of objects.filter(({ metadata }) => generatedSecrets(item.name).includes(metadata.name))) {
+    await mergeInto(context.kubectl, placeOf(secret), { metadata: { ownerReferences: null } });
+  }
+  await archiveChanges(item, live, context);
+  context.progress(`deleting ${itemId(item)}; its backups are kept`);
+  await deleteDatabase(item, context.kubectl);
+}
+
+/** Allows a restore to the present, which also undoes this one. A damaged database cannot do it. */
+async function archiveChanges(item: BackupItem, live: Database, context: DataContext): Promise<void> {
+  if (!live.status?.readyInstances || !live.spec.backup?.barmanObjectStore) return;
+  await flushWal(live, folderOf(item, live, context), context).catch((error: unknown) =>
+    (context.warn ?? context.progress)(`the last changes of ${itemId(item)} have no backup: ${messageOf(error)}`),
+  );
+}
+
+/** Returns the database. Deletes it instead if its recovery has failed, because CloudNativePG stops trying. */
+async function withoutFailedRecovery(item: BackupItem, { kubectl }: DataContext): Promise<Database | undefined> {
+  const live = await readDatabase(item, kubectl);
+  if (!live || !isRecovering(live) || (await recoveryOf(item, kubectl))?.state !== "failed") return live;
+  await deleteDatabase(item, kubectl);
+  return undefined;
+}
+
+/** Returns the folder with the saved objects for a point. A generation has none, and uses those of the first folder. */
+async function objectsFor(item: BackupItem, point: RestorePoint, context: DataContext): Promise<string> {
+  const folders = await foldersOf(item, context);
+  const folder = folders.includes(point.folder) ? point.folder : folders[0];
+  if (folder) return folder;
+  const generation = Number(point.folder.split("-").at(-1));
+  throw new Error(
+    `${itemId(item)} only has backups from the setting databases of talos-backup; to restore it, set ` +
+      `addons.talos-backup.settings.databases to { generation: ${generation + 1}, restoreFrom: ${generation} } for one \`up\``,
+  );
+}
