@@ -14,6 +14,7 @@ import { clusterOutputs } from "./cluster/outputs.ts";
 import { placementOf } from "./cluster/placement.ts";
 import type { ClusterRun } from "./cluster/run.ts";
 import { readSurroundings } from "./cluster/surroundings.ts";
+import { guardEmptyData } from "./guards/empty-data.ts";
 import type { Outputs } from "./options.ts";
 
 /** Creates a cluster stack: the image of its release, its network, the Talos cluster and its platform. */
@@ -35,6 +36,7 @@ export async function cluster(stack: string, files: StackFiles, args: ClusterRun
     { ...talosArgs(plan, image, network), ...order.forNodes, ...netboot.forNodes, canaries },
     place(types.talosCluster),
   );
+  guardEmptyData(plan, talos.kubeconfig);
   const platform = new PlatformAddons(
     name,
     { ...platformArgs(plan, talos), ...order.forAddons(talos) },
