@@ -1,4 +1,4 @@
-/** What the hints of `command-name.ts` depend on: the user's command line, and the stack that a message is about. */
+/** Context of the hints in `command-name.ts`: the user's command line, and the stack that a message is about. */
 import { AsyncLocalStorage } from "node:async_hooks";
 
 /** How the user has called the fleet program. */

@@ -11,7 +11,7 @@ export interface HintRequest extends Partial<ProjectRequest> {
   stacks?: string[];
 }
 
-/** Makes all later hints of this process fit a command line. */
+/** Sets the command line for all later hints of this process. */
 export function useInHints({ lab = false, folder, stacks = [] }: HintRequest, execTools?: string[]): void {
   // The lab changes the working directory.
   const project = resolve(folder ?? siteFolder() ?? ".");
