@@ -3,6 +3,7 @@ import { parse, stringify } from "yaml";
 import { hostOfEndpoint } from "../../../facts/endpoint.ts";
 import { downstreamFor } from "../../kubernetes/cluster-api/credentials.ts";
 import type { Clusters } from "../../kubernetes/clusters.ts";
+import { runPsql } from "../../kubernetes/databases.ts";
 import { budgetsOf, violatesBudget, withBudgetStatus } from "../../kubernetes/disruption-budget.ts";
 import { ApiError, notFound } from "../../kubernetes/errors.ts";
 import { runJob } from "../../kubernetes/jobs.ts";
@@ -25,7 +26,7 @@ import { contextOf, serverOf } from "./server.ts";
 
 const flags: FlagSet = {
   values: `kubeconfig namespace output selector field-selector timeout request-timeout raw filename type patch-file for
-    cascade field-manager server tls-server-name context patch subresource`,
+    cascade field-manager server tls-server-name context patch subresource container`,
   switches: `all-namespaces ignore-daemonsets delete-emptydir-data force wait ignore-not-found show-managed-fields
     overwrite`,
   short: { n: "namespace", o: "output", l: "selector", A: "all-namespaces", f: "filename" },
@@ -56,6 +57,7 @@ const verbs: ReadonlyMap<string, Verb> = new Map<string, Verb>([
   ["annotate", (command, words) => mark(command, words, "annotations")],
   ["create", create],
   ["delete", remove],
+  ["exec", exec],
 ]);
 
 export function kubectlTool(world: World, talos: TalosLab): Tool {
@@ -362,6 +364,14 @@ function create({ kubernetes, clusterId, parsed, files }: Command): string {
   if (lastOf(parsed, "field-manager") === providerManager) noteProvider(api, created);
   if (created.kind === "Job") runJob(api, created);
   return `${qualified(object)}/${object.metadata.name} created\n`;
+}
+
+/** `exec <pod> -- psql ...` */
+function exec({ kubernetes, clusterId, parsed }: Command, [pod = "", program, ...args]: string[]): string {
+  if (program !== "psql") throw new ToolFailure('error: the lab only supports "kubectl exec" for psql');
+  const output = runPsql(kubernetes.api(clusterId), lastOf(parsed, "namespace") ?? "default", pod, args.join(" "));
+  if (output === undefined) throw notFound("pods", pod);
+  return output;
 }
 
 function merged(below: unknown, above: unknown): unknown {

@@ -1,5 +1,6 @@
 /** Backups of a CloudNativePG database, whichever tool deploys it. */
 import { orrery } from "../../../config/command-name.ts";
+import { hintedStack } from "../../../config/hint-context.ts";
 import type { KubernetesObject } from "../../../facts/facts.ts";
 import { messageOf } from "../../../facts/message.ts";
 import {
@@ -68,7 +69,7 @@ async function protect(item: BackupItem, context: DataContext): Promise<boolean>
   if (!live) return false;
   const problem = whyUnprotected(live);
   if (problem) {
-    const hint = `when that has changed, run \`${orrery(`backup ${context.cluster}`)}\``;
+    const hint = `when that has changed, run \`${orrery(`backup ${hintedStack(context.cluster)}`)}\``;
     (context.warn ?? context.progress)(`${itemId(item)} gets no backups from the setting backup: ${problem}; ${hint}`);
     return true;
   }
@@ -130,7 +131,7 @@ async function recover(item: BackupItem, context: DataContext): Promise<RestoreP
     await startRecovery(item, saved, point, context);
   }
   await waitForRecovery(item, `cannot restore ${itemId(item)}`, kubectl).catch((error: unknown) => {
-    const others = orrery(`restore ${context.cluster} --database ${item.namespace}/${item.name}`);
+    const others = orrery(`restore ${hintedStack(context.cluster)} --database ${item.namespace}/${item.name}`);
     throw new Error(
       `${messageOf(error)}; fix the cause and run the command again, or choose another backup with \`${others}\``,
     );
