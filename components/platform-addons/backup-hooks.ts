@@ -5,13 +5,13 @@ import type { AddonPlan } from "../../catalogue/addon.ts";
 import { neededFor } from "../../catalogue/plan/restore-order.ts";
 import { orrery } from "../../config/command-name.ts";
 import { effectPrefix, messageOf } from "../../facts/message.ts";
+import { withClusterAccess } from "../../operations/backup/data/context.ts";
 import { methodOf } from "../../operations/backup/data/methods.ts";
 import { presentItems, waitForOperator } from "../../operations/backup/data/presence.ts";
 import { type DataBackups, itemId } from "../../operations/backup/data/record.ts";
 import { type StepRecord, stepIn } from "../../operations/backup/data/step-record.ts";
 import type { BackupItem, DataContext } from "../../operations/backup/data/types.ts";
 import type { StoreAccess } from "../../operations/backup/store.ts";
-import { withKubectl } from "../../operations/clients/kubectl.ts";
 import type { DeployedStack } from "../../operations/guards/deployed-stack.ts";
 import { hookLog, resourceHook, whenKnown } from "../../operations/hooks/hooks.ts";
 
@@ -54,8 +54,11 @@ export function backupHooks(
         return;
       }
       const secrets = { access: await whenKnown(access), password: await whenKnown(password) };
-      await withKubectl(await whenKnown(kubeconfig), purpose, (kubectl) =>
-        run(next, last, { ...backups, ...secrets, cluster, kubectl, progress, warn }),
+      const rest = { ...backups, ...secrets, cluster, progress, warn };
+      await withClusterAccess(await whenKnown(kubeconfig), rest, (context) => run(next, last, context)).catch(
+        (error: unknown) => {
+          throw new Error(`${purpose}: ${messageOf(error)}`);
+        },
       );
     };
     const hooks = [resourceHook(`${cluster}-backups-${name}`, work, { onDryRun: true })];

@@ -7,11 +7,11 @@ import * as pulumi from "@pulumi/pulumi";
 import { neededFor, waitingFor, withDependencies } from "../../catalogue/plan/restore-order.ts";
 import { orrery } from "../../config/command-name.ts";
 import { sha256 } from "../../machines/tools/checksums.ts";
+import { withClusterAccess } from "../../operations/backup/data/context.ts";
 import { presentItems } from "../../operations/backup/data/presence.ts";
 import { itemId } from "../../operations/backup/data/record.ts";
 import { missingItems, type StepEnvironment, type StepRecord } from "../../operations/backup/data/step-record.ts";
 import type { BackupItem } from "../../operations/backup/data/types.ts";
-import { withKubectl } from "../../operations/clients/kubectl.ts";
 import { endsWithEngine } from "../../operations/hooks/ends-with-engine.ts";
 import { hookLog } from "../../operations/hooks/hooks.ts";
 import { observe } from "../../operations/picture/observation.ts";
@@ -114,11 +114,9 @@ export class BackupSteps {
     const warn = hookLog("warn");
     const command = orrery(`up ${pulumi.getStack()}`);
     const ask = endsWithEngine(async (config: string, known: Record<string, string>) => {
-      const found = await observe(() =>
-        withKubectl(config, "cannot list the data to back up", (kubectl) => presentItems(items, kubectl)),
-      );
+      const found = await observe(() => withClusterAccess(config, {}, ({ kubectl }) => presentItems(items, kubectl)));
       if (!found.isKnown) {
-        warn(found.reason);
+        warn(`cannot list the data to back up: ${found.reason}`);
         return known;
       }
       for (const item of missingItems({ items, present: found.value })) {

@@ -1,8 +1,8 @@
 /** Gives commands access to the backups of a cluster's volumes, databases and OpenBAO. */
-import { withPrivateFolder } from "../../machines/tools/private-folder.ts";
+
+import { withClusterAccess } from "../../operations/backup/data/context.ts";
 import { backupsIn, type DataBackups, dataPassword } from "../../operations/backup/data/record.ts";
 import type { DataContext } from "../../operations/backup/data/types.ts";
-import { kubectlFor } from "../../operations/clients/kubectl.ts";
 import type { ClusterCommand } from "../picture/with-cluster.ts";
 
 /**
@@ -18,8 +18,10 @@ export async function withDataContext<T>(
   const password = dataPassword((await identity()).password);
   const kubeconfig = await picture.kubeconfig();
   if (kubeconfig === undefined) throw new Error(`the state of cluster ${cluster.name} has no kubeconfig`);
-  return withPrivateFolder(async ({ write }) => {
-    const kubectl = kubectlFor(await write("kubeconfig", kubeconfig));
-    return work({ ...backups, cluster: cluster.name, kubectl, access: store.access, password, progress: log });
-  });
+  const messages = { progress: log, warn: (message: string): void => log(`warning: ${message}`) };
+  return withClusterAccess(
+    kubeconfig,
+    { ...backups, ...messages, cluster: cluster.name, access: store.access, password },
+    work,
+  );
 }

@@ -1,0 +1,14 @@
+import { withPrivateFolder } from "../../../machines/tools/private-folder.ts";
+import { kubectlFor } from "../../clients/kubectl.ts";
+import type { DataContext } from "./types.ts";
+
+/** Completes a context with access to the cluster, and deletes the credentials after `work`. */
+export function withClusterAccess<Rest extends object, T>(
+  kubeconfig: string,
+  rest: Rest,
+  work: (context: Rest & Pick<DataContext, "kubectl">) => Promise<T>,
+): Promise<T> {
+  return withPrivateFolder(async ({ write }) =>
+    work({ ...rest, kubectl: kubectlFor(await write("kubeconfig", kubeconfig)) }),
+  );
+}
