@@ -7,6 +7,7 @@ import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
+import { orrery } from "../../config/command-name.ts";
 import { fileBackend, runCli } from "../engine/cli.ts";
 import { projectSettings } from "../project/project-settings.ts";
 
@@ -79,7 +80,7 @@ export function localBackendProblem(
   if (existsSync(join(folder, "state"))) return undefined;
   return {
     message: `the state of this site belongs in ${folder}, but this machine does not have it`,
-    fix: `restore that folder from a backup; if you have none, or want to use the site on several machines, see ${manual}`,
+    fix: `run ${orrery("recover --key <file>")}, or restore that folder from a backup; if you have none, or want to use the site on several machines, see ${manual}`,
   };
 }
 

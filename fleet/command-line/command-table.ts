@@ -52,8 +52,9 @@ const groups: Record<string, Record<string, Line>> = {
     images: ["show the boot images, or delete unused ones", () => import("../commands/images.ts")],
   },
   "Back up and recover": {
-    backup: ["save an encrypted snapshot of etcd", () => import("../commands/backup.ts")],
+    backup: ["back up etcd and the data, and save the recovery file", () => import("../commands/backup.ts")],
     drill: ["test the newest backup in a temporary etcd", () => import("../commands/drill.ts")],
+    recover: ["bring back lost states, clusters and data", () => import("../commands/recover.ts")],
     restore: ["restore etcd from a snapshot", () => import("../commands/restore.ts")],
     "forget-host": ["remove a lost standalone host from the states", () => import("../commands/forget-host.ts")],
     replace: ["recreate a broken node", () => import("../commands/replace.ts")],

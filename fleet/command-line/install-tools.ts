@@ -11,7 +11,18 @@ import type { Command } from "./command.ts";
 const loginSeconds = 10;
 
 /** The others, such as `restore` and `power-on`, must not wait for a download in an outage. */
-const commandsWithPlugins = ["destroy", "doctor", "drift", "images", "import", "replace", "setup", "up", "upgrade"];
+const commandsWithPlugins = [
+  "destroy",
+  "doctor",
+  "drift",
+  "images",
+  "import",
+  "recover",
+  "replace",
+  "setup",
+  "up",
+  "upgrade",
+];
 const pulumiWithPlugins = ["destroy", "import", "preview", "refresh", "up"];
 
 /** Returns whether a command runs the providers, or prepares for them. `preview` installs its tools itself. */

@@ -1,19 +1,43 @@
+import { bucketSettings, exampleKey } from "../../config/backup.ts";
+import { UsageError } from "../command-line/arguments.ts";
 import { commonOptions, defineCommand } from "../command-line/command.ts";
 
 export default defineCommand({
-  names: "<cluster>",
+  names: "[cluster]",
   details:
-    "Saves an encrypted snapshot of etcd: in the bucket of the add-on talos-backup, or in .orrery/snapshots without it.\n" +
-    "With the add-on, it also runs the scheduled job, unless that has already succeeded with its current settings.\n" +
+    "Saves an encrypted snapshot of etcd, in the bucket or without one in .orrery/snapshots. Then backs up the cluster's data,\n" +
+    "and saves the recovery file of the site. Without a cluster, it only saves the recovery file.\n" +
+    "With a bucket, it also runs the scheduled job for etcd, unless that has already succeeded with its current settings.\n" +
     "If etcd has no quorum, it copies the database of a control plane.",
-  options: commonOptions,
-  async run({ names: [cluster = ""], options }) {
-    const [{ openTerminal }, { backUp }, { interruptible, report }] = await Promise.all([
+  options: {
+    to: { type: "string", value: "path", description: "write the recovery file to this new file, or into this folder" },
+    "public-key": {
+      type: "string",
+      value: "key",
+      description: "public key of age for --to (default: that of the site)",
+    },
+    "accept-states": {
+      type: "boolean",
+      description: "make this recovery file the latest, even if it lacks stacks or is older",
+    },
+    ...commonOptions,
+  },
+  check({ options: { to, "public-key": key } }) {
+    if (to === "") throw new UsageError("--to must be the path of a new file or of a folder");
+    if (key === undefined) return;
+    if (to === undefined) throw new UsageError("--public-key requires --to");
+    const expected =
+      key === exampleKey ? "your own key" : bucketSettings.shape.publicKey.safeParse(key).error?.issues[0]?.message;
+    if (expected) throw new UsageError(`--public-key must be ${expected}`);
+  },
+  async run({ names: [cluster], options }) {
+    const [{ openTerminal }, { backupLines, fullBackup }, { interruptible, report }] = await Promise.all([
       import("../command-line/terminal.ts"),
-      import("../backup/commands.ts"),
+      import("../backup/full-backup.ts"),
       import("../command-line/result.ts"),
     ]);
-    const work = backUp(cluster, options, interruptible(openTerminal(options)));
-    return report(options.json, work, ({ snapshot }) => `saved a snapshot of etcd as ${snapshot}`);
+    const request = { ...options, publicKey: options["public-key"], acceptsStates: options["accept-states"] };
+    const work = fullBackup(cluster, request, interruptible(openTerminal(options)));
+    return report(options.json, work, (result) => backupLines(result).join("\n"));
   },
 });

@@ -57,6 +57,8 @@ const common = { color: "never", suppressOutputs: true, userAgent } as const;
 export class Engine {
   readonly folders: Folders;
   readonly settings: EngineSettings;
+  /** Stacks whose states this command can have changed, as it has first opened them. */
+  readonly changed = new Map<string, EngineStack>();
   private resolved?: Promise<void>;
   private reported?: Promise<string | undefined>;
   private shared?: Promise<Bag | undefined>;
@@ -145,6 +147,7 @@ export class EngineStack {
   readonly name: string;
   /** State when the stack was opened, with encrypted secrets. Other processes can have changed it since. */
   readonly opened: ExportedState;
+  readonly openedMs: number = Date.now();
   readonly state: StackState;
   /** Is read each time the program runs. */
   readonly purpose: Purpose;
@@ -158,10 +161,18 @@ export class EngineStack {
     this.state = new StackState({
       name,
       export: (options) => this.export(options),
-      import: async (state) => void (await engine.run(name, ["stack", "import"], JSON.stringify(state))),
+      import: async (state) => {
+        this.noteChange();
+        await engine.run(name, ["stack", "import"], JSON.stringify(state));
+      },
       isLocked: async () => (await this.locks()).length > 0,
     });
     this.purpose = { unprotected: engine.settings.lab !== undefined };
+  }
+
+  /** Makes the command save the recovery file when it ends. */
+  noteChange(): void {
+    if (!this.engine.changed.has(this.name)) this.engine.changed.set(this.name, this);
   }
 
   /** The stack in the Automation API. */
@@ -215,12 +226,14 @@ export class EngineStack {
   }
 
   async up(options: OperationOptions): Promise<StackOutputs> {
+    this.noteChange();
     const { outputs } = await (await this.stack()).up({ ...options, ...common });
     return Object.fromEntries(Object.entries(outputs).map(([name, { value }]) => [name, value]));
   }
 
   /** Removes a node from its cluster and deletes the system disk of its VM. The next {@link up} creates both again. */
   async emptyNode(node: string, machine: string, options: OperationOptions): Promise<void> {
+    this.noteChange();
     this.purpose.emptiedNode = node;
     try {
       await (await this.stack()).up({ ...options, ...common, target: [machine] });
@@ -231,12 +244,14 @@ export class EngineStack {
 
   /** Deletes all resources of the stack. Runs the program, because the resources have hooks. */
   async destroy(options: OperationOptions): Promise<void> {
+    this.noteChange();
     this.purpose.destroying = true;
     await (await this.stack()).destroy({ ...options, ...common, runProgram: true });
   }
 
   /** Refreshes the given resources, or all for an empty list, and removes those that no longer exist from the state. */
   async refresh(urns: string[], options: OperationOptions): Promise<void> {
+    this.noteChange();
     await (await this.stack()).refresh({ ...options, ...common, target: urns });
   }
 

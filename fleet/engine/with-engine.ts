@@ -18,7 +18,7 @@ interface EngineOptions extends LabSettings {
 
 /**
  * Runs `work` with the stacks of a project, in its backend or in the lab. The backend is first contacted when `work`
- * reads a stack, so `work` can continue without it.
+ * reads a stack, so `work` can continue without it. Saves the recovery file if a state has changed, also after a failure.
  */
 export async function withEngine<T>(
   request: ProjectRequest,
@@ -29,9 +29,11 @@ export async function withEngine<T>(
   if (request.lab && !files) throw new TypeError("the lab needs the stack files");
   copyStackFiles(folders, request.lab, source, skipped);
   const lab = request.lab && files ? await enterLab(folders, files, settings) : undefined;
+  const engine = new Engine(folders, { lab, files: pinsFiles ? files : undefined });
   try {
-    return await work(new Engine(folders, { lab, files: pinsFiles ? files : undefined }));
+    return await work(engine);
   } finally {
+    if (engine.changed.size > 0) await (await import("../recovery-file/save.ts")).saveAfterChanges(engine);
     await lab?.close();
   }
 }

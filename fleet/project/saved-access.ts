@@ -6,6 +6,8 @@ import { hasCredentials, type Variables } from "../../machines/proxmox/credentia
 import { writeAtomically } from "../../machines/tools/write-atomically.ts";
 
 export const tokensFile = ".orrery/tokens.env";
+/** Written by `recover` for a backend other than the local one. */
+export const passphraseFile = ".orrery/passphrase";
 export const authoritiesFile = "proxmox-ca.pem";
 
 /** The authorities of Debian, Fedora, openSUSE and Alpine. */
@@ -31,10 +33,13 @@ export function savedTokens(project: string): Variables {
   return Object.fromEntries(Object.entries(saved).filter(([name]) => name.startsWith("PROXMOX_VE_API_TOKEN")));
 }
 
-/** Sets the variables for the saved tokens and authorities. Credentials in the environment take precedence. */
+/** Sets the variables for the saved tokens, passphrase and authorities. Credentials in the environment take precedence. */
 export function useSavedAccess(project: string, env: NodeJS.ProcessEnv = process.env): void {
   for (const [name, token] of Object.entries(savedTokens(project))) {
     if (name !== "PROXMOX_VE_API_TOKEN" || !hasCredentials(env)) env[name] ||= token;
+  }
+  if (existsSync(join(project, passphraseFile)) && !existsSync(env.PULUMI_CONFIG_PASSPHRASE_FILE ?? "")) {
+    env.PULUMI_CONFIG_PASSPHRASE_FILE = join(project, passphraseFile);
   }
   const [own, bundle] = [join(project, authoritiesFile), join(project, ".orrery", "authorities.pem")];
   if (!existsSync(own) || env.SSL_CERT_FILE === bundle) return;

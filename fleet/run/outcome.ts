@@ -1,6 +1,7 @@
 import type { Condition } from "../../operations/conditions/conditions.ts";
 import type { Verb } from "../command-line/arguments.ts";
 import type { Change } from "../progress/tracker.ts";
+import type { RecoveryStatus } from "../recovery-file/status.ts";
 import type { Comparison } from "../review/comparison.ts";
 import type { ClusterDetails } from "../summary/cluster-details.ts";
 import type { DataCenter } from "../summary/data-center.ts";
@@ -59,6 +60,8 @@ export interface FleetOutcome {
   stacks: StackOutcome[];
   /** Folder of the state, if the project contains it. */
   state?: string;
+  /** Only in the status of a deployed cluster. */
+  recoveryFile?: RecoveryStatus;
 }
 
 export function emptyOutcome(stack: string): StackOutcome {

@@ -21,4 +21,6 @@ export interface RunOptions extends LabSettings {
   skipUpToDate?: boolean;
   /** Whether `up` previews a stack before it deploys the stack. @default true */
   previewFirst?: boolean;
+  /** Whether an `up` succeeds if it stops because the control planes wait for a restore. @default false */
+  untilRestore?: boolean;
 }

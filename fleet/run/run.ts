@@ -57,6 +57,7 @@ export async function runFleet(
       const stacks = await runStacks(steps, fleet);
       for (const stack of stacks) stack.warnings.push(...warnings);
       stacks.find(({ stack }) => stack === sharedStack)?.warnings.push(...selection.skipped);
+      const isShown = stacks.some(({ result, summary }) => result === "shown" && summary?.kind === "cluster");
       return {
         verb: request.verb,
         lab: request.lab,
@@ -66,6 +67,7 @@ export async function runFleet(
         seconds: (performance.now() - startedMs) / 1000,
         stacks,
         state,
+        ...(isShown && { recoveryFile: await (await import("../recovery-file/status.ts")).recoveryStatus(engine) }),
       };
     } finally {
       await display.close();
@@ -123,15 +125,17 @@ async function runStack(run: StackRun): Promise<boolean> {
     await verbs[fleet.request.verb](run);
     await fleet.afterStack?.(run);
   } catch (error) {
-    outcome.result = "failed";
-    outcome.failure = failureOf(error, {
+    const restore = orrery(`restore ${stack} --from <snapshot>`);
+    const failure = failureOf(error, {
       during: run.phase,
       tracker: run.tracker,
       touched: run.touched,
       command: retryCommand(run),
-      restore: orrery(`restore ${stack} --from <snapshot>`),
+      restore,
       interrupted: run.stopped.aborted,
     });
+    const isExpected = fleet.options.untilRestore && failure.next === restore;
+    Object.assign(outcome, isExpected ? { result: "changed" } : { result: "failed", failure });
   }
   outcome.seconds = (performance.now() - startedMs) / 1000;
   const { verb } = fleet.request;

@@ -13,6 +13,7 @@ import { type ClusterPlan, checkCluster } from "../../stacks/plan/plan.ts";
 import { requireAllowed } from "../conditions/condition-reader.ts";
 import type { EngineStack, OperationOptions, StackOutputs } from "../engine/engine.ts";
 import { setLabSecrets } from "../lab/random-secrets.ts";
+import { recordDeployedFile, writeRecord } from "../recovery-file/records.ts";
 import { deployedOf } from "../state/deployed.ts";
 import { resourcesOf } from "../state/format.ts";
 import { plainOutputs } from "../state/secrets.ts";
@@ -39,6 +40,8 @@ export async function up(run: StackRun): Promise<void> {
   const opening = run.begin("opening");
   await engine.removeTornSidecars(run.stack);
   const stack = await engine.openOrCreate(run.stack);
+  // A killed run, or plain Pulumi, can have left the recovery file outdated.
+  stack.noteChange();
   const { replacedNode } = options;
   // The program checks all other rows, but these begin with a refresh.
   if (replacedNode !== undefined) requireAllowed("replace", await run.readConditions(stack), [replacedNode]);
@@ -71,6 +74,8 @@ export async function up(run: StackRun): Promise<void> {
     run.outcome.conditions = held.length > 0 ? held : undefined;
     run.outcome.summary = await summaryOf(folders, run.stack, outputs);
   }
+  recordDeployedFile(folders, run.stack);
+  if ((request.refresh || run.touched) && !options.untilRestore) writeRecord(folders, run.stack, "recovering");
   if (request.exclusive) await handBack(stack);
   const { summary, warnings, conditions = [] } = run.outcome;
   if (conditions.some(({ kind }) => kind === "shutdown")) return;

@@ -54,6 +54,7 @@ export const rowsOf: Record<string, readonly Action[]> = {
   rotate: ["rotate", "rotate, to continue"],
   backup: ["backup"],
   restore: ["restore"],
+  recover: ["up --refresh", "restore"],
   credentials: ["credentials"],
   shutdown: ["always"],
   "power-on": ["always"],

@@ -1,0 +1,77 @@
+/** The command `backup`: etcd, the data, and the recovery file. A part that fails does not stop the others. */
+import { messageOf } from "../../facts/message.ts";
+import { methodOf } from "../../operations/backup/data/methods.ts";
+import { itemId } from "../../operations/backup/data/record.ts";
+import { isBadInput, UsageError } from "../command-line/arguments.ts";
+import type { Terminal } from "../command-line/terminal.ts";
+import { RefusedError } from "../conditions/condition-reader.ts";
+import { usableFiles } from "../hosts/usable-files.ts";
+import { type ClusterCommand, withStoredCluster } from "../picture/with-cluster.ts";
+import { foldersOf, projectFolder } from "../project/folders.ts";
+import { type SaveRequest, saveRecoveryFile } from "../recovery-file/commands.ts";
+import { backUp } from "./commands.ts";
+import { withDataContext } from "./data-context.ts";
+
+export interface FullBackup {
+  cluster?: string;
+  snapshot?: string;
+  /** Volumes, databases and other items with a new backup. */
+  data?: string[];
+  recoveryFile?: string;
+}
+
+/** @param cluster undefined only saves the recovery file */
+export async function fullBackup(
+  cluster: string | undefined,
+  request: SaveRequest,
+  terminal: Terminal,
+): Promise<FullBackup> {
+  if (cluster === undefined) {
+    const recoveryFile = await saveRecoveryFile(request);
+    if (recoveryFile) return { recoveryFile };
+    throw new UsageError("the site has no bucket or no deployed stack; name a cluster, or add --to <path>");
+  }
+  const errors: string[] = [];
+  const failed = (error: unknown): undefined => {
+    if (isBadInput(error) || error instanceof RefusedError) throw error;
+    errors.push(messageOf(error));
+  };
+  const etcd = await backUp(cluster, request, terminal).catch(failed);
+  // The first part has printed the warnings about the cluster.
+  const ofData = (found: ClusterCommand) => backUpData({ ...found, log: terminal.log }, errors);
+  const data = await withStoredCluster(cluster, request, { ...terminal, log() {} }, ofData).catch(failed);
+  const recoveryFile = await saveRecoveryFile(request).catch((error: unknown): undefined => {
+    // Scripts of sites that only have the add-on talos-backup rely on the exit code for the snapshot.
+    if (request.to || usableFiles(foldersOf(projectFolder(request), request.lab)).shared?.backup) failed(error);
+    else terminal.log(`warning: no new recovery file: ${messageOf(error)}`);
+  });
+  const result = { ...etcd, data, recoveryFile };
+  if (errors.length === 0) return result;
+  for (const line of backupLines(result)) terminal.log(line);
+  throw new Error([...new Set(errors)].join("\n"));
+}
+
+function backUpData(found: ClusterCommand, errors: string[]): Promise<string[] | undefined> {
+  return withDataContext(found, async (context) => {
+    const done: string[] = [];
+    for (const item of context.items) {
+      try {
+        if (await methodOf(item).protect(item, context)) {
+          await methodOf(item).backUp(item, context);
+          done.push(itemId(item));
+        } else found.log(`warning: cannot back up ${itemId(item)}, because it does not exist`);
+      } catch (error) {
+        errors.push(`cannot back up ${itemId(item)}: ${messageOf(error)}`);
+      }
+    }
+    return done;
+  });
+}
+
+export function backupLines({ snapshot, data = [], recoveryFile }: FullBackup): string[] {
+  return [
+    ...data.map((item) => `backed up ${item}`),
+    ...(recoveryFile ? [`saved the recovery file as ${recoveryFile}`] : []),
+    ...(snapshot ? [`saved a snapshot of etcd as ${snapshot}`] : []),
+  ];
+}

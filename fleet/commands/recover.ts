@@ -1,0 +1,54 @@
+import { printable } from "../../config/printable.ts";
+import { UsageError } from "../command-line/arguments.ts";
+import { commonOptions, defineCommand, exitCodes } from "../command-line/command.ts";
+
+export default defineCommand({
+  names: "[clusters...]",
+  details:
+    "Opens the latest recovery file, checks what still exists, and shows its plan. It restores missing states, rebuilds lost\n" +
+    "clusters with their data, and lists what did not come back. It keeps newer states and existing data.\n" +
+    "In a fresh clone, set ORRERY_BACKUP_SECRET_KEY to the secret of the bucket's access key.\n" +
+    "After an interruption, run the same command again.",
+  // The backend may not exist yet.
+  tools: "all",
+  options: {
+    key: { type: "string", value: "file", description: "private key of age (default: variable ORRERY_BACKUP_KEY)" },
+    from: {
+      type: "string",
+      value: "file",
+      description: "a recovery file, or its name in the bucket (default: latest)",
+    },
+    etcd: {
+      type: "string",
+      value: "snapshot",
+      description: "snapshot for a lost etcd (default: latest, or none if all nodes are lost)",
+    },
+    "state-only": { type: "boolean", description: "restore the states and credentials, and contact no node" },
+    "dry-run": { type: "boolean", description: "only show the plan" },
+    yes: { type: "boolean", short: "y", description: "do not ask for confirmation" },
+    ...commonOptions,
+  },
+  check({ names, options }) {
+    if (options.key === undefined && !process.env.ORRERY_BACKUP_KEY) {
+      throw new UsageError("recover needs the private key; add --key <file>, or set ORRERY_BACKUP_KEY");
+    }
+    if (options.etcd !== undefined && names.length !== 1) throw new UsageError("--etcd requires exactly one cluster");
+    if (options["state-only"] && names.length > 0)
+      throw new UsageError("--state-only restores all stacks, and accepts no names");
+  },
+  async run({ names, options }) {
+    const [{ confirm }, { openStoppable, report }, { recover }, { resultLines }] = await Promise.all([
+      import("../command-line/terminal.ts"),
+      import("../command-line/result.ts"),
+      import("../recover/recover.ts"),
+      import("../recover/outcome.ts"),
+    ]);
+    const request = { ...options, clusters: names, stateOnly: options["state-only"], dryRun: options["dry-run"] };
+    const ask = async () => options.yes || options.lab || confirm("This carries out the plan above.", "recover");
+    const work = recover(request, openStoppable(options), ask);
+    const code = await report(options.json, work, (result) =>
+      printable(`\n${request.dryRun ? "nothing was changed" : resultLines(result).join("\n")}`),
+    );
+    return code === exitCodes.ok && (await work).ok ? code : exitCodes.failed;
+  },
+});

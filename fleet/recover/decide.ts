@@ -1,0 +1,77 @@
+/** Decides what a recovery does with each state and each cluster. Pure functions. */
+import { isOfFamily } from "../../facts/resource-types.ts";
+import type { NodeRemains, Remains } from "../../operations/picture/remains.ts";
+import { noSnapshot } from "../backup/commands.ts";
+import type { Journal } from "../recovery-file/records.ts";
+import { isDestroyed, versionOf } from "../recovery-file/versions.ts";
+import { deployedOf } from "../state/deployed.ts";
+import { type ExportedState, resourcesOf } from "../state/format.ts";
+
+/** `restore` and `replace` write the saved state. All others say why the state in the backend stays. */
+export type StateStep = "restore" | "replace" | "current" | "newer" | "destroyed" | "unrelated";
+
+export function stateStep(savedState: ExportedState, ownState: ExportedState = {}): StateStep {
+  const [saved, own] = [versionOf(savedState), versionOf(ownState)];
+  if (!own.origin) return isDestroyed(own, saved.timeMs) ? "destroyed" : "restore";
+  if (own.origin !== saved.origin) {
+    // An `up` in an empty backend has failed before it created anything.
+    const isBare = resourcesOf(ownState).every(({ custom, type }) => !custom || isOfFamily(type, "pulumi"));
+    return isBare && deployedOf(savedState).hasSecrets ? "replace" : "unrelated";
+  }
+  if (own.timeMs === saved.timeMs) return "current";
+  return own.timeMs < saved.timeMs ? "replace" : "newer";
+}
+
+export type ClusterStep =
+  | { action: "none" }
+  /** etcd runs, but nodes or add-ons are missing. */
+  | { action: "deploy"; lostNodes: string[] }
+  /** `etcd` is the value for `restore --from`. */
+  | { action: "rebuild"; lostNodes: string[]; etcd: string }
+  | { action: "blocked"; reason: string };
+
+export interface Circumstances {
+  /** Value of `--etcd`. @default none */
+  etcd?: string;
+  /** @default no recovery was interrupted */
+  journal?: Journal;
+  /** Whether a restore of etcd was interrupted. @default false */
+  isRestoring?: boolean;
+  /** Whether VMs of its downstream clusters exist, which an empty cluster would create a second time. @default false */
+  hasDownstreamVms?: boolean;
+}
+
+export function clusterStep({ hasQuorum, nodes }: Remains, given: Circumstances): ClusterStep {
+  const { journal, isRestoring } = given;
+  const those = (state: NodeRemains["state"], role?: NodeRemains["role"]) =>
+    nodes.filter((node) => node.state === state && node.role === (role ?? node.role));
+  const lostNodes = [...new Set([...(journal?.lostNodes ?? []), ...namesOf(those("lost"))])];
+  if (hasQuorum && !(journal?.etcd && isRestoring))
+    return journal || lostNodes.length > 0 ? { action: "deploy", lostNodes } : { action: "none" };
+  // The machines can be booting. `up` and `restore` wait for them, and refuse to delete the data of etcd.
+  if (journal?.etcd && (isRestoring || !journal.hasEtcd))
+    return { action: "rebuild", lostNodes, etcd: given.etcd ?? journal.etcd };
+
+  const survivors = namesOf(those("alive", "controlplane"));
+  if (survivors.length > 0) {
+    return blocked(
+      `etcd has no quorum, but its data can still be on ${survivors.join(", ")}; see docs/recovery.md#etcd-has-no-quorum`,
+    );
+  }
+  const etcd = given.etcd ?? (those("alive").length > 0 || given.hasDownstreamVms ? "latest" : undefined);
+  const unknown = those("unknown", etcd ? "controlplane" : undefined);
+  if (unknown.length > 0) return blocked(unknown.map(({ reason }) => reason).join("; "));
+  if (etcd || those("idle").length === 0) return { action: "rebuild", lostNodes, etcd: etcd ?? noSnapshot };
+  return blocked(
+    `etcd is lost, but volumes can still exist on ${namesOf(those("idle")).join(", ")}; ` +
+      `add --etcd latest if they do, or --etcd ${noSnapshot} if these nodes were installed again`,
+  );
+}
+
+export function blocked(reason: string): ClusterStep {
+  return { action: "blocked", reason };
+}
+
+function namesOf(nodes: NodeRemains[]): string[] {
+  return nodes.map(({ name }) => name);
+}

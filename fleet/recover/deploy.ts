@@ -1,0 +1,91 @@
+/** Refreshes and deploys a stack during a recovery, whether its stack file or a program defines it. */
+import { orrery } from "../../config/command-name.ts";
+import { hostGroups, type ProxmoxServer } from "../../config/host-groups.ts";
+import { messageOf } from "../../facts/message.ts";
+import { types } from "../../facts/resource-types.ts";
+import { nameOf } from "../../facts/urn.ts";
+import { groupVariables } from "../../machines/proxmox/credentials.ts";
+import { nameGroups, storedGroups } from "../../machines/proxmox/stored-groups.ts";
+import { sharedStack } from "../../stacks/names.ts";
+import { variablesOf } from "../access/proxmox.ts";
+import { runCli } from "../engine/cli.ts";
+import type { EngineStack } from "../engine/engine.ts";
+import { writeRecord } from "../recovery-file/records.ts";
+import { runFleet } from "../run/run.ts";
+import {
+  type DeploymentResource,
+  hasPendingOperations,
+  resourcesOf,
+  withResources,
+  withValues,
+} from "../state/format.ts";
+import { asSecret } from "../state/secrets.ts";
+import { breakStaleLocks } from "../state-repair/locks.ts";
+import { settle } from "../state-repair/settle.ts";
+import type { Session } from "./session.ts";
+
+/**
+ * @param untilRestore whether the run ends when the control planes wait for their etcd
+ * @returns its warnings
+ */
+export async function deploy(session: Session, stack: string, untilRestore = false): Promise<string[]> {
+  const { request, terminal, files } = session;
+  if (stack !== sharedStack && !files.clusters[stack]) return deployProgram(session, stack, untilRestore);
+  const outcome = await runFleet(
+    { ...request, verb: "up", stacks: [stack], only: true, refresh: true, parallel: 1 },
+    { ...terminal.options, previewFirst: false, untilRestore },
+  );
+  const { failure, warnings = [] } = outcome?.stacks[0] ?? {};
+  if (outcome?.ok) return warnings;
+  const causes = failure?.causes.map(({ resource, message }) => (resource ? `${resource}: ${message}` : message));
+  throw new Error(causes?.join("\n") || "the run was interrupted");
+}
+
+function deployProgram(
+  { withEngine, terminal, files }: Session,
+  name: string,
+  untilRestore: boolean,
+): Promise<string[]> {
+  return withEngine(async (engine) => {
+    const { folders, settings } = engine;
+    const stack = await engine.openOrCreate(name);
+    stack.noteChange();
+    await settle(stack, { onEvent() {}, signal: terminal.options.stop.engine }, files.shared.proxmox);
+    const pulumi = async (...args: string[]) => {
+      terminal.log(`${name}: running pulumi ${args[0]}`);
+      return runCli(
+        [...args, "--yes", "--skip-preview", "--stack", name],
+        settings.lab ? folders.work : folders.project,
+        await engine.connect(),
+      );
+    };
+    await pulumi("refresh", ...(untilRestore ? ["--target", "**$proxmoxve:**"] : []));
+    await pulumi("up").catch((error: unknown) => {
+      // This run always fails. `restore` checks whether it has configured the control planes.
+      if (!untilRestore) throw new Error(`${messageOf(error)}; for the cause, run ${orrery(`up ${name}`)}`);
+    });
+    if (!untilRestore) writeRecord(folders, name, "recovering");
+    return [];
+  });
+}
+
+/** A refresh uses the credentials that the state has from the stack's configuration, and new hosts reject those. */
+export async function renewCredentials(stack: EngineStack, server: ProxmoxServer): Promise<void> {
+  const hasCredentials = ({ type, inputs }: DeploymentResource) =>
+    type === types.proxmoxProvider && Boolean(inputs?.apiToken || inputs?.password);
+  // Pending operations are from a run that has stored the current credentials.
+  if (!resourcesOf(stack.opened).some(hasCredentials) || hasPendingOperations(stack.opened)) return;
+  await breakStaleLocks(stack);
+  const variables = await variablesOf(stack.engine, stack.name, server);
+  const groups = nameGroups(hostGroups(server), storedGroups(resourcesOf(stack.opened)));
+  const renewed = (provider: DeploymentResource): DeploymentResource => {
+    const group = hasCredentials(provider) && groups.find(({ name }) => name === nameOf(provider.urn));
+    if (!group) return provider;
+    const own = groupVariables(server, group, variables);
+    const [apiToken, username, password] = ["API_TOKEN", "USERNAME", "PASSWORD"]
+      .map((name) => own[`PROXMOX_VE_${name}`])
+      .map((value) => value && asSecret(value));
+    return withValues(provider, { apiToken, username, password });
+  };
+  await stack.state.edit((state) => withResources(state, resourcesOf(state).map(renewed)));
+}

@@ -1,0 +1,90 @@
+/** Brings one cluster back with the commands that a user would run. `up` itself restores the data. */
+import { join } from "node:path";
+import { messageOf } from "../../facts/message.ts";
+import { withPrivateFolder } from "../../machines/tools/private-folder.ts";
+import { latestOf } from "../../operations/backup/data/folders.ts";
+import { methodOf } from "../../operations/backup/data/methods.ts";
+import { itemId } from "../../operations/backup/data/record.ts";
+import { readProgress, restoreRecordIn } from "../../operations/backup/restore-record.ts";
+import { sharedStack } from "../../stacks/names.ts";
+import type { ClusterPlan } from "../../stacks/plan/plan.ts";
+import { noSnapshot, openSnapshot, restore } from "../backup/commands.ts";
+import { withDataContext } from "../backup/data-context.ts";
+import { notDeployed, withStoredCluster } from "../picture/with-cluster.ts";
+import { foldersOf, projectFolder } from "../project/folders.ts";
+import { type Journal, readRecord, writeRecord } from "../recovery-file/records.ts";
+import { deploy, renewCredentials } from "./deploy.ts";
+import { dataReportOf } from "./losses.ts";
+import type { Session } from "./session.ts";
+
+interface Work extends Pick<Journal, "etcd" | "lostNodes"> {
+  cluster: string;
+  plan?: ClusterPlan;
+  /** Deploys the boot images and the networks, once for all clusters. */
+  deployShared: () => Promise<unknown>;
+}
+
+/** Returns the warnings of the last `up`. */
+export async function rebuild(session: Session, work: Work): Promise<string[]> {
+  const { request, terminal } = session;
+  const { cluster, etcd } = work;
+  const folders = foldersOf(projectFolder(request), request.lab);
+  const journal = (await begin(session, work)) ?? notDeployed(cluster);
+  await work.deployShared();
+  if (etcd) {
+    const progress = readProgress(restoreRecordIn(join(folders.root, cluster)));
+    const begun = progress && !progress.isOutdated && "snapshot" in progress ? progress.snapshot : undefined;
+    if (!begun) await deploy(session, cluster, true);
+    terminal.options.stop.run.throwIfAborted();
+    const log = (line: string) => terminal.log(`${cluster}: ${line}`);
+    await restore(cluster, { ...request, from: begun ?? etcd, wipe: [] }, { ...terminal, log });
+  }
+  writeRecord(folders, cluster, "recovering", { ...journal, hasEtcd: true });
+  return deploy(session, cluster);
+}
+
+/** Checks the backups, and notes all that cannot be observed after the first change. */
+function begin(
+  { request, terminal, files }: Session,
+  { cluster, etcd, lostNodes, plan }: Work,
+): Promise<Journal | undefined> {
+  // The lab changes the working directory.
+  const cwd = process.cwd();
+  return withStoredCluster(cluster, { ...request, action: "up --refresh" }, terminal, async (found) => {
+    const { stack } = found.picture;
+    const { folders } = stack.engine;
+    if (etcd && etcd !== noSnapshot) {
+      await withPrivateFolder((folder) => openSnapshot(found, { from: etcd, key: request.key }, cwd, folder)).catch(
+        (error: unknown) => {
+          throw new Error(
+            `${messageOf(error)}; name a snapshot of etcd with --etcd, or start without one: --etcd ${noSnapshot}`,
+          );
+        },
+      );
+    }
+    const earlier = readRecord(folders, cluster, "recovering");
+    const items = plan?.backups?.items ?? [];
+    const readBackups = () =>
+      withDataContext(found, async (context) => {
+        const times = items.map(async (item) => [
+          itemId(item),
+          latestOf(await methodOf(item).list(item, context))?.time,
+        ]);
+        return Object.fromEntries(await Promise.all(times));
+      });
+    // A rebuilt cluster takes backups too.
+    const backups = (!etcd && earlier?.backups) || (await readBackups()) || {};
+    const journal = { etcd: etcd ?? earlier?.etcd, hasEtcd: !etcd, lostNodes, backups };
+    const downstream = plan?.downstream?.clusters.map(({ name }) => name) ?? [];
+    writeRecord(folders, cluster, "recovering", journal);
+    writeRecord(
+      folders,
+      cluster,
+      "recovered",
+      dataReportOf({ cluster, journal, data: readRecord(folders, cluster, "data"), items, downstream }),
+    );
+    for (const each of [await stack.engine.open(sharedStack), stack])
+      if (each) await renewCredentials(each, files.shared.proxmox);
+    return journal;
+  });
+}

@@ -1,0 +1,169 @@
+/** The command `recover`: opens the recovery file, plans, brings back the states, and then each cluster. */
+import { join, resolve } from "node:path";
+import { orrery } from "../../config/command-name.ts";
+import { aboutStack } from "../../config/hint-context.ts";
+import { clusterStacksIn, readStackFiles, type StackFiles } from "../../config/load.ts";
+import { netbootServers } from "../../config/netboot.ts";
+import { messageOf } from "../../facts/message.ts";
+import { once } from "../../operations/nodes/node-operations.ts";
+import { sharedStack } from "../../stacks/names.ts";
+import { readIdentities } from "../backup/snapshot-source.ts";
+import { UsageError } from "../command-line/arguments.ts";
+import type { Terminal } from "../command-line/terminal.ts";
+import { type Engine, EngineStack } from "../engine/engine.ts";
+import { withEngine } from "../engine/with-engine.ts";
+import { ClusterPicture } from "../picture/cluster-picture.ts";
+import { requireCluster } from "../picture/with-cluster.ts";
+import { foldersOf, projectFolder } from "../project/folders.ts";
+import { backendName } from "../recovery-file/backend-states.ts";
+import { type OpenedFile, openRecoveryFile } from "../recovery-file/open.ts";
+import { readRecord, writeRecord } from "../recovery-file/records.ts";
+import { runSteps } from "../run/schedule.ts";
+import { deployedOf } from "../state/deployed.ts";
+import { stateStep } from "./decide.ts";
+import { deploy } from "./deploy.ts";
+import { fileWarning, lookAt } from "./look.ts";
+import {
+  type ClusterRecovery,
+  clusterLines,
+  hasChanges,
+  planLines,
+  type Recovery,
+  removalHint,
+  writtenStates,
+} from "./outcome.ts";
+import { rebuild } from "./rebuild.ts";
+import type { RecoverRequest, Session } from "./session.ts";
+import { existingStates, restoreStack, useCredentials } from "./states.ts";
+
+/** Asks the user to accept the plan that was just printed. */
+type Confirm = () => Promise<boolean>;
+
+/** @throws Error before any change if the file cannot be used, or the user declines */
+export async function recover(request: RecoverRequest, terminal: Terminal, confirm: Confirm): Promise<Recovery> {
+  const project = projectFolder(request);
+  for (const name of request.clusters) requireCluster(project, name);
+  const files = readStackFiles(project);
+  const identities = readIdentities(request.key && resolve(request.key));
+  const source = { from: request.from ?? "latest", cwd: process.cwd(), identities };
+  const session: Session = {
+    request,
+    terminal,
+    files,
+    withEngine: (work) => withEngine(request, { ...terminal.options, files }, work),
+  };
+
+  const { file, saveCredentials, recovery } = await session.withEngine(async (engine) => {
+    const file = await openRecoveryFile(engine, source);
+    return { file, saveCredentials: useCredentials(engine, file), recovery: await plan(session, engine, file) };
+  });
+  for (const line of planLines(recovery)) terminal.log(line);
+  if (request.dryRun) return recovery;
+  if (hasChanges(recovery) && !(await confirm())) throw new Error("nothing was changed");
+
+  saveCredentials();
+  await session.withEngine(async (engine) => {
+    for (const [name, saved] of Object.entries(file.stacks)) await restoreStack(engine, name, saved);
+  });
+  const deployShared = once(() => deploy(session, sharedStack));
+  const clusters: ClusterRecovery[] = [];
+  for (const planned of recovery.clusters) {
+    clusters.push(
+      await aboutStack({ name: planned.cluster }, () => recoverCluster(session, planned, confirm, deployShared)),
+    );
+  }
+  const folders = foldersOf(project, request.lab);
+  for (const each of clusters.filter(isFine)) {
+    // An interrupted run can have finished this cluster.
+    Object.assign(each, readRecord(folders, each.cluster, "recovered"));
+    if (clusters.every(isFine)) writeRecord(folders, each.cluster, "recovered");
+  }
+  return { ...recovery, ok: clusters.every(isFine), clusters };
+}
+
+function isFine({ action, error }: ClusterRecovery): boolean {
+  return action !== "blocked" && error === undefined;
+}
+
+async function plan({ request, files }: Session, engine: Engine, file: OpenedFile): Promise<Recovery> {
+  const { project, root } = engine.folders;
+  const own = await existingStates(engine, file);
+  const saved = Object.entries(file.stacks);
+  const states = saved.map(([stack, { state }]) => ({ stack, action: stateStep(state, own[stack]) }));
+  const written = writtenStates({ states });
+  const stateOf = (name: string) => (written.includes(name) ? file.stacks[name]?.state : own[name]) ?? {};
+
+  const warnings = saved.flatMap(([name, { stackFile }]) => fileWarning(project, name, stackFile) ?? []);
+  if (warnings.length > 0)
+    warnings.push(`recover uses the site's stack files, and saves the deployed ones in ${join(root, "recovered")}`);
+  const backend = backendName(engine);
+  if (written.length > 0 && backend !== file.backend && !file.backend.startsWith("file:")) {
+    warnings.push(`the states were in ${file.backend}; if that backend still has them, log in to it instead`);
+  }
+  const clusters: ClusterRecovery[] = [];
+  const names = request.clusters.length > 0 ? request.clusters : clusterStacksIn(project);
+  for (const name of request.stateOnly ? [] : await inOrder(names, files)) {
+    const state = stateOf(name);
+    if (states.some(({ stack, action }) => stack === name && action === "unrelated")) {
+      throw new Error(
+        `the backend has another deployment of stack ${name} than ${file.location}; ${removalHint(name)}`,
+      );
+    }
+    if (deployedOf(state).clusterNames.length > 0) {
+      const stack = new EngineStack(engine, name, state);
+      const fromFile = written.includes(name) ? file.stacks[name] : undefined;
+      const picture = fromFile ? new ClusterPicture(stack, state) : await ClusterPicture.read(stack);
+      const { step, warnings } = await aboutStack({ name }, () => lookAt(picture, files, request.etcd, fromFile));
+      clusters.push({ cluster: name, ...step, warnings });
+    } else if (!file.stacks[name]) {
+      const problem = `neither the recovery file nor the backend has cluster ${name}`;
+      if (request.clusters.length > 0) throw new UsageError(problem);
+      warnings.push(`${problem}; if it is new, run ${orrery(`up ${name}`)}`);
+    }
+  }
+  const about = { file: file.location, time: file.time, backend };
+  return { ok: clusters.every(isFine), ...about, states, clusters, warnings: [...file.warnings, ...warnings] };
+}
+
+/** Other clusters can need the secrets in an OpenBAO, or a server from which their machines boot. */
+export async function inOrder(names: string[], { clusters }: Pick<StackFiles, "clusters">): Promise<string[]> {
+  const sorted = new Set([...names.filter((name) => clusters[name]?.addons.openbao), ...names]);
+  const order: string[] = [];
+  await runSteps(
+    [[...sorted]],
+    1,
+    async (name) => order.push(name) > 0,
+    () => {},
+    (name) => netbootServers(name, clusters),
+  );
+  return order;
+}
+
+/** Looks again, because the state's credentials or the clusters before it can have made the machines available. */
+async function recoverCluster(
+  session: Session,
+  planned: ClusterRecovery,
+  confirm: Confirm,
+  deployShared: () => Promise<unknown>,
+): Promise<ClusterRecovery> {
+  const { request, terminal, files } = session;
+  const { cluster } = planned;
+  let current = planned;
+  try {
+    terminal.options.stop.run.throwIfAborted();
+    const { step, warnings, plan } = await session.withEngine(async (engine) => {
+      const picture = await ClusterPicture.read(await engine.openOrCreate(cluster));
+      await picture.saveCredentials();
+      return lookAt(picture, files, request.etcd);
+    });
+    current = { cluster, ...step, warnings };
+    if (step.action === "none" || step.action === "blocked") return current;
+    if (clusterLines(current)[0] !== clusterLines(planned)[0]) {
+      for (const line of clusterLines(current)) terminal.log(line);
+      if (!(await confirm())) throw new Error("its plan was not confirmed");
+    }
+    return { ...current, warnings: await rebuild(session, { cluster, ...step, plan, deployShared }) };
+  } catch (error) {
+    return { ...current, warnings: [], error: messageOf(error) };
+  }
+}

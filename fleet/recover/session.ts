@@ -1,0 +1,26 @@
+import type { StackFiles } from "../../config/load.ts";
+import type { ProjectRequest } from "../command-line/arguments.ts";
+import type { Terminal } from "../command-line/terminal.ts";
+import type { Engine } from "../engine/engine.ts";
+
+export interface RecoverRequest extends ProjectRequest {
+  json: boolean;
+  /** Empty means all. The states of all stacks are always restored. */
+  clusters: string[];
+  /** File with the private key. @default the variable ORRERY_BACKUP_KEY */
+  key?: string;
+  /** @default latest */
+  from?: string;
+  /** Value for `restore --from`. @default depends on the nodes that are left */
+  etcd?: string;
+  stateOnly?: boolean;
+  dryRun?: boolean;
+}
+
+/** What the steps of one `recover` share. */
+export interface Session {
+  request: RecoverRequest;
+  terminal: Terminal;
+  files: StackFiles;
+  withEngine: <T>(work: (engine: Engine) => Promise<T>) => Promise<T>;
+}

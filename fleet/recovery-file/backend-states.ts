@@ -1,0 +1,34 @@
+/** Reads all states of a site. */
+import { Readable } from "node:stream";
+import { backendUrl } from "../backend/login.ts";
+import { runCli } from "../engine/cli.ts";
+import type { Engine } from "../engine/engine.ts";
+import type { ExportedState } from "../state/format.ts";
+import { type Versions, versionOf } from "./versions.ts";
+
+/** By stack name, with encrypted secrets. */
+export type States = Record<string, ExportedState>;
+
+/** Number of stacks that are read at the same time. */
+const parallel = 4;
+
+/** Reads the states of all stacks in the backend, also of those without a stack file. */
+export async function readStates(engine: Engine): Promise<States> {
+  const text = await runCli(["stack", "ls", "--json"], engine.folders.work, await engine.connect());
+  const names = (JSON.parse(text) as { name: string }[]).map(({ name }) => name.replace(/.*\//, ""));
+  return mapStacks(names, async (name) => (await engine.readState(name)) ?? {});
+}
+
+export function versionsOf(states: States): Versions {
+  return Object.fromEntries(Object.entries(states).map(([name, state]) => [name, versionOf(state)]));
+}
+
+/** Returns the URL of the backend without credentials and parameters. */
+export function backendName({ folders }: Engine): string {
+  return (backendUrl(folders.work) ?? "Pulumi Cloud").replace(/\?.*/, "").replace(/\/\/[^/]*@/, "//");
+}
+
+export async function mapStacks<T>(names: string[], read: (name: string) => Promise<T>): Promise<Record<string, T>> {
+  const entries = Readable.from(names).map(async (name: string) => [name, await read(name)], { concurrency: parallel });
+  return Object.fromEntries(await entries.toArray());
+}

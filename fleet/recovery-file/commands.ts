@@ -1,0 +1,72 @@
+/** The parts of `backup` and `drill` that concern the recovery file. */
+import { resolve } from "node:path";
+import { ConfigError } from "../../config/problems.ts";
+import { messageOf } from "../../facts/message.ts";
+import { readIdentities } from "../backup/snapshot-source.ts";
+import type { ProjectRequest } from "../command-line/arguments.ts";
+import type { Engine } from "../engine/engine.ts";
+import { withEngine } from "../engine/with-engine.ts";
+import { usableFiles } from "../hosts/usable-files.ts";
+import { foldersOf, projectFolder } from "../project/folders.ts";
+import { openRecoveryFile } from "./open.ts";
+import { saveInBucket, saveInPath } from "./save.ts";
+import { recoveryStatus } from "./status.ts";
+
+export interface SaveRequest extends ProjectRequest {
+  /** @default the site's bucket */
+  to?: string;
+  /** For `to`. @default that of the site */
+  publicKey?: string;
+  acceptsStates?: boolean;
+}
+
+/** Errors in stack files must not prevent a backup. */
+function withSite<T>(request: ProjectRequest, work: (engine: Engine) => Promise<T>): Promise<T> {
+  const { shared, clusters, skipped, problems } = usableFiles(foldersOf(projectFolder(request), request.lab));
+  if (request.lab && !shared) throw new ConfigError(problems);
+  return withEngine(request, { files: shared && { shared, clusters }, skipped }, work);
+}
+
+/** Returns the location of the new file; undefined if the site has no bucket, or no deployed stack. */
+export function saveRecoveryFile({
+  to,
+  publicKey,
+  acceptsStates,
+  ...request
+}: SaveRequest): Promise<string | undefined> {
+  // The lab changes the working directory.
+  const path = to && resolve(to);
+  return withSite(request, (engine) =>
+    path ? saveInPath(engine, path, publicKey) : saveInBucket(engine, { isRequested: true, acceptsStates }),
+  );
+}
+
+export interface DrilledFile {
+  /** @default no file was opened */
+  location?: string;
+  stacks?: string[];
+  warning?: string;
+  error?: string;
+}
+
+/** Opens the latest file like `recover`. A site from before the setting `backup` may not have one yet. */
+export function drillRecoveryFile(request: ProjectRequest & { key?: string }): Promise<DrilledFile> {
+  const cwd = process.cwd();
+  return withSite(request, async (engine) => {
+    const { location, problem } = await recoveryStatus(engine);
+    const text = problem && `${problem.message}; ${problem.fix}`;
+    const finding = text ? { [usableFiles(engine.folders).shared?.backup ? "error" : "warning"]: text } : {};
+    if (!location) return finding;
+    const identities = readIdentities(request.key && resolve(cwd, request.key));
+    const { stacks } = await openRecoveryFile(engine, { from: location, cwd, identities });
+    return { location, stacks: Object.keys(stacks), ...finding };
+  }).catch((error: unknown) => ({ error: messageOf(error) }));
+}
+
+export function drilledFileLines({ location, stacks = [], warning, error }: DrilledFile): string[] {
+  if (error) return [`recovery file: failed: ${error}`];
+  return [
+    ...(location ? [`recovery file: opened ${location}, with the states of ${stacks.join(", ")}`] : []),
+    ...(warning ? [`warning: ${warning}`] : []),
+  ];
+}

@@ -1,0 +1,83 @@
+/** Finds the bucket for a site's recovery files. */
+import { basename } from "node:path";
+import { backupSecretKey } from "../../catalogue/addons/talos-backup/backup-store.ts";
+import { bucketSettings, exampleKey } from "../../config/backup.ts";
+import { clusterStacksIn } from "../../config/load.ts";
+import { Bucket, type BucketAccess, serverOf } from "../../operations/backup/bucket.ts";
+import { sharedStack } from "../../stacks/names.ts";
+import { bucketOf } from "../../stacks/plan/backups/settings.ts";
+import { localBackendOf } from "../backend/local-backend.ts";
+import { storeOf } from "../backup/backup-status.ts";
+import type { Engine } from "../engine/engine.ts";
+import { usableFiles } from "../hosts/usable-files.ts";
+import { RecoveryStore, type Retention } from "./store.ts";
+
+export const secretVariable = "ORRERY_BACKUP_SECRET_KEY";
+
+export interface Destination extends Omit<BucketAccess, "secretAccessKey">, Retention {
+  publicKey: string;
+  /** Stacks that can have the secret of the access key. */
+  stacks: string[];
+}
+
+/** Returns a name that distinguishes the sites in a bucket, and that a fresh clone can compute. */
+export function siteName({ project, folders, settings }: Engine): string {
+  return settings.lab ? `${project}.lab` : basename(localBackendOf(folders.project) ?? project);
+}
+
+/**
+ * Returns the site's bucket, or else that of the add-on talos-backup in the first cluster; undefined if there is none.
+ * @throws Error if the public key must not protect the keys of all clusters
+ */
+export function destinationOf({ folders, settings }: Engine): Destination | undefined {
+  const { shared, clusters } = settings.files ?? usableFiles(folders);
+  const own = clusterStacksIn(folders.project).map((stack) => {
+    const config = clusters[stack];
+    // A program has the settings of its cluster.
+    return {
+      stack,
+      bucket: config ? bucketOf(config) : bucketSettings.strip().safeParse(storeOf(folders, stack)?.access).data,
+    };
+  });
+  const found = shared?.backup ?? own.find(({ bucket }) => bucket)?.bucket;
+  if (!found) return undefined;
+  if (!shared?.backup && own.some(({ bucket }) => bucket && bucket.publicKey !== found.publicKey)) {
+    throw new Error(
+      "the clusters have different public keys, and the file opens all clusters; set backup in orrery:shared",
+    );
+  }
+  if (found.publicKey === exampleKey && !settings.lab) {
+    throw new Error("publicKey is the key of an example; set one from `age-keygen -o ~/backup-key.txt`");
+  }
+  const users = own.filter(({ bucket = shared?.backup }) => isSameLogin(bucket, found)).map(({ stack }) => stack);
+  return { ...found, stacks: shared?.backup ? [sharedStack, ...users] : users };
+}
+
+/** @throws Error if this machine does not have the secret of the access key */
+export async function openRecoveryStore(engine: Engine, destination: Destination): Promise<RecoveryStore> {
+  const secretAccessKey = process.env[secretVariable] || (await secretOf(engine, destination));
+  return new RecoveryStore(new Bucket({ ...destination, secretAccessKey }), siteName(engine));
+}
+
+async function secretOf(engine: Engine, destination: Destination): Promise<string> {
+  const { stacks, endpoint, accessKeyId } = destination;
+  // The lab's own buckets accept any secret.
+  if (serverOf(endpoint) !== endpoint) return "lab";
+  for (const stack of stacks) {
+    const secret = await engine.run(stack, ["config", "get", `orrery:${backupSecretKey}`]).catch(() => "");
+    if (secret) return secret.trim();
+  }
+  const saved = stacks
+    .map((stack) => storeOf(engine.folders, stack)?.access)
+    .find((each) => isSameLogin(each, destination));
+  if (saved) return saved.secretAccessKey;
+  throw new Error(
+    `the secret of the access key ${accessKeyId} for ${endpoint} is not available; set ${secretVariable}`,
+  );
+}
+
+type Login = Pick<BucketAccess, "endpoint" | "accessKeyId">;
+
+function isSameLogin(one: Login | undefined, other: Login): boolean {
+  return one?.endpoint === other.endpoint && one.accessKeyId === other.accessKeyId;
+}

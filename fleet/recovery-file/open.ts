@@ -1,0 +1,107 @@
+/** Finds a recovery file, decrypts it, and checks that it belongs to this site. */
+import { readFileSync, statSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { orrery } from "../../config/command-name.ts";
+import { stackFileName, stackFilesIn } from "../../config/load.ts";
+import { readYaml } from "../../config/yaml-text.ts";
+import { storedCluster } from "../../operations/picture/stored.ts";
+import { sharedStack } from "../../stacks/names.ts";
+import { UsageError } from "../command-line/arguments.ts";
+import type { Engine } from "../engine/engine.ts";
+import { usableFiles } from "../hosts/usable-files.ts";
+import { deployedOf } from "../state/deployed.ts";
+import { DamagedFile, type RecoveryFile, unseal } from "./archive.ts";
+import { destinationOf, openRecoveryStore, siteName } from "./destination.ts";
+import { fitsSalt } from "./passphrase.ts";
+import { latestFile } from "./store.ts";
+
+export interface FileSource {
+  /** A path, a name in the bucket, or `latest`. */
+  from: string;
+  /** Folder that a relative path starts from. */
+  cwd: string;
+  identities: string[];
+}
+
+export interface OpenedFile extends RecoveryFile {
+  location: string;
+  warnings: string[];
+}
+
+/** @throws Error if the key is wrong, or the file is missing, damaged or from another site */
+export async function openRecoveryFile(engine: Engine, source: FileSource): Promise<OpenedFile> {
+  const path = resolve(source.cwd, source.from);
+  const file =
+    source.from !== "latest" && statSync(path, { throwIfNoEntry: false })?.isFile()
+      ? { ...(await unseal(path, readFileSync(path), source.identities)), location: path, warnings: [] }
+      : await download(engine, source);
+  const difference = differenceOf(file, engine);
+  if (difference) throw new Error(`the recovery file ${file.location} belongs to another site: ${difference}`);
+  return file;
+}
+
+async function download(engine: Engine, { from, identities }: FileSource): Promise<OpenedFile> {
+  const destination = destinationOf(engine);
+  if (!destination) {
+    throw new UsageError(
+      from === "latest"
+        ? "the stack files name no bucket for backups; add --from <file>"
+        : `--from ${from} is not a file`,
+    );
+  }
+  const store = await openRecoveryStore(engine, destination);
+  const files = await store.list();
+  if (files.length === 0)
+    throw new Error(`${store.location} has no recovery file; if you have one elsewhere, add --from <file>`);
+  const found =
+    from === "latest" ? latestFile(files) : files.find(({ name }) => [name, store.location + name].includes(from));
+  const sealed = found && (await store.read(found.name));
+  if (!found || !sealed) {
+    const newest = files.slice(-5).map(({ name }) => name);
+    throw new UsageError(`--from ${from} is neither a file nor in ${store.location}; the newest: ${newest.join(", ")}`);
+  }
+  const location = store.location + found.name;
+  const content = await unseal(location, sealed, identities).catch((error: unknown) => {
+    const earlier = latestFile(files.slice(0, files.indexOf(found)));
+    if (!(error instanceof DamagedFile) || !earlier) throw error;
+    throw new Error(`${error.message}; to use the one before it, run ${orrery(`recover --from ${earlier.name}`)}`);
+  });
+  const newer = files.slice(files.indexOf(found) + 1).slice(-1);
+  return {
+    ...content,
+    location,
+    warnings: newer.map(({ name }) => `the bucket has a newer recovery file; --from ${name} selects it`),
+  };
+}
+
+function differenceOf(file: RecoveryFile, engine: Engine): string | undefined {
+  const { project, folders, settings } = engine;
+  if (file.isLab !== (settings.lab !== undefined)) return `it was saved ${file.isLab ? "with" : "without"} --lab`;
+  if (file.project !== project) return `its project is ${file.project}, but Pulumi.yaml has ${project}`;
+  // A site loses its ID when it moves from the local backend to another one.
+  const sites = [file.site, siteName(engine)];
+  if (sites[0] !== sites[1] && !sites.includes(project))
+    return `it is from ${sites[0]}, but Pulumi.yaml has ${sites[1]}`;
+
+  const { stacks, clusters } = usableFiles(folders);
+  const saved = Object.keys(file.stacks).filter((name) => name !== sharedStack);
+  if (saved.length > 0 && !saved.some((name) => stacks.includes(name)))
+    return `none of its clusters has a stack file (${saved.join(", ")})`;
+  for (const [name, { state }] of Object.entries(file.stacks)) {
+    const [id, wanted] = [storedCluster(deployedOf(state))?.id, clusters[name]?.id];
+    if (id && wanted && id !== wanted)
+      return `its cluster ${name} has the ID ${id}, but ${stackFileName(name)} sets ${wanted}`;
+  }
+  return settings.lab ? undefined : passphraseProblem(file, folders.project);
+}
+
+/** Only the owner of the site has a passphrase that fits the stack files in Git, so this also detects a forged file. */
+function passphraseProblem({ passphrase }: RecoveryFile, project: string): string | undefined {
+  const salts = stackFilesIn(project).flatMap((name) => {
+    const { content } = readYaml(readFileSync(join(project, name), "utf8"));
+    return (content as { encryptionsalt?: string } | undefined)?.encryptionsalt ?? [];
+  });
+  if (salts.length === 0 || (passphrase !== undefined && salts.some((salt) => fitsSalt(passphrase, salt))))
+    return undefined;
+  return "it does not have the passphrase of the stack files";
+}

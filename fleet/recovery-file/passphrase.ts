@@ -1,0 +1,37 @@
+/**
+ * The passphrase of a site's stacks.
+ * Source: github.com/pulumi/pulumi, v3.279.0: pkg/secrets/passphrase/manager.go, sdk/go/common/resource/config/crypt.go.
+ */
+import { createDecipheriv, pbkdf2Sync } from "node:crypto";
+import { join } from "node:path";
+import type { Engine } from "../engine/engine.ts";
+import type { ExportedState } from "../state/format.ts";
+import { textIfAny } from "./records.ts";
+
+/** The lab has a key for its simulated Vault instead of a passphrase. */
+export function labKeyFile({ folders }: Engine): string {
+  return join(folders.root, "vault.key");
+}
+
+/** Returns the passphrase that the CLI would use. */
+export function currentPassphrase(env: NodeJS.ProcessEnv = process.env): string | undefined {
+  const { PULUMI_CONFIG_PASSPHRASE: text, PULUMI_CONFIG_PASSPHRASE_FILE: file } = env;
+  return text ?? (file ? textIfAny(file)?.trim() : undefined);
+}
+
+/** Returns undefined if a state has another secrets provider. */
+export function saltOf({ deployment }: ExportedState): string | undefined {
+  return (deployment?.secrets_providers as { state?: { salt?: string } } | undefined)?.state?.salt;
+}
+
+/** @param salt value of `encryptionsalt`, which contains a known text that the passphrase has encrypted */
+export function fitsSalt(passphrase: string, salt: string): boolean {
+  const part = (index: number): Buffer => Buffer.from(salt.split(":")[index] ?? "", "base64");
+  try {
+    const decipher = createDecipheriv("aes-256-gcm", pbkdf2Sync(passphrase, part(1), 1_000_000, 32, "sha256"), part(3));
+    decipher.setAuthTag(part(4).subarray(-16));
+    return Buffer.concat([decipher.update(part(4).subarray(0, -16)), decipher.final()]).toString() === "pulumi";
+  } catch {
+    return false;
+  }
+}

@@ -1,0 +1,87 @@
+/** Saves the recovery file in the site's bucket, or in a path. */
+import { existsSync, statSync } from "node:fs";
+import { join } from "node:path";
+import { orrery } from "../../config/command-name.ts";
+import { printable } from "../../config/printable.ts";
+import { messageOf } from "../../facts/message.ts";
+import { writeAtomically } from "../../machines/tools/write-atomically.ts";
+import { fileTime } from "../../operations/backup/backup.ts";
+import { UsageError } from "../command-line/arguments.ts";
+import type { Engine } from "../engine/engine.ts";
+import { seal } from "./archive.ts";
+import { readStates, versionsOf } from "./backend-states.ts";
+import { collect } from "./collect.ts";
+import { destinationOf, openRecoveryStore, siteName } from "./destination.ts";
+import { conflictRemedy, lastExport, recordExport } from "./status.ts";
+import { latestFile } from "./store.ts";
+import { changedStacks, versionOf } from "./versions.ts";
+
+/** The states were saved, but they do not continue the latest recovery file. */
+class UnrelatedStates extends Error {}
+
+/** Runs at the end of a command that can have changed states. A failure must not hide the result of that command. */
+export async function saveAfterChanges(engine: Engine): Promise<void> {
+  await saveInBucket(engine).catch((error: unknown) => {
+    const failure = `the recovery file was not saved: ${messageOf(error)}; afterwards, run ${orrery("backup")}`;
+    process.stderr.write(`warning: ${printable(error instanceof UnrelatedStates ? error.message : failure)}\n`);
+  });
+}
+
+interface SaveOptions {
+  /** Whether a file is saved although no state has changed. @default false */
+  isRequested?: boolean;
+  /** Whether the file becomes the latest one although its states do not continue that. @default false */
+  acceptsStates?: boolean;
+}
+
+/** Returns the location of the new file; undefined without a bucket, or if there is nothing to save. */
+export async function saveInBucket(
+  engine: Engine,
+  { isRequested, acceptsStates }: SaveOptions = {},
+): Promise<string | undefined> {
+  const destination = destinationOf(engine);
+  if (!destination) return undefined;
+  const { publicKey } = destination;
+  const store = await openRecoveryStore(engine, destination);
+  // In this order, the file of a concurrent command cannot be newer than the states.
+  const files = await store.list();
+  const states = await readStates(engine);
+  const stacks = versionsOf(states);
+  if (!Object.values(stacks).some(({ origin }) => origin)) return undefined;
+  const saved = isRequested ? undefined : await store.summaryOf(latestFile(files));
+  if (saved?.publicKey === publicKey && changedStacks(saved.stacks, stacks).length === 0) return undefined;
+
+  const [before, readMs] = [{ ...stacks }, {} as Record<string, number>];
+  for (const [name, { opened, openedMs }] of engine.changed)
+    [before[name], readMs[name]] = [versionOf(opened), openedMs];
+  const conflict = acceptsStates ? undefined : await store.conflictWith(files, before, readMs);
+  const content = await collect(engine, states, Object.keys(isRequested ? states : readMs));
+  const summary = { stacks, publicKey, conflict };
+  const location = await store.add(files, await seal(content, publicKey), summary);
+  if (conflict)
+    throw new UnrelatedStates(
+      `${location} does not replace the latest recovery file, because ${conflict}; ${conflictRemedy()}`,
+    );
+  // A bucket can forbid deletions, and the next command tries again.
+  await store.expire(files, summary, destination).catch(() => {});
+  return location;
+}
+
+/**
+ * Writes a new file, and returns its path.
+ * @param path of the file, or of a folder for it
+ * @param given public key. @default that of the site, or of the last call
+ */
+export async function saveInPath(engine: Engine, path: string, given?: string): Promise<string> {
+  const publicKey = given ?? destinationOf(engine)?.publicKey ?? lastExport(engine.folders)?.publicKey;
+  if (!publicKey) throw new UsageError("--to requires --public-key, because the site has no setting backup");
+  const isFolder = statSync(path, { throwIfNoEntry: false })?.isDirectory();
+  const file = isFolder ? join(path, `${siteName(engine)}-${fileTime()}.tar.age`) : path;
+  if (existsSync(file)) throw new UsageError(`--to ${file} already exists; name a new file, or a folder`);
+  const states = await readStates(engine);
+  const content = await collect(engine, states, Object.keys(states));
+  if (Object.keys(content.stacks).length === 0) throw new UsageError("no stack is deployed");
+  writeAtomically(file, Buffer.from(await seal(content, publicKey)), 0o600);
+  recordExport(engine.folders, { stacks: versionsOf(states), publicKey, location: file, time: content.time });
+  return file;
+}

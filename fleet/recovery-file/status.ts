@@ -1,0 +1,85 @@
+/** Reports whether the recovery file has the current states. It needs no private key. */
+import { join } from "node:path";
+import { z } from "zod";
+import { orrery } from "../../config/command-name.ts";
+import { messageOf } from "../../facts/message.ts";
+import type { Engine } from "../engine/engine.ts";
+import type { Folders } from "../project/folders.ts";
+import { readStates, versionsOf } from "./backend-states.ts";
+import { destinationOf, openRecoveryStore } from "./destination.ts";
+import { parseJson, textIfAny, writePrivate } from "./records.ts";
+import { latestFile, summarySchema } from "./store.ts";
+import { changedStacks, type Versions } from "./versions.ts";
+
+export interface RecoveryStatus {
+  state: "current" | "outdated" | "missing" | "unrelated" | "unknown";
+  /** Of the latest file. @default there is none */
+  location?: string;
+  time?: string;
+  /** @default the file is current */
+  problem?: { message: string; fix: string };
+}
+
+/** The last file that `backup --to` has written on this machine. */
+const exportSchema = summarySchema.extend({ location: z.string(), time: z.string() });
+type Export = z.infer<typeof exportSchema>;
+
+export function lastExport({ root }: Folders): Export | undefined {
+  return parseJson(exportSchema, textIfAny(join(root, "recovery-file.json")));
+}
+
+export function recordExport({ root }: Folders, record: Export): void {
+  writePrivate(join(root, "recovery-file.json"), JSON.stringify(record));
+}
+
+export function conflictRemedy(): string {
+  return `to get the saved states back, run ${orrery("recover")}; if those in the backend are right, run ${orrery("backup --accept-states")}`;
+}
+
+/** For a site with a deployed stack. */
+export async function recoveryStatus(engine: Engine): Promise<RecoveryStatus> {
+  try {
+    return (await statusInBucket(engine)) ?? (await statusOfExport(engine));
+  } catch (error) {
+    const message = `cannot check the recovery file: ${messageOf(error)}`;
+    return { state: "unknown", problem: { message, fix: `fix the cause, then run ${orrery("backup")}` } };
+  }
+}
+
+async function statusInBucket(engine: Engine): Promise<RecoveryStatus | undefined> {
+  const destination = destinationOf(engine);
+  if (!destination) return undefined;
+  const fix = `run ${orrery("backup")}`;
+  const store = await openRecoveryStore(engine, destination);
+  const files = await store.list();
+  const latest = latestFile(files);
+  if (!latest)
+    return { state: "missing", problem: { message: `the recovery file is missing in ${store.location}`, fix } };
+  const found = { location: store.location + latest.name, time: new Date(latest.timeMs).toISOString() };
+  const own = versionsOf(await readStates(engine));
+  const [conflict, saved] = await Promise.all([store.conflictWith(files, own), store.summaryOf(latest)]);
+  if (conflict) {
+    const message = `the recovery file does not match the backend: ${conflict}`;
+    return { state: "unrelated", ...found, problem: { message, fix: conflictRemedy() } };
+  }
+  if (saved?.publicKey === destination.publicKey) return compare({ ...saved, ...found }, own, fix);
+  return {
+    state: "outdated",
+    ...found,
+    problem: { message: "the recovery file is outdated: publicKey has changed", fix },
+  };
+}
+
+async function statusOfExport(engine: Engine): Promise<RecoveryStatus> {
+  const saved = lastExport(engine.folders);
+  if (saved) return compare(saved, versionsOf(await readStates(engine)), `run ${orrery("backup --to <folder>")}`);
+  const fix = `set backup in orrery:shared, or run ${orrery("backup --to <folder> --public-key <key>")}`;
+  return { state: "missing", problem: { message: "the recovery file is missing", fix } };
+}
+
+function compare({ stacks, location, time }: Export, own: Versions, fix: string): RecoveryStatus {
+  const changed = changedStacks(stacks, own);
+  if (changed.length === 0) return { state: "current", location, time };
+  const message = `the recovery file is outdated: it lacks the last changes of ${changed.join(", ")}`;
+  return { state: "outdated", location, time, problem: { message, fix } };
+}

@@ -1,0 +1,110 @@
+/**
+ * The recovery files of a site in its bucket: `recovery/<site>/<time>-<series>[-unrelated].tar.age`. Each has a summary
+ * without secrets, `<name>.json`, with which commands compare the states without the private key.
+ *
+ * A *series* consists of the files with the same deployments of the same stacks. A file only expires others of its series,
+ * so the keys of a destroyed cluster stay. An *unrelated* file does not continue the latest one, and never replaces it.
+ */
+import { z } from "zod";
+import { sha256 } from "../../machines/tools/checksums.ts";
+import type { Bucket } from "../../operations/backup/bucket.ts";
+import { parseJson } from "./records.ts";
+import { changedStacks, conflictOf, type Versions, versionSchema } from "./versions.ts";
+
+export const summarySchema = z.object({
+  stacks: z.record(z.string(), versionSchema),
+  publicKey: z.string(),
+  /** Why the file is unrelated. */
+  conflict: z.string().optional(),
+});
+export type Summary = z.infer<typeof summarySchema>;
+
+export interface StoredFile {
+  name: string;
+  timeMs: number;
+  series: string;
+  isUnrelated: boolean;
+}
+
+export interface Retention {
+  keepDays: number;
+  keepAtLeast: number;
+}
+
+export function latestFile(files: readonly StoredFile[]): StoredFile | undefined {
+  return files.findLast(({ isUnrelated }) => !isUnrelated);
+}
+
+export class RecoveryStore {
+  private readonly bucket: Bucket;
+  private readonly prefix: string;
+
+  constructor(bucket: Bucket, site: string) {
+    this.bucket = bucket;
+    this.prefix = `recovery/${site}/`;
+  }
+
+  get location(): string {
+    return this.bucket.locationOf(this.prefix);
+  }
+
+  /** Returns the files, oldest first. */
+  async list(): Promise<StoredFile[]> {
+    const files = (await this.bucket.list(this.prefix)).flatMap(({ key }) => {
+      const name = key.slice(this.prefix.length);
+      const [, time = "", series = "", mark] = /^([\dT:.-]+Z)-([0-9a-f]{8})(-unrelated)?\.tar\.age$/.exec(name) ?? [];
+      return Date.parse(time) ? { name, timeMs: Date.parse(time), series, isUnrelated: mark !== undefined } : [];
+    });
+    return files.sort((a, b) => a.timeMs - b.timeMs);
+  }
+
+  read(name: string): Promise<Buffer | undefined> {
+    return this.bucket.read(this.prefix + name);
+  }
+
+  /** Returns undefined if the summary is missing or damaged. */
+  async summaryOf(file: StoredFile | undefined): Promise<Summary | undefined> {
+    return file && parseJson(summarySchema, (await this.read(`${file.name}.json`))?.toString());
+  }
+
+  /** Returns why a file with these states would be unrelated. The arguments are those of {@link conflictOf}. */
+  async conflictWith(files: StoredFile[], own: Versions, readMs?: Record<string, number>): Promise<string | undefined> {
+    const latest = latestFile(files);
+    if (!latest) return undefined;
+    const saved = await this.summaryOf(latest);
+    if (!saved) return "the summary of the latest recovery file is missing or damaged";
+    const conflict = conflictOf(saved.stacks, own, readMs);
+    if (conflict || latest === files.at(-1) || changedStacks(saved.stacks, own).length === 0) return conflict;
+    // An `up` gives a stale state a new time, so it inherits the conflict.
+    const unrelated = await this.summaryOf(files.at(-1));
+    const isHeir = ([name, { origin, timeMs }]: [string, Versions[string]]) =>
+      origin === own[name]?.origin && timeMs > (saved.stacks[name]?.timeMs ?? 0) && timeMs <= (own[name]?.timeMs ?? 0);
+    return Object.entries(unrelated?.stacks ?? {}).some(isHeir) ? unrelated?.conflict : undefined;
+  }
+
+  /** Uploads a file, and returns its location. @param files from {@link list} */
+  async add(files: StoredFile[], sealed: Uint8Array, summary: Summary): Promise<string> {
+    // The clock of another machine can be ahead.
+    const time = new Date(Math.max(Date.now(), (files.at(-1)?.timeMs ?? 0) + 1)).toISOString();
+    const name = `${time}-${seriesOf(summary)}${summary.conflict ? "-unrelated" : ""}.tar.age`;
+    await this.bucket.write(`${this.prefix}${name}.json`, JSON.stringify(summary));
+    await this.bucket.write(this.prefix + name, sealed);
+    return this.location + name;
+  }
+
+  /** Deletes the old files that an added one replaces. @param files from before that upload */
+  async expire(files: StoredFile[], added: Summary, { keepDays, keepAtLeast }: Retention): Promise<void> {
+    if (added.conflict) return;
+    const own = files.filter(({ series, isUnrelated }) => !isUnrelated && series === seriesOf(added));
+    for (const { name, timeMs } of own.slice(0, -keepAtLeast)) {
+      if (timeMs > Date.now() - keepDays * 86_400_000) break;
+      for (const key of [name, `${name}.json`]) await this.bucket.delete(this.prefix + key);
+    }
+  }
+}
+
+/** Includes the public key, because its private key can turn out to be lost. */
+function seriesOf({ stacks, publicKey }: Summary): string {
+  const origins = Object.entries(stacks).flatMap(([name, { origin }]) => (origin ? `${name} ${origin}` : []));
+  return sha256([publicKey, ...origins.sort()].join("\n")).slice(0, 8);
+}

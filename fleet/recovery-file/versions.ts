@@ -1,0 +1,55 @@
+/** Compares states without their secrets. */
+import { z } from "zod";
+import { types } from "../../facts/resource-types.ts";
+import { sha256 } from "../../machines/tools/checksums.ts";
+import { type ExportedState, resourcesOf } from "../state/format.ts";
+
+export const versionSchema = z.object({
+  /** Time of the stack's first `up`. A stack that is deployed again from nothing gets another one. Absent if it is empty. */
+  origin: z.string().optional(),
+  /** Time of the engine's last operation, which an import keeps. */
+  timeMs: z.number(),
+  digest: z.string(),
+});
+export type Version = z.infer<typeof versionSchema>;
+
+/** By stack name. */
+export type Versions = Record<string, Version>;
+
+export function versionOf(state: ExportedState): Version {
+  const resources = resourcesOf(state);
+  const { time = "" } = (state.deployment?.manifest ?? {}) as { time?: string };
+  const created = resources.find(({ type }) => type === types.stack)?.created;
+  return {
+    ...(resources.length > 0 && { origin: String(created ?? "imported") }),
+    timeMs: Math.max(0, Date.parse(time) || 0),
+    digest: sha256(JSON.stringify(resources)),
+  };
+}
+
+/** Returns the stacks whose states differ. An empty state equals none. */
+export function changedStacks(saved: Versions, current: Versions): string[] {
+  const digestIn = (versions: Versions, name: string) => versions[name]?.origin && versions[name].digest;
+  return Object.keys({ ...saved, ...current }).filter((name) => digestIn(saved, name) !== digestIn(current, name));
+}
+
+/**
+ * Returns why states do not continue the saved ones; undefined if they do.
+ * @param readMs when each state was read. Another command can have saved a later version since. @default now
+ */
+export function conflictOf(saved: Versions, own: Versions, readMs: Record<string, number> = {}): string | undefined {
+  for (const [name, { origin, timeMs, digest }] of Object.entries(saved)) {
+    const state = own[name];
+    const isConcurrent = timeMs >= (readMs[name] ?? Number.POSITIVE_INFINITY) && timeMs <= Date.now();
+    if (!origin || isConcurrent || state?.digest === digest) continue;
+    if (!state?.origin && !isDestroyed(state, timeMs)) return `the backend has no state of stack ${name}`;
+    if (state?.origin && state.origin !== origin) return `the state of stack ${name} is from another deployment`;
+    if (state && state.timeMs < timeMs) return `the state of stack ${name} is older than the saved one`;
+  }
+  return undefined;
+}
+
+/** Returns whether a stack was destroyed after a time. A stack that was only created has no time. */
+export function isDestroyed(state: Version | undefined, afterMs: number): boolean {
+  return state !== undefined && !state.origin && state.timeMs > afterMs;
+}

@@ -1,0 +1,37 @@
+/** Lists a cluster's PVCs and databases, so that a recovery can name those that it has not restored. */
+import { withPrivateFolder } from "../../../machines/tools/private-folder.ts";
+import { kubectlFor } from "../../clients/kubectl.ts";
+import { type Observation, observe } from "../../picture/observation.ts";
+import { readVolumeCopies } from "../../picture/volume-copies.ts";
+import { type Coverage, readCoverage } from "./coverage.ts";
+
+interface DataPlace extends Pick<Coverage, "kind" | "namespace" | "name"> {
+  hasBackup: boolean;
+  /** Nodes with its copies. */
+  nodes: string[];
+}
+
+/** A cluster that is down must not delay the end of a command for long. */
+const answerMs = 20_000;
+
+export function readDataPlaces(kubeconfig: string): Promise<Observation<DataPlace[]>> {
+  return observe(() =>
+    withPrivateFolder(async ({ write }) => {
+      const kubectl = kubectlFor(await write("kubeconfig", kubeconfig), AbortSignal.timeout(answerMs));
+      const all = await readCoverage(kubectl);
+      if (all.length === 0) return [];
+      const { holdings } = await readVolumeCopies(kubectl);
+      return all
+        .filter(({ partOf }) => !partOf)
+        .map(({ kind, namespace, name, lastBackup }) => {
+          const parts = all.filter((each) => each.namespace === namespace && each.partOf === name);
+          const claims = (kind === "volume" ? [{ name }] : parts).map((each) => `${namespace}/${each.name}`);
+          const copies = holdings.flatMap((each) =>
+            each.volumes.some((label) => claims.includes(label)) ? each.copies : [],
+          );
+          const hasBackup = lastBackup.isKnown && lastBackup.value !== undefined;
+          return { kind, namespace, name, hasBackup, nodes: [...new Set(copies.map(({ node }) => node))] };
+        });
+    }),
+  );
+}

@@ -1,0 +1,92 @@
+/** Answers "what is left of this cluster?" before a recovery. Silence never counts as a loss. */
+import { gapIn, type Inventory, isHostOffline, type KnownVm, vmOfNode } from "../../machines/proxmox/vm-inventory.ts";
+import { readWorkers } from "../backup/stale-workers.ts";
+import { withQuorum } from "../backup/take.ts";
+import { ClusterTools, type RunningCluster, type Tools } from "../clients/cluster-tools.ts";
+import { ownershipOf } from "../guards/state-owner.ts";
+import { controlPlanesOf, type GateNode } from "../health/health.ts";
+import { etcdState } from "../nodes/bootstrap.ts";
+import { describeMissing, findWaiting, unknownMachineProblem } from "../nodes/find-machine.ts";
+import { answerOf, isFaulty } from "./life-answer.ts";
+import { type Observation, observe } from "./observation.ts";
+import { readStorageFolders } from "./volume-folders.ts";
+
+export interface NodeRemains extends Pick<GateNode, "name" | "role"> {
+  /**
+   * `lost`: its VM does not exist, or its machine has no configuration. `idle`: it has a configuration, but no data of
+   * etcd, pods or known volumes. `foreign`: it has the keys of another cluster.
+   */
+  state: "alive" | "idle" | "lost" | "foreign" | "unknown";
+  /** Why it is unknown, as a clause that names the node. */
+  reason?: string;
+}
+
+export interface Remains {
+  hasQuorum: boolean;
+  nodes: NodeRemains[];
+}
+
+export interface KnownVms {
+  /** Tag of the VMs. */
+  cluster: string;
+  /** By the name of the node. */
+  vms: ReadonlyMap<string, KnownVm>;
+  inventory: () => Promise<Observation<Inventory>>;
+}
+
+type Finding = Pick<NodeRemains, "state" | "reason">;
+
+export function remainsOf(cluster: RunningCluster, known: KnownVms): Promise<Remains> {
+  return new ClusterTools(cluster).use(async (tools) => {
+    const asked = await Promise.all(
+      cluster.nodes.map(async (node) => ({ node, found: await find(node, cluster, known, tools) })),
+    );
+    const answering = asked.flatMap(({ node, found }) => (found.state === "alive" ? node : []));
+    const hasQuorum = (await withQuorum(controlPlanesOf(answering), tools.talosctl)).length > 0;
+    const nodes = asked.map(async ({ node, found }): Promise<NodeRemains> => {
+      const isEmpty = !hasQuorum && found.state === "alive" && (await isIdle(node, tools));
+      return { name: node.name, role: node.role, ...(isEmpty ? { state: "idle" } : found) };
+    });
+    return { hasQuorum, nodes: await Promise.all(nodes) };
+  });
+}
+
+async function find(node: GateNode, cluster: RunningCluster, known: KnownVms, tools: Tools): Promise<Finding> {
+  const answer = await answerOf(node, tools.talosctl);
+  if (answer.kind === "running") return { state: answer.status.stage === "installing" ? "idle" : "alive" };
+  if (isFaulty(answer)) {
+    const isForeign = (await ownershipOf(cluster, [node])).get(node.name) === "foreign";
+    return isForeign ? { state: "foreign" } : unknown(`${node.name} answers with an error (${answer.reason})`);
+  }
+  const vm = known.vms.get(node.name);
+  if (vm) return answer.kind === "empty" ? { state: "lost" } : findVm({ ...vm, name: node.name }, known);
+  const problem = await unknownMachineProblem(node, tools);
+  if (problem) return unknown(problem);
+  return answer.kind === "empty" || (await findWaiting(node, tools))
+    ? { state: "lost" }
+    : unknown(await describeMissing(node, tools));
+}
+
+async function findVm(vm: KnownVm & { name: string }, { cluster, inventory }: KnownVms): Promise<Finding> {
+  const silent = (detail: string) => unknown(`${vm.name} does not answer, and ${detail}`);
+  const listed = await inventory();
+  if (!listed.isKnown) return silent(`Proxmox VE cannot be read: ${listed.reason}`);
+  const guest = vmOfNode(listed.value, cluster, vm);
+  const host = guest?.host ?? vm.host ?? "";
+  const gap = gapIn(listed.value, host) ?? (isHostOffline(listed.value, host) && `host ${host} is offline`);
+  if (gap) return silent(gap);
+  return guest ? silent(`its VM on ${host} is ${guest.status}`) : { state: "lost" };
+}
+
+async function isIdle(node: GateNode, { talosctl }: Tools): Promise<boolean> {
+  if (node.role === "controlplane") return (await etcdState(talosctl, node)).state === "empty";
+  const [[worker], folders] = await Promise.all([
+    readWorkers([node], talosctl),
+    observe(() => readStorageFolders(node, talosctl)),
+  ]);
+  return !worker?.hasPods && folders.isKnown && folders.value.length === 0;
+}
+
+function unknown(reason: string): Finding {
+  return { state: "unknown", reason };
+}

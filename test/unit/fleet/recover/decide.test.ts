@@ -1,0 +1,69 @@
+import assert from "node:assert/strict";
+import type { StackFiles } from "../../../../config/load.ts";
+import { type Circumstances, clusterStep } from "../../../../fleet/recover/decide.ts";
+import { dataReportOf } from "../../../../fleet/recover/losses.ts";
+import { inOrder } from "../../../../fleet/recover/recover.ts";
+import type { NodeRemains } from "../../../../operations/picture/remains.ts";
+
+const journal = { etcd: "none", hasEtcd: false, lostNodes: ["wk"], backups: {} };
+
+describe("the plan of a recovery", () => {
+  // The states of two control planes and a worker.
+  const cases: [states: string, hasQuorum: boolean, given: Circumstances, step: string][] = [
+    ["alive alive unknown", true, { etcd: "none" }, "none"],
+    ["alive alive lost", true, {}, "deploy"],
+    ["lost lost lost", false, {}, "rebuild none"],
+    ["lost lost lost", false, { hasDownstreamVms: true }, "rebuild latest"],
+    ["lost idle alive", false, {}, "rebuild latest"],
+    ["lost alive lost", false, { etcd: "none" }, "blocked"],
+    ["lost unknown lost", false, { etcd: "none" }, "blocked"],
+    ["lost lost unknown", false, {}, "blocked"],
+    ["lost lost unknown", false, { etcd: "latest" }, "rebuild latest"],
+    ["idle idle idle", false, {}, "blocked"],
+    ["idle unknown idle", false, { journal }, "rebuild none"],
+    ["alive alive alive", true, { journal, isRestoring: true }, "rebuild none"],
+    ["alive alive alive", true, { journal }, "deploy"],
+    ["lost lost alive", false, { journal: { ...journal, hasEtcd: true } }, "rebuild latest"],
+  ];
+  for (const [states, hasQuorum, given, expected] of cases) {
+    it(`is "${expected}" for ${states} with ${Object.keys(given).join(", ") || "nothing else"}`, () => {
+      const nodes = states
+        .split(" ")
+        .map(
+          (state, index) => ({ name: `n${index}`, role: index < 2 ? "controlplane" : "worker", state }) as NodeRemains,
+        );
+      const step = clusterStep({ hasQuorum, nodes }, given);
+      assert.equal(step.action === "rebuild" ? `rebuild ${step.etcd}` : step.action, expected);
+    });
+  }
+
+  it("starts with the cluster that has OpenBAO", async () => {
+    const clusters = { luna: { addons: {}, metal: [] }, sol: { addons: { openbao: true }, metal: [] } };
+    assert.deepEqual(await inOrder(["luna", "sol"], { clusters } as unknown as StackFiles), ["sol", "luna"]);
+  });
+
+  it("names the volumes whose only copies were on lost nodes, with the backup from before the loss", () => {
+    const volume = (name: string, ...nodes: string[]) => ({
+      kind: "volume" as const,
+      namespace: "a",
+      name,
+      nodes,
+      hasBackup: false,
+    });
+    const { missing } = dataReportOf({
+      cluster: "luna",
+      journal: { ...journal, etcd: undefined, backups: { "volume a/saved": "2026-01-02T03:04:05Z" } },
+      data: {
+        time: "",
+        items: [volume("saved", "wk"), volume("local", "wk"), volume("copied", "wk", "other"), volume("remote")],
+      },
+      items: [volume("saved")],
+      downstream: [],
+    });
+    assert.deepEqual(
+      missing.map(({ item }) => item),
+      ["volume a/saved", "volume a/local"],
+    );
+    assert.match(missing[0]?.reason ?? "", /restore luna --volume a\/saved --at 2026-01-02T03:04:05Z/);
+  });
+});

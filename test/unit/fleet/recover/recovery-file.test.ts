@@ -1,0 +1,91 @@
+import assert from "node:assert/strict";
+import { generateIdentity, identityToRecipient } from "age-encryption";
+import { type RecoveryFile, seal, unseal } from "../../../../fleet/recovery-file/archive.ts";
+import { latestFile, RecoveryStore } from "../../../../fleet/recovery-file/store.ts";
+import { conflictOf, type Version, type Versions } from "../../../../fleet/recovery-file/versions.ts";
+import type { Bucket } from "../../../../operations/backup/bucket.ts";
+
+const at = (timeMs: number, origin = "first"): Version => ({ origin, timeMs, digest: `${origin} ${timeMs}` });
+
+describe("the archive of a recovery file", () => {
+  async function reopen(stack: string): Promise<RecoveryFile> {
+    const key = await generateIdentity();
+    const stacks = { [stack]: { state: { deployment: { resources: [] } }, stackFile: "config: {} # ü" } };
+    const file = {
+      project: "a",
+      site: "a",
+      isLab: false,
+      backend: "",
+      time: new Date().toISOString(),
+      passphrase: "",
+      stacks,
+    };
+    return unseal("x", await seal(file, await identityToRecipient(key)), [key]);
+  }
+
+  it("keeps the longest name of a stack, and an empty passphrase", async () => {
+    const { stacks, passphrase } = await reopen("a".repeat(100));
+    assert.deepEqual([stacks["a".repeat(100)]?.stackFile, passphrase], ["config: {} # ü", ""]);
+  });
+
+  it("is refused if the name of a stack is a path or an option", async () => {
+    for (const name of ["../a", "..", "/a", "a/b", "--force"]) {
+      await assert.rejects(reopen(name), {
+        message: "cannot open the recovery file x: its content is not that of a recovery file",
+      });
+    }
+  });
+});
+
+describe("the recovery files in a bucket", () => {
+  const objects = new Map<string, Buffer>();
+  const bucket: Pick<Bucket, "list" | "read" | "write" | "delete" | "locationOf"> = {
+    list: async () => [...objects.keys()].map((key) => ({ key, time: "", bytes: 1 })),
+    read: async (key) => objects.get(key),
+    write: async (key, content) => void objects.set(key, Buffer.from(content)),
+    delete: async (key) => void objects.delete(key),
+    locationOf: (key) => key,
+  };
+  const store = new RecoveryStore(bucket as Bucket, "site");
+  beforeEach(() => objects.clear());
+
+  /** Saves the result of a command. All earlier files count as old. */
+  async function save(before: Versions, stacks: Versions, keepDays = -1): Promise<string | undefined> {
+    const files = await store.list();
+    const summary = { stacks, publicKey: "key", conflict: await store.conflictWith(files, before) };
+    await store.add(files, Buffer.from("x"), summary);
+    await store.expire(files, summary, { keepDays, keepAtLeast: 2 });
+    return summary.conflict;
+  }
+  const times = async () =>
+    Promise.all((await store.list()).map(async (file) => (await store.summaryOf(file))?.stacks.luna?.timeMs));
+
+  it("keep young files, a minimum number, and those of a destroyed cluster", async () => {
+    for (const time of [1, 2, 3, 4]) await save({ luna: at(time - 1) }, { luna: at(time) }, 14);
+    assert.deepEqual(await times(), [1, 2, 3, 4]);
+    await save({ luna: at(4) }, { luna: at(5) });
+    await save({ luna: at(5) }, { luna: { timeMs: 6, digest: "" } });
+    for (const time of [7, 8, 9, 10]) await save({ luna: at(time - 1, "second") }, { luna: at(time, "second") });
+    assert.deepEqual(await times(), [3, 4, 5, 6, 8, 9, 10]);
+  });
+
+  for (const [before, origin, conflict] of [
+    [{}, "second", "the backend has no state of stack luna"],
+    [{ luna: at(4) }, "first", "the state of stack luna is older than the saved one"],
+    [{ luna: at(6, "second") }, "second", "the state of stack luna is from another deployment"],
+  ] as const) {
+    it(`are neither hidden nor expired if ${conflict}`, async () => {
+      await save({}, { luna: at(5) });
+      const [good] = await store.list();
+      assert.equal(await save(before, { luna: at(7, origin) }), conflict);
+      for (const time of [8, 9, 10]) await save({ luna: at(time - 1, origin) }, { luna: at(time, origin) });
+      assert.deepEqual(latestFile(await store.list()), good);
+      assert.equal(await save({ luna: at(5) }, { luna: at(11) }), undefined, "the right state continues");
+    });
+  }
+
+  it("accept a plain destroy, and a file that another command has saved during this one", () => {
+    assert.equal(conflictOf({ luna: at(5) }, { luna: { timeMs: 6, digest: "" } }), undefined);
+    assert.equal(conflictOf({ luna: at(5) }, { luna: at(3) }, { luna: 4 }), undefined);
+  });
+});
