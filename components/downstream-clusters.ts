@@ -206,7 +206,7 @@ export class DownstreamClusters extends pulumi.ComponentResource {
         values,
         maxHistory: 3,
         // The autoscaler starts as soon as the cluster's API is available.
-        ...(this.args.wait && this.args.delivery === "direct" ? {} : { skipAwait: true }),
+        ...(this.args.wait && this.args.delivery === "direct" ? { timeout: 300 } : { skipAwait: true }),
       },
       { ...this.opts, dependsOn, hooks: this.args.removal.release },
     );

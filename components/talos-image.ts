@@ -9,6 +9,7 @@ import { httpFactoryOf } from "../facts/factory-mirror.ts";
 import type { PublishedImage } from "../facts/facts.ts";
 import { types } from "../facts/resource-types.ts";
 import { providerOn, type WithGroups } from "../machines/proxmox/group-providers.ts";
+import { savesPlan } from "../operations/hooks/after-up.ts";
 import type { ImageRecords } from "./talos-image/image-checksums.ts";
 import { imagerImage, isoUrl } from "./talos-image/image-names.ts";
 import {
@@ -118,14 +119,13 @@ export class TalosImage extends pulumi.ComponentResource {
     for (const { name: image, schematic, id, platform, reference, machines } of planInstallers(release, metal, vms)) {
       const child = `${name}-${image}`;
       const source = release.image.source;
-      const exists =
-        source === "factory"
-          ? this.register(child, schematic, id).made
-          : this.build(child, args, { schematic, platform, installer: reference }).id;
+      const registered = source === "factory" ? this.register(child, schematic, id) : undefined;
+      const resource = registered?.resource ?? this.build(child, args, { schematic, platform, installer: reference });
+      const exists = registered?.made ?? resource.id;
       made.push(exists);
       const pin = async () => records?.pin(reference, source, httpFactoryOf(release) !== undefined) ?? reference;
-      // The digest is known once the installer exists. A preview requests none.
-      const pinned = !records || records.isOffline() ? pin() : exists.apply(pin);
+      // The digest is known once the installer exists. A preview only waits for that if its plan is saved.
+      const pinned = records ? (records.isOffline() && !savesPlan() ? resource.urn : exists).apply(pin) : pin();
       for (const machine of machines) references[machine] = pinned;
     }
     for (const { name: machine, installer } of [...metal, ...vms]) if (installer) references[machine] = installer;

@@ -89,7 +89,9 @@ function withTalosctl(facts: ClusterFacts, node: NodePlan, patches: Patches, clu
 }
 
 function withProvider(facts: ClusterFacts, node: NodePlan, patches: Patches, { secrets, parent }: Cluster) {
-  return getConfigurationOutput(requestFor(facts, node, patches, secrets), { parent }).machineConfiguration;
+  const { machineConfiguration } = getConfigurationOutput(requestFor(facts, node, patches, secrets), { parent });
+  // Keeps the dependencies, which the SDK drops if a preview does not know an argument.
+  return pulumi.all([machineConfiguration, patches, secrets.urn]).apply(([text]) => text);
 }
 
 /**

@@ -7,6 +7,7 @@ import { imagePrefix, imagesFolder, readChecksums, recordChecksum } from "../../
 import { hashOf, type Route, Unavailable } from "../../machines/tools/download.ts";
 import { digestOf } from "../../machines/tools/registry.ts";
 import { reasonOf, run, ToolError } from "../../machines/tools/run-tool.ts";
+import { savesPlan } from "../../operations/hooks/after-up.ts";
 import { imagerImage, publishedInstaller, withoutDigest } from "./image-names.ts";
 
 /** The Image Factory builds an image when it is requested for the first time, which takes minutes. */
@@ -21,7 +22,7 @@ export interface DeployedImages {
   destroying?: boolean;
 }
 
-/** Hashes of an Image Factory's images. A preview downloads and records nothing. */
+/** Hashes of an Image Factory's images. A preview downloads nothing, and only records digests for a saved plan. */
 export class ImageRecords {
   private readonly folder: string;
   private readonly deployed: DeployedImages;
@@ -76,7 +77,7 @@ export class ImageRecords {
   private async withDigest(image: string, used?: string, digestOfImage = publicDigest): Promise<string> {
     const checksums = readChecksums(this.folder);
     const recorded = checksums.get(`${imagePrefix}${image}`) ?? checksums.get(image);
-    if (recorded === undefined && (used !== undefined || this.isOffline())) return used ?? image;
+    if (recorded === undefined && (used !== undefined || (this.isOffline() && !savesPlan()))) return used ?? image;
     const digest = recorded ?? (await this.record(`${imagePrefix}${image}`, () => digestOfImage(image)));
     return `${image}@sha256:${digest}`;
   }

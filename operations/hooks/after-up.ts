@@ -4,3 +4,8 @@ import * as pulumi from "@pulumi/pulumi";
 export function afterUp<T>(value: T): T | string {
   return pulumi.runtime.isDryRun() ? pulumi.runtime.unknownValue : value;
 }
+
+/** Returns whether this is a preview with `--save-plan`. Pulumi does not tell the program, so the user sets a variable. */
+export function savesPlan(): boolean {
+  return pulumi.runtime.isDryRun() && Boolean(process.env.ORRERY_SAVE_PLAN);
+}

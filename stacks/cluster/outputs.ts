@@ -7,7 +7,7 @@ import type { Release } from "../../config/shared.ts";
 import { type Canaries, hasCanaries, unfinished } from "../../facts/canaries.ts";
 import type { Deployed } from "../../facts/facts.ts";
 import { dataPassword } from "../../operations/backup/data/record.ts";
-import { afterUp } from "../../operations/hooks/after-up.ts";
+import { afterUp, savesPlan } from "../../operations/hooks/after-up.ts";
 import { isSameRelease } from "../checks/staging.ts";
 import type { Outputs } from "../options.ts";
 import { backupStoreOf } from "./backup-store.ts";
@@ -86,10 +86,10 @@ async function changeNodes(
 ): Promise<Outputs> {
   const absentNodes = isLeaving ? [] : await talos.settle();
   const keepsRelease = !release || (isSameRelease(release, next) && hasCanaries(before, planned));
-  const upgradeTimes = keepsRelease && absentNodes.length === 0 ? talos.upgradeTimes() : afterUp(talos.upgradeTimes());
+  const upgradeTimes = keepsRelease && !savesPlan() ? talos.upgradeTimes() : afterUp(talos.upgradeTimes());
   const isCurrent = keepsRelease || pulumi.runtime.isDryRun();
-  // `up` would violate a saved plan with these outputs, and Pulumi does not tell the program that it saves one.
-  const repaired = process.env.ORRERY_SAVE_PLAN ? {} : { absentNodes, pendingNodes: talos.pendingNodes };
+  // `up` would violate a saved plan with these outputs.
+  const repaired = savesPlan() ? {} : { absentNodes, pendingNodes: talos.pendingNodes };
   // The run that removes a node upgrades no other node.
   const isUpgraded = isCurrent || (!isLeaving && (await talos.isUpgraded()) && (await platform.hasCilium()));
   const canaries = isUpgraded ? planned : unfinished(before);
