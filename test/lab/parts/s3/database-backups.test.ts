@@ -1,0 +1,229 @@
+import assert from "node:assert/strict";
+import { rmSync } from "node:fs";
+import { withDatabaseBackups } from "../../../../catalogue/plan/postgres-backups.ts";
+import type { ClusterFacts } from "../../../../facts/facts.ts";
+import { dataOf } from "../../../../lab/kubernetes/databases.ts";
+import { serverSideApplied } from "../../../../lab/kubernetes/server-side-apply.ts";
+import type { KubernetesObject } from "../../../../lab/talos/interface.ts";
+import { timestamp } from "../../../../lab/world/clock.ts";
+import { databaseMethod as method } from "../../../../operations/backup/data/database.ts";
+import { latestOf } from "../../../../operations/backup/data/folders.ts";
+import { readHold } from "../../../../operations/backup/data/hold.ts";
+import type { BackupItem, DataContext, RestorePoint } from "../../../../operations/backup/data/types.ts";
+import { ClusterTools } from "../../../../operations/clients/cluster-tools.ts";
+import { observe } from "../../../../operations/picture/observation.ts";
+import { openRig, type Rig } from "../talos/operations-rig.ts";
+import { openBucketRig } from "./bucket-rig.ts";
+
+const apiVersion = "postgresql.cnpg.io/v1";
+
+describe("backups of a database", () => {
+  let rig: Rig;
+  let s3: Awaited<ReturnType<typeof openBucketRig>>;
+  let item: BackupItem;
+  let manifest: KubernetesObject;
+  let context: DataContext;
+  let warnings: string[];
+  let count = 0;
+
+  const api = () => rig.kubernetes();
+  const live = () => api().live(manifest) ?? assert.fail("the database does not exist");
+  const rows = () => dataOf(api(), live()).rows;
+  const latest = async () => latestOf(await method.list(item, context)) ?? assert.fail("there is no backup");
+  const files = (folder: string) => s3.files.list(`${folder}/`).map(({ key }) => key);
+  const appSecret = () => api().get("v1", "Secret", "orders-app", item.namespace);
+
+  async function settle(): Promise<void> {
+    await rig.lab.world.clock.sleep(60_000);
+    await context.kubectl("get", "nodes");
+  }
+
+  /** Applies a manifest like the database's owner. */
+  function apply(wanted = manifest, before = manifest): Promise<void> {
+    api().apply({ apiVersion: "v1", kind: "Namespace", metadata: { name: item.namespace } });
+    api().apply(serverSideApplied(api().live(wanted), before, structuredClone(wanted)));
+    return settle();
+  }
+
+  /** Adds a row, and returns the time after it. */
+  async function insert(row: string): Promise<RestorePoint> {
+    rows().push(row);
+    await settle();
+    const time = timestamp(rig.lab.world.clock.nowMs);
+    await settle();
+    return { folder: (await latest()).folder, id: "", time };
+  }
+
+  function lose(): Promise<void> {
+    api().delete("v1", "Namespace", item.namespace);
+    return settle();
+  }
+
+  async function deploy(): Promise<void> {
+    await apply();
+    await method.protect(item, context);
+    await settle();
+  }
+
+  async function deployGeneration(): Promise<KubernetesObject> {
+    const settings = { "talos-backup": { ...s3.access, keepDays: 14, databases: { generation: 9 } } };
+    const objects = withDatabaseBackups([manifest], { name: "luna" } as ClusterFacts, settings) as KubernetesObject[];
+    await apply({ apiVersion: "v1", kind: "Secret", metadata: { name: "backup-store", namespace: item.namespace } });
+    for (const object of objects) await apply(object);
+    await insert("old");
+    return objects[0] ?? assert.fail();
+  }
+
+  function test(title: string, work: () => Promise<void>): void {
+    it(title, () =>
+      new ClusterTools(rig.options.cluster).use(async (tools) => {
+        const metadata = { namespace: `shop${++count}`, name: "orders" };
+        const spec = { storage: { size: "1Gi", storageClass: "local" }, bootstrap: { initdb: { database: "shop" } } };
+        [item, manifest, warnings] = [
+          { kind: "database", ...metadata },
+          { apiVersion, kind: "Cluster", metadata, spec },
+          [],
+        ];
+        const { kubectl } = await tools.kubectl();
+        context = {
+          cluster: "luna",
+          kubectl,
+          access: s3.access,
+          password: "password",
+          schedule: "37 1 * * *",
+          keepDays: 14,
+          keepAtLeast: 7,
+          progress() {},
+          warn: (text) => warnings.push(text),
+        };
+        await work();
+        await lose();
+      }),
+    );
+  }
+
+  before(async () => {
+    rig = await openRig("v1.13.9", [11]);
+    s3 = await openBucketRig(rig.lab.world, rig.lab.folder);
+    api().define(
+      Object.fromEntries(["Cluster", "Backup", "ScheduledBackup"].map((kind) => [`${apiVersion}/${kind}`, true])),
+    );
+    api().create({
+      apiVersion: "storage.k8s.io/v1",
+      kind: "StorageClass",
+      metadata: { name: "local" },
+      provisioner: "local",
+    });
+  });
+  after(() => {
+    s3.close();
+    rig.close();
+  });
+
+  test("restore a lost one before its owner can create it, and leave its old folder alone", async () => {
+    await deploy();
+    const { folder } = await insert("only in the WAL");
+    const before = files(folder);
+    assert.equal(await method.holdIfLost(item, context), false);
+    await lose();
+    assert.equal(await method.holdIfLost(item, context), true);
+    assert.throws(() => apply(), /has not finished restoring/);
+    await method.recover(item, context);
+    await apply();
+    await method.backUp(item, context);
+    assert.deepEqual(rows(), ["only in the WAL"]);
+    // CloudNativePG owns the Secrets with new passwords.
+    assert.equal((appSecret() ?? assert.fail()).metadata.ownerReferences, undefined);
+    assert.notEqual((await latest()).folder, folder);
+    assert.deepEqual([files(folder), warnings], [before, []]);
+  });
+
+  test("go back to a time, with an interruption after each change of a database or its hold", async () => {
+    for (let changes = 1, isDone = false; !isDone; changes += 1) {
+      assert.ok(changes < 20);
+      await deploy();
+      const secret = appSecret()?.metadata.uid;
+      const point = await insert("good");
+      await insert("damage");
+      let [left, previous] = [changes, ""];
+      const kubectl: DataContext["kubectl"] = async (verb = "", type = "", ...args) => {
+        if (left === 0) throw new Error("interrupted");
+        // An object is read before it is created.
+        if (verb !== "get" && /^cluster|binding/.test(verb === "create" ? previous : type)) left -= 1;
+        previous = type;
+        return context.kubectl(verb, type, ...args);
+      };
+      isDone = (await observe(() => method.rollBack(item, point, { ...context, kubectl }))).isKnown;
+      if (!isDone) await method.rollBack(item, point, context);
+      await apply();
+      assert.deepEqual([rows(), appSecret()?.metadata.uid], [["good"], secret], `after ${changes} changes`);
+      assert.equal(await readHold(item, context), undefined);
+      assert.equal(api().all("clusters.postgresql.cnpg.io").length, 1);
+      await lose();
+      rmSync(s3.files.fileOf("data"), { recursive: true });
+    }
+  });
+
+  test("delete nothing for a damaged backup, and allow a lost database to start empty by name", async () => {
+    await deploy();
+    const point = await insert("row");
+    const { uid } = live().metadata;
+    assert.equal(await method.drill(item, await latest(), context), "databases app (1 kB)");
+    for (const key of files(point.folder)) if (key.endsWith("data.tar.gz")) s3.files.delete(key);
+    await assert.rejects(method.rollBack(item, point, context), /cannot restore the backup of database/);
+    assert.deepEqual(
+      api()
+        .all("clusters.postgresql.cnpg.io")
+        .map(({ metadata }) => metadata.uid),
+      [uid],
+    );
+    await lose();
+    await method.holdIfLost(item, context);
+    await assert.rejects(method.recover(item, context), /choose another backup/);
+    assert.equal(await method.holdIfLost({ ...item, startEmpty: true }, context), false);
+    await apply();
+    assert.deepEqual([rows(), live().status?.readyInstances], [[], 1]);
+  });
+
+  test("do not count if they have failed, or if their WAL is missing", async () => {
+    await deploy();
+    await method.backUp(item, context);
+    const { folder } = await latest();
+    const [first = ""] = files(folder);
+    s3.files.write(first, String(s3.files.read(first)).replace("DONE", "FAILED"));
+    assert.equal((await method.list(item, context)).length, 2);
+    s3.files.delete(files(folder).at(-1) ?? "");
+    assert.deepEqual(await method.list(item, context), []);
+  });
+
+  test("of a generation stay usable after the move to the setting backup", async () => {
+    const earlier = await deployGeneration();
+    const point = await latest();
+    await method.protect(item, context);
+    await method.unprotect(item, context);
+    assert.deepEqual(live().spec, earlier.spec);
+    assert.match(String(warnings), /sets another archive/);
+    await apply(manifest, earlier);
+    await method.protect(item, context);
+    assert.notEqual((await insert("new")).folder, point.folder);
+    await method.rollBack(item, point, context);
+    assert.deepEqual(rows(), ["old"]);
+  });
+
+  test("of a generation keep a lost database from starting empty with the setting backup", async () => {
+    await deployGeneration();
+    await lose();
+    await assert.rejects(method.holdIfLost(item, context), /\{ generation: 10, restoreFrom: 9 \}/);
+  });
+
+  test("end without a change in the bucket", async () => {
+    await deploy();
+    const before = await method.list(item, context);
+    await method.unprotect(item, context);
+    await insert("row");
+    assert.deepEqual(
+      [await method.list(item, context), api().all("scheduledbackups.postgresql.cnpg.io")],
+      [before, []],
+    );
+  });
+});
