@@ -25,7 +25,7 @@ const otherTests = ["lab/long", "netboot", "proxmox", "pulumi", "real", "service
 
 /** Files and folders with the tests that need a tool which `npm start` does not install. */
 const users = {
-  conda: ["test/lab/long", "test/services"],
+  conda: ["test/lab/long", "test/services", "test/talos"],
   etcd: ["test/lab/long", "test/talos"],
   rclone: ["test/lab/long/snapshot-retention.test.ts"],
   chromium: ["test/lab/long/report.test.ts"],

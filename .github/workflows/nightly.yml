@@ -61,7 +61,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        # All files except `cilium`, which needs root and a newer FRR than Ubuntu's.
+        # All files except `worst-day` and `cilium`, which needs root and a newer FRR than Ubuntu's.
         file: [changes, documents, import, minor-upgrade, plain-pulumi, restore, rotation, single-node, talos]
     env:
       ORRERY_TALOS_DRIVER: test/talos/qemu.sh
@@ -84,6 +84,24 @@ jobs:
       - name: Show the consoles of the nodes
         if: failure() || cancelled()
         run: tail --verbose --lines 300 ~/.cache/orrery-talos/nodes/*/console.log
+
+  # A recovery from the bucket, with the official images and charts of the add-ons.
+  worst-day:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-node@v5
+        with:
+          node-version-file: .nvmrc
+          cache: npm
+      # For SeaweedFS.
+      - uses: mamba-org/setup-micromamba@v2
+      - run: npm run fleet -- exec pulumi plugin install resource kubernetes "$(jq -r '.dependencies["@pulumi/kubernetes"]' package.json)"
+      - run: npm run test:talos -- worst-day
+      - name: Show the console of the node
+        if: failure() || cancelled()
+        run: docker logs --tail 300 orrery-lunacp01
 
   # The tests that need neither Proxmox VE nor FRR 10. Their programs come from the controllers' own images.
   controllers:

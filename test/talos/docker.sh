@@ -9,7 +9,7 @@ container=orrery-${2-}
 
 # The arguments are the node's name, MAC address, addresses and gateways.
 create() {
-  local subnets=() options=() gateway address path cni
+  local subnets=() options=() gateway address path
   for gateway in ${4//,/ }; do
     if [[ $gateway == *:* ]]; then
       subnets+=(--ipv6 --subnet "${gateway%::*}::/64" --gateway "$gateway")
@@ -31,15 +31,6 @@ create() {
   docker create --name "$container" --hostname "$1" --network "$network" --mac-address "$2" "${options[@]}" \
     --env PLATFORM=container --privileged --security-opt seccomp=unconfined --read-only \
     --sysctl net.ipv6.conf.all.disable_ipv6=0 "$image"
-
-  # Cilium does not run, and a node without a CNI is never ready. Talos ignores addresses in the pods' range.
-  cni=$(mktemp -d)
-  mkdir "$cni/net.d"
-  echo '{ "cniVersion": "1.0.0", "name": "test",
-    "plugins": [{ "type": "bridge", "ipam": { "type": "host-local", "subnet": "10.102.255.0/24" } }] }' \
-    >"$cni/net.d/10-test.conflist"
-  docker cp "$cni/net.d" "$container:/etc/cni"
-  rm -r "$cni"
 }
 
 exists() { docker container inspect "$container" >/dev/null 2>&1; }

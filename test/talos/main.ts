@@ -1,7 +1,7 @@
 /**
  * `npm run test:talos [-- <files>] [--grep <part of a title>]` runs the fleet program without `--lab` against real
  * Talos nodes. Each file creates its own cluster, in 10.102.0.0/24 and fd00:102::/64. All files together take an hour or
- * more. Needs Linux, kubectl, micromamba, and access to the Internet.
+ * more; `worst-day` only runs if it is named. Needs Linux, kubectl, micromamba, and access to the Internet.
  *
  * Proxmox VE is simulated, and a driver (support/driver.ts) starts a node for each of its VMs:
  * - By default, the nodes are containers, which need Docker and 8 GiB of memory. Reboots, resets and upgrades are skipped.
@@ -11,7 +11,7 @@
  *   They boot and install the images of the Image Factory in `ORRERY_TALOS_FACTORY`, by default the public one, and get
  *   Orrery's configurations unchanged. Without KVM, start with the file `single-node`.
  *
- * Except in cilium.test.ts, no add-on is installed, and a local CNI replaces Cilium.
+ * Except in cilium.test.ts, a local CNI replaces Cilium. Only that file and worst-day.test.ts install add-ons.
  *
  * The lab's Talos provider sends its requests with talosctl. The test uses the real providers instead if they are
  * installed, and prints their paths:
@@ -49,7 +49,7 @@ if (unknown) {
 
 // Each test continues with the cluster of the previous one, and the nodes of a failed file keep their addresses.
 const mocha = new Mocha({ timeout: 0, bail: true, ...(grep === undefined ? {} : { grep }) });
-for (const name of positionals.length > 0 ? positionals : all) {
+for (const name of positionals.length > 0 ? positionals : all.filter((each) => each !== "worst-day")) {
   mocha.addFile(join(import.meta.dirname, `${name}.test.ts`));
 }
 await mocha.loadFilesAsync();

@@ -37,7 +37,8 @@ export class RealCluster {
     });
     this.edit((config) => {
       const machine: Open = { ...driver.machine };
-      if (driver.factory && !extras.includes("cilium")) machine.patches = [...(machine.patches ?? []), localCniPatch];
+      const cni = localCniPatch(extras.includes("addons"));
+      if (!extras.includes("cilium")) machine.patches = [...(machine.patches ?? []), cni];
       Object.assign(config, { workers: { wk: { count: 2 } }, addons: {}, machine });
     });
     this.setHealthTimeout();

@@ -27,7 +27,7 @@ export type DataCenter = Awaited<ReturnType<typeof openDataCenter>>;
  * Opens the lab's Proxmox VE with a real node for each VM. The fleet program runs as it does on real hosts: without
  * `--lab`, in real time, and with the real `talosctl` and `kubectl`.
  * @param folder with the stack files
- * @param extras of the nodes. With `cilium`, the real Kubernetes provider installs the add-ons from their real charts
+ * @param extras of the nodes. With `cilium` or `addons`, the real Kubernetes provider installs the add-ons from their real charts
  */
 export async function openDataCenter(folder: string, talos: string, extras: readonly Extra[]) {
   const lab = await openLab({ folder: join(folder, "data-center"), site: siteOf(readStackFiles(folder)) });
@@ -43,7 +43,7 @@ export async function openDataCenter(folder: string, talos: string, extras: read
   const mirror = factory ? await openFactoryMirror(factory, lab) : undefined;
   if (mirror) env.ORRERY_IMAGE_MIRROR = mirror.url;
   else env.ORRERY_TOOLS = linkTools(join(folder, "wrapped-tools"));
-  const runsAddons = extras.includes("cilium");
+  const runsAddons = extras.includes("cilium") || extras.includes("addons");
   if (runsAddons) delete env.ORRERY_CHART_MIRROR;
   else env.PATH = pathWithoutAddons(join(folder, "bin"));
   const command = openCommand(lab.world, { ...process.env, ...env });

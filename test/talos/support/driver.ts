@@ -27,7 +27,7 @@ const description = z.strictObject({
   canRunCilium: z.boolean().default(false),
   /**
    * URL of the Image Factory, if the nodes are VMs that boot and install its images. They get Orrery's configurations
-   * unchanged, and their CNI from a patch in the stack file. @default the nodes are containers
+   * unchanged. @default the nodes are containers
    */
   factory: z.url().optional(),
   /** Factor for the timeouts of the tests and of the health checks. @default 1 */
@@ -40,9 +40,9 @@ export type Description = z.infer<typeof description>;
 
 /**
  * Properties of a node: with `cilium` it has no CNI, with `bird2` it has that extension service, and with `agent` its VM has
- * the channel for the guest agent.
+ * the channel for the guest agent. With `addons` it is the only node, and runs add-ons without Cilium; drivers ignore that.
  */
-export type Extra = "cilium" | "bird2" | "agent";
+export type Extra = "cilium" | "bird2" | "agent" | "addons";
 
 /** Runs a command of the driver, and returns its output. */
 export async function driver(...args: string[]): Promise<string> {

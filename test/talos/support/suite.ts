@@ -46,7 +46,11 @@ export function deployForSuite(
     if (!process.env.ORRERY_TALOS_SITE) await create();
     await cluster.saveCredentials();
   });
+  removeAfterSuite(cluster, otherNodes);
+}
 
+/** Deletes the nodes and the site after the tests of the current suite, unless one has failed. */
+export function removeAfterSuite(cluster: RealCluster, otherNodes: string[] = []): void {
   after(async function () {
     await cluster.dataCenter.close();
     if (process.env.ORRERY_TALOS_KEEP || this.test?.parent?.tests.some((test) => test.isFailed())) {

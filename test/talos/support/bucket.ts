@@ -1,0 +1,62 @@
+/** SeaweedFS outside the cluster, at an address of this machine that also exists while there are no nodes. */
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { once } from "node:events";
+import { mkdirSync, writeFileSync } from "node:fs";
+import { connect, createServer } from "node:net";
+import { join } from "node:path";
+import { pipeline } from "node:stream";
+import { startWeed } from "../../support/s3.ts";
+
+const port = 18333;
+const bucket = "backups";
+const accessKeyId = "orrery";
+
+export interface OutsideBucket {
+  settings: { endpoint: string; bucket: string; accessKeyId: string };
+  keys(): Promise<string[]>;
+  stop(): Promise<void>;
+}
+
+export async function startBucket(folder: string, secretKey: string): Promise<OutsideBucket> {
+  const identities = [
+    { name: "anonymous", actions: ["List"] },
+    { name: accessKeyId, actions: ["Read", "Write", "List"], credentials: [{ accessKey: accessKeyId, secretKey }] },
+  ];
+  mkdirSync(folder, { recursive: true });
+  writeFileSync(join(folder, "s3.json"), JSON.stringify({ identities }));
+  const weed = await startWeed(folder, [
+    "-s3",
+    "-s3.config=s3.json",
+    "-master.volumeSizeLimitMB=256",
+    "-volume.max=30",
+  ]);
+  const input = `s3.bucket.create -name ${bucket}`;
+  execFileSync("weed", ["shell", `-master=${weed.env.BUCKETS_MASTER}`], { env: weed.env, input, stdio: "pipe" });
+
+  // SeaweedFS stays on loopback, because only its S3 API asks for credentials.
+  const inner = new URL(weed.endpoint);
+  const server = createServer((client) =>
+    pipeline(client, connect(Number(inner.port), inner.hostname), client, () => {}),
+  );
+  const address = ownAddress();
+  await once(server.listen(port, address), "listening");
+  return {
+    settings: { endpoint: `http://${address}:${port}`, bucket, accessKeyId },
+    async keys() {
+      const listing = await (await fetch(`${weed.endpoint}/${bucket}?list-type=2`)).text();
+      assert.match(listing, /<IsTruncated>false/);
+      return [...listing.matchAll(/<Key>(.*?)</g)].map(([, key = ""]) => key);
+    },
+    async stop() {
+      server.close();
+      await weed.stop("SIGTERM");
+    },
+  };
+}
+
+/** Node.js does not list a bridge without ports. */
+function ownAddress(): string {
+  const text = execFileSync("ip", ["-4", "-oneline", "address", "show", "scope", "global"], { encoding: "utf8" });
+  return /inet ([\d.]+)/.exec(text)?.[1] ?? assert.fail("this machine has no IPv4 address");
+}

@@ -1,0 +1,94 @@
+/** An application with files in a volume, rows in PostgreSQL, and a secret in OpenBAO. */
+import type { RealCluster } from "./cluster.ts";
+import { within } from "./wait.ts";
+
+const labels = { app: "shop" };
+const listFiles = "cd /data && find . -type f -printf '%m %U ' -exec sha256sum {} ';' | sort";
+const sql = (statement: string) => `psql "$DATABASE" --no-align --tuples-only --command "${statement}"`;
+const listRows = sql("select name, note from orders order by name");
+
+/** Like most applications, it creates its table if there is none. It records what it has found at its start. */
+const script = `(${listFiles}) >/tmp/files
+until ${sql("create table if not exists orders (name text primary key, note uuid default gen_random_uuid())")}; do sleep 1; done
+${listRows} >/tmp/rows
+exec sleep infinity`;
+
+const container = {
+  name: "shop",
+  image: "ghcr.io/cloudnative-pg/postgresql:18.4-system-trixie",
+  command: ["sh", "-c", script],
+  env: [{ name: "DATABASE", valueFrom: { secretKeyRef: { name: "orders-app", key: "uri" } } }],
+  volumeMounts: [{ name: "files", mountPath: "/data" }],
+  readinessProbe: { exec: { command: ["test", "-e", "/tmp/rows"] }, periodSeconds: 5, timeoutSeconds: 5 },
+  securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: ["ALL"] } },
+};
+
+const pod = {
+  containers: [container],
+  volumes: [{ name: "files", persistentVolumeClaim: { claimName: "files" } }],
+  securityContext: {
+    runAsUser: 1234,
+    runAsGroup: 1234,
+    runAsNonRoot: true,
+    seccompProfile: { type: "RuntimeDefault" },
+  },
+  terminationGracePeriodSeconds: 1,
+};
+
+/** An add-on for the stack file. */
+export const shopAddon = {
+  after: ["cloudnative-pg", "openebs"],
+  podSecurity: "restricted",
+  manifests: [
+    {
+      ...{ apiVersion: "v1", kind: "PersistentVolumeClaim", metadata: { name: "files" } },
+      spec: { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } } },
+    },
+    {
+      ...{ apiVersion: "postgresql.cnpg.io/v1", kind: "Cluster", metadata: { name: "orders" } },
+      spec: { instances: 1, storage: { size: "1Gi" }, bootstrap: { initdb: { database: "shop", owner: "shop" } } },
+    },
+    {
+      ...{ apiVersion: "apps/v1", kind: "Deployment", metadata: { name: "shop" } },
+      spec: { selector: { matchLabels: labels }, template: { metadata: { labels }, spec: pod } },
+    },
+  ],
+};
+
+export type ShopData = Record<"files" | "rows" | "secret", string>;
+
+export class Shop {
+  private readonly cluster: RealCluster;
+
+  constructor(cluster: RealCluster) {
+    this.cluster = cluster;
+  }
+
+  /** Adds a file that only the application can read and a row, and replaces the secret. */
+  async write(name: string): Promise<void> {
+    await this.inShop(`umask 077 && mkdir -p /data/private && head -c 1000000 /dev/urandom >/data/private/${name}`);
+    await this.inShop(sql(`insert into orders values ('${name}') on conflict do nothing`));
+    await this.bao(`kv put secret/shop value=${name}`);
+  }
+
+  async read(): Promise<ShopData> {
+    const [files, rows] = [await this.inShop(listFiles), await this.inShop(listRows)];
+    return { files, rows, secret: await this.bao("kv get -field=value secret/shop") };
+  }
+
+  async foundAtStart(): Promise<Omit<ShopData, "secret">> {
+    return { files: await this.inShop("cat /tmp/files"), rows: await this.inShop("cat /tmp/rows") };
+  }
+
+  private async inShop(line: string): Promise<string> {
+    const target = ["--namespace=shop", "deployment/shop"];
+    await within(300, async () => void (await this.cluster.kubectl("rollout", "status", ...target, "--timeout=9s")));
+    return this.cluster.kubectl("exec", ...target, "--", "sh", "-c", line);
+  }
+
+  private bao(line: string): Promise<string> {
+    const login = 'bao login -token-only -method=userpass username=admin password="$BAO_ADMIN_PASSWORD"';
+    const command = `BAO_TOKEN=$(${login}) bao ${line}`;
+    return this.cluster.kubectl("exec", "--namespace=openbao", "openbao-0", "--", "sh", "-c", command);
+  }
+}

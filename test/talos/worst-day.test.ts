@@ -1,0 +1,181 @@
+/**
+ * Loses the laptop, and then everything except the Git repository, the bucket and the key. The add-ons run as pods from their
+ * charts, on one node, with kube-proxy instead of Cilium. Orrery is a package of the site: `ORRERY_TEST_TARBALL`, or a copy of
+ * this repository.
+ *
+ * It needs `ip` and `pulumi plugin install resource kubernetes 4.34.2`. Charts in `ORRERY_TEST_SOURCES` also need `helm`.
+ * With `ORRERY_TALOS_SITE`, `--grep` repeats single tests.
+ * Not proved: several nodes, storage with snapshots, and delivery by Flux or Argo CD.
+ */
+import assert from "node:assert/strict";
+import { randomUUID } from "node:crypto";
+import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { generateIdentity, identityToRecipient } from "age-encryption";
+import { type OutsideBucket, startBucket } from "./support/bucket.ts";
+import { driver } from "./support/driver.ts";
+import { Laptop } from "./support/laptop.ts";
+import { vendorLocalCharts } from "./support/local-charts.ts";
+import { runScheduledJobs } from "./support/scheduled-jobs.ts";
+import { Shop, type ShopData, shopAddon } from "./support/shop.ts";
+import { ipv4Network, realCluster, removeAfterSuite } from "./support/suite.ts";
+
+const settings = {
+  network: ipv4Network,
+  provided: ["cni"],
+  controlPlanes: { count: 1, patches: [{ cluster: { network: { cni: { name: "none" } } } }] },
+  workers: {},
+  addons: {
+    cilium: false,
+    "gateway-api": false,
+    "cert-manager": { settings: { gatewayApi: false } },
+    "cloudnative-pg": true,
+    openbao: { settings: { replicas: 1, injector: false, selfSetUp: {} } },
+    openebs: { settings: { defaultClass: true } },
+    shop: shopAddon,
+  },
+  backup: { volumes: ["shop/files"], databases: ["shop/orders"] },
+};
+const cluster = await realCluster(settings, "v1.14.1", ["addons"]);
+cluster.editRelease((release) => Object.assign(release, { kubernetes: cluster.driver.kubernetes[1] }));
+
+const [laptop, shop, node] = [new Laptop(cluster), new Shop(cluster), "lunacp01"];
+const jobs = ["openbao CronJob", "shop ReplicationSource", "shop ScheduledBackup", "talos-backup CronJob"];
+
+/** Files outside the laptop, which a later run with the same nodes also finds. */
+const pathOf = (name: string) => join(cluster.site.folder, name);
+const read = (name: string) => readFileSync(pathOf(name), "utf8");
+
+function recover(): Promise<string> {
+  return laptop.orrery(`recover --key ${pathOf("key.txt")} --yes`, { ORRERY_BACKUP_SECRET_KEY: read("secret.txt") });
+}
+
+async function saveCredentials(): Promise<void> {
+  for (const name of ["talosconfig", "kubeconfig"]) {
+    const text = await laptop.orrery(`exec pulumi stack output ${name} --show-secrets --stack luna`);
+    writeFileSync(pathOf(name), text, { mode: 0o600 });
+  }
+}
+
+async function assertNoChanges(): Promise<void> {
+  const { stacks } = JSON.parse(await laptop.orrery("preview luna --only --refresh --json"));
+  assert.deepEqual(stacks.at(-1).changes, []);
+}
+
+/** Writes new data, and returns all data after the scheduled jobs have run. */
+async function workForADay(): Promise<ShopData> {
+  const name = randomUUID();
+  await shop.write(name);
+  const data = await shop.read();
+  for (const text of Object.values(data)) assert.ok(text.includes(name), text);
+  assert.deepEqual(await runScheduledJobs(cluster), jobs);
+  return data;
+}
+
+describe("the worst day on real Talos", () => {
+  let bucket: OutsideBucket;
+
+  before(async () => {
+    if (!existsSync(pathOf("key.txt"))) {
+      writeFileSync(pathOf("key.txt"), await generateIdentity());
+      writeFileSync(pathOf("secret.txt"), randomUUID());
+    }
+    bucket = await startBucket(pathOf("bucket"), read("secret.txt"));
+    const backup = { ...bucket.settings, publicKey: await identityToRecipient(read("key.txt")) };
+    cluster.site.edit("shared", (config) => Object.assign(config, { backup }));
+    await cluster.open();
+  });
+  after(() => bucket.stop());
+  removeAfterSuite(cluster);
+
+  it("creates a site with one setting for backups", async () => {
+    await vendorLocalCharts(cluster);
+    await laptop.createSite();
+    await laptop.orrery(`exec pulumi config set --secret orrery:backupSecretKey ${read("secret.txt")} --stack shared`);
+    await laptop.orrery("secrets");
+  });
+
+  it("deploys the cluster and the application", async () => {
+    await laptop.orrery("up --yes");
+    await laptop.push();
+    await saveCredentials();
+    await assertNoChanges();
+  });
+
+  it("backs up files, rows and a secret with the scheduled jobs", async () => {
+    writeFileSync(pathOf("data.json"), JSON.stringify(await workForADay()));
+  });
+
+  it("shows the backups in the status", async () => {
+    console.log(await laptop.orrery("status luna"), await laptop.orrery("status luna --json"));
+  });
+
+  it("passes the drill, which leaves nothing behind", async () => {
+    const objects = () => cluster.kubectl("get", "pvc,clusters,replicationdestinations", "-A", "--output=name");
+    const before = await objects();
+    console.log(await laptop.orrery(`drill luna --key ${pathOf("key.txt")}`));
+    assert.equal(await objects(), before);
+    assert.deepEqual(await shop.read(), JSON.parse(read("data.json")));
+  });
+
+  it("brings back the state after a lost laptop, and changes no node", async () => {
+    const pods = ["get", "pods", "--namespace=shop", "--selector=!job-name", "--output=jsonpath={..metadata.uid}"];
+    const observe = () => Promise.all([cluster.bootOf(node), cluster.configurationOf(node), cluster.kubectl(...pods)]);
+    const before = await observe();
+    laptop.lose();
+    await laptop.cloneSite();
+    console.log(await recover());
+    await saveCredentials();
+    assert.deepEqual(await observe(), before);
+    await assertNoChanges();
+  });
+
+  it("clones the site after the loss of the hosts, the node, its disks, the site and the home folder", async () => {
+    await cluster.dataCenter.close();
+    await driver("remove", node);
+    for (const name of ["data-center", "talosconfig", "kubeconfig"])
+      rmSync(pathOf(name), { recursive: true, force: true });
+    laptop.lose();
+    writeFileSync(pathOf("keys.json"), JSON.stringify(await bucket.keys()));
+    await cluster.open();
+    await laptop.cloneSite();
+  });
+
+  it("recovers the files, the rows and the secret before the application starts", async () => {
+    console.log(await recover());
+    await saveCredentials();
+    const data: ShopData = JSON.parse(read("data.json"));
+    assert.deepEqual(await shop.read(), data);
+    assert.deepEqual(await shop.foundAtStart(), { files: data.files, rows: data.rows });
+    await assertNoChanges();
+  });
+
+  it("keeps the old backups after the next scheduled jobs", async () => {
+    await workForADay();
+    const [old, current] = [new Set(JSON.parse(read("keys.json"))), new Set(await bucket.keys())];
+    assert.deepEqual(
+      [...old].filter((key) => !current.has(String(key))),
+      [],
+    );
+  });
+
+  it("takes the volume, the database and OpenBAO back to an earlier time", async () => {
+    const data = await workForADay();
+    const time = new Date().toISOString();
+    await shop.write(randomUUID());
+    await laptop.orrery("backup luna");
+    const damaged = await shop.read();
+    const restore = (item: string) => laptop.orrery(`restore luna ${item} --at ${time} --yes`);
+    await restore("--volume shop/files");
+    assert.deepEqual(await shop.read(), { ...damaged, files: data.files });
+    await restore("--database shop/orders");
+    assert.deepEqual(await shop.read(), { ...data, secret: damaged.secret });
+    await restore("--openbao");
+    assert.deepEqual(await shop.read(), data);
+  });
+
+  it("continues to back up what has been restored", async () => {
+    writeFileSync(pathOf("data.json"), JSON.stringify(await workForADay()));
+    await assertNoChanges();
+  });
+});
