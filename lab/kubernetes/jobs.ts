@@ -1,5 +1,6 @@
 /** Jobs that `kubectl` creates. The lab runs no container, so it only checks what a pod needs to start. */
 import type { KubernetesObject } from "../talos/interface.ts";
+import { runSnapshotJob } from "../vault/snapshots.ts";
 import type { ClusterApi } from "./api.ts";
 
 interface PodTemplate {
@@ -13,5 +14,7 @@ export function runJob(api: ClusterApi, job: KubernetesObject): void {
     envFrom.flatMap(({ secretRef }) => secretRef?.name ?? []),
   );
   const canStart = secrets.every((name) => api.get("v1", "Secret", name, job.metadata.namespace));
-  api.setStatus(job, canStart ? { succeeded: 1, conditions: [{ type: "Complete", status: "True" }] } : { active: 1 });
+  const message = canStart ? runSnapshotJob(api, job) : undefined;
+  const conditions = [{ type: message ? "Failed" : "Complete", status: "True", message }];
+  api.setStatus(job, canStart ? { [message ? "failed" : "succeeded"]: 1, conditions } : { active: 1 });
 }

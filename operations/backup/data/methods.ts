@@ -1,7 +1,13 @@
 import { databaseMethod } from "./database.ts";
+import { openbaoMethod } from "./openbao/method.ts";
+import { secretMethod } from "./secret.ts";
 import type { BackupItem, BackupMethod } from "./types.ts";
 
-const methods: Partial<Record<BackupItem["kind"], BackupMethod>> = { database: databaseMethod };
+const methods: Partial<Record<BackupItem["kind"], BackupMethod>> = {
+  database: databaseMethod,
+  openbao: openbaoMethod,
+  secret: secretMethod,
+};
 
 export function methodOf({ kind }: Pick<BackupItem, "kind">): BackupMethod {
   const method = methods[kind];
