@@ -1,17 +1,19 @@
 import { orrery } from "../../config/command-name.ts";
+import { UsageError } from "../command-line/arguments.ts";
 import { commonOptions, defineCommand } from "../command-line/command.ts";
 
 export default defineCommand({
   names: "<cluster>",
   details:
-    "Restores etcd on control planes that have lost their data or their quorum. It changes nothing if etcd has a quorum,\n" +
+    "--from restores etcd on control planes that have lost their data or their quorum. It changes nothing if etcd has a quorum,\n" +
     "or if the snapshot is damaged or from another cluster. Workers that still run pods are rebooted afterwards.\n" +
+    "--volume, --database and --openbao list the backups of that data. With --at, they test one beside the original,\n" +
+    "and then replace the data. Argo CD and Flux can keep running.\n" +
     "After an interruption, run the same command again.",
   options: {
     from: {
       type: "string",
       value: "snapshot",
-      required: true,
       description: "a file, a name in the bucket or in .orrery/snapshots, latest, or none for an empty cluster",
     },
     key: { type: "string", value: "file", description: "private key of age (default: variable ORRERY_BACKUP_KEY)" },
@@ -21,7 +23,26 @@ export default defineCommand({
       multiple: true,
       description: "allow deleting the old data of etcd and the volumes on this control plane's system disk",
     },
+    volume: { type: "string", value: "namespace/name", description: "restore this PVC of backup.volumes" },
+    database: { type: "string", value: "namespace/name", description: "restore this database of CloudNativePG" },
+    openbao: { type: "boolean", description: "restore OpenBAO" },
+    at: {
+      type: "string",
+      value: "time",
+      description: "a time such as 2026-05-04T13:30Z, the ID of a backup, or latest",
+    },
+    yes: { type: "boolean", short: "y", description: "do not ask before data is replaced" },
     ...commonOptions,
+  },
+  check({ options: { from, volume, database, openbao, at, key, wipe } }) {
+    if ([from, volume, database, openbao || undefined].filter((each) => each !== undefined).length !== 1) {
+      throw new UsageError(
+        "restore requires --from <snapshot> for etcd, or else one of --volume, --database and --openbao",
+      );
+    }
+    if (from !== undefined && at !== undefined) throw new UsageError("--at requires --volume, --database or --openbao");
+    if (from === undefined && (key !== undefined || wipe.length > 0))
+      throw new UsageError("--key and --wipe require --from");
   },
   async run({ names: [cluster = ""], options }) {
     const [{ openTerminal }, { noSnapshot, restore }, { interruptible, report }] = await Promise.all([
@@ -29,8 +50,14 @@ export default defineCommand({
       import("../backup/commands.ts"),
       import("../command-line/result.ts"),
     ]);
+    const { from } = options;
+    const terminal = interruptible(openTerminal(options));
+    if (from === undefined) {
+      const { restoreData, restoredText } = await import("../backup/restore-data.ts");
+      return report(options.json, restoreData(cluster, options, terminal), restoredText);
+    }
     const next = orrery(`up ${cluster} --refresh`, { isRunning: true });
-    const work = restore(cluster, options, interruptible(openTerminal(options)));
+    const work = restore(cluster, { ...options, from }, terminal);
     return report(options.json, work, ({ snapshot, continued }) => {
       if (continued) {
         return (

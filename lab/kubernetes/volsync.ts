@@ -6,13 +6,12 @@
  * docs/usage/volume-populator; github.com/backube/volsync, v0.16.0: mover-restic/entry.sh (the same, but a repository
  * holds one volume).
  */
-import type { KubernetesObject } from "../talos/interface.ts";
+import type { KubernetesObject, Yaml } from "../talos/interface.ts";
 import { timestamp } from "../world/clock.ts";
 import type { World } from "../world/world.ts";
+import { policyRefusal } from "./admission-policies.ts";
 import type { ClusterApi } from "./api.ts";
-
-/** Texts by path. */
-type Files = Record<string, string>;
+import { type Files, repositoryIn, runRestic } from "./restic.ts";
 
 declare module "../world/state.ts" {
   interface WorldParts {
@@ -33,14 +32,16 @@ export function volumeFiles(world: World): Record<string, Files> {
 }
 
 export function runVolsync(api: ClusterApi): void {
+  for (const source of api.all("replicationsources.volsync.backube")) {
+    const [owner] = (source.metadata.ownerReferences ?? []) as Yaml[];
+    const live = owner && api.get(owner.apiVersion, owner.kind, owner.name, source.metadata.namespace);
+    if (owner && live?.metadata.uid !== owner.uid) api.deleteObject(source);
+  }
   const [destinations = [], sources = []] = ["destinations", "sources"].map((kind) =>
     api.all(`replication${kind}.volsync.backube`).filter((object) => isDue(api, object)),
   );
   for (const object of [...destinations, ...sources]) {
-    const key = backupKey(api, object);
-    if (key === undefined) continue;
-    const backups = api.world.part("volumeBackups", () => ({}));
-    const status = sources.includes(object) ? backUp(api, object, backups, key) : restore(api, object, backups[key]);
+    const status = synchronize(api, object);
     if (!status) continue;
     const lastSyncTime = timestamp(api.world.clock.nowMs);
     api.setStatus(object, { ...status, lastSyncTime, lastManualSync: object.spec.trigger?.manual });
@@ -58,9 +59,38 @@ export function populatedFiles(api: ClusterApi, { metadata, spec }: KubernetesOb
 }
 
 function isDue({ world }: ClusterApi, { spec: { trigger = {} }, status }: KubernetesObject): boolean {
-  if (!status) return true;
+  if (!status || status.lastSyncStartTime) return true;
   if (trigger.manual) return trigger.manual !== status.lastManualSync;
   return status.lastSyncTime <= timestamp(world.clock.nowMs - dayMs);
+}
+
+/** Returns the status of a finished job. */
+function synchronize(api: ClusterApi, object: KubernetesObject): object | undefined {
+  const secret = api.get("v1", "Secret", object.spec.restic?.repository ?? "", object.metadata.namespace);
+  if (secret && repositoryIn(secret)) return runMover(api, object, secret);
+  const key = backupKey(api, object);
+  if (key === undefined) return undefined;
+  const backups = api.world.part("volumeBackups", () => ({}));
+  return object.kind === "ReplicationSource" ? backUp(api, object, backups, key) : restore(api, object, backups[key]);
+}
+
+function runMover(api: ClusterApi, object: KubernetesObject, secret: KubernetesObject): object | undefined {
+  const { metadata, spec } = object;
+  const claimName = spec.sourcePVC ?? spec.restic.destinationPVC;
+  const volume = api.get("v1", "PersistentVolumeClaim", claimName, metadata.namespace)?.spec.volumeName;
+  const pod = {
+    apiVersion: "v1",
+    kind: "Pod",
+    metadata: { ...metadata, labels: spec.restic.moverPodLabels },
+    spec: { volumes: [{ persistentVolumeClaim: { claimName } }] },
+  };
+  if (!volume || policyRefusal(api, pod)) return undefined;
+  const files = volumeFiles(api.world);
+  files[volume] ??= {};
+  const logs = runRestic(api.world, object, secret, files[volume]);
+  const reason = spec.trigger.manual ? "WaitingForManual" : "WaitingForSchedule";
+  const conditions = [{ type: "Synchronizing", status: "False", reason }];
+  return logs === undefined ? undefined : { conditions, latestMoverStatus: { result: "Successful", logs } };
 }
 
 /** Returns undefined while the Secret of the repository is missing. */

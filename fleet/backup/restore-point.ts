@@ -1,0 +1,44 @@
+/** The option `--at` of `restore`. */
+import { z } from "zod";
+import { latestOf } from "../../operations/backup/data/folders.ts";
+import { endOfWal } from "../../operations/backup/data/postgres/barman.ts";
+import { itemId } from "../../operations/backup/data/record.ts";
+import type { BackupItem, RestorePoint } from "../../operations/backup/data/types.ts";
+import { UsageError } from "../command-line/arguments.ts";
+
+export function shownTime({ time }: RestorePoint): string {
+  return new Date(time).toISOString().replace(/\.\d+/, "");
+}
+
+/**
+ * Returns the last backup at or before a time. A database is replayed to the time itself.
+ * @param at `latest`, an ID or a time
+ */
+export function choosePoint(item: BackupItem, points: readonly RestorePoint[], at: string): RestorePoint {
+  const [oldest] = points;
+  if (!oldest) throw new Error(`${itemId(item)} has no backups`);
+  const listed =
+    at === "latest" ? latestOf(points) : points.findLast((each) => [each.id, shownTime(each)].includes(at));
+  if (listed) return listed;
+  const atMs = timeOf(at);
+  const before = points.findLast(({ time }) => Date.parse(time) <= atMs);
+  if (!before) {
+    throw new UsageError(
+      `--at must not be before the oldest backup of ${itemId(item)}, ${shownTime(oldest)}, got "${at}"`,
+    );
+  }
+  const hasEnded = before.id === endOfWal && before !== points.at(-1);
+  return item.kind !== "database" || hasEnded ? before : { ...before, id: "", time: new Date(atMs).toISOString() };
+}
+
+/** A time without its zone could be meant as local or as UTC. */
+function timeOf(at: string): number {
+  const text = at.replace(" ", "T").replace(/(T\d\d:\d\d)(?=[Z+-])/, "$1:00");
+  if (!z.iso.datetime({ offset: true }).safeParse(text).success) {
+    throw new UsageError(
+      `--at must be latest, the ID of a backup, or a time with its zone such as 2026-05-04T13:30Z or 2026-05-04T15:30+02:00, got "${at}"`,
+    );
+  }
+  if (Date.parse(text) > Date.now()) throw new UsageError(`--at must be in the past, got "${at}"`);
+  return Date.parse(text);
+}

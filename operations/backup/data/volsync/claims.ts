@@ -1,0 +1,105 @@
+/** The PVCs of backups: how they are saved, copied and deleted. */
+import type { KubernetesObject } from "../../../../facts/facts.ts";
+import { type Kubectl, listType, readObject } from "../../../clients/kubectl.ts";
+import { manifestOf } from "../folders.ts";
+import { mergeInto, placeOf } from "../objects.ts";
+
+export interface Claim extends KubernetesObject {
+  metadata: KubernetesObject["metadata"] & { uid?: string; creationTimestamp?: string; deletionTimestamp?: string };
+  spec: {
+    accessModes?: string[];
+    resources?: object;
+    storageClassName?: string;
+    volumeMode?: string;
+    volumeName?: string;
+    dataSource?: object;
+    dataSourceRef?: { kind: string; name: string };
+  };
+  status?: { phase?: string };
+}
+
+interface StorageClass {
+  provisioner: string;
+  reclaimPolicy?: string;
+}
+
+interface SnapshotClass extends KubernetesObject {
+  driver: string;
+  deletionPolicy: string;
+  parameters?: { type?: string };
+}
+
+const selectedNode = "volume.kubernetes.io/selected-node";
+const savedNode = "orrery/node";
+
+export function readClaim(
+  { name, namespace = "" }: KubernetesObject["metadata"],
+  kubectl: Kubectl,
+): Promise<Claim | undefined> {
+  return readObject<Claim>(kubectl, "persistentvolumeclaims", name, "--namespace", namespace);
+}
+
+/** Returns the node for which the scheduler has had the volume created. */
+export function nodeOf({ metadata: { annotations } }: Claim): string | undefined {
+  return annotations?.[selectedNode] ?? annotations?.[savedNode];
+}
+
+/** Returns a PVC that gets a new volume. The original of a clone does not exist in a rebuilt cluster. */
+export function unbound(claim: Claim): Claim {
+  const { metadata, ...manifest } = manifestOf(claim);
+  const { volumeName, dataSource: _, dataSourceRef, ...spec } = claim.spec;
+  const own = Object.entries(metadata.annotations ?? {}).filter(
+    ([key]) => !/^(pv|volume|volume\.beta)\.kubernetes\.io\//.test(key),
+  );
+  const node = nodeOf(claim);
+  const isPopulated = dataSourceRef && !["VolumeSnapshot", "PersistentVolumeClaim"].includes(dataSourceRef.kind);
+  return {
+    ...manifest,
+    metadata: { ...metadata, annotations: { ...Object.fromEntries(own), ...(node && { [savedNode]: node }) } },
+    spec: { ...spec, ...(isStatic(claim) && { volumeName }), ...(isPopulated && { dataSourceRef }) },
+  };
+}
+
+/** Returns from where a new PVC gets its files; undefined if it starts empty. */
+export function originOf(claim: Claim): string | undefined {
+  const { volumeName, dataSourceRef } = claim.spec;
+  if (isStatic(claim)) return `PersistentVolume ${volumeName}`;
+  return dataSourceRef && `${dataSourceRef.kind} ${dataSourceRef.name}`;
+}
+
+/** Returns the class for a cache or a copy. The default class serves a volume that was created by hand. */
+export function classBeside(claim: Claim): string | undefined {
+  return isStatic(claim) ? undefined : claim.spec.storageClassName;
+}
+
+/**
+ * Returns the class for a temporary snapshot; undefined if the mover must read the volume itself. With `Retain`, each
+ * backup would leave a volume or a snapshot behind. Longhorn's other type of snapshots needs its own backup target.
+ */
+export async function snapshotClassFor(claim: Claim, kubectl: Kubectl): Promise<string | undefined> {
+  const name = classBeside(claim);
+  const storage = name && (await readObject<StorageClass>(kubectl, "storageclasses", name));
+  if (!storage || storage.reclaimPolicy === "Retain") return undefined;
+  return (await listType<SnapshotClass>(kubectl, "volumesnapshotclasses.snapshot.storage.k8s.io")).find(
+    ({ driver, deletionPolicy, parameters }) =>
+      driver === storage.provisioner &&
+      deletionPolicy === "Delete" &&
+      (driver !== "driver.longhorn.io" || parameters?.type === "snap"),
+  )?.metadata.name;
+}
+
+/** Deletes a cache or a copy with its volume, also in a class with `Retain`. */
+export async function discardClaim(metadata: KubernetesObject["metadata"], kubectl: Kubectl): Promise<void> {
+  const claim = await readClaim(metadata, kubectl);
+  if (!claim) return;
+  if (claim.spec.volumeName && !isStatic(claim)) {
+    const spec = { persistentVolumeReclaimPolicy: "Delete" };
+    await mergeInto(kubectl, ["persistentvolumes", claim.spec.volumeName], { spec });
+  }
+  await kubectl("delete", ...placeOf(claim), "--ignore-not-found", "--wait=false");
+}
+
+function isStatic({ metadata: { uid, annotations }, spec: { volumeName } }: Claim): boolean {
+  const isProvisioned = volumeName === `pvc-${uid}` || annotations?.["volume.kubernetes.io/storage-provisioner"];
+  return volumeName !== undefined && !isProvisioned;
+}

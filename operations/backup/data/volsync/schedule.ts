@@ -1,0 +1,107 @@
+/** The ReplicationSource of a volume. */
+import { cli } from "../../../../config/command-name.ts";
+import { valueAt } from "../../../../config/schema-tree.ts";
+import type { KubernetesObject } from "../../../../facts/facts.ts";
+import { readObject } from "../../../clients/kubectl.ts";
+import { folderOf, foldersOf, loadObjects, manifestOf, saveObjects } from "../folders.ts";
+import { createMissing, mergeInto, putObject } from "../objects.ts";
+import { itemId } from "../record.ts";
+import type { BackupItem, DataContext } from "../types.ts";
+import { type Claim, snapshotClassFor, unbound } from "./claims.ts";
+import { apiVersion, cacheFor, Mover } from "./mover.ts";
+import { allowRoot, applicationUser, type MoverUser, securityContextOf } from "./mover-user.ts";
+import { removeStaleLocks, repositorySecret } from "./repository.ts";
+
+/** What a restore needs in addition to the files. */
+export interface Saved {
+  namespace: KubernetesObject;
+  claim: Claim;
+  user?: MoverUser;
+}
+
+export async function loadSaved(folder: string, context: DataContext): Promise<Saved> {
+  const [namespace, claim, source] = await loadObjects(folder, context);
+  if (!namespace || !claim) throw new Error(`the saved objects of ${folder} have no PersistentVolumeClaim`);
+  const user = valueAt(source, ["spec", "restic", "moverSecurityContext"]) as MoverUser | undefined;
+  return { namespace, claim: claim as Claim, user };
+}
+
+/** Returns the namespace of an item, and the security context that its movers need there. */
+export async function prepareNamespace(
+  item: BackupItem,
+  { kubectl }: DataContext,
+  savedUser: () => Promise<MoverUser | undefined>,
+): Promise<{ namespace: KubernetesObject; moverSecurityContext: object }> {
+  const namespace = await readObject<KubernetesObject>(kubectl, "namespace", item.namespace);
+  if (!namespace) throw new Error(`the namespace of ${itemId(item)} does not exist`);
+  if (await allowRoot(namespace, kubectl)) return { namespace, moverSecurityContext: securityContextOf() };
+  const user = (await applicationUser(item, kubectl)) ?? (await savedUser());
+  if (user) return { namespace, moverSecurityContext: securityContextOf(user) };
+  throw new Error(
+    `cannot find the owner of the files in ${itemId(item)}, and its namespace does not allow root; ` +
+      "start a pod that mounts it and sets runAsUser, then retry",
+  );
+}
+
+/** Creates or updates the source, and returns its folder. A new source starts a backup immediately. */
+export async function schedule(item: BackupItem, claim: Claim, context: DataContext): Promise<string> {
+  const { kubectl, keepDays, keepAtLeast } = context;
+  const snapshotClass = await snapshotClassFor(claim, kubectl);
+  requireReadable(item, claim, snapshotClass);
+  const { namespace, moverSecurityContext } = await prepareNamespace(item, context, async () => {
+    const last = (await foldersOf(item, context)).at(-1);
+    return last === undefined ? undefined : (await loadSaved(last, context)).user;
+  });
+  const mover = new Mover(item, "backup", kubectl);
+  // The source ends with its PVC, so an empty PVC of the same name never writes to this folder.
+  const owner = { apiVersion: "v1", kind: "PersistentVolumeClaim", name: item.name, uid: claim.metadata.uid };
+  const metadata = { ...mover.metadata, ownerReferences: [owner] };
+  const restic = {
+    repository: metadata.name,
+    copyMethod: snapshotClass ? "Snapshot" : "Direct",
+    volumeSnapshotClassName: snapshotClass,
+    // Restic counts the days from its newest snapshot. `daily` would drop the earlier snapshots of a day.
+    retain: { within: `${keepDays}d`, last: String(keepAtLeast) },
+    moverSecurityContext,
+    ...cacheFor(claim),
+  };
+  const spec = { sourcePVC: item.name, trigger: { schedule: context.schedule }, restic };
+  const source = { apiVersion, kind: "ReplicationSource", metadata, spec };
+  const folder = await saveObjects(item, claim, [manifestOf(namespace), unbound(claim), manifestOf(source)], context);
+  await putObject(kubectl, repositorySecret(metadata, folder, context));
+  if (await createMissing(kubectl, source)) return folder;
+  const unset = { runAsGroup: null, fsGroup: null, supplementalGroups: null };
+  const replaced = { ...unset, ...JSON.parse(JSON.stringify(moverSecurityContext)) };
+  await mergeInto(kubectl, mover.place, {
+    metadata,
+    spec: { ...spec, restic: { ...restic, moverSecurityContext: replaced } },
+  });
+  return folder;
+}
+
+/** Takes a backup that starts after this call. */
+export async function backUpNow(item: BackupItem, claim: Claim, context: DataContext): Promise<void> {
+  const { kubectl, progress, warn = progress } = context;
+  const mover = new Mover(item, "backup", kubectl);
+  const goal = `the backup of ${itemId(item)}`;
+  await removeStaleLocks(folderOf(item, claim, context), context);
+  await mover.finish(goal, context);
+  // A manual trigger disables the schedule, which an interrupted command would never enable again.
+  const status = { lastSyncStartTime: new Date().toISOString().replace(/\.\d+/, "") };
+  await mergeInto(kubectl, [...mover.place, "--subresource=status"], { status });
+  const log = await mover.finish(goal, context);
+  if (log.includes("Directory is empty")) warn(`${itemId(item)} is empty, so it has no new backup`);
+  else if (!/snapshot \w+ saved/.test(log)) {
+    throw new Error(`${goal} has saved no snapshot; see \`${cli("kubectl")} get ${mover.place.join(" ")} -o yaml\``);
+  }
+}
+
+function requireReadable(item: BackupItem, { spec }: Claim, snapshotClass: string | undefined): void {
+  const problem =
+    spec.volumeMode === "Block"
+      ? "Restic does not support volumeMode Block"
+      : !snapshotClass && spec.accessModes?.includes("ReadWriteOncePod")
+        ? "ReadWriteOncePod needs a storage with snapshots"
+        : undefined;
+  if (problem) throw new Error(`cannot back up ${itemId(item)}: ${problem}; remove it from backup.volumes`);
+}

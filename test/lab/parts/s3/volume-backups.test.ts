@@ -1,0 +1,227 @@
+import assert from "node:assert/strict";
+import { volumeFiles } from "../../../../lab/kubernetes/volsync.ts";
+import { latestOf } from "../../../../operations/backup/data/folders.ts";
+import type { BackupItem, DataContext } from "../../../../operations/backup/data/types.ts";
+import { volumeMethod as method } from "../../../../operations/backup/data/volume.ts";
+import { openVolumeRig } from "./volume-rig.ts";
+
+describe("backups of volumes", () => {
+  const namespace = "photos";
+  const item: BackupItem = { kind: "volume", namespace, name: "library" };
+  const source = "orrery-backup-library";
+  let rig: Awaited<ReturnType<typeof openVolumeRig>>;
+  let context: DataContext;
+
+  const names = (type: string) =>
+    rig
+      .list(type)
+      .filter((each) => each.metadata.namespace === namespace)
+      .map((each) => each.metadata.name);
+  const claim = () => rig.list("pvc").find(({ metadata }) => metadata.name === item.name) ?? assert.fail("no PVC");
+  const files = () => volumeFiles(rig.world)[claim().spec.volumeName];
+  const write = (content: Record<string, string>) =>
+    Object.assign(volumeFiles(rig.world), { [claim().spec.volumeName]: content });
+  const restic = () => rig.list("replicationsources")[0]?.spec.restic;
+  const latest = async () => latestOf(await method.list(item, context)) ?? assert.fail("no backup");
+  const snapshotKeys = () => rig.files.list().flatMap(({ key }) => (key.includes("/snapshots/") ? key : []));
+  const putNamespace = (more = {}) =>
+    rig.api.apply({ apiVersion: "v1", kind: "Namespace", metadata: { name: namespace, ...more } });
+  const putClass = (provisioner: string, reclaimPolicy = "Delete") =>
+    rig.api.apply({
+      apiVersion: "storage.k8s.io/v1",
+      kind: "StorageClass",
+      metadata: { name: "disk" },
+      provisioner,
+      reclaimPolicy,
+    });
+  const putClaim = (more = {}) =>
+    rig.api.apply({
+      apiVersion: "v1",
+      kind: "PersistentVolumeClaim",
+      metadata: { name: item.name, namespace, labels: { app: "photos" } },
+      spec: { storageClassName: "disk", ...more },
+    });
+  const startPod = (metadata: object = { ownerReferences: [{ kind: "ReplicaSet" }] }) =>
+    rig.api.create({
+      apiVersion: "v1",
+      kind: "Pod",
+      metadata: { name: "web", namespace, ...metadata },
+      spec: {
+        securityContext: { runAsUser: 1, fsGroup: 33 },
+        containers: [
+          { name: "proxy" },
+          { name: "web", securityContext: { runAsUser: 1000 }, volumeMounts: [{ name: "data" }] },
+        ],
+        volumes: [{ name: "data", persistentVolumeClaim: { claimName: item.name } }],
+      },
+    });
+  const loseNamespace = async () => {
+    rig.api.delete("v1", "Namespace", namespace);
+    await rig.world.clock.until(
+      () => !rig.list("namespaces").some(({ metadata }) => metadata.name === namespace),
+      60_000,
+    );
+  };
+
+  beforeEach(async () => {
+    rig = await openVolumeRig();
+    context = rig.context;
+    putClass("rbd.csi.ceph.com");
+    putNamespace();
+    putClaim();
+    write({ a: "good" });
+    await method.protect(item, context);
+    assert.deepEqual(names("replicationsources"), [source]);
+  });
+  afterEach(() => rig.close());
+
+  it("restore a lost volume before a pod can use it, and continue in a new folder", async () => {
+    const point = await latest();
+    assert.equal(await method.holdIfLost(item, context), false);
+    await loseNamespace();
+    rig.world.faults.add({ provider: "s3", kind: "error", times: 3 });
+    await assert.rejects(method.holdIfLost(item, context), { status: 503 });
+    assert.equal(await method.holdIfLost(item, context), true);
+    putNamespace();
+    assert.throws(startPod, /has not finished restoring volume photos\/library/);
+    assert.deepEqual(await method.recover(item, context), point);
+    assert.deepEqual([files(), claim().metadata.labels], [{ a: "good" }, { app: "photos" }]);
+    startPod();
+    await method.backUp(item, context);
+    assert.notEqual((await latest()).folder, point.folder);
+    assert.equal(await method.recover(item, context), undefined);
+  });
+
+  it("are not hidden by a PVC that has started empty", async () => {
+    const point = await latest();
+    rig.api.deleteObject(claim());
+    putClaim();
+    assert.deepEqual(names("replicationsources"), []);
+    await method.backUp(item, context);
+    assert.deepEqual(rig.warnings, ["volume photos/library is empty, so it has no new backup"]);
+    write({ first: "run" });
+    await method.backUp(item, context);
+    assert.deepEqual(await latest(), point);
+  });
+
+  it("keep the hold if VolSync succeeds without a snapshot, until startEmpty ends it", async () => {
+    await loseNamespace();
+    for (const key of snapshotKeys()) rig.files.write(key, "");
+    await method.holdIfLost(item, context);
+    await assert.rejects(method.recover(item, context), /has restored nothing: No eligible snapshots/);
+    await assert.rejects(method.protect(item, context), /has not finished; run .*--volume photos\/library --at latest/);
+    assert.throws(startPod, /denied/);
+    assert.equal(await method.holdIfLost({ ...item, startEmpty: true }, context), false);
+    startPod();
+  });
+
+  it("do not overwrite a volume that has outlived the cluster", async () => {
+    await loseNamespace();
+    await method.holdIfLost(item, context);
+    putNamespace();
+    putClaim({ storageClassName: "", volumeName: "nas" });
+    write({ a: "newer" });
+    assert.equal(await method.recover(item, context), undefined);
+    assert.deepEqual(files(), { a: "newer" });
+    assert.match(rig.warnings.join(), /gets its files from PersistentVolume nas/);
+    startPod();
+  });
+
+  it("find the newest snapshot in a copy of the bucket, and restore no wrong earlier one", async () => {
+    const [first = ""] = snapshotKeys();
+    write({ a: "newest" });
+    await method.backUp(item, context);
+    const second = await latest();
+    rig.files.write(first, rig.files.read(first) ?? "");
+    await assert.rejects(method.rollBack(item, second, context), new RegExp(`instead of ${second.id}`));
+    await loseNamespace();
+    await method.holdIfLost(item, context);
+    await method.recover(item, context);
+    assert.deepEqual(files(), { a: "newest" });
+  });
+
+  it("go back to an earlier time, wherever the command is interrupted", async () => {
+    const point = await latest();
+    putClass("rbd.csi.ceph.com", "Retain");
+    for (let allowed = 0, isDone = false; !isDone; allowed++) {
+      write({ a: "damaged", b: "later" });
+      await method.backUp(item, context);
+      startPod();
+      let changes = 0;
+      const kubectl: DataContext["kubectl"] = (...args) => {
+        if (args[0] !== "get") changes += 1;
+        return changes > allowed ? Promise.reject(new Error("killed")) : context.kubectl(...args);
+      };
+      isDone = await method.rollBack(item, point, { ...context, kubectl }).then(
+        () => true,
+        () => false,
+      );
+      if (names("pods").length > 0) assert.deepEqual(files(), { a: "damaged", b: "later" });
+      if (!isDone) await method.rollBack(item, point, context);
+      assert.deepEqual(files(), { a: "good" });
+      assert.deepEqual(["pods", "pvc", "secrets", "replicationdestinations"].flatMap(names), [item.name]);
+      assert.equal(rig.list("pv").length, 1);
+    }
+  });
+
+  it("change nothing for a damaged backup, or while a pod without a controller runs", async () => {
+    const point = await latest();
+    write({ a: "today" });
+    const single = startPod({});
+    await assert.rejects(method.rollBack(item, point, context), /kubectl delete pod web --namespace photos/);
+    rig.api.deleteObject(single);
+    startPod();
+    for (const key of snapshotKeys()) rig.files.write(key, "");
+    await assert.rejects(method.rollBack(item, point, context), /into a temporary volume has restored nothing/);
+    assert.deepEqual(files(), { a: "today" });
+    assert.deepEqual(["pods", "pvc", "replicationsources"].flatMap(names), ["web", item.name, source]);
+  });
+
+  it("run as root, or as the application in a restricted namespace", async () => {
+    const annotations = () => rig.api.get("v1", "Namespace", namespace)?.metadata.annotations;
+    assert.deepEqual(annotations(), { "volsync.backube/privileged-movers": "true" });
+    putNamespace({ annotations: annotations(), labels: { "pod-security.kubernetes.io/enforce": "restricted" } });
+    const pod = startPod();
+    await method.protect(item, context);
+    rig.api.deleteObject(pod);
+    await method.protect(item, context);
+    const { runAsUser, fsGroup, runAsNonRoot } = restic().moverSecurityContext;
+    assert.deepEqual([runAsUser, fsGroup, runAsNonRoot, annotations()], [1000, 33, true, {}]);
+  });
+
+  it("only use snapshots that work and leave nothing behind", async () => {
+    for (const [driver, policy, type, expected] of [
+      ["rbd.csi.ceph.com", "Delete", undefined, "Snapshot"],
+      ["rbd.csi.ceph.com", "Retain", undefined, "Direct"],
+      ["driver.longhorn.io", "Delete", "snap", "Snapshot"],
+      ["driver.longhorn.io", "Delete", undefined, "Direct"],
+    ] as const) {
+      putClass(driver, policy);
+      const settings = { driver, deletionPolicy: "Delete", parameters: { type } };
+      rig.api.apply({
+        apiVersion: "snapshot.storage.k8s.io/v1",
+        kind: "VolumeSnapshotClass",
+        metadata: { name: "s" },
+        ...settings,
+      });
+      await method.protect(item, context);
+      assert.equal(restic().copyMethod, expected, `${driver} ${policy} ${type}`);
+    }
+    putClaim({ accessModes: ["ReadWriteOncePod"] });
+    await assert.rejects(method.protect(item, context), /ReadWriteOncePod needs a storage with snapshots/);
+  });
+
+  it("keep their schedule during a backup, and only delete stale locks", async () => {
+    const locks = `${(await latest()).folder}/locks/`;
+    rig.files.write(`${locks}old`, "x", new Date(0));
+    rig.files.write(`${locks}new`, "x");
+    await method.backUp(item, context);
+    assert.deepEqual(
+      rig.files.list(locks).map(({ key }) => key),
+      [`${locks}new`],
+    );
+    assert.deepEqual(rig.list("replicationsources")[0]?.spec.trigger, { schedule: context.schedule });
+    await method.unprotect(item, context);
+    assert.deepEqual([names("replicationsources"), names("secrets"), snapshotKeys().length], [[], [], 2]);
+  });
+});

@@ -1,0 +1,52 @@
+import type { DataContext } from "../../../../operations/backup/data/types.ts";
+import { ClusterTools } from "../../../../operations/clients/cluster-tools.ts";
+import { openRig } from "../talos/operations-rig.ts";
+import { openBucketRig } from "./bucket-rig.ts";
+
+/** A cluster with VolSync, and its bucket. */
+export async function openVolumeRig() {
+  const rig = await openRig("v1.13.9", [11]);
+  const { world, folder, talos } = rig.lab;
+  const { access, files, close } = await openBucketRig(world, folder);
+  const api = rig.kubernetes();
+  api.define({
+    "volsync.backube/v1alpha1/ReplicationSource": true,
+    "volsync.backube/v1alpha1/ReplicationDestination": true,
+    "snapshot.storage.k8s.io/v1/VolumeSnapshotClass": false,
+  });
+  const warnings: string[] = [];
+  const closed = Promise.withResolvers<void>();
+  const kubectl = await new Promise<DataContext["kubectl"]>((resolve, reject) => {
+    new ClusterTools(rig.options.cluster)
+      .use(async (tools) => {
+        resolve((await tools.kubectl()).kubectl);
+        await closed.promise;
+      })
+      .catch(reject);
+  });
+  const context: DataContext = {
+    cluster: "luna",
+    kubectl,
+    access,
+    password: "password",
+    schedule: "37 0 * * *",
+    keepDays: 14,
+    keepAtLeast: 7,
+    progress() {},
+    warn: (text) => void warnings.push(text),
+  };
+  return {
+    world,
+    api,
+    files,
+    context,
+    warnings,
+    /** Runs the controllers first. */
+    list: (type: string) => talos.kubernetes()?.list(rig.machineOf("node11").active?.clusterId ?? "", type) ?? [],
+    close(): void {
+      closed.resolve();
+      close();
+      rig.close();
+    },
+  };
+}
