@@ -53,9 +53,9 @@ const groups: Record<string, Record<string, Line>> = {
   },
   "Back up and recover": {
     backup: ["back up etcd and the data, and save the recovery file", () => import("../commands/backup.ts")],
-    drill: ["test the newest backup in a temporary etcd", () => import("../commands/drill.ts")],
+    drill: ["test the newest backups beside their originals", () => import("../commands/drill.ts")],
     recover: ["bring back lost states, clusters and data", () => import("../commands/recover.ts")],
-    restore: ["restore etcd from a snapshot", () => import("../commands/restore.ts")],
+    restore: ["restore etcd, a volume, a database or OpenBAO", () => import("../commands/restore.ts")],
     "forget-host": ["remove a lost standalone host from the states", () => import("../commands/forget-host.ts")],
     replace: ["recreate a broken node", () => import("../commands/replace.ts")],
     rotate: ["replace the certificate authority of Talos or Kubernetes", () => import("../commands/rotate.ts")],
