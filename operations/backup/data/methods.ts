@@ -2,8 +2,10 @@ import { databaseMethod } from "./database.ts";
 import { openbaoMethod } from "./openbao/method.ts";
 import { secretMethod } from "./secret.ts";
 import type { BackupItem, BackupMethod } from "./types.ts";
+import { volumeMethod } from "./volume.ts";
 
 const methods: Partial<Record<BackupItem["kind"], BackupMethod>> = {
+  volume: volumeMethod,
   database: databaseMethod,
   openbao: openbaoMethod,
   secret: secretMethod,
