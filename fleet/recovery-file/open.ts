@@ -1,4 +1,5 @@
 /** Finds a recovery file, decrypts it, and checks that it belongs to this site. */
+
 import { readFileSync, statSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { orrery } from "../../config/command-name.ts";
@@ -64,7 +65,9 @@ async function download(engine: Engine, { from, identities }: FileSource): Promi
   const content = await unseal(location, sealed, identities).catch((error: unknown) => {
     const earlier = latestFile(files.slice(0, files.indexOf(found)));
     if (!(error instanceof DamagedFile) || !earlier) throw error;
-    throw new Error(`${error.message}; to use the one before it, run ${orrery(`recover --from ${earlier.name}`)}`);
+    throw new Error(
+      `${error.message}; to use the one before it, run ${orrery(`recover --key <file> --from ${earlier.name}`)}`,
+    );
   });
   const newer = files.slice(files.indexOf(found) + 1).slice(-1);
   return {

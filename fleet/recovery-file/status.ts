@@ -1,4 +1,5 @@
 /** Reports whether the recovery file has the current states. It needs no private key. */
+
 import { join } from "node:path";
 import { z } from "zod";
 import { orrery } from "../../config/command-name.ts";
@@ -33,7 +34,7 @@ export function recordExport({ root }: Folders, record: Export): void {
 }
 
 export function conflictRemedy(): string {
-  return `to get the saved states back, run ${orrery("recover")}; if those in the backend are right, run ${orrery("backup --accept-states")}`;
+  return `to get the saved states back, run ${orrery("recover --key <file>")}; if those in the backend are right, run ${orrery("backup --accept-states")}`;
 }
 
 /** For a site with a deployed stack. */

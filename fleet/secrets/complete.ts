@@ -1,5 +1,5 @@
 /** Sets the secrets that a stack lacks. */
-import { cli, cliWithoutStack } from "../../config/command-name.ts";
+import { cliWithoutStack } from "../../config/command-name.ts";
 import { type ExpectedSecret, secretPlaceholder } from "../../facts/facts.ts";
 import { messageOf } from "../../facts/message.ts";
 import { shellWord } from "../../facts/shell-word.ts";
@@ -84,7 +84,11 @@ async function obstacleOf(
   setCommand: string,
 ): Promise<Pick<SecretResult, "note" | "fix"> | undefined> {
   const secrets = uses.flatMap((use) => use.secret ?? []);
-  const copy = (read?: string) => (read ? `run ${cli("kubectl", store.stack)} ${read} | ${setCommand}` : setCommand);
+  // `exec --stack` needs the state, which can be lost.
+  const copy = (read?: string) =>
+    read
+      ? `with the kubeconfig of ${store.stack}, run ${cliWithoutStack("kubectl")} --kubeconfig <file> ${read} | ${setCommand}`
+      : setCommand;
   try {
     for (const secret of secrets) {
       if (!(await store.hasSecret(secret))) continue;

@@ -1,6 +1,8 @@
 /** What the setting `databases` of talos-backup does to a database. CloudNativePG only reads `restoreFrom` for a new one. */
+
 import { type BackupSettings, backupAddon } from "../../catalogue/addons/talos-backup/backup-store.ts";
-import { cli } from "../../config/command-name.ts";
+import { cli, orrery } from "../../config/command-name.ts";
+import { hintedStack } from "../../config/hint-context.ts";
 import { clusterType, databaseId, type Place } from "../../operations/backup/data/postgres/cluster.ts";
 import type { Generation } from "../../operations/backup/data/postgres/generations.ts";
 import type { Observation } from "../../operations/picture/observation.ts";
@@ -59,5 +61,5 @@ export function notRestoredWarning(place: Place, { generation, restoreFrom }: Se
 }
 
 function recreate({ namespace, name }: Place): string {
-  return `delete it with \`${cli("kubectl")} delete ${clusterType} ${name} -n ${namespace}\`, and run \`up --refresh\``;
+  return `delete it with \`${cli("kubectl")} delete ${clusterType} ${name} -n ${namespace}\`, and run \`${orrery(`up ${hintedStack()} --refresh`, { isRunning: true })}\``;
 }

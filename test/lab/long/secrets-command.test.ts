@@ -32,6 +32,7 @@ describe("orrery secrets", () => {
       PATH: `${cwd}:${process.env.PATH}`,
       // Installs only the tools of the lab.
       ORRERY_LAB: "",
+      ORRERY_COMMAND: `${process.execPath} ${join(root, "fleet/main.ts")}`,
       PULUMI_HOME: join(cwd, "home"),
       PULUMI_BACKEND_URL: `file://${cwd}`,
       PULUMI_CONFIG_PASSPHRASE: "test",
@@ -80,7 +81,7 @@ describe("orrery secrets", () => {
     );
 
     assert.equal(lost.fix, of("openbaoUnsealKey").fix);
-    sh(of("openbaoUnsealKey").fix?.split(", run ")[1] ?? assert.fail());
+    sh(of("openbaoUnsealKey").fix?.split(", run ")[1].replace("<file>", ".orrery/sol/kubeconfig") ?? assert.fail());
     const config = JSON.parse(sh("pulumi config --json --show-secrets"));
     const [own, created, , restored] = names.map((name) => config[`orrery:${name}`]?.value);
     assert.deepEqual([own, created.length, restored], ["mine", 32, "old"]);
