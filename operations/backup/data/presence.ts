@@ -55,10 +55,13 @@ async function objectsOf(
 
 async function hasOperatorType(kind: BackupItem["kind"], kubectl: Kubectl): Promise<boolean> {
   const type = operatorTypes[kind];
-  return (
-    !type ||
-    (await kubectl("get", "customresourcedefinitions", type, "--ignore-not-found", "--output", "name")).trim() !== ""
-  );
+  try {
+    if (type) await kubectl("get", type, "--output", "name");
+    return true;
+  } catch (error) {
+    if (String(error).includes("doesn't have a resource type")) return false;
+    throw error;
+  }
 }
 
 /** Waits for an operator that Pulumi does not install. @param deployments those that are known */
