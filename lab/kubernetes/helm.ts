@@ -11,6 +11,7 @@ import { dnsTraitsOf, isSettled } from "./cluster-dns.ts";
 import { notFound } from "./errors.ts";
 import { type HelmRecord, readRecord, recordOf, recordType } from "./helm-record.ts";
 import { providerManager } from "./managers.ts";
+import { setUpZitadel } from "./zitadel.ts";
 
 /** Inputs of a release that affect the lab. */
 export interface ReleaseInputs {
@@ -195,6 +196,7 @@ export function applyChart(
   const from = workloads.find(({ name }) => name === chart.definitionsFrom);
   if (from) api.state.pendingDefinitions[from.key] = chart.definitions;
   else api.define(chart.definitions);
+  if (chart.name === "zitadel") setUpZitadel(api, namespace);
   if (chart.name === "gateway-api") api.apply(owner.mark(gatewayDefinition));
   api.world.touch();
   return keys;
