@@ -4,7 +4,7 @@ import { join, resolve } from "node:path";
 import type { PrivateFolder } from "../../machines/tools/private-folder.ts";
 import type { BackupOptions } from "../../operations/backup/backup.ts";
 import { exposedWarning } from "../../operations/backup/exposed-snapshots.compat.ts";
-import { latestProblem } from "../../operations/backup/kept-snapshots.ts";
+import { beforeFirstJob, latestProblem } from "../../operations/backup/kept-snapshots.ts";
 import { hasPublicPassword } from "../../operations/backup/snapshot-file.ts";
 import { UsageError } from "../command-line/arguments.ts";
 
@@ -43,6 +43,10 @@ export async function findSnapshot(
   const problem = from === "latest" && (await latestProblem(store, all));
   if (problem && !isDrill) throw new Error(problem);
   if (problem) log(`warning: ${problem}`);
+  const earlier = from === "latest" && !isDrill && (await beforeFirstJob(store, all));
+  if (earlier) {
+    log(`warning: if cluster ${cluster.name} was created again, ${earlier} is the last snapshot of the earlier one`);
+  }
   const wanted = from.replace(store.location, "");
   const found = from === "latest" ? all.at(-1) : all.find(({ name }) => [wanted, `kept/${wanted}`].includes(name));
   if (!found) {

@@ -67,3 +67,10 @@ export async function latestProblem(store: Store, all: readonly StoredSnapshot[]
     `--from ${newest}; to accept the new cluster as latest, delete ${store.location}${emptyStart}`
   );
 }
+
+/** Returns the newest snapshot from before the first job of the current cluster; undefined if none is left. */
+export async function beforeFirstJob(store: Store, all: readonly StoredSnapshot[]): Promise<string | undefined> {
+  const lists = await store.bucket.list(store.keyOf("kept/account-"));
+  const names = (await Promise.all(lists.map(({ key }) => store.bucket.read(key)))).join("\n").split("\n");
+  return all.findLast(({ name }) => names.includes(name))?.name;
+}

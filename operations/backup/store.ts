@@ -33,14 +33,17 @@ export class Store {
     return this.bucket.locationOf(this.keyOf(""));
   }
 
-  /** Returns the snapshots, oldest first. */
+  /** Returns the snapshots, oldest first. A copy in `kept` stands in for a deleted one. */
   async list(): Promise<StoredSnapshot[]> {
     const prefix = this.keyOf("");
     const found = (await this.bucket.list(prefix)).flatMap(({ key, time }) => {
       const name = key.slice(prefix.length);
       return /^(kept\/)?[^/]+\.snap(\.zst)?\.age$/.test(name) ? [{ name, time: timeOf(name, time) }] : [];
     });
-    return found.sort((a, b) => a.time.localeCompare(b.time) || a.name.localeCompare(b.name));
+    const copies = new Set(found.map(({ name }) => `kept/${name}`));
+    return found
+      .filter(({ name }) => !copies.has(name))
+      .sort((a, b) => a.time.localeCompare(b.time) || a.name.localeCompare(b.name));
   }
 
   upload(name: string, file: string): Promise<void> {

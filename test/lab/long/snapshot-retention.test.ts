@@ -119,6 +119,8 @@ describe("old snapshots of etcd, with rclone and SeaweedFS", () => {
     const own = await runForWeeks();
     await expire();
     assert.deepEqual(await names(), [...lost, ...own.slice(-2)]);
+    assert.equal(await find(), own.at(-1));
+    assert.match(rig.logged.join(), new RegExp(`was created again, ${lost.at(-1)} is the last snapshot`));
   });
 
   it("remain after a restore, which brings back the same job", async () => {
@@ -136,6 +138,7 @@ describe("old snapshots of etcd, with rclone and SeaweedFS", () => {
     // As in Protocol Buffers.
     writeFileSync(join(folder, "db"), args.map((arg) => `"${String.fromCharCode(arg.length)}${arg}`).join(""));
     assert.ok(await keepSnapshots(store, join(folder, "db"), () => {}));
+    assert.deepEqual(await names(), lost);
     await expire(["rclone", ...args]);
     assert.deepEqual(
       await names(),
