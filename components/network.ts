@@ -149,8 +149,8 @@ export class Network extends pulumi.ComponentResource {
       async ({ oldInputs, newInputs }) => {
         const [before, after] = [oldInputs, newInputs].map((inputs) => String((inputs as { stdin?: unknown }).stdin));
         const lines = changedLines(before ?? "", after ?? "");
-        if (lines.length === 0) return "its script, but not its configuration";
-        return ["lines of its configuration", ...lines].join("\n");
+        if (lines.length === 0) return { what: "its script, but not its configuration", impact: "none" };
+        return { what: ["lines of its configuration", ...lines].join("\n"), impact: "none" };
       },
       resourceOf,
     );

@@ -209,6 +209,6 @@ function strayKeys(config: Record<string, unknown>, file: string): Problem[] {
     }
     const hint = suggestion(key, [sharedKey, clusterKey]);
     const allowed = `${sharedKey} or ${clusterKey}`;
-    return [{ file, path: key, message: "unknown key", ...(hint ? { hint } : { allowed }) }];
+    return [{ file, path: key, message: "unknown key", keyFault: "unknown", ...(hint ? { hint } : { allowed }) }];
   });
 }

@@ -87,9 +87,9 @@ function check<S extends z.ZodType>(
   const replaced = new Set(problems.map(({ path }) => path));
   problems.push(...problemsOf(result.error.issues, schema, value, written).filter(({ path }) => !replaced.has(path)));
   const hinted = problems.map((problem) => {
-    const { path, message } = problem;
-    const isThere = message === "unknown key" && Object.hasOwn(other.shape, path);
-    return isThere ? { path, message, hint: `"${path}" belongs in ${other.key}` } : problem;
+    const { path, message, keyFault } = problem;
+    const isThere = keyFault === "unknown" && Object.hasOwn(other.shape, path);
+    return isThere ? { path, message, keyFault, hint: `"${path}" belongs in ${other.key}` } : problem;
   });
   return { config: withoutPrototypes(indexedPart(schema, value)), problems: hinted };
 }

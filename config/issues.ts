@@ -62,7 +62,14 @@ function translate(issue: Issue, schema: z.core.$ZodType, value: unknown, writte
       return issue.keys.map((key) => unknownKey(schema, value, issue.path, key));
     case "invalid_type":
       if (isComment)
-        return [{ ...at, message: "is empty, because # begins a comment", hint: "put the value in quotes" }];
+        return [
+          {
+            ...at,
+            message: "is empty, because # begins a comment",
+            keyFault: "empty",
+            hint: "put the value in quotes",
+          },
+        ];
       return [wrongType(at, issue.expected, schemasAt(schema, value, issue.path))];
     case "invalid_value":
       return [wrongChoice(at, issue.values.map(String))];
@@ -81,6 +88,7 @@ function translate(issue: Issue, schema: z.core.$ZodType, value: unknown, writte
           path: at.path,
           value: issue.path.at(-1),
           message: "is not a valid name here",
+          keyFault: "invalid",
           allowed: issue.issues[0]?.message,
         },
       ];
@@ -97,7 +105,12 @@ function unknownKey(schema: z.core.$ZodType, value: unknown, path: readonly Prop
   const hint = elsewhere
     ? `"${key}" belongs to ${elsewhere.discriminator} ${either(elsewhere.choices)}`
     : keyHint(schema, value, path, key);
-  return { path: pathOf([...path, key]), message: "unknown key", ...(hint ? { hint } : { allowed: either(known) }) };
+  return {
+    path: pathOf([...path, key]),
+    message: "unknown key",
+    keyFault: "unknown",
+    ...(hint ? { hint } : { allowed: either(known) }),
+  };
 }
 
 const words: Record<string, string> = {
@@ -168,7 +181,7 @@ function outOfBounds(issue: IssueOf<"too_small" | "too_big">, at: Found, schemas
   }
   if (issue.origin === "string") {
     return small
-      ? { path: at.path, message: "is empty", allowed: "text" }
+      ? { path: at.path, message: "is empty", keyFault: "empty", allowed: "text" }
       : { ...at, message: "is too long", allowed: `at most ${bound} characters` };
   }
   return { ...at, message: `is too ${small ? "small" : "large"}`, allowed: numberRange(schemas) ?? `${bound}` };

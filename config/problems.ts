@@ -19,6 +19,8 @@ export interface Problem {
   hint?: string;
   /** Whether the hint is a command that solves the problem. @default false */
   isCommand?: boolean;
+  /** Set if the last key of the path can be a mistake, such as a part of a value that YAML reads as a key. */
+  keyFault?: "unknown" | "invalid" | "empty";
   /** Name of the stack file: `Pulumi.luna.yaml`. */
   file?: string;
 }

@@ -420,6 +420,10 @@ export interface ExpectedSecret {
   configKey: string;
   /** Description of the value: `API token of a Proxmox user that can manage disks`. */
   description: string;
+  /** ID of the API token of Proxmox VE whose secret the value is. @default none */
+  tokenId?: string;
+  /** URL that the value is a password for. @default not relevant */
+  url?: string;
   name: string;
   namespace: string;
   /** Keys of the Secret with their text, in which {@link secretPlaceholder} is replaced with the value. */

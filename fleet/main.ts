@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { commandName } from "../config/command-name.ts";
 import { ConfigError } from "../config/problems.ts";
 import { projectFolder } from "../tools/setup/places.js";
-import { SetupError } from "../tools/setup/run-quietly.js";
+import { SetupError, SetupInterrupted } from "../tools/setup/run-quietly.js";
 import { type EngineRequest, UsageError } from "./command-line/arguments.ts";
 import { exitCodes } from "./command-line/command.ts";
 import { commandTable } from "./command-line/command-table.ts";
@@ -58,14 +58,14 @@ function report(error: unknown, command?: string): number {
   }
   if (error instanceof SetupError) {
     process.stderr.write(`set-up: ${error.message}\n`);
-    return error.message === "interrupted" ? 130 : exitCodes.failed;
+    return error instanceof SetupInterrupted ? 130 : exitCodes.failed;
   }
   if (error instanceof ConfigError) {
     process.stderr.write(`error: ${error.message}\nnothing was started\n`);
     return exitCodes.wrong;
   }
   const text = textOf(error);
-  const remedy = remedyFor([text]);
+  const remedy = remedyFor([{ message: text }]);
   process.stderr.write(`error: ${text}\n${remedy ? `next: ${remedy}, then run the command again\n` : ""}`);
   return exitCodes.failed;
 }

@@ -20,15 +20,25 @@ export function pause(seconds: number): Promise<void> {
 }
 
 /**
+ * An unmet condition. One that every healthy node passes through also has a `phase`: as an error it names a fault, but as
+ * progress it must not.
+ */
+export type Unmet = string | { text: string; phase: string | undefined };
+
+export function describeUnmet(unmet: Unmet): string {
+  return typeof unmet === "string" ? unmet : unmet.text;
+}
+
+/**
  * Polls until all conditions are met, frequently at first and then less often.
- * @param poll returns the unmet conditions as text
+ * @param poll returns the unmet conditions
  * @param timeoutSeconds limits the number of polls if the interval is fixed
  * @param pollSeconds duration of a poll that waits itself
  * @returns the conditions that were unmet at the last poll; empty if all are met
  * @throws Error if the engine of the run has ended
  */
 export async function waitUntil(
-  poll: () => Promise<string[]>,
+  poll: () => Promise<Unmet[]>,
   timeoutSeconds: number,
   pollSeconds = usualInterval,
 ): Promise<string[]> {
@@ -36,7 +46,7 @@ export async function waitUntil(
   const deadline = Date.now() + timeoutSeconds * 1000;
   for (let done = 1; ; done += 1) {
     const missing = await poll();
-    if (missing.length === 0 || done >= polls || Date.now() >= deadline) return missing;
+    if (missing.length === 0 || done >= polls || Date.now() >= deadline) return missing.map(describeUnmet);
     throwIfStopped();
     await pause(firstIntervals[done - 1] ?? usualInterval);
   }
@@ -45,14 +55,14 @@ export async function waitUntil(
 /** Like {@link tryUntil}. @throws Error with the unmet conditions */
 export async function requireWithin(
   timeoutSeconds: number,
-  work: () => Promise<string[]> | Promise<void>,
+  work: () => Promise<Unmet[]> | Promise<void>,
 ): Promise<void> {
   const missing = await tryUntil(work, timeoutSeconds);
   if (missing.length > 0) throw new Error(missing.join("; "));
 }
 
 /** Like {@link waitUntil}, but an error is an unmet condition, and work without a result has succeeded. */
-export function tryUntil(work: () => Promise<string[]> | Promise<void>, timeoutSeconds: number): Promise<string[]> {
+export function tryUntil(work: () => Promise<Unmet[]> | Promise<void>, timeoutSeconds: number): Promise<string[]> {
   return waitUntil(async () => {
     try {
       return (await work()) ?? [];

@@ -6,7 +6,7 @@ import { type SharedConfig, usesProxmox } from "../config/index.ts";
 import { isOfFamily, types } from "../facts/resource-types.ts";
 import { nameOf } from "../facts/urn.ts";
 import { ProxmoxApi } from "../machines/proxmox/api.ts";
-import { checkEndpoints } from "../machines/proxmox/group-access.ts";
+import { checkEndpoints, describeEndpointProblem } from "../machines/proxmox/group-access.ts";
 import type { GroupProvider } from "../machines/proxmox/group-providers.ts";
 import {
   firewallName,
@@ -43,7 +43,7 @@ export async function connectGroups(shared: SharedConfig, state: State): Promise
     return { groups, former: [] };
   }
   const check = named.length > 0 ? await checkEndpoints(new ProxmoxApi(shared.proxmox)) : undefined;
-  if (check?.problems.length) throw new pulumi.RunError(check.problems.join("\n"));
+  if (check?.problems.length) throw new pulumi.RunError(check.problems.map(describeEndpointProblem).join("\n"));
   const left = stored.filter((old) => !named.some(({ name }) => name === old.name));
   const former = await Promise.all(left.map((old) => formerGroup(old, shared, resources)));
   const removed = new Set(
@@ -83,10 +83,10 @@ export async function formerGroup(old: StoredGroup, { proxmox }: SharedConfig, r
     );
   }
   const { silent, problems } = await checkEndpoints(api);
-  const [reason] = [...silent.values(), ...problems];
+  const [reason] = [...silent.values(), ...problems.map(({ message }) => message)];
   if (reason && placed.length > 0) {
     throw new pulumi.RunError(
-      `${hosts} is no longer in proxmox.hosts, but its boot images cannot be deleted (${reason.replace(/; correct .*/, "")}); keep it running with its token for this \`up\`, or ${lost}`,
+      `${hosts} is no longer in proxmox.hosts, but its boot images cannot be deleted (${reason}); keep it running with its token for this \`up\`, or ${lost}`,
     );
   }
   return { suffix, api };

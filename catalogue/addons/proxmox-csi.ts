@@ -140,6 +140,7 @@ export default defineAddon({
     {
       configKey: "proxmoxCsiToken",
       description: `secret of the Proxmox API token ${tokenId}`,
+      tokenId,
       name: configSecret,
       namespace: "csi-proxmox",
       keys: {

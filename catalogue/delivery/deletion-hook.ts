@@ -32,6 +32,7 @@ export interface PlatformHookArgs extends Omit<Context, "catalogue"> {
 export function keepHook(name: string, args: PlatformHookArgs): pulumi.ResourceHook {
   const preview = pulumi.runtime.isDryRun();
   const warn = hookLog("warn");
+  const warnOfLoss = (message: string) => warn(message, { effects: ["data-loss"] });
   const refuse = refusalLog();
   const info = hookLog("info");
   const logged = new Set<string>();
@@ -71,7 +72,7 @@ export function keepHook(name: string, args: PlatformHookArgs): pulumi.ResourceH
         const loss = await lossOf(risk);
         if (loss === undefined) return;
         if (risk.isAllowed) {
-          once(warn, `the data of ${risk.subject} is permanently deleted: ${loss}`, loss);
+          once(warnOfLoss, `the data of ${risk.subject} is permanently deleted: ${loss}`, loss);
           return;
         }
         const problem = `cannot delete ${risk.subject}: ${loss}; ${risk.remedy}`;

@@ -161,6 +161,7 @@ function definitionProblems(
     ...problemIf(!/^[a-z]([a-z0-9-]{0,51}[a-z0-9])?$/.test(name), {
       path: "",
       message: "is not a valid name",
+      keyFault: "invalid",
       allowed: "up to 53 lower-case letters, digits and dashes",
     }),
     ...problemIf(prefix, {

@@ -94,7 +94,7 @@ function warnOfMachines(name: string, form: Form, args: Args): pulumi.ResourceHo
       if (newFormOf(metadata.name, form, args) !== "deleted") return;
       const problem = await args.deletion.preview(metadata.name, form === "tenant-cluster");
       if (problem) refuse(problem);
-      else warn(`the cluster ${metadata.name} will be deleted with all of its machines`);
+      else warn(`the cluster ${metadata.name} will be deleted with all of its machines`, { effects: ["data-loss"] });
     },
     { onDryRun: true },
   );

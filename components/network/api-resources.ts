@@ -6,12 +6,12 @@ import { Command } from "@pulumi/command/local/command.js";
 import * as pulumi from "@pulumi/pulumi";
 import { isObject } from "../../config/is-object.ts";
 import { settingsIn } from "../../facts/api-settings.ts";
-import { effectPrefix, messageOf } from "../../facts/message.ts";
+import { messageOf } from "../../facts/message.ts";
 import { types } from "../../facts/resource-types.ts";
 import { fullTypeOf, nameOf } from "../../facts/urn.ts";
 import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import type { DeployedStack } from "../../operations/guards/deployed-stack.ts";
-import { hookLog, refusalLog, resourceHook } from "../../operations/hooks/hooks.ts";
+import { changeLog, hookLog, refusalLog, resourceHook } from "../../operations/hooks/hooks.ts";
 
 export interface ApiContext {
   api: ProxmoxApi;
@@ -115,14 +115,14 @@ export class ApiResources<T> {
   }
 
   private describer() {
-    const [report, warn, refuse] = [hookLog("info"), hookLog("warn"), refusalLog()];
+    const [report, warn, refuse] = [changeLog(), hookLog("warn"), refusalLog()];
     return async (name: string, wanted: T | undefined, deployed: T | undefined) => {
       const unknown = (error: unknown): ChangePlan => ({ changes: [], warnings: [messageOf(error)] });
       const { changes, warnings = [], refusal } = await this.plan(wanted, deployed).catch(unknown);
       if (refusal !== undefined) return refuse(refusal);
       for (const warning of warnings) warn(warning);
       const lines = ["settings of Proxmox VE", ...changes.map(({ text }) => text)];
-      if (changes.length > 0) report(`${effectPrefix}${lines.join("\n")}`, this.resources.get(name)?.resource);
+      if (changes.length > 0) report({ what: lines.join("\n"), impact: "none" }, this.resources.get(name)?.resource);
     };
   }
 }

@@ -4,7 +4,7 @@ import * as pulumi from "@pulumi/pulumi";
 import type { AddonPlan } from "../../catalogue/addon.ts";
 import { neededFor } from "../../catalogue/plan/restore-order.ts";
 import { orrery } from "../../config/command-name.ts";
-import { effectPrefix, messageOf } from "../../facts/message.ts";
+import { messageOf } from "../../facts/message.ts";
 import { withClusterAccess } from "../../operations/backup/data/context.ts";
 import { methodOf } from "../../operations/backup/data/methods.ts";
 import { presentItems, waitForOperator } from "../../operations/backup/data/presence.ts";
@@ -13,7 +13,7 @@ import { type StepRecord, stepIn } from "../../operations/backup/data/step-recor
 import type { BackupItem, DataContext } from "../../operations/backup/data/types.ts";
 import type { StoreAccess } from "../../operations/backup/store.ts";
 import type { DeployedStack } from "../../operations/guards/deployed-stack.ts";
-import { hookLog, resourceHook, whenKnown } from "../../operations/hooks/hooks.ts";
+import { changeLog, hookLog, progressLog, resourceHook, whenKnown } from "../../operations/hooks/hooks.ts";
 
 export interface BackupHooksArgs {
   backups: DataBackups;
@@ -40,7 +40,7 @@ export function backupHooks(
   { backups, addons, kubeconfig, access, password, deployed }: BackupHooksArgs,
   resourceOf: (name: string) => pulumi.Resource | undefined = () => undefined,
 ): BackupHooks {
-  const [report, warn] = [hookLog("info"), hookLog("warn")];
+  const [report, reportChange, warn] = [progressLog(), changeLog(), hookLog("warn")];
   const isPreview = pulumi.runtime.isDryRun();
   const again = `run ${orrery(`up ${pulumi.getStack()}`)} again`;
   const binding = (name: string, { purpose, describe, run }: Step): pulumi.ResourceHookBinding => {
@@ -50,7 +50,7 @@ export function backupHooks(
       const progress = (message: string): void => report(message, resourceOf(resource));
       if (isPreview) {
         const lines = describe(next, last);
-        if (lines.length > 0) progress(effectPrefix + lines.join("\n"));
+        if (lines.length > 0) reportChange({ what: lines.join("\n"), impact: "none" }, resourceOf(resource));
         return;
       }
       const secrets = { access: await whenKnown(access), password: await whenKnown(password) };

@@ -1,7 +1,4 @@
-/** Finds the values of each node that a preview can print. It gets no secret, so it cannot declare one as public. */
-import * as pulumi from "@pulumi/pulumi";
 import type { NodePlan } from "../../facts/facts.ts";
-import { outdatedRecords } from "../../facts/message.ts";
 import { generationOf } from "../../machines/config/checks/index.ts";
 import { finalPatches, placedClusterPatches } from "../../machines/config/patches.ts";
 import type { Plain } from "../../machines/config/stack-patches.ts";
@@ -9,6 +6,7 @@ import { generate, inForm } from "../../machines/config/talosctl-generate.ts";
 import type { PatchContext } from "../../machines/config/types.ts";
 import { parseDocuments } from "../../operations/configuration/configuration-diff.ts";
 import { type PublicValues, publicRecord } from "../../operations/configuration/public-values.ts";
+import { sendReport } from "../../operations/hooks/hooks.ts";
 
 export class PublicRecords {
   private readonly context: PatchContext;
@@ -22,7 +20,7 @@ export class PublicRecords {
   /** Returns the record for the state, and reports one that differs from the stored one. */
   forState(node: NodePlan): string {
     const record = this.planned(node);
-    if (record !== this.context.deployed?.nodes.get(node.name)?.publicValues) void pulumi.log.debug(outdatedRecords);
+    if (record !== this.context.deployed?.nodes.get(node.name)?.publicValues) sendReport({ kind: "outdated-records" });
     return record;
   }
 

@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { environmentWithTools, isMissingTools, setUpPlugins, setUpTools } from "../../tools/setup/index.js";
-import { SetupError } from "../../tools/setup/run-quietly.js";
+import { SetupError, SetupInterrupted } from "../../tools/setup/run-quietly.js";
 import { backendUrl, hasLogin, isLoginAccepted } from "../backend/login.ts";
 import { fileBackend } from "../engine/cli.ts";
 import { foldersOf, projectFolder } from "../project/folders.ts";
@@ -76,5 +76,5 @@ export async function installTools(
   } finally {
     process.off("SIGINT", stop).off("SIGTERM", stop);
   }
-  if (stopped.signal.aborted) throw new SetupError("interrupted");
+  if (stopped.signal.aborted) throw new SetupInterrupted("interrupted");
 }

@@ -115,7 +115,7 @@ function problemOf({ code, message }: CommanderError, name: string, command: Com
     case "commander.unknownOption": {
       const known = Object.keys(command.options).filter((key) => !command.options[key]?.hidden);
       if (flag.slice(2) in command.options) return `${flag} accepts no value`;
-      const hint = suggestion(flag.replace(/^-+/, ""), known)?.replace(/"(?=\w)/g, '"--');
+      const hint = suggestion(flag.replace(/^-+/, ""), known, "--");
       return `${flag} cannot be used with ${name}; ${hint ?? `use ${either([...known, "help"].map((key) => `--${key}`))}`}`;
     }
     case "commander.optionMissingArgument":

@@ -1,7 +1,6 @@
 import { printable } from "../../config/printable.ts";
 import { commonOptions, defineCommand, exitCodes } from "../command-line/command.ts";
 import type { Drift } from "../drift/find-drift.ts";
-import { withNodeNames } from "../progress/format.ts";
 import { item } from "../review/markdown-text.ts";
 
 const driftExitCode = 3;
@@ -23,7 +22,7 @@ export function driftText(found: Drift, isMarkdown: boolean): string {
   const parts = isMarkdown
     ? [`## Orrery: ${title}`, ...lists.map(({ name, lines }) => `### ${name}\n\n${lines.map(item).join("\n")}`)]
     : [...lists.map(({ name, lines }) => `${name}:\n${printable(lines.join("\n")).replace(/^/gm, "  ")}`), title];
-  return withNodeNames(`${parts.join("\n\n")}\n`);
+  return `${parts.join("\n\n")}\n`;
 }
 
 export default defineCommand({

@@ -5,6 +5,7 @@ import { run } from "../../machines/tools/run-tool.ts";
 import type { Guest } from "../../stacks/checks/vm-id-conflicts.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import { error, type Finding, warning } from "./findings.ts";
+import { inStep } from "./steps.ts";
 
 /** `refused` comes from a machine without Talos, or from a firewall. `silent` is what a free address does. */
 export type Answer = "open" | "refused" | "silent" | "no route";
@@ -47,7 +48,7 @@ export async function checkAddresses({ facts }: ClusterPlan, guests: Guest[] | u
   const free = async (address: string, user: string, isPrimary: boolean): Promise<Finding[]> => {
     const answer = await probe(address);
     const fix = "free the address, or choose other suffixes or another network in the stack file";
-    if (answer === "no route") return isPrimary ? [noRoute] : [];
+    if (answer === "no route") return isPrimary ? [inStep("machine", noRoute)] : [];
     if (answer === "open")
       return [error(`${address} of ${user} is used by a machine that listens on Talos' port`, fix)];
     if (answer === "silent") return [];

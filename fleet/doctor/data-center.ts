@@ -14,6 +14,7 @@ import {
 } from "./findings.ts";
 import { checkBridges, checkHosts, checkPools, checkStorages, type Host } from "./hosts.ts";
 import { checkPrivileges } from "./privileges.ts";
+import { inStep, type Step } from "./steps.ts";
 import { checkVmIds, readGuests } from "./vm-ids.ts";
 
 export const dataCenterChecks = ["privileges", "hosts", "storages", "bridges", "VM IDs"];
@@ -21,7 +22,7 @@ export const dataCenterChecks = ["privileges", "hosts", "storages", "bridges", "
 const checkToken =
   "check the name and the secret of the token; `pveum user token list <user>` shows whether it has expired";
 /** By the messages of Node.js. */
-const remedies: [RegExp, string][] = [
+const remedies: [pattern: RegExp, fix: string, step?: Step][] = [
   [
     /altnames|hostname/i,
     "use a name from the host's certificate in the endpoint, or set proxmox.insecure: true in Pulumi.shared.yaml",
@@ -29,6 +30,7 @@ const remedies: [RegExp, string][] = [
   [
     /certificate/,
     "add /etc/pve/pve-root-ca.pem of a host to proxmox-ca.pem in this folder (not on macOS) or to the trusted certificates of this machine, or set proxmox.insecure: true in Pulumi.shared.yaml",
+    "machine",
   ],
 ];
 const reachEndpoint = "check the endpoint, which usually has the port 8006, and that this machine can reach it";
@@ -46,8 +48,8 @@ export async function checkDataCenter(
     found = [release, ...(await Promise.all([get<Host[]>("/nodes"), readGuests(planned, get)]))];
   } catch (reason) {
     const message = messageOf(reason);
-    const fix = remedies.find(([pattern]) => pattern.test(message))?.[1] ?? reachEndpoint;
-    return { results: withoutApi([error(message, hasStatus(reason, 401) ? checkToken : fix)]) };
+    const [, fix = reachEndpoint, step = "tokens"] = remedies.find(([pattern]) => pattern.test(message)) ?? [];
+    return { results: withoutApi([inStep(step, error(message, hasStatus(reason, 401) ? checkToken : fix))]) };
   }
   const [{ version }, hosts, guests] = found;
   const [major = 0, minor = 0] = version.split(".").map(Number);

@@ -35,7 +35,7 @@ export async function checkGroups(
       })),
     );
     if (result.name === "hosts" && findings.every(({ severity }) => severity !== "error")) {
-      findings.push(...problems.map((text) => error(text.replace(/; .*/, ""), text.replace(/.*; /, ""))));
+      findings.push(...problems.map(({ message, hint }) => error(message, hint || "check the endpoint")));
     }
     const unchecked = parts.map((part) => part.results[index]).find((each) => each?.result === "skipped");
     return findings.length === 0 && unchecked ? unchecked : resultOf(result.name, findings);

@@ -12,6 +12,7 @@ import { messageOf } from "../../facts/message.ts";
 import { mtuOf } from "../../machines/proxmox/vm-changes.ts";
 import { error, type Finding, type Get, type Planned, type PlannedVm, warning } from "./findings.ts";
 import { checkVlan, type Interface, networksOf, type VmLink } from "./host-networks.ts";
+import { inStep } from "./steps.ts";
 import { placeOf } from "./tokens.ts";
 
 export interface Host {
@@ -83,7 +84,7 @@ export async function checkPools(planned: Planned, get: Get): Promise<Finding[]>
 async function checkPool(pool: string, get: Get): Promise<Finding[]> {
   const refusal = await get(`/pools?${new URLSearchParams({ poolid: pool })}`).then(() => "", messageOf);
   if (!refusal.includes("does not exist")) return [];
-  return [error(`resource pool ${pool} does not exist`, `pveum pool add ${pool}`)];
+  return [inStep("tokens", error(`resource pool ${pool} does not exist`, `pveum pool add ${pool}`))];
 }
 
 /** @param online hosts of the stack file that answer */

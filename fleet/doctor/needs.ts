@@ -6,6 +6,7 @@
 import type { Variables } from "../../machines/proxmox/credentials.ts";
 import { error, type Finding, type Get, warning } from "./findings.ts";
 import { type Grant, grantCommands, type Role } from "./roles.ts";
+import { inStep } from "./steps.ts";
 
 export interface Need {
   privileges: string[];
@@ -65,7 +66,7 @@ export class Permissions {
         ),
       );
     }
-    return findings;
+    return findings.map((finding) => inStep("tokens", finding));
   }
 
   /** Reports existing VMs that lack privileges which they would have in the pool. */
@@ -76,11 +77,10 @@ export class Permissions {
     const outside: number[] = [];
     for (const vmId of vmIds) if ((await this.missing(ofPool, `/vms/${vmId}`)).length > 0) outside.push(vmId);
     if (outside.length === 0) return [];
-    return [
-      error(
-        `${this.account} lacks privileges on VMs outside the resource pool ${pool}: ${outside.join(", ")}`,
-        `pveum pool modify ${pool} --vms ${outside.join(",")} (add --allow-move 1 for VMs of another pool)`,
-      ),
-    ];
+    const finding = error(
+      `${this.account} lacks privileges on VMs outside the resource pool ${pool}: ${outside.join(", ")}`,
+      `pveum pool modify ${pool} --vms ${outside.join(",")} (add --allow-move 1 for VMs of another pool)`,
+    );
+    return [inStep("tokens", finding)];
   }
 }

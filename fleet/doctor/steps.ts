@@ -25,11 +25,6 @@ const stepOfCheck: Record<string, Step> = {
   secrets: "secrets",
 };
 
-const stepOfFix: [RegExp, Step][] = [
-  [/^pveum /, "tokens"],
-  [/trusted certificates|^add a route/, "machine"],
-];
-
 /** Returns `step 4 of docs/platform.md, "Create the API tokens"`. */
 export function titleOf(step: Step): string {
   return `step ${Object.keys(steps).indexOf(step) + 1} of docs/platform.md, "${steps[step]}"`;
@@ -43,11 +38,9 @@ export function inStep(step: Step, finding: Finding): Finding {
 export function withSteps(results: readonly CheckResult[]): CheckResult[] {
   return results.map((result) => ({
     ...result,
-    findings: result.findings.map((finding) => {
-      const [, ofFix] = stepOfFix.find(([pattern]) => pattern.test(finding.fix)) ?? [];
-      const step = ofFix ?? stepOfCheck[result.name] ?? "files";
-      return finding.step ? finding : inStep(step, finding);
-    }),
+    findings: result.findings.map((finding) =>
+      finding.step ? finding : inStep(stepOfCheck[result.name] ?? "files", finding),
+    ),
   }));
 }
 

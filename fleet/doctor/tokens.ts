@@ -24,11 +24,8 @@ export function tokensOf(plan: ClusterPlan): { key: string; account: string; nee
     downstreamProxmoxCsiToken: volumeNeeds(plan, [placeOf(plan).storage]),
     downstreamProxmoxToken: clusterApiNeeds(plan),
   };
-  const expected = new Map(expectedSecrets(plan).map(({ configKey, description }) => [configKey, description]));
-  return [...expected].flatMap(([key, description]) => {
-    const [account] = /\S+@\S+![^\s,]+/.exec(description) ?? [];
-    return account && needs[key] ? { key, account, needs: needs[key] } : [];
-  });
+  const expected = new Map(expectedSecrets(plan).map(({ configKey, secret }) => [configKey, secret?.tokenId]));
+  return [...expected].flatMap(([key, account]) => (account && needs[key] ? { key, account, needs: needs[key] } : []));
 }
 
 /** @param secretOf returns the value of a secret key of the stack; undefined if it is not set */

@@ -1,11 +1,12 @@
 import { describeCanaries } from "../../facts/canaries.ts";
-import { resourceOf } from "../../facts/urn.ts";
 import { describeCondition } from "../../operations/conditions/conditions.ts";
 import { refusalOf } from "../../operations/conditions/table.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import type { FleetRequest } from "../command-line/arguments.ts";
 import { ClusterPicture } from "../picture/cluster-picture.ts";
+import { labeled, labelOf } from "../progress/labels.ts";
 import { sorted } from "../review/stack-review.ts";
+import type { Cause } from "../run/failure.ts";
 import type { StackOutcome } from "../run/outcome.ts";
 import { runFleet } from "../run/run.ts";
 import type { RunOptions } from "../run/run-options.ts";
@@ -50,18 +51,19 @@ export async function findDrift(request: Omit<FleetRequest, "verb">, options: Ru
       found.conditions = [...(found.conditions ?? []), ...named(conditions.map(describeCondition))];
     }
     const away = conditions.find(({ isHostOffline }) => isHostOffline)?.host;
-    const texts = (each.failure?.causes ?? []).map(({ resource, message }) => {
+    const textOf = ({ urn, message }: Cause) => {
       // Proxmox VE answers with this status for a host that it cannot reach.
       if (away && message.includes("HTTP 595")) return `cannot be compared while ${away} is off for its maintenance`;
-      return resource ? `${resource}: ${message}` : message;
-    });
-    const causes = [...new Set(texts)];
+      return labeled(urn, message);
+    };
+    const causes = each.failure?.causes ?? [];
     // If the comparison itself is allowed, the program has refused a difference.
     const isCompared = refusalOf("up --refresh", conditions) === undefined;
-    const refused = causes.filter((cause) => isCompared && conditions.some(({ text }) => cause.includes(text)));
-    const failures = each.skipped ? [`skipped, ${each.skipped}`] : causes.filter((cause) => !refused.includes(cause));
+    const refused = causes.filter(({ reason }) => isCompared && reason === "condition");
+    const others = new Set(causes.filter((cause) => !refused.includes(cause)).map(textOf));
+    const failures = each.skipped ? [`skipped, ${each.skipped}`] : [...others];
     found.failures.push(...named(failures));
-    found.drift.push(...named(refused.map((cause) => `has a change that \`up\` refuses now: ${cause}`)));
+    found.drift.push(...named(refused.map((cause) => `has a change that \`up\` refuses now: ${textOf(cause)}`)));
     if (each.result === "planned") found.drift.push(...named(differencesOf(each)));
   }
   return { ...found, drift: sorted(found.drift), certificates: sorted(found.certificates) };
@@ -71,7 +73,7 @@ function differencesOf({ changes, comparison, unchangedResources }: StackOutcome
   if (comparison?.after.release && !comparison.before.release && unchangedResources === 0) return ["is not deployed"];
   if (changes.length === 0) return ["`up` has not finished, or would change the stack's outputs"];
   return changes.map(({ urn, operation, properties, effect = properties.join(", ") }) =>
-    [`${resourceOf(urn)} ${verbs[operation]}`, effect].filter(Boolean).join(": "),
+    [`${labelOf(urn)} ${verbs[operation]}`, effect].filter(Boolean).join(": "),
   );
 }
 

@@ -134,7 +134,7 @@ async function addExisting(run: Import, creations: DeploymentResource[]): Promis
   });
   const read = new Map(resourcesOf(refreshed).map((each) => [each.urn, withoutPodVolumes(each, found)]));
 
-  const warnings: string[] = [];
+  const foreign = new Map<string, string>();
   const kept: DeploymentResource[] = [];
   // The firewall of a VM follows the VM, which can be on another host than planned.
   for (const each of planned.toSorted((a, b) => Number(isVm(b)) - Number(isVm(a)))) {
@@ -142,18 +142,19 @@ async function addExisting(run: Import, creations: DeploymentResource[]): Promis
     const vm = kept.find((other) => isVm(other) && nameOf(other.urn) === nameOf(each.urn));
     if (!object || isAbsent(object, vm)) continue;
     const reason = foreignReason(each, object, found);
-    if (reason) warnings.push(reason);
+    if (reason) foreign.set(each.urn, reason);
     else
       kept.push(
         vm && isOfFamily(each.type, "proxmox") ? withValues(object, { nodeName: vm.outputs?.nodeName }) : object,
       );
   }
+  const warnings = [...foreign.values()];
   const missing = candidates.filter(({ urn }) => !kept.some((each) => each.urn === urn));
   const lost = missing.find(
     (each) => isVm(each) && cluster?.survey.nodes.some(({ name }) => name === nameOf(each.urn)),
   );
   if (lost) {
-    const reason = warnings.find((text) => text.includes(` ${nameOf(lost.urn)} `)) ?? `Proxmox VE has no VM ${lost.id}`;
+    const reason = foreign.get(lost.urn) ?? `Proxmox VE has no VM ${lost.id}`;
     throw new Error(
       `${nameOf(lost.urn)} runs, but its VM was not found: ${reason}; check the stack file and the privileges`,
     );

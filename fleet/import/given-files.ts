@@ -1,6 +1,7 @@
 /** Finds the nodes that run the user's patch files, so that the stack file can refer to them. */
 import { type PatchReader, withPatchesRead } from "../../config/patch-sources.ts";
 import { plainSecretProblems } from "../../config/plain-secrets.ts";
+import { sitePath } from "../../config/site-files.ts";
 import { messageOf } from "../../facts/message.ts";
 import { listAt, type Plain } from "../../machines/config/stack-patches.ts";
 import { differencesOf } from "../../operations/import/differences.ts";
@@ -37,7 +38,7 @@ export function readGivenFile(name: string, read: PatchReader): GivenFile {
   const [{ message = "", allowed = "" } = {}] = problems;
   if (message)
     throw new UsageError(
-      `--patch: ${message.includes(name) ? "" : `${name} `}${message}${allowed && `; allowed: ${allowed}`}`,
+      `--patch: ${sitePath(name).problem ? `${name} ` : ""}${message}${allowed && `; allowed: ${allowed}`}`,
     );
   return { name, documents: listAt<Plain | Plain[]>(value, "machine.patches").flat() };
 }

@@ -4,7 +4,7 @@ import { type HostGroup, hostGroups } from "../../config/host-groups.ts";
 import type { SharedConfig } from "../../config/index.ts";
 import { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { groupVariables, type Variables } from "../../machines/proxmox/credentials.ts";
-import { checkEndpoints } from "../../machines/proxmox/group-access.ts";
+import { checkEndpoints, describeEndpointProblem } from "../../machines/proxmox/group-access.ts";
 import type { VmAddress } from "../../machines/proxmox/vm-control.ts";
 import { type Get, resultOf } from "../doctor/findings.ts";
 import { accountOf, type Need, Permissions } from "../doctor/needs.ts";
@@ -20,7 +20,8 @@ export async function requireAllEndpoints(api: ProxmoxApi): Promise<void> {
     ([host, reason]) =>
       `cannot import until the endpoint of ${host} answers: ${reason}; if the host is lost for good, remove it from the stack files`,
   );
-  if (problems.length + down.length > 0) throw new Error([...problems, ...down].join("\n"));
+  if (problems.length + down.length > 0)
+    throw new Error([...problems.map(describeEndpointProblem), ...down].join("\n"));
 }
 
 /** @param vms of the nodes; they do not have to exist @throws Error with the commands that grant what is missing */

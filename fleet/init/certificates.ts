@@ -45,14 +45,16 @@ export async function confirmCertificate(
 ): Promise<void> {
   const digits = (text: string) => text.replaceAll(":", "").toUpperCase();
   if (fingerprints.map(digits).includes(digits(fingerprint256))) return;
-  const problem = `this machine does not trust the certificate of ${endpoint}, which has the fingerprint`;
+  const problem = `does not trust the certificate of ${endpoint}, which has the fingerprint`;
   const source = "`pvenode cert info` on the host";
   if (dialog.ask && fingerprints.length === 0) {
-    dialog.tell(problem.replace("this", "This"));
+    dialog.tell(`This machine ${problem}`);
     dialog.tell(`  ${fingerprint256}`);
     if (await agrees(dialog, `Does ${source} show the same?`, "no")) return;
   }
-  throw new UsageError(`${problem} ${fingerprint256}; if ${source} shows the same, pass it with --fingerprint`);
+  throw new UsageError(
+    `this machine ${problem} ${fingerprint256}; if ${source} shows the same, pass it with --fingerprint`,
+  );
 }
 
 /** Returns why no authority would make later commands accept a certificate. */

@@ -1,22 +1,16 @@
-import {
-  effectPrefix,
-  leavesCluster,
-  outdatedRecords,
-  refusalPrefix,
-  uncheckedNodes,
-  upgradePrefix,
-  valuesPrefix,
-} from "../../facts/message.ts";
+import { describeChange, type PlannedChange, type PlannedUpgrade, type Warning } from "../../facts/effects.ts";
+import { decodeProgress, decodeReport, type Report } from "../../facts/reports.ts";
 import { isOfFamily, types } from "../../facts/resource-types.ts";
-import { fullTypeOf, nameOf, typeOf } from "../../facts/urn.ts";
+import { fullTypeOf } from "../../facts/urn.ts";
 import type { EngineEvent } from "../engine/engine.ts";
 import type { DeploymentResource } from "../state/format.ts";
+import { labeled, labelOf } from "./labels.ts";
 
 export interface ProgressView {
   done: number;
   /** Expected number of resources, from a preview; otherwise the number of resources seen so far. */
   total: number;
-  /** The latest message of the program, then the current operations, longest first: `creating VmLegacy lunacp01`. */
+  /** The latest message of the program, then the current operations, longest first: `creating VM lunacp01`. */
   current: string[];
 }
 
@@ -35,6 +29,15 @@ export interface Change {
   effect?: string;
   /** Changed settings of a node or a VM: `memoryMiB: 4096 -> 8192`; only in a preview. Contains no secrets. */
   values?: string[];
+}
+
+/** The data that the program has reported in one operation. */
+export interface Reported {
+  /** By URN. */
+  changes: Map<string, PlannedChange>;
+  upgrade?: PlannedUpgrade;
+  /** The warnings that have a meaning, by their text, which begins with their resource. */
+  warnings: Map<string, Warning>;
 }
 
 const progressVerbs: Record<string, string> = {
@@ -63,14 +66,9 @@ const messageMs = 45_000;
 export class Tracker {
   readonly errors: Message[] = [];
   readonly warnings: Message[] = [];
-  /** Those warnings of a preview that `up` refuses. */
-  readonly refusals: string[] = [];
+  readonly reported: Reported = { changes: new Map(), warnings: new Map() };
   /** Outputs of the stack after the operation, without secrets. */
   outputs?: Record<string, unknown>;
-  /** Planned upgrade of the cluster; only in a preview. */
-  upgrade?: string;
-  /** True if a preview does not know whether all nodes are in their cluster. */
-  hasUncheckedNodes = false;
   /** True if an update would record other values as public. */
   hasOutdatedRecords = false;
   readonly failed = new Set<string>();
@@ -83,8 +81,6 @@ export class Tracker {
   private readonly changed = new Map<string, Change>();
   private readonly same = new Set<string>();
   private readonly recentMessages = new Map<string, { text: string; atMs: number }>();
-  /** Effects that components reported before a change. */
-  private readonly effects = new Map<string, string>();
   private readonly values = new Map<string, string[]>();
   private outputsDiffer = false;
   /** Whether the cluster has got another parent. */
@@ -109,7 +105,7 @@ export class Tracker {
       total: Math.max(this.expected, this.seen.size),
       current: [
         ...recentMessages.map(({ text }) => text),
-        ...[...this.running].map(([urn, operation]) => `${operation} ${typeOf(urn)} ${nameOf(urn)}`),
+        ...[...this.running].map(([urn, operation]) => `${operation} ${labelOf(urn)}`),
       ],
     };
   }
@@ -127,9 +123,9 @@ export class Tracker {
   /** Changed resources, without the stack and its components. */
   get changes(): Change[] {
     return [...this.changed.values()].map((change) => {
-      const effect = this.effects.get(change.urn);
+      const planned = this.reported.changes.get(change.urn);
       const values = this.values.get(change.urn);
-      return { ...change, ...(effect === undefined ? {} : { effect }), ...(values && { values }) };
+      return { ...change, ...(planned && { effect: describeChange(planned) }), ...(values && { values }) };
     });
   }
 
@@ -184,19 +180,34 @@ export class Tracker {
     this.failedCreates.length = 0;
   }
 
+  warningsWith(reason: Warning["reason"]): Warning[] {
+    return [...this.reported.warnings.values()].filter((warning) => warning.reason === reason);
+  }
+
+  clearWarnings(): void {
+    this.warnings.length = 0;
+    this.reported.warnings.clear();
+  }
+
+  private receive(report: Report, urn = ""): void {
+    if (report.kind === "change") this.reported.changes.set(urn, report.change);
+    else if (report.kind === "values") this.values.set(urn, report.lines);
+    else if (report.kind === "outdated-records") this.hasOutdatedRecords = true;
+    else if (report.kind === "upgrade") this.reported.upgrade = report.upgrade;
+    else {
+      const text = labeled(urn, withoutColors(report.warning.text));
+      this.reported.warnings.set(text, { ...report.warning, text });
+    }
+  }
+
   private listen(event: NonNullable<EngineEvent["diagnosticEvent"]>): void {
-    // Without color tags such as `<{%fg 1%}>`.
-    const text = event.message.replace(/<\{%.*?%\}>/g, "").trim();
-    if (text.startsWith(refusalPrefix)) this.refusals.push(text.slice(refusalPrefix.length));
-    if (text === outdatedRecords) this.hasOutdatedRecords = true;
-    if (text === uncheckedNodes) this.hasUncheckedNodes = true;
+    const text = withoutColors(event.message);
+    const report = decodeReport(event.severity, text);
+    if (report) this.receive(report, event.urn);
     if (event.severity === "info" && event.urn) {
-      if (text.startsWith(upgradePrefix)) this.upgrade = text;
-      else if (isComponent(event.urn) || isWaitingBootstrap(event.urn, text))
-        this.recentMessages.set(event.urn, { text, atMs: performance.now() });
-      else if (text.startsWith(effectPrefix)) this.effects.set(event.urn, text.slice(effectPrefix.length));
-      else if (text.startsWith(leavesCluster)) this.effects.set(event.urn, text);
-      else if (text.startsWith(valuesPrefix)) this.values.set(event.urn, text.split("\n").slice(1));
+      // The display has one line for each stack.
+      const [line] = (isComponent(event.urn) ? text : decodeProgress(text))?.split("\n") ?? [];
+      if (line) this.recentMessages.set(event.urn, { text: line, atMs: performance.now() });
     }
     if (event.ephemeral || (event.severity !== "error" && event.severity !== "warning")) return;
     const message = { urn: event.urn || undefined, text };
@@ -216,8 +227,9 @@ function isComponent(urn: string): boolean {
   return isOfFamily(fullTypeOf(urn), "orrery");
 }
 
-function isWaitingBootstrap(urn: string, text: string): boolean {
-  return urn.endsWith("-bootstrap") && text.startsWith("waiting for ");
+/** Removes color tags such as `<{%fg 1%}>`. */
+function withoutColors(message: string): string {
+  return message.replace(/<\{%.*?%\}>/g, "").trim();
 }
 
 function propertiesOf(step: Step): string[] {

@@ -1,3 +1,4 @@
+import { factsOfState } from "../../operations/health/node-states.ts";
 import { backupText } from "../backup/backup-status.ts";
 import { type ItemStatus, itemText } from "../backup/data-status.ts";
 import { type ClusterView, expiryOf, type FleetView, isControlPlane, levelOf, type NodeView } from "./fleet-view.ts";
@@ -103,7 +104,7 @@ function nodeRow(cluster: string, node: NodeView): Html {
   const place = host ? html`<a href="#${idOf("host", host)}">${host}</a>` : vmId === undefined && "bare metal";
   const size = cores && memoryMiB ? `${count(cores, "core")}, ${gib(memoryMiB)} GiB` : "";
   // Kubernetes reports a node as ready for some time after its machine has stopped.
-  const text = node.absence ?? (node.isDown && !state.startsWith("not ") ? "off" : state);
+  const text = node.absence ?? (node.isDown && !factsOfState(state).isDown ? "off" : state);
   return html`<tr id="${idOf("node", cluster, name)}"><th>${name}<td>${badge(levelOf(node), text)}<td>${roleOf(node)}
     <td>${place}<td>${vmId}<td>${size}<td>${addresses.map((address) => html`<code>${address}</code> `)}</tr>`;
 }

@@ -1,5 +1,6 @@
 /** Combines the stacks of `status --json` to clusters and hosts. Pure functions. */
 import { type Condition, plannedAbsence } from "../../operations/conditions/conditions.ts";
+import { factsOfState } from "../../operations/health/node-states.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import type { FleetOutcome, StackOutcome } from "../run/outcome.ts";
 import type { ClusterDetails } from "../summary/cluster-details.ts";
@@ -113,7 +114,7 @@ function clusterOf(
       host: guest?.host ?? node.host,
       cores: guest?.cores ?? plan?.cores,
       memoryMiB: guest?.memoryMiB ?? plan?.memoryMiB,
-      isDown: node.state.startsWith("not ") || isOff(guest ?? node),
+      isDown: factsOfState(node.state).isDown || isOff(guest ?? node),
       ...(absence ? { absence } : {}),
     };
   });
@@ -150,7 +151,7 @@ function healthOf({ result, conditions: [condition] = [] }: StackOutcome, all: N
   const down = nodes.filter(({ isDown }) => isDown).length;
   if (down > 0) return { level: down === nodes.length ? "bad" : "warn", text: `${down} not ready` };
   if (known) return known;
-  const cordoned = nodes.filter(({ state }) => state.includes("cordoned")).length;
+  const cordoned = nodes.filter(({ state }) => factsOfState(state).isCordoned).length;
   return cordoned > 0 ? { level: "warn", text: `${cordoned} cordoned` } : { level: "ok", text: "Healthy" };
 }
 
@@ -166,7 +167,7 @@ export function levelOf({ isDown, state, absence }: NodeView): Level {
   if (absence) return "none";
   if (isDown) return "bad";
   if (state === "ready") return "ok";
-  return state.startsWith("ready") ? "warn" : "none";
+  return factsOfState(state).isReady ? "warn" : "none";
 }
 
 /** Describes the time until a certificate expires. `up` renews client certificates in their last 30 days. */

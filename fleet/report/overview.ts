@@ -1,4 +1,6 @@
 /** The top of the page: totals, and what needs attention. */
+
+import { factsOfState } from "../../operations/health/node-states.ts";
 import { expectedNodes, type FleetView, isDeployed, type Note } from "./fleet-view.ts";
 import { impactsOf } from "./host-failure.ts";
 import { badge, count, type Html, html, idOf, message } from "./html.ts";
@@ -30,7 +32,7 @@ export function overviewSection(view: FleetView): Html {
   </div></section>`;
   return html`<ul class="tiles">
     ${tile("clusters healthy", deployed.filter(({ health }) => health.level === "ok").length, deployed.length)}
-    ${tile("nodes ready", nodes.filter(({ state, isDown }) => state.startsWith("ready") && !isDown).length, nodes.length)}
+    ${tile("nodes ready", nodes.filter(({ state, isDown }) => factsOfState(state).isReady && !isDown).length, nodes.length)}
     ${
       known.length > 0
         ? tile("hosts online", known.filter(({ state }) => state === "online").length, hosts.length)
@@ -62,8 +64,8 @@ export function findingsOf(view: FleetView): Finding[] {
     } else if (down.length > 0) {
       own.push({ level: health.level, text: `has ${count(down.length, "node")} down: ${down.join(", ")}` });
     }
-    for (const { name, state } of summary?.downstream ?? []) {
-      if (/^(unknown|(\d+) of \2 machines ready)$/.test(state)) continue;
+    for (const { name, state, machines } of summary?.downstream ?? []) {
+      if (!machines || (machines.total > 0 && machines.ready === machines.total)) continue;
       own.push({ level: "warn", text: `has the downstream cluster ${name} with ${state}` });
     }
     return [...own, ...notes].map((note) => ({ ...note, subject: name, id: idOf("cluster", name) }));

@@ -1,14 +1,15 @@
 import { types } from "../../facts/resource-types.ts";
 import { chainOf, fullTypeOf } from "../../facts/urn.ts";
-import type { StackOutcome } from "../run/outcome.ts";
+import { reported, type StackOutcome } from "../run/outcome.ts";
 import type { StackReview } from "./stack-review.ts";
 
 /** Assumed minutes for each kind of work. Nodes are created at the same time, and change one at a time. */
 const assumed = { image: 2, newNodes: 5, reboot: 4, kubernetes: 1, removal: 2, nodeChange: 0.5, addon: 1 };
 
 /** Returns how long `up` takes: as measured on the cluster's last upgrade, or else a rough estimate. */
-export function durationOf({ upgrade = "", changes, comparison }: StackOutcome, review: StackReview): string {
-  const measured = /^ +Duration +(about .*)$/m.exec(upgrade)?.[1];
+export function durationOf(outcome: StackOutcome, review: StackReview): string {
+  const { changes, comparison } = outcome;
+  const measured = outcome[reported]?.upgrade?.duration;
   if (measured) return measured;
   const { before, after } = comparison ?? {};
   const hasNewKubernetes = before?.release && before.release.kubernetes !== after?.release?.kubernetes;

@@ -1,8 +1,8 @@
 /** Formats a preview for a pull request. The text has no times or paths, so the same plan gives the same text. */
 import { ConfigError, describe } from "../../config/problems.ts";
+import { upgradeLines } from "../../facts/effects.ts";
 import { messageOf } from "../../facts/message.ts";
-import { withNodeNames } from "../progress/format.ts";
-import { describeChanges, type FleetOutcome, type StackOutcome } from "../run/outcome.ts";
+import { describeChanges, type FleetOutcome, reported, type StackOutcome } from "../run/outcome.ts";
 import { changeLines } from "../summary/outcome-text.ts";
 import { durationOf } from "./duration.ts";
 import { codeBlock, item, sentence, table } from "./markdown-text.ts";
@@ -48,7 +48,7 @@ export function previewMarkdown({ stacks, ok }: FleetOutcome): { text: string; o
     ({ outcome, review }) => /planned|failed/.test(outcome.result) || review.warnings.length > 0,
   );
   const sections = [...refused, ...detailed.filter((each) => !refused.includes(each))];
-  return { text: withNodeNames(fitted(head, sections)), ok: ok && refused.length === 0 };
+  return { text: fitted(head, sections), ok: ok && refused.length === 0 };
 }
 
 /** Formats a problem that has stopped the preview before any stack. */
@@ -84,7 +84,12 @@ function rowOf({ outcome, review }: Reviewed): string[] {
   if (outcome.result === "skipped") return [name, sentence(`skipped, ${outcome.skipped}`), "", ""];
   if (review.refusals.length > 0) return [name, "❌ refused", "", ""];
   const mark = review.deletions.length > 0 ? "⚠️ " : "";
-  return [name, mark + describeChanges(outcome), String(review.reboots.length || "none"), durationOf(outcome, review)];
+  return [name, mark + describeChanges(outcome), rebootCount(review), durationOf(outcome, review)];
+}
+
+/** Returns a text such as `1, and 1 unknown`. */
+function rebootCount({ reboots, unknown }: StackReview): string {
+  return [reboots.length, unknown.length > 0 && `${unknown.length} unknown`].filter(Boolean).join(", and ") || "none";
 }
 
 function sectionOf({ outcome, review }: Reviewed): string {
@@ -95,9 +100,11 @@ function sectionOf({ outcome, review }: Reviewed): string {
     if (review[key].length > 0) parts.push(`**${title}**`, review[key].map(item).join("\n"));
     if (key === "versions" && review.reboots.length > 0)
       parts.push("**Nodes that reboot**", item(counted(review.reboots)));
+    if (key === "versions" && review.unknown.length > 0)
+      parts.push("**Nodes that may reboot**", item(review.unknown.join(", ")));
   }
-  if (outcome.upgrade)
-    parts.push("**Steps of the upgrade**", codeBlock(outcome.upgrade.replace(/^.*\n/, "").replace(/^ {2}/gm, "")));
+  const upgrade = outcome[reported]?.upgrade;
+  if (upgrade) parts.push("**Steps of the upgrade**", codeBlock(upgradeLines(upgrade).join("\n")));
   return parts.join("\n\n");
 }
 

@@ -1,10 +1,11 @@
 /** Selects from the preview of a stack what a reviewer must know. */
 
+import { describeChange, type EffectKind, type PlannedChange } from "../../facts/effects.ts";
 import { types } from "../../facts/resource-types.ts";
-import { fullTypeOf, isPartOf, nameOf, resourceOf } from "../../facts/urn.ts";
-import type { StackOutcome } from "../run/outcome.ts";
+import { isPartOf, nameOf } from "../../facts/urn.ts";
+import { labeled } from "../progress/labels.ts";
+import { reported, type StackOutcome } from "../run/outcome.ts";
 import { type Comparison, type StackView, type Versions, viewOf } from "./comparison.ts";
-import { rebootsOf } from "./reboots.ts";
 
 export interface StackReview {
   /** Reasons why the preview has failed, or why `up` will. */
@@ -13,6 +14,8 @@ export interface StackReview {
   newNodes: string[];
   /** Names of the nodes that reboot, once for each reboot. */
   reboots: string[];
+  /** Names of the nodes for which the preview cannot tell whether they reboot. */
+  unknown: string[];
   /** Effects on the nodes that stay, each with the nodes' names. */
   nodeChanges: string[];
   /** Nodes, volumes and clusters that are deleted. */
@@ -22,45 +25,38 @@ export interface StackReview {
   warnings: string[];
 }
 
-const isDeletion = (warning: string) => /permanently deleted|will be deleted with/.test(warning);
-
 export function reviewOf(outcome: StackOutcome): StackReview {
   const comparison = outcome.comparison ?? { before: viewOf({}), after: viewOf({}) };
   const { before, after } = comparison;
-  const refusals = refusalsOf(outcome);
-  // The remaining time would make each run's text different.
-  const warnings = sorted(outcome.warnings.map((text) => text.replace(/; \d+ (minutes|hours) remaining/, ""))).filter(
-    (text) => !refusals.some((refusal) => text.endsWith(refusal)),
-  );
+  const effectsOf = (wanted: EffectKind) => (outcome.effects ?? []).filter(({ kind }) => kind === wanted);
+  const textsOf = (kind: EffectKind) => effectsOf(kind).map(({ text }) => text);
+  const nodesOf = (kind: EffectKind) => effectsOf(kind).flatMap(({ node = [] }) => node);
+  const causes = (outcome.failure?.causes ?? []).map(({ urn, message }) => labeled(urn, message));
   const roles: Record<string, string> = { controlplane: "control plane" };
-  const hasNewTalos = before.release?.talos !== after.release?.talos;
   const newClusters = after.downstream.clusters.filter((name) => !before.downstream.clusters.includes(name));
   return {
-    refusals,
+    refusals: sorted([...causes, ...textsOf("refusal")]),
     versions: versionsOf(comparison),
     newNodes: missingIn(before.nodes, after.nodes).map(
       ({ name, role, host }) => `${name}: ${roles[role] ?? role} on ${host ?? "bare metal"}`,
     ),
-    reboots: after.nodes.flatMap(({ name }) =>
-      rebootsOf(name, outcome, hasNewTalos && before.nodes.some((node) => node.name === name)),
-    ),
+    reboots: after.nodes.flatMap(({ name }) => nodesOf("reboot").filter((node) => node === name)),
+    unknown: sorted(nodesOf("unknown")),
     nodeChanges: nodeChangesOf(outcome, after),
-    deletions: [...deletedNodes(outcome, comparison), ...warnings.filter(isDeletion)],
+    deletions: sorted([...leavingMetal(comparison, nodesOf("wipe")), ...textsOf("data-loss")]),
     addons: addonsOf(outcome, comparison),
     downstream: newClusters.map((name) => `${name}: new`),
-    warnings: warnings.filter((text) => !isDeletion(text)),
+    warnings: warningsOf(outcome),
   };
 }
 
-function refusalsOf({ failure, refusals = [], changes, upgrade = "" }: StackOutcome): string[] {
-  return sorted([
-    ...(failure?.causes ?? []).map(({ resource, message }) => (resource ? `${resource}: ${message}` : message)),
-    ...refusals,
-    ...changes.flatMap(({ urn, effect }) =>
-      effect?.includes("which `up` rejects") ? `${nameOf(urn)}: ${effect}` : [],
-    ),
-    ...[...upgrade.matchAll(/^ +Blocked by +(.*)$/gm)].map(([, reason]) => `the upgrade is blocked: ${reason}`),
-  ]);
+/** Omits the warnings that have their own lists. */
+function warningsOf(outcome: StackOutcome): string[] {
+  const texts = outcome.warnings.flatMap((text) => {
+    const { effects = [], stableText = text } = outcome[reported]?.warnings.get(text) ?? {};
+    return effects.includes("refusal") || effects.includes("data-loss") ? [] : stableText;
+  });
+  return sorted(texts);
 }
 
 function versionsOf({ before, after }: Comparison): string[] {
@@ -79,16 +75,13 @@ function versionChanges(old: Versions | undefined, next: Versions): string[] {
     .map(([part, name]) => `${name} ${old?.[part] ? `${old[part]} -> ` : ""}${next[part]}`);
 }
 
-function nodeChangesOf({ changes }: StackOutcome, { nodes }: StackView): string[] {
+function nodeChangesOf(outcome: StackOutcome, { nodes }: StackView): string[] {
   const byEffect = new Map<string, string[]>();
   for (const { name } of nodes) {
-    const effects = changes.flatMap(({ urn, effect, values = [] }) =>
-      nameOf(urn) === name && (effect || values.length > 0)
-        ? [effect ?? "settings of the VM", ...values].join("\n")
-        : [],
-    );
-    // The versions and the refusals have their own lists.
-    for (const effect of sorted(effects).filter((text) => !/, after the upgrade$|`up` rejects/m.test(text))) {
+    const effects = outcome.changes
+      .filter(({ urn }) => nameOf(urn) === name)
+      .flatMap(({ urn, values }) => changeText(outcome[reported]?.changes.get(urn), values) ?? []);
+    for (const effect of sorted(effects)) {
       byEffect.set(effect, [...(byEffect.get(effect) ?? []), name]);
     }
   }
@@ -97,19 +90,23 @@ function nodeChangesOf({ changes }: StackOutcome, { nodes }: StackView): string[
   );
 }
 
-function deletedNodes({ changes }: StackOutcome, { before, after }: Comparison): string[] {
-  const vms = changes.filter(({ urn, operation }) => fullTypeOf(urn) === types.vm && /delete|replace/.test(operation));
-  const metal = missingIn(after.nodes, before.nodes).filter(({ host }) => host === undefined);
-  return sorted([
-    ...vms.map(
-      ({ urn, operation }) =>
-        `${nameOf(urn)}: its VM and all its disks${operation === "replace" ? ", which are created again" : ""}`,
-    ),
-    ...metal.map(({ name }) => `${name}: leaves the cluster; the machine is kept`),
-    ...changes.flatMap(({ urn, operation }) =>
-      operation === "delete" && fullTypeOf(urn) === types.volumeClaim ? resourceOf(urn) : [],
-    ),
-  ]);
+/** The versions and the refusals have their own lists. */
+function changeText(change: PlannedChange | undefined, values: string[] = []): string | undefined {
+  if (!change) return values.length > 0 ? ["settings of the VM", ...values].join("\n") : undefined;
+  const { impact, patched } = change;
+  if (patched?.what) return [describeChange({ ...change, what: patched.what }), ...patched.values].join("\n");
+  return impact === "refusal" || impact === "after-upgrade"
+    ? undefined
+    : [describeChange(change), ...values].join("\n");
+}
+
+/** A machine is only kept if it becomes another node. */
+function leavingMetal({ before, after }: Comparison, wiped: string[]): string[] {
+  const kept = missingIn(after.nodes, before.nodes).filter(({ name, host }) => !host && !wiped.includes(name));
+  return [
+    ...wiped.map((name) => `${name}: leaves the cluster and is wiped; only Talos and its user volumes stay`),
+    ...kept.map(({ name }) => `${name}: leaves the cluster; the machine is kept`),
+  ];
 }
 
 function addonsOf({ changes, moves }: StackOutcome, { cluster, before, after }: Comparison): string[] {

@@ -1,9 +1,19 @@
 import { cli, cliWithoutStack } from "../../config/command-name.ts";
-import { lostEngine } from "../../facts/message.ts";
+import { decodeProgress, type FailureReason, failureReasonOf } from "../../facts/reports.ts";
 import { types } from "../../facts/resource-types.ts";
 import { fullTypeOf, nameOf, resourceOf } from "../../facts/urn.ts";
 import { passphraseRemedy } from "../backend/local-backend.ts";
+import { labeled } from "../progress/labels.ts";
 import type { Tracker } from "../progress/tracker.ts";
+
+export interface Cause {
+  /** Type and name of the resource, as Pulumi shows them. */
+  resource?: string;
+  urn?: string;
+  message: string;
+  /** Only for the failures that commands treat differently. */
+  reason?: FailureReason;
+}
 
 export interface Failure {
   /** Phase in which the operation failed: `deploying`. */
@@ -11,7 +21,7 @@ export interface Failure {
   /** Whether the run was stopped by a user. */
   interrupted: boolean;
   /** One entry for every resource that failed, or one without resource. */
-  causes: { resource?: string; message: string }[];
+  causes: Cause[];
   state: string;
   next: string;
 }
@@ -20,7 +30,6 @@ export interface Failure {
 const generic = [
   /^(update|preview|destroy|resource .*) failed$/,
   /^one or more errors occurred/,
-  new RegExp(lostEngine),
   // After a failure, the engine closes its providers while the program can still call their functions.
   /grpc: the client connection is closing/,
   // A program that has failed no longer answers the hooks that were still running.
@@ -31,8 +40,6 @@ const generic = [
 const stopped = [
   ...generic,
   /^(update|preview|destroy|refresh) cancell?ed$/,
-  /^the engine exited unexpectedly/,
-  /^(interrupted|stop requested)$/,
   // Calls between the engine, its providers and the program that were cut off.
   /rpc error: code = Canceled|context canceled|code = Unavailable desc = error reading from server|Resource monitor is terminating/,
   /\b(1 CANCELLED|14 UNAVAILABLE): /,
@@ -69,13 +76,16 @@ const remedies = () => [
     remedy: `if the host no longer exists, remove its files from the state (${cli("pulumi")} state delete <URN>)`,
   },
   {
-    pattern: /^Command \S+-router: [\s\S]*dial tcp/,
+    type: types.remoteCommand,
+    pattern: /dial tcp/,
     remedy: "if the router no longer exists, remove it from the state (docs/router.md#a-router-that-no-longer-exists)",
   },
 ];
 
-export function remedyFor(messages: string[]): string | undefined {
-  return remedies().find(({ pattern }) => messages.some((message) => pattern.test(message)))?.remedy;
+export function remedyFor(causes: Cause[]): string | undefined {
+  return remedies().find(({ type, pattern }) =>
+    causes.some(({ urn = "", message }) => (!type || type === fullTypeOf(urn)) && pattern.test(message)),
+  )?.remedy;
 }
 
 const untouched = "nothing was changed";
@@ -87,6 +97,8 @@ export interface FailureContext extends Pick<Failure, "during" | "interrupted"> 
   command: string;
   /** Command that restores the stack's cluster. @default none */
   restore?: string;
+  /** The error with which the run was stopped. @default none */
+  stopReason?: unknown;
 }
 
 export function failureOf(error: unknown, context: FailureContext): Failure {
@@ -94,17 +106,24 @@ export function failureOf(error: unknown, context: FailureContext): Failure {
   const ignored = interrupted ? stopped : generic;
   const causes = tracker.errors
     .filter(({ text }) => !ignored.some((pattern) => pattern.test(text)))
-    .map(({ urn, text }) => ({
-      resource: urn && fullTypeOf(urn) !== types.stack ? resourceOf(urn) : undefined,
-      message: withoutOrigin(text),
-    }));
+    .map(({ urn, text }) => causeOf(withoutOrigin(text), urn))
+    // The engine also ends the connection after any other failure.
+    .filter(({ reason }) => reason !== "lost-engine");
   const reported = [...new Map(causes.map((cause) => [`${cause.resource}/${cause.message}`, cause])).values()];
-  const last = { message: errorLines(error) };
-  const unique: Failure["causes"] =
-    reported.length > 0 || (interrupted && stopped.some((pattern) => pattern.test(last.message))) ? reported : [last];
-  const remedy = remedyFor(unique.map(({ resource, message }) => `${resource}: ${message}`)) ?? "fix the cause";
+  const last = errorLines(error);
+  const isOnlyStop =
+    interrupted &&
+    (error === context.stopReason ||
+      !last ||
+      failureReasonOf(last) === "lost-engine" ||
+      stopped.some((pattern) => pattern.test(last)));
+  const unique =
+    reported.length > 0 || isOnlyStop
+      ? reported
+      : [causeOf(last || "the engine exited unexpectedly; it may have been killed")];
+  const remedy = remedyFor(unique) ?? "fix the cause";
   const retry = `${interrupted ? "" : `${remedy}, then: `}${command}${touched ? " (continues from here)" : ""}`;
-  const isLost = unique.some(({ message }) => /cluster \S+ has lost its data/.test(message));
+  const isLost = unique.some(({ reason }) => reason === "lost-etcd");
   return {
     during,
     interrupted,
@@ -112,6 +131,12 @@ export function failureOf(error: unknown, context: FailureContext): Failure {
     state: touched ? stateOf(tracker, during) : untouched,
     next: isLost && restore ? restore : retry,
   };
+}
+
+function causeOf(message: string, urn?: string): Cause {
+  const reason = failureReasonOf(message);
+  const isOfResource = urn && fullTypeOf(urn) !== types.stack;
+  return { ...(isOfResource && { resource: resourceOf(urn), urn }), message, ...(reason && { reason }) };
 }
 
 /**
@@ -129,8 +154,8 @@ function withoutOrigin(message: string): string {
 }
 
 export function renderFailure({ causes, state, next }: Failure): string {
-  const errors = causes.map(({ resource, message }) =>
-    `  error: ${resource ? `${resource}: ` : ""}${readable(message)}`.replaceAll("\n", "\n    "),
+  const errors = causes.map(({ urn, message }) =>
+    `  error: ${labeled(urn, readable(message))}`.replaceAll("\n", "\n    "),
   );
   return [...errors, `  state: ${state}`, `  next:  ${next}`].join("\n");
 }
@@ -138,7 +163,9 @@ export function renderFailure({ causes, state, next }: Failure): string {
 /** Shortens quoted commands to a part of a line, and omits their progress. */
 function readable(message: string): string {
   return message
-    .replace(/\nwaiting for .*/g, "")
+    .split("\n")
+    .filter((line) => decodeProgress(line) === undefined)
+    .join("\n")
     .replace(/running "((?:[^"\\]|\\.)*)"/, (quote, command: string) =>
       command.length > 100 ? `running "${command.slice(0, 97)}..."` : quote,
     );
@@ -161,5 +188,5 @@ function errorLines(error: unknown): string {
   if (!(error instanceof Error) || !("commandResult" in error)) return text;
   const lines = text.split("\n").map((line) => line.trim().replace(/^(stderr|err\?): /, ""));
   const errors = [...new Set(lines.filter((line) => line.startsWith("error: ")))];
-  return errors.join("\n").replaceAll(/^error: /gm, "") || "the engine exited unexpectedly; it may have been killed";
+  return errors.join("\n").replaceAll(/^error: /gm, "");
 }

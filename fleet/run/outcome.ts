@@ -1,6 +1,7 @@
+import type { Effect } from "../../facts/effects.ts";
 import type { Condition } from "../../operations/conditions/conditions.ts";
 import type { Verb } from "../command-line/arguments.ts";
-import type { Change } from "../progress/tracker.ts";
+import type { Change, Reported } from "../progress/tracker.ts";
 import type { RecoveryStatus } from "../recovery-file/status.ts";
 import type { Comparison } from "../review/comparison.ts";
 import type { ClusterDetails } from "../summary/cluster-details.ts";
@@ -8,6 +9,9 @@ import type { DataCenter } from "../summary/data-center.ts";
 import type { Move } from "../summary/moves.ts";
 import type { ClusterSummary, SharedSummary } from "../summary/stack-summary.ts";
 import type { Failure } from "./failure.ts";
+
+/** A symbol, so that JSON omits the field. */
+export const reported: unique symbol = Symbol("reported");
 
 export interface StackOutcome {
   stack: string;
@@ -17,6 +21,10 @@ export interface StackOutcome {
   changes: Change[];
   /** Steps of the planned upgrade; only in a preview. */
   upgrade?: string;
+  /** Effects of `up` on nodes and data, and all that it refuses; only in a preview. @default none */
+  effects?: Effect[];
+  /** The data behind the texts of a preview. */
+  [reported]?: Reported;
   /** Those warnings that make `up` fail; only in a preview. @default none */
   refusals?: string[];
   /** Versions, nodes and add-ons before and after the changes; only in a preview that has run the engine. */

@@ -1,15 +1,19 @@
 import { orrery } from "../../config/command-name.ts";
-import { lostEngine } from "../../facts/message.ts";
+import { describeUpgrade } from "../../facts/effects.ts";
+import { messageOf } from "../../facts/message.ts";
+import { failureReasonOf } from "../../facts/reports.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { requireAllowed } from "../conditions/condition-reader.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import { setLabSecrets } from "../lab/random-secrets.ts";
 import { viewOf } from "../review/comparison.ts";
+import { plannedEffects } from "../review/planned-effects.ts";
 import { expiryProblem } from "../rotation/expired.ts";
 import { plainOutputs } from "../state/secrets.ts";
 import { requireReadableHosts } from "../state-repair/endpoints.ts";
 import { managedByGitIn } from "../state-repair/git-managed.ts";
 import { isUpToDate } from "./last-up.ts";
+import { reported } from "./outcome.ts";
 import type { StackRun } from "./stack-run.ts";
 import { excludeUnreadableImages } from "./unreadable-images.ts";
 
@@ -42,17 +46,26 @@ export async function preview(run: StackRun): Promise<void> {
     run.tracker.clearFailures();
     throw new Error(`cannot refresh the add-ons: ${expired}`);
   });
-  const { refusals, outputs } = run.tracker;
-  if (refusals.length > 0) outcome.refusals = refusals;
   outcome.comparison = {
     cluster: plan?.facts.name,
     before: viewOf(plainOutputs(stack.opened)),
-    after: viewOf(outputs),
+    after: viewOf(run.tracker.outputs),
   };
   if (plan) outcome.leftToGit = managedByGitIn(stack.opened, plan);
   outcome.result = !run.tracker.unchanged || outcome.leftToGit.length > 0 ? "planned" : "unchanged";
   outcome.unchangedResources = run.tracker.unchangedResources;
   if (run.stack === sharedStack) run.fleet.hasSharedChanges = outcome.result === "planned";
+}
+
+/** Adds the reports of the program to the outcome of a preview, even of one that has failed. */
+export function addReports({ outcome, tracker }: StackRun): void {
+  const reports = tracker.reported;
+  outcome[reported] = reports;
+  if (reports.upgrade) outcome.upgrade = describeUpgrade(reports.upgrade);
+  const refusals = [...reports.warnings.values()].filter(({ effects }) => effects?.includes("refusal"));
+  if (refusals.length > 0) outcome.refusals = refusals.map(({ text }) => text);
+  const effects = plannedEffects(outcome, reports);
+  if (effects.length > 0) outcome.effects = effects;
 }
 
 /** Plans a stack. Plans it again if the program lost the connection to its engine, because nothing was changed. */
@@ -71,7 +84,7 @@ export async function previewStack(
   try {
     await plan();
   } catch (error) {
-    const lost = error instanceof Error && error.message.includes(lostEngine);
+    const lost = failureReasonOf(messageOf(error)) === "lost-engine";
     if (!lost || run.stopped.aborted) throw error;
     await plan();
   }

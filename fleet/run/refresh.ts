@@ -73,7 +73,7 @@ async function refreshAll(run: StackRun, stack: EngineStack): Promise<boolean> {
     if (!run.tracker.errors.some(({ text }) => text.includes(unreachable))) throw error;
     // The provider reports each object, and recommends deleting it from the state.
     run.tracker.clearFailures();
-    run.tracker.warnings.length = 0;
+    run.tracker.clearWarnings();
     return false;
   }
 }

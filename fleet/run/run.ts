@@ -13,7 +13,7 @@ import { destroy } from "./destroy.ts";
 import { failureOf } from "./failure.ts";
 import { checkNewClusters } from "./new-clusters.ts";
 import { countChanges, describeChanges, type FleetOutcome, type StackOutcome } from "./outcome.ts";
-import { preview } from "./preview.ts";
+import { addReports, preview } from "./preview.ts";
 import type { RunOptions } from "./run-options.ts";
 import { orderOf, runSteps, type Steps } from "./schedule.ts";
 import { type FleetRun, StackRun } from "./stack-run.ts";
@@ -133,14 +133,15 @@ async function runStack(run: StackRun): Promise<boolean> {
       command: retryCommand(run),
       restore,
       interrupted: run.stopped.aborted,
+      stopReason: run.stopped.reason,
     });
-    const isExpected = fleet.options.untilRestore && failure.next === restore;
+    const isExpected = fleet.options.untilRestore && failure.causes.some(({ reason }) => reason === "lost-etcd");
     Object.assign(outcome, isExpected ? { result: "changed" } : { result: "failed", failure });
   }
   outcome.seconds = (performance.now() - startedMs) / 1000;
   const { verb } = fleet.request;
   if (run.touched || verb === "preview") outcome.changes = run.changes;
-  if (verb === "preview" && run.tracker.upgrade) outcome.upgrade = run.tracker.upgrade;
+  if (verb === "preview") addReports(run);
   if (verb !== "destroy") {
     const own = movesOf(stack, outcome.changes, run.plan?.addons ?? []);
     outcome.moves = [...own, ...downstreamMovesOf(stack, outcome.changes)];

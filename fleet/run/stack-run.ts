@@ -1,10 +1,11 @@
-import { resourceOf } from "../../facts/urn.ts";
+import type { Warning } from "../../facts/effects.ts";
 import type { Condition } from "../../operations/conditions/conditions.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import type { FleetRequest } from "../command-line/arguments.ts";
 import type { ConditionReader } from "../conditions/condition-reader.ts";
 import type { Engine, EngineStack, OperationOptions } from "../engine/engine.ts";
 import type { Display } from "../progress/display.ts";
+import { labeled } from "../progress/labels.ts";
 import { type Change, Tracker } from "../progress/tracker.ts";
 import type { Settled } from "../state-repair/settle.ts";
 import { emptyOutcome, type StackOutcome } from "./outcome.ts";
@@ -110,11 +111,16 @@ export class StackRun {
 
   /** Removes the warnings of earlier phases. A successful deployment repeats those that still apply. */
   clearEarlierWarnings(): void {
-    for (const tracker of this.trackers) if (tracker !== this.tracker) tracker.warnings.length = 0;
+    for (const tracker of this.trackers) if (tracker !== this.tracker) tracker.clearWarnings();
+  }
+
+  /** Warnings about work that a later run must do. */
+  get postponed(): Warning[] {
+    return this.trackers.flatMap((tracker) => tracker.warningsWith("postponed"));
   }
 
   get warnings(): string[] {
     const messages = this.trackers.flatMap((tracker) => tracker.warnings);
-    return [...new Set(messages.map(({ urn, text }) => (urn ? `${resourceOf(urn)}: ${text}` : text)))];
+    return [...new Set(messages.map(({ urn, text }) => labeled(urn, text)))];
   }
 }

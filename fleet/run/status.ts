@@ -2,6 +2,7 @@ import { orrery } from "../../config/command-name.ts";
 import { describeCanaries, nodesToCome } from "../../facts/canaries.ts";
 import { quickKubectl } from "../../operations/clients/query-cluster.ts";
 import { describeCondition } from "../../operations/conditions/conditions.ts";
+import { factsOfState } from "../../operations/health/node-states.ts";
 import { otherImages } from "../../operations/picture/running-release.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { backupStatus, storeOf } from "../backup/backup-status.ts";
@@ -64,7 +65,7 @@ export async function status(run: StackRun): Promise<void> {
   }
   if (picture && summary?.kind === "cluster" && conditions.length === 0) {
     const cluster = await picture.running();
-    const ready = summary.nodes.flatMap(({ name, state }) => (state.startsWith("ready") ? name : []));
+    const ready = summary.nodes.flatMap(({ name, state }) => (factsOfState(state).isReady ? name : []));
     const nodes = cluster.nodes.filter(({ name }) => ready.includes(name));
     warnings.push(...(await otherImages(picture.deployed, { ...cluster, nodes }, run.plan?.config)));
   }

@@ -1,14 +1,14 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { ConfigError } from "../../config/problems.ts";
-import { leavesVm } from "../../facts/message.ts";
+import type { Warning } from "../../facts/effects.ts";
 import { isOfFamily, types } from "../../facts/resource-types.ts";
 import { fullTypeOf, isPartOf, nameOf } from "../../facts/urn.ts";
 import { abandonRestore, restoreRecordIn } from "../../operations/backup/restore-record.ts";
-import { waitForNodes } from "../../operations/health/node-states.ts";
+import { factsOfState, waitForNodes } from "../../operations/health/node-states.ts";
 import { dependsOnNodes } from "../../operations/picture/running-release.ts";
 import { vmsOf } from "../../stacks/checks/vm-id-conflicts.ts";
-import { lostVm, sharedStack } from "../../stacks/names.ts";
+import { sharedStack } from "../../stacks/names.ts";
 import { type ClusterPlan, checkCluster } from "../../stacks/plan/plan.ts";
 import { requireAllowed } from "../conditions/condition-reader.ts";
 import type { EngineStack, OperationOptions, StackOutputs } from "../engine/engine.ts";
@@ -64,7 +64,7 @@ export async function up(run: StackRun): Promise<void> {
     const outputs = request.refresh
       ? await deployRefreshed(run, stack, () => deploy(run, stack))
       : await deploy(run, stack);
-    const postponed = run.warnings.filter((text) => text.includes(leavesVm));
+    const { postponed } = run;
     writeClusterFiles(folders, run.stack, outputs);
     if (plan && run.touched) await reportUnreadyNodes(run, plan, postponed);
     await (postponed.length > 0 ? clearLastUp : recordUp)(run, stack);
@@ -118,7 +118,7 @@ async function skip(run: StackRun, stack: EngineStack): Promise<boolean> {
   writeClusterFiles(folders, run.stack, outputs);
   run.begin("reading the result");
   const summary = await summaryOf(folders, run.stack, outputs);
-  if (summary?.kind === "cluster" && summary.nodes.some(({ state }) => !state.startsWith("ready"))) return false;
+  if (summary?.kind === "cluster" && summary.nodes.some(({ state }) => !factsOfState(state).isReady)) return false;
   if (await run.fleet.conditions.oldMarksWarning(stack)) return false;
   Object.assign(run.outcome, { upToDate: true, summary });
   return true;
@@ -162,12 +162,13 @@ async function checkClusters({ fleet: { engine, selection } }: StackRun): Promis
 
 async function hasChanges(run: StackRun, stack: EngineStack): Promise<boolean> {
   await previewStack(run, stack, false, false);
-  if (run.tracker.warnings.some(({ text }) => text.includes(lostVm))) {
+  if (run.tracker.warningsWith("lost-vm").length > 0) {
     await refreshResources(run, stack, machinesIn(stack), "searching for lost VMs");
     await previewStack(run, stack, false, false);
   }
   report(run);
-  const { unchanged, hasUncheckedNodes, hasOutdatedRecords } = run.tracker;
+  const { unchanged, hasOutdatedRecords } = run.tracker;
+  const hasUncheckedNodes = run.tracker.warningsWith("unchecked-nodes").length > 0;
   // `status` reports a failed `up` until another one succeeds, even if its change was reverted.
   return !unchanged || hasUncheckedNodes || hasOutdatedRecords || stack.hasFailedUp();
 }
@@ -222,12 +223,12 @@ async function upWithRetry(run: StackRun, stack: EngineStack, options: Operation
  * Nodes that do not become ready in time are reported as a warning, because the engine's operation succeeded.
  * @param postponed warnings that name nodes which can be off on purpose
  */
-async function reportUnreadyNodes(run: StackRun, { facts, config }: ClusterPlan, postponed: string[]): Promise<void> {
+async function reportUnreadyNodes(run: StackRun, { facts, config }: ClusterPlan, postponed: Warning[]): Promise<void> {
   const { kubeconfig } = clusterFiles(run.fleet.engine.folders, run.stack);
   if (!existsSync(kubeconfig)) return;
   run.begin("waiting for nodes");
-  const words = postponed.flatMap((text) => text.split(leavesVm)[1]?.split(";")[0]?.split(/,? /) ?? []);
-  const names = facts.nodes.map(({ name }) => name).filter((name) => !words.includes(name));
+  const held = postponed.flatMap(({ nodes = [] }) => nodes);
+  const names = facts.nodes.map(({ name }) => name).filter((name) => !held.includes(name));
   if (names.length === 0) return;
   const problems = await waitForNodes(kubeconfig, names, config.rollout.healthTimeoutSeconds, run.stopped);
   if (problems.length > 0) {

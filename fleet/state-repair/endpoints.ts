@@ -7,7 +7,7 @@ import { hostGroups, type ProxmoxServer } from "../../config/host-groups.ts";
 import { types } from "../../facts/resource-types.ts";
 import { isPartOf, nameOf, providerNameOf } from "../../facts/urn.ts";
 import { groupVariables, tokenSource, type Variables } from "../../machines/proxmox/credentials.ts";
-import { checkEndpoints } from "../../machines/proxmox/group-access.ts";
+import { checkEndpoints, describeEndpointProblem } from "../../machines/proxmox/group-access.ts";
 import { hostOf, nameGroups, storedGroups } from "../../machines/proxmox/stored-groups.ts";
 import { misreadNodes } from "../../stacks/checks/misread-vms.ts";
 import { proxmoxOf } from "../access/proxmox.ts";
@@ -29,7 +29,7 @@ export async function requireRightEndpoints(
   const hadOwn = storedGroups(resourcesOf(stack.opened)).some(({ listsHosts }) => listsHosts);
   if (!hostGroups(server).some(({ endpoint, hosts }) => endpoint || (hadOwn && hosts.length > 0))) return;
   const { problems, silent } = await checkEndpoints(await proxmoxOf(stack.engine, stack.name, server));
-  if (problems.length > 0) throw new Error(problems.join("\n"));
+  if (problems.length > 0) throw new Error(problems.map(describeEndpointProblem).join("\n"));
   const down = [...silent].find(([host]) => resourcesOf(stack.opened).some((each) => hostOf(each) === host));
   if (isRefresh && down) throw new Error(`cannot refresh until the endpoint of ${down[0]} answers: ${down[1]}`);
 }

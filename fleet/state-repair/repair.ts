@@ -1,6 +1,6 @@
 import { differenceOf, identityOf } from "../../facts/lost-objects.ts";
 import { isOfFamily, types } from "../../facts/resource-types.ts";
-import { resourceOf } from "../../facts/urn.ts";
+import { labelOf } from "../progress/labels.ts";
 import {
   type Bag,
   type DeploymentResource,
@@ -98,7 +98,7 @@ export function removeForeignObjects(
     if (!found || known.some((each) => each.id === id)) continue;
     const difference = differenceOf(resource, found.outputs);
     if (!difference) continue;
-    refused.push(`${resourceOf(resource.urn)} exists as ${id} but belongs to another tool: ${difference}`);
+    refused.push(`${labelOf(resource.urn)} exists as ${id} but belongs to another tool: ${difference}`);
     // Keeps the resource that it should have replaced.
     resources = resources
       .filter((each) => each !== found)

@@ -5,7 +5,6 @@
  */
 import { cli, stackFileCommand } from "../../config/command-name.ts";
 import { queryCluster } from "../../operations/clients/query-cluster.ts";
-import { noMachines } from "./downstream-states.ts";
 import type { ClusterSummary } from "./stack-summary.ts";
 
 interface ApplicationObject {
@@ -25,7 +24,7 @@ export function machineWarnings(
       ? `run ${stackFileCommand(`render ${management} --to <folder>`)}, commit and push; if Argo CD has already applied the result, see`
       : "see";
   return downstream
-    .filter(({ state }) => state === noMachines)
+    .filter(({ machines }) => machines?.total === 0)
     .map(
       ({ name }) =>
         `the downstream cluster ${name} has no machines: ${why} ${cli("kubectl")} get clusters.cluster.x-k8s.io,events --namespace ${name}`,

@@ -1,10 +1,11 @@
 import Table from "cli-table3";
 import { printable } from "../../config/printable.ts";
-import { nameOf, resourceOf, typeOf } from "../../facts/urn.ts";
+import { nameOf, typeOf } from "../../facts/urn.ts";
 import { type Condition, plannedAbsence } from "../../operations/conditions/conditions.ts";
 import { backupText } from "../backup/backup-status.ts";
 import { type DataStatus, itemText } from "../backup/data-status.ts";
-import { duration, withNodeNames } from "../progress/format.ts";
+import { duration } from "../progress/format.ts";
+import { labelOf } from "../progress/labels.ts";
 import { renderFailure } from "../run/failure.ts";
 import { countChanges, describeChanges, type FleetOutcome, type StackOutcome } from "../run/outcome.ts";
 import { renderMoves } from "./moves.ts";
@@ -21,8 +22,8 @@ export function renderOutcome(outcome: FleetOutcome, folder: string): string {
 
 function renderStack(outcome: FleetOutcome, stack: StackOutcome, folder: string): string {
   const lines = [headline(outcome, stack)];
-  for (const urn of stack.adopted) lines.push(`  adopted existing resource: ${resourceOf(urn)}`);
-  for (const urn of stack.cleared) lines.push(`  repeated after an interruption: ${resourceOf(urn)}`);
+  for (const urn of stack.adopted) lines.push(`  adopted existing resource: ${labelOf(urn)}`);
+  for (const urn of stack.cleared) lines.push(`  repeated after an interruption: ${labelOf(urn)}`);
   if (stack.leftToGit.length > 0) lines.push(renderLeftToGit(outcome, stack.leftToGit));
   lines.push(...renderMoves(stack.moves, stack.result === "planned"));
   for (const warning of stack.warnings) lines.push(`  warning: ${warning.replaceAll("\n", "\n    ")}`);
@@ -31,7 +32,7 @@ function renderStack(outcome: FleetOutcome, stack: StackOutcome, folder: string)
   if (stack.summary?.kind === "cluster") lines.push(renderCluster(stack.summary, stack.conditions ?? [], folder));
   if (stack.summary?.kind === "shared") lines.push(renderShared(stack.summary));
   if (stack.failure) lines.push(renderFailure(stack.failure));
-  return withNodeNames(lines.join("\n"));
+  return lines.join("\n");
 }
 
 function headline(outcome: FleetOutcome, stack: StackOutcome): string {
@@ -63,7 +64,7 @@ function headline(outcome: FleetOutcome, stack: StackOutcome): string {
 
 /** Formats the resources that only Git manages now as one line, because there can be many. */
 function renderLeftToGit({ verb }: FleetOutcome, urns: string[]): string {
-  const names = urns.map(resourceOf);
+  const names = urns.map(labelOf);
   const more = names.length > 3 ? [...names.slice(0, 3), `${names.length - 3} more`] : names;
   const what = verb === "preview" ? "will be managed by Git only, not deleted" : "now managed by Git only, not deleted";
   return `  ${what}: ${more.join(", ")}`;
@@ -83,7 +84,7 @@ export function changeLines(stack: StackOutcome): string[] {
   return sorted.map(({ urn, operation, properties, effect, values = [] }) => {
     const summary = effect ?? properties.join(", ");
     const what = [summary && `: ${summary}`, ...values].join("\n").replaceAll("\n", "\n      ");
-    return `  ${marks[operation]} ${operation.padEnd(7)} ${resourceOf(urn)}${what}`;
+    return `  ${marks[operation]} ${operation.padEnd(7)} ${labelOf(urn)}${what}`;
   });
 }
 

@@ -2,14 +2,15 @@ import { existsSync } from "node:fs";
 import { z } from "zod";
 import type { Versions } from "../../facts/facts.ts";
 import type { Progress } from "../../operations/addons/sveltos-wait.ts";
-import { readNodeStates } from "../../operations/health/node-states.ts";
+import type { Machine } from "../../operations/downstream/machines.ts";
+import { type NodeState, readNodeStates } from "../../operations/health/node-states.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import type { BackupStatus } from "../backup/backup-status.ts";
 import type { DataStatus } from "../backup/data-status.ts";
 import type { StackOutputs } from "../engine/engine.ts";
 import type { Folders } from "../project/folders.ts";
 import { clusterFiles } from "./cluster-files.ts";
-import { readDownstreamStates } from "./downstream-states.ts";
+import { readDownstreamMachines, stateOf } from "./downstream-states.ts";
 
 const node = z.object({
   name: z.string(),
@@ -51,11 +52,12 @@ export interface ClusterSummary extends Omit<z.output<typeof clusterOutputs>, "n
     /** State of the machines: `3 of 3 machines ready`. */
     state: string;
     /** Absent if the management cluster does not answer. */
+    machines?: { ready: number; total: number };
+    /** Absent if the management cluster does not answer. */
     addons?: ({ name: string } & Progress)[] | undefined;
   }[];
   nodes: (z.output<typeof node> & {
-    /** `ready`, `not ready`, `ready, cordoned`, `not joined` or `unknown`. */
-    state: string;
+    state: NodeState;
   })[];
   kubeconfig: string;
   talosconfig: string;
@@ -78,9 +80,9 @@ export interface SharedSummary extends z.output<typeof sharedOutputs> {
  */
 export function clusterSummary(
   outputs: Record<string, unknown>,
-  states: Map<string, string> | undefined,
+  states: Map<string, NodeState> | undefined,
   files: { kubeconfig: string; talosconfig: string },
-  downstreamStates?: Map<string, string>,
+  downstreamMachines?: Map<string, Machine[]>,
 ): ClusterSummary | undefined {
   const read = clusterOutputs.safeParse(outputs);
   if (!read.success) return undefined;
@@ -88,10 +90,12 @@ export function clusterSummary(
     ...entry,
     state: states ? (states.get(entry.name) ?? "not joined") : "unknown",
   }));
-  const downstream = read.data.downstream.clusters.map((name) => ({
-    name,
-    state: downstreamStates?.get(name) ?? "unknown",
-  }));
+  const downstream = read.data.downstream.clusters.map((name) => {
+    const machines = downstreamMachines?.get(name);
+    if (!machines) return { name, state: "unknown" };
+    const ready = machines.filter((machine) => machine.ready).length;
+    return { name, state: stateOf(machines), machines: { ready, total: machines.length } };
+  });
   return { kind: "cluster", ...read.data, nodes, downstream, ...files };
 }
 
@@ -110,9 +114,9 @@ export async function summaryOf(
   const files = clusterFiles(folders, stack);
   if (!existsSync(files.kubeconfig)) return clusterSummary(outputs, undefined, files);
   const { clusters: downstream = [] } = (outputs.downstream ?? {}) as { clusters?: string[] };
-  const [states, downstreamStates] = await Promise.all([
+  const [states, downstreamMachines] = await Promise.all([
     readNodeStates(files.kubeconfig),
-    downstream.length > 0 ? readDownstreamStates(files.kubeconfig, downstream) : undefined,
+    downstream.length > 0 ? readDownstreamMachines(files.kubeconfig, downstream) : undefined,
   ]);
-  return clusterSummary(outputs, states, files, downstreamStates);
+  return clusterSummary(outputs, states, files, downstreamMachines);
 }

@@ -40,10 +40,10 @@ function nameOf(key: string, path: string[]): string {
 
 /** Returns only the places of problems. Their messages quote values, and a stray key can be a part of a value. */
 export function placesOf(problems: readonly Problem[]): string {
-  const places = problems.map(({ file = "", path, message, value }) => {
+  const places = problems.map(({ file = "", path, keyFault, value }) => {
     const [plain = ""] =
       /^line \d+(, column \d+)?|^[\w-]*(:[\w-]+)?(\.[\w-]+|\[\d+\]|\["[\w./-]+"\])*/.exec(path) ?? [];
-    const isStray = plain === path && (value === null || /^(unknown|is empty|is not a valid name)/.test(message));
+    const isStray = plain === path && (value === null || keyFault !== undefined);
     const place = isStray ? path.replace(/(\.?[\w-]+|\[[^[]*\])$/, "") : plain;
     return `  ${file} ${place === path ? path : `${place} ${hidden}`}`;
   });

@@ -60,7 +60,8 @@ function keyProblems(path: string, patch: Record<string, unknown>): Problem[] {
   }
   return Object.entries(patch).flatMap(([key, value]): Problem | [] => {
     const place = joinPath(path, pathOf([key]));
-    if (value === null) return { path: place, message: "is empty", hint: "indent the keys below it further" };
+    if (value === null)
+      return { path: place, message: "is empty", keyFault: "empty", hint: "indent the keys below it further" };
     if (machineKeys.includes(key)) return [];
     const parent = ["machine", "cluster"].find((name) => machineKeysAt(name)?.includes(key));
     return {

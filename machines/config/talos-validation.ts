@@ -68,8 +68,10 @@ function problemOf({ path = "", isDerived }: PlacedPatch, refusal: Refusal, role
   if (isDerived && refusal.message.startsWith("disk selector")) {
     return { path: `${path}.diskMatch`, message, hint: selectorExamples };
   }
-  const isOfControlPlanes = /control ?plane|cannot delete cluster\.(apiServer|controllerManager|scheduler|etcd)/;
-  const isMisplaced = role === "worker" && path.startsWith("machine.patches") && isOfControlPlanes.test(message);
+  const isOfControlPlanes =
+    /control ?plane/.test(refusal.message) ||
+    /^cluster\.(apiServer|controllerManager|scheduler|etcd)/.test(refusal.absent ?? "");
+  const isMisplaced = role === "worker" && path.startsWith("machine.patches") && isOfControlPlanes;
   const ofEncryption = /key slot|encryption.* both/i.test(message)
     ? "set either machine.diskEncryption or a patch"
     : undefined;

@@ -18,7 +18,10 @@ import { reasonOf } from "../tools/run-tool.ts";
 import { machineKeysAt } from "./machine-keys.ts";
 
 /** The path is empty if the message contains none. */
-export type Refusal = Pick<Problem, "path" | "message" | "hint">;
+export type Refusal = Pick<Problem, "path" | "message" | "hint"> & {
+  /** Path that the patch deletes although the configuration lacks it. */
+  absent?: string;
+};
 
 /** Says which step of `talosctl` failed, or where in its Go types. */
 const preamble =
@@ -33,7 +36,7 @@ export function refusalsIn(stderr: string, text: string): Refusal[] {
   if (absent !== undefined || (/^panic:/m.test(stderr) && text.includes("$patch: delete"))) {
     const what = absent === undefined ? "from a document that" : `${absent.replace(".[", "[")}, which`;
     const hint = "remove the deletion, or move it to the patches of the nodes that have the setting";
-    return [{ path: "", message: `cannot delete ${what} is not in the configuration`, hint }];
+    return [{ path: "", message: `cannot delete ${what} is not in the configuration`, hint, absent }];
   }
   const places = [...stderr.matchAll(/(?:^ {2}|construct errors: |; )line (\d+): (.*?)(?=; line \d+: |$)/gm)];
   if (places.length > 0) {

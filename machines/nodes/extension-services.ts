@@ -11,6 +11,12 @@ export const guestAgent = "siderolabs/qemu-guest-agent";
 
 export const nvidiaGpu = "an NVIDIA GPU";
 export const qemuGuest = "a VM of QEMU";
+const guests = { qemu: qemuGuest, hyperV: "a VM of Hyper-V", vmware: "a VM of VMware", xen: "a VM of Xen" };
+
+/** Returns whether the hardware that an extension needs is a kind of VM. */
+export function isGuest(hardware: string): boolean {
+  return Object.values(guests).includes(hardware);
+}
 
 export interface ExtensionNeeds {
   /** Kind of machine or device, as text for messages. */
@@ -43,9 +49,9 @@ const configured = [
 
 const official: [name: RegExp, needs: ExtensionNeeds][] = [
   [/^qemu-guest-agent$/, { hardware: qemuGuest }],
-  [/^hyperv-guest-agent$/, { hardware: "a VM of Hyper-V" }],
-  [/^(vmtoolsd-guest-agent|talos-vmtoolsd)$/, { hardware: "a VM of VMware" }],
-  [/^(xen-guest-agent|xe-guest-utilities)$/, { hardware: "a VM of Xen" }],
+  [/^hyperv-guest-agent$/, { hardware: guests.hyperV }],
+  [/^(vmtoolsd-guest-agent|talos-vmtoolsd)$/, { hardware: guests.vmware }],
+  [/^(xen-guest-agent|xe-guest-utilities)$/, { hardware: guests.xen }],
   [/^nvidia-(container-toolkit|fabric-?manager)/, { hardware: nvidiaGpu, module: "nvidia" }],
   // These drivers have no service, but are large and of no use without the device.
   [/^(nvidia-|nonfree-kmod-nvidia)/, { hardware: nvidiaGpu }],

@@ -95,6 +95,7 @@ export function proxmoxCredentials(name: string, downstream: DownstreamCluster["
   return {
     configKey: "downstreamProxmoxToken",
     description: `secret of the Proxmox API token ${tokenId}, with which Cluster API creates VMs`,
+    tokenId,
     name: `${name}-proxmox`,
     namespace: name,
     keys: { url, token: tokenId, secret: secretPlaceholder, ...access.keys },

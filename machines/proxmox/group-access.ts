@@ -19,7 +19,17 @@ export interface EndpointCheck {
   /** All hosts of each endpoint that answers, by the first host of its group. */
   members: Map<string, string[]>;
   /** Mistakes in the endpoints or the tokens. */
-  problems: string[];
+  problems: EndpointProblem[];
+}
+
+export interface EndpointProblem {
+  message: string;
+  /** @default none */
+  hint?: string;
+}
+
+export function describeEndpointProblem({ message, hint }: EndpointProblem): string {
+  return hint ? `${message}; ${hint}` : message;
 }
 
 /** Asks each endpoint for its hosts. At the wrong endpoint, the provider would take all VMs for deleted. */
@@ -32,9 +42,10 @@ export async function checkEndpoints({ groups }: ProxmoxApi): Promise<EndpointCh
     } catch (error) {
       if (isSilence(error)) for (const host of group.hosts) result.silent.set(host, messageOf(error));
       else
-        result.problems.push(
-          `cannot use the endpoint of ${group.hosts.join(", ")}: ${messageOf(error)}${tokenHint(error, group)}`,
-        );
+        result.problems.push({
+          message: `cannot use the endpoint of ${group.hosts.join(", ")}: ${messageOf(error)}`,
+          hint: tokenHint(error, group),
+        });
       return [];
     }
   };
@@ -45,13 +56,15 @@ export async function checkEndpoints({ groups }: ProxmoxApi): Promise<EndpointCh
     const missing = hosts.find((host) => !found.includes(host));
     const [twin] = complete.find((other) => other.found.join() === found.join())?.hosts ?? [];
     if (missing) {
-      result.problems.push(
-        `the endpoint of ${missing} has no host with this name, only ${found.join(", ")}; correct the name or the endpoint of proxmox.hosts.${missing} in Pulumi.shared.yaml`,
-      );
+      result.problems.push({
+        message: `the endpoint of ${missing} has no host with this name, only ${found.join(", ")}`,
+        hint: `correct the name or the endpoint of proxmox.hosts.${missing} in Pulumi.shared.yaml`,
+      });
     } else if (twin !== hosts[0]) {
-      result.problems.push(
-        `${twin} and ${hosts[0]} are in one Proxmox cluster; give all its hosts the same endpoint in proxmox.hosts in Pulumi.shared.yaml`,
-      );
+      result.problems.push({
+        message: `${twin} and ${hosts[0]} are in one Proxmox cluster`,
+        hint: "give all its hosts the same endpoint in proxmox.hosts in Pulumi.shared.yaml",
+      });
     }
   }
   return result;
@@ -59,5 +72,5 @@ export async function checkEndpoints({ groups }: ProxmoxApi): Promise<EndpointCh
 
 /** A group without its own token has tried the common one. */
 function tokenHint(error: unknown, { hosts: [first = ""] }: ProxmoxApi): string {
-  return hasStatus(error, 401) ? `; check the endpoint, and set its token in ${tokenVariable(first)}` : "";
+  return hasStatus(error, 401) ? `check the endpoint, and set its token in ${tokenVariable(first)}` : "";
 }

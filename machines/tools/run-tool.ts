@@ -14,11 +14,14 @@ export interface ToolResult {
 /** A tool that could not be started, or that failed unexpectedly. */
 export class ToolError extends Error {
   readonly answer?: ToolResult;
+  /** The node or the API that the tool has called. @default none */
+  readonly server?: string;
 
-  constructor(message: string, answer?: ToolResult) {
+  constructor(message: string, answer?: ToolResult, server?: string) {
     super(message);
     this.name = "ToolError";
     this.answer = answer;
+    this.server = server;
   }
 
   /** Error output of the tool; empty if it could not be started. */
@@ -43,6 +46,8 @@ export interface RunOptions {
   cwd?: string;
   /** Command and node, for the message of a timeout. @default the program */
   what?: string;
+  /** The node or the API that the program calls. @default none */
+  server?: string;
 }
 
 const signals = new AsyncLocalStorage<AbortSignal>();
@@ -100,7 +105,7 @@ function runNow(program: string, args: string[], options: RunOptions): Promise<T
     const terminateAfter = (seconds: number, problem: string) =>
       setTimeout(() => {
         child.kill("SIGKILL");
-        reject(new ToolTimeout(`${options.what ?? program} ${problem} ${seconds} seconds`));
+        reject(new ToolTimeout(`${options.what ?? program} ${problem} ${seconds} seconds`, undefined, options.server));
       }, seconds * 1000);
     const timer = terminateAfter(timeoutSeconds, "did not respond within");
     const stall = options.stallSeconds ? terminateAfter(options.stallSeconds, "made no progress for") : undefined;

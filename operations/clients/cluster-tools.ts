@@ -1,3 +1,4 @@
+import type { WarningLog } from "../../facts/effects.ts";
 import { type PrivateFolder, withPrivateFolder } from "../../machines/tools/private-folder.ts";
 import { requireTools } from "../../machines/tools/required-tools.ts";
 import { controlPlanesOf, type GateNode, queryControlPlanes } from "../health/health.ts";
@@ -33,7 +34,7 @@ export interface OperationOptions extends RecoveryOptions {
   overrideBudgets?: readonly string[];
   /** Only changes a node while all others are ready, and only removes one that can be drained. */
   requireReady: boolean;
-  log: (message: string) => void;
+  log: WarningLog;
   /** Keeps other runs from changing nodes. @default the caller does that */
   lock?: { hold: () => Promise<void> };
   /** Receives what an operation is doing or waiting for. @default not reported */

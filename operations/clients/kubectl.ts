@@ -22,9 +22,15 @@ export function kubectlFor(kubeconfig: string, signal?: AbortSignal): Kubectl {
     const [limit = "0"] = args.flatMap((arg) => /^--timeout=(\d+)s$/.exec(arg)?.[1] ?? []);
     const timeoutSeconds = Math.max(60, Number(limit) + 30);
     const what = `kubectl ${commandOf(args)}`;
-    const answer = await run("kubectl", ["--kubeconfig", kubeconfig, ...args], { timeoutSeconds, signal, what });
+    const server = "Kubernetes";
+    const answer = await run("kubectl", ["--kubeconfig", kubeconfig, ...args], {
+      timeoutSeconds,
+      signal,
+      what,
+      server,
+    });
     if (answer.code === 0) return answer.stdout;
-    throw new ToolError(withoutNoise(answer.stderr) || `kubectl ended with ${answer.code}`, answer);
+    throw new ToolError(withoutNoise(answer.stderr) || `kubectl ended with ${answer.code}`, answer, server);
   };
 }
 

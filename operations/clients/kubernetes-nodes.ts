@@ -190,7 +190,7 @@ export class KubernetesNodes {
     } catch (error) {
       if (!(error instanceof ToolError) || !error.answer) throw error;
       const reason = reasonOf(error.stderr) || `exit code ${error.answer.code}`;
-      throw new ToolError(`kubectl ${args.slice(0, 2).join(" ")} failed: ${reason}`, error.answer);
+      throw new ToolError(`kubectl ${args.slice(0, 2).join(" ")} failed: ${reason}`, error.answer, error.server);
     }
   }
 }

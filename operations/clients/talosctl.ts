@@ -310,7 +310,8 @@ export class Talosctl {
   async tryCall(node: NodeAddress, args: string[], options: RunOptions = {}): Promise<ToolResult> {
     const target = ["--talosconfig", this.talosconfig, "-n", node.address, "-e", node.address];
     const what = `talosctl ${commandOf(args)} on ${node.name} (${node.address})`;
-    const attempt = () => run(this.program, [...target, ...args], { signal: this.signal, what, ...options });
+    const attempt = () =>
+      run(this.program, [...target, ...args], { signal: this.signal, what, server: node.name, ...options });
     try {
       return await attempt();
     } catch (error) {
@@ -371,5 +372,5 @@ function hostOf(urls: string): string {
 
 export function failure(what: string, node: NodeAddress, answer: ToolResult): ToolError {
   const reason = reasonOf(answer.stderr) || `exit code ${answer.code}`;
-  return new ToolError(`${what} on ${node.name} (${node.address}) failed: ${reason}`, answer);
+  return new ToolError(`${what} on ${node.name} (${node.address}) failed: ${reason}`, answer, node.name);
 }

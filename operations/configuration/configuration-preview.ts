@@ -7,6 +7,7 @@ import { isDeepStrictEqual } from "node:util";
 import { cli } from "../../config/command-name.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import type { Canaries } from "../../facts/canaries.ts";
+import type { PlannedChange } from "../../facts/effects.ts";
 import { messageOf } from "../../facts/message.ts";
 import { Operation, type OperationOptions } from "../clients/cluster-tools.ts";
 import type { GateNode } from "../health/health.ts";
@@ -14,7 +15,7 @@ import { findMachine, movedProblem, secondMachineProblem, unknownMachineProblem 
 import { sameVersions, versionsIn } from "../upgrade/node-versions.ts";
 import { talosOf } from "../upgrade/survey.ts";
 import { changesBootSettings, rebootsOn } from "./boot-settings.ts";
-import { changedValues } from "./changed-values.ts";
+import { changedValues, patchedSettings } from "./changed-values.ts";
 import { changedPathsOf, mainDocumentOf } from "./configuration-diff.ts";
 import { configurationProblem } from "./configuration-problem.ts";
 import type { PublicValues } from "./public-values.ts";
@@ -58,13 +59,13 @@ export class ConfigurationPreview extends Operation<ConfigurationPreviewOptions>
   private failures = 0;
 
   /**
-   * Describes the effect of an `up` on a node, without values: `machine.sysctls["vm.max_map_count"], without a reboot`.
+   * Returns the effect of an `up` on a node.
    * If no node is available, only asks the first two, because the others would cause more timeouts.
    */
-  async describe(name: string): Promise<string | undefined> {
+  async describe(name: string): Promise<PlannedChange | undefined> {
     const node = this.options.cluster.nodes.find((candidate) => candidate.name === name);
     if (!node) return undefined;
-    if (!this.hasAnswer && this.failures > 1) return "not known, because other nodes did not answer; it can reboot";
+    if (!this.hasAnswer && this.failures > 1) return unknownChange("other nodes did not answer");
     const installation = await this.describeInstallation(node).catch(() => undefined);
     if (installation) return installation;
     try {
@@ -73,24 +74,26 @@ export class ConfigurationPreview extends Operation<ConfigurationPreviewOptions>
       return changes;
     } catch (error) {
       this.failures += 1;
-      return `not known, because ${messageOf(error)}; it can reboot`;
+      return unknownChange(messageOf(error));
     }
   }
 
   /** Returns undefined if the configuration is for an installed machine. */
-  private async describeInstallation(node: GateNode): Promise<string | undefined> {
+  private async describeInstallation(node: GateNode): Promise<PlannedChange | undefined> {
     if (!node.maintenanceAddress) return undefined;
     return this.tools.use(async (tools) => {
       const problem = this.options.cluster.isNew
         ? await movedProblem(node, tools)
         : ((await secondMachineProblem(node, tools)) ?? (await unknownMachineProblem(node, tools)));
-      if (problem) return `nothing, because ${problem}`;
+      if (problem) return { what: "its configuration", impact: "refusal", detail: problem };
       const found = await findMachine(node, tools);
-      return found?.status.stage === "maintenance" ? `installs Talos on the machine at ${found.at.address}` : undefined;
+      return found?.status.stage === "maintenance"
+        ? { what: `installs Talos on the machine at ${found.at.address}`, impact: "none" }
+        : undefined;
     });
   }
 
-  private compare(node: GateNode): Promise<string> {
+  private compare(node: GateNode): Promise<PlannedChange> {
     return this.tools.use(async ({ talosctl, write }) => {
       const next = await this.options.machineConfiguration(node.name);
       // Previews often run without access to the nodes.
@@ -99,17 +102,24 @@ export class ConfigurationPreview extends Operation<ConfigurationPreviewOptions>
       const paths = changedPathsOf(running, next);
       // With DHCP, the address is not in the configuration.
       if (paths.length === 0 && node.nextAddress) paths.push("its address");
-      if (paths.length === 0) return "only its format";
+      if (paths.length === 0) return { what: "only its format", impact: "none" };
+      const what = listed(paths);
       const { values } = this.options;
-      values?.report(node.name, changedValues(running, next, values.publicOf(node.name)));
+      const known = values?.publicOf(node.name) ?? { before: "", after: "" };
+      values?.report(node.name, changedValues(running, next, known));
       const problem = await configurationProblem(node, running, next, this.options.cluster, talosctl);
-      if (problem) return `${listed(paths)}, which \`up\` rejects: ${problem}`;
+      if (problem) return { what, impact: "refusal", detail: problem };
       if (!sameVersions(versionsIn(running), versionsIn(next))) {
         await this.options.describeUpgrade();
         // The node's current Talos version may not support the new configuration.
         const reboot = node.nextAddress !== undefined || rebootsOn(talosOf(node, this.options), running, next);
         if (reboot) await this.options.describeDrains?.([node.name]);
-        return `${listed(paths)}, ${reboot ? "with a reboot " : ""}after the upgrade`;
+        const settings = patchedSettings(running, next);
+        const patched = {
+          what: listed(settings.map(({ name }) => name)),
+          values: changedValues(running, next, known, settings),
+        };
+        return { what, impact: reboot ? "reboot-after-upgrade" : "after-upgrade", patched };
       }
       const dryRun = await talosctl.dryRun(node, await write(`${node.name}.yaml`, next));
       const reboot =
@@ -122,9 +132,13 @@ export class ConfigurationPreview extends Operation<ConfigurationPreviewOptions>
       const later = usedLater().flatMap(([setting, reason, evenAfterReboot = false]) =>
         (evenAfterReboot || !reboot) && isChanged(setting) ? [`, but ${reason}`] : [],
       );
-      return `${listed(paths)}, ${reboot ? "with" : "without"} a reboot${[...new Set(later)].join("")}`;
+      return { what, impact: reboot ? "reboot" : "no-reboot", detail: [...new Set(later)].join("") };
     });
   }
+}
+
+export function unknownChange(cause: string): PlannedChange {
+  return { what: "its configuration", impact: "unknown", detail: cause };
 }
 
 function listed(paths: string[]): string {

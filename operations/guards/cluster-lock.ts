@@ -5,7 +5,7 @@
  */
 import { randomBytes } from "node:crypto";
 import { hostname } from "node:os";
-import { messageOf } from "../../facts/message.ts";
+import { AdvisedError, messageOf } from "../../facts/message.ts";
 import { stopSignal, throwIfStopped } from "../../machines/tools/run-tool.ts";
 import { waitUntil } from "../../machines/wait.ts";
 import { ClusterTools, type OperationOptions } from "../clients/cluster-tools.ts";
@@ -28,7 +28,7 @@ export interface ClusterLockOptions extends Pick<OperationOptions, "cluster" | "
   command: string;
 }
 
-export class LockedError extends Error {}
+export class LockedError extends AdvisedError {}
 
 export class ClusterLock {
   private readonly options: ClusterLockOptions;
@@ -148,8 +148,8 @@ export class ClusterLock {
 
   private lockedBy({ spec }: Lease): LockedError {
     return new LockedError(
-      `another run is changing the nodes of cluster ${this.options.cluster.name} (${spec?.holderIdentity}); ` +
-        "wait until it has ended",
+      `another run is changing the nodes of cluster ${this.options.cluster.name} (${spec?.holderIdentity})`,
+      "; wait until it has ended",
     );
   }
 

@@ -1,6 +1,7 @@
 /** Finds planned nodes that are outside their cluster although their machines run, and the remedy for each. */
 
 import { cli } from "../../config/command-name.ts";
+import type { EffectKind, Meaning } from "../../facts/effects.ts";
 import { shortName } from "../../facts/node-names.ts";
 import { etcdPartition } from "../../machines/nodes/system-partitions.ts";
 import { tryUntil, waitUntil } from "../../machines/wait.ts";
@@ -144,6 +145,21 @@ async function registers({ name }: GateNode, { kubectl }: Tools, timeoutSeconds:
 /** Returns the nodes whose configuration an interrupted run has applied without the reboot that it needs. */
 export function owingReboot(plan: GateNode[], seen: KubernetesNode[]): GateNode[] {
   return plan.filter(({ name }) => seen.some((node) => node.name === name && node.pending?.configuration));
+}
+
+const effectsOfRemedy: Record<Remedy, EffectKind[]> = {
+  boot: ["reboot"],
+  configure: [],
+  reboot: ["reboot"],
+  finish: ["drain", "reboot"],
+  uncordon: [],
+  restore: ["refusal"],
+  wipe: ["refusal"],
+  "wipe-etcd": ["refusal"],
+};
+
+export function meaningOfAbsence({ node, remedy, problem }: Absence): Meaning {
+  return { effects: problem ? ["refusal"] : effectsOfRemedy[remedy], nodes: [node.name] };
 }
 
 /** Describes the problem of a node, and what `up` does about it. */

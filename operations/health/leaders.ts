@@ -5,7 +5,7 @@
  * candidates take a lease that has not changed for its duration. Each process has its own identity, `<host>_<UUID>`.
  */
 import { cli } from "../../config/command-name.ts";
-import { pause, requireWithin } from "../../machines/wait.ts";
+import { pause, requireWithin, type Unmet } from "../../machines/wait.ts";
 import type { OperationOptions, Tools } from "../clients/cluster-tools.ts";
 import type { MirrorPod } from "../clients/kubernetes-nodes.ts";
 import { type LeaseSpec, Leases } from "../clients/leases.ts";
@@ -70,7 +70,7 @@ export class Leaders {
   }
 
   /** Returns why no leader is known to work without the leaving node. @throws Error if Kubernetes does not answer */
-  async reasons({ kubectl, write }: Tools): Promise<string[]> {
+  async reasons({ kubectl, write }: Tools): Promise<Unmet[]> {
     const api = await kubectl();
     const pods = await api.mirrorPods();
     const leases = new Leases(api.kubectl, write);
@@ -84,7 +84,7 @@ export class Leaders {
     return isElected && name.startsWith(`${component}-`) && name !== `${component}-${this.leaving}`;
   }
 
-  private async check(component: string, what: string, leases: Leases): Promise<string[]> {
+  private async check(component: string, what: string, leases: Leases): Promise<Unmet[]> {
     const first = await this.read(component, leases);
     if (nodeOf(first.holderIdentity) === this.leaving) await this.handOver(component, leases);
     else if (heldSeconds(first) >= provenSeconds && first.holderIdentity !== nobody) {
@@ -94,7 +94,8 @@ export class Leaders {
     }
     const node = this.stopped.get(component);
     if (node === undefined) {
-      return [`no ${what} ${this.leaving ? "on another control plane " : ""}has worked as leader yet`];
+      const text = `no ${what} ${this.leaving ? "on another control plane " : ""}has worked as leader yet`;
+      return [{ text, phase: `the ${what} is taking over` }];
     }
     return [
       `the ${what} on ${node} stops when it becomes the leader, see ` +

@@ -4,11 +4,11 @@
  * itself, what is left from before a reboot does not count, and the result must last.
  */
 import { cli } from "../../config/command-name.ts";
-import { messageOf } from "../../facts/message.ts";
-import { pause } from "../../machines/wait.ts";
+import { pause, type Unmet } from "../../machines/wait.ts";
 import type { KubernetesNodes, MirrorPod } from "../clients/kubernetes-nodes.ts";
 import type { NodeAddress, ServiceStatus, Talosctl } from "../clients/talosctl.ts";
 import { type GateNode, waitsForNetwork } from "./health.ts";
+import { unmetBy } from "./progress.ts";
 
 /** Seconds between the checks that a healthy node must pass. Talos restarts a crashed kubelet after 5 seconds. */
 const stablePauses = [5, 5];
@@ -29,7 +29,7 @@ export interface Before {
 }
 
 interface Observation {
-  reasons: string[];
+  reasons: Unmet[];
   /** Identities of the running processes, by their description. */
   processes?: Record<string, string>;
 }
@@ -44,7 +44,7 @@ export async function nodeReasons(
   rebooting: boolean,
   talosctl: Talosctl,
   kubectl: KubernetesNodes,
-): Promise<string[]> {
+): Promise<Unmet[]> {
   const check = () => observe(node, before, rebooting, talosctl, kubectl);
   const first = await check();
   if (first.reasons.length > 0) return first.reasons;
@@ -78,7 +78,7 @@ async function observe(
     serves: isControlPlane && kubectl.ready(node.address),
   };
   await Promise.allSettled(Object.values(asked));
-  const because = (...reasons: string[]) => ({ reasons });
+  const because = (...reasons: Unmet[]) => ({ reasons });
   try {
     const status = await asked.status;
     const hasRebooted = before !== undefined && status.bootedAt !== before.bootedAt;
@@ -91,7 +91,8 @@ async function observe(
     if (status.stage !== "running") return because(`${name} is ${status.stage}`);
     const kubelet = await asked.kubelet;
     if (!kubelet.isHealthy) return because(kubeletReason(node, kubelet));
-    if (isControlPlane && !(await asked.etcd)) return because(`etcd on ${name} is not a healthy voting member`);
+    if (isControlPlane && !(await asked.etcd))
+      return because({ text: `etcd on ${name} is not a healthy voting member`, phase: `etcd on ${name} is starting` });
     const stale = hasRebooted ? before : undefined;
     const processes: Record<string, string> = { kubelet: kubelet.pid };
     if (isControlPlane) {
@@ -104,22 +105,29 @@ async function observe(
         if (!annotations && component !== "kube-apiserver") continue;
         const pod = pods.find((each) => each.name === `${component}-${name}`);
         if (!annotations || !pod || !runsWith(pod, annotations, stale)) {
-          return because(`the ${what} on ${name} is not ready with its current configuration${causeOf(pod)}`);
+          const text = `the ${what} on ${name} is not ready with its current configuration${causeOf(pod)}`;
+          const isStarting = !pod?.problem || pod.problem === "ContainerCreating";
+          return because({ text, phase: isStarting ? `the ${what} on ${name} is starting` : undefined });
         }
         processes[what] = pod.container;
       }
-      if (!serves) return because(`the API server on ${name} does not report \`/readyz\` at ${node.address}`);
+      if (!serves)
+        return because({
+          text: `the API server on ${name} does not report \`/readyz\` at ${node.address}`,
+          phase: `the API server on ${name} is starting`,
+        });
     }
     const seen = (await asked.nodes).find((each) => each.name === name);
-    if (!seen) return because(`${name} is not registered in Kubernetes`);
+    if (!seen)
+      return because({ text: `${name} is not registered in Kubernetes`, phase: `${name} is joining Kubernetes` });
     if (stale?.bootId && seen.bootId === stale.bootId)
       return because(`${name} has not reported to Kubernetes since its reboot`);
     if (waitsForNetwork(seen)) return { reasons: [], processes };
-    if (!seen.ready) return because(`${name} is not ready in Kubernetes${seen.message ? `: ${seen.message}` : ""}`);
+    if (!seen.ready) return because(unreadyReason(name, seen.message));
     if (!status.ready) return because(`${name} waits for ${status.unmetConditions.join(", ") || "its conditions"}`);
     return { reasons: [], processes };
   } catch (error) {
-    return because(messageOf(error));
+    return because(unmetBy(error));
   }
 }
 
@@ -137,8 +145,22 @@ function restartReason({ name, address }: NodeAddress, what: string): string {
   return `the ${what} on ${name} has restarted, see \`${logs}\``;
 }
 
-export function kubeletReason({ name, address }: NodeAddress, { state, event }: ServiceStatus): string {
-  return `the kubelet on ${name} is not healthy (${state}: ${event}), see \`${cli("talosctl")} -n ${address} logs kubelet\``;
+export function kubeletReason({ name, address }: NodeAddress, { state, event }: ServiceStatus): Unmet {
+  const isStarting =
+    ["Initialized", "Starting", "Preparing", "Waiting", "Running"].includes(state) && !event.startsWith("Error");
+  return {
+    text: `the kubelet on ${name} is not healthy (${state}: ${event}), see \`${cli("talosctl")} -n ${address} logs kubelet\``,
+    phase: isStarting ? `the kubelet on ${name} is starting` : undefined,
+  };
+}
+
+/** @param message of the node's condition in Kubernetes */
+function unreadyReason(name: string, message: string): Unmet {
+  const isStarting = !message || /NetworkPluginNotReady|stopped posting| yet\b/.test(message);
+  return {
+    text: `${name} is not ready in Kubernetes${message ? `: ${message}` : ""}`,
+    phase: isStarting ? `${name} is becoming ready` : undefined,
+  };
 }
 
 /** Returns the static pods of a control plane that are not ready, with whichever configuration. */

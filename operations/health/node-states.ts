@@ -2,13 +2,29 @@ import { waitUntil } from "../../machines/wait.ts";
 import { type KubernetesNode, KubernetesNodes } from "../clients/kubernetes-nodes.ts";
 import { quickKubectl } from "../clients/query-cluster.ts";
 
+/** The states of a node. Their names are values in the JSON output. */
+const nodeStates = {
+  ready: { isReady: true },
+  "ready, cordoned": { isReady: true, isCordoned: true },
+  "not ready": { isDown: true },
+  "not ready, cordoned": { isDown: true, isCordoned: true },
+  "not joined": { isDown: true },
+  unknown: {},
+};
+
+export type NodeState = keyof typeof nodeStates;
+
+export function factsOfState(state: string): { isReady?: boolean; isDown?: boolean; isCordoned?: boolean } {
+  return nodeStates[state as NodeState] ?? {};
+}
+
 /** Reads the state of a cluster's nodes, by name; undefined if it does not answer. */
-export async function readNodeStates(kubeconfig: string): Promise<Map<string, string> | undefined> {
+export async function readNodeStates(kubeconfig: string): Promise<Map<string, NodeState> | undefined> {
   const nodes = await new KubernetesNodes(quickKubectl(kubeconfig)).nodes().catch(() => undefined);
   return nodes && new Map(nodes.map((node) => [node.name, stateOf(node)]));
 }
 
-export function stateOf({ ready, cordoned, cordonedByRun }: KubernetesNode): string {
+export function stateOf({ ready, cordoned, cordonedByRun }: KubernetesNode): NodeState {
   return `${ready ? "ready" : "not ready"}${cordoned || cordonedByRun ? ", cordoned" : ""}`;
 }
 
@@ -30,7 +46,7 @@ export function waitForNodes(
     if (!states) return ["the cluster is not available"];
     return nodes.flatMap((node) => {
       const state = states.get(node) ?? "not joined";
-      return state.startsWith("ready") ? [] : [`${node} is ${state}`];
+      return factsOfState(state).isReady ? [] : [`${node} is ${state}`];
     });
   }, timeoutSeconds);
 }

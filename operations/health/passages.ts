@@ -1,10 +1,9 @@
-import { messageOf } from "../../facts/message.ts";
-import { requireWithin, waitUntil } from "../../machines/wait.ts";
+import { requireWithin, type Unmet, waitUntil } from "../../machines/wait.ts";
 import { nodeOf, type OperationOptions, type Tools } from "../clients/cluster-tools.ts";
 import type { EtcdHealth, GateNode } from "./health.ts";
 import type { Leaders } from "./leaders.ts";
 import { type Before, nodeReasons } from "./node-health.ts";
-import { reporting } from "./progress.ts";
+import { reporting, unmetBy } from "./progress.ts";
 import { Tolerance, type Verdict } from "./tolerance.ts";
 
 /** Least time for a machine to answer after a reboot, in seconds: `talosctl`'s default. Servers test their hardware. */
@@ -65,7 +64,7 @@ export class Passages {
       etcd = undefined;
       await this.options.lock?.hold();
       verdict = await this.tolerance.check(change, tools);
-      return [...new Set([...verdict.reasons, ...(requireReady ? await this.unhealthyReasons(tools) : [])])];
+      return [...verdict.reasons, ...(requireReady ? await this.unhealthyReasons(tools) : [])];
     });
     // A node that has not recovered from its own change by now will not do so during another timeout.
     await requireWithin(this.hasFailed() ? 0 : healthTimeoutSeconds, check);
@@ -90,7 +89,7 @@ export class Passages {
   }
 
   /** Returns what a node still lacks, and uncordons it if that is nothing. */
-  private async settle(node: GateNode, passage: Passage, tools: Tools): Promise<string[]> {
+  private async settle(node: GateNode, passage: Passage, tools: Tools): Promise<Unmet[]> {
     try {
       const api = await tools.kubectl();
       const missing = await nodeReasons(node, passage.before, passage.reboot, tools.talosctl, api);
@@ -101,7 +100,7 @@ export class Passages {
       this.unhealthy.delete(node.name);
       return [];
     } catch (error) {
-      return [messageOf(error)];
+      return [unmetBy(error)];
     }
   }
 
@@ -110,7 +109,7 @@ export class Passages {
   }
 
   /** A node that was unhealthy after a change can have recovered. */
-  private async unhealthyReasons(tools: Tools): Promise<string[]> {
+  private async unhealthyReasons(tools: Tools): Promise<Unmet[]> {
     const waiting = [...this.unhealthy].filter(([name]) => !this.passing.has(name));
     const reasons = waiting.map(([name, passage]) => this.settle(nodeOf(this.options.cluster, name), passage, tools));
     return (await Promise.all(reasons)).flat();

@@ -1,3 +1,4 @@
+import type { Unmet } from "../../machines/wait.ts";
 import type { OperationOptions, Tools } from "../clients/cluster-tools.ts";
 import type { KubernetesNode, MirrorPod } from "../clients/kubernetes-nodes.ts";
 import type { Talosctl } from "../clients/talosctl.ts";
@@ -15,7 +16,7 @@ import { Recovery, type RecoveryOptions } from "./recovery.ts";
 /** Result of a check, with what it has read. */
 export interface Verdict {
   /** Why the cluster cannot lose the node now; empty if it can. */
-  reasons: string[];
+  reasons: Unmet[];
   /** Nodes in Kubernetes; empty if no pod can move. @default not read */
   nodes?: KubernetesNode[];
   /** @default not read */
@@ -81,7 +82,7 @@ export class Tolerance {
   }
 
   /** Kubernetes shows a node as ready for a minute after an earlier run has made its kubelet crash. */
-  private async kubeletReasons(nodes: GateNode[], talosctl: Talosctl): Promise<{ name: string; reason: string }[]> {
+  private async kubeletReasons(nodes: GateNode[], talosctl: Talosctl): Promise<{ name: string; reason: Unmet }[]> {
     const unknown = nodes.filter(({ name }) => !this.asked.has(name));
     const problems = unknown.map(async (node) => {
       const kubelet = await talosctl.service(node, "kubelet").catch(() => undefined);

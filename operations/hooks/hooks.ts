@@ -3,44 +3,81 @@
 import { AsyncResource } from "node:async_hooks";
 import * as pulumi from "@pulumi/pulumi";
 import { aboutThisStack } from "../../config/hint-context.ts";
-import { effectPrefix, messageOf, refusalPrefix, valuesPrefix } from "../../facts/message.ts";
+import {
+  describeChange,
+  describeUpgrade,
+  type Meaning,
+  type PlannedChange,
+  type PlannedUpgrade,
+  type WarningLog,
+} from "../../facts/effects.ts";
+import { messageOf } from "../../facts/message.ts";
+import { encodeProgress, encodeReport, type Report } from "../../facts/reports.ts";
 import { endsWithEngine } from "./ends-with-engine.ts";
-
-/** Logs a message for the user. @param about another resource that the message is about */
-export type HookLog = (message: string, about?: pulumi.Resource) => void;
 
 /**
  * Creates a log function for hooks. The program itself must create it, because the engine ignores messages that are
  * logged from within a hook.
  * @param resource that messages are about. @default the stack
  */
-export function hookLog(level: "info" | "warn", resource?: pulumi.Resource): HookLog {
-  return AsyncResource.bind((message: string, about?: pulumi.Resource) => {
-    void pulumi.log[level](message, about ?? resource);
+export function hookLog(level: "info" | "warn", resource?: pulumi.Resource): WarningLog {
+  return AsyncResource.bind((text: string, meaning?: Meaning) => {
+    void pulumi.log[level](text, resource);
+    if (meaning) sendReport({ kind: "warning", warning: { ...meaning, text } }, resource);
   });
 }
 
-/** Creates a log function for a preview's warnings of what `up` refuses. The fleet program tells them from other warnings. */
-export function refusalLog(): HookLog {
-  return AsyncResource.bind((message: string) => {
-    void pulumi.log.warn(message);
-    void pulumi.log.debug(`${refusalPrefix}${message}`);
+/** Sends data to the fleet program. Hooks must use one of the log functions instead. */
+export function sendReport(report: Report, about?: pulumi.Resource): void {
+  void pulumi.log.debug(encodeReport(report), about);
+}
+
+/** Like {@link hookLog}, for a text that plain Pulumi shows, and its data for the fleet program. */
+function reportLog(): (text: string, report: Report, about?: pulumi.Resource) => void {
+  return AsyncResource.bind((text: string, report: Report, about?: pulumi.Resource) => {
+    void pulumi.log.info(text, about);
+    sendReport(report, about);
   });
+}
+
+/** Creates a log function for a preview's warnings of what `up` refuses. */
+export function refusalLog(): (message: string) => void {
+  const warn = hookLog("warn");
+  return (message) => warn(message, { effects: ["refusal"] });
+}
+
+export function changeLog(): (change: PlannedChange, about: pulumi.Resource | undefined) => void {
+  const log = reportLog();
+  return (change, about) => log(`changes ${describeChange(change)}`, { kind: "change", change }, about);
 }
 
 /** Creates a log function for resources that the program no longer has. The SDK only reads their URN. */
-export function deletionLog(): (message: string, urn: string) => void {
-  const report = hookLog("info");
-  return (message, urn) => report(message, { urn: pulumi.output(urn) } as pulumi.Resource);
+export function deletionLog(): (change: PlannedChange, urn: string) => void {
+  const log = reportLog();
+  return (change, urn) =>
+    log(describeChange(change), { kind: "change", change }, { urn: pulumi.output(urn) } as pulumi.Resource);
+}
+
+/** Creates a log function for the progress of a step. */
+export function progressLog(): (message: string, about: pulumi.Resource | undefined) => void {
+  return AsyncResource.bind(
+    (message: string, about?: pulumi.Resource) => void pulumi.log.info(encodeProgress(message), about),
+  );
+}
+
+export function upgradeLog(cluster: pulumi.Resource): (upgrade: PlannedUpgrade) => void {
+  const log = reportLog();
+  return (upgrade) => log(describeUpgrade(upgrade), { kind: "upgrade", upgrade }, cluster);
 }
 
 /** Creates a log function for the old and new values of a resource in a preview. They must not contain secrets. */
 export function valuesLog(
   resourceOf: (name: string) => pulumi.Resource | undefined,
 ): (name: string, lines: string[]) => void {
-  const report = hookLog("info");
+  const log = reportLog();
   return (name, lines) => {
-    if (lines.length > 0) report(valuesPrefix + lines.join("\n"), resourceOf(name));
+    if (lines.length > 0)
+      log(["old and new values:", ...lines].join("\n"), { kind: "values", lines }, resourceOf(name));
   };
 }
 
@@ -147,15 +184,15 @@ export function refusalHook(
  */
 export function previewHook(
   name: string,
-  effectOf: (args: pulumi.ResourceHookArgs) => Promise<string | undefined>,
+  effectOf: (args: pulumi.ResourceHookArgs) => Promise<PlannedChange | undefined>,
   resourceOf: (name: string) => pulumi.Resource | undefined,
 ): pulumi.ResourceHook {
-  const report = hookLog("info");
+  const report = changeLog();
   return resourceHook(
     name,
     async (args) => {
       const effect = await effectOf(args);
-      if (effect !== undefined) report(`${effectPrefix}${effect}`, resourceOf(args.name));
+      if (effect !== undefined) report(effect, resourceOf(args.name));
     },
     { onDryRun: true },
   );

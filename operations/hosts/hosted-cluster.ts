@@ -1,7 +1,7 @@
 /** A running cluster together with its VMs, for the commands that act on hosts. */
 import type { VmControl } from "../../machines/proxmox/vm-control.ts";
 import { gapIn, type Inventory, type ListedGuest, vmOfNode } from "../../machines/proxmox/vm-inventory.ts";
-import { requireWithin } from "../../machines/wait.ts";
+import { describeUnmet, requireWithin } from "../../machines/wait.ts";
 import { Operation, type OperationOptions, type RunningCluster } from "../clients/cluster-tools.ts";
 import { ClusterLock } from "../guards/cluster-lock.ts";
 import type { GateNode } from "../health/health.ts";
@@ -76,7 +76,7 @@ export class HostOperation extends Operation<HostedCluster> {
    */
   protected async reasonsToKeep(node: GateNode, away: readonly string[], waitsForReplicas: boolean): Promise<string[]> {
     const change = { node, interrupts: waitsForReplicas, changing: new Set([node.name, ...away]) };
-    return (await this.tools.use((tools) => this.tolerance.check(change, tools))).reasons;
+    return (await this.tools.use((tools) => this.tolerance.check(change, tools))).reasons.map(describeUnmet);
   }
 
   /** Waits until {@link reasonsToKeep} is empty, with the lock. @throws Error if it is not */

@@ -115,7 +115,7 @@ class Shutdown extends HostOperation {
     if (this.targets.filter(({ tools }) => tools === this.tools).every(isOff)) return;
     await this.lock.hold().catch((error: unknown) => {
       if (!force || !(error instanceof LockedError)) throw error;
-      this.options.log(`continuing although ${error.message.replace(/; wait .*/, "")}`);
+      this.options.log(`continuing although ${error.problem}`);
     });
   }
 

@@ -1,6 +1,6 @@
 /** Keeps the boot image in the drive of a node's VM only for as long as the node needs it. */
 import type { NodePlan } from "../../facts/facts.ts";
-import { leavesVm, messageOf } from "../../facts/message.ts";
+import { messageOf } from "../../facts/message.ts";
 import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import type { VmAddress } from "../../machines/proxmox/vm-control.ts";
 import { isBootImage, noImage, VmDrives } from "../../machines/proxmox/vm-drive.ts";
@@ -45,7 +45,10 @@ export class BootImages extends Operation<BootImagesOptions> {
   /** Only warns about a failure, for example during a backup, because the node works. */
   async eject(vms: readonly NodeVm[]): Promise<void> {
     const warn = (node: string, error: unknown) =>
-      this.options.log(`cannot empty the CD drive of ${node}: ${messageOf(error)}; ${leavesVm} as it is; run it again`);
+      this.options.log(
+        `cannot empty the CD drive of ${node}: ${messageOf(error)}; \`up\` leaves the VM as it is; run it again`,
+        { reason: "postponed" },
+      );
     await Promise.all(vms.map((vm) => this.drives.eject(vm).catch((error: unknown) => warn(vm.node, error))));
   }
 

@@ -5,7 +5,7 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { cli } from "../../config/command-name.ts";
-import { pause, tryUntil } from "../../machines/wait.ts";
+import { pause, tryUntil, type Unmet } from "../../machines/wait.ts";
 import type { OperationOptions, Tools } from "../clients/cluster-tools.ts";
 import type { Talosctl } from "../clients/talosctl.ts";
 import { foldedDocumentsOf } from "../configuration/configuration-diff.ts";
@@ -42,7 +42,7 @@ export async function repairEtcd(node: GateNode, options: OperationOptions, tool
   if (problem) throw new Error(`${node.name} was not changed: ${problem}`);
 
   log(`etcd does not run on ${node.name}: \`up\` reboots it with its new settings, without a drain`);
-  const waitFor = async (seconds: number, reasons: () => Promise<string[]>) => {
+  const waitFor = async (seconds: number, reasons: () => Promise<Unmet[]>) => {
     const missing = await tryUntil(reporting(`waiting for ${node.name}`, progress, reasons), seconds);
     const waited = { ...options, healthTimeoutSeconds: seconds };
     if (missing.length > 0) throw notHealthy(waited, node, { reboot: true, cordoned: false }, missing);

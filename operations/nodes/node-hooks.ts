@@ -3,8 +3,9 @@ import { setTimeout as sleep } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
 import { separation } from "../../config/host-groups.ts";
 import type { Canaries } from "../../facts/canaries.ts";
+import type { PlannedChange } from "../../facts/effects.ts";
 import type { Deployed, UpgradeTimes, Versions } from "../../facts/facts.ts";
-import { leavesCluster, messageOf } from "../../facts/message.ts";
+import { messageOf } from "../../facts/message.ts";
 import type { MachineContext } from "../../machines/infrastructure.ts";
 import { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { ApartRule, haHost } from "../../machines/proxmox/ha-apart-rule.ts";
@@ -14,6 +15,7 @@ import { requireDeletable } from "../../machines/proxmox/vm-lock.ts";
 import { whileAnswering } from "../../machines/tools/patience.ts";
 import type { StoreAccess } from "../backup/store.ts";
 import { ClusterTools } from "../clients/cluster-tools.ts";
+import { unknownChange } from "../configuration/configuration-preview.ts";
 import type { PublicValues } from "../configuration/public-values.ts";
 import type { DeployedStack } from "../guards/deployed-stack.ts";
 import { replacedMachine } from "../guards/replacement-hooks.ts";
@@ -25,6 +27,7 @@ import {
   previewHook,
   refusalHook,
   resourceHook,
+  upgradeLog,
   valuesLog,
   whenKnown,
   whenRegistered,
@@ -104,6 +107,7 @@ export class NodeHooks {
     this.lock = new RolloutLock({ cluster, command: "up", progress });
     this.repairs = new Repairs(component, name, deployed?.lastRepair);
     this.upgradeTimes = deployed?.upgradeTimes;
+    const reportUpgrade = upgradeLog(component);
     const values = { publicOf: args.publicValues, report: valuesLog(args.resourceOf) };
     this.operations = once(
       AsyncResource.bind(
@@ -113,6 +117,7 @@ export class NodeHooks {
             cluster: await locateNodes(cluster, await args.state),
             machineConfiguration: (node) => whenKnown(configurations.get(node) ?? pulumi.output("")),
             values,
+            reportUpgrade,
             snapshot: {
               folder: snapshots.folder,
               password: () => whenKnown(snapshots.password),
@@ -281,11 +286,11 @@ export class NodeHooks {
       await changes.beforeJoin();
       this.revertedUpgrade = undefined;
     };
-    const describe = async () => {
+    const describe = async (): Promise<PlannedChange> => {
       const { describeUpgrade } = await this.operations();
       const problem = (await whileAnswering(() => describeUpgrade().then(() => "", messageOf))) ?? "no node answers";
       const effect = this.args.canaries ? "continues with the canaries" : "returns nodes to the previous release";
-      return `${effect}${problem ? `; their versions are unknown, because ${problem}` : ""}`;
+      return { what: `${effect}${problem ? `; their versions are unknown, because ${problem}` : ""}`, impact: "none" };
     };
     return this.isPreview
       ? previewHook(`${this.name}-what-reverts`, describe, this.args.resourceOf)
@@ -308,13 +313,13 @@ export class NodeHooks {
     if (endpoint !== undefined) await removal.reset({ name: node, address });
   }
 
-  private async describeChange(node: string): Promise<string | undefined> {
+  private async describeChange(node: string): Promise<PlannedChange | undefined> {
     const { options, isMissing, configurationPreview } = await this.operations();
     if (isMissing(node)) return undefined;
     // If the cluster's secrets are recreated, their values are unknown before the update.
     const known = Promise.all([options.machineConfiguration(node), options.cluster.talosconfig()]);
     const given = await Promise.race([known, sleep(knownWithinMs, undefined, { ref: false })]);
-    return given && configurationPreview.describe(node);
+    return given ? configurationPreview.describe(node) : unknownChange("its configuration depends on results of `up`");
   }
 
   private async describeLoss({ name: node, urn, oldInputs }: pulumi.ResourceHookArgs): Promise<string | undefined> {
@@ -323,7 +328,7 @@ export class NodeHooks {
     if (!nodes.some(({ name }) => name === node)) {
       const isReset =
         oldInputs?.endpoint !== undefined && !nodes.some(({ addresses }) => addresses[0] === oldInputs.node);
-      this.reportDeletion(`${leavesCluster}${isReset ? " and a reset of its machine" : ""}`, urn);
+      this.reportDeletion({ what: "leaves the cluster", impact: isReset ? "wipe" : "drain" }, urn);
     }
     const { removal } = await this.operations();
     const drains = (await this.operations()).describeDrains([node]);

@@ -2,6 +2,7 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import type { Canaries } from "../../facts/canaries.ts";
+import type { PlannedUpgrade } from "../../facts/effects.ts";
 import type { Deployed, DeployedNode, NodePlan, UpgradeTimes } from "../../facts/facts.ts";
 import type { MachineContext } from "../../machines/infrastructure.ts";
 import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
@@ -42,6 +43,7 @@ export interface NodeOperationsArgs
   values?: ConfigurationPreviewOptions["values"];
   /** Logs what the user should see without a warning. */
   report: (message: string) => void;
+  reportUpgrade: (upgrade: PlannedUpgrade) => void;
   /** Runs before an absent node is changed, and can reject that. */
   beforeRepair: () => Promise<void>;
   /** Receives the durations of an upgrade that was not interrupted. */
@@ -118,8 +120,8 @@ export class NodeOperations {
 
   /** Reports the upgrade in a preview, once. */
   readonly describeUpgrade = once(async () => {
-    const text = await this.upgrade.preview();
-    if (text) this.args.report(text);
+    const upgrade = await this.upgrade.preview();
+    if (upgrade) this.args.reportUpgrade(upgrade);
   });
 
   /** Reports in a preview the disruption budgets that would block the drains of these nodes. */

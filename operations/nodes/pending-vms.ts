@@ -4,7 +4,6 @@
  */
 import { orrery } from "../../config/command-name.ts";
 import type { NodePlan } from "../../facts/facts.ts";
-import { leavesVm } from "../../facts/message.ts";
 import { pendingKeys, type VmAddress, type VmControl } from "../../machines/proxmox/vm-control.ts";
 import { isHostOffline, vmOfNode } from "../../machines/proxmox/vm-inventory.ts";
 import { requireUnlocked } from "../../machines/proxmox/vm-lock.ts";
@@ -48,7 +47,7 @@ export async function findPendingVms(
 export function describePending({ node, keys, isRestarted }: PendingVm, stack: string): string {
   const subject = `the VM of ${node} has pending changes (${keys.join(", ")})`;
   if (isRestarted) return `${subject}: \`up\` drains and restarts it`;
-  return `${subject}, and ${leavesVm} running; \`${orrery(`reboot ${stack} ${node} --power-cycle`)}\` drains and restarts it`;
+  return `${subject}, and \`up\` leaves the VM running; \`${orrery(`reboot ${stack} ${node} --power-cycle`)}\` drains and restarts it`;
 }
 
 /** Drains a node, and restarts its VM with the pending changes. */

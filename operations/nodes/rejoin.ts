@@ -10,8 +10,9 @@ import { cli, orrery, stackFileCommand } from "../../config/command-name.ts";
 import { hintedStack } from "../../config/hint-context.ts";
 import { messageOf } from "../../facts/message.ts";
 import { shortName } from "../../facts/node-names.ts";
+import { failureMessage } from "../../facts/reports.ts";
 import { requireTools } from "../../machines/tools/required-tools.ts";
-import { requireWithin, tryUntil, waitUntil } from "../../machines/wait.ts";
+import { describeUnmet, requireWithin, tryUntil, waitUntil } from "../../machines/wait.ts";
 import { ClusterTools, Operation, type OperationOptions, type Tools } from "../clients/cluster-tools.ts";
 import { linkProblem } from "../configuration/configuration-problem.ts";
 import {
@@ -253,11 +254,11 @@ export class Rejoin extends Operation<RejoinOptions> {
     for (const node of cluster.nodes.filter((node) => node.role === "worker" && isRecorded(node))) {
       if ((await stageOf(node, tools.talosctl, 0)) === "maintenance") await this.apply(node, tools);
     }
-    throw new RunError(
+    const message =
       `cluster ${cluster.name} has lost its data: no control plane has a working etcd member; the control planes have their ` +
-        `configuration and wait for a snapshot: \`${orrery(`restore ${hintedStack(cluster.name)} --from <snapshot>`)}\` restores it, ` +
-        "and `--from none` starts an empty cluster",
-    );
+      `configuration and wait for a snapshot: \`${orrery(`restore ${hintedStack(cluster.name)} --from <snapshot>`)}\` restores it, ` +
+      "and `--from none` starts an empty cluster";
+    throw new RunError(failureMessage("lost-etcd", message));
   }
 
   /** Returns the VM of a node that runs no system. The machines that this run creates have their boot image. */
@@ -332,7 +333,7 @@ export class Rejoin extends Operation<RejoinOptions> {
       const reasons = await nodeReasons(node, undefined, false, tools.talosctl, await tools.kubectl()).catch(
         (error: unknown) => [messageOf(error)],
       );
-      return reasons.length > 0 ? [{ node, reason: reasons.join("; ") }] : [];
+      return reasons.length > 0 ? [{ node, reason: reasons.map(describeUnmet).join("; ") }] : [];
     });
     if (missing.length > 0) throw new Error(missing.join("; "));
   }

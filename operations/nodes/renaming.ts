@@ -3,6 +3,7 @@
  * The machine gets its new name with a reboot, so that the kubelet and etcd change together.
  */
 
+import type { PlannedChange } from "../../facts/effects.ts";
 import { messageOf } from "../../facts/message.ts";
 import { Operation, type OperationOptions, type Tools } from "../clients/cluster-tools.ts";
 import { configurationProblem } from "../configuration/configuration-problem.ts";
@@ -23,12 +24,12 @@ interface RenamingOptions extends OperationOptions {
 
 export class Renaming extends Operation<RenamingOptions> {
   /** Returns the effect for a preview; undefined if no running machine gets another name. */
-  async describe(): Promise<string | undefined> {
+  async describe(): Promise<PlannedChange | undefined> {
     const found = await this.tools.use((tools) => this.inspect(tools, true)).catch(messageOf);
-    const change = `name ${this.options.former} -> ${this.options.node.name}`;
+    const what = `name ${this.options.former} -> ${this.options.node.name}`;
     // Previews often run without access to the nodes.
-    if (typeof found === "string") return `${change}, with a reboot; not checked, because ${found}`;
-    return found && `${change}, ${found.problem ? `which \`up\` rejects: ${found.problem}` : "with a reboot"}`;
+    if (typeof found === "string") return { what, impact: "reboot", detail: `; not checked, because ${found}` };
+    return found && { what, impact: found.problem ? "refusal" : "reboot", detail: found.problem };
   }
 
   async run(): Promise<void> {

@@ -1,16 +1,19 @@
 import type * as pulumi from "@pulumi/pulumi";
-import { messageOf, uncheckedNodes } from "../../facts/message.ts";
+import { messageOf } from "../../facts/message.ts";
 import type { MachineContext } from "../../machines/infrastructure.ts";
 import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { ApartRule, haHost, keptApart } from "../../machines/proxmox/ha-apart-rule.ts";
 import { VmControl } from "../../machines/proxmox/vm-control.ts";
 import { whileAnswering } from "../../machines/tools/patience.ts";
 import { describeOldMarks, vmsWithOldMarks } from "../conditions/old-marks.ts";
-import { type Absence, describeAbsence } from "../health/absence.ts";
+import { type Absence, describeAbsence, meaningOfAbsence } from "../health/absence.ts";
 import type { NodeOperations } from "./node-operations.ts";
 import { describePending, findPendingVms, restartVm } from "./pending-vms.ts";
 import type { Repairs } from "./repairs.ts";
 import type { RolloutLock } from "./rollout-lock.ts";
+
+const uncheckedNodes =
+  "the nodes did not report in time; `up` checks whether all of them are in the cluster, and can reboot those that are not";
 
 interface RolloutEndArgs extends Pick<MachineContext, "facts" | "deployed"> {
   stack: string;
@@ -110,7 +113,10 @@ export class RolloutEnd {
     for (const vm of pending) {
       const isDue = vm.isRestarted && !this.args.isPreview;
       if (isDue) await this.args.repairs.requireUpdate();
-      options.log(describePending(vm, this.args.stack));
+      options.log(
+        describePending(vm, this.args.stack),
+        vm.isRestarted ? { effects: ["drain", "reboot"], nodes: [vm.node] } : { reason: "postponed" },
+      );
       if (isDue) await restartVm(gate, vms, vm.node, vm, options.progress);
       else if (vm.isRestarted) await describeDrains([vm.node]);
     }
@@ -168,8 +174,9 @@ export class RolloutEnd {
 
   private async describeAbsent({ rejoin, options }: NodeOperations): Promise<string[]> {
     const absent = await whileAnswering(async () => rejoin.preview().catch((): Absence[] => []));
-    if (!absent) options.log(uncheckedNodes);
-    for (const absence of absent ?? []) options.log(describeAbsence(absence, options.cluster.name));
+    if (!absent) options.log(uncheckedNodes, { effects: ["unknown"], reason: "unchecked-nodes" });
+    for (const absence of absent ?? [])
+      options.log(describeAbsence(absence, options.cluster.name), meaningOfAbsence(absence));
     return [...new Set(absent?.map(({ node }) => node.name))];
   }
 }

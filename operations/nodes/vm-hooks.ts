@@ -229,17 +229,18 @@ function describeChanges(name: string, gates: VmGates): pulumi.ResourceHook {
       const { old, next, config } = update;
       reportValues(node, changedVmValues(old, next, oldInputs));
       const rejection = await rejectionOf(node, oldInputs, update, gates);
-      if (rejection) return `${rejection.part}, which \`up\` rejects: ${rejection.reason}`;
+      if (rejection) return { what: rejection.part, impact: "refusal", detail: rejection.reason };
       if (config.isKnown && config.value.lock)
         report(`the VM of ${node} is locked by a backup, for which \`up\` waits`);
       if (effectOf(oldInputs, update) === "restarts") {
         await gates.describeDrain?.(node);
-        return "hardware, with a drain and a restart";
+        return { what: "hardware", impact: "restart" };
       }
       const effect = describeWithoutRestart(oldInputs, update);
       const mayDrain = devicesDiffer(old?.disks, next?.disks) && (await gates.drainsForDisks(node)) !== false;
-      if (mayDrain) await gates.describeDrain?.(node);
-      return mayDrain ? `${effect ?? "disks"}, with a drain if its pods have volumes` : effect;
+      if (!mayDrain) return effect === undefined ? undefined : { what: effect, impact: "none" };
+      await gates.describeDrain?.(node);
+      return { what: effect ?? "disks", impact: "drain-for-volumes" };
     },
     gates.machineOf,
   );

@@ -1,6 +1,7 @@
 import { createRequire } from "node:module";
 import type * as Grpc from "@grpc/grpc-js";
-import { lostEngine } from "../../facts/message.ts";
+import { messageOf } from "../../facts/message.ts";
+import { lostEngine } from "./lost-engine.ts";
 
 /** Time for the engine to accept the program's connections. */
 const connectSeconds = 30;
@@ -63,7 +64,7 @@ export function watchPrograms(): void {
     try {
       await Promise.all(clients.map(connected));
     } catch (error) {
-      end(new Error(`${lostEngine}: ${error instanceof Error ? error.message : String(error)}`));
+      end(new Error(`${lostEngine}: ${messageOf(error)}`));
       return;
     }
     run.call(this, call, (error, response) => {

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
-import { lostEngine } from "../../facts/message.ts";
 import { hideLaterRejections, withoutStackTrace } from "./failed-calls.ts";
+import { lostEngine } from "./lost-engine.ts";
 import { currentRun, inlineRun, type RunStore } from "./run-store.ts";
 
 /** Time in which all open calls fail once the engine has ended them. */

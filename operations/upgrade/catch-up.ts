@@ -76,7 +76,7 @@ export class CatchUp extends Operation<CatchUpOptions> {
       const effect = reason
         ? `; \`up\` leaves it unchanged: ${reason}`
         : ": `up` upgrades it and applies its configuration again, which can reboot it";
-      log(`${node.name} ${text}${effect}`);
+      log(`${node.name} ${text}${effect}`, { effects: reason ? [] : ["drain", "unknown"], nodes: [node.name] });
       return reason ? [] : [node];
     });
     const older = found.flatMap(({ node, skew }) => (skew !== 0 && behind.includes(node) ? node : []));

@@ -1,6 +1,7 @@
 /** Describes in a preview what an upgrade will do. */
+
+import type { PlannedUpgrade } from "../../facts/effects.ts";
 import type { UpgradeTimes } from "../../facts/facts.ts";
-import { upgradePrefix } from "../../facts/message.ts";
 import { legacyMaskFlag } from "../../machines/config/node-masks.ts";
 import type { Tools } from "../clients/cluster-tools.ts";
 import type { PublicValues } from "../configuration/public-values.ts";
@@ -25,40 +26,37 @@ export interface UpgradePreviewOptions extends SurveyOptions {
   describeDrains?: (nodes: string[]) => Promise<void>;
 }
 
-/** Returns an empty text if there is nothing to do. */
-export async function describeUpgrade(options: UpgradePreviewOptions, tools: Tools): Promise<string> {
+/** Returns undefined if there is nothing to do. */
+export async function planUpgrade(options: UpgradePreviewOptions, tools: Tools): Promise<PlannedUpgrade | undefined> {
   const { release, times = {} } = options;
   const found = await survey(options, tools, 0);
   const { nodes, problems, waves, otherKubernetes: kubernetes } = found;
-  await options.describeDrains?.(waves.flat().map(({ node }) => node.name));
+  const rebooted = waves.flat().map(({ node }) => node.name);
+  await options.describeDrains?.(rebooted);
   const talos = [...new Set(waves.flat().map(({ running }) => running.talos))].sort();
   const goals = [...new Set(waves.flat().map(({ next }) => next.talos))].join(", ");
   const reboots = describeReboots(waves.map((wave) => wave.map(({ node }) => node.name)));
   const lines: Record<UpgradeStep, string[]> = {
-    talos: waves.length > 0 ? [`  Talos        ${talos.join(", ")} -> ${goals}   ${reboots}`] : [],
+    talos: waves.length > 0 ? [`Talos        ${talos.join(", ")} -> ${goals}   ${reboots}`] : [],
     kubernetes:
       kubernetes.length === 0
         ? []
-        : [
-            `  Kubernetes   ${kubernetes.join(", ")} -> ${release.kubernetes}   ${await describeRemoved(options, tools)}`,
-          ],
+        : [`Kubernetes   ${kubernetes.join(", ")} -> ${release.kubernetes}   ${await describeRemoved(options, tools)}`],
   };
-  lines.talos.push(...lossesOf(found, options).map((loss) => `  Removes      ${loss}: not in the stack files`));
+  lines.talos.push(...lossesOf(found, options).map((loss) => `Removes      ${loss}: not in the stack files`));
   if (kubernetes.length > 0 || options.before?.kubernetes !== release.kubernetes) {
     lines.kubernetes.push(...(await describeManifests(options)));
   }
   const { first, last } = describeCilium(options);
   const flagged = (await pendingMaskFlags(found, tools)).map(({ node }) => node.name).join(", ");
-  const flags = flagged ? [`  Flags        ${legacyMaskFlag} is replaced first, without a reboot: ${flagged}`] : [];
+  const flags = flagged ? [`Flags        ${legacyMaskFlag} is replaced first, without a reboot: ${flagged}`] : [];
   const steps = [...first, ...flags, ...stepsOf(found).flatMap((step) => lines[step]), ...last];
-  if (steps.length + problems.length === 0) return "";
+  if (steps.length + problems.length === 0) return undefined;
   const duration = describeDuration(times, {
     talos: waves.length,
     kubernetes: kubernetes.length === 0 ? 0 : nodes.length,
   });
-  const title = `${upgradePrefix}${release.name}`;
-  const blockers = problems.map((problem) => `  Blocked by   ${problem}`);
-  return [title, ...steps, ...(duration ? [`  Duration     ${duration}`] : []), ...blockers].join("\n");
+  return { release: release.name, steps, reboots: rebooted, duration, blockers: problems };
 }
 
 async function describeManifests(options: UpgradePreviewOptions): Promise<string[]> {
@@ -66,7 +64,7 @@ async function describeManifests(options: UpgradePreviewOptions): Promise<string
     printableManifests(await options.machineConfiguration(name), () => options.publicOf?.(name).after ?? ""),
   );
   const names = [...new Set((await Promise.all(lists)).flat())].join(", ");
-  return names ? [`  Manifests    are applied again, which overwrites what other tools have changed: ${names}`] : [];
+  return names ? [`Manifests    are applied again, which overwrites what other tools have changed: ${names}`] : [];
 }
 
 /** Describes the APIs in use that the new Kubernetes version removes, according to the API servers that answer. */
@@ -88,7 +86,7 @@ async function describeRemoved(options: UpgradePreviewOptions, tools: Tools): Pr
 /** Pulumi upgrades Cilium, before or after the nodes. */
 function describeCilium({ cluster, release, before }: UpgradePreviewOptions): { first: string[]; last: string[] } {
   if (before?.cilium === undefined || before.cilium === release.cilium) return { first: [], last: [] };
-  const line = `  Cilium       ${before.cilium} -> ${release.cilium}`;
+  const line = `Cilium       ${before.cilium} -> ${release.cilium}`;
   if (!isCiliumFirst(before, { ...release, talos: cluster.talos })) return { first: [], last: [line] };
   const reason = `Cilium ${before.cilium} is not tested with Kubernetes ${release.kubernetes}`;
   return { first: [`${line}   before the nodes: ${reason}`], last: [] };

@@ -4,6 +4,7 @@
  * node, without any check.
  */
 import { settingsPlace } from "../../config/command-name.ts";
+import type { PlannedUpgrade } from "../../facts/effects.ts";
 import type { UpgradeTimes } from "../../facts/facts.ts";
 import { messageOf } from "../../facts/message.ts";
 import { tryUntil } from "../../machines/wait.ts";
@@ -19,7 +20,7 @@ import { replaceMaskFlags } from "./mask-flag.ts";
 import { type SnapshotOptions, saveSnapshot } from "./snapshot.ts";
 import { existingNodes, lossesOf, lowestVersions, type Survey, stepsOf, survey } from "./survey.ts";
 import { pullInstallers, TalosUpgrade, type TalosUpgradeOptions } from "./talos-upgrade.ts";
-import { describeUpgrade, type UpgradePreviewOptions } from "./upgrade-preview.ts";
+import { planUpgrade, type UpgradePreviewOptions } from "./upgrade-preview.ts";
 
 export interface UpgradeOptions extends UpgradePreviewOptions, OperationOptions {
   /** Removes nodes that are no longer planned. Their Talos version can be too old for the new Kubernetes version. */
@@ -94,8 +95,8 @@ export class Upgrade extends Operation<UpgradeOptions> {
   }
 
   /** Describes what {@link run} will do; empty if there is nothing to do. */
-  preview(): Promise<string> {
-    return this.tools.use((tools) => describeUpgrade(this.options, tools));
+  preview(): Promise<PlannedUpgrade | undefined> {
+    return this.tools.use((tools) => planUpgrade(this.options, tools));
   }
 
   /** No other node follows a canary, so no gate would notice one that an earlier run has left broken. */

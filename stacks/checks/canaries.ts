@@ -7,6 +7,7 @@ import { minorNumber } from "../../config/compatibility.ts";
 import { clusterKey, locate, type StackFiles, stackFileName } from "../../config/index.ts";
 import type { Problem } from "../../config/problems.ts";
 import { type Canaries, describeCanaries } from "../../facts/canaries.ts";
+import type { Warning } from "../../facts/effects.ts";
 import type { ClusterFacts, Deployed, SharedFacts } from "../../facts/facts.ts";
 import { withRunningVersions } from "../../operations/picture/running-release.ts";
 import { upgradeOrder } from "../../operations/upgrade/upgrade-order.ts";
@@ -16,7 +17,7 @@ import { isSameRelease, withCurrentRelease } from "./staging.ts";
 
 interface Hold {
   published: SharedFacts;
-  reason: string;
+  reason: Warning;
 }
 
 interface Pause {
@@ -113,14 +114,14 @@ export async function pauseAtCanaries(
     each.nodes.flatMap((node) => (wanted.includes(node.name) ? installerOf(each.release, node) : [])).join();
   if (installersOf(facts) === installersOf(current.plan.facts)) {
     const reason = `the new release waits, and does not change Talos on the canaries; to continue, remove \`${path}\` and run \`up\``;
-    return { held: staged ?? { published, reason }, isIdle: true, problems: [] };
+    return { held: staged ?? { published, reason: { text: reason } }, isIdle: true, problems: [] };
   }
   const canaries = { nodes: nodes.map((node) => node.name), release, facts };
   const reason = describeCanaries(
     canaries,
     plan.facts.nodes.map((node) => node.name),
   );
-  return { held: staged ?? { published, reason }, canaries, problems: [] };
+  return { held: staged ?? { published, reason: { text: reason } }, canaries, problems: [] };
 }
 
 /**

@@ -5,6 +5,7 @@ import { RunError } from "@pulumi/pulumi";
 import { settingsPlace } from "../../config/command-name.ts";
 import { minorOf } from "../../config/compatibility.ts";
 import { type ClusterConfig, type Release, releaseSchema } from "../../config/index.ts";
+import type { Warning } from "../../facts/effects.ts";
 import type { Deployed, PublishedImage, SharedFacts, Versions } from "../../facts/facts.ts";
 import { messageOf } from "../../facts/message.ts";
 import { healthProblem } from "../../operations/nodes/deployed-nodes.ts";
@@ -22,7 +23,7 @@ export async function holdRelease(
   published: SharedFacts,
   deployed: Deployed,
   readCluster: (stack: string) => Promise<Deployed>,
-): Promise<{ published: SharedFacts; reason: string } | undefined> {
+): Promise<{ published: SharedFacts; reason: Warning } | undefined> {
   const { after, soak, release: name } = config;
   const next = published.releases[name];
   const { release: before, upgradingTo } = deployed;
@@ -33,24 +34,23 @@ export async function holdRelease(
   const isMinor = started !== undefined && minorsOf(started) !== minorsOf(before);
   if (isMinor && minorsOf(started) === minorsOf(next)) return undefined;
   if (started?.talos === next.talos && started.kubernetes === next.kubernetes) return undefined;
-  const reason = await readCluster(after).then(
-    async (predecessor) =>
-      waitingFor(after, soak, next, predecessor.release, Date.now()) ?? (await healthProblem(after, predecessor)),
-    (error: unknown) => `the state of cluster ${after} cannot be read: ${messageOf(error)}`,
+  const wait = await readCluster(after).then(
+    async (predecessor): Promise<Wait> =>
+      waitOf(after, soak, next, predecessor.release, Date.now()) ?? { cause: await healthProblem(after, predecessor) },
+    (error: unknown): Wait => ({ cause: `the state of cluster ${after} cannot be read: ${messageOf(error)}` }),
   );
-  if (reason === undefined) return undefined;
+  if (wait.cause === undefined) return undefined;
+  const reason = describeWait(wait);
   const current = withCurrentRelease(published, name, before);
   if (!current) {
     throw new RunError(
       `the new release waits because ${reason}, but the stack has no record of the cluster's current release; to upgrade it now, remove \`after\``,
     );
   }
-  return {
-    published: current,
-    reason:
-      `the cluster keeps Talos ${before.talos} and Kubernetes ${before.kubernetes}, because ${reason}; ` +
-      `all other changes are applied; to upgrade it now, remove \`after\` from ${settingsPlace()}`,
-  };
+  const because = (cause: string) =>
+    `the cluster keeps Talos ${before.talos} and Kubernetes ${before.kubernetes}, because ${cause}; ` +
+    `all other changes are applied; to upgrade it now, remove \`after\` from ${settingsPlace()}`;
+  return { published: current, reason: { text: because(reason), stableText: because(wait.cause) } };
 }
 
 /** Returns the facts with a cluster's current release under a name; undefined if its stack has no record of it. */
@@ -79,23 +79,39 @@ function atLocationsOf(image: PublishedImage, next: PublishedImage = image): Pub
   return { ...image, fileIds: Object.fromEntries(fileIds) };
 }
 
+interface Wait {
+  /** Absent if the cluster does not wait. */
+  cause?: string;
+  /** Rest of the soak time: `3 hours`. */
+  left?: string;
+}
+
+function describeWait({ cause = "", left }: Wait): string {
+  return left ? `${cause}; ${left} remaining` : cause;
+}
+
 /** Returns why a cluster has not run a release for long enough; undefined if it has. */
-export function waitingFor(
+export function waitingFor(...args: Parameters<typeof waitOf>): string | undefined {
+  const wait = waitOf(...args);
+  return wait && describeWait(wait);
+}
+
+function waitOf(
   after: string,
   soak: string,
   next: Release,
   release: Deployed["release"],
   nowMs: number,
-): string | undefined {
-  if (!release) return `cluster ${after} is not deployed`;
-  if (!isSameRelease(release, next)) return `cluster ${after} does not run the new release yet`;
+): Wait | undefined {
+  if (!release) return { cause: `cluster ${after} is not deployed` };
+  if (!isSameRelease(release, next)) return { cause: `cluster ${after} does not run the new release yet` };
   const since = Date.parse(release.since ?? "");
   const leftMs =
     (Number.isNaN(since) ? nowMs : since) + Number.parseInt(soak, 10) * (unitsMs[soak.slice(-1)] ?? 0) - nowMs;
   if (leftMs <= 0) return undefined;
   const minutes = Math.ceil(leftMs / 60_000);
   const left = minutes < 120 ? `${minutes} minutes` : `${Math.ceil(minutes / 60)} hours`;
-  return `cluster ${after} must run the new release for ${soak}; ${left} remaining`;
+  return { cause: `cluster ${after} must run the new release for ${soak}`, left };
 }
 
 export function isSameRelease(record: Deployed["release"], release: Release): boolean {

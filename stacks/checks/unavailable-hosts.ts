@@ -1,10 +1,10 @@
 /** Reports what `up` does not do while hosts are offline or in maintenance, or VMs are shut down. Pure functions. */
 import { orrery } from "../../config/command-name.ts";
+import type { Warning } from "../../facts/effects.ts";
 import type { Deployed, NodePlan } from "../../facts/facts.ts";
-import { leavesVm } from "../../facts/message.ts";
 import { overrideKey } from "../../machines/nodes/node-settings.ts";
 
-export function postponedWarnings(nodes: readonly NodePlan[], deployed: Deployed, stack: string): string[] {
+export function postponedWarnings(nodes: readonly NodePlan[], deployed: Deployed, stack: string): Warning[] {
   const reasons = nodes.flatMap(({ name, vm }) => {
     const { live } = deployed.nodes.get(name) ?? {};
     if (!vm || !live) return [];
@@ -24,7 +24,9 @@ export function postponedWarnings(nodes: readonly NodePlan[], deployed: Deployed
   });
   return [...Map.groupBy(reasons, ({ cause, effect }) => cause + effect).values()].map((group) => {
     const [{ cause, effect } = { cause: "", effect: "" }] = group;
-    return `${cause}, so ${leavesVm}${group.length > 1 ? "s" : ""} of ${group.map(({ name }) => name).join(", ")} ${effect}`;
+    const names = group.map(({ name }) => name);
+    const text = `${cause}, so \`up\` leaves the VM${names.length > 1 ? "s" : ""} of ${names.join(", ")} ${effect}`;
+    return { text, reason: "postponed", nodes: names };
   });
 }
 

@@ -10,7 +10,6 @@ import { identifiersOf, vmIdOf } from "../../machines/nodes/node-identities.ts";
 import { planMembers } from "../../machines/nodes/node-members.ts";
 import { overrideKey } from "../../machines/nodes/node-settings.ts";
 import type { MachineTemplate } from "../../machines/proxmox/vm-template.ts";
-import { lostVm } from "../names.ts";
 
 /** A VM or container on a host; both use the same IDs. */
 export interface Guest {
@@ -148,7 +147,7 @@ export function lostVmWarnings(nodes: NodePlan[], guests: Guest[], deployed: Dep
   return nodes.flatMap(({ name, vm }) =>
     vm && deployed.nodes.get(name)?.vmId === vm.vmId && !existing.has(vm.vmId)
       ? [
-          `VM ${vm.vmId} of ${name} ${lostVm}; if it was deleted, run \`${cliWithoutStack("pulumi")} refresh -s ${stack}\`, then \`up\` creates it again`,
+          `VM ${vm.vmId} of ${name} does not exist on any host; if it was deleted, run \`${cliWithoutStack("pulumi")} refresh -s ${stack}\`, then \`up\` creates it again`,
         ]
       : [],
   );

@@ -1,5 +1,6 @@
 /** The checks of a cluster's plan against what runs, in their order. */
 import { join } from "node:path";
+import type { Warning, WarningLog } from "../../facts/effects.ts";
 import type { Deployed, SharedFacts } from "../../facts/facts.ts";
 import type { UnfinishedVm } from "../../machines/proxmox/leftovers.ts";
 import { exposedWarnings } from "../../operations/backup/exposed-snapshots.compat.ts";
@@ -37,8 +38,8 @@ export interface CheckContext {
   published: SharedFacts;
   canaries?: PlannedCanaries;
   /** Why the cluster keeps its current release. */
-  heldBecause?: string;
-  warn: (message: string) => void;
+  heldBecause?: Warning;
+  warn: WarningLog;
 }
 
 interface PlanCheck {
@@ -116,7 +117,7 @@ async function checkHazards({ stack, plan, deployed, isPreview, warn }: CheckCon
 
 async function diskProblem({ run, plan, deployed, warn }: CheckContext): Promise<string> {
   const disks = await deletedDisks(run.apiContext.api, plan.facts.nodes, deployed);
-  for (const { message, isRefused } of disks) if (!isRefused) warn(message);
+  for (const { message, isRefused } of disks) if (!isRefused) warn(message, { effects: ["data-loss"] });
   return disks.flatMap(({ message, isRefused }) => (isRefused ? message : [])).join("\n");
 }
 
@@ -131,7 +132,10 @@ async function warnOfSettings(context: CheckContext): Promise<void> {
   const found = { published, guests, deployed, unfinished: run.leftovers.vms, heldBecause };
   const snapshots = join(run.folder, ".orrery", "snapshots");
   const exposed = await exposedWarnings({ stack, cluster: plan.facts.name }, snapshots, deployed.hasPublicSnapshots);
-  for (const warning of [...clusterWarnings(stack, plan, found), ...exposed]) warn(warning);
+  for (const warning of [...clusterWarnings(stack, plan, found), ...exposed]) {
+    if (typeof warning === "string") warn(warning);
+    else warn(warning.text, warning);
+  }
 }
 
 function warnOfDroppedVms({ run, guests, deployed, warn }: CheckContext): undefined {

@@ -1,4 +1,5 @@
 import { describe } from "../../config/problems.ts";
+import type { Warning } from "../../facts/effects.ts";
 import type { Deployed, SharedFacts } from "../../facts/facts.ts";
 import { ignoredDomainWarnings } from "../../machines/nodes/node-names.ts";
 import type { UnfinishedVm } from "../../machines/proxmox/leftovers.ts";
@@ -19,11 +20,11 @@ interface Found {
   deployed: Deployed;
   unfinished: readonly UnfinishedVm[];
   /** Why the cluster keeps its release; undefined if it gets the published one. */
-  heldBecause: string | undefined;
+  heldBecause: Warning | undefined;
 }
 
 /** Returns the warnings that a preview and an `up` show for a cluster. */
-export function clusterWarnings(stack: string, plan: ClusterPlan, found: Found): string[] {
+export function clusterWarnings(stack: string, plan: ClusterPlan, found: Found): (string | Warning)[] {
   const { facts, addons, downstream, config, shared } = plan;
   const { published, guests, deployed, unfinished, heldBecause } = found;
   return [
@@ -36,7 +37,7 @@ export function clusterWarnings(stack: string, plan: ClusterPlan, found: Found):
     ...(plan.imageWarnings ?? []),
     ...(plan.nameWarnings ?? []),
     ...addonWarnings(addons, facts.release.kubernetes),
-    ...lostVmWarnings(facts.nodes, guests, deployed, stack),
+    ...lostVmWarnings(facts.nodes, guests, deployed, stack).map((text): Warning => ({ text, reason: "lost-vm" })),
     ...movedVmWarnings(facts.nodes, guests, deployed, stack),
     ...postponedWarnings(facts.nodes, deployed, stack),
     ...addressChangeWarnings(deployed, facts),

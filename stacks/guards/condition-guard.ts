@@ -4,6 +4,7 @@ import { isDeepStrictEqual } from "node:util";
 import * as pulumi from "@pulumi/pulumi";
 import { type Canaries, hasCanaries } from "../../facts/canaries.ts";
 import type { Deployed } from "../../facts/facts.ts";
+import { failureMessage } from "../../facts/reports.ts";
 import { isOfFamily, types } from "../../facts/resource-types.ts";
 import type { VmControl } from "../../machines/proxmox/vm-control.ts";
 import { isHeld } from "../../machines/proxmox/vm-holds.ts";
@@ -84,7 +85,8 @@ export class ConditionGuard {
   }
 
   private problemOf([action, nodes]: Intent): string | undefined {
-    return refusalOf(action, this.conditions, nodes);
+    const refusal = refusalOf(action, this.conditions, nodes);
+    return refusal && failureMessage("condition", refusal);
   }
 
   private require(intent: Intent): void {

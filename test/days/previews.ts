@@ -1,8 +1,7 @@
-/** Compares a preview with what the next `up` has done to the nodes that ran before it. */
-import { nameOf } from "../../facts/urn.ts";
-import { rebootsOf } from "../../fleet/review/reboots.ts";
+import type { EffectKind } from "../../facts/effects.ts";
 import type { StackOutcome } from "../../fleet/run/outcome.ts";
 import type { WorldState } from "../../lab/world/state.ts";
+import { boundClaims } from "./invariants.ts";
 
 /** @param isComplete whether `up` has succeeded, so that it must also have done all that was announced */
 export function previewErrors(
@@ -17,20 +16,31 @@ export function previewErrors(
   const records = after.records.slice(before.records.length);
   const count = (kind: string, node: string) =>
     records.filter((each) => each.kind === kind && each.subject === node).length;
-  return Object.entries(before.parts.talos?.machines ?? {}).flatMap(([key, { active, phase }]) => {
+  const announced = (kind: EffectKind, node: string | undefined) =>
+    (preview.effects ?? []).filter((each) => each.kind === kind && each.node === node).length;
+  const compare = (kind: EffectKind, node: string, done: number, unknown = 0) => {
+    const named = announced(kind, node);
+    const isWrong = done > named + unknown || (isComplete && done < named);
+    return isWrong && `${node}: the preview names ${named} of ${kind}, but up made ${done}`;
+  };
+  const ofNodes = Object.entries(before.parts.talos?.machines ?? {}).flatMap(([key, { active, phase }]) => {
     if (!active || phase !== "running") return [];
     const old = active.nodeName;
     const name = after.parts.talos?.machines[key]?.active?.nodeName ?? old;
-    const [announced, reboots] = [rebootsOf(name, preview, false).length, count("node.running", name)];
     const isDrained = count("node.drain", old) > 0;
-    const namesDrain = preview.changes.some(
-      ({ urn, effect }) => nameOf(urn) === old && effect?.includes("with a drain"),
-    );
+    const unknown = announced("unknown", name);
+    const mayDrain = announced("drain", old) + announced("drain", name) + unknown > 0;
     return [
-      (isComplete ? reboots !== announced : reboots > announced) &&
-        `${name} has rebooted ${reboots} times, but the preview names ${announced}`,
-      isDrained && announced === 0 && !namesDrain && `${old} was drained, which the preview does not name`,
+      compare("reboot", name, count("node.running", name), unknown),
+      isDrained && !mayDrain && `${old} was drained, which the preview does not name`,
+      compare("wipe", old, count("node.reset", old)),
+      compare("data-loss", old, count("vm.delete", key)),
       name !== old && !isDrained && `${old} became ${name} without a drain`,
-    ].filter((error) => error !== false);
+    ];
   });
+  const kept = boundClaims(after);
+  const lost =
+    announced("data-loss", undefined) > 0 ? [] : boundClaims(before).filter((claim) => !kept.includes(claim));
+  const ofClaims = lost.map((claim) => `the claim ${claim} was deleted, but the preview names no loss of data`);
+  return [...ofNodes.filter((error) => error !== false), ...ofClaims];
 }

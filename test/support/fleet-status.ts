@@ -48,7 +48,7 @@ export function summaryOf({ facts, addons, downstream }: ClusterPlan, days = 12)
     downstream: { clusters: names },
   };
   const states = new Map(facts.nodes.map(({ name }) => [name, "ready"]));
-  const machines = new Map(names.map((name) => [name, "3 of 3 machines ready"]));
+  const machines = new Map(names.map((name) => [name, Array(3).fill({ ready: true })]));
   return clusterSummary(outputs, states, { kubeconfig: "k", talosconfig: "t" }, machines) as ClusterSummary;
 }
 

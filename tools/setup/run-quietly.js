@@ -3,6 +3,8 @@ import { spawn } from "node:child_process";
 /** An error that the user can fix; shown without a stack trace. */
 export class SetupError extends Error {}
 
+export class SetupInterrupted extends SetupError {}
+
 /**
  * Runs a program and shows its output only if it fails.
  * @param {string} file

@@ -210,6 +210,7 @@ function receiverSecret(username: string, url: string): ExpectedSecret {
   return {
     configKey: "metricsPassword",
     description: `password of ${username} at ${url}`,
+    url,
     name: reportSecret,
     namespace,
     keys: { username, password: secretPlaceholder },

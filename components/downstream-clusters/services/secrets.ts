@@ -27,7 +27,7 @@ export function secretsAccount(): KubernetesObject {
 }
 
 /** A secret of the stack. */
-export function stackSource(key: Pick<ExpectedSecret, "configKey" | "description" | "random">): Source {
+export function stackSource(key: Pick<ExpectedSecret, "configKey" | "description" | "random" | "tokenId">): Source {
   const name = key.configKey.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
   const secret = { ...key, name, namespace, keys: { value: secretPlaceholder } };
   return { name, objects: [], secret };

@@ -4,6 +4,7 @@
  */
 
 import { messageOf } from "../../../facts/message.ts";
+import { encodeProgress } from "../../../facts/reports.ts";
 import { endWithParent } from "../../../operations/hooks/end-with-parent.ts";
 import { bootstrap } from "../../../operations/nodes/bootstrap.ts";
 import type { BootstrapRequest } from "../../../operations/nodes/bootstrap-request.ts";
@@ -16,7 +17,8 @@ try {
     throw new Error("ORRERY_BOOTSTRAP and ORRERY_TALOSCONFIG must be set; `pulumi up` runs this program");
   }
   endWithParent();
-  const result = await bootstrap(request, talosconfig, process.argv[2] === "join", console.log);
+  const progress = (line: string) => console.log(encodeProgress(line));
+  const result = await bootstrap(request, talosconfig, process.argv[2] === "join", progress);
   console.log(`cluster ${request.cluster}: ${result === "exists" ? "was there already" : "bootstrapped"}`);
 } catch (error) {
   console.error(messageOf(error));

@@ -17,8 +17,8 @@ export function openbaoAuthority(): Source {
 }
 
 /** Returns whether a Secret is the login of a cluster to the central Prometheus. */
-export function isMetricsLogin({ configKey, description }: ExpectedSecret): boolean {
-  return configKey === "metricsPassword" && description.endsWith(metricsPath);
+export function isMetricsLogin({ configKey, url = "" }: ExpectedSecret): boolean {
+  return configKey === "metricsPassword" && url.endsWith(metricsPath);
 }
 
 /**
@@ -37,5 +37,5 @@ export function sourceOf(cluster: string, secret: ExpectedSecret, site: Site): S
   if (isMetricsLogin(secret)) return generatedSource(`${cluster}-metrics-password`);
   if (configKey === "grafanaPassword") return generatedSource(`${cluster}-grafana-password`);
   const key = `downstream${configKey.charAt(0).toUpperCase()}${configKey.slice(1)}`;
-  return stackSource({ configKey: key, description, random });
+  return stackSource({ configKey: key, description, random, tokenId: secret.tokenId });
 }

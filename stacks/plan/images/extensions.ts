@@ -6,6 +6,7 @@ import { requiredPatches } from "../../../machines/config/patches.ts";
 import { stackPatches } from "../../../machines/config/stack-patches.ts";
 import {
   type ExtensionNeeds,
+  isGuest,
   needsOf,
   nvidiaGpu,
   qemuGuest,
@@ -98,7 +99,7 @@ function pathOf(extension: string, config: ClusterConfig, node: NodePlan): strin
 export function blockedProblems({ name }: NodePlan, blocked: readonly Blocked[]): Problem[] {
   return blocked.flatMap(({ extension, needs, remedy, path }): Problem | [] => {
     if (path === undefined) return [];
-    const message = `needs ${needs}, which ${name} ${needs.startsWith("a VM") ? "is not" : "does not have"}`;
+    const message = `needs ${needs}, which ${name} ${isGuest(needs) ? "is not" : "does not have"}`;
     return { path, value: extension, message: `${message}: ${rebootLoop}`, hint: remedy };
   });
 }

@@ -8,7 +8,7 @@ import { valueAt } from "../../../config/schema-tree.ts";
 import type { Deployed, NodePlan } from "../../../facts/facts.ts";
 import { foldedPatch, pathIn } from "../../../machines/config/forms/fold.ts";
 import { stackPatches } from "../../../machines/config/stack-patches.ts";
-import { needsOf, speakerService } from "../../../machines/nodes/extension-services.ts";
+import { isGuest, needsOf, qemuGuest, speakerService } from "../../../machines/nodes/extension-services.ts";
 import { releaseExtensions, requestedExtensions } from "../../../machines/nodes/node-extensions.ts";
 import { fixedImageProblems } from "../../checks/fixed-images.ts";
 import { type Blocked, blockedExtensions, blockedProblems, type ImageContext } from "./extensions.ts";
@@ -126,7 +126,7 @@ function otherTexts({ image, metal, asn }: NodePlan, release: Release): string[]
   const extensions = image?.extensions ?? [];
   const agents = (metal?.extensions ?? []).flatMap((name) => {
     const { hardware = "" } = needsOf(name, release);
-    if (!hardware.startsWith("a VM")) return [];
+    if (!isGuest(hardware)) return [];
     return `the extension ${name} needs ${hardware}; remove it from {nodes} if that is a physical machine, which would reboot every 70 minutes`;
   });
   const speaker = releaseExtensions(release).find((name) => isSpeaker(name, release));
@@ -151,7 +151,7 @@ function merged(notices: readonly Notice[]): string[] {
 export function downstreamImageWarnings(cluster: string, release: Release): string[] {
   return releaseExtensions(release).flatMap((extension) => {
     const { hardware = "", module, configuration, file } = needsOf(extension, release);
-    const isBlocked = module ?? configuration ?? file ?? /Hyper-V|VMware|Xen/.exec(hardware);
+    const isBlocked = module ?? configuration ?? file ?? (isGuest(hardware) && hardware !== qemuGuest);
     if (!isBlocked) return [];
     return `cluster ${cluster}: the extension ${extension} of its release cannot start on its machines, which then reboot every 70 minutes; use a release without it`;
   });

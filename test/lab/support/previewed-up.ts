@@ -3,7 +3,7 @@ import type { StackOutcome } from "../../../fleet/run/outcome.ts";
 import { previewErrors } from "../../days/previews.ts";
 import type { TestSite } from "./site.ts";
 
-/** Runs a preview and `up`, requires that they agree about drains and reboots, and returns the preview. */
+/** Runs a preview and `up`, requires that they agree about the effects, and returns the preview. */
 export async function previewedUp(site: TestSite, stack: string, options = "--only"): Promise<StackOutcome> {
   const preview = (await site.succeed(`preview ${stack} ${options}`))[stack] as StackOutcome;
   const before = site.world();

@@ -90,7 +90,11 @@ describe("the page of the report", () => {
 
   it("reports downstream clusters with machines that are not ready", () => {
     const status = statusOf(3);
-    clusterIn(status, "sol").summary.downstream[0] = { name: "media", state: "no machines" };
+    clusterIn(status, "sol").summary.downstream[0] = {
+      name: "media",
+      state: "no machines",
+      machines: { ready: 0, total: 0 },
+    };
     assert.deepEqual(findings(status), ["sol has the downstream cluster media with no machines"]);
   });
 

@@ -8,7 +8,7 @@ import { githubWorkflows } from "../../../fleet/init/workflows.ts";
 import { viewOf } from "../../../fleet/review/comparison.ts";
 import { previewMarkdown } from "../../../fleet/review/markdown.ts";
 import { codeBlock, item, sentence } from "../../../fleet/review/markdown-text.ts";
-import { emptyOutcome } from "../../../fleet/run/outcome.ts";
+import { emptyOutcome, reported } from "../../../fleet/run/outcome.ts";
 
 const nodes = ["lunacp01", "lunawk01"].map((name) => ({ name, role: "worker", host: "pve01" }));
 const view = viewOf({ nodes, release: { talos: "v1.13.9", kubernetes: "1.35.12" } });
@@ -18,11 +18,10 @@ const planned = (more: object, stack = "luna") => ({
   comparison: { cluster: stack, before: view, after: view },
   ...more,
 });
-const update = (name: string, effect?: string) => ({
+const update = (name: string) => ({
   urn: `urn:pulumi:luna::p::talos:machine/configurationApply:ConfigurationApply::${name}`,
   operation: "update",
   properties: [],
-  effect,
 });
 const markdown = (...stacks: object[]) => previewMarkdown({ ok: true, stacks });
 
@@ -43,48 +42,23 @@ describe("fleet/review", () => {
     assert.equal(item("failed:\n# @all"), "- failed:\n  ```text\n  # @all\n  ```");
   });
 
-  it("lists the nodes that reboot, in any order of the engine's events", () => {
-    const changes = [
-      update("lunawk01", "machine.udev, with a reboot"),
-      update("lunacp01", "machine.sysctls, without a reboot"),
-    ];
-    const warnings = (hours: number) => ["b", `a must run the new release for 24h; ${hours} hours remaining`];
-    const { text, ok } = markdown(planned({ changes, warnings: warnings(3) }));
-    assert.match(text, /\*\*Nodes that reboot\*\*\n\n- lunawk01\n/);
-    assert.equal(ok, true);
-    assert.equal(
-      markdown(planned({ changes: changes.toReversed(), warnings: warnings(2).reverse(), seconds: 9 })).text,
-      text,
-    );
-  });
-
-  it("counts each reboot of a node", () => {
-    const changes = [update("lunawk01", "machine.files, with a reboot after the upgrade")];
-    const upgrade = "upgrade to release stable\n  Talos        v1.13.9 -> v1.14.1   1 node reboots: lunawk01";
-    const warnings = ["the VM of lunacp01 has pending changes (cores): `up` drains and restarts it"];
-    assert.match(
-      markdown(planned({ changes, upgrade, warnings })).text,
-      /\| 3 \|.*- lunacp01, lunawk01 \(2 times\)\n/s,
-    );
-  });
-
-  for (const refused of [
-    { changes: [update("lunawk01", "machine.install, which `up` rejects: the disk is in use")] },
-    { upgrade: "upgrade to release stable\n  Blocked by   lunawk01 is not ready" },
-    { refusals: ["no"], warnings: ["no"] },
-  ]) {
-    it(`fails for ${JSON.stringify(refused)}`, () => {
-      const { text, ok } = markdown(planned(refused));
-      assert.deepEqual([ok, text.split("\n")[0]], [false, "## Orrery: ❌ luna cannot be deployed"]);
+  it("has the same text in any order of the engine's events, and at any time", () => {
+    const changes = [update("lunawk01"), update("lunacp01")];
+    const at = (text: string) => ({
+      [reported]: { changes: new Map(), warnings: new Map([[text, { text, stableText: "a" }]]) },
     });
-  }
+    assert.equal(
+      markdown(planned({ changes, warnings: ["a 3", "b"], ...at("a 3") })).text,
+      markdown(planned({ changes: changes.toReversed(), warnings: ["b", "a 2"], ...at("a 2"), seconds: 9 })).text,
+    );
+  });
 
   it("fits 100 clusters into a comment, and keeps the refusals", () => {
     const changes = Array.from({ length: 60 }, (_, index) => update(`node${index}`));
     const stacks = Array.from({ length: 100 }, (_, index) =>
       planned({ changes, warnings: ["x ".repeat(400)] }, `c${index}`),
     );
-    const { text } = markdown(...stacks, planned({ refusals: ["the last one"] }));
+    const { text } = markdown(...stacks, planned({ effects: [{ kind: "refusal", text: "the last one" }] }));
     assert.ok(text.length < 65_000);
     assert.match(text, /- the last one[\s\S]*This text is shortened/);
   });

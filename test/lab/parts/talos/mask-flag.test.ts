@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { describeUpgrade } from "../../../../facts/effects.ts";
 import { ClusterTools } from "../../../../operations/clients/cluster-tools.ts";
 import { openRig, type Rig } from "./operations-rig.ts";
 
@@ -21,7 +22,10 @@ describe("an upgrade to Talos 1.14 of control planes with the flag node-cidr-mas
     });
 
   it("replaces the flag on all of them before the first one boots it, and continues after a failure", async () => {
-    assert.match(await upgrade().preview(), /Flags +node-cidr-mask-size is replaced first, without a reboot: node1/);
+    assert.match(
+      await upgrade().preview().then(describeUpgrade),
+      /Flags +node-cidr-mask-size is replaced first, without a reboot: node1/,
+    );
     const failOn = (provider: string, operation: string, subject?: string) =>
       rig.lab.world.faults.add({ provider, operation, subject, kind: "error", message: "error: no", times: 1 });
     failOn("talosctl", "apply-config", rig.options.cluster.nodes[2]?.address);

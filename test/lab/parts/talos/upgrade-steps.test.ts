@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { describeUpgrade } from "../../../../facts/effects.ts";
 import { ClusterTools } from "../../../../operations/clients/cluster-tools.ts";
 import { address } from "./helpers.ts";
 import { installerOf, openRig, type Rig } from "./operations-rig.ts";
@@ -35,7 +36,10 @@ describe("an upgrade of nodes with Talos 1.13", () => {
   });
 
   it("pulls on all nodes first, writes each system before the drain, and reboots the holder of the VIP last", async () => {
-    assert.match(await rig.upgrade({ to }).preview(), /: node12, node13, node11, node21, node22$/);
+    assert.match(
+      await rig.upgrade({ to }).preview().then(describeUpgrade),
+      /: node12, node13, node11, node21, node22$/,
+    );
     await rig.upgrade({ to }).run();
     const events = rig.events("node.pull", "node.upgrade", "node.cordon", "node.reboot", "node.uncordon");
     assert.ok(events.slice(0, 5).every((event) => event.startsWith("node.pull")));

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
+import { describeUpgrade } from "../../../../facts/effects.ts";
 import type { UpgradeTimes } from "../../../../facts/facts.ts";
 import { Repositories } from "../../../../lab/git/repositories.ts";
 import { openKubernetes } from "../../../../lab/kubernetes/open.ts";
@@ -227,11 +228,14 @@ describe("an upgrade that fails", () => {
     assert.deepEqual(Object.keys(times ?? {}), ["kubernetes"], "all nodes already ran the new Talos version");
     times = { talos: 300, kubernetes: 30 };
     const next = await createUpgrade("v1.13.9", "1.33.4");
-    assert.match(await next.preview(), /\n {2}Duration {5}about 22 minutes, measured on the last upgrade$/);
+    assert.match(
+      await next.preview().then(describeUpgrade),
+      /\n {2}Duration {5}about 22 minutes, measured on the last upgrade$/,
+    );
     const { hardware } = machineOf("node12");
     lab.talos.power.powerOff(hardware.key);
     assert.match(
-      await next.preview(),
+      await next.preview().then(describeUpgrade),
       /\n {2}Talos .*\n {2}Kubernetes {3}1\.32\.10 -> 1\.33\.4 {3}the API server of node12 does not report which APIs are in use\n.*\n {2}Blocked by {3}node12 does not answer: .*$/,
     );
     lab.talos.power.powerOn(hardware);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
-import { uncheckedNodes } from "../../../../facts/message.ts";
+import { encodeReport } from "../../../../facts/reports.ts";
 import { resourceOf } from "../../../../facts/urn.ts";
 import type { EngineEvent } from "../../../../fleet/engine/engine.ts";
 import { type Display, terminalDisplay } from "../../../../fleet/progress/display.ts";
@@ -35,13 +35,6 @@ function track(events: EngineEvent[], expected = 0): Tracker {
 }
 
 describe("fleet/progress", () => {
-  it("notices a preview that could not check the nodes, without a warning", () => {
-    const cluster = "urn:pulumi:luna::orrery::orrery:index:TalosCluster::luna";
-    const tracker = track([say("warning", `${uncheckedNodes}\n`, cluster)]);
-    assert.deepEqual([tracker.hasUncheckedNodes, tracker.warnings.map(({ text }) => text)], [true, [uncheckedNodes]]);
-    assert.equal(track([say("info", "draining lunawk01", cluster)]).hasUncheckedNodes, false);
-  });
-
   it("counts finished resources without components, and lists current operations", () => {
     const tracker = track(
       [
@@ -54,10 +47,10 @@ describe("fleet/progress", () => {
       ],
       10,
     );
-    assert.deepEqual(tracker.view, { done: 1, total: 10, current: ["creating VmLegacy b", "updating VmLegacy c"] });
+    assert.deepEqual(tracker.view, { done: 1, total: 10, current: ["creating VM b", "updating VM c"] });
     assert.equal(
       progressLine("luna", "deploying", tracker.view, 83.4, 200),
-      "luna     deploying 1/10  83 s  creating VmLegacy b and 1 more",
+      "luna     deploying 1/10  83 s  creating VM b and 1 more",
     );
   });
 
@@ -77,15 +70,16 @@ describe("fleet/progress", () => {
       say("info", "waiting for the VM", vm("a")),
       say("info", "about the stack"),
     ]);
-    assert.deepEqual(view.current, ["cluster media: still has media-workers-x7k2p", "deleting VmLegacy a"]);
+    assert.deepEqual(view.current, ["cluster media: still has media-workers-x7k2p", "deleting VM a"]);
   });
 
   it("adds the effect that the program reports to a change, but no other messages", () => {
+    const report = encodeReport({ kind: "change", change: { what: "machine.udev", impact: "reboot" } });
     const { changes } = track([
-      say("info", "<{%reset%}>changes machine.udev, with a reboot<{%reset%}>\n", vm("a")),
+      say("debug", `<{%reset%}>${report}<{%reset%}>\n`, vm("a")),
       end(vm("a"), "update", { diffs: ["machineConfigurationHash"] }),
-      say("info", "changes nothing", vm("b")),
-      say("info", "looked for changes", vm("c")),
+      say("debug", report, vm("b")),
+      say("info", report, vm("c")),
       end(vm("c"), "update", { diffs: ["cpu"] }),
     ]);
     assert.deepEqual(changes, [
@@ -100,13 +94,7 @@ describe("fleet/progress", () => {
   });
 
   it("truncates a line that is longer than the terminal is wide", () => {
-    const line = progressLine(
-      "luna",
-      "deploying",
-      { done: 1, total: 2, current: ["creating VmLegacy lunacp01"] },
-      3,
-      30,
-    );
+    const line = progressLine("luna", "deploying", { done: 1, total: 2, current: ["creating VM lunacp01"] }, 3, 30);
     assert.equal(line.length, 30);
     assert.equal(line.at(-1), "…");
   });
@@ -163,7 +151,7 @@ describe("fleet/progress", () => {
     assert.equal(
       renderFailure(failure),
       [
-        "  error: VmLegacy b: storage local-zfs is full",
+        "  error: VM b: storage local-zfs is full",
         "    free: 0 GiB",
         "  state: up-to-date resources: 1; failed: b; the state is saved",
         "  next:  fix the cause, then: npm run fleet -- up luna (continues from here)",
@@ -178,7 +166,7 @@ describe("fleet/progress", () => {
       say("error", `1 error occurred:\n\t* ${text}\n\n`, vm("b")),
     ]);
     assert.deepEqual(failureOf(new Error(), { ...failed, tracker }).causes, [
-      { resource: "VmLegacy b", message: text },
+      { resource: "VmLegacy b", urn: vm("b"), message: text },
     ]);
   });
 
@@ -187,7 +175,7 @@ describe("fleet/progress", () => {
       "Unhandled exception: Error: invocation of talos:machine/getConfiguration:getConfiguration returned an error: grpc: the client connection is closing\n    at Object.callback (invoke.js:237:29)";
     const tracker = track([say("error", "no space left", vm("b")), say("error", closed, root)]);
     assert.deepEqual(failureOf(new Error(), { ...failed, tracker }).causes, [
-      { resource: "VmLegacy b", message: "no space left" },
+      { resource: "VmLegacy b", urn: vm("b"), message: "no space left" },
     ]);
   });
 
@@ -203,14 +191,14 @@ describe("fleet/progress", () => {
     assert.equal(
       renderFailure(failure),
       [
-        "  error: VmLegacy b: signal: interrupt",
+        "  error: VM b: signal: interrupt",
         "  state: up-to-date resources: 1; failed: b; the state is saved",
         "  next:  npm run fleet -- up luna (continues from here)",
       ].join("\n"),
     );
     const silent = ["interrupted", "code: -2\n stdout: @ updating.....\n"].map((message) => {
       const error = Object.assign(new Error(message), message === "interrupted" ? {} : { commandResult: {} });
-      return failureOf(error, { ...untouched, interrupted: true });
+      return failureOf(error, { ...untouched, interrupted: true, stopReason: message === "interrupted" && error });
     });
     for (const { causes, next } of silent) assert.deepEqual([causes, next], [[], "npm run fleet -- up luna"]);
   });

@@ -150,7 +150,7 @@ describe("fleet/resume: creations with a lost response", () => {
     const { adopted, refused } = await settleFailed(stack.engine, [failed], options);
     assert.deepEqual(adopted, []);
     assert.deepEqual(refused, [
-      'VmLegacy lunacp03 exists as 102013 but belongs to another tool: its name is "web", not "lunacp03"',
+      'VM lunacp03 exists as 102013 but belongs to another tool: its name is "web", not "lunacp03"',
     ]);
     assert.deepEqual(stack.ids, ["vnet102"]);
   });

@@ -1,12 +1,11 @@
 import assert from "node:assert/strict";
-import { stateOf } from "../../../../fleet/summary/downstream-states.ts";
 import { folderWarnings, machineWarnings } from "../../../../fleet/summary/downstream-warnings.ts";
 
 describe("warnings about downstream clusters after up", () => {
   it("report clusters without machines, and how to create them", () => {
     const downstream = [
-      { name: "media", state: stateOf([]) },
-      { name: "dev", state: "2 of 3 machines ready, not dev-workers-x7k2p (Provisioned)" },
+      { name: "media", machines: { ready: 0, total: 0 } },
+      { name: "dev", machines: { ready: 2, total: 3 } },
       { name: "lab", state: "unknown" },
     ];
     assert.deepEqual(machineWarnings("sol", downstream, "direct"), [

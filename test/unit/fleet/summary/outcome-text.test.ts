@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { emptyOutcome, type FleetOutcome, type StackOutcome } from "../../../../fleet/run/outcome.ts";
-import { stateOf } from "../../../../fleet/summary/downstream-states.ts";
 import { downstreamMovesOf, movesOf } from "../../../../fleet/summary/moves.ts";
 import { renderOutcome } from "../../../../fleet/summary/outcome-text.ts";
 import { clusterSummary, sharedSummary } from "../../../../fleet/summary/stack-summary.ts";
@@ -87,8 +86,8 @@ describe("fleet/summary", () => {
       }),
     );
     const states = new Map([
-      ["media", stateOf(machines)],
-      ["dev", stateOf([])],
+      ["media", machines],
+      ["dev", []],
     ]);
     const exported = { ...outputs, downstream: { clusters: ["media", "dev", "lab"], router: "" } };
     const stack = { ...emptyOutcome("luna"), summary: clusterSummary(exported, undefined, files, states) };

@@ -3,7 +3,7 @@ import { hostGroups } from "../../../../config/host-groups.ts";
 import { serveHttp } from "../../../../lab/loopback.ts";
 import { ProxmoxApi } from "../../../../machines/proxmox/api.ts";
 import { stackVariables } from "../../../../machines/proxmox/credentials.ts";
-import { checkEndpoints } from "../../../../machines/proxmox/group-access.ts";
+import { checkEndpoints, describeEndpointProblem } from "../../../../machines/proxmox/group-access.ts";
 import { nameGroups } from "../../../../machines/proxmox/stored-groups.ts";
 import { VmControl } from "../../../../machines/proxmox/vm-control.ts";
 import { vmOfNode } from "../../../../machines/proxmox/vm-inventory.ts";
@@ -66,7 +66,8 @@ describe("groups of hosts", () => {
   });
 
   it("reports the endpoint of another host, and two endpoints of one Proxmox cluster", async () => {
-    const problems = async (hosts) => (await checkEndpoints(client(hosts))).problems.join();
+    const problems = async (hosts) =>
+      (await checkEndpoints(client(hosts))).problems.map(describeEndpointProblem).join();
     assert.match(await problems({ a: await host("b") }), /^the endpoint of a has no host with this name, only b;/);
     assert.match(
       await problems({ a: await host("a", "b"), b: await host("b", "a") }),

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
+import { describeChange } from "../../../../facts/effects.ts";
 import { changedPathsOf } from "../../../../operations/configuration/configuration-diff.ts";
 import { ConfigurationPreview } from "../../../../operations/configuration/configuration-preview.ts";
 import { FakeTools, fails } from "../fake-tools.ts";
@@ -85,7 +86,7 @@ describe("the effect of a changed machine configuration", () => {
 
   it("is reported with paths, and with Talos' statement about a reboot", async () => {
     assert.equal(
-      await preview().describe("solwk01"),
+      await preview().describe("solwk01").then(describeChange),
       "machine.token, machine.sysctls, machine.udev, machine.time, with a reboot",
     );
   });
@@ -98,7 +99,7 @@ describe("the effect of a changed machine configuration", () => {
     );
     const effect = (before: string, after: string) => {
       has("10.0.0.21", before);
-      return preview({}, after).describe("solwk01");
+      return preview({}, after).describe("solwk01").then(describeChange);
     };
     const etcd = (size: number) => `cluster: {etcd: {extraArgs: {quota: ${size}}}}`;
     const registry = (password: string) =>
@@ -134,7 +135,9 @@ describe("the effect of a changed machine configuration", () => {
     const kubelet = (more: string) => `machine: {kubelet: {extraConfig: {maxPods: 110${more}}}}`;
     has("10.0.0.21", kubelet(""));
     assert.equal(
-      await preview({}, kubelet(", registerWithTaints: [{key: gpu, effect: NoSchedule}]")).describe("solwk01"),
+      await preview({}, kubelet(", registerWithTaints: [{key: gpu, effect: NoSchedule}]"))
+        .describe("solwk01")
+        .then(describeChange),
       "machine.kubelet.extraConfig.registerWithTaints, with a reboot, but the node keeps its taints until you change " +
         "them with `kubectl taint`",
     );
@@ -143,14 +146,14 @@ describe("the effect of a changed machine configuration", () => {
   it("is shortened for many changes", async () => {
     has("10.0.0.21", "machine: {token: old-secret, type: worker}\ncluster: {id: a}");
     assert.equal(
-      await preview().describe("solwk01"),
+      await preview().describe("solwk01").then(describeChange),
       "machine.token, machine.type, machine.sysctls, 3 more, with a reboot",
     );
   });
 
   it("is empty if only the format differs, without another request to the node", async () => {
     has("10.0.0.21", `# the same\n${next}`);
-    assert.equal(await preview().describe("solwk01"), "only its format");
+    assert.equal(await preview().describe("solwk01").then(describeChange), "only its format");
     assert.deepEqual(tools.calls(/apply-config/), []);
   });
 
@@ -158,11 +161,14 @@ describe("the effect of a changed machine configuration", () => {
     for (const { address } of nodes) tools.answer(address, "get machineconfig v1alpha1 -o json", fails("no route"));
     const changes = preview();
     assert.equal(
-      await changes.describe("solwk01"),
+      await changes.describe("solwk01").then(describeChange),
       "not known, because talosctl get machineconfig on solwk01 (10.0.0.21) failed: no route; it can reboot",
     );
-    assert.match((await changes.describe("solwk02")) ?? "", /^not known, because/);
-    assert.equal(await changes.describe("solwk03"), "not known, because other nodes did not answer; it can reboot");
+    assert.match((await changes.describe("solwk02").then(describeChange)) ?? "", /^not known, because/);
+    assert.equal(
+      await changes.describe("solwk03").then(describeChange),
+      "not known, because other nodes did not answer; it can reboot",
+    );
     assert.deepEqual(tools.calls(/10\.0\.0\.23/), []);
   });
 
@@ -172,22 +178,22 @@ describe("the effect of a changed machine configuration", () => {
       const changes = preview();
       for (const { name } of nodes) {
         const effect = name === down.name ? /^not known, because/ : /with a reboot$/;
-        assert.match((await changes.describe(name)) ?? "", effect);
+        assert.match((await changes.describe(name).then(describeChange)) ?? "", effect);
       }
     });
   }
 
-  it("is empty if `up` rejects the node's change", async () => {
+  it("is a refusal if `up` rejects the node's change", async () => {
     tools.answer("10.0.0.21", "get machinestatus -o json", JSON.stringify({ spec: { stage: "running" } }));
     assert.equal(
-      await preview({ maintenanceAddress: "10.9.9.9" }, next, true).describe("solwk01"),
-      "nothing, because it now has the address 10.0.0.21; remove its `maintenanceAddress` from the stack file",
+      await preview({ maintenanceAddress: "10.9.9.9" }, next, true).describe("solwk01").then(describeChange),
+      "its configuration, which `up` rejects: it now has the address 10.0.0.21; remove its `maintenanceAddress` from the stack file",
     );
     assert.deepEqual(tools.calls(/apply-config/), []);
   });
 
   it("leaves no secrets in files or arguments", async () => {
-    await preview().describe("solwk01");
+    await preview().describe("solwk01").then(describeChange);
     assert.deepEqual(readdirSync(join(tools.folder, "tmp")), []);
     assert.doesNotMatch(tools.record, /-secret/);
   });

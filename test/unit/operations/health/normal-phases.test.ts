@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { run } from "../../../../machines/tools/run-tool.ts";
 import { nodeReasons } from "../../../../operations/health/node-health.ts";
-import { normalPhase } from "../../../../operations/health/normal-phases.ts";
+import { unmetBy } from "../../../../operations/health/progress.ts";
 
-describe("the normal phases match the texts that the checks return:", () => {
+describe("the checks tell normal phases from faults:", () => {
   const pod = { name: "kube-apiserver-a", ready: true, annotations: {}, container: "1" };
   const healthy = {
     machineStatus: { stage: "running", ready: true },
@@ -16,6 +16,7 @@ describe("the normal phases match the texts that the checks return:", () => {
   };
   const cases: [answers: object, phase: string | undefined][] = [
     [{ service: { state: "Preparing", event: "Running pre state" } }, "the kubelet on a is starting"],
+    [{ service: { state: "Waiting", event: "Error running Containerd(kubelet)" } }, undefined],
     [{ etcdHealthy: false }, "etcd on a is starting"],
     [{ mirrorPods: [] }, "the API server on a is starting"],
     [{ mirrorPods: [{ ...pod, ready: false, problem: "ContainerCreating" }] }, "the API server on a is starting"],
@@ -30,12 +31,15 @@ describe("the normal phases match the texts that the checks return:", () => {
       const all = Object.entries({ ...healthy, ...answers });
       const client = Object.fromEntries(all.map(([method, answer]) => [method, async () => answer]));
       const node = { name: "a", address: "192.0.2.1", role: "controlplane" };
-      assert.deepEqual((await nodeReasons(node, undefined, false, client, client)).map(normalPhase), [phase]);
+      assert.deepEqual(
+        (await nodeReasons(node, undefined, false, client, client)).map((unmet) => unmet.phase),
+        [phase],
+      );
     });
   }
 
   it("a tool without an answer", async () => {
-    const { message } = await run("sleep", ["10"], { what: "kubectl", timeoutSeconds: 0.01 }).catch((error) => error);
-    assert.equal(normalPhase(message), "Kubernetes has not answered yet");
+    const error = await run("sleep", ["10"], { server: "Kubernetes", timeoutSeconds: 0.01 }).catch((error) => error);
+    assert.equal(unmetBy(error).phase, "Kubernetes has not answered yet");
   });
 });

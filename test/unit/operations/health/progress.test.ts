@@ -1,9 +1,8 @@
 import assert from "node:assert/strict";
 import { mock } from "node:test";
 import { stoppedBy } from "../../../../machines/tools/run-tool.ts";
-import { kubeletReason } from "../../../../operations/health/node-health.ts";
-import { normalPhase } from "../../../../operations/health/normal-phases.ts";
-import { reporting } from "../../../../operations/health/progress.ts";
+import { failure } from "../../../../operations/clients/talosctl.ts";
+import { reporting, unmetBy } from "../../../../operations/health/progress.ts";
 
 describe("the progress of a wait", () => {
   afterEach(() => mock.timers.reset());
@@ -15,7 +14,7 @@ describe("the progress of a wait", () => {
     const poll = reporting(
       "waiting",
       (message) => messages.push(message),
-      async () => [reason],
+      async () => [{ text: reason, phase: "the controller manager is taking over" }],
     );
     assert.deepEqual(await poll(), [reason]);
     mock.timers.tick(180_000);
@@ -24,18 +23,11 @@ describe("the progress of a wait", () => {
   });
 
   it("tells a reboot from a fault", () => {
-    const kubelet = (state: string, event: string) =>
-      kubeletReason({ name: "a", address: "10.0.0.1" }, { state, event });
-    const failed = "talosctl get machinestatus on a (10.0.0.1) failed: connection error:";
-    assert.equal(normalPhase(kubelet("Preparing", "Running pre state")), "the kubelet on a is starting");
-    assert.equal(normalPhase(`${failed} dial tcp: connection refused`), "a has not answered yet");
-    for (const fault of [
-      kubelet("Waiting", "Error running Containerd(kubelet), going to restart forever"),
-      `${failed} x509: certificate has expired`,
-      "the scheduler on a is not ready with its current configuration (CrashLoopBackOff)",
-      "a: it is installing Talos, and cannot pull its installer: dial tcp: i/o timeout",
-    ])
-      assert.equal(normalPhase(fault), undefined);
+    const failed = (stderr: string) =>
+      failure("talosctl get", { name: "a", address: "10.0.0.1" }, { code: 1, stdout: "", stderr });
+    assert.equal(unmetBy(failed("connection error: dial tcp: connection refused")).phase, "a has not answered yet");
+    for (const fault of [failed("connection error: x509: certificate has expired"), new Error("dial tcp: i/o timeout")])
+      assert.equal(unmetBy(fault), fault.message);
   });
 
   it("is no longer reported after the engine has ended", async () => {

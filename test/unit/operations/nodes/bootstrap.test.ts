@@ -224,7 +224,7 @@ describe("bootstrap", () => {
     const done = run({ ORRERY_BOOTSTRAP: JSON.stringify(request), ...credentials });
     assert.deepEqual(
       [done.status, done.stdout, done.stderr],
-      [0, "waiting for Kubernetes\ncluster sol: bootstrapped\n", ""],
+      [0, "progress: waiting for Kubernetes\ncluster sol: bootstrapped\n", ""],
     );
     const hasty = { ORRERY_BOOTSTRAP: JSON.stringify({ ...request, timeoutSeconds: 1 }), ...credentials };
     assert.match(run(hasty, "join").stderr, /^cluster sol was bootstrapped before/);

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { describeUpgrade } from "../../../../facts/effects.ts";
 import { Talosctl } from "../../../../operations/clients/talosctl.ts";
 import type { GateNode } from "../../../../operations/health/health.ts";
 import { upgradeKubernetes } from "../../../../operations/upgrade/kubernetes-upgrade.ts";
@@ -81,6 +82,9 @@ describe("an upgrade that has no changed resource", () => {
 
   it("is described as blocked if no node answers", async () => {
     for (const { address } of [plane, worker]) tools.answer(address, "version", fails("no route to host"));
-    assert.match(await upgrade().preview(), /^upgrade to release stable\n {2}Blocked by {3}solcp01 does not answer: /);
+    assert.match(
+      await upgrade().preview().then(describeUpgrade),
+      /^upgrade to release stable\n {2}Blocked by {3}solcp01 does not answer: /,
+    );
   });
 });

@@ -37,7 +37,7 @@ describe("a release that another cluster runs first", () => {
     };
     assert.equal(await hold(next.kubernetes), undefined);
     const held = await hold("1.30.2");
-    assert.match(held?.reason ?? "", /because cluster luna is not deployed;/);
+    assert.match(held?.reason.text ?? "", /because cluster luna is not deployed;/);
     // Some nodes can run a minor version that cannot be undone.
     assert.equal(await hold(next.kubernetes.replace(/\d+$/, "0")), undefined);
     // A host was added, and the images moved to another storage.
@@ -52,7 +52,7 @@ describe("a release that another cluster runs first", () => {
     const held = await holdRelease(config, published, { release } as unknown as Deployed, async () => {
       throw new Error("incorrect passphrase");
     });
-    assert.match(held?.reason ?? "", /, because the state of cluster luna cannot be read: incorrect passphrase; /);
+    assert.match(held?.reason.text ?? "", /, because the state of cluster luna cannot be read: incorrect passphrase; /);
   });
 
   it("continues an interrupted first up, whose release has no record yet", async () => {

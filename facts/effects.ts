@@ -1,0 +1,117 @@
+/** The effects of `up` that a reviewer must know. Each view of a preview is built from these values. */
+
+/**
+ * `drain` includes drains that `up` only makes if it must. `wipe` resets a machine that is not deleted. `unknown` means that
+ * the preview cannot tell whether a node reboots.
+ */
+export type EffectKind = "reboot" | "drain" | "wipe" | "data-loss" | "unknown" | "refusal";
+
+export interface Effect {
+  kind: EffectKind;
+  /** @default it does not concern a single node */
+  node?: string;
+  /** Cause of the effect, for people. */
+  text: string;
+}
+
+interface Impact {
+  effects: readonly EffectKind[];
+  describe: (what: string, detail: string) => string;
+}
+
+const followedBy = (words: string, ...effects: EffectKind[]): Impact => ({
+  effects,
+  describe: (what, detail) => `${what}, ${words}${detail}`,
+});
+
+/** Each entry has both the words and the effects, so that they cannot disagree. */
+const impacts = {
+  none: { effects: [], describe: (what) => what },
+  "no-reboot": followedBy("without a reboot"),
+  reboot: followedBy("with a reboot", "drain", "reboot"),
+  "after-upgrade": followedBy("after the upgrade"),
+  "reboot-after-upgrade": followedBy("with a reboot after the upgrade", "drain", "reboot"),
+  restart: followedBy("with a drain and a restart", "drain", "reboot"),
+  drain: followedBy("with a drain", "drain"),
+  "drain-for-volumes": followedBy("with a drain if its pods have volumes", "drain"),
+  wipe: followedBy("with a drain and a reset of its machine", "drain", "wipe"),
+  refusal: followedBy("which `up` rejects: ", "refusal"),
+  unknown: { effects: ["unknown"], describe: (_, detail) => `not known, because ${detail}; it can reboot` },
+} satisfies Record<string, Impact>;
+
+/** The change of one resource. It must not contain secrets. */
+export interface PlannedChange {
+  /** The part that changes: `hardware`. */
+  what: string;
+  impact: keyof typeof impacts;
+  /** Why the change is refused or unknown. For other impacts, the end of the description. @default none */
+  detail?: string;
+  /** In an upgrade, the settings that change in addition to the versions. @default it is not an upgrade */
+  patched?: { what: string; values: string[] };
+}
+
+/** Returns a text such as `hardware, with a drain and a restart`. */
+export function describeChange({ what, impact, detail = "" }: PlannedChange): string {
+  return impacts[impact].describe(what, detail);
+}
+
+export function effectsOfChange(node: string, change: PlannedChange): Effect[] {
+  return impacts[change.impact].effects.map((kind) => ({ kind, node, text: `${node}: ${describeChange(change)}` }));
+}
+
+export interface PlannedUpgrade {
+  release: string;
+  /** One line for each step. */
+  steps: string[];
+  /** Nodes that are drained and rebooted. */
+  reboots: string[];
+  /** Duration of the last upgrade, for people. @default not measured */
+  duration?: string;
+  /** Why `up` refuses the upgrade. */
+  blockers: string[];
+}
+
+export function upgradeLines({ steps, duration, blockers }: PlannedUpgrade): string[] {
+  return [
+    ...steps,
+    ...(duration ? [`Duration     ${duration}`] : []),
+    ...blockers.map((problem) => `Blocked by   ${problem}`),
+  ];
+}
+
+export function describeUpgrade(upgrade: PlannedUpgrade): string {
+  return [`upgrade to release ${upgrade.release}`, ...upgradeLines(upgrade)].join("\n  ");
+}
+
+export function effectsOfUpgrade({ release, reboots, blockers }: PlannedUpgrade): Effect[] {
+  return [
+    ...reboots.flatMap((node) => effectsOfChange(node, { what: `upgrade to release ${release}`, impact: "reboot" })),
+    ...blockers.map((problem): Effect => ({ kind: "refusal", text: `the upgrade is blocked: ${problem}` })),
+  ];
+}
+
+/** The data of a warning that the fleet program acts on. */
+export interface Meaning {
+  /** They apply to each of `nodes`, or else to the stack. @default none */
+  effects?: readonly EffectKind[];
+  /**
+   * With `postponed`, a later run must do some work, and `nodes` can be off on purpose. `lost-vm` needs a refresh.
+   * `unchecked-nodes` needs a deployment even without changes.
+   * @default none
+   */
+  reason?: "postponed" | "lost-vm" | "unchecked-nodes";
+  /** @default none */
+  nodes?: string[];
+  /** The warning without the parts that change with time. @default the warning */
+  stableText?: string;
+}
+
+export interface Warning extends Meaning {
+  text: string;
+}
+
+export type WarningLog = (message: string, meaning?: Meaning) => void;
+
+export function effectsOfWarning({ text, effects = [], nodes }: Warning): Effect[] {
+  return effects.flatMap((kind) => nodes?.map((node) => ({ kind, node, text })) ?? { kind, text });
+}
