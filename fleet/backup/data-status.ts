@@ -1,13 +1,12 @@
 /** What a cluster would lose: each PVC and database, with the age of its last complete backup. */
 import { orrery } from "../../config/command-name.ts";
 import type { Deployed } from "../../facts/facts.ts";
-import { type Coverage, readCoverage } from "../../operations/backup/data/coverage.ts";
+import type { Coverage } from "../../operations/backup/data/coverage.ts";
 import { latestOf, unrelatedWarning } from "../../operations/backup/data/folders.ts";
 import { methodOf } from "../../operations/backup/data/methods.ts";
 import { backupsIn, type DataBackups, itemId } from "../../operations/backup/data/record.ts";
 import type { BackupItem, RestorePoint } from "../../operations/backup/data/types.ts";
 import type { Store } from "../../operations/backup/store.ts";
-import type { Kubectl } from "../../operations/clients/kubectl.ts";
 import { observe } from "../../operations/picture/observation.ts";
 import { ageText } from "./backup-status.ts";
 
@@ -40,7 +39,7 @@ export function listedItems(
 ): ListedItems | undefined {
   const backups = backupsIn(outputs);
   if (!backups) return undefined;
-  const kubectl: Kubectl = () => Promise.reject(new Error("a list of backups must not need the cluster"));
+  const kubectl = (): Promise<string> => Promise.reject(new Error("a list of backups must not need the cluster"));
   const [cluster = stack] = deployed.clusterNames;
   const context = {
     ...backups,
@@ -53,14 +52,14 @@ export function listedItems(
   return { ...backups, stack, pointsOf: (item) => methodOf(item).list(item, context) };
 }
 
-/** @param kubectl undefined if the cluster does not answer */
+/** @param coverage undefined if the cluster does not answer */
 export async function dataStatus(
-  kubectl: Kubectl | undefined,
+  coverage: Promise<Coverage[]> | undefined,
   listed: ListedItems | undefined,
   nowMs: number,
 ): Promise<DataStatus> {
   const [live, ...stored] = await Promise.all([
-    kubectl ? observe(() => readCoverage(kubectl)) : { isKnown: false as const, reason: "Kubernetes does not answer" },
+    coverage ? observe(() => coverage) : { isKnown: false as const, reason: "Kubernetes does not answer" },
     ...(listed?.items.filter(({ kind }) => kind !== "secret").map((item) => inBucket(item, listed, nowMs)) ?? []),
   ]);
   const others = new Map(stored.map((item) => [itemId(item), item]));

@@ -1,6 +1,6 @@
 import { orrery } from "../../config/command-name.ts";
 import { describeCanaries, nodesToCome } from "../../facts/canaries.ts";
-import { quickKubectl } from "../../operations/clients/query-cluster.ts";
+import { coverageAt } from "../../operations/backup/data/coverage.ts";
 import { describeCondition } from "../../operations/conditions/conditions.ts";
 import { factsOfState } from "../../operations/health/node-states.ts";
 import { otherImages } from "../../operations/picture/running-release.ts";
@@ -55,7 +55,7 @@ export async function status(run: StackRun): Promise<void> {
     const listed = store && picture && listedItems(run.stack, picture, store);
     // The lab's objects have the times of its own clock.
     const nowMs = Date.parse(process.env.ORRERY_LAB_TIME ?? "") || Date.now();
-    summary.data = await dataStatus(isAvailable ? quickKubectl(summary.kubeconfig) : undefined, listed, nowMs);
+    summary.data = await dataStatus(isAvailable ? coverageAt(summary.kubeconfig) : undefined, listed, nowMs);
     warnings.push(...summary.data.items.flatMap(({ problem }) => problem ?? []));
   }
   if (run.plan && run.outcome.summary) {

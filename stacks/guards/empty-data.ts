@@ -5,9 +5,8 @@ import { storeSecretName } from "../../catalogue/addons/talos-backup/backup-stor
 import { valueAt } from "../../config/schema-tree.ts";
 import type { KubernetesObject } from "../../facts/facts.ts";
 import { isOfFamily } from "../../facts/resource-types.ts";
-import { apiVersion, databaseId, type Place, readDatabase } from "../../operations/backup/data/postgres/cluster.ts";
+import { apiVersion, type Place, hasDatabase } from "../../operations/backup/data/postgres/cluster.ts";
 import { generationsOf } from "../../operations/backup/data/postgres/generations.ts";
-import { withKubectl } from "../../operations/clients/kubectl.ts";
 import { hookLog, refusalHook, valueForHook } from "../../operations/hooks/hooks.ts";
 import { observe } from "../../operations/picture/observation.ts";
 import { creationVerdict, notRestoredWarning, type Verdict } from "../checks/database-generations.ts";
@@ -83,9 +82,8 @@ function databaseChecks(plan: CheckedPlan, earlier: string[], kubeconfig: pulumi
   const stored = new Map(plan.deployed.resources?.().map(({ outputs }) => [keyOf(outputs), outputs]));
   const judge = async (place: Place, wasDeployed: boolean): Promise<Verdict> => {
     const [access, config] = await Promise.all([accessOf?.(), kubeconfigOf()]);
-    const purpose = `cannot check whether ${databaseId(place)} exists`;
     // Pulumi adopts a database that exists.
-    if (config && (await withKubectl(config, purpose, (kubectl) => readDatabase(place, kubectl)))) return {};
+    if (config && (await hasDatabase(place, config))) return {};
     const found = access
       ? await observe(() => generationsOf(plan.facts.name, place, access))
       : { isKnown: false as const, reason: "the stack does not have the secret of the bucket" };

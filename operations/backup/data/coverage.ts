@@ -4,6 +4,7 @@
  * after a success), mover-restic/entry.sh; github.com/cloudnative-pg/cloudnative-pg, v1.30.0: api/v1/backup_types.go.
  */
 import { type Kubectl, listObjects, listType } from "../../clients/kubectl.ts";
+import { quickKubectl } from "../../clients/query-cluster.ts";
 import { type Observation, observe } from "../../picture/observation.ts";
 import { passLabels } from "./hold.ts";
 
@@ -47,6 +48,11 @@ const databaseFailures: Record<string, string> = {
   ContinuousArchivingFailing: "it cannot archive its WAL",
   LastBackupFailed: "its last backup has failed",
 };
+
+/** Like {@link readCoverage}, with a short timeout. @param kubeconfig path of the file */
+export function coverageAt(kubeconfig: string): Promise<Coverage[]> {
+  return readCoverage(quickKubectl(kubeconfig));
+}
 
 /** Omits the caches and copies of backups. @throws Error if the PVCs or the databases cannot be listed */
 export async function readCoverage(kubectl: Kubectl): Promise<Coverage[]> {

@@ -3,7 +3,7 @@
  * Source: github.com/cloudnative-pg/cloudnative-pg, v1.30.0: api/v1/cluster_types.go, pkg/utils/labels_annotations.go.
  */
 import type { KubernetesObject } from "../../../../facts/facts.ts";
-import { type Kubectl, listObjects, readObject } from "../../../clients/kubectl.ts";
+import { type Kubectl, listObjects, readObject, withKubectl } from "../../../clients/kubectl.ts";
 import type { Incarnation } from "../folders.ts";
 import { mergeInto } from "../objects.ts";
 import type { BackupItem, DataContext } from "../types.ts";
@@ -53,6 +53,11 @@ export async function readDatabase({ namespace, name }: Place, kubectl: Kubectl)
     if (isMissing && !(await readObject(kubectl, "customresourcedefinitions", clusterType))) return undefined;
     throw error;
   }
+}
+
+export function hasDatabase(place: Place, kubeconfig: string): Promise<boolean> {
+  const purpose = `cannot check whether ${databaseId(place)} exists`;
+  return withKubectl(kubeconfig, purpose, async (kubectl) => (await readDatabase(place, kubectl)) !== undefined);
 }
 
 /** Applies a JSON merge patch. */

@@ -82,7 +82,9 @@ export function waitForRecovery(place: Place, failure: string, kubectl: Kubectl)
 
 /** Returns undefined once the primary is ready. A recovery that has failed has never accepted a connection. */
 export async function recoveryOf(place: Place, kubectl: Kubectl): Promise<Transfer | undefined> {
-  const { status } = (await readDatabase(place, kubectl)) ?? {};
+  const live = await readDatabase(place, kubectl);
+  if (!live) return { state: "failed", text: "another tool has deleted it, such as a Kustomization with force: true" };
+  const { status } = live;
   if (status?.readyInstances) return undefined;
   const pods = await partsOf<Pod>(place, kubectl, "pods", "cnpg.io/jobRole=full-recovery");
   const inPhase = (phase: string): Pod[] => pods.filter((pod) => pod.status?.phase === phase);

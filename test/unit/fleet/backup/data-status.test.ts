@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { type DataStatus, dataStatus, itemText, type ListedItems } from "../../../../fleet/backup/data-status.ts";
+import { readCoverage } from "../../../../operations/backup/data/coverage.ts";
 import type { Kubectl } from "../../../../operations/clients/kubectl.ts";
 
 const nowMs = Date.UTC(2026, 0, 31);
@@ -47,7 +48,7 @@ describe("the status of a cluster's data", () => {
       clusters: [named("db"), { ...named("full"), status: { conditions: [{ reason: "ContinuousArchivingFailing" }] } }],
       backups: [backup("completed", 5), backup("failed", 1)],
     });
-    const status = await dataStatus(kubectl, undefined, nowMs);
+    const status = await dataStatus(readCoverage(kubectl), undefined, nowMs);
     assert.deepEqual(texts(status), {
       db: "5 hours old",
       "db-1": "5 hours old (part of db)",
@@ -63,7 +64,7 @@ describe("the status of a cluster's data", () => {
 
   it("does not take a failed request for a missing backup", async () => {
     const kubectl = clusterWith({ persistentvolumeclaims: [named("files")], replicationsources: new Error("timeout") });
-    assert.deepEqual(texts(await dataStatus(kubectl, undefined, nowMs)), { files: "unknown" });
+    assert.deepEqual(texts(await dataStatus(readCoverage(kubectl), undefined, nowMs)), { files: "unknown" });
   });
 
   it("reads the items of the setting from the bucket, also without the cluster", async () => {
@@ -95,7 +96,7 @@ describe("the status of a cluster's data", () => {
       persistentvolumeclaims: [named("data-openbao-2"), named("audit-openbao-2"), named("lost")],
       replicationsources: [source("lost", 1)],
     });
-    const status = await dataStatus(kubectl, listed, nowMs);
+    const status = await dataStatus(readCoverage(kubectl), listed, nowMs);
     assert.deepEqual(texts(status), {
       ...stored,
       "data-openbao-2": "2 hours old (part of openbao)",
