@@ -2,6 +2,7 @@ import { delimiter, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { pauses } from "../machines/wait.ts";
 import { openChartRepositories } from "./charts/chart-repositories.ts";
+import { keepSchematics } from "./charts/image-factory.ts";
 import { openCommand } from "./command/index.ts";
 import type { Site } from "./initial-site.ts";
 import { publishOwnCharts } from "./kubernetes/charts.ts";
@@ -91,6 +92,7 @@ async function openParts(world: World, { folder, site, kubeconfig }: LabOptions,
   const { talos, repositories, kubernetes, dataCenter } = openClusters(world, folder, kubeconfig);
   for (const url of site.repositories) repositories.create(url, site.repositoryContent);
   const proxmox = openProxmox(dataCenter, site, talos.power);
+  const factory = keepSchematics(world, folder);
   const tools = openLabTools(world, talos);
   const [transit, charts, rest, buckets] = await Promise.all([
     openTransit(folder),
@@ -134,7 +136,7 @@ async function openParts(world: World, { folder, site, kubeconfig }: LabOptions,
       // Calls can end after the lab is closed, and their faults would kill the engine of the next command.
       world.faults.clear();
       stopClock?.();
-      for (const part of [command, ...served, tools, transit, charts, rest, buckets, store]) part.close();
+      for (const part of [command, ...served, tools, transit, charts, rest, buckets, factory, store]) part.close();
     },
   };
 }

@@ -5,10 +5,8 @@ import { itemId } from "../../operations/backup/data/record.ts";
 import { isBadInput, UsageError } from "../command-line/arguments.ts";
 import type { Terminal } from "../command-line/terminal.ts";
 import { RefusedError } from "../conditions/condition-reader.ts";
-import { usableFiles } from "../hosts/usable-files.ts";
 import { type ClusterCommand, withStoredCluster } from "../picture/with-cluster.ts";
-import { foldersOf, projectFolder } from "../project/folders.ts";
-import { type SaveRequest, saveRecoveryFile } from "../recovery-file/commands.ts";
+import { hasSiteBackup, type SaveRequest, saveRecoveryFile } from "../recovery-file/commands.ts";
 import { backUp } from "./commands.ts";
 import { withDataContext } from "./data-context.ts";
 
@@ -41,8 +39,7 @@ export async function fullBackup(
   const ofData = (found: ClusterCommand) => backUpData({ ...found, log: terminal.log }, errors);
   const data = await withStoredCluster(cluster, request, { ...terminal, log() {} }, ofData).catch(failed);
   const recoveryFile = await saveRecoveryFile(request).catch((error: unknown): undefined => {
-    // Scripts of sites that only have the add-on talos-backup rely on the exit code for the snapshot.
-    if (request.to || usableFiles(foldersOf(projectFolder(request), request.lab)).shared?.backup) failed(error);
+    if (request.to || hasSiteBackup(request)) failed(error);
     else terminal.log(`warning: no new recovery file: ${messageOf(error)}`);
   });
   const result = { ...etcd, data, recoveryFile };

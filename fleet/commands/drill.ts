@@ -11,7 +11,7 @@ type Result = { cluster: string; data?: DrilledItem[] } & (Drilled | { error: st
 export default defineCommand({
   names: "[clusters...]",
   details:
-    "Restores the newest backup into a temporary etcd on this machine and counts its objects.\n" +
+    "Restores the newest backup into a temporary etcd on this machine and counts its objects. Opens the recovery file.\n" +
     "It fails for a snapshot of another cluster, and if the scheduled job has missed two snapshots.\n" +
     "It also restores each volume and database of the setting backup beside its original, and deletes that copy.\n" +
     "Without names, it tests all deployed clusters with the add-on talos-backup. Requires the programs of etcd on the PATH.",
@@ -66,13 +66,20 @@ export default defineCommand({
       if (result) clusters.push({ cluster, ...result });
       else if (names.length > 0) deployed.notDeployed(cluster);
     }
-    const ok = clusters.flatMap((result) => [result, ...(result.data ?? [])]).every((each) => !("error" in each));
+    const { drillRecoveryFile, drilledFileLines } = await import("../recovery-file/commands.ts");
+    const recoveryFile =
+      clusters.length > 0 && options.from === undefined ? await drillRecoveryFile(options) : undefined;
+    const ok =
+      !recoveryFile?.error &&
+      clusters.flatMap((result) => [result, ...(result.data ?? [])]).every((each) => !("error" in each));
     const lines = clusters.flatMap((result) => [
       lineOf(result),
       ...(result.data ?? []).map((item) => `${result.cluster}: ${drilledText(item)}`),
     ]);
-    const text = lines.join("\n") || "no deployed cluster has the add-on talos-backup";
-    await print(`${options.json ? JSON.stringify({ ok, clusters }, undefined, 2) : text}\n`);
+    const text =
+      [...lines, ...drilledFileLines(recoveryFile ?? {})].join("\n") ||
+      "no deployed cluster has the add-on talos-backup";
+    await print(`${options.json ? JSON.stringify({ ok, clusters, recoveryFile }, undefined, 2) : text}\n`);
     return ok ? exitCodes.ok : exitCodes.failed;
   },
 });

@@ -23,6 +23,7 @@ import type { Engine, EngineStack } from "../engine/engine.ts";
 import { withEngine } from "../engine/with-engine.ts";
 import { projectFolder } from "../project/folders.ts";
 import { emptyFileHint, withoutSettings } from "../project/program-clusters.ts";
+import { withGivenKey } from "../recovery-file/destination.ts";
 import { machineSecretsIn } from "../rotation/state-edits.ts";
 import { resourcesOf } from "../state/format.ts";
 import type { ClusterPicture } from "./cluster-picture.ts";
@@ -110,7 +111,7 @@ export async function withStoredCluster<T>(
       files: join(folders.root, name),
       folder: join(folders.root, "snapshots"),
       earlierFolder: join(project, ".orrery", "snapshots"),
-      store: storeOf(folders, name),
+      store: withGivenKey(storeOf(folders, name), shared?.backup),
       hasJob: addons.some((addon) => addon.name === backupAddon),
       identity: async () => identityIn(machineSecretsIn(resourcesOf(picture.state)), `the state of stack ${name}`),
       log,

@@ -56,7 +56,7 @@ function deployProgram(
       return runCli(
         [...args, "--yes", "--skip-preview", "--stack", name],
         settings.lab ? folders.work : folders.project,
-        await engine.connect(),
+        { ...(await engine.connect()), ...(settings.lab && { ORRERY_LAB_WORK: folders.work }) },
       );
     };
     await pulumi("refresh", ...(untilRestore ? ["--target", "**$proxmoxve:**"] : []));

@@ -79,6 +79,9 @@ export async function lookAt(
     ...remains.nodes.flatMap(({ reason }) => reason ?? []),
     ...foreign.map((node) => `${node} has the keys of another cluster`),
   ];
+  if (step.action !== "none" && !files.clusters[name]) {
+    warnings.push("recover runs pulumi refresh and pulumi up for all resources of your program, without a preview");
+  }
   if (step.action !== "rebuild") return { step, warnings, plan };
   const problem = plan && rebuildProblem(picture, plan);
   if (step.etcd === noSnapshot)

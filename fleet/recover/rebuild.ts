@@ -5,9 +5,11 @@ import { withPrivateFolder } from "../../machines/tools/private-folder.ts";
 import { latestOf } from "../../operations/backup/data/folders.ts";
 import { methodOf } from "../../operations/backup/data/methods.ts";
 import { itemId } from "../../operations/backup/data/record.ts";
+import { acceptEmptyStart } from "../../operations/backup/kept-snapshots.ts";
 import { readProgress, restoreRecordIn } from "../../operations/backup/restore-record.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
+import { storeOf } from "../backup/backup-status.ts";
 import { noSnapshot, openSnapshot, restore } from "../backup/commands.ts";
 import { withDataContext } from "../backup/data-context.ts";
 import { notDeployed, withStoredCluster } from "../picture/with-cluster.ts";
@@ -40,7 +42,13 @@ export async function rebuild(session: Session, work: Work): Promise<string[]> {
     await restore(cluster, { ...request, from: begun ?? etcd, wipe: [] }, { ...terminal, log });
   }
   writeRecord(folders, cluster, "recovering", { ...journal, hasEtcd: true });
-  return deploy(session, cluster);
+  const warnings = await deploy(session, cluster);
+  if (journal.etcd !== noSnapshot) return warnings;
+  await session.withEngine(async () => {
+    const store = storeOf(folders, cluster);
+    if (store) await acceptEmptyStart(store).catch((error: unknown) => warnings.push(messageOf(error)));
+  });
+  return warnings;
 }
 
 /** Checks the backups, and notes all that cannot be observed after the first change. */

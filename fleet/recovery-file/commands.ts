@@ -21,7 +21,7 @@ export interface SaveRequest extends ProjectRequest {
 }
 
 /** Errors in stack files must not prevent a backup. */
-function withSite<T>(request: ProjectRequest, work: (engine: Engine) => Promise<T>): Promise<T> {
+export function withSite<T>(request: ProjectRequest, work: (engine: Engine) => Promise<T>): Promise<T> {
   const { shared, clusters, skipped, problems } = usableFiles(foldersOf(projectFolder(request), request.lab));
   if (request.lab && !shared) throw new ConfigError(problems);
   return withEngine(request, { files: shared && { shared, clusters }, skipped }, work);
@@ -41,6 +41,11 @@ export function saveRecoveryFile({
   );
 }
 
+/** Without the setting, problems of the file are warnings, because scripts rely on the exit code for the snapshot. */
+export function hasSiteBackup(request: ProjectRequest): boolean {
+  return usableFiles(foldersOf(projectFolder(request), request.lab)).shared?.backup !== undefined;
+}
+
 export interface DrilledFile {
   /** @default no file was opened */
   location?: string;
@@ -49,18 +54,19 @@ export interface DrilledFile {
   error?: string;
 }
 
-/** Opens the latest file like `recover`. A site from before the setting `backup` may not have one yet. */
+/** Opens the latest file like `recover`. */
 export function drillRecoveryFile(request: ProjectRequest & { key?: string }): Promise<DrilledFile> {
   const cwd = process.cwd();
+  const severity = hasSiteBackup(request) ? "error" : "warning";
   return withSite(request, async (engine) => {
     const { location, problem } = await recoveryStatus(engine);
     const text = problem && `${problem.message}; ${problem.fix}`;
-    const finding = text ? { [usableFiles(engine.folders).shared?.backup ? "error" : "warning"]: text } : {};
+    const finding = text ? { [severity]: text } : {};
     if (!location) return finding;
     const identities = readIdentities(request.key && resolve(cwd, request.key));
     const { stacks } = await openRecoveryFile(engine, { from: location, cwd, identities });
     return { location, stacks: Object.keys(stacks), ...finding };
-  }).catch((error: unknown) => ({ error: messageOf(error) }));
+  }).catch((error: unknown) => ({ [severity]: messageOf(error) }));
 }
 
 export function drilledFileLines({ location, stacks = [], warning, error }: DrilledFile): string[] {

@@ -3,7 +3,9 @@ import { basename } from "node:path";
 import { backupSecretKey } from "../../catalogue/addons/talos-backup/backup-store.ts";
 import { bucketSettings, exampleKey } from "../../config/backup.ts";
 import { clusterStacksIn } from "../../config/load.ts";
+import type { SharedConfig } from "../../config/shared.ts";
 import { Bucket, type BucketAccess, serverOf } from "../../operations/backup/bucket.ts";
+import { Store } from "../../operations/backup/store.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { bucketOf } from "../../stacks/plan/backups/settings.ts";
 import { localBackendOf } from "../backend/local-backend.ts";
@@ -12,7 +14,7 @@ import type { Engine } from "../engine/engine.ts";
 import { usableFiles } from "../hosts/usable-files.ts";
 import { RecoveryStore, type Retention } from "./store.ts";
 
-export const secretVariable = "ORRERY_BACKUP_SECRET_KEY";
+const secretVariable = "ORRERY_BACKUP_SECRET_KEY";
 
 export interface Destination extends Omit<BucketAccess, "secretAccessKey">, Retention {
   publicKey: string;
@@ -74,6 +76,14 @@ async function secretOf(engine: Engine, destination: Destination): Promise<strin
   throw new Error(
     `the secret of the access key ${accessKeyId} for ${endpoint} is not available; set ${secretVariable}`,
   );
+}
+
+/** Prefers a given secret for the site's bucket, because the key in the state can be revoked by the time of a recovery. */
+export function withGivenKey(store: Store | undefined, site: SharedConfig["backup"]): Store | undefined {
+  const secretAccessKey = process.env[secretVariable];
+  if (!store || !secretAccessKey || store.access.endpoint !== site?.endpoint || store.access.bucket !== site.bucket)
+    return store;
+  return new Store({ ...store.access, accessKeyId: site.accessKeyId, secretAccessKey });
 }
 
 type Login = Pick<BucketAccess, "endpoint" | "accessKeyId">;

@@ -60,7 +60,7 @@ export async function saveInBucket(
   const location = await store.add(files, await seal(content, publicKey), summary);
   if (conflict)
     throw new UnrelatedStates(
-      `${location} does not replace the latest recovery file, because ${conflict}; ${conflictRemedy()}`,
+      `${location} does not replace the latest recovery file, because ${conflict.reason}; ${conflictRemedy()}`,
     );
   // A bucket can forbid deletions, and the next command tries again.
   await store.expire(files, summary, destination).catch(() => {});

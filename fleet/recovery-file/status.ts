@@ -60,7 +60,7 @@ async function statusInBucket(engine: Engine): Promise<RecoveryStatus | undefine
   const own = versionsOf(await readStates(engine));
   const [conflict, saved] = await Promise.all([store.conflictWith(files, own), store.summaryOf(latest)]);
   if (conflict) {
-    const message = `the recovery file does not match the backend: ${conflict}`;
+    const message = `the recovery file does not match the backend: ${conflict.reason}`;
     return { state: "unrelated", ...found, problem: { message, fix: conflictRemedy() } };
   }
   if (saved?.publicKey === destination.publicKey) return compare({ ...saved, ...found }, own, fix);

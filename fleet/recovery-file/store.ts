@@ -9,13 +9,13 @@ import { z } from "zod";
 import { sha256 } from "../../machines/tools/checksums.ts";
 import type { Bucket } from "../../operations/backup/bucket.ts";
 import { parseJson } from "./records.ts";
-import { changedStacks, conflictOf, type Versions, versionSchema } from "./versions.ts";
+import { type Conflict, conflictOf, conflictSchema, type Versions, versionSchema } from "./versions.ts";
 
 export const summarySchema = z.object({
   stacks: z.record(z.string(), versionSchema),
   publicKey: z.string(),
   /** Why the file is unrelated. */
-  conflict: z.string().optional(),
+  conflict: conflictSchema.optional(),
 });
 export type Summary = z.infer<typeof summarySchema>;
 
@@ -68,18 +68,24 @@ export class RecoveryStore {
   }
 
   /** Returns why a file with these states would be unrelated. The arguments are those of {@link conflictOf}. */
-  async conflictWith(files: StoredFile[], own: Versions, readMs?: Record<string, number>): Promise<string | undefined> {
+  async conflictWith(
+    files: StoredFile[],
+    own: Versions,
+    readMs?: Record<string, number>,
+  ): Promise<Conflict | undefined> {
     const latest = latestFile(files);
     if (!latest) return undefined;
     const saved = await this.summaryOf(latest);
-    if (!saved) return "the summary of the latest recovery file is missing or damaged";
+    if (!saved) return { reason: "the summary of the latest recovery file is missing or damaged" };
     const conflict = conflictOf(saved.stacks, own, readMs);
-    if (conflict || latest === files.at(-1) || changedStacks(saved.stacks, own).length === 0) return conflict;
+    if (conflict || latest === files.at(-1)) return conflict;
     // An `up` gives a stale state a new time, so it inherits the conflict.
     const unrelated = await this.summaryOf(files.at(-1));
-    const isHeir = ([name, { origin, timeMs }]: [string, Versions[string]]) =>
-      origin === own[name]?.origin && timeMs > (saved.stacks[name]?.timeMs ?? 0) && timeMs <= (own[name]?.timeMs ?? 0);
-    return Object.entries(unrelated?.stacks ?? {}).some(isHeir) ? unrelated?.conflict : undefined;
+    const name = unrelated?.conflict?.staleStack ?? "";
+    const [good = 0, stale = 0, current = 0] = [saved.stacks, unrelated?.stacks, own].map(
+      (each) => each?.[name]?.timeMs,
+    );
+    return good < stale && stale <= current ? unrelated?.conflict : undefined;
   }
 
   /** Uploads a file, and returns its location. @param files from {@link list} */

@@ -16,6 +16,9 @@ export type Version = z.infer<typeof versionSchema>;
 /** By stack name. */
 export type Versions = Record<string, Version>;
 
+export const conflictSchema = z.object({ reason: z.string(), staleStack: z.string().optional() });
+export type Conflict = z.infer<typeof conflictSchema>;
+
 export function versionOf(state: ExportedState): Version {
   const resources = resourcesOf(state);
   const { time = "" } = (state.deployment?.manifest ?? {}) as { time?: string };
@@ -37,14 +40,16 @@ export function changedStacks(saved: Versions, current: Versions): string[] {
  * Returns why states do not continue the saved ones; undefined if they do.
  * @param readMs when each state was read. Another command can have saved a later version since. @default now
  */
-export function conflictOf(saved: Versions, own: Versions, readMs: Record<string, number> = {}): string | undefined {
+export function conflictOf(saved: Versions, own: Versions, readMs: Record<string, number> = {}): Conflict | undefined {
   for (const [name, { origin, timeMs, digest }] of Object.entries(saved)) {
     const state = own[name];
     const isConcurrent = timeMs >= (readMs[name] ?? Number.POSITIVE_INFINITY) && timeMs <= Date.now();
     if (!origin || isConcurrent || state?.digest === digest) continue;
-    if (!state?.origin && !isDestroyed(state, timeMs)) return `the backend has no state of stack ${name}`;
-    if (state?.origin && state.origin !== origin) return `the state of stack ${name} is from another deployment`;
-    if (state && state.timeMs < timeMs) return `the state of stack ${name} is older than the saved one`;
+    if (!state?.origin && !isDestroyed(state, timeMs)) return { reason: `the backend has no state of stack ${name}` };
+    if (state?.origin && state.origin !== origin)
+      return { reason: `the state of stack ${name} is from another deployment` };
+    if (state && state.timeMs < timeMs)
+      return { reason: `the state of stack ${name} comes from an older one than the saved state`, staleStack: name };
   }
   return undefined;
 }

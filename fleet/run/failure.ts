@@ -1,4 +1,4 @@
-import { cli, cliWithoutStack } from "../../config/command-name.ts";
+import { cli, cliWithoutStack, orrery } from "../../config/command-name.ts";
 import { decodeProgress, type FailureReason, failureReasonOf } from "../../facts/reports.ts";
 import { types } from "../../facts/resource-types.ts";
 import { fullTypeOf, nameOf, resourceOf } from "../../facts/urn.ts";
@@ -50,6 +50,14 @@ const remedies = () => [
   {
     pattern: /PULUMI_ACCESS_TOKEN must be set|not logged in to a backend/,
     remedy: `log in to a backend (${cliWithoutStack("pulumi")} login, ${cliWithoutStack("pulumi")} login file://<folder>, or set PULUMI_BACKEND_URL)`,
+  },
+  {
+    pattern: /volume '[^']+:iso\/[^']+' does not exist/,
+    remedy: `download the boot images again (${orrery("up shared --refresh")})`,
+  },
+  {
+    pattern: /unknown stack "[^"]*\/shared"/,
+    remedy: `restore the state of shared (${orrery("recover --key <file>")}), or without a recovery file deploy it (${orrery("up shared")})`,
   },
   {
     pattern: /A region must be set when sending requests to S3/,

@@ -1,4 +1,7 @@
 /** Simulated Image Factory. Images have a few bytes of content. */
+import { existsSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { writeAtomically } from "../../machines/tools/write-atomically.ts";
 import type { World } from "../world/world.ts";
 
 const iso = /^https?:\/\/[^/]+\/image\/([0-9a-f]{64})\/v[^/]+\/[^/]+\.iso$/;
@@ -23,6 +26,14 @@ export function isImager(url: string): boolean {
 export function isRegistered(world: World, schematic: string): boolean {
   const content = world.state.parts.talos?.schematics[schematic];
   return content !== undefined && !content.includes("- siderolabs/sbc-");
+}
+
+/** The factory is outside the data center, so it keeps its schematics if a user deletes `world.json` to rehearse a loss. */
+export function keepSchematics(world: World, folder: string): { close(): void } {
+  const file = join(folder, "image-factory.json");
+  const schematics = world.state.parts.talos?.schematics ?? {};
+  if (world.state.nowMs === 0 && existsSync(file)) Object.assign(schematics, JSON.parse(readFileSync(file, "utf8")));
+  return { close: () => writeAtomically(file, JSON.stringify(schematics), 0o600) };
 }
 
 /** Returns the content of a URL, which is always the same, with or without TLS. */

@@ -26,7 +26,7 @@ export async function runFleet(
 ): Promise<FleetRun> {
   const args = ["node_modules/.bin/orrery", verb, ...stacks];
   const started = performance.now();
-  const child = spawn(process.execPath, [...args, "--lab", "--json", "--yes"], {
+  const child = spawn(process.execPath, [...args, "--lab", "--json"], {
     cwd: scenario.folder,
     stdio: ["ignore", "pipe", "pipe"],
     env: { ...process.env, ...env },

@@ -7,15 +7,18 @@ import { install, pack, useShellEnvironment } from "./installation.ts";
 import { type Measurement, measure } from "./measure.ts";
 import { resultText, writePage } from "./page.ts";
 import { measurePlainPreview } from "./plain-preview.ts";
+import { measureRecovery } from "./recovery.ts";
+import { aimsTable, linesOf } from "./report.ts";
 import { measureSnapshot, type SnapshotMemory } from "./snapshot-memory.ts";
 
-const help = `Measures the packed package in sites in the lab. Takes about fifteen minutes on two cores.
+const help = `Measures the packed package in sites in the lab. Takes about 25 minutes on two cores.
 
 Usage
   npm run bench [-- options]
 
 Options
   --quick               6 nodes and 3 clusters, one run each; writes no page
+  --recovery            only the recovery of 6 nodes; writes no page
   --nodes <list>        sizes of one cluster (default 6,30,60)
   --clusters <list>     numbers of clusters (default 3,10,100)
   --cluster-nodes <n>   nodes of each of these clusters (default 1)
@@ -28,6 +31,7 @@ Options
 const { values } = parseArgs({
   options: {
     quick: { type: "boolean" },
+    recovery: { type: "boolean" },
     nodes: { type: "string", default: "6,30,60" },
     clusters: { type: "string", default: "3,10,100" },
     "cluster-nodes": { type: "string", default: "1" },
@@ -60,6 +64,10 @@ async function run(): Promise<void> {
     useShellEnvironment();
     print("installing the package");
     install(folder, tarball || pack(folder));
+    const hasRecovery = values.recovery || !(quick || tarball);
+    if (hasRecovery) print("first `up` and `recover`, in real time");
+    const recovery = hasRecovery ? await measureRecovery(join(folder, "recovery")) : undefined;
+    if (values.recovery) return console.log(aimsTable(linesOf({ nodes, clusters, recovery })));
     print("plain `pulumi preview`");
     const plainPreview = await measurePlainPreview(join(folder, "plain"), runs);
     print("memory for snapshots");
@@ -69,7 +77,7 @@ async function run(): Promise<void> {
     }
     // Results are kept even if a later size fails.
     const keep = () => {
-      const results = { nodes, clusters, plainPreview, snapshots, tarball };
+      const results = { nodes, clusters, plainPreview, recovery, snapshots, tarball };
       if (hasPage) writePage(resolve(import.meta.dirname, "../../docs/benchmarks.md"), results);
       return results;
     };

@@ -1,6 +1,7 @@
 import type { Cost, Measurement } from "./measure.ts";
 import { bytes, duration, slope } from "./numbers.ts";
 import type { CpuParts, PlainPreview } from "./plain-preview.ts";
+import type { RecoveryTime } from "./recovery.ts";
 import type { SnapshotMemory } from "./snapshot-memory.ts";
 
 /** One result with its aim. */
@@ -19,14 +20,16 @@ export interface Results {
   plainPreview?: PlainPreview;
   /** A small and a large snapshot of etcd. */
   snapshots?: SnapshotMemory[];
+  recovery?: RecoveryTime;
   /** The measured package, unless it was packed from this repository. */
   tarball?: string;
 }
 
 /** Compares the results with the aims. Durations are ratios within one run, so that they apply to other machines. */
-export function linesOf({ nodes, clusters, plainPreview, snapshots = [] }: Results): Line[] {
+export function linesOf({ nodes, clusters, plainPreview, recovery, snapshots = [] }: Results): Line[] {
   return [
     ...nodes.flatMap(upgradeLine),
+    ...(recovery ? [recoveryLine(recovery)] : []),
     ...unchangedFleetLines(clusters),
     ...(plainPreview ? [plainPreviewLine(plainPreview)] : []),
     ...additionalCostLines(nodes),
@@ -47,6 +50,16 @@ function upgradeLine({ nodesPerCluster, upgrade }: Measurement): Line[] {
   const { totalMs, leastMs } = upgrade;
   const what = `upgrade of ${nodesPerCluster} nodes, in the lab's time`;
   return [ratioLine(what, 1.3, "what drains, installations and reboots need", [totalMs, leastMs], duration)];
+}
+
+function recoveryLine({ nodes, upMs, recoverMs }: RecoveryTime): Line {
+  return ratioLine(
+    `\`recover\` of ${nodes} nodes after a total loss`,
+    1.3,
+    "the first `up`",
+    [recoverMs, upMs],
+    duration,
+  );
 }
 
 function snapshotLines([small, large]: SnapshotMemory[]): Line[] {

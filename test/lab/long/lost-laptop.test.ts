@@ -1,7 +1,17 @@
 /** The recovery file with real backends and passphrases. The commands run without --lab, against the lab's servers. */
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { cpSync, existsSync, globSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import {
+  cpSync,
+  existsSync,
+  globSync,
+  mkdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 import { Decrypter, generateIdentity, identityToRecipient } from "age-encryption";
 import { readStackFiles } from "../../../config/load.ts";
@@ -17,7 +27,7 @@ const key = await generateIdentity();
 const publicKey = await identityToRecipient(key);
 
 describe("a site whose laptop is lost", function () {
-  this.bail(true);
+  this.bail(true).timeout(600_000);
   const [site, outside] = [new TestSite(), new TestSite([])];
   const home = join(outside.folder, "home");
   const backend = join(home, ".orrery/sites/orrery-0a1b2c3d");
@@ -57,7 +67,8 @@ describe("a site whose laptop is lost", function () {
     useBackend("file://~/.orrery/sites/orrery-0a1b2c3d/state");
     mkdirSync(join(backend, "state"), { recursive: true });
     writeFileSync(join(backend, "passphrase"), "only on the laptop\n");
-    // The lab's providers run in this process, and read the charts from the site.
+    // The lab's providers run in this process, and read charts and scripts from the site.
+    symlinkSync(join(projectFolder, "components"), join(site.folder, "components"));
     process.chdir(site.folder);
     lab = await openLab({ folder: outside.folder, site: siteOf(readStackFiles(site.folder)) });
     saveToken(site.folder, "PROXMOX_VE_API_TOKEN", lab.env.PROXMOX_VE_API_TOKEN ?? "");
@@ -147,7 +158,7 @@ describe("a site whose laptop is lost", function () {
   it("does not let a stale state hide the file, and replaces that state", async () => {
     rmSync(backend, { recursive: true });
     cpSync(join(outside.folder, "stale"), backend, { recursive: true });
-    assert.match(await orrery(1, "backup"), /-unrelated.tar.age does not replace .* luna is older than the saved one/);
+    assert.match(await orrery(1, "backup"), /-unrelated.tar.age does not replace .* luna comes from an older one/);
     assert.match(await orrery(0, "recover --yes", given), /state of luna: replace an outdated one/);
     await orrery(0, `backup --to ${join(outside.folder, "exported")}`);
   });

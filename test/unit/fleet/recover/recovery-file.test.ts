@@ -55,7 +55,7 @@ describe("the recovery files in a bucket", () => {
     const summary = { stacks, publicKey: "key", conflict: await store.conflictWith(files, before) };
     await store.add(files, Buffer.from("x"), summary);
     await store.expire(files, summary, { keepDays, keepAtLeast: 2 });
-    return summary.conflict;
+    return summary.conflict?.reason;
   }
   const times = async () =>
     Promise.all((await store.list()).map(async (file) => (await store.summaryOf(file))?.stacks.luna?.timeMs));
@@ -71,7 +71,7 @@ describe("the recovery files in a bucket", () => {
 
   for (const [before, origin, conflict] of [
     [{}, "second", "the backend has no state of stack luna"],
-    [{ luna: at(4) }, "first", "the state of stack luna is older than the saved one"],
+    [{ luna: at(4) }, "first", "the state of stack luna comes from an older one than the saved state"],
     [{ luna: at(6, "second") }, "second", "the state of stack luna is from another deployment"],
   ] as const) {
     it(`are neither hidden nor expired if ${conflict}`, async () => {
@@ -83,6 +83,12 @@ describe("the recovery files in a bucket", () => {
       assert.equal(await save({ luna: at(5) }, { luna: at(11) }), undefined, "the right state continues");
     });
   }
+
+  it("continue once a missing state is back", async () => {
+    await save({}, { shared: at(1), luna: at(2) });
+    assert.ok(await save({ luna: at(2) }, { luna: at(3) }));
+    assert.equal(await save({ shared: at(1), luna: at(3) }, { shared: at(4), luna: at(3) }), undefined);
+  });
 
   it("accept a plain destroy, and a file that another command has saved during this one", () => {
     assert.equal(conflictOf({ luna: at(5) }, { luna: { timeMs: 6, digest: "" } }), undefined);

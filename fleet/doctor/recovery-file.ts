@@ -1,0 +1,16 @@
+import type { ProjectRequest } from "../command-line/arguments.ts";
+import { readStates } from "../recovery-file/backend-states.ts";
+import { withSite } from "../recovery-file/commands.ts";
+import { recoveryStatus } from "../recovery-file/status.ts";
+import { deployedOf } from "../state/deployed.ts";
+import { type CheckResult, resultOf, warning } from "./findings.ts";
+
+/** Returns no result before the first cluster, or without a backend, which another check reports. */
+export function checkRecoveryFile(request: ProjectRequest): Promise<CheckResult[]> {
+  return withSite(request, async (engine) => {
+    const states = await readStates(engine).then(Object.values, () => []);
+    if (!states.some((state) => deployedOf(state).hasSecrets)) return [];
+    const { problem } = await recoveryStatus(engine);
+    return [resultOf("recovery file", problem ? [warning(problem.message, problem.fix)] : [])];
+  });
+}

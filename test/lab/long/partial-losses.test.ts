@@ -1,0 +1,163 @@
+/** `recover` does what each kind of loss needs. */
+import assert from "node:assert/strict";
+import { globSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { shellWord } from "../../../facts/shell-word.ts";
+import { checkRecoveryFile } from "../../../fleet/doctor/recovery-file.ts";
+import type { Recovery } from "../../../fleet/recover/outcome.ts";
+import { recover } from "../../../fleet/recover/recover.ts";
+import { drillRecoveryFile } from "../../../fleet/recovery-file/commands.ts";
+import { Cluster } from "../../../stacks/public.ts";
+import { projectFolder } from "../../../tools/setup/places.js";
+import { findOnPath } from "../../../tools/setup/programs.js";
+import { byHand } from "../support/by-hand.ts";
+import { runCommand } from "../support/command-line.ts";
+import { serveLanguageHost } from "../support/language-host.ts";
+import { stopVms, withLab } from "../support/outside-pulumi.ts";
+import { ProgramSite } from "../support/program-site.ts";
+import { addBucket, loseEverything } from "../support/recovery-site.ts";
+import { neverStopped, silent, TestSite } from "../support/site.ts";
+
+/** Returns the result for the only cluster. */
+async function recoverIn({ folder }: TestSite, key: string): Promise<Recovery["clusters"][number]> {
+  const terminal = { options: { display: () => silent, stop: neverStopped }, log() {} };
+  const { clusters } = await recover({ lab: true, json: true, folder, clusters: [], key }, terminal, async () => true);
+  assert.ifError(clusters[0]?.error);
+  return clusters[0] ?? assert.fail();
+}
+
+describe("recover, for a cluster of VMs", function () {
+  this.bail(true).timeout(600_000);
+  const site = new TestSite();
+  const place = { lab: true, folder: site.folder };
+  const outcome = async () => JSON.stringify(await recoverIn(site, key));
+  let key: string;
+
+  before(async () => {
+    key = await addBucket(site);
+    site.edit("luna", (config) =>
+      Object.assign(config, { controlPlanes: { count: 1 }, workers: { wk: { count: 1 } }, addons: {} }),
+    );
+    await site.succeed("up");
+    await byHand(
+      site,
+      "luna",
+      async ({ api }) => void api.apply({ apiVersion: "v1", kind: "Namespace", metadata: { name: "manual" } }),
+    );
+  });
+  after(() => site.remove());
+
+  it("is preceded by a doctor and a drill that find a missing file", async () => {
+    rmSync(join(site.folder, ".orrery/lab/buckets/backups/recovery"), { recursive: true });
+    assert.match(JSON.stringify(await checkRecoveryFile(place)), /"warned".*the recovery file is missing/);
+    assert.match((await drillRecoveryFile({ ...place, key })).error ?? "", /the recovery file is missing/);
+    await runCommand(site, 0, "backup", "luna");
+    assert.equal((await checkRecoveryFile(place))[0]?.result, "passed");
+    assert.deepEqual((await drillRecoveryFile({ ...place, key })).stacks, ["luna", "shared"]);
+  });
+
+  it("does not take a stopped VM or silent hosts for a loss", async () => {
+    await withLab(site, ({ env }) => stopVms(env, ["lunacp01"]));
+    assert.match(await outcome(), /"blocked".*lunacp01 does not answer, and its VM on pve\d+ is stopped/);
+    await withLab(site, ({ env }) => stopVms(env, ["lunacp01"], "delete"));
+    const setOffline = (...offlineHosts: string[]) =>
+      site.changeWorld(({ parts }) => Object.assign(parts.proxmox ?? {}, { offlineHosts }));
+    setOffline("pve01", "pve02", "pve03");
+    assert.match(await outcome(), /"blocked".*host pve\d+ is offline/);
+    setOffline();
+  });
+
+  it("refuses to rebuild a cluster from a stack file that has removed a node", async () => {
+    site.edit("luna", (config) => Object.assign(config, { workers: {} }));
+    assert.match(await outcome(), /"blocked".*its stack file no longer has lunawk01/);
+    site.edit("luna", (config) => Object.assign(config, { workers: { wk: { count: 1 } } }));
+  });
+
+  it("restores etcd if only the control planes are lost", async () => {
+    assert.match(await outcome(), /"rebuild","lostNodes":\["lunacp01"\],"etcd":"latest"/);
+    await byHand(site, "luna", async ({ api }) => assert.ok(api.get("v1", "Namespace", "manual")));
+  });
+
+  it("is the way out of `up --only` on new hosts, also if Git is ahead", async () => {
+    rmSync(join(site.folder, ".orrery/lab/world.json"));
+    const next = async () =>
+      (await site.run("up luna --only --refresh", silent, { previewFirst: false })).stacks[0]?.failure?.next ?? "";
+    assert.match(await next(), /up shared --refresh/);
+    for (const file of globSync(join(site.folder, ".orrery/lab/state/.pulumi/stacks/*/shared.*"))) rmSync(file);
+    assert.match(await next(), /recover --key/);
+    const patches = [{ machine: { sysctls: { "vm.swappiness": "1" } } }];
+    site.edit("luna", (config) =>
+      Object.assign(config, { controlPlanes: { count: 1, patches }, workers: { wk: { count: 2, patches } } }),
+    );
+    assert.match(await outcome(), /"etcd":"none"/);
+    await byHand(site, "luna", async ({ api }) => assert.equal(api.all("nodes").length, 3));
+  });
+});
+
+describe("recover, for a cluster in a user's own program", function () {
+  this.timeout(600_000);
+  const site = new ProgramSite();
+  const { PATH } = process.env;
+  after(() => {
+    process.env.PATH = PATH;
+    site.remove();
+  });
+
+  it("runs the program with Pulumi", async () => {
+    const key = await addBucket(site);
+    const args = {
+      id: 102,
+      release: "stable",
+      network: { mode: "vlan" },
+      controlPlanes: { count: 1 },
+      workers: {},
+      backup: false,
+    } as const;
+    await site.succeed("up shared");
+    assert.equal(await site.pulumi("up", () => new Cluster("luna", args, { folder: site.work })), "");
+    await runCommand(site, 0, "backup");
+    await loseEverything(site);
+
+    for (const name of ["node_modules", "package.json"])
+      symlinkSync(join(projectFolder, name), join(site.folder, name));
+    const [entry, bin, variables] = ["own.js", "bin", "variables"].map((name) => join(site.folder, name));
+    writeFileSync(
+      entry,
+      `import { Cluster } from ${JSON.stringify(join(projectFolder, "stacks/public.ts"))};
+new Cluster("luna", ${JSON.stringify(args)}, { folder: import.meta.dirname });`,
+    );
+    // The CLI of the tests has no language host.
+    const host = await serveLanguageHost(entry, {}, [`--env-file=${variables}`]);
+    const script = `#!/bin/sh
+case "$*" in *--client*) ;; up*) env > ${shellWord(variables)}; set -- "$@" --client ${host.address};; esac
+exec ${shellWord(findOnPath("pulumi", process.env) ?? "")} "$@"\n`;
+    mkdirSync(bin);
+    writeFileSync(join(bin, "pulumi"), script, { mode: 0o755 });
+    process.env.PATH = `${bin}:${PATH}`;
+    assert.equal((await recoverIn(site, key).finally(host.close)).action, "rebuild");
+    await byHand(site, "luna", async ({ api }) => assert.ok(api.get("apps/v1", "DaemonSet", "cilium", "kube-system")));
+  });
+});
+
+describe("recover, for bare metal", function () {
+  this.timeout(600_000);
+  const site = new TestSite();
+  after(() => site.remove());
+
+  it("installs a new machine that waits in maintenance mode", async () => {
+    const key = await addBucket(site);
+    const configure = (macAddress: string, maintenanceAddress: string) => {
+      const metal = [{ role: "controlplane", suffix: 11, macAddress, maintenanceAddress, installDisk: "/dev/sda" }];
+      site.edit("luna", (config) =>
+        Object.assign(config, { controlPlanes: { count: 0 }, workers: {}, addons: {}, metal }),
+      );
+    };
+    configure("a0:36:9f:00:00:01", "192.168.7.101");
+    await site.succeed("up");
+    await loseEverything(site);
+    configure("a0:36:9f:00:00:02", "192.168.7.102");
+    await site.pass(120);
+    assert.match(JSON.stringify(await recoverIn(site, key)), /"etcd":"none"/);
+    assert.equal((await site.succeed("preview luna --only")).luna?.result, "unchanged");
+  });
+});

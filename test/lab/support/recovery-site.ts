@@ -1,0 +1,31 @@
+import { rmSync, writeFileSync } from "node:fs";
+import { readdir } from "node:fs/promises";
+import { join } from "node:path";
+import { generateIdentity, identityToRecipient } from "age-encryption";
+
+interface Site {
+  folder: string;
+  edit(stack: string, change: (config: object) => void): void;
+}
+
+/** Gives a site a bucket in the lab, and returns the file with its private key. */
+export async function addBucket(site: Site): Promise<string> {
+  const [key, file] = [await generateIdentity(), join(site.folder, "key.txt")];
+  writeFileSync(file, key);
+  const backup = {
+    endpoint: "https://s3.example.net",
+    bucket: "backups",
+    accessKeyId: "orrery",
+    publicKey: await identityToRecipient(key),
+  };
+  site.edit("shared", (config) => Object.assign(config, { backup }));
+  return file;
+}
+
+/** Deletes the lab's machines, hosts and states. Only the bucket, Git and the Image Factory remain. */
+export async function loseEverything({ folder }: { folder: string }): Promise<void> {
+  const lab = join(folder, ".orrery/lab");
+  for (const name of await readdir(lab)) {
+    if (!["buckets", "repositories", "image-factory.json"].includes(name)) rmSync(join(lab, name), { recursive: true });
+  }
+}
