@@ -59,7 +59,7 @@ function runningPods(api: ClusterApi): Pod[] {
 function canStart(api: ClusterApi, namespace: string, { serviceAccountName, volumes = [], containers }: Yaml): boolean {
   const secrets: Yaml[] = [
     ...volumes.flatMap(
-      ({ secret, projected }: Yaml) => secret ?? projected?.sources.map((one: Yaml) => one.secret) ?? [],
+      ({ secret, projected }: Yaml) => secret ?? projected?.sources.flatMap((one: Yaml) => one.secret ?? []) ?? [],
     ),
     ...(containers[0].env ?? []).flatMap(({ valueFrom }: Yaml) => valueFrom?.secretKeyRef ?? []),
   ];
