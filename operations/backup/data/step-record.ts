@@ -31,8 +31,9 @@ export function stepIn(properties: unknown): StepRecord {
     ORRERY_CLUSTER_UID: clusterUid,
     ORRERY_PRESENT_ITEMS: present,
   } = environment;
-  // In a preview, an unknown value is a placeholder.
-  return { items: JSON.parse(items), clusterUid, present: present?.startsWith("{") ? JSON.parse(present) : undefined };
+  // In a preview, an unknown value is a placeholder: a text or an object.
+  const isKnown = typeof present === "string" && present.startsWith("{");
+  return { items: JSON.parse(items), clusterUid, present: isKnown ? JSON.parse(present) : undefined };
 }
 
 /** Returns the record of the step that schedules the backups; undefined if it has not run. */

@@ -4,7 +4,6 @@ import { once } from "node:events";
 import { cpSync, mkdirSync, rmSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
-import { text } from "node:stream/consumers";
 import { chartsFolder } from "../../../catalogue/charts/archive.ts";
 import { toolsFolder } from "../../../tools/setup/places.js";
 import { copyToRepository, installArguments, npmLine, userShell } from "../../support/package.ts";
@@ -70,8 +69,14 @@ export class Laptop {
       ...{ PULUMI_BACKEND_URL: undefined, PULUMI_CONFIG_PASSPHRASE: undefined, npm_config_update_notifier: "false" },
     };
     const child = spawn(program, args, { cwd: this.site, env, stdio: ["ignore", "pipe", "inherit"] });
-    const [output, [code]] = await Promise.all([text(child.stdout), once(child, "close")]);
-    assert.equal(code, 0, `${program} ${args.join(" ")} failed:\n${output}`);
+    const isShown = !args.includes("--json") && !args.includes("--show-secrets");
+    let output = "";
+    child.stdout.setEncoding("utf8").on("data", (part: string) => {
+      output += part;
+      if (isShown) process.stderr.write(part);
+    });
+    const [code] = await once(child, "close");
+    assert.equal(code, 0, `${program} ${args.join(" ")} failed\n${isShown ? "" : output}`);
     return output;
   }
 }
