@@ -138,7 +138,10 @@ export class Bucket {
     const broken = (error: Error): never => {
       throw new BucketError(`${failed}: ${messageOf(error.cause ?? error)}`);
     };
-    const response = await client.fetch(url, { ...init, signal: AbortSignal.timeout(timeoutMs) }).catch(broken);
+    const signal = AbortSignal.timeout(timeoutMs);
+    const send = (): Promise<Response> => client.fetch(url, { ...init, signal });
+    // A server can close an idle connection just as it is used again. All requests can be repeated.
+    const response = await send().catch(send).catch(send).catch(broken);
     if (response.ok) return read(response).catch(broken);
     const code = element(await response.text().catch(broken), "Code");
     throw new BucketError(`${failed}: ${code ?? `status ${response.status}`}`, response.status, code);

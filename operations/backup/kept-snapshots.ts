@@ -41,7 +41,7 @@ export async function keepSnapshots(store: Store, restored: string | undefined, 
   }
 }
 
-/** Makes the next scheduled job list the snapshots itself. Kubernetes creates the account again, with another UID. */
+/** Kubernetes creates the account again with another UID, so the next scheduled job lists the snapshots itself. */
 export async function renewJobAccount(kubectl: Kubectl): Promise<void> {
   await kubectl("delete", "serviceaccount", "default", "--namespace", "talos-backup", "--ignore-not-found");
 }

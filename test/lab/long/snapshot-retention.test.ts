@@ -123,7 +123,7 @@ describe("old snapshots of etcd, with rclone and SeaweedFS", () => {
     assert.match(rig.logged.join(), new RegExp(`was created again, ${lost.at(-1)} is the last snapshot`));
   });
 
-  it("remain after a restore, which brings back the same job", async () => {
+  it("remain after a restore of the same job", async () => {
     const lost = await runForWeeks();
     await restore(await save());
     const own = await upload(3);
@@ -132,7 +132,7 @@ describe("old snapshots of etcd, with rclone and SeaweedFS", () => {
     assert.equal(await find(), own.at(-1));
   });
 
-  it("remain after a restore that brings back the job of an earlier release", async () => {
+  it("remain after a restore of the job of an earlier release", async () => {
     const lost = await upload(2);
     const args = ["delete", ":s3:backups/etcd/luna", "--min-age=14d", "--include=/*.snap.age"];
     // As in Protocol Buffers.

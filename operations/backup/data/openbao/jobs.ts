@@ -9,7 +9,7 @@ import { rcloneImage, rcloneVariables, thenExpire } from "../../rclone.ts";
 import { passLabels } from "../hold.ts";
 import type { BackupItem, DataContext, RestorePoint } from "../types.ts";
 
-/** What the jobs take from the servers' pods. */
+/** Settings of the servers' pods that the jobs also use. */
 export interface ServerPod {
   containers?: { name: string; image: string }[];
   securityContext?: object;
@@ -84,7 +84,7 @@ export function restoreJob(
   context: DataContext,
   claim?: string,
 ): object {
-  const command = ["sh", "-ec", 'rclone copyto "$FOLDER/$SNAPSHOT" snapshot --error-on-no-transfer'];
+  const command = ["sh", "-c", 'rclone copyto "$FOLDER/$SNAPSHOT" snapshot'];
   const download = rcloneContainer("download", item, command, {
     ...rcloneVariables(context.access, point.folder),
     SNAPSHOT: point.id,

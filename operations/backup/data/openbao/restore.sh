@@ -8,6 +8,10 @@ if [ -e "$DATA/vault.db" ]; then
   echo "the volume already has data"
   exit 0
 fi
+if [ ! -f snapshot ]; then
+  echo "the snapshot is not in the bucket" >&2
+  exit 1
+fi
 work="$DATA/restoring"
 rm -rf "$work" "$DATA/raft"
 mkdir "$work"

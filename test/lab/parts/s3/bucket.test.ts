@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { serveHttp } from "../../../../lab/loopback.ts";
 import { emptyWorld } from "../../../../lab/world/store.ts";
 import { World } from "../../../../lab/world/world.ts";
 import { Bucket } from "../../../../operations/backup/bucket.ts";
@@ -36,6 +37,12 @@ describe("a bucket in the lab", () => {
     assert.equal(await bucket.read("key"), undefined);
     world.faults.add({ provider: "s3", kind: "error", times: 3 });
     await assert.rejects(bucket.read("key"), { status: 503 });
+  });
+
+  it("repeats a request whose connection the server has closed", async () => {
+    let requests = 0;
+    const { url, close } = await serveHttp(({ socket }, response) => (requests++ ? response.end("a") : socket.end()));
+    assert.equal(String(await new Bucket({ ...rig.access, endpoint: url }).read("key").finally(close)), "a");
   });
 
   it("replaces any other endpoint", async () => {
