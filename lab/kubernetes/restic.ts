@@ -16,7 +16,7 @@ export function repositoryIn(secret: KubernetesObject | undefined): string | und
   return secret?.metadata.annotations?.["orrery/repository"];
 }
 
-/** Backs up or restores the files of a volume. Returns the log; undefined if the password is wrong. */
+/** Backs up or restores the files of a volume. Returns the log; undefined if the job fails. */
 export function runRestic(
   world: World,
   { kind, spec }: KubernetesObject,
@@ -46,6 +46,8 @@ export function runRestic(
   }
   const chosen = newestFirst[spec.restic.previous ?? 0];
   if (!chosen) return "No eligible snapshots found\n=== No data will be restored ===";
+  if (spec.restic.enableFileDeletion && spec.restic.moverSecurityContext.runAsNonRoot && "lost+found" in files)
+    return undefined;
   if (spec.restic.enableFileDeletion) for (const path of Object.keys(files)) delete files[path];
   Object.assign(files, chosen.files);
   return `restoring snapshot ${chosen.id.slice(0, 8)} of [/data] to .`;

@@ -3,7 +3,7 @@ import { cli, orrery } from "../../../config/command-name.ts";
 import { hintedStack } from "../../../config/hint-context.ts";
 import { messageOf } from "../../../facts/message.ts";
 import { latestOf, listPoints, restoredAnnotation, warnIfUnrelated } from "./folders.ts";
-import { hold, mustStop, passLabels, podsWith, readHold, release, stopPods } from "./hold.ts";
+import { type Hold, hold, mustStop, passLabels, podsWith, readHold, release, stopPods } from "./hold.ts";
 import { createMissing, mergeInto, placeOf } from "./objects.ts";
 import { itemId } from "./record.ts";
 import type { BackupItem, BackupMethod, DataContext, RestorePoint } from "./types.ts";
@@ -12,6 +12,11 @@ import { fill, requirePoint } from "./volsync/fill.ts";
 import { Mover } from "./volsync/mover.ts";
 import { snapshotsIn } from "./volsync/repository.ts";
 import { backUpNow, loadSaved, type Saved, schedule } from "./volsync/schedule.ts";
+
+interface Restore extends Hold {
+  /** UID of the PVC whose files the restore replaces. @default the PVC is new */
+  replaces?: string;
+}
 
 export const volumeMethod: BackupMethod = { protect, unprotect, backUp, list, holdIfLost, recover, drill, rollBack };
 
@@ -99,15 +104,19 @@ async function rollBack(item: BackupItem, point: RestorePoint, context: DataCont
   const saved = await loadSaved(point.folder, context);
   await requireRestartable(item, context);
   const isChecked = (await readHold(item, context))?.point?.id === point.id;
-  if (!isChecked && (await readClaim(item, kubectl))) await drill(item, point, context);
+  const live = await readClaim(item, kubectl);
+  if (!isChecked && live) await drill(item, point, context);
   const source = new Mover(item, "backup", kubectl);
   // A killed mover would leave its lock in the repository. The backup of a damaged volume can fail.
   if (await source.isRunning()) await source.finish(`the backup of ${itemId(item)}`, context).catch(() => {});
   await requirePoint(item, point, context);
-  await hold(item, context, { point });
+  if (!isChecked) await hold<Restore>(item, context, { point, replaces: live?.metadata.uid });
   await replaceFiles(item, point, saved, context).catch((error: unknown) => {
     const command = restoreCommand(item, point.id, context);
-    throw new Error(`${messageOf(error)}; no pod can use the volume until \`${command}\` has finished`);
+    throw new Error(
+      `${messageOf(error)}; no pod can use the volume until \`${command}\` has finished` +
+        (live ? "; to restore into a new volume, delete the PVC before that" : ""),
+    );
   });
 }
 
@@ -118,7 +127,8 @@ async function replaceFiles(item: BackupItem, point: RestorePoint, saved: Saved,
   await stopPods(item, context);
   await createMissing(kubectl, saved.namespace);
   const target = await claimFrom(saved.claim, context);
-  await fill({ item, point, saved, target, mover: new Mover(item, "restore", kubectl) }, context);
+  const hasOldFiles = target.metadata.uid === (await readHold<Restore>(item, context))?.replaces;
+  await fill({ item, point, saved, target, hasOldFiles, mover: new Mover(item, "restore", kubectl) }, context);
   await mergeInto(kubectl, placeOf(target), { metadata: { annotations: { [restoredAnnotation]: point.folder } } });
   await release(item, context);
 }

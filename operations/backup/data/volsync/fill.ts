@@ -20,6 +20,8 @@ export interface Filling {
   saved: Saved;
   target: Claim;
   mover: Mover;
+  /** Whether to delete other files. Without root, that fails at a closed folder, such as `lost+found`. @default false */
+  hasOldFiles?: boolean;
 }
 
 interface Node extends KubernetesObject {
@@ -33,8 +35,11 @@ export async function requirePoint(item: BackupItem, point: RestorePoint, contex
   throw new Error(`the backup of ${itemId(item)} from ${point.time} no longer exists`);
 }
 
-/** Makes the files of the target equal to a backup. It continues the job of an interrupted call. */
-export async function fill({ item, point, saved, target, mover }: Filling, context: DataContext): Promise<void> {
+/** Restores a backup into the target. It continues the job of an interrupted call. */
+export async function fill(
+  { item, point, saved, target, mover, hasOldFiles = false }: Filling,
+  context: DataContext,
+): Promise<void> {
   const { kubectl } = context;
   const ids = await requirePoint(item, point, context);
   const previous = ids.length - 1 - ids.indexOf(point.id);
@@ -51,7 +56,7 @@ export async function fill({ item, point, saved, target, mover }: Filling, conte
     copyMethod: "Direct",
     destinationPVC: target.metadata.name,
     previous,
-    enableFileDeletion: true,
+    enableFileDeletion: hasOldFiles,
     moverSecurityContext,
     moverPodLabels: passLabels,
     // The first pod decides where a local volume is, and all volumes of an application must be on its node.

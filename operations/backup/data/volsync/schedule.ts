@@ -12,7 +12,7 @@ import { apiVersion, cacheFor, Mover } from "./mover.ts";
 import { allowRoot, applicationUser, type MoverUser, securityContextOf } from "./mover-user.ts";
 import { removeStaleLocks, repositorySecret } from "./repository.ts";
 
-/** What a restore needs in addition to the files. */
+/** Objects that a restore needs in addition to the files. */
 export interface Saved {
   namespace: KubernetesObject;
   claim: Claim;

@@ -189,6 +189,20 @@ describe("backups of volumes", () => {
     assert.deepEqual([runAsUser, fsGroup, runAsNonRoot, annotations()], [1000, 33, true, {}]);
   });
 
+  it("go into a new volume if the application's user cannot empty the old one", async () => {
+    putNamespace({ labels: { "pod-security.kubernetes.io/enforce": "restricted" } });
+    startPod();
+    await method.protect(item, context);
+    const point = await latest();
+    write({ a: "damaged", "lost+found": "" });
+    await assert.rejects(method.rollBack(item, point, context), /delete the PVC before that/);
+    rig.api.deleteObject(claim());
+    putClaim();
+    write({ "lost+found": "" });
+    await method.rollBack(item, point, context);
+    assert.equal(files()?.a, "good");
+  });
+
   it("only use snapshots that work and leave nothing behind", async () => {
     for (const [driver, policy, type, expected] of [
       ["rbd.csi.ceph.com", "Delete", undefined, "Snapshot"],

@@ -1,0 +1,100 @@
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import type { DrilledItem } from "../../../fleet/backup/drill-data.ts";
+import { restoreData, restoredText } from "../../../fleet/backup/restore-data.ts";
+import type { ClusterApi } from "../../../lab/kubernetes/api.ts";
+import { dataOf } from "../../../lab/kubernetes/databases.ts";
+import { volumeFiles } from "../../../lab/kubernetes/volsync.ts";
+import { LabBucket } from "../../../lab/s3/buckets.ts";
+import { ownBackupSettings } from "../../support/backup-settings.ts";
+import { byHand } from "../support/by-hand.ts";
+import { runCommand } from "../support/command-line.ts";
+import { silent, TestSite } from "../support/site.ts";
+
+describe("the commands restore and drill for the data of applications", () => {
+  const site = new TestSite();
+  const restore = (code: number, ...words: string[]) => runCommand(site, code, "restore", "luna", ...words);
+  const volume = (api: ClusterApi) => api.get("v1", "PersistentVolumeClaim", "files", "notes")?.spec.volumeName;
+  const database = (api: ClusterApi) => api.all("clusters.postgresql.cnpg.io")[0] ?? assert.fail("no database");
+  const writeAndWait = (text: string) =>
+    byHand(site, "luna", async ({ api, settle }) => {
+      await settle();
+      volumeFiles(api.world)[volume(api)] = { [text]: text };
+      dataOf(api, database(api)).rows.push(text);
+      api.world.touch();
+      await settle();
+      await api.world.clock.sleep(86_400_000);
+      await settle();
+    });
+  let goodTime: string;
+  after(() => site.remove());
+
+  before(async () => {
+    const spec = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } } };
+    const claim = {
+      apiVersion: "v1",
+      kind: "PersistentVolumeClaim",
+      metadata: { name: "files", namespace: "notes" },
+      spec,
+    };
+    site.edit("shared", (config) => Object.assign(config, { backup: ownBackupSettings }));
+    site.edit("luna", (config) => {
+      Object.assign(config, {
+        domain: "luna.example.net",
+        controlPlanes: { count: 1 },
+        workers: {},
+        delivery: "direct",
+      });
+      config.backup = { volumes: ["notes/files"] };
+      config.addons = {
+        openebs: { settings: { defaultClass: true } },
+        "cert-manager": true,
+        "cloudnative-pg": true,
+        openbao: { settings: { replicas: 1, selfSetUp: {} } },
+        powerdns: true,
+        notes: { manifests: [claim] },
+      };
+    });
+    await site.succeed("up luna");
+    await writeAndWait("good");
+    await writeAndWait("damage");
+  });
+
+  it("list the backups, and name what can be restored", async () => {
+    const listed = await restore(0, "--volume", "notes/files");
+    assert.match(restoredText(listed), /Z {2}\w{8} {2}latest\n.* restore luna --volume notes\/files --at <time>$/);
+    goodTime = new Date(Date.parse(listed.backups[0].time) + 30_000).toISOString();
+    const request = { folder: site.folder, lab: true, json: true, yes: true, volume: "files" };
+    await assert.rejects(restoreData("luna", request, { options: silent, log() {} }), /available: notes\/files$/);
+  });
+
+  it("take a volume, a database and OpenBAO back, and keep their schedules", async () => {
+    let name = "";
+    await byHand(site, "luna", ({ api }) => {
+      name = database(api).metadata.name;
+    });
+    await restore(0, "--volume", "notes/files", "--at", goodTime);
+    await restore(0, "--database", `powerdns/${name}`, "--at", goodTime);
+    await restore(0, "--openbao", "--at", "latest");
+    await byHand(site, "luna", async ({ api, settle }) => {
+      await settle();
+      assert.deepEqual(
+        [volumeFiles(api.world)[volume(api)], dataOf(api, database(api)).rows],
+        [{ good: "good" }, ["good"]],
+      );
+      assert.deepEqual([api.all("replicationsources").length, api.all("scheduledbackups").length], [1, 1]);
+    });
+  });
+
+  it("test each item, even if etcd or another item has no good backup", async () => {
+    const drill = async (...words: string[]) =>
+      (await runCommand(site, 1, "drill", "luna", ...words)).clusters[0].data
+        .map((item: DrilledItem) => `${item.kind} ${"error" in item ? item.error : "ok"}`)
+        .sort()
+        .join();
+    assert.equal(await drill("--item", "notes/files"), "volume ok");
+    const bucket = new LabBucket(join(site.folder, ".orrery/lab"), ownBackupSettings.bucket);
+    for (const { key } of bucket.list("data/luna/volume")) if (key.includes("/snapshots/")) bucket.write(key, "");
+    assert.match(await drill(), /^database ok,openbao ok,volume .* has restored nothing/);
+  });
+});
