@@ -204,11 +204,15 @@ function strayKeys(config: Record<string, unknown>, file: string): Problem[] {
     const place = settingPlace(key.slice(namespace.length + 1));
     if (place) return [{ file, path: key, message: "is not a separate key", hint: `set ${place}` }];
     if (!isObject(value)) {
-      const hint = `revoke it, and set a new one with ${cli("pulumi", "<stack>")} config set --secret ${key}`;
+      const hint = `revoke it, and set a new one with ${cli("pulumi", stackOf(file))} config set --secret ${key}`;
       return [{ file, path: key, message: "is a secret in plain text", hint }];
     }
     const hint = suggestion(key, [sharedKey, clusterKey]);
     const allowed = `${sharedKey} or ${clusterKey}`;
     return [{ file, path: key, message: "unknown key", keyFault: "unknown", ...(hint ? { hint } : { allowed }) }];
   });
+}
+
+export function stackOf(file: string): string {
+  return file.slice("Pulumi.".length, -".yaml".length);
 }

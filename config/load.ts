@@ -1,7 +1,7 @@
 /** Reads the stack files of a folder and reports the problems of all of them together. */
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { checkFile, readPatchFile, sharedFile } from "./check-file.ts";
+import { checkFile, readPatchFile, sharedFile, stackOf } from "./check-file.ts";
 import { type Checked, checkCluster, clusterKey, sharedKey } from "./check-value.ts";
 import { type ClusterConfig, clusterSchema } from "./cluster.ts";
 import { netbootStackProblems } from "./netboot.ts";
@@ -171,8 +171,4 @@ export function patchFilesIn(folder: string): Map<string, string> {
 export function chartFoldersIn(folder: string): Map<string, Map<string, Buffer>> {
   const charts = stackFilesIn(folder).flatMap((file) => [...(checkFile(join(folder, file), file).chartFolders ?? [])]);
   return new Map(charts.flatMap(([name, { files }]) => (files ? [[name, files] as const] : [])));
-}
-
-function stackOf(file: string): string {
-  return file.slice("Pulumi.".length, -".yaml".length);
 }

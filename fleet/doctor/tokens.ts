@@ -1,6 +1,6 @@
 /** Checks the access that pods have to Proxmox VE: the tokens of Cluster API and of the add-on proxmox-csi. */
 
-import { cli, orrery } from "../../config/command-name.ts";
+import { cliWithoutStack, orrery } from "../../config/command-name.ts";
 import { imageStorageOf } from "../../config/shared.ts";
 import { hasStatus } from "../../facts/request-error.ts";
 import { shellWord } from "../../facts/shell-word.ts";
@@ -45,7 +45,7 @@ export async function checkTokens(
         ? [
             error(
               `Proxmox VE rejects the token ${account} with the secret in orrery:${key}`,
-              `run the script of \`${orrery("tokens")}\` on a host; if the token exists and its secret is lost, first run \`pveum user token remove ${user} ${name}\`; then store the secret: ${cli("pulumi")} config set --secret orrery:${key} --stack ${stack}`,
+              `run the script of \`${orrery("tokens")}\` on a host; if the token exists and its secret is lost, first run \`pveum user token remove ${user} ${name}\`; then store the secret: ${cliWithoutStack("pulumi")} config set --secret orrery:${key} --stack ${stack}`,
             ),
           ]
         : Promise.reject(reason);

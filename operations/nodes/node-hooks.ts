@@ -1,6 +1,7 @@
 import { AsyncResource } from "node:async_hooks";
 import { setTimeout as sleep } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
+import { aboutThisStack } from "../../config/hint-context.ts";
 import { separation } from "../../config/host-groups.ts";
 import type { Canaries } from "../../facts/canaries.ts";
 import type { PlannedChange } from "../../facts/effects.ts";
@@ -261,10 +262,13 @@ export class NodeHooks {
       this.step(async ({ changes }) => changes.after(node)),
     );
     // No other hook runs after a failed update.
-    const failed = new pulumi.ErrorHook(`${name}-not-applied`, async ({ name: node }) => {
-      await this.step(async ({ changes }) => changes.after(node, false).finally(() => this.lock.end()));
-      return false;
-    });
+    const failed = new pulumi.ErrorHook(
+      `${name}-not-applied`,
+      aboutThisStack(async ({ name: node }) => {
+        await this.step(async ({ changes }) => changes.after(node, false).finally(() => this.lock.end()));
+        return false;
+      }),
+    );
     const mayUpgrade = (deployed?.release?.kubernetes ?? facts.release.kubernetes) !== facts.release.kubernetes;
     return {
       beforeCreate: [...(metal.size > 0 ? [rename] : []), ...(mayUpgrade || !deployed || metal.size > 0 ? [join] : [])],
