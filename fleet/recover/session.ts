@@ -17,7 +17,7 @@ export interface RecoverRequest extends ProjectRequest {
   dryRun?: boolean;
 }
 
-/** What the steps of one `recover` share. */
+/** Inputs of all steps of one `recover`. */
 export interface Session {
   request: RecoverRequest;
   terminal: Terminal;

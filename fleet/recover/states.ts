@@ -13,7 +13,7 @@ import type { Engine } from "../engine/engine.ts";
 import { mergeStackFile } from "../engine/work-copy.ts";
 import { authoritiesFile, passphraseFile, saveToken, useSavedAccess } from "../project/saved-access.ts";
 import type { RecoveryFile, SavedStack } from "../recovery-file/archive.ts";
-import { readStates, type States } from "../recovery-file/backend-states.ts";
+import { readStates, type States, usedState } from "../recovery-file/backend-states.ts";
 import { currentPassphrase, labKeyFile } from "../recovery-file/passphrase.ts";
 import { readRecord, textIfAny, writePrivate, writeRecord } from "../recovery-file/records.ts";
 import { breakStaleLocks } from "../state-repair/locks.ts";
@@ -86,7 +86,7 @@ export async function restoreStack(engine: Engine, name: string, saved: SavedSta
   const copy = join(folders.work, stackFileName(name));
   await engine.removeTornSidecars(name);
   const found = await engine.readState(name);
-  const step = stateStep(saved.state, found);
+  const step = stateStep(saved.state, await usedState(engine, name, found));
   if (saved.stackFile) writePrivate(join(recovered, stackFileName(name)), saved.stackFile);
   if (step === "destroyed" || step === "unrelated") return;
 

@@ -3,7 +3,8 @@ import { Readable } from "node:stream";
 import { backendUrl } from "../backend/login.ts";
 import { runCli } from "../engine/cli.ts";
 import type { Engine } from "../engine/engine.ts";
-import type { ExportedState } from "../state/format.ts";
+import { type ExportedState, resourcesOf } from "../state/format.ts";
+import type { HistoryEntry } from "../state/state-folder.ts";
 import { type Versions, versionOf } from "./versions.ts";
 
 /** By stack name, with encrypted secrets. */
@@ -16,7 +17,14 @@ const parallel = 4;
 export async function readStates(engine: Engine): Promise<States> {
   const text = await runCli(["stack", "ls", "--json"], engine.folders.work, await engine.connect());
   const names = (JSON.parse(text) as { name: string }[]).map(({ name }) => name.replace(/.*\//, ""));
-  return mapStacks(names, async (name) => (await engine.readState(name)) ?? {});
+  return mapStacks(names, async (name) => usedState(engine, name, await engine.readState(name)));
+}
+
+/** Returns no state for a stack that was only created. Only its history distinguishes it from a destroyed one. */
+export async function usedState(engine: Engine, stack: string, state: ExportedState = {}): Promise<ExportedState> {
+  if (!state.deployment || resourcesOf(state).length > 0) return state;
+  const history: HistoryEntry[] | null = JSON.parse(await engine.run(stack, ["stack", "history", "--json"]));
+  return history?.some(({ kind }) => kind === "destroy") ? state : {};
 }
 
 export function versionsOf(states: States): Versions {

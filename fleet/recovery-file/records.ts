@@ -1,4 +1,4 @@
-/** What this machine notes about a stack for the recovery file, next to the stack's credentials. */
+/** Local records about a stack for the recovery file, next to the stack's credentials. */
 import { existsSync, mkdirSync, readFileSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { z } from "zod";
@@ -23,7 +23,7 @@ export const dataListSchema = z.object({
 });
 export type DataList = z.infer<typeof dataListSchema>;
 
-/** What `recover` has found before it changed a cluster. It cannot observe this again after an interruption. */
+/** Findings of `recover` from before it changed a cluster. It cannot observe them again after an interruption. */
 export const journalSchema = z.object({
   /** Value for `restore --from`. Absent if etcd has survived. */
   etcd: z.string().optional(),

@@ -9,7 +9,7 @@ import { fileTime } from "../../operations/backup/backup.ts";
 import { UsageError } from "../command-line/arguments.ts";
 import type { Engine } from "../engine/engine.ts";
 import { seal } from "./archive.ts";
-import { readStates, versionsOf } from "./backend-states.ts";
+import { readStates, usedState, versionsOf } from "./backend-states.ts";
 import { collect } from "./collect.ts";
 import { destinationOf, openRecoveryStore, siteName } from "./destination.ts";
 import { conflictRemedy, lastExport, recordExport } from "./status.ts";
@@ -53,7 +53,7 @@ export async function saveInBucket(
 
   const [before, readMs] = [{ ...stacks }, {} as Record<string, number>];
   for (const [name, { opened, openedMs }] of engine.changed)
-    [before[name], readMs[name]] = [versionOf(opened), openedMs];
+    [before[name], readMs[name]] = [versionOf(await usedState(engine, name, opened)), openedMs];
   const conflict = acceptsStates ? undefined : await store.conflictWith(files, before, readMs);
   const content = await collect(engine, states, Object.keys(isRequested ? states : readMs));
   const summary = { stacks, publicKey, conflict };

@@ -7,7 +7,7 @@ import { type ExportedState, resourcesOf } from "../state/format.ts";
 export const versionSchema = z.object({
   /** Time of the stack's first `up`. A stack that is deployed again from nothing gets another one. Absent if it is empty. */
   origin: z.string().optional(),
-  /** Time of the engine's last operation, which an import keeps. */
+  /** Time of the last operation or rotation, which an import keeps. */
   timeMs: z.number(),
   digest: z.string(),
 });
@@ -27,6 +27,15 @@ export function versionOf(state: ExportedState): Version {
     ...(resources.length > 0 && { origin: String(created ?? "imported") }),
     timeMs: Math.max(0, Date.parse(time) || 0),
     digest: sha256(JSON.stringify(resources)),
+  };
+}
+
+/** Dates an edited state, so that copies from before the edit count as older. */
+export function dated(state: ExportedState): ExportedState {
+  const time = new Date(Math.max(Date.now(), versionOf(state).timeMs + 1)).toISOString();
+  return {
+    ...state,
+    deployment: { ...state.deployment, manifest: { ...(state.deployment?.manifest as object), time } },
   };
 }
 
@@ -54,7 +63,7 @@ export function conflictOf(saved: Versions, own: Versions, readMs: Record<string
   return undefined;
 }
 
-/** Returns whether a stack was destroyed after a time. A stack that was only created has no time. */
+/** Returns whether a stack was destroyed after a time. */
 export function isDestroyed(state: Version | undefined, afterMs: number): boolean {
   return state !== undefined && !state.origin && state.timeMs > afterMs;
 }

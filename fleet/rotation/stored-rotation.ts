@@ -6,6 +6,7 @@ import type { Credentials } from "../../operations/rotation/certificates.ts";
 import type { Change } from "../../operations/rotation/configuration.ts";
 import type { Api, Authority, RotationRecord } from "../../operations/rotation/record.ts";
 import type { EngineStack } from "../engine/engine.ts";
+import { dated } from "../recovery-file/versions.ts";
 import { deployedOf } from "../state/deployed.ts";
 import {
   type DeploymentResource,
@@ -87,7 +88,7 @@ export class StoredRotation {
       if (!isDeepStrictEqual(progressIn(resources), progressIn(this.resources))) throw this.stack.state.conflict();
       return withResources(current, withRecord(resources.map(edit), record));
     };
-    this.state = await this.stack.state.edit(change, { showSecrets: true });
+    this.state = await this.stack.state.edit((state) => dated(change(state)), { showSecrets: true });
     writeClusterFiles(this.stack.engine.folders, this.stack.name, revealed(outputsIn(this.state)));
   }
 }

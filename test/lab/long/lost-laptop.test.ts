@@ -84,7 +84,6 @@ describe("a site whose laptop is lost", function () {
     lab.world.faults.add({ provider: "talos", operation: "create", token: "ConfigurationApply", kind: "error" });
     await orrery(1, "up");
     assert.match((await unseal("", latest(), [key])).stacks.luna?.talosconfig ?? "", /context: luna/);
-    cpSync(backend, join(outside.folder, "stale"), { recursive: true });
     lab.world.faults.clear();
     assert.doesNotMatch(await orrery(0, "up"), /recovery file/);
     assert.equal(files().length, 2);
@@ -155,7 +154,9 @@ describe("a site whose laptop is lost", function () {
     assert.doesNotMatch(await orrery(0, "status"), /outdated/);
   });
 
-  it("does not let a stale state hide the file, and replaces that state", async () => {
+  it("does not let a state from before a rotation hide the file, and replaces that state", async () => {
+    cpSync(backend, join(outside.folder, "stale"), { recursive: true });
+    await orrery(0, "rotate luna --talos");
     rmSync(backend, { recursive: true });
     cpSync(join(outside.folder, "stale"), backend, { recursive: true });
     assert.match(await orrery(1, "backup"), /-unrelated.tar.age does not replace .* luna comes from an older one/);

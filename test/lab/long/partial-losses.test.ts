@@ -78,7 +78,7 @@ describe("recover, for a cluster of VMs", function () {
     await byHand(site, "luna", async ({ api }) => assert.ok(api.get("v1", "Namespace", "manual")));
   });
 
-  it("is the way out of `up --only` on new hosts, also if Git is ahead", async () => {
+  it("is the way out of `up --only` on new hosts, even if Git is ahead", async () => {
     rmSync(join(site.folder, ".orrery/lab/world.json"));
     const next = async () =>
       (await site.run("up luna --only --refresh", silent, { previewFirst: false })).stacks[0]?.failure?.next ?? "";
@@ -91,6 +91,13 @@ describe("recover, for a cluster of VMs", function () {
     );
     assert.match(await outcome(), /"etcd":"none"/);
     await byHand(site, "luna", async ({ api }) => assert.equal(api.all("nodes").length, 3));
+  });
+
+  it("does not bring back a cluster that was destroyed after the file was saved", async () => {
+    const { recoveryFile } = await runCommand(site, 0, "backup");
+    await site.succeed("destroy luna");
+    const { states, clusters } = await runCommand(site, 0, "recover", "--key", key, "--from", recoveryFile);
+    assert.deepEqual([states[0], clusters], [{ stack: "luna", action: "destroyed" }, []]);
   });
 });
 
