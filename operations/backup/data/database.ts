@@ -15,7 +15,7 @@ import {
 } from "./folders.ts";
 import { type Hold, hold, readHold, release } from "./hold.ts";
 import { createMissing, mergeInto, placeOf } from "./objects.ts";
-import { pointsIn } from "./postgres/barman.ts";
+import { endOfWal, pointsIn } from "./postgres/barman.ts";
 import { type Database, hasOwnArchive, partsOf, readDatabase } from "./postgres/cluster.ts";
 import { testBackup } from "./postgres/copy.ts";
 import { generationsOf } from "./postgres/generations.ts";
@@ -37,6 +37,8 @@ interface Restore extends Hold {
   objects?: string;
   /** UID of the database that the restore deletes. @default none */
   replaces?: string;
+  /** Where the replay ends. @default `point` */
+  target?: RestorePoint;
 }
 
 export const databaseMethod: BackupMethod = {
@@ -115,7 +117,7 @@ async function holdIfLost(item: BackupItem, context: DataContext): Promise<boole
 
 async function recover(item: BackupItem, context: DataContext): Promise<RestorePoint | undefined> {
   const { kubectl, progress } = context;
-  const { point, objects: folder, replaces } = (await readHold<Restore>(item, context)) ?? {};
+  const { point, target, objects: folder, replaces } = (await readHold<Restore>(item, context)) ?? {};
   if (!point || !folder) return undefined;
   const live = await withoutFailedRecovery(item, context);
   // Only `rollBack` deletes a database, which can have new data by now.
@@ -128,7 +130,7 @@ async function recover(item: BackupItem, context: DataContext): Promise<RestoreP
   progress(`restoring ${itemId(item)} from ${point.time}`);
   if (!live) {
     for (const object of objects) await createMissing(kubectl, object);
-    await startRecovery(item, saved, point, context);
+    await startRecovery(item, saved, target ?? point, context);
   }
   await waitForRecovery(item, `cannot restore ${itemId(item)}`, kubectl).catch((error: unknown) => {
     const others = orrery(`restore ${hintedStack(context.cluster)} --database ${item.namespace}/${item.name}`);
@@ -156,11 +158,11 @@ async function rollBack(item: BackupItem, point: RestorePoint, context: DataCont
         ? await saveObjects(item, live, await objectsOf(live, kubectl), context)
         : (note?.objects ?? (await objectsFor(item, point, context)));
     const objects = await loadObjects(folder, context);
-    if (live) {
-      await archiveChanges(item, live, context);
-      await testBackup(item, objects.at(-1) as Database, point, context);
-    }
-    await hold<Restore>(item, context, { point, objects: folder, replaces: live?.metadata.uid });
+    const hasGrown = live && (await archiveChanges(item, live, context)) === point.folder;
+    // The new end of the WAL can have the damage.
+    const target = hasGrown && point.id === endOfWal ? { ...point, id: "" } : point;
+    if (live) await testBackup(item, objects.at(-1) as Database, target, context);
+    await hold<Restore>(item, context, { point, target, objects: folder, replaces: live?.metadata.uid });
     if (live) await deleteOriginal(item, live, objects, context);
   }
   if (!(await recover(item, context))) {
@@ -183,12 +185,20 @@ async function deleteOriginal(
   await deleteDatabase(item, context.kubectl);
 }
 
-/** Allows a restore to the present, which also undoes this one. A damaged database cannot do it. */
-async function archiveChanges(item: BackupItem, live: Database, context: DataContext): Promise<void> {
-  if (!live.status?.readyInstances || !live.spec.backup?.barmanObjectStore) return;
-  await flushWal(live, folderOf(item, live, context), context).catch((error: unknown) =>
-    (context.warn ?? context.progress)(`the last changes of ${itemId(item)} have no backup: ${messageOf(error)}`),
-  );
+/**
+ * Allows a restore to the present, which also undoes this one.
+ * @returns the folder that has the changes; undefined if the database cannot archive them
+ */
+async function archiveChanges(item: BackupItem, live: Database, context: DataContext): Promise<string | undefined> {
+  if (!live.status?.readyInstances || !live.spec.backup?.barmanObjectStore) return undefined;
+  const folder = folderOf(item, live, context);
+  try {
+    await flushWal(live, folder, context);
+    return folder;
+  } catch (error) {
+    (context.warn ?? context.progress)(`the last changes of ${itemId(item)} have no backup: ${messageOf(error)}`);
+    return undefined;
+  }
 }
 
 /** Returns the database. Deletes it instead if its recovery has failed, because CloudNativePG stops trying. */

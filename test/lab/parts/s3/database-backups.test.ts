@@ -164,6 +164,15 @@ describe("backups of a database", () => {
     }
   });
 
+  test("end at the listed time, although the WAL has grown since", async () => {
+    await deploy();
+    await insert("good");
+    const point = await latest();
+    await insert("damage");
+    await method.rollBack(item, point, context);
+    assert.deepEqual(rows(), ["good"]);
+  });
+
   test("delete nothing for a damaged backup, and allow a lost database to start empty by name", async () => {
     await deploy();
     const point = await insert("row");
