@@ -3,11 +3,13 @@
  * cluster never expires the backups of a lost one:
  *
  *     data/<cluster>/<kind>/<namespace>/<name>/<incarnation>/...
- *     data/<cluster>/<kind>/<namespace>/<name>/objects/<number>.<incarnation>.<new|successor>.json.age
+ *     data/<cluster>/<kind>/<namespace>/<name>/objects/<number>.<incarnation>.<new|successor>.<owner>.json.age
  *
  * The second file is a Kubernetes List, which age encrypts with the password. Its number does not depend on a clock.
+ * The owner is a digest of the password, because clusters of other sites can have the same name.
  */
 import type { KubernetesObject } from "../../../facts/facts.ts";
+import { sha256 } from "../../../machines/tools/checksums.ts";
 import { Bucket } from "../bucket.ts";
 import type { BackupItem, DataContext, RestorePoint } from "./types.ts";
 
@@ -49,13 +51,16 @@ export async function saveObjects(
   const [root, folder] = [rootOf(item, context), folderOf(item, live, context)];
   const entries = await entriesIn(root, context);
   const own = entries.find((entry) => entry.folder === folder);
-  const number = own?.number ?? (entries.at(-1)?.number ?? 0) + 1;
+  // A snapshot of etcd can bring back an earlier incarnation.
+  const source = live.metadata.annotations?.[restoredAnnotation];
+  const replacesLater = entriesAfter(folder, entries).some((later) => item.startEmpty || later.folder === source);
+  const number = own && !replacesLater ? own.number : (entries.at(-1)?.number ?? 0) + 1;
   const origin = own?.isSuccessor || isRestored || item.startEmpty ? "successor" : "new";
   const encrypter = new (await import("age-encryption")).Encrypter();
   encrypter.setPassphrase(passwordIn(context));
   encrypter.setScryptWorkFactor(scryptWorkFactor);
   const content = await encrypter.encrypt(JSON.stringify({ apiVersion: "v1", kind: "List", items: objects }));
-  const key = `${root}/objects/${number}.${folder.slice(root.length + 1)}.${origin}.json.age`;
+  const key = `${root}/objects/${number}.${folder.slice(root.length + 1)}.${origin}.${ownerOf(context)}.json.age`;
   await new Bucket(context.access).write(key, content);
   return folder;
 }
@@ -72,7 +77,10 @@ export async function loadObjects(folder: string, context: Context): Promise<Kub
   try {
     return JSON.parse(await decrypter.decrypt(content, "text")).items;
   } catch {
-    throw new Error(`cannot decrypt ${bucket}/${key}: it is from a cluster with other secrets, or damaged`);
+    const cause = key.endsWith(`.${ownerOf(context)}.json.age`)
+      ? "damaged"
+      : "from a cluster with other secrets, such as a destroyed one, and only opens with the state in that cluster's recovery file";
+    throw new Error(`cannot decrypt ${bucket}/${key}: it is ${cause}`);
   }
 }
 
@@ -111,14 +119,21 @@ export async function warnIfUnrelated(
   const latest = latestOf(points);
   if (!latest || latest.folder === folder) return;
   const entries = await entriesIn(rootOf(item, context), context);
-  if (entries.some((entry) => entry.folder === folder && !entry.isSuccessor)) {
-    (context.warn ?? context.progress)(unrelatedWarning(item, latest));
+  const { warn = context.progress } = context;
+  if (entriesAfter(folder, entries).some((later) => later.folder === latest.folder)) {
+    warn(unrelatedWarning(item, latest, "has returned with an earlier snapshot of etcd"));
+  } else if (entries.some((entry) => entry.folder === folder && !entry.isSuccessor)) {
+    warn(unrelatedWarning(item, latest));
   }
 }
 
-export function unrelatedWarning({ kind, namespace, name }: BackupItem, latest: RestorePoint): string {
+export function unrelatedWarning(
+  { kind, namespace, name }: BackupItem,
+  latest: RestorePoint,
+  cause: string = "was created again without its data",
+): string {
   return (
-    `${kind} ${namespace}/${name} was created again without its data, so a recovery uses the backup from ${latest.time}; ` +
+    `${kind} ${namespace}/${name} ${cause}, so a recovery uses the backup from ${latest.time}; ` +
     `restore that backup, or accept the new data: add ${namespace}/${name} to backup.startEmpty for one \`up\``
   );
 }
@@ -133,14 +148,26 @@ function rootOf({ kind, namespace, name }: BackupItem, { cluster }: Pick<Context
   return `data/${cluster}/${kind}/${namespace}/${name}`;
 }
 
-async function entriesIn(root: string, { access }: Context): Promise<Entry[]> {
-  const entries = (await new Bucket(access).list(`${root}/objects/`)).flatMap(({ key }): Entry[] => {
-    const [, number, name, origin] = /\/(\d+)\.([\w-]+)\.(new|successor)\.json\.age$/.exec(key) ?? [];
+/** A cluster without own entries gets those of others, so that one with a lost state does not start empty unnoticed. */
+async function entriesIn(root: string, context: Context): Promise<Entry[]> {
+  const all = await new Bucket(context.access).list(`${root}/objects/`);
+  const own = all.filter(({ key }) => key.endsWith(`.${ownerOf(context)}.json.age`));
+  const entries = (own.length > 0 ? own : all).flatMap(({ key }): Entry[] => {
+    const [, number, name, origin] = /\/(\d+)\.([\w-]+)\.(new|successor)\.\w+\.json\.age$/.exec(key) ?? [];
     return name ? [{ key, number: Number(number), folder: `${root}/${name}`, isSuccessor: origin !== "new" }] : [];
   });
   // An incarnation that has become a successor later has both files.
   entries.sort((a, b) => a.number - b.number || a.key.localeCompare(b.key));
-  return [...new Map(entries.map((entry) => [entry.folder, entry])).values()];
+  return entries.filter((entry) => entry === entries.findLast(({ folder }) => folder === entry.folder));
+}
+
+function entriesAfter(folder: string, entries: readonly Entry[]): Entry[] {
+  const index = entries.findIndex((entry) => entry.folder === folder);
+  return index < 0 ? [] : entries.slice(index + 1);
+}
+
+function ownerOf({ password }: Context): string {
+  return sha256(`owner:${password}`).slice(0, 8);
 }
 
 function passwordIn({ password }: Context): string {

@@ -8,6 +8,7 @@ import {
   latestOf,
   listPoints,
   loadObjects,
+  restoredAnnotation,
   saveObjects,
   warnIfUnrelated,
 } from "../../../../operations/backup/data/folders.ts";
@@ -62,6 +63,31 @@ describe("the folders of an item", () => {
     assert.equal(latestOf(await points())?.folder, empty);
     assert.equal(warnings.length, 1);
   });
+
+  it("are not hidden by a cluster with the same name and other secrets", async () => {
+    const own = await saveObjects(item, liveOf("a"), [], context);
+    const other = { ...context, password: "other" };
+    const foreign = await saveObjects({ ...item, startEmpty: true }, liveOf("b"), [], other);
+    assert.equal(latestOf(await points())?.folder, own);
+    context = other;
+    assert.equal(latestOf(await points())?.folder, foreign);
+  });
+
+  for (const remedy of ["startEmpty", "a restore"]) {
+    it(`warn about an object that a snapshot of etcd has brought back, until ${remedy} makes it the latest`, async () => {
+      const warnings: string[] = [];
+      context.warn = (message) => warnings.push(message);
+      const first = await saveObjects(item, liveOf("a"), [], context);
+      const second = await saveObjects(item, liveOf("b"), [], context, true);
+      await warnIfUnrelated(item, await saveObjects(item, liveOf("a"), [], context), await points(), context);
+      assert.deepEqual([latestOf(await points())?.folder, warnings.length], [second, 1]);
+      const metadata = { ...liveOf("a").metadata, annotations: { [restoredAnnotation]: second } };
+      if (remedy === "startEmpty") await saveObjects({ ...item, startEmpty: true }, liveOf("a"), [], context);
+      else await saveObjects(item, { metadata }, [], context);
+      await warnIfUnrelated(item, first, await points(), context);
+      assert.deepEqual([latestOf(await points())?.folder, warnings.length], [first, 1]);
+    });
+  }
 
   it("prefer a restored item once it has a backup, even if its clock is behind", async () => {
     const lost = await saveObjects(item, liveOf("a"), [], context);
