@@ -66,7 +66,8 @@ export async function dataStatus(
   const items = (live.isKnown ? live.value : []).map(({ lastBackup, problem, ...place }): ItemStatus => {
     const failure = problem && { problem: `${itemId(place)}: ${problem}` };
     const own = others.get(itemId(place));
-    if (others.delete(itemId(place)) && own) return { ...failure, ...own };
+    if (others.delete(itemId(place)) && own)
+      return { ...failure, ...(failure ? beforeFailure(own, lastBackup, nowMs) : own) };
     const whole = stored.find((item) => contains(item, place));
     if (whole)
       return { ...place, backup: whole.backup, ...(whole.newest && { newest: whole.newest }), partOf: whole.name };
@@ -100,6 +101,15 @@ async function inBucket(
     ? `the last backup of ${itemId(item)} is ${itemText(status)}`
     : `${itemId(item)} has no backup yet`;
   return { ...status, problem: `${problem}; \`${orrery(`backup ${stack}`)}\` takes one, or reports why it cannot` };
+}
+
+/** A job that cannot read a file fails, but Restic still saves a snapshot of the other files. */
+function beforeFailure(stored: ItemStatus, lastSuccess: Coverage["lastBackup"], nowMs: number): ItemStatus {
+  const { newest, ...rest } = stored;
+  if (stored.kind !== "volume" || !newest || !lastSuccess.isKnown) return stored;
+  if (lastSuccess.value === undefined) return { ...rest, backup: "unknown" };
+  const isLater = Date.parse(newest.time) > Date.parse(lastSuccess.value);
+  return isLater ? { ...rest, ...stateOf(stored, lastSuccess, nowMs) } : stored;
 }
 
 function stateOf(

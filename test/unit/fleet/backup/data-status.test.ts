@@ -67,6 +67,26 @@ describe("the status of a cluster's data", () => {
     assert.deepEqual(texts(await dataStatus(readCoverage(kubectl), undefined, nowMs)), { files: "unknown" });
   });
 
+  it("does not count the snapshots that failed jobs have saved", async () => {
+    const names = ["files", "never"];
+    const listed: ListedItems = {
+      stack: "luna",
+      maxAgeHours: 49,
+      items: names.map((name) => ({ kind: "volume", namespace: "a", name })),
+      pointsOf: async () => [72, 2].map((hours) => ({ folder: "", id: "", time: hoursAgo(hours) })),
+    };
+    const failed = { result: "Failed" };
+    const kubectl = clusterWith({
+      persistentvolumeclaims: names.map((name) => named(name)),
+      replicationsources: [
+        source("files", 72, failed),
+        { ...source("never", 0), status: { latestMoverStatus: failed } },
+      ],
+    });
+    const status = await dataStatus(readCoverage(kubectl), listed, nowMs);
+    assert.deepEqual([texts(status), troubled(status)], [{ files: "3 days old", never: "unknown" }, names]);
+  });
+
   it("reads the items of the setting from the bucket, also without the cluster", async () => {
     const point = (hours: number) => ({ folder: "", id: "", time: hoursAgo(hours) });
     const points = new Map([
