@@ -18,7 +18,7 @@ export function choosePoint(item: BackupItem, points: readonly RestorePoint[], a
   const [oldest] = points;
   if (!oldest) throw new Error(`${itemId(item)} has no backups`);
   const listed =
-    at === "latest" ? latestOf(points) : points.findLast((each) => [each.id, shownTime(each)].includes(at));
+    at === "latest" ? latestOf(points) : points.findLast((each) => [each.id, each.time, shownTime(each)].includes(at));
   if (listed) return listed;
   const atMs = timeOf(at);
   const before = points.findLast(({ time }) => Date.parse(time) <= atMs);

@@ -21,6 +21,11 @@ describe("restore --at", () => {
     it(`chooses the backup of a ${kind} for ${at}`, () => assert.deepEqual(choose(kind, at), expected));
   }
 
+  it("replays the whole WAL for the time that `recover` prints, because no commit follows it", () => {
+    const database: BackupItem = { kind: "database", namespace: "a", name: "b" };
+    assert.equal(choosePoint(database, points.slice(0, 2), "2025-03-02T02:00:00.000Z").id, "end-of-wal");
+  });
+
   it("refuses a time that is ambiguous or has no backup", () => {
     for (const at of ["2025-03-02", "2025-03-02T10:00", "2025-02-30T10:00Z", "yesterday", "1"]) {
       assert.throws(() => choose("volume", at), /or a time with its zone/, at);
