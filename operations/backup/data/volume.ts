@@ -126,7 +126,9 @@ async function replaceFiles(item: BackupItem, point: RestorePoint, saved: Saved,
   await new Mover(item, "backup", kubectl).remove();
   await stopPods(item, context);
   await createMissing(kubectl, saved.namespace);
-  const target = await claimFrom(saved.claim, context);
+  // After an interruption, `up` must not take a new PVC for that of another tool.
+  const annotations = { ...saved.claim.metadata.annotations, [restoredAnnotation]: point.folder };
+  const target = await claimFrom({ ...saved.claim, metadata: { ...saved.claim.metadata, annotations } }, context);
   const hasOldFiles = target.metadata.uid === (await readHold<Restore>(item, context))?.replaces;
   await fill({ item, point, saved, target, hasOldFiles, mover: new Mover(item, "restore", kubectl) }, context);
   await mergeInto(kubectl, placeOf(target), { metadata: { annotations: { [restoredAnnotation]: point.folder } } });
