@@ -95,9 +95,7 @@ export async function unseal(name: string, sealed: Uint8Array, identities: strin
 function contentOf({ format: _, ...index }: z.infer<typeof indexSchema>, files: Map<string, string>): RecoveryFile {
   const stacks = Object.entries(index.stacks).map(([name, records]): [string, SavedStack] => {
     const paths = pathsOf(name);
-    const state = JSON.parse(files.get(paths.state) ?? "");
-    // The result would have another order of keys, and so another digest.
-    stateSchema.parse(state);
+    const state = stateSchema.parse(JSON.parse(files.get(paths.state) ?? ""));
     return [
       name,
       { ...records, state, stackFile: files.get(paths.stackFile), talosconfig: files.get(paths.talosconfig) },

@@ -23,10 +23,13 @@ export function versionOf(state: ExportedState): Version {
   const resources = resourcesOf(state);
   const { time = "" } = (state.deployment?.manifest ?? {}) as { time?: string };
   const created = resources.find(({ type }) => type === types.stack)?.created;
+  const timeMs = Math.max(0, Date.parse(time) || 0);
+  // An import encrypts the values again.
+  const entries = resources.map(({ urn, id, modified }) => `${urn} ${id} ${modified}`).sort();
   return {
     ...(resources.length > 0 && { origin: String(created ?? "imported") }),
-    timeMs: Math.max(0, Date.parse(time) || 0),
-    digest: sha256(JSON.stringify(resources)),
+    timeMs,
+    digest: sha256(JSON.stringify([timeMs, state.deployment?.secrets_providers, entries])),
   };
 }
 

@@ -141,8 +141,6 @@ describe("a site whose laptop is lost", function () {
   it("reports a file that plain Pulumi has outdated, and keeps the newer state", async () => {
     await orrery(0, "exec pulumi refresh --yes --skip-preview -s shared");
     const [file = ""] = globSync(join(backend, "state/.pulumi/stacks/*/shared.json"));
-    const { urn } = JSON.parse(readFileSync(file, "utf8")).checkpoint.latest.resources.at(-1);
-    await orrery(0, `exec pulumi state protect ${urn} --yes -s shared`);
     const newer = readFileSync(file, "utf8");
     assert.match(
       await orrery(0, "status"),
