@@ -44,7 +44,7 @@ export type FailureReason = "lost-etcd" | "lost-engine" | "condition";
 /** A program that fails may be unable to send a report. The fleet program runs it in its own process, so they share this. */
 const failures = new Map<string, FailureReason>();
 
-/** Returns the message of an error, and records its reason for {@link failureReasonOf}. */
+/** Returns the message of an error, or a part of it, and records its reason for {@link failureReasonOf}. */
 export function failureMessage(reason: FailureReason, message: string): string {
   failures.set(message, reason);
   return message;

@@ -254,11 +254,13 @@ export class Rejoin extends Operation<RejoinOptions> {
     for (const node of cluster.nodes.filter((node) => node.role === "worker" && isRecorded(node))) {
       if ((await stageOf(node, tools.talosctl, 0)) === "maintenance") await this.apply(node, tools);
     }
-    const message =
-      `cluster ${cluster.name} has lost its data: no control plane has a working etcd member; the control planes have their ` +
-      `configuration and wait for a snapshot: \`${orrery(`restore ${hintedStack(cluster.name)} --from <snapshot>`)}\` restores it, ` +
-      "and `--from none` starts an empty cluster";
-    throw new RunError(failureMessage("lost-etcd", message));
+    // The engine can mask a name or a command that contains a secret, so only this part identifies the failure.
+    const loss = failureMessage("lost-etcd", "has lost its data: no control plane has a working etcd member");
+    throw new RunError(
+      `cluster ${cluster.name} ${loss}; the control planes have their ` +
+        `configuration and wait for a snapshot: \`${orrery(`restore ${hintedStack(cluster.name)} --from <snapshot>`)}\` restores it, ` +
+        "and `--from none` starts an empty cluster",
+    );
   }
 
   /** Returns the VM of a node that runs no system. The machines that this run creates have their boot image. */
