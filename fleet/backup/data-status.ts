@@ -1,4 +1,4 @@
-/** What a cluster would lose: each PVC and database, with the age of its last complete backup. */
+/** Lists each PVC and database of a cluster, with the age of its last complete backup. */
 import { orrery } from "../../config/command-name.ts";
 import type { Deployed } from "../../facts/facts.ts";
 import type { Coverage } from "../../operations/backup/data/coverage.ts";

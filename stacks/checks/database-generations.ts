@@ -1,4 +1,4 @@
-/** What the setting `databases` of talos-backup does to a database. CloudNativePG only reads `restoreFrom` for a new one. */
+/** Effects of the setting `databases` of talos-backup on a database. CloudNativePG only reads `restoreFrom` for a new one. */
 
 import { type BackupSettings, backupAddon } from "../../catalogue/addons/talos-backup/backup-store.ts";
 import { cli, orrery } from "../../config/command-name.ts";

@@ -37,7 +37,7 @@ interface Restore extends Hold {
   objects?: string;
   /** UID of the database that the restore deletes. @default none */
   replaces?: string;
-  /** Where the replay ends. @default `point` */
+  /** End of the replay. @default `point` */
   target?: RestorePoint;
 }
 

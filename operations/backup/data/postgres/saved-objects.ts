@@ -1,5 +1,5 @@
 /**
- * What creates a database again. CloudNativePG keeps a Secret that exists, so applications keep their passwords and the
+ * The objects that recreate a database. CloudNativePG keeps a Secret that exists, so applications keep their passwords and the
  * certificate authority that they trust.
  * Source: github.com/cloudnative-pg/cloudnative-pg, v1.30.0: internal/controller/cluster_create.go, cluster_pki.go.
  */
