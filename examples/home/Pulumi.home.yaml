@@ -52,6 +52,10 @@ config:
         net.core.rmem_max: "7500000"
         net.core.wmem_max: "7500000"
 
+    # Volumes with a nightly backup, which `up` restores in a rebuilt cluster. `npx orrery status home` lists those without one.
+    backup:
+      volumes: [photos/photos] # apps/photos
+
     # The platform. `npx orrery preview home` lists missing secrets.
     addons:
       # Basic services.
@@ -62,7 +66,7 @@ config:
       reloader: { namespace: kube-system }
       spegel: { namespace: kube-system }
 
-      # Storage: Ceph on disks without Talos, local folders for replicated data, and backups with Restic.
+      # Storage: Ceph on disks without Talos, and local folders for replicated data.
       snapshot-controller: true
       rook-ceph: true
       rook-ceph-cluster:
@@ -82,7 +86,6 @@ config:
       seaweedfs:
         settings:
           buckets: [{ name: photos }]
-      volsync: true
 
       # Certificates and secrets.
       cert-manager:

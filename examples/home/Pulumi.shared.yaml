@@ -8,3 +8,11 @@ config:
         cilium: 1.20.5
         gatewayApi: 1.6.1
         image: { source: factory }
+
+    # A bucket outside the house for etcd, the listed volumes and the recovery file: docs/backups.md.
+    backup:
+      endpoint: https://s3.example.net
+      bucket: backups
+      accessKeyId: orrery
+      # Replace it with your own: age-keygen -o ~/backup-key.txt
+      publicKey: age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p

@@ -46,3 +46,12 @@ config:
       mtu: 1450
       exitNodes: [pve01, pve02, pve03]
       primaryExitNode: pve01
+
+    # A bucket outside the site for the recovery file, and for etcd, OpenBAO and the databases of sol: docs/backups.md.
+    # It does not cover etcd, volumes or databases of downstream clusters, such as the volume of Plex in media.
+    backup:
+      endpoint: https://s3.example.net
+      bucket: backups
+      accessKeyId: orrery
+      # Replace it with your own: age-keygen -o ~/backup-key.txt
+      publicKey: age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p

@@ -72,8 +72,8 @@ describe("charts and objects of add-ons, on a Kubernetes API", () => {
     });
   }
 
-  it("admits the backup of a volume in examples/home", () => {
-    const text = readFileSync(join(folder, "../home/apps/photos/volume.yaml"), "utf8");
+  it("admits a user's own objects for VolSync", () => {
+    const text = readFileSync(join(folder, "../../test/lab/long/home-recovery/volume.yaml"), "utf8");
     servers.kubectl("create namespace photos");
     assertAdmitted(
       servers,

@@ -1,4 +1,4 @@
-/** "Everything is lost" in docs/recovery.md, with examples/home. */
+/** examples/home without the setting `backup`, and with the user's own objects for VolSync. */
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { cpSync } from "node:fs";
@@ -73,8 +73,13 @@ describe("examples/home after the loss of all its machines", () => {
   let secretsBefore: unknown;
 
   before(async () => {
-    const example = resolve(import.meta.dirname, "../../../examples/home/apps");
-    cpSync(example, join(site.folder, "repository/clusters/home/apps"), { recursive: true });
+    const example = resolve(import.meta.dirname, "home-recovery");
+    site.edit("shared", (config) => delete config.backup);
+    site.edit("home", (config) => {
+      delete config.backup;
+      Object.assign(config.addons as object, { volsync: true });
+    });
+    cpSync(example, join(site.folder, "repository/clusters/home/apps/photos"), { recursive: true });
     await site.succeed("up home");
     site.changeWorld(({ parts }) => {
       parts.infisical = Object.fromEntries(

@@ -5,7 +5,7 @@ import { TestSite } from "../support/site.ts";
 
 const addons = `argocd cert-manager cilium cloudflared coredns envoy-gateway external-dns-cloudflare external-dns-pihole
   external-secrets gateway-api kubelet-csr-approver metrics-server openebs reloader rook-ceph rook-ceph-cluster
-  seaweedfs snapshot-controller spegel volsync`.split(/\s+/);
+  seaweedfs snapshot-controller spegel talos-backup volsync`.split(/\s+/);
 
 describe("examples/home in the lab", () => {
   const site = new TestSite(["shared", "home"], "home");
@@ -28,7 +28,7 @@ describe("examples/home in the lab", () => {
       ],
     );
     assert.deepEqual(home.summary.addons.map(({ name }) => name).sort(), addons);
-    assert.deepEqual(home.warnings, []);
+    assert.match(home.warnings.join("\n"), /^volume photos\/photos has no scheduled backups yet; .*$/);
     assert.equal(
       home.changes.some(({ urn }) => /VmLegacy/.test(urn)),
       false,

@@ -44,7 +44,10 @@ describe("orrery secrets", () => {
       spawnSync(process.execPath, [join(root, "fleet/main.ts"), "secrets", "--json", "--folder", cwd], options);
     assert.match(run().stderr, /^error: the backend has no stack sol; .* pulumi stack init sol$/m);
 
-    sh("pulumi stack init sol && pulumi config set --secret orrery:grafanaPassword", "mine");
+    sh(
+      "pulumi stack init shared && pulumi stack init sol && pulumi config set --secret orrery:grafanaPassword",
+      "mine",
+    );
     const file = () => readFileSync(join(cwd, "Pulumi.sol.yaml"), "utf8");
 
     // The state is lost, but this machine has deployed the cluster.
@@ -80,6 +83,9 @@ describe("orrery secrets", () => {
       stdout,
     );
 
+    sh(of("backupSecretKey").fix ?? assert.fail(), "of the bucket");
+    assert.equal(sh("pulumi config get orrery:backupSecretKey --stack shared"), "of the bucket");
+
     assert.equal(lost.fix, of("openbaoUnsealKey").fix);
     sh(of("openbaoUnsealKey").fix?.split(", run ")[1].replace("<file>", ".orrery/sol/kubeconfig") ?? assert.fail());
     const config = JSON.parse(sh("pulumi config --json --show-secrets"));
@@ -87,7 +93,7 @@ describe("orrery secrets", () => {
     assert.deepEqual([own, created.length, restored], ["mine", 32, "old"]);
     const before = file();
     assert.ok(!(before + stdout).includes(created));
-    assert.match(run().stdout, /"kept"/);
+    assert.match(run().stdout, /"shared",\s+"key": "orrery:backupSecretKey",\s+"result": "kept"/);
     assert.equal(file(), before);
   });
 });

@@ -1,4 +1,4 @@
-# A volume with a nightly backup. A new claim starts with the newest backup, or empty if there is none: see docs/backups.md.
+# `backup.volumes` in Pulumi.home.yaml names this claim. It needs no other object for its backups.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata: { name: photos, namespace: photos }
@@ -6,34 +6,3 @@ spec:
   accessModes: [ReadWriteOnce]
   storageClassName: ceph-block
   resources: { requests: { storage: 100Gi } }
-  dataSourceRef: { apiGroup: volsync.backube, kind: ReplicationDestination, name: photos }
----
-apiVersion: volsync.backube/v1alpha1
-kind: ReplicationSource
-metadata: { name: photos, namespace: photos }
-spec:
-  sourcePVC: photos
-  trigger: { schedule: "17 3 * * *" }
-  restic:
-    repository: photos-backup
-    copyMethod: Snapshot
-    volumeSnapshotClassName: ceph-block
-    pruneIntervalDays: 7
-    retain: { daily: 7, weekly: 4, monthly: 6 }
-    moverSecurityContext: { runAsUser: 1000, runAsGroup: 1000, fsGroup: 1000 }
----
-apiVersion: volsync.backube/v1alpha1
-kind: ReplicationDestination
-metadata: { name: photos, namespace: photos }
-spec:
-  trigger: { manual: once }
-  restic:
-    repository: photos-backup
-    copyMethod: Snapshot
-    volumeSnapshotClassName: ceph-block
-    storageClassName: ceph-block
-    accessModes: [ReadWriteOnce]
-    capacity: 100Gi
-    cleanupTempPVC: true
-    cleanupCachePVC: true
-    moverSecurityContext: { runAsUser: 1000, runAsGroup: 1000, fsGroup: 1000 }

@@ -11,7 +11,10 @@ import { home } from "../../machines/fixtures.ts";
 
 const folder = join(import.meta.dirname, "golden");
 const { shared, clusters } = readStackFiles(fleet);
-const site = { shared, clusters: { ...clusters, home } };
+const site = {
+  shared,
+  clusters: { ...clusters, home: { ...home, backup: undefined, addons: { ...home.addons, volsync: true } } },
+};
 const plans = ["sol", "luna", "terra", "home"].map((stack) => planCluster(stack, site));
 
 /** Returns the plan of an add-on for a cluster, with its stack file's settings or the add-on's example. */

@@ -44,6 +44,7 @@ describe("host names that a cluster must resolve", () => {
       "the API server: auth.sol.k8s.example.net",
       "the add-on argocd: git.example.net",
       "the add-on proxmox-csi: pve01.example.net",
+      "the add-on talos-backup: s3.example.net",
       "the downstream cluster dev: auth.sol.k8s.example.net",
       "the downstream cluster dev: bao.k8s.example.net",
       "the downstream cluster media: auth.sol.k8s.example.net",
