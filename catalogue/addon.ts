@@ -219,6 +219,8 @@ export interface AddonPlan extends Omit<AddonTemplate, "selector" | "skipsDownst
   template?: AddonTemplate;
   /** True if Git alone manages the add-on: Pulumi manages only its namespace and Secrets. @default false */
   fromGit?: true;
+  /** True if Git must apply it before the user's objects, because it restores their data. @default false */
+  beforeApplications?: true;
   secrets: ExpectedSecret[];
   /** Names of the add-ons that must be applied first, sorted, without indirect dependencies. */
   after: string[];

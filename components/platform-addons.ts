@@ -18,7 +18,6 @@ import { withShortTraces } from "../machines/tools/short-traces.ts";
 import { DeployedStack } from "../operations/guards/deployed-stack.ts";
 import { whenKnown } from "../operations/hooks/hooks.ts";
 import { KubernetesResource } from "./downstream-clusters/kubernetes-object.ts";
-import { backupHooks } from "./platform-addons/backup-hooks.ts";
 import { BackupSteps, type BackupStepsArgs } from "./platform-addons/backup-steps.ts";
 import { resolveValues, type SecretKeys, secretInputs } from "./secrets/secret-references.ts";
 import { type NodeSummary, resourceOf } from "./talos-cluster/node-summary.ts";
@@ -114,14 +113,10 @@ export class PlatformAddons extends pulumi.ComponentResource {
     }
   }
 
-  private createBackupSteps(args: BackupStepsArgs): BackupSteps | undefined {
-    if (args.backups.items.length === 0) {
-      backupHooks(this.name, args);
-      return undefined;
-    }
+  private createBackupSteps(args: BackupStepsArgs): BackupSteps {
     return new BackupSteps(this.name, args, {
       parent: this,
-      clusterUid: (this.namespaces.get(backupAddon) as Namespace).metadata.uid,
+      clusterUid: (this.namespaces.get(backupAddon) as Namespace | undefined)?.metadata.uid ?? pulumi.output(""),
       resourcesOf: (addons) => this.resourcesOf(...addons),
       contentsOf: (namespace) => [
         ...this.inNamespace(namespace),

@@ -95,6 +95,7 @@ export function inWave(object: KubernetesObject, wave: number, ...options: strin
  * Returns the sync wave of an add-on. Every step has two waves: one for the charts, and one for objects that need them.
  * Objects before the charts are in the last wave of the previous step, when all their dependencies exist.
  */
-function waveOf({ step }: DeliveredAddon): number {
-  return step * 2;
+function waveOf({ step, beforeApplications }: DeliveredAddon): number {
+  // The user's objects are in wave 0 by default, which does not end while one of them is held.
+  return step * 2 - (beforeApplications ? 100 : 0);
 }

@@ -9,6 +9,7 @@ type PlannedFields =
   | "objects"
   | "template"
   | "awaited"
+  | "beforeApplications"
   | "timeoutSeconds";
 
 /**

@@ -54,5 +54,14 @@ export function withRestoreOrder(addons: AddonPlan[], items: readonly BackupItem
   }, addons);
   const order = inOrder(new Map(changed.map(({ name, after }) => [name, after])));
   if ("cycle" in order) throw new Error(`dependency cycle: ${order.cycle.join(" -> ")}`);
-  return changed.toSorted((a, b) => order.names.indexOf(a.name) - order.names.indexOf(b.name));
+  const early = withDependencies(
+    items.flatMap((item) => (item.addon ? [] : neededFor(item, changed))),
+    changed,
+  );
+  return changed
+    .map(
+      (addon): AddonPlan =>
+        addon.fromGit && addon.awaited && early.has(addon.name) ? { ...addon, beforeApplications: true } : addon,
+    )
+    .toSorted((a, b) => order.names.indexOf(a.name) - order.names.indexOf(b.name));
 }

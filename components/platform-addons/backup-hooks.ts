@@ -12,7 +12,6 @@ import { type DataBackups, itemId } from "../../operations/backup/data/record.ts
 import { type StepRecord, stepIn } from "../../operations/backup/data/step-record.ts";
 import type { BackupItem, DataContext } from "../../operations/backup/data/types.ts";
 import type { StoreAccess } from "../../operations/backup/store.ts";
-import type { DeployedStack } from "../../operations/guards/deployed-stack.ts";
 import { changeLog, hookLog, progressLog, resourceHook, whenKnown } from "../../operations/hooks/hooks.ts";
 
 export interface BackupHooksArgs {
@@ -21,7 +20,6 @@ export interface BackupHooksArgs {
   kubeconfig: pulumi.Output<string>;
   access: pulumi.Output<StoreAccess>;
   password: pulumi.Output<string>;
-  deployed: DeployedStack;
 }
 
 export type BackupHooks = Record<"hold" | "restore" | "schedule", pulumi.ResourceHookBinding>;
@@ -34,18 +32,16 @@ interface Step {
   run(next: StepRecord, last: StepRecord, context: DataContext): Promise<void>;
 }
 
-/** Creates the hooks. The run that removes the last item needs them too. */
 export function backupHooks(
   cluster: string,
-  { backups, addons, kubeconfig, access, password, deployed }: BackupHooksArgs,
-  resourceOf: (name: string) => pulumi.Resource | undefined = () => undefined,
+  { backups, addons, kubeconfig, access, password }: BackupHooksArgs,
+  resourceOf: (name: string) => pulumi.Resource | undefined,
 ): BackupHooks {
   const [report, reportChange, warn] = [progressLog(), changeLog(), hookLog("warn")];
   const isPreview = pulumi.runtime.isDryRun();
   const again = `run ${orrery(`up ${pulumi.getStack()}`)} again`;
   const binding = (name: string, { purpose, describe, run }: Step): pulumi.ResourceHookBinding => {
     const work = async ({ name: resource, newInputs, oldOutputs }: pulumi.ResourceHookArgs): Promise<void> => {
-      if (deployed.isDestroyed) return;
       const [next, last] = [stepIn(newInputs), stepIn(oldOutputs)];
       const progress = (message: string): void => report(message, resourceOf(resource));
       if (isPreview) {
@@ -62,16 +58,7 @@ export function backupHooks(
       );
     };
     const hooks = [resourceHook(`${cluster}-backups-${name}`, work, { onDryRun: true })];
-    if (name !== "hold") return { beforeCreate: hooks, beforeUpdate: hooks };
-    // A step that is still planned is only deleted by a destroy or a replacement.
-    const end = resourceHook(
-      `${cluster}-backups-end`,
-      async (args) => {
-        if (backups.items.length === 0) await work({ ...args, newInputs: undefined });
-      },
-      { onDryRun: true },
-    );
-    return { beforeCreate: hooks, beforeUpdate: hooks, beforeDelete: [end] };
+    return { beforeCreate: hooks, beforeUpdate: hooks };
   };
   return {
     hold: binding("hold", holdStep(again)),

@@ -12,12 +12,14 @@ import { presentItems } from "../../operations/backup/data/presence.ts";
 import { itemId } from "../../operations/backup/data/record.ts";
 import { missingItems, type StepEnvironment, type StepRecord } from "../../operations/backup/data/step-record.ts";
 import type { BackupItem } from "../../operations/backup/data/types.ts";
+import type { DeployedStack } from "../../operations/guards/deployed-stack.ts";
 import { endsWithEngine } from "../../operations/hooks/ends-with-engine.ts";
 import { hookLog } from "../../operations/hooks/hooks.ts";
 import { observe } from "../../operations/picture/observation.ts";
 import { type BackupHooks, type BackupHooksArgs, backupHooks } from "./backup-hooks.ts";
 
 export interface BackupStepsArgs extends BackupHooksArgs {
+  deployed: DeployedStack;
   /** @default no backups have been scheduled */
   scheduled?: StepRecord;
   /** Whether to search for items that were recreated outside of Pulumi. */
@@ -76,6 +78,7 @@ export class BackupSteps {
   finish(): void {
     const { addons, backups, access, password } = this.args;
     const { items, ...settings } = backups;
+    if (items.length === 0) return;
     const dependsOn = [
       ...this.platform.resourcesOf(addons.map(({ name }) => name)),
       ...items.map((item) => this.restore(item)),

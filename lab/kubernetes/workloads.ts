@@ -26,6 +26,8 @@ export function refreshWorkloads(api: ClusterApi, running: RunningNode[]): void 
         workload.readyAtMs = blocked ? undefined : api.world.clock.nowMs + durationMs;
         changed = true;
       }
+      const object = state.objects[key];
+      if (object?.kind === "Deployment") object.status = api.runs(key) ? { readyReplicas: 1 } : undefined;
       const definitions = state.pendingDefinitions[key];
       if (definitions && api.runs(key)) {
         delete state.pendingDefinitions[key];

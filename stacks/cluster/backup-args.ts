@@ -7,12 +7,15 @@ import type { StoreAccess } from "../../operations/backup/store.ts";
 import { backupStoreOf } from "./backup-store.ts";
 import type { CheckedPlan } from "./checked-plan.ts";
 
-/** Returns undefined if neither the plan nor the state has data with backups. */
+/**
+ * Returns undefined if no data has ever had backups. The first step stays after the last item is removed, because its
+ * deletion would come too late to release an add-on that is held.
+ */
 export function backupArgs(plan: CheckedPlan, talos: TalosCluster): BackupStepsArgs | undefined {
   const { backups, addons, deployed, deployedStack, isRefreshed = false } = plan;
   // The first `up` after an import creates the steps.
   if (plan.importing) return undefined;
-  const hadItems = deployed.resources?.().some(({ outputs }) => stepIn(outputs).items.length > 0);
+  const hadItems = deployed.resources?.().some(({ outputs }) => stepIn(outputs).clusterUid !== undefined);
   if (!backups?.items.length && !hadItems) return undefined;
   return {
     // Ending the backups of the last items needs neither a schedule nor the bucket.

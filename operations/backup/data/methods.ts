@@ -4,7 +4,7 @@ import { secretMethod } from "./secret.ts";
 import type { BackupItem, BackupMethod } from "./types.ts";
 import { volumeMethod } from "./volume.ts";
 
-const methods: Partial<Record<BackupItem["kind"], BackupMethod>> = {
+const methods: Readonly<Record<BackupItem["kind"], BackupMethod>> = {
   volume: volumeMethod,
   database: databaseMethod,
   openbao: openbaoMethod,
@@ -12,7 +12,5 @@ const methods: Partial<Record<BackupItem["kind"], BackupMethod>> = {
 };
 
 export function methodOf({ kind }: Pick<BackupItem, "kind">): BackupMethod {
-  const method = methods[kind];
-  if (!method) throw new Error(`backups of the kind ${kind} are not supported`);
-  return method;
+  return methods[kind];
 }

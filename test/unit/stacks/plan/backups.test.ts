@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { deliveredBy } from "../../../../catalogue/delivery/delivered.ts";
+import { ownedByGit } from "../../../../catalogue/delivery/from-git.ts";
 import { exampleKey, siteBackup } from "../../../../config/backup.ts";
 import { clusterSchema, describe as line, readStackFiles } from "../../../../config/index.ts";
 import { valueAt } from "../../../../config/schema-tree.ts";
@@ -94,12 +94,18 @@ describe("the setting backup", () => {
     assert.deepEqual(error?.issues[0]?.path, ["publicKey"]);
   });
 
-  it("gives VolSync an earlier wave than an add-on whose volume it restores", () => {
+  it("gives VolSync an earlier wave than the applications whose volumes it restores", () => {
     const argocd = { settings: { repository: { url: "https://git.example.net/x.git", takesOver: true } } };
     const photos = { chart: { repository: "https://charts.example.net", version: "1.0.0" } };
     const plan = planOf({ delivery: "argocd", addons: { ...storage, argocd, photos }, backup: { volumes } });
-    const steps = new Map(deliveredBy("argocd", plan.addons).map(({ name, step }) => [name, step]));
-    assert.ok(Number(steps.get("volsync")) < Number(steps.get("photos")));
+    const waveOf = (name: string): number =>
+      Number(
+        ownedByGit(plan.addons).find(({ metadata }) => metadata.name === name)?.metadata.annotations?.[
+          "argocd.argoproj.io/sync-wave"
+        ],
+      );
+    assert.ok(waveOf("openebs") < waveOf("volsync") && waveOf("volsync") < 0);
+    assert.ok(plan.addons.find(({ name }) => name === "photos")?.after.includes("volsync"));
   });
 
   it("opens the way to the bucket in namespaces that network-policies closes", () => {
