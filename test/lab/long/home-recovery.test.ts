@@ -11,7 +11,7 @@ import { TestSite } from "../support/site.ts";
 const keys = ["REPOSITORY", "PASSWORD", "ACCESS_KEY_ID", "SECRET_ACCESS_KEY"];
 
 describe("examples/home after the loss of all its machines", () => {
-  const site = new TestSite(["shared", "home"], "home");
+  const site = new TestSite(["shared", "home"], "home").withoutBackups();
   after(() => site.remove());
 
   function kubectl(line: string): Promise<string> {
@@ -74,9 +74,7 @@ describe("examples/home after the loss of all its machines", () => {
 
   before(async () => {
     const example = resolve(import.meta.dirname, "home-recovery");
-    site.edit("shared", (config) => delete config.backup);
     site.edit("home", (config) => {
-      delete config.backup;
       Object.assign(config.addons as object, { volsync: true });
     });
     cpSync(example, join(site.folder, "repository/clusters/home/apps/photos"), { recursive: true });

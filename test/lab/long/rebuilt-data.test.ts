@@ -8,9 +8,11 @@ import type { ClusterApi } from "../../../lab/kubernetes/api.ts";
 import { dataOf } from "../../../lab/kubernetes/databases.ts";
 import { openbaoData } from "../../../lab/vault/snapshots.ts";
 import { stackEncrypter } from "../../../lab/vault/transit.ts";
+import { Cluster } from "../../../stacks/public.ts";
 import { ownBackupSettings } from "../../support/backup-settings.ts";
 import { byHand } from "../support/by-hand.ts";
 import { runCommand } from "../support/command-line.ts";
+import { ProgramSite } from "../support/program-site.ts";
 import { TestRepository } from "../support/repository.ts";
 import { silent, TestSite } from "../support/site.ts";
 
@@ -65,15 +67,6 @@ class DataSite extends TestSite {
     new TestRepository(join(this.folder, ".orrery/lab/repositories")).pushFolder(to);
   }
 
-  /** The lab keeps its secrets in a copy of the stack file. */
-  setSecret(value: string): void {
-    const root = join(this.folder, ".orrery/lab");
-    const path = join(root, "work/Pulumi.shared.yaml");
-    const file = parse(readFileSync(path, "utf8"));
-    file.config["orrery:backupSecretKey"] = { secure: stackEncrypter(root, file.encryptedkey)(value) };
-    writeFileSync(path, stringify(file));
-  }
-
   /** Gives Argo CD and Flux time to apply Git, and then uses the cluster. */
   async look<T>(work: (api: ClusterApi) => T): Promise<T> {
     let result: T | undefined;
@@ -88,7 +81,7 @@ class DataSite extends TestSite {
   /** Deploys the cluster, writes data, and waits for the scheduled backups. Returns the data. */
   async fill(): Promise<Contents> {
     await this.succeed("up shared");
-    this.setSecret("first secret");
+    setSecret(this, "first secret");
     await this.succeed("up luna");
     await this.look(() => {});
     await this.succeed("up luna --only", silent, true);
@@ -121,6 +114,15 @@ class DataSite extends TestSite {
     const { stacks } = await this.run("up luna --only --refresh", silent, { faults });
     return JSON.stringify(stacks[0]?.failure);
   }
+}
+
+/** The lab keeps its secrets in a copy of the stack file. */
+function setSecret({ folder }: TestSite, value: string): void {
+  const root = join(folder, ".orrery/lab");
+  const path = join(root, "work/Pulumi.shared.yaml");
+  const file = parse(readFileSync(path, "utf8"));
+  file.config["orrery:backupSecretKey"] = { secure: stackEncrypter(root, file.encryptedkey)(value) };
+  writeFileSync(path, stringify(file));
 }
 
 interface Contents {
@@ -201,7 +203,7 @@ describe("the data of a rebuilt cluster whose add-ons have all deliveries", () =
     const keysIn = (api: ClusterApi): Set<string> =>
       new Set(api.all("secrets").flatMap((secret) => secret.data?.AWS_SECRET_ACCESS_KEY ?? []));
     const first = await site.look(keysIn);
-    site.setSecret("second secret");
+    setSecret(site, "second secret");
     assert.doesNotMatch(JSON.stringify(await site.succeed("up luna", silent, true)), /second secret/);
     const second = await site.look(keysIn);
     assert.equal(second.size, 1);
@@ -226,5 +228,25 @@ describe("the data of a rebuilt cluster whose add-ons all come from Git", () => 
     await site.succeed("up luna --only --refresh");
     assert.deepEqual(await site.look(contentsOf), data);
     await site.succeed("destroy luna --yes");
+  });
+});
+
+describe("the data of a Cluster in a user's own program", () => {
+  const site = new ProgramSite();
+  after(() => site.remove());
+
+  it("gets backups with the site's secret, and a destroy runs no step", async () => {
+    const addons = { openebs: { settings: { defaultClass: true } }, notes: { manifests: [claimIn("notes")] } };
+    const nodes = { network: { mode: "vlan" as const }, controlPlanes: { count: 1 }, workers: {} };
+    const args = { id: 102, release: "stable", ...nodes, addons, backup: { volumes: ["notes/files"] } };
+    const program = () => new Cluster("luna", args, { folder: site.work });
+    site.edit("shared", (config) => Object.assign(config, { backup: ownBackupSettings }));
+    await site.succeed("up shared");
+    assert.match(await site.pulumi("up", program), /Pulumi.shared.yaml: orrery:backupSecretKey: is missing/);
+    setSecret(site, "secret");
+    await site.succeed("up shared");
+    assert.equal(await site.pulumi("up", program), "");
+    await byHand(site, "luna", ({ api }) => assert.equal(api.all("replicationsources.volsync.backube").length, 1));
+    assert.equal(await site.pulumi("destroy", program, { faults: [{ provider: "s3", kind: "error" }] }), "");
   });
 });

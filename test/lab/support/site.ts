@@ -2,7 +2,7 @@ import { copyFileSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync,
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse, stringify } from "yaml";
-import { readStackFiles } from "../../../config/load.ts";
+import { clusterStacksIn, readStackFiles } from "../../../config/load.ts";
 import type { EngineStack, OperationOptions } from "../../../fleet/engine/engine.ts";
 import type { Display } from "../../../fleet/progress/display.ts";
 import { runImages } from "../../../fleet/run/images.ts";
@@ -148,6 +148,12 @@ export class TestSite {
     const content = parse(readFileSync(file, "utf8"));
     change(content.config[stack === "shared" ? "orrery:shared" : "orrery:cluster"]);
     writeFileSync(file, stringify(content));
+  }
+
+  /** Removes the setting `backup` of an example, and so the add-ons that it implies. */
+  withoutBackups(): this {
+    for (const stack of ["shared", ...clusterStacksIn(this.folder)]) this.edit(stack, (config) => delete config.backup);
+    return this;
   }
 
   /** Adds the release `candidate`: Talos 1.12 from the Image Factory, with BIRD instead of FRR. */
