@@ -6,8 +6,10 @@
 const certain =
   /^(.*[-_.])?(.*password|passwd|passphrase|token|(api|auth|access|admin|bearer|bot|refresh|root|session|tunnel)[-_]?token|(api|auth|private|preshared)[-_]?key|secret[-_]?access[-_]?key|client[-_]?secret|authorization)$/i;
 
-const likely =
-  /token|secret[-_]?(id|key)|(api|auth|access|license)[-_]?key|(client|role)[-_]?id|(secret|credentials?|(?<!by|com)pass|passwd|passphrase|privatekey|pwd|psk|ticket|signature|_key(_id)?)$/i;
+const likely = /token|secret[-_]?(id|key)|(api|auth|access|license)[-_]?key|(client|role)[-_]?id/i;
+
+const likelyEnd =
+  /(secret|credentials?|(?<!by|com)pass|passwd|passphrase|privatekey|pwd|psk|ticket|signature|_key(_id)?)$/i;
 
 const possible = /passw|passphrase|secret|token|credential|private|(api|auth|access|license)[-_]?key/i;
 
@@ -17,9 +19,14 @@ export function isSecretName(key: string): boolean {
   return certain.test(key.slice(-64));
 }
 
-/** Returns whether the value of a key must be neither printed nor written to a file: also `DB_PASS` and `tokenId`. */
+/** Returns whether a key names the secret itself, and no property of it: also `DB_PASS`, but not `tokenSeconds`. */
+export function endsWithSecretName(key: string): boolean {
+  return isSecretName(key) || likelyEnd.test(key);
+}
+
+/** Returns whether the value of a key must be neither printed nor written to a file: also `tokenId`. */
 export function canContainSecret(key: string): boolean {
-  return isSecretName(key) || likely.test(key);
+  return endsWithSecretName(key) || likely.test(key);
 }
 
 /** Returns whether a free text, such as a script, names a secret or assigns one. */

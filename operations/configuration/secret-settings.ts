@@ -1,5 +1,5 @@
 /** Decides which values of a machine configuration can be secrets. A preview hides them, and an import encrypts them. */
-import { canContainSecret, mentionsSecret } from "../../config/secret-names.ts";
+import { canContainSecret, endsWithSecretName, mentionsSecret } from "../../config/secret-names.ts";
 import { isPlainSecret, redacted } from "../../config/secret-text.ts";
 
 /** Places of Talos' configuration that hold credentials under other names. A document's path begins with its kind. */
@@ -18,6 +18,7 @@ export function isSecretSetting(path: readonly string[], text: string, sibling =
   const [key = "", place] = [path.at(-1), path.join(".")];
   if (text === "" || key === "$patch") return false;
   if (secretPlaces.test(place) || isPlainSecret(key, text) || hasSecretForm(key, text)) return true;
+  if (place.startsWith("machine.nodeAnnotations")) return endsWithSecretName(key);
   // Labels, taints and DHCP identifiers are public.
   if (place.startsWith("machine.node") || /^DHCPv[46]Config\./.test(place)) return false;
   const name = key === "value" ? sibling : key;

@@ -1,6 +1,6 @@
 /** Moves secrets out of the settings of a running node, because a stack file must not contain them. Pure functions. */
 import { isObject } from "../../config/is-object.ts";
-import { canContainSecret, mentionsSecret } from "../../config/secret-names.ts";
+import { endsWithSecretName, mentionsSecret } from "../../config/secret-names.ts";
 import { isPlainSecret, referenceTo } from "../../config/secret-text.ts";
 import { isSecretSetting, urlWithCredentials } from "../configuration/secret-settings.ts";
 import type { Setting } from "./other-settings.ts";
@@ -9,6 +9,7 @@ import type { Setting } from "./other-settings.ts";
 const largestSecret = 4096;
 
 const podVariable = /name: *(\S+)\s+value: /g;
+const literalAssignment = /(?<![\w.-])([\w.-]+)["']?[:=][ \t]*["']?(?!true\b|false\b)[^\s"'{[$]/g;
 
 /**
  * Returns the settings with references instead of secrets.
@@ -33,7 +34,7 @@ export function withoutSecrets(settings: readonly Setting[], secrets: Map<string
     }
     const key = path.at(-1) ?? "";
     // Talos accepts a password of digits without quotes.
-    const text = typeof value === "number" && canContainSecret(key) ? String(value) : value;
+    const text = typeof value === "number" && endsWithSecretName(key) ? String(value) : value;
     if (typeof text !== "string" || !isSecretSetting(path, text, sibling)) return value;
     const isLargeManifest = path.join(".") === "cluster.inlineManifests.contents" && text.length > largestSecret;
     return (isLargeManifest && withoutSecretObjects(text, (part) => reference(key, part))) || reference(key, text);
@@ -51,9 +52,15 @@ function withoutSecretObjects(manifest: string, reference: (text: string) => str
   const hasSecret = (part: string) =>
     isPlainSecret("", part) ||
     /["']?kind["']?: *["']?Secret\b(?![\w-])/.test(part) ||
-    urlWithCredentials.test(part) ||
+    // Definitions are large, and their descriptions have links and examples.
+    (!/^kind: CustomResourceDefinition$/m.test(part) && assignsSecret(part)) ||
     [...part.matchAll(podVariable)].some(([, name]) => mentionsSecret(`${name}=`));
   const others = parts.filter((part) => !hasSecret(part)).join("");
   if (!/\bkind\b/.test(others) || isPlainSecret("", others)) return undefined;
   return parts.map((part) => (hasSecret(part) ? reference(part) : part)).join("");
+}
+
+function assignsSecret(text: string): boolean {
+  const assigned = [...text.matchAll(literalAssignment)];
+  return urlWithCredentials.test(text) || assigned.some(([, name = ""]) => endsWithSecretName(name));
 }

@@ -39,3 +39,33 @@ describe("a variable of a node", () => {
     assert.deepEqual(plainSecretProblems({ machine: { patches: [{ machine: { env: secret } }] } }), []);
   });
 });
+
+describe("other settings of a node", () => {
+  const imported = (path, value) => withoutSecrets([{ path: path.split("."), value }], new Map())[0].value;
+  const padding = `kind: Namespace\n${"# comment\n".repeat(500)}---\n`;
+  const manifest = (object) => imported("cluster.inlineManifests", [{ contents: padding + object }])[0].contents;
+
+  it("a preview hides an annotation with the name of a secret", () => {
+    const document = { machine: { nodeAnnotations: { "bmc-pass": "correct-horse" } } };
+    const place = { document, keys: ["machine", "nodeAnnotations", "bmc-pass"] };
+    assert.equal(isPublic(publicRecord([document]), place, "correct-horse"), false);
+    assert.doesNotMatch(JSON.stringify(imported("machine", document.machine)), /horse/);
+  });
+
+  it("an import finds the same names in a large manifest", () => {
+    for (const line of ["DB_PASS: correct-horse", '- "--wifi-psk=correct-horse"']) {
+      assert.doesNotMatch(manifest(`kind: ConfigMap\ndata:\n  ${line}\n`), /horse/);
+    }
+  });
+
+  it("an import keeps the objects of a large manifest that have no secret", () => {
+    const definition = "kind: CustomResourceDefinition\ndescription: see https://example.net/docs?view=2\n";
+    const pod = "kind: Pod\nautomountServiceAccountToken: true\nsecret:\n  secretName: tls\n";
+    for (const object of [definition, pod]) assert.equal(manifest(object), padding + object);
+  });
+
+  it("an import only turns a number into a text if it is a secret", () => {
+    assert.deepEqual(imported("machine.kubelet.extraConfig", { tokenSeconds: 60 }), { tokenSeconds: 60 });
+    assert.doesNotMatch(imported("machine.env", { DB_PASS: 123456 }).DB_PASS, /123456/);
+  });
+});
