@@ -21,6 +21,8 @@ export interface Problem {
   isCommand?: boolean;
   /** Set if the last key of the path can be a mistake, such as a part of a value that YAML reads as a key. */
   keyFault?: "unknown" | "invalid" | "empty";
+  /** Set if the path is a position in the text, and not a list of keys. */
+  line?: number;
   /** Name of the stack file: `Pulumi.luna.yaml`. */
   file?: string;
 }

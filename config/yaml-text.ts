@@ -25,13 +25,13 @@ export function readYaml(source: string, edit?: (document: Document.Parsed) => v
   const conflict = text.match(/^(<{7}|={7}|>{7})( |$)/m);
   if (conflict) {
     const hint = "resolve the conflict and remove the lines with <<<<<<<, ======= and >>>>>>>";
-    return { ...nothing, problems: [{ path: placeOf(text, conflict.index), message: "is a merge conflict", hint }] };
+    return { ...nothing, problems: [{ ...placeOf(text, conflict.index), message: "is a merge conflict", hint }] };
   }
   // The library compares each key with all others.
   const options = { merge: true, logLevel: "error", uniqueKeys: false } as const;
   const [document, second] = parseAllDocuments(text, options) as Document.Parsed[];
   if (!document) return { ...nothing, problems: [] };
-  const placed = ({ offset, ...rest }: Finding): Problem => ({ path: placeOf(text, offset), ...rest });
+  const placed = ({ offset, ...rest }: Finding): Problem => ({ ...placeOf(text, offset), ...rest });
   const exceeded = exceededLimit(document);
   if (exceeded) return { ...nothing, problems: [placed(exceeded)] };
   const problems = syntaxProblems(document, text);
@@ -39,7 +39,7 @@ export function readYaml(source: string, edit?: (document: Document.Parsed) => v
   const isOther = isMap(document.contents) && !document.has("config");
   if (problems.length === 0 && second && !isOther) {
     problems.push({
-      path: placeOf(text, second.range[0]),
+      ...placeOf(text, second.range[0]),
       message: "is the beginning of a second document",
       allowed: "one document in a stack file",
       hint: "remove the line ---, or move the second document to another file",
@@ -82,12 +82,12 @@ function aliasProblems(document: Document.Parsed, text: string): Problem[] {
     },
     Alias(_key, node, ancestors) {
       const target = anchors.get(node.source);
-      const path = placeOf(text, node.range?.[0]);
+      const place = placeOf(text, node.range?.[0]);
       if (!target) {
         const message = "YAML reads a value that starts with * as an alias, and no anchor has this name";
-        problems.push({ path, message, hint: "put the value in quotes if it is text" });
+        problems.push({ ...place, message, hint: "put the value in quotes if it is text" });
       } else if (ancestors.includes(target)) {
-        problems.push({ path, message: "this alias refers to the value that it is in" });
+        problems.push({ ...place, message: "this alias refers to the value that it is in" });
       }
     },
   });
@@ -98,18 +98,23 @@ function aliasProblems(document: Document.Parsed, text: string): Problem[] {
 function withCharacters(problems: Problem[], text: string): Problem[] {
   const lines = text.split("\n");
   return problems.map((problem) => {
-    const line = lines[Number(problem.path.match(/^line (\d+)/)?.[1]) - 1] ?? "";
+    const line = lines[(problem.line ?? 0) - 1] ?? "";
     const [character] = line.match(oddCharacters) ?? [];
     if (!character) return problem;
     const hint = "type the line again; it was probably copied from a web page";
-    return { path: problem.path, message: `the line contains ${describeCharacter(character)}`, hint };
+    return {
+      path: problem.path,
+      line: problem.line,
+      message: `the line contains ${describeCharacter(character)}`,
+      hint,
+    };
   });
 }
 
 /** Formats a position in a text: `line 4, column 5`. */
-function placeOf(text: string, position = 0): string {
+function placeOf(text: string, position = 0): Pick<Problem, "path" | "line"> {
   const before = text.slice(0, position).split("\n");
-  return `line ${before.length}, column ${(before.at(-1) ?? "").length + 1}`;
+  return { path: `line ${before.length}, column ${(before.at(-1) ?? "").length + 1}`, line: before.length };
 }
 
 /** Reports duplicate keys, unquoted tags, and the first other error, because it usually causes those after it. */
@@ -131,8 +136,7 @@ function duplicateKeys(document: Document.Parsed, text: string): Problem[] {
         if (!isScalar(key) || !key.range) continue;
         const name = String(key.source ?? key.value);
         const message = `the key ${withoutNamedSecret(text.slice(key.range[0], key.range[1]))} is set twice in the same object`;
-        if (seen.has(name))
-          problems.push({ path: placeOf(text, key.range[0]), message, hint: "remove one of the two" });
+        if (seen.has(name)) problems.push({ ...placeOf(text, key.range[0]), message, hint: "remove one of the two" });
         seen.add(name);
       }
     },
@@ -144,39 +148,39 @@ function duplicateKeys(document: Document.Parsed, text: string): Problem[] {
 function syntaxProblem(error: YAMLError, text: string): Problem {
   const { code, message } = error;
   const [start] = error.pos;
-  const path = placeOf(text, start);
+  const place = placeOf(text, start);
   const rest = text.slice(start).split("\n")[0] ?? "";
   switch (code) {
     case "TAB_AS_INDENT":
-      return { path, message: "is indented with a tab", allowed: "spaces" };
+      return { ...place, message: "is indented with a tab", allowed: "spaces" };
     case "BAD_SCALAR_START":
-      return { path, message: `a value cannot start with ${rest[0]}`, hint: "put the value in quotes" };
+      return { ...place, message: `a value cannot start with ${rest[0]}`, hint: "put the value in quotes" };
     case "BLOCK_AS_IMPLICIT_KEY":
       if (/^(cluster|shared):/.test(rest))
-        return { path, message: "has a space before it", allowed: `orrery:${rest.split(":")[0]}:` };
+        return { ...place, message: "has a space before it", allowed: `orrery:${rest.split(":")[0]}:` };
       return {
-        path,
+        ...place,
         message: "a second colon is in this value, or the next line is indented too far",
         hint: "put a value that contains a colon and a space in quotes",
       };
     case "MULTILINE_IMPLICIT_KEY":
     case "MISSING_CHAR":
       if (message.startsWith("Missing closing"))
-        return { path, message: "a closing quote is missing before this place" };
-      return { path, message: "is not a key with a value", allowed: "a key, a colon, a space and a value" };
+        return { ...place, message: "a closing quote is missing before this place" };
+      return { ...place, message: "is not a key with a value", allowed: "a key, a colon, a space and a value" };
     case "BAD_INDENT":
       if (/^Flow (sequence|map)/.test(message)) {
         return {
-          path,
+          ...place,
           message: `a closing ${message.includes("end with a ]") ? "]" : "}"} is missing before this place`,
         };
       }
-      return { path, message: "is indented differently from the keys above it", allowed: "the same indentation" };
+      return { ...place, message: "is indented differently from the keys above it", allowed: "the same indentation" };
     case "TAG_RESOLVE_FAILED":
-      return { path, message: yamlReason(error), hint: "put the whole value in quotes" };
+      return { ...place, message: yamlReason(error), hint: "put the whole value in quotes" };
     case "BAD_DQ_ESCAPE":
-      return { path, message: yamlReason(error), hint: "use single quotes, or write the backslash twice" };
+      return { ...place, message: yamlReason(error), hint: "use single quotes, or write the backslash twice" };
     default:
-      return { path, message: `is not valid YAML: ${yamlReason(error)}`, hint: "put text in quotes" };
+      return { ...place, message: `is not valid YAML: ${yamlReason(error)}`, hint: "put text in quotes" };
   }
 }

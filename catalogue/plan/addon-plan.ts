@@ -47,7 +47,7 @@ export function planAddons(
   const { dependencies, providers, problems: unmet } = dependenciesOf(selected, entries, facts, external, invalid);
   if (target === "cluster") unmet.push(...missingEngines(selected, invalid, [...providers.keys(), ...external]));
   problems.push(...undeliverable(selected, facts), ...dnsDomainProblems(facts, selected, known));
-  unmet.push(...unavailableServices(selected, entries, config.provided, invalid));
+  unmet.push(...unavailableServices(selected, entries, config.provided, invalid, facts));
   // An unknown name can be a typo of an add-on that provides the missing capabilities.
   if (!hasUnknown) problems.push(...unmet);
   const configured = Object.fromEntries(selected.map(({ addon, settings }) => [addon.name, settings]));

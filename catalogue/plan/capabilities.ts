@@ -136,7 +136,7 @@ export function unknownNameProblem(
     suggestion(name, names),
     suggestAddons(capability, rest, facts),
     otherwise,
-    `or add ${capability} to provided if another tool creates it`,
+    `or ${providedHint(capability, facts)}`,
   ];
   return {
     path,
@@ -145,6 +145,10 @@ export function unknownNameProblem(
     ...(names.length > 0 ? { allowed: either(names) } : {}),
     hint: remedy.filter(Boolean).join(", ").replace(/^or /, ""),
   };
+}
+
+export function providedHint(capability: string, { clusterApi }: ClusterFacts): string {
+  return `add ${capability} to ${clusterApi ? "downstream." : ""}provided if another tool creates it`;
 }
 
 /** Capabilities that add-ons with invalid settings may provide; settings can name anything. */

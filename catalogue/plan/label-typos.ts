@@ -24,8 +24,8 @@ export function labelTypos(
     );
     if (!addon) return [];
     const selector = Object.entries(addon.selectedBy?.[0] ?? {}).map(([name, wanted]) => `${name}: "${wanted}"`);
-    const instead = selector.length > 0 ? selector.join(" and ") : `${addon.name}: true in addons`;
-    const hint = `write ${instead}; to keep the label without the add-on, set ${addon.name}: false in addons`;
+    const instead = selector.length > 0 ? selector.join(" and ") : `addons.${addon.name}: true`;
+    const hint = `write ${instead}; to keep the label without the add-on, set addons.${addon.name} to false`;
     return [{ path: pathOf(["labels", key]), value, message: `does not select the add-on ${addon.name}`, hint }];
   });
 }

@@ -1,8 +1,9 @@
 import { leavesOf } from "../../config/leaves.ts";
 import { type Problem, pathOf } from "../../config/problems.ts";
 import { either } from "../../config/suggest.ts";
-import type { Addon } from "../addon.ts";
+import type { Addon, ClusterFacts } from "../addon.ts";
 import type { Selected } from "./addon-selection.ts";
+import { providedHint } from "./capabilities.ts";
 
 /** URL of a service, with its name and namespace: `https://openbao-active.openbao.svc:8200`. */
 const serviceAddress =
@@ -14,6 +15,7 @@ export function unavailableServices(
   catalogue: readonly Addon[],
   external: readonly string[],
   invalid: readonly Addon[],
+  facts: ClusterFacts,
 ): Problem[] {
   const chosen = new Set([...selected.map(({ addon }) => addon), ...invalid].map(({ namespace }) => namespace.name));
   return selected.flatMap(({ addon, settings }) =>
@@ -23,7 +25,7 @@ export function unavailableServices(
       if (service === undefined || chosen.has(namespace) || external.includes(capability)) return [];
       const owners = catalogue.filter((entry) => entry.namespace.name === namespace).map(({ name }) => name);
       if (owners.length === 0) return [];
-      const hint = `enable ${either(owners)}, or add ${capability} to provided if another tool creates it`;
+      const hint = `enable ${either(owners)}, or ${providedHint(capability, facts)}`;
       const message = `refers to a service in the namespace ${namespace} of an add-on that is not enabled`;
       return [{ path: pathOf(path), value, message, hint }];
     }),

@@ -102,6 +102,8 @@ export interface FailureContext extends Pick<Failure, "during" | "interrupted"> 
   tracker: Tracker;
   /** True if the operation may have changed something. */
   touched: boolean;
+  /** @default false */
+  isDestroy?: boolean;
   command: string;
   /** Command that restores the stack's cluster. @default none */
   restore?: string;
@@ -136,7 +138,7 @@ export function failureOf(error: unknown, context: FailureContext): Failure {
     during,
     interrupted,
     causes: unique,
-    state: touched ? stateOf(tracker, during) : untouched,
+    state: touched ? stateOf(context) : untouched,
     next: isLost && restore ? restore : retry,
   };
 }
@@ -179,15 +181,14 @@ function readable(message: string): string {
     );
 }
 
-function stateOf(tracker: Tracker, during: string): string {
+function stateOf({ tracker, isDestroy }: FailureContext): string {
   const failed = [...tracker.failed].map(nameOf);
   // The program can refuse to destroy a stack.
-  if (during === "destroying" && failed.length === 0 && tracker.changes.length === 0) return untouched;
+  if (isDestroy && failed.length === 0 && tracker.changes.length === 0) return untouched;
   const but = failed.length > 0 ? `; failed: ${failed.join(", ")}` : "";
-  const done =
-    during === "destroying"
-      ? `deleted resources: ${tracker.changes.filter(({ operation }) => operation === "delete").length}`
-      : `up-to-date resources: ${tracker.view.done}`;
+  const done = isDestroy
+    ? `deleted resources: ${tracker.changes.filter(({ operation }) => operation === "delete").length}`
+    : `up-to-date resources: ${tracker.view.done}`;
   return `${done}${but}; the state is saved`;
 }
 

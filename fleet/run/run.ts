@@ -130,6 +130,7 @@ async function runStack(run: StackRun): Promise<boolean> {
       during: run.phase,
       tracker: run.tracker,
       touched: run.touched,
+      isDestroy: fleet.request.verb === "destroy",
       command: retryCommand(run),
       restore,
       interrupted: run.stopped.aborted,

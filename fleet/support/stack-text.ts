@@ -40,9 +40,9 @@ function nameOf(key: string, path: string[]): string {
 
 /** Returns only the places of problems. Their messages quote values, and a stray key can be a part of a value. */
 export function placesOf(problems: readonly Problem[]): string {
-  const places = problems.map(({ file = "", path, keyFault, value }) => {
-    const [plain = ""] =
-      /^line \d+(, column \d+)?|^[\w-]*(:[\w-]+)?(\.[\w-]+|\[\d+\]|\["[\w./-]+"\])*/.exec(path) ?? [];
+  const places = problems.map(({ file = "", path, line, keyFault, value }) => {
+    if (line !== undefined) return `  ${file} ${path}`;
+    const [plain = ""] = /^[\w-]*(:[\w-]+)?(\.[\w-]+|\[\d+\]|\["[\w./-]+"\])*/.exec(path) ?? [];
     const isStray = plain === path && (value === null || keyFault !== undefined);
     const place = isStray ? path.replace(/(\.?[\w-]+|\[[^[]*\])$/, "") : plain;
     return `  ${file} ${place === path ? path : `${place} ${hidden}`}`;

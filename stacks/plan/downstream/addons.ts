@@ -72,10 +72,8 @@ export function addonPaths({ clusters, addons: common }: DownstreamConfig, entri
           // A missing setting belongs to the clusters that lack it.
           return prefixOf(isThere || concerned === "" ? name : concerned);
         };
-        const text = hint
-          ?.replace(/\baddons\.([a-z0-9-]+)/g, (_, name: string) => `${prefixIn(name)}.${name}`)
-          .replace(/(?<=to )provided\b/g, "downstream.provided")
-          .replace(/(?<=(true|false) in )addons\b/g, alone);
+        // The files of add-ons, also those of users, name settings by their paths in a cluster of its own.
+        const text = hint?.replace(/\baddons\.([a-z0-9-]+)/g, (_, name: string) => `${prefixIn(name)}.${name}`);
         const other = /^labels\b/.test(path) ? `${pathOf(["downstream", "clusters", cluster])}.${path}` : path;
         return {
           ...problem,

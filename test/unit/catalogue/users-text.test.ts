@@ -49,7 +49,7 @@ describe("labels that select add-ons", () => {
   ]) {
     it(`refuses ${key}: ${value}`, () => {
       assert.deepEqual(problems({ [key]: value }), [
-        `labels.${key}: does not select the add-on ${addon} (found "${value}"; write ${right}; to keep the label without the add-on, set ${addon}: false in addons)`,
+        `labels.${key}: does not select the add-on ${addon} (found "${value}"; write ${right}; to keep the label without the add-on, set addons.${addon} to false)`,
       ]);
     });
   }

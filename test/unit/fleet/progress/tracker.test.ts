@@ -229,7 +229,7 @@ describe("fleet/progress", () => {
   it("counts deleted resources of a destroyed stack", () => {
     const tracker = track([end(vm("a"), "same"), end(vm("b"), "delete"), end(vm("c"), "delete")]);
     assert.equal(
-      failureOf(new Error("x"), { ...failed, during: "destroying", tracker }).state,
+      failureOf(new Error("x"), { ...failed, isDestroy: true, tracker }).state,
       "deleted resources: 2; the state is saved",
     );
   });

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import fc from "fast-check";
 import { parse } from "yaml";
 import { checkStackFiles } from "../../../../config/load.ts";
+import { readYaml } from "../../../../config/yaml-text.ts";
 import { requireCopiedSecrets, secretsIn, secretsInEnvironment } from "../../../../fleet/support/known-secrets.ts";
 import { redactor } from "../../../../fleet/support/redaction.ts";
 import { placesOf, shareableText } from "../../../../fleet/support/stack-text.ts";
@@ -98,6 +99,12 @@ config:
       const shown = shareableText(parse(text), false) + placesOf(checkStackFiles(project).problems);
       assert.doesNotMatch(shown, /hunter2/);
       assert.match(shown, /orrery:cluster\.id$/m);
+    });
+
+    it("do not hide the position of a syntax error", () => {
+      for (const broken of ["config: [", "config:\n  a: 1\n  b:\u00a0c\n  d: 2\n"]) {
+        assert.match(placesOf(readYaml(broken).problems), / line \d, column \d+$/);
+      }
     });
 
     it("are only known if its earlier copy has all of them", () => {

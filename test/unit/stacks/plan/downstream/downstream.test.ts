@@ -32,7 +32,7 @@ describe("downstream clusters of a stack", () => {
     const withLabels = (labels: object, more = {}) =>
       problemsOf({ proxmox, clusters: { media: { id: 1, labels, ...more } } });
     assert.deepEqual(withLabels({ "cert-manger": "true" }), [
-      'downstream.clusters.media.labels.cert-manger: does not select the add-on cert-manager (found "true"; write cert-manager: "true"; to keep the label without the add-on, set cert-manager: false in downstream.clusters.media.addons)',
+      'downstream.clusters.media.labels.cert-manger: does not select the add-on cert-manager (found "true"; write cert-manager: "true"; to keep the label without the add-on, set downstream.clusters.media.addons.cert-manager to false)',
     ]);
     assert.deepEqual(withLabels({ "cert-manger": "true" }, { addons: { "cert-manager": false } }), []);
     assert.match(withLabels({ "cert-manager": "yes" }).join(), /^downstream\.clusters\.media\.labels\.cert-manager: /);
