@@ -129,12 +129,17 @@ export class BackupSteps {
       return found.value;
     });
     const ids = pulumi.all(resources.map((resource) => (resource as pulumi.CustomResource).id));
-    return this.platform.clusterUid.apply((uid) => {
-      const present = (uid === scheduled?.clusterUid && scheduled.present) || {};
-      const isComplete = missingItems({ items, present }).length === 0 && Object.keys(present).length === items.length;
-      if (deployed.isDestroyed || (isComplete && !isRefreshed)) return pulumi.output(present);
-      return pulumi.unsecret(pulumi.all([kubeconfig, ids]).apply(([config]) => ask(config, present)));
-    });
+    const { clusterUid } = this.platform;
+    const stored = scheduled?.present ?? {};
+    const knownIn = (uid: string): Record<string, string> => (uid === scheduled?.clusterUid ? stored : {});
+    const live = (): pulumi.Output<Record<string, string>> =>
+      pulumi.unsecret(pulumi.all([clusterUid, kubeconfig, ids]).apply(([uid, config]) => ask(config, knownIn(uid))));
+    if (deployed.isDestroyed) return clusterUid.apply(knownIn);
+    const isComplete =
+      missingItems({ items, present: stored }).length === 0 && Object.keys(stored).length === items.length;
+    // A saved plan lacks the dependencies that a callback adds after an unknown value.
+    if (!isComplete || isRefreshed) return live();
+    return clusterUid.apply((uid) => (uid === scheduled?.clusterUid ? pulumi.output(stored) : live()));
   }
 
   private step(
