@@ -1,11 +1,11 @@
 /** Hooks of the steps in `backup-steps.ts`. */
-import { isDeepStrictEqual } from "node:util";
 import * as pulumi from "@pulumi/pulumi";
 import type { AddonPlan } from "../../catalogue/addon.ts";
 import { neededFor } from "../../catalogue/plan/restore-order.ts";
 import { orrery } from "../../config/command-name.ts";
 import { messageOf } from "../../facts/message.ts";
 import { withClusterAccess } from "../../operations/backup/data/context.ts";
+import { holdIfDue, requireCurrentStartEmpty } from "../../operations/backup/data/hold-step.ts";
 import { methodOf } from "../../operations/backup/data/methods.ts";
 import { presentItems, waitForOperator } from "../../operations/backup/data/presence.ts";
 import { type DataBackups, itemId } from "../../operations/backup/data/record.ts";
@@ -76,11 +76,9 @@ function holdStep(again: string): Step {
     describe: (next, last) =>
       removed(next, last).map((item) => `ends the backups of ${itemId(item)}; the bucket keeps the existing ones`),
     async run(next, last, context) {
-      const isRebuilt = next.clusterUid !== last.clusterUid;
+      requireCurrentStartEmpty(next, last);
       await forEach(removed(next, last), again, (item) => methodOf(item).unprotect(item, context));
-      // Exactly these items have a step that restores them in this run.
-      const due = next.items.filter((item) => isRebuilt || !last.items.some((other) => isDeepStrictEqual(item, other)));
-      await forEach(due, orEmpty(again), (item) => methodOf(item).holdIfLost(item, context));
+      await forEach(next.items, orEmpty(again), (item) => holdIfDue(item, next, last, context));
     },
   };
 }

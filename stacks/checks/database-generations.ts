@@ -44,8 +44,10 @@ export function creationVerdict(
     const effect = restoreFrom ? `get the older data of generation ${restoreFrom}` : "start empty";
     return { refusal: `${missing} and would ${effect}, although generation ${generation} has its backups; ${hint}` };
   }
-  if (!restoreFrom)
-    return newest ? { warning: `${missing} and starts empty; generation ${newest} keeps its backups` } : {};
+  if (!restoreFrom) {
+    const backups = newest ? `generation ${newest} keeps its backups` : "the bucket has no complete backup of it";
+    return newest || wasDeployed ? { warning: `${missing} and starts empty; ${backups}` } : {};
+  }
   if (usable.includes(restoreFrom)) return restored;
   const problem = `${missing} and cannot start, because generation ${restoreFrom} has no complete backup of it`;
   // The setting applies to all databases, and the others can need it.

@@ -1,4 +1,4 @@
-/** What the state records about a step that holds, restores or schedules backups. */
+/** The state's record of a step that holds, restores or schedules backups. */
 import { valueAt } from "../../../config/schema-tree.ts";
 import type { Deployed } from "../../../facts/facts.ts";
 import { itemId } from "./record.ts";

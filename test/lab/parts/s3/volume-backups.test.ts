@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { volumeFiles } from "../../../../lab/kubernetes/volsync.ts";
 import { latestOf } from "../../../../operations/backup/data/folders.ts";
+import { holdIfDue, requireCurrentStartEmpty } from "../../../../operations/backup/data/hold-step.ts";
 import type { BackupItem, DataContext } from "../../../../operations/backup/data/types.ts";
 import { volumeMethod as method } from "../../../../operations/backup/data/volume.ts";
 import { openVolumeRig } from "./volume-rig.ts";
@@ -113,6 +114,29 @@ describe("backups of volumes", () => {
     assert.throws(startPod, /denied/);
     assert.equal(await method.holdIfLost({ ...item, startEmpty: true }, context), false);
     startPod();
+  });
+
+  it("are not skipped in a rebuilt cluster because of a forgotten entry of startEmpty", async () => {
+    const step = (clusterUid: string, more = {}) => ({ clusterUid, items: [{ ...item, ...more }] });
+    const empty = { startEmpty: true };
+    await loseNamespace();
+    assert.throws(() => requireCurrentStartEmpty(step("new", empty), step("lost", empty)), /remove those entries/);
+    requireCurrentStartEmpty(step("new", empty), step("new", empty));
+    requireCurrentStartEmpty(step("new", empty), step("lost"));
+    requireCurrentStartEmpty(step("new"), step("lost", empty));
+    await holdIfDue(item, step("new"), step("lost", empty), context);
+    await method.recover(item, context);
+    assert.deepEqual(files(), { a: "good" });
+  });
+
+  it("are reported as missing in a rebuilt cluster, but not in a new one", async () => {
+    await loseNamespace();
+    for (const key of snapshotKeys()) rig.files.delete(key);
+    const next = { clusterUid: "new", items: [item] };
+    await holdIfDue(item, next, { items: [] }, context);
+    assert.equal(rig.warnings.length, 0);
+    await holdIfDue(item, next, { ...next, clusterUid: "lost" }, context);
+    assert.match(rig.warnings.join(), /volume photos\/library is not restored: .* has no backup/);
   });
 
   it("do not overwrite a volume that has outlived the cluster", async () => {

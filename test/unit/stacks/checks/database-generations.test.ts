@@ -23,6 +23,11 @@ describe("a new database with the setting databases", () => {
     assert.match(refusal, /generation 2 has no complete backup.*restoreFrom: 1/);
   });
 
+  it("gets a warning if it was deployed before, and the bucket has no backup", () => {
+    assert.match(creationVerdict(place, { generation: 1 }, bucketWith(), true).warning ?? "", /starts empty/);
+    assert.deepEqual(creationVerdict(place, { generation: 1 }, bucketWith(), false), {});
+  });
+
   it("only needs the bucket if its add-on was deployed before", () => {
     assert.deepEqual(creationVerdict(place, { generation: 1 }, unknown, false), {});
     assert.match(creationVerdict(place, { generation: 1 }, unknown, true).refusal ?? "", /unknown: timeout/);

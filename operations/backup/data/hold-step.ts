@@ -1,0 +1,42 @@
+/** Decides which items `up` holds for a restore, so that none starts empty unnoticed. */
+import { isDeepStrictEqual } from "node:util";
+import { methodOf } from "./methods.ts";
+import { itemId } from "./record.ts";
+import type { StepRecord } from "./step-record.ts";
+import type { BackupItem, DataContext } from "./types.ts";
+
+/** @throws Error if an entry of `startEmpty` was meant for the cluster before its rebuild */
+export function requireCurrentStartEmpty(next: StepRecord, last: StepRecord): void {
+  if (next.clusterUid === last.clusterUid) return;
+  const left = next.items.filter((item) => item.startEmpty && isIn(last, item));
+  if (left.length === 0) return;
+  throw new Error(
+    `${left.map(itemId).join(", ")} would start empty, because backup.startEmpty has entries from before the cluster ` +
+      "was rebuilt; remove those entries, and run the command again",
+  );
+}
+
+/** Holds a lost item, if its step for the restore runs too. */
+export async function holdIfDue(
+  item: BackupItem,
+  next: StepRecord,
+  last: StepRecord,
+  context: DataContext,
+): Promise<void> {
+  if (next.clusterUid === last.clusterUid && isIn(last, item)) return;
+  const { warn = context.progress, access } = context;
+  if (await methodOf(item).holdIfLost(item, context)) return;
+  if (item.startEmpty && item.kind !== "secret")
+    warn(`when ${itemId(item)} has a new backup, remove it from backup.startEmpty`);
+  if (item.startEmpty || !isIn(last, item)) return;
+  // The bucket must not block an item that exists.
+  const points = await methodOf(item)
+    .list(item, context)
+    .catch(() => undefined);
+  if (points?.length === 0)
+    warn(`${itemId(item)} is not restored: s3://${access.bucket} at ${access.endpoint} has no backup of it`);
+}
+
+function isIn({ items }: StepRecord, item: BackupItem): boolean {
+  return items.some((other) => isDeepStrictEqual(item, other));
+}
