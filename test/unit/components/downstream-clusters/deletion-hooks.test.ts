@@ -159,7 +159,12 @@ describe("hooks before downstream clusters are deleted", () => {
   it("delete a TenantCluster only after Crossplane has released the cluster", async () => {
     const wrapper = (managementPolicies: string[]) =>
       JSON.stringify({
-        items: [{ metadata: { labels: { "crossplane.io/composite": "media" } }, spec: { managementPolicies } }],
+        items: [
+          {
+            metadata: { name: "cluster", labels: { "crossplane.io/composite": "media" } },
+            spec: { managementPolicies },
+          },
+        ],
       });
     answering({
       "get objects": wrapper(["Observe"]),

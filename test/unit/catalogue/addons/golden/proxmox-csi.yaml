@@ -35,6 +35,7 @@ sol:
   secrets:
     - configKey: proxmoxCsiToken
       description: secret of the Proxmox API token kubernetes-csi@pve!csi
+      tokenId: kubernetes-csi@pve!csi
       name: proxmox-csi-plugin
       namespace: csi-proxmox
       keys:
