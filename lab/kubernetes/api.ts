@@ -65,7 +65,8 @@ export class ClusterApi {
         ...admitted.metadata,
         ...(namespace === undefined ? {} : { namespace }),
         ...(admitted.spec === undefined ? {} : { generation: generationOf(before, admitted) }),
-        uid: before?.metadata.uid ?? uidOf(key, this.state.revision),
+        // A rebuilt cluster repeats the revisions, but never a UID.
+        uid: before?.metadata.uid ?? uidOf(`${key} ${this.world.clock.nowMs}`, this.state.revision),
         resourceVersion: String(this.state.revision),
         creationTimestamp: before?.metadata.creationTimestamp ?? timestamp(this.world.clock.nowMs),
       },

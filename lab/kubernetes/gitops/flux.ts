@@ -16,6 +16,7 @@ import { ManifestError, manifestsIn } from "../../git/manifests.ts";
 import { GitError, type Repositories } from "../../git/repositories.ts";
 import { parseDuration } from "../../talos/duration.ts";
 import type { KubernetesObject, Yaml } from "../../talos/interface.ts";
+import { policyRefusal } from "../admission-policies.ts";
 import type { ClusterApi } from "../api.ts";
 import { condition, pathOf } from "../fields.ts";
 import { groupVersionOf } from "../kinds.ts";
@@ -146,7 +147,7 @@ function applyTree(
   }
   for (const stage of stages(desired)) {
     for (const each of stage) {
-      const refused = refusal(api, each);
+      const refused = refusal(api, each) ?? (api.live(each) ? undefined : policyRefusal(api, each));
       if (refused) return { reason: "ReconciliationFailed", message: `${pathOf(each)} dry-run failed: ${refused}` };
     }
     for (const each of stage) {

@@ -217,19 +217,24 @@ describe("the data of a rebuilt cluster whose add-ons have all deliveries", () =
   });
 });
 
-describe("the data of a rebuilt cluster whose add-ons all come from Git", () => {
-  const site = new DataSite();
-  after(() => site.remove());
+for (const engine of ["argocd", "flux"]) {
+  describe(`the data of a rebuilt cluster whose add-ons ${engine} takes from Git`, () => {
+    const site = new DataSite();
+    after(() => site.remove());
 
-  it("returns, and does not keep the cluster from being destroyed", async () => {
-    site.configure("argocd", { argocd: { settings: { repository: { url, takesOver: true } } } });
-    const data = await site.fill();
-    await site.rebuild();
-    await site.succeed("up luna --only --refresh");
-    assert.deepEqual(await site.look(contentsOf), data);
-    await site.succeed("destroy luna --yes");
+    it("returns, and does not keep the cluster from being destroyed", async () => {
+      site.configure(engine, {
+        argocd: { settings: { repository: { url } } },
+        [engine]: { settings: { repository: { url, takesOver: true } } },
+      });
+      const data = await site.fill();
+      await site.rebuild();
+      await site.succeed("up luna --only --refresh");
+      assert.deepEqual(await site.look(contentsOf), data);
+      await site.succeed("destroy luna --yes");
+    });
   });
-});
+}
 
 describe("the data of a Cluster in a user's own program", () => {
   const site = new ProgramSite();
