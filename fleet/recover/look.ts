@@ -55,8 +55,10 @@ export async function lookAt(
       return vm ? [[node.name, { vmId: vm.vmId, host: vm.host }] as const] : [];
     }),
   );
-  const inventory = once(() => observe(async () => readInventory(await proxmoxOf(engine, name, files.shared.proxmox))));
-  const remains = await remainsOf({ ...cluster, nodes }, { cluster: stored.name, vms, inventory });
+  const api = once(() => proxmoxOf(engine, name, files.shared.proxmox));
+  const inventory = once(() => observe(async () => readInventory(await api())));
+  const hosts = Object.keys(files.shared.proxmox.hosts);
+  const remains = await remainsOf({ ...cluster, nodes }, { cluster: stored.name, vms, inventory, api, hosts });
   const foreign = remains.nodes.filter(({ state }) => state === "foreign").map((node) => node.name);
   if (foreign.length > 0 && !remains.hasQuorum) {
     throw new Error(
@@ -70,7 +72,7 @@ export async function lookAt(
   const guests = listed?.isKnown ? listed.value.guests.filter(({ status }) => status === "running") : [];
   const step = clusterStep(remains, {
     etcd,
-    journal: readRecord(engine.folders, name, "recovering") ?? saved?.journal,
+    journal: saved ? saved.journal : readRecord(engine.folders, name, "recovering"),
     isRestoring: readProgress(restoreRecordIn(join(engine.folders.root, name)))?.isOutdated === false,
     hasDownstreamVms: guests.some((guest) => downstream.some((each) => guest.name?.startsWith(`${each}-`))),
   });
@@ -82,14 +84,14 @@ export async function lookAt(
   if (step.action !== "none" && !files.clusters[name]) {
     warnings.push("recover runs pulumi refresh and pulumi up for all resources of your program, without a preview");
   }
-  if (step.action !== "rebuild") return { step, warnings, plan };
+  if (step.action === "none") return { step, warnings, plan };
   const problem = plan && rebuildProblem(picture, plan);
-  if (step.etcd === noSnapshot)
+  if (step.action === "rebuild" && step.etcd === noSnapshot)
     warnings.push(...emptyStartWarnings(saved?.data ?? readRecord(engine.folders, name, "data"), plan));
   return { step: problem ? blocked(problem) : step, warnings, plan };
 }
 
-/** Upgrades and the removal of nodes need a running cluster. */
+/** Upgrades and the removal of nodes need a running cluster and a preview. The laptop can have been ahead of Git. */
 function rebuildProblem({ stored, deployed }: ClusterPicture, { facts, config }: ClusterPlan): string | undefined {
   const removed = (stored?.nodes ?? []).flatMap(({ name }) =>
     facts.nodes.some((node) => node.name === name) ? [] : name,
@@ -129,9 +131,24 @@ export function fileWarning(project: string, stack: string, deployed: string | u
   return paths.length > 0 ? `${file} differs from the deployed version in ${shortList(paths)}` : undefined;
 }
 
+/** Returns a warning if deployed secrets have never reached Git. New values would not open the restored data. */
+export function secretsWarning(project: string, stack: string, deployed = ""): string | undefined {
+  const file = stackFileName(stack);
+  const own = configOf(textIfAny(join(project, file)) ?? deployed);
+  const missing = Object.entries(configOf(deployed)).flatMap(([key, value]) =>
+    "secure" in Object(value) && !(key in own) ? key : [],
+  );
+  if (missing.length === 0) return undefined;
+  return `${file} lacks the deployed secrets ${shortList(missing)}; do not create new ones, but copy them and encryptionsalt from the deployed file`;
+}
+
+function configOf(text: string): Record<string, unknown> {
+  return (readYaml(text).content as { config?: Record<string, unknown> } | undefined)?.config ?? {};
+}
+
 function settingsOf(text: string): Record<string, unknown> {
-  const { config } = (readYaml(text).content ?? {}) as { config?: Record<string, unknown> };
-  const leaves = leavesOf(config?.[clusterKey] ?? config?.[sharedKey] ?? {});
+  const config = configOf(text);
+  const leaves = leavesOf(config[clusterKey] ?? config[sharedKey] ?? {});
   return Object.fromEntries(leaves.map(({ path, leaf }) => [path.join("."), leaf]));
 }
 

@@ -15,14 +15,14 @@ import { withEngine } from "../engine/with-engine.ts";
 import { ClusterPicture } from "../picture/cluster-picture.ts";
 import { requireCluster } from "../picture/with-cluster.ts";
 import { foldersOf, projectFolder } from "../project/folders.ts";
-import { backendName } from "../recovery-file/backend-states.ts";
+import { backendName, versionsOf } from "../recovery-file/backend-states.ts";
 import { type OpenedFile, openRecoveryFile } from "../recovery-file/open.ts";
 import { readRecord, writeRecord } from "../recovery-file/records.ts";
 import { runSteps } from "../run/schedule.ts";
 import { deployedOf } from "../state/deployed.ts";
 import { stateStep } from "./decide.ts";
 import { deploy } from "./deploy.ts";
-import { fileWarning, lookAt } from "./look.ts";
+import { fileWarning, lookAt, secretsWarning } from "./look.ts";
 import {
   type ClusterRecovery,
   clusterLines,
@@ -94,8 +94,16 @@ async function plan({ request, files }: Session, engine: Engine, file: OpenedFil
   const stateOf = (name: string) => (written.includes(name) ? file.stacks[name]?.state : own[name]) ?? {};
 
   const warnings = saved.flatMap(([name, { stackFile }]) => fileWarning(project, name, stackFile) ?? []);
+  // The secrets of the lab are never in the stack files.
+  if (!request.lab)
+    warnings.push(...saved.flatMap(([name, { stackFile }]) => secretsWarning(project, name, stackFile) ?? []));
   if (warnings.length > 0)
     warnings.push(`recover uses the site's stack files, and saves the deployed ones in ${join(root, "recovered")}`);
+  if (states.some(({ action }) => action === "newer")) {
+    const after = Object.fromEntries(saved.map(([name]) => [name, stateOf(name)]));
+    const { reason, staleStack } = (await file.conflictWith?.(versionsOf(after))) ?? {};
+    if (staleStack) warnings.push(`${reason}, but has changed since; ${removalHint(staleStack)}`);
+  }
   const backend = backendName(engine);
   if (written.length > 0 && backend !== file.backend && !file.backend.startsWith("file:")) {
     warnings.push(`the states were in ${file.backend}; if that backend still has them, log in to it instead`);

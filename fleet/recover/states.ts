@@ -93,10 +93,12 @@ export async function restoreStack(engine: Engine, name: string, saved: SavedSta
   // The salt of a stack without secrets is only in the engine's copy, like all secrets of the lab.
   if (saved.stackFile)
     writePrivate(copy, mergeStackFile(textIfAny(copy) ?? saved.stackFile, saved.stackFile, settings.lab !== undefined));
-  if (!readRecord(folders, name, "data")) writeRecord(folders, name, "data", saved.data);
+  // The records of this machine are as old as its state.
+  if (step === "replace" || !readRecord(folders, name, "data")) writeRecord(folders, name, "data", saved.data);
   if (step === "newer") return;
   if (saved.stackFile) writeRecord(folders, name, "deployed", { text: saved.stackFile, timeMs: Date.now() });
-  if (!readRecord(folders, name, "recovering")) writeRecord(folders, name, "recovering", saved.journal);
+  if (step !== "current" || !readRecord(folders, name, "recovering"))
+    writeRecord(folders, name, "recovering", saved.journal);
   if (step === "current") return;
 
   if (found && step === "replace")

@@ -15,6 +15,7 @@ import { DamagedFile, type RecoveryFile, unseal } from "./archive.ts";
 import { destinationOf, openRecoveryStore, siteName } from "./destination.ts";
 import { fitsSalt } from "./passphrase.ts";
 import { latestFile } from "./store.ts";
+import type { Conflict, Versions } from "./versions.ts";
 
 export interface FileSource {
   /** A path, a name in the bucket, or `latest`. */
@@ -27,6 +28,8 @@ export interface FileSource {
 export interface OpenedFile extends RecoveryFile {
   location: string;
   warnings: string[];
+  /** Compares states with those in the bucket. @default the file is not its latest one */
+  conflictWith?: (own: Versions) => Promise<Conflict | undefined>;
 }
 
 /** @throws Error if the key is wrong, or the file is missing, damaged or from another site */
@@ -73,6 +76,7 @@ async function download(engine: Engine, { from, identities }: FileSource): Promi
   return {
     ...content,
     location,
+    conflictWith: found === latestFile(files) ? (own) => store.conflictWith(files, own) : undefined,
     warnings: newer.map(({ name }) => `the bucket has a newer recovery file; --from ${name} selects it`),
   };
 }

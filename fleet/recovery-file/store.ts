@@ -78,9 +78,9 @@ export class RecoveryStore {
     const saved = await this.summaryOf(latest);
     if (!saved) return { reason: "the summary of the latest recovery file is missing or damaged" };
     const conflict = conflictOf(saved.stacks, own, readMs);
-    if (conflict || latest === files.at(-1)) return conflict;
+    if (conflict) return conflict;
     // An `up` gives a stale state a new time, so it inherits the conflict.
-    const unrelated = await this.summaryOf(files.at(-1));
+    const unrelated = await this.summaryOf(files.findLast(({ isUnrelated }) => isUnrelated));
     const name = unrelated?.conflict?.staleStack ?? "";
     const [good = 0, stale = 0, current = 0] = [saved.stacks, unrelated?.stacks, own].map(
       (each) => each?.[name]?.timeMs,

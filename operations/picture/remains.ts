@@ -1,5 +1,13 @@
 /** Answers "what is left of this cluster?" before a recovery. Silence never counts as a loss. */
-import { gapIn, type Inventory, isHostOffline, type KnownVm, vmOfNode } from "../../machines/proxmox/vm-inventory.ts";
+import { type Client, clientOf } from "../../machines/proxmox/group-access.ts";
+import {
+  gapIn,
+  type Inventory,
+  isHostOffline,
+  isSameVm,
+  type KnownVm,
+  vmOfNode,
+} from "../../machines/proxmox/vm-inventory.ts";
 import { readWorkers } from "../backup/stale-workers.ts";
 import { withQuorum } from "../backup/take.ts";
 import { ClusterTools, type RunningCluster, type Tools } from "../clients/cluster-tools.ts";
@@ -32,6 +40,9 @@ export interface KnownVms {
   /** By the name of the node. */
   vms: ReadonlyMap<string, KnownVm>;
   inventory: () => Promise<Observation<Inventory>>;
+  api: () => Promise<Client>;
+  /** Hosts in the stack file. */
+  hosts: string[];
 }
 
 type Finding = Pick<NodeRemains, "state" | "reason">;
@@ -67,7 +78,15 @@ async function find(node: GateNode, cluster: RunningCluster, known: KnownVms, to
     : unknown(await describeMissing(node, tools));
 }
 
-async function findVm(vm: KnownVm & { name: string }, { cluster, inventory }: KnownVms): Promise<Finding> {
+/**
+ * Looks for the VM of a node that does not answer.
+ * Source: github.com/proxmox/pve-manager: PVE/API2/Cluster.pm (`resources` omits guests without `VM.Audit`; `nextid` needs
+ * no privilege, and fails for a used ID).
+ */
+export async function findVm(
+  vm: KnownVm & { name: string },
+  { cluster, inventory, api, hosts }: KnownVms,
+): Promise<Finding> {
   const silent = (detail: string) => unknown(`${vm.name} does not answer, and ${detail}`);
   const listed = await inventory();
   if (!listed.isKnown) return silent(`Proxmox VE cannot be read: ${listed.reason}`);
@@ -75,7 +94,20 @@ async function findVm(vm: KnownVm & { name: string }, { cluster, inventory }: Kn
   const host = guest?.host ?? vm.host ?? "";
   const gap = gapIn(listed.value, host) ?? (isHostOffline(listed.value, host) && `host ${host} is offline`);
   if (gap) return silent(gap);
-  return guest ? silent(`its VM on ${host} is ${guest.status}`) : { state: "lost" };
+  if (guest) return silent(`its VM on ${host} is ${guest.status}`);
+  const found = listed.value.hosts.map(({ name }) => name);
+  const absent = hosts.filter((name) => !found.includes(name));
+  if (!found.includes(host) && absent.length > 0) {
+    return silent(
+      `Proxmox VE has no host ${absent.join(", ")}, only ${found.join(", ")}; check the endpoint and proxmox.hosts`,
+    );
+  }
+  // Another guest has taken its ID.
+  if (listed.value.guests.some((each) => isSameVm(each, vm))) return { state: "lost" };
+  // The endpoint of a standalone host that was removed cannot be asked.
+  if (!found.includes(host)) return { state: "lost" };
+  const free = await observe(async () => clientOf(await api(), host).call("GET", `/cluster/nextid?vmid=${vm.vmId}`));
+  return free.isKnown ? { state: "lost" } : silent(`the token may lack VM.Audit for its VM: ${free.reason}`);
 }
 
 async function isIdle(node: GateNode, { talosctl }: Tools): Promise<boolean> {

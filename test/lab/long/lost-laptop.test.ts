@@ -138,6 +138,16 @@ describe("a site whose laptop is lost", function () {
     assert.match(await orrery(0, "status"), /^recovery file: s3:/m);
   });
 
+  it("names the secrets that have never reached Git", async () => {
+    const [file, deployed] = [join(site.folder, "Pulumi.shared.yaml"), site.read("Pulumi.shared.yaml")];
+    writeFileSync(file, deployed.replace(/ *orrery:backupSecretKey:\n.*\n/, ""));
+    assert.match(
+      await orrery(0, "recover --state-only --dry-run", given),
+      /lacks the deployed secrets orrery:backupSecretKey/,
+    );
+    writeFileSync(file, deployed);
+  });
+
   it("reports a file that plain Pulumi has outdated, and keeps the newer state", async () => {
     await orrery(0, "exec pulumi refresh --yes --skip-preview -s shared");
     const [file = ""] = globSync(join(backend, "state/.pulumi/stacks/*/shared.json"));
@@ -158,8 +168,23 @@ describe("a site whose laptop is lost", function () {
     rmSync(backend, { recursive: true });
     cpSync(join(outside.folder, "stale"), backend, { recursive: true });
     assert.match(await orrery(1, "backup"), /-unrelated.tar.age does not replace .* luna comes from an older one/);
-    assert.match(await orrery(0, "recover --yes", given), /state of luna: replace an outdated one/);
+    const journal = { etcd: "none", hasEtcd: true, lostNodes: [], backups: {} };
+    writeFileSync(join(site.folder, ".orrery/luna/recovering.json"), JSON.stringify(journal));
+    assert.match(
+      await orrery(0, "recover --yes", given),
+      /state of luna: replace an outdated one.*no node was changed/s,
+    );
     await orrery(0, `backup --to ${join(outside.folder, "exported")}`);
+  });
+
+  it("names the way back for a stale state that has changed since", async () => {
+    const [file = ""] = globSync(join(backend, "state/.pulumi/stacks/*/shared.json"));
+    const state = JSON.parse(readFileSync(file, "utf8"));
+    state.checkpoint.latest.manifest.time = "2020-01-01T00:00:00Z";
+    state.checkpoint.latest.resources.at(-1).protect = false;
+    writeFileSync(file, JSON.stringify(state));
+    assert.match(await orrery(0, "up shared --refresh"), /does not replace the latest recovery file/);
+    assert.match(await orrery(0, "recover --state-only", given), /has changed since; .* stack rm shared/);
   });
 
   it("recovers from a path into another backend with an empty stack, and prefers a given token", async () => {

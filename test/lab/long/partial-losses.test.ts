@@ -78,6 +78,13 @@ describe("recover, for a cluster of VMs", function () {
     await byHand(site, "luna", async ({ api }) => assert.ok(api.get("v1", "Namespace", "manual")));
   });
 
+  it("does not remove nodes from a running cluster if Git is behind", async () => {
+    await withLab(site, ({ env }) => stopVms(env, ["lunawk01"], "delete"));
+    site.edit("luna", (config) => Object.assign(config, { workers: {} }));
+    assert.match(await outcome(), /"blocked".*its stack file no longer has lunawk01/);
+    site.edit("luna", (config) => Object.assign(config, { workers: { wk: { count: 1 } } }));
+  });
+
   it("is the way out of `up --only` on new hosts, even if Git is ahead", async () => {
     rmSync(join(site.folder, ".orrery/lab/world.json"));
     const next = async () =>

@@ -3,7 +3,10 @@ import type { StackFiles } from "../../../../config/load.ts";
 import { type Circumstances, clusterStep } from "../../../../fleet/recover/decide.ts";
 import { dataReportOf } from "../../../../fleet/recover/losses.ts";
 import { inOrder } from "../../../../fleet/recover/recover.ts";
-import type { NodeRemains } from "../../../../operations/picture/remains.ts";
+import type { Client } from "../../../../machines/proxmox/group-access.ts";
+import { readInventory } from "../../../../machines/proxmox/vm-inventory.ts";
+import { observe } from "../../../../operations/picture/observation.ts";
+import { findVm, type NodeRemains } from "../../../../operations/picture/remains.ts";
 
 const journal = { etcd: "none", hasEtcd: false, lostNodes: ["wk"], backups: {} };
 
@@ -66,4 +69,25 @@ describe("the plan of a recovery", () => {
     );
     assert.match(missing[0]?.reason ?? "", /restore luna --volume a\/saved --at 2026-01-02T03:04:05Z/);
   });
+});
+
+describe("a silent node whose VM is not listed", () => {
+  for (const [why, node, configured, isUsed, expected] of [
+    ["its ID is free", "pve1", "pve1", false, "lost"],
+    ["its host was removed", "pve2", "pve2", false, "lost"],
+    ["the token cannot see it", "pve1", "pve1", true, "unknown"],
+    ["the endpoint has other hosts", "other", "pve1", false, "unknown"],
+  ] as const) {
+    it(`is ${expected} if ${why}`, async () => {
+      const api: Client = {
+        async call<T>(_: string, path: string) {
+          if (isUsed && path === "/cluster/nextid?vmid=100") throw new Error("VM 100 already exists");
+          return (path === "/nodes" ? [{ node, status: "online" }] : []) as T;
+        },
+      };
+      const inventory = () => observe(() => readInventory(api));
+      const known = { cluster: "luna", vms: new Map(), inventory, api: async () => api, hosts: [configured] };
+      assert.equal((await findVm({ name: "cp", vmId: 100, host: "pve1" }, known)).state, expected);
+    });
+  }
 });

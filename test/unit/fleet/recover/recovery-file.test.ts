@@ -84,6 +84,13 @@ describe("the recovery files in a bucket", () => {
     });
   }
 
+  it("are not hidden by a stale state after the right machine has saved another file", async () => {
+    await save({}, { luna: at(5) });
+    assert.ok(await save({ luna: at(4) }, { luna: at(7) }));
+    assert.equal(await save({ luna: at(5) }, { luna: at(5) }), undefined);
+    assert.ok(await save({ luna: at(7) }, { luna: at(8) }));
+  });
+
   it("continue once a missing state is back", async () => {
     await save({}, { shared: at(1), luna: at(2) });
     assert.ok(await save({ luna: at(2) }, { luna: at(3) }));
