@@ -104,7 +104,7 @@ export async function findVm(
   }
   // Another guest has taken its ID.
   if (listed.value.guests.some((each) => isSameVm(each, vm))) return { state: "lost" };
-  // The endpoint of a standalone host that was removed cannot be asked.
+  // A standalone host that was removed has no endpoint.
   if (!found.includes(host)) return { state: "lost" };
   const free = await observe(async () => clientOf(await api(), host).call("GET", `/cluster/nextid?vmid=${vm.vmId}`));
   return free.isKnown ? { state: "lost" } : silent(`the token may lack VM.Audit for its VM: ${free.reason}`);
