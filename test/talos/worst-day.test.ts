@@ -10,8 +10,9 @@
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { delimiter, dirname, join } from "node:path";
 import { generateIdentity, identityToRecipient } from "age-encryption";
+import { testTool } from "../../tools/test-tools.js";
 import { type OutsideBucket, startBucket } from "./support/bucket.ts";
 import { driver } from "./support/driver.ts";
 import { Laptop } from "./support/laptop.ts";
@@ -19,6 +20,7 @@ import { vendorLocalCharts } from "./support/local-charts.ts";
 import { runScheduledJobs } from "./support/scheduled-jobs.ts";
 import { Shop, type ShopData, shopAddon } from "./support/shop.ts";
 import { ipv4Network, realCluster, removeAfterSuite } from "./support/suite.ts";
+import { within } from "./support/wait.ts";
 
 const settings = {
   network: ipv4Network,
@@ -107,14 +109,21 @@ describe("the worst day on real Talos", () => {
   });
 
   it("shows the backups in the status", async () => {
-    console.log(await laptop.orrery("status luna"), await laptop.orrery("status luna --json"));
+    const { stacks, recoveryFile } = JSON.parse(await laptop.orrery("status luna --json"));
+    assert.equal(recoveryFile.state, "current");
+    assert.deepEqual(
+      stacks[0].summary.data.items.map(({ name, backup }: Record<string, string>) => `${name} ${backup}`),
+      ["data-openbao-0 found", "openbao found", "files found", "orders found", "orders-1 found"],
+    );
   });
 
   it("passes the drill, which leaves nothing behind", async () => {
     const objects = () => cluster.kubectl("get", "pvc,clusters,replicationdestinations", "-A", "--output=name");
     const before = await objects();
-    console.log(await laptop.orrery(`drill luna --key ${pathOf("key.txt")}`));
-    assert.equal(await objects(), before);
+    const PATH = [dirname(testTool("etcd")), process.env.PATH].join(delimiter);
+    const output = await laptop.orrery(`drill luna --key ${pathOf("key.txt")}`, { PATH });
+    for (const item of ["shop/files", "shop/orders", "openbao/openbao"]) assert.ok(output.includes(item), item);
+    await within(120, async () => assert.equal(await objects(), before));
     assert.deepEqual(await shop.read(), JSON.parse(read("data.json")));
   });
 
@@ -124,7 +133,7 @@ describe("the worst day on real Talos", () => {
     const before = await observe();
     laptop.lose();
     await laptop.cloneSite();
-    console.log(await recover());
+    await recover();
     await saveCredentials();
     assert.deepEqual(await observe(), before);
     await assertNoChanges();
@@ -142,7 +151,7 @@ describe("the worst day on real Talos", () => {
   });
 
   it("recovers the files, the rows and the secret before the application starts", async () => {
-    console.log(await recover());
+    await recover();
     await saveCredentials();
     const data: ShopData = JSON.parse(read("data.json"));
     assert.deepEqual(await shop.read(), data);
