@@ -108,7 +108,8 @@ function claim(name: string, namespace: string, storageClass: unknown, size?: un
 
 function storageClass(name: string, provisioner: string, reclaimPolicy = "Delete", isDefault = false) {
   const metadata = { name, ...(isDefault ? { annotations: { [defaultClass]: "true" } } : {}) };
-  return { apiVersion: "storage.k8s.io/v1", kind: "StorageClass", metadata, provisioner, reclaimPolicy };
+  const binding = provisioner === "openebs.io/local" ? { volumeBindingMode: "WaitForFirstConsumer" } : {};
+  return { apiVersion: "storage.k8s.io/v1", kind: "StorageClass", metadata, provisioner, reclaimPolicy, ...binding };
 }
 
 function numbered(name: string, count: number): string[] {

@@ -9,7 +9,7 @@ import { type Connect, encodedData, reachable } from "./api.ts";
 import { ApiError } from "./errors.ts";
 import { noteProvider } from "./managers.ts";
 import { serverSideApplied } from "./server-side-apply.ts";
-import { waitFor } from "./wait-for.ts";
+import { isNeverPending, waitFor } from "./wait-for.ts";
 
 /** Number of retries if an object's kind or namespace does not exist. The delay doubles each time. */
 const retries = 5;
@@ -49,6 +49,10 @@ export function objectType(world: World, connect: Connect): ResourceType {
           const live = api.apply(serverSideApplied(api.live(object), undefined, object));
           noteProvider(api, live);
           world.record("kubernetes.create", idOf(live), { kind: live.kind });
+          if (isNeverPending(api, live)) {
+            const state = { id: idOf(live), outputs: outputsOf(inputs, live) };
+            throw new PartialFailure(`Timeout occurred polling for '${live.metadata.name}'`, state);
+          }
           return settled(live, inputs, `resource "${context.urn}" was successfully created, but `, context);
         } catch (error) {
           const reason = error instanceof ApiError ? error.reason : undefined;

@@ -7,7 +7,7 @@
 import { valueAt } from "../../config/schema-tree.ts";
 import type { KubernetesObject } from "../talos/interface.ts";
 import type { World } from "../world/world.ts";
-import type { Connection } from "./api.ts";
+import type { ClusterApi, Connection } from "./api.ts";
 import { conditionsOf as statusConditions } from "./fields.ts";
 
 const defaultTimeoutSeconds = 600;
@@ -45,6 +45,13 @@ export async function waitFor(
     return live !== undefined && conditions.every((condition) => condition(live));
   };
   return (await world.clock.until(fulfilled, 1000 * seconds)) ? undefined : "timed out waiting for the condition";
+}
+
+/** After it has created a PVC whose class waits for a pod, the provider only accepts the phase Pending (awaiters.go). */
+export function isNeverPending(api: ClusterApi, { kind, metadata, spec, status }: KubernetesObject): boolean {
+  if (kind !== "PersistentVolumeClaim" || status?.phase !== "Bound") return false;
+  const mode = api.get("storage.k8s.io/v1", "StorageClass", spec.storageClassName)?.volumeBindingMode;
+  return mode === "WaitForFirstConsumer" && annotation(metadata, "skipAwait") !== "true";
 }
 
 /** Parses `condition=...` and `jsonpath=...`. @throws Error for any other format */

@@ -2,6 +2,7 @@ import type { AddonPlan } from "../../../catalogue/addon.ts";
 import { withDataAlerts } from "../../../catalogue/addons/kube-prometheus-stack/data-alerts.ts";
 import { withBucketPolicies } from "../../../catalogue/plan/bucket-policy.ts";
 import { withRestoreOrder } from "../../../catalogue/plan/restore-order.ts";
+import { withRestoredClaims } from "../../../catalogue/plan/restored-claims.ts";
 import type { ClusterConfig, Problem, SharedConfig } from "../../../config/index.ts";
 import type { DataBackups } from "../../../operations/backup/data/record.ts";
 import { planItems } from "./items.ts";
@@ -21,6 +22,6 @@ export function planBackups(
   return {
     backups,
     problems,
-    addons: withDataAlerts(ordered, cluster, backups, config.provided),
+    addons: withDataAlerts(withRestoredClaims(ordered, backups.items), cluster, backups, config.provided),
   };
 }
