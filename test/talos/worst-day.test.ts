@@ -59,9 +59,11 @@ async function saveCredentials(): Promise<void> {
   }
 }
 
-async function assertNoChanges(): Promise<void> {
+async function plannedChanges(): Promise<string[]> {
   const { stacks } = JSON.parse(await laptop.orrery("preview luna --only --refresh --json"));
-  assert.deepEqual(stacks.at(-1).changes, []);
+  return stacks
+    .at(-1)
+    .changes.map(({ operation, urn }: Record<"operation" | "urn", string>) => `${operation} ${urn.split("::").at(-1)}`);
 }
 
 /** Writes new data, and returns all data after the scheduled jobs have run. */
@@ -101,7 +103,7 @@ describe("the worst day on real Talos", () => {
     await laptop.orrery("up --yes");
     await laptop.push();
     await saveCredentials();
-    await assertNoChanges();
+    assert.deepEqual(await plannedChanges(), []);
   });
 
   it("backs up files, rows and a secret with the scheduled jobs", async () => {
@@ -136,7 +138,7 @@ describe("the worst day on real Talos", () => {
     await recover();
     await saveCredentials();
     assert.deepEqual(await observe(), before);
-    await assertNoChanges();
+    assert.deepEqual(await plannedChanges(), []);
   });
 
   it("clones the site after the loss of the hosts, the node, its disks, the site and the home folder", async () => {
@@ -156,7 +158,7 @@ describe("the worst day on real Talos", () => {
     const data: ShopData = JSON.parse(read("data.json"));
     assert.deepEqual(await shop.read(), data);
     assert.deepEqual(await shop.foundAtStart(), { files: data.files, rows: data.rows });
-    await assertNoChanges();
+    assert.deepEqual(await plannedChanges(), []);
   });
 
   it("keeps the old backups after the next scheduled jobs", async () => {
@@ -185,6 +187,7 @@ describe("the worst day on real Talos", () => {
 
   it("continues to back up what has been restored", async () => {
     writeFileSync(pathOf("data.json"), JSON.stringify(await workForADay()));
-    await assertNoChanges();
+    // The database is a new object, whose UID this step records.
+    assert.deepEqual(await plannedChanges(), ["update luna-backups-schedule"]);
   });
 });

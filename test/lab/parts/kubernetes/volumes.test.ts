@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { annotated } from "../../../../facts/annotated.ts";
 import { releaseToken } from "../../../../lab/kubernetes/release.ts";
 import type { Properties } from "../../../../lab/protocol/properties.ts";
 import { openRig, type Rig } from "./rig.ts";
@@ -33,6 +34,19 @@ describe("volumes of the lab's Kubernetes", () => {
     await uninstall("minio");
     assert.deepEqual(phases("persistentvolumeclaims"), bound);
     assert.deepEqual(deleted(), []);
+  });
+
+  it("are only adopted without a wait if they are bound and their class waits for a pod", async () => {
+    const api = rig.kubernetes.api("luna");
+    const binding = { provisioner: "example.net/local", volumeBindingMode: "WaitForFirstConsumer" };
+    api.create({ apiVersion: "storage.k8s.io/v1", kind: "StorageClass", metadata: { name: "local" }, ...binding });
+    const metadata = { name: "files", namespace: "data" };
+    const claim = { apiVersion: "v1", kind: "PersistentVolumeClaim", metadata, spec: { storageClassName: "local" } };
+    api.create(claim);
+    assert.deepEqual(phases("persistentvolumeclaims"), [["files", "Bound"]]);
+    const token = "kubernetes:core/v1:PersistentVolumeClaim";
+    await assert.rejects(rig.create(token, claim), /Timeout occurred polling/);
+    await rig.create(token, annotated(claim, { "pulumi.com/skipAwait": "true" }));
   });
 
   it("are deleted together with the namespace of their claims", async () => {
