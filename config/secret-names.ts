@@ -8,8 +8,9 @@ const certain =
 
 const likely = /token|secret[-_]?(id|key)|(api|auth|access|license)[-_]?key|(client|role)[-_]?id/i;
 
+/** `authoritySecret` and `existingSecret` have the name of a Secret. */
 const likelyEnd =
-  /(secret|credentials?|(?<!by|com)pass|passwd|passphrase|privatekey|pwd|psk|ticket|signature|_key(_id)?)$/i;
+  /((?<!authority|existing)secret|credentials?|(?<!by|com)pass|passwd|passphrase|privatekey|pwd|psk|ticket|signature|_key(_id)?)$/i;
 
 const possible = /passw|passphrase|secret|token|credential|private|(api|auth|access|license)[-_]?key/i;
 
