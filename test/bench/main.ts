@@ -11,14 +11,14 @@ import { measureRecovery } from "./recovery.ts";
 import { aimsTable, linesOf } from "./report.ts";
 import { measureSnapshot, type SnapshotMemory } from "./snapshot-memory.ts";
 
-const help = `Measures the packed package in sites in the lab. Takes about 25 minutes on two cores.
+const help = `Measures the packed package in sites in the lab. Takes more than 20 minutes on two cores.
 
 Usage
   npm run bench [-- options]
 
 Options
   --quick               6 nodes and 3 clusters, one run each; writes no page
-  --recovery            only the recovery of 6 nodes; writes no page
+  --recovery            only the recovery of 6 nodes and the memory for snapshots; writes no page
   --nodes <list>        sizes of one cluster (default 6,30,60)
   --clusters <list>     numbers of clusters (default 3,10,100)
   --cluster-nodes <n>   nodes of each of these clusters (default 1)
@@ -67,14 +67,14 @@ async function run(): Promise<void> {
     const hasRecovery = values.recovery || !(quick || tarball);
     if (hasRecovery) print("first `up` and `recover`, in real time");
     const recovery = hasRecovery ? await measureRecovery(join(folder, "recovery")) : undefined;
-    if (values.recovery) return console.log(aimsTable(linesOf({ nodes, clusters, recovery })));
-    print("plain `pulumi preview`");
-    const plainPreview = await measurePlainPreview(join(folder, "plain"), runs);
     print("memory for snapshots");
     const snapshots: SnapshotMemory[] = [];
-    for (const sizeMiB of quick || tarball ? [] : [100, 1000]) {
+    for (const sizeMiB of hasRecovery ? [100, 1000] : []) {
       snapshots.push(await measureSnapshot(join(folder, "snapshot"), sizeMiB));
     }
+    if (values.recovery) return console.log(aimsTable(linesOf({ nodes, clusters, recovery, snapshots })));
+    print("plain `pulumi preview`");
+    const plainPreview = await measurePlainPreview(join(folder, "plain"), runs);
     // Results are kept even if a later size fails.
     const keep = () => {
       const results = { nodes, clusters, plainPreview, recovery, snapshots, tarball };
