@@ -170,7 +170,7 @@ export class EngineStack {
     this.purpose = { unprotected: engine.settings.lab !== undefined };
   }
 
-  /** Makes the command save the recovery file when it ends. */
+  /** Records the change, so that the command saves the recovery file when it ends. */
   noteChange(): void {
     if (!this.engine.changed.has(this.name)) this.engine.changed.set(this.name, this);
   }

@@ -54,7 +54,7 @@ export interface ClustersRequest extends ProjectRequest {
 /** A deployed cluster. It has no picture if its state was not read. */
 export type FoundCluster = HostedCluster & { picture?: ClusterPicture; conditions: () => Promise<Condition[]> };
 
-/** What Proxmox VE has answered at the start. It has no field if no host is used. */
+/** The first answer of Proxmox VE. It has no field if no host is used. */
 export interface FirstAnswer {
   inventory?: Inventory;
   problem?: string;

@@ -197,7 +197,7 @@ export class NodeHooks {
     return this.lock.step(async () => work(await this.operations()));
   }
 
-  /** Lets a preview notice where `up` runs a {@link step}. */
+  /** Records in a preview where `up` runs a {@link step}. */
   private withPreviewedSteps(kind: string, hooks: pulumi.ResourceHookBinding): pulumi.ResourceHookBinding {
     if (!this.isPreview) return hooks;
     const note = resourceHook(`${this.name}-${kind}-step`, () => this.repairs.noteUpdate(), { onDryRun: true });

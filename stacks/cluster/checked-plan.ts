@@ -71,7 +71,7 @@ export async function checkedPlan(
   };
 }
 
-/** What a run is for, and the versions that it starts from and stops at. */
+/** The kind of a run, and the versions that it starts from and stops at. */
 interface Target {
   kind: RunKind;
   pause?: Awaited<ReturnType<typeof pauseAtCanaries>>;

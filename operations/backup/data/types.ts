@@ -1,4 +1,4 @@
-/** What the program and the commands know about the backups of applications' data. */
+/** Types for the backups of applications' data, which the program and the commands share. */
 import type { Kubectl } from "../../clients/kubectl.ts";
 import type { StoreAccess } from "../store.ts";
 

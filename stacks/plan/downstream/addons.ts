@@ -72,7 +72,7 @@ export function addonPaths({ clusters, addons: common }: DownstreamConfig, entri
           // A missing setting belongs to the clusters that lack it.
           return prefixOf(isThere || concerned === "" ? name : concerned);
         };
-        // The files of add-ons, also those of users, name settings by their paths in a cluster of its own.
+        // Add-ons, including those of users, name settings by their paths in `orrery:cluster`.
         const text = hint?.replace(/\baddons\.([a-z0-9-]+)/g, (_, name: string) => `${prefixIn(name)}.${name}`);
         const other = /^labels\b/.test(path) ? `${pathOf(["downstream", "clusters", cluster])}.${path}` : path;
         return {

@@ -1,4 +1,4 @@
-/** Lets the controllers start their scheduled backups now: the shortest interval in a stack file is an hour. */
+/** Moves the scheduled backups forward: the shortest interval in a stack file is an hour. */
 import type { RealCluster } from "./cluster.ts";
 import { within } from "./wait.ts";
 

@@ -28,7 +28,7 @@ const samples: Samples = {
   sharedStack: ["shared"],
 };
 
-/** What a user writes for the placeholders whose values the parser checks. */
+/** Values for the placeholders that the parser checks. */
 const placeholders: Record<string, string> = {
   "<key>": await identityToRecipient(await generateIdentity()),
   "<time>": "2026-01-02T03:04:05Z",
