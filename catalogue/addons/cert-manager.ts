@@ -33,7 +33,7 @@ const apiVersion = "cert-manager.io/v1";
 
 export default defineAddon({
   description: "certificates from the cluster's own authority, ACME, Vault or OpenBAO",
-  tested: "process",
+  tested: "pods",
   sources: [
     "https://github.com/cert-manager/cert-manager, v1.19.6 and v1.21.1: deploy/charts/cert-manager/values.yaml",
     "https://cert-manager.io/docs/releases/: 1.19 supports Kubernetes 1.31 to 1.35, 1.21 supports 1.33 to 1.36",

@@ -11,7 +11,7 @@ const operator = {
 
 export default defineAddon({
   description: "operator for PostgreSQL clusters",
-  tested: "process",
+  tested: "pods",
   sources: [
     "https://github.com/cloudnative-pg/charts, cloudnative-pg-v0.26.1 (1.27.1) and cloudnative-pg-v0.29.0 (1.30.0): charts/cloudnative-pg/values.yaml, templates/crds/crds.yaml",
     "https://github.com/cloudnative-pg/cloudnative-pg, pkg/certs/certs.go, internal/configuration/configuration.go: certificates of databases",

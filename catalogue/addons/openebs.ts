@@ -20,7 +20,7 @@ const settings = z.strictObject({
 
 export default defineAddon({
   description: "volumes in a folder on the pod's node",
-  tested: "objects",
+  tested: "pods",
   sources: [
     "https://github.com/openebs/dynamic-localpv-provisioner, localpv-provisioner 4.1.1: deploy/helm/charts/values.yaml, Chart.yaml, which names no Kubernetes version",
     "https://github.com/openebs/dynamic-localpv-provisioner, v4.0.0: deploy/helm/charts/templates/, docs/quickstart.md: Kubernetes 1.16 and newer",

@@ -9,7 +9,7 @@ const settings = z.strictObject({
 /** The project's own releases do not support Kopia; the fork in `volsync-kopia` does. */
 export default defineAddon({
   description: "volume backups and replication with Restic, Rclone, rsync or Syncthing",
-  tested: "objects",
+  tested: "pods",
   sources: [
     "https://github.com/backube/volsync, v0.16.0: helm/volsync/values.yaml, templates/, README.md: needs the snapshot controller",
     "https://github.com/backube/volsync, v0.16.0: helm/volsync/Chart.yaml: every Kubernetes 1 from 1.20 on",

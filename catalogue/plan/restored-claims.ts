@@ -3,7 +3,7 @@ import type { BackupItem } from "../../operations/backup/data/types.ts";
 import type { AddonPlan, KubernetesObject } from "../addon.ts";
 
 /**
- * Lets Pulumi adopt the PVCs that a restore creates. If a class binds its volumes at the first pod, the provider waits
+ * Allows Pulumi to adopt the PVCs that a restore creates. If a class binds its volumes at the first pod, the provider waits
  * until a new PVC is pending, but a restored one is bound.
  * Source: github.com/pulumi/pulumi-kubernetes, v4.32.0: provider/pkg/await/awaiters.go.
  */

@@ -60,7 +60,7 @@ const { name, tlsSecret, setUpMap, unsealSecret, adminSecret } = openbaoNames;
 
 export default defineAddon({
   description: "secret store with certificate authority and injector, highly available, with integrated storage",
-  tested: "process",
+  tested: "pods",
   sources: [
     "https://github.com/openbao/openbao-helm, openbao-0.29.2 (2.6.2): charts/openbao/values.yaml, templates/, Chart.yaml: Kubernetes 1.30 and newer",
     "https://github.com/openbao/openbao, v2.6.2: website/content/docs/configuration/: seal/static.mdx, self-init.mdx, storage/raft.mdx, audit.mdx; command/server.go: Initialize",

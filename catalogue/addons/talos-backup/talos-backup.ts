@@ -16,7 +16,7 @@ const role = "os:etcd:backup";
 
 export default defineAddon({
   description: "scheduled, encrypted snapshots of etcd in an S3 bucket, with retention and an alert",
-  tested: "objects",
+  tested: "pods",
   sources: [
     "https://github.com/siderolabs/talos-backup, 0b3984d: cronjob.sample.yaml, pkg/config/service.go, pkg/s3/s3.go",
     "https://rclone.org/commands/rclone_delete/ and https://rclone.org/s3/",
