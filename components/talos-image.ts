@@ -124,8 +124,11 @@ export class TalosImage extends pulumi.ComponentResource {
       const exists = registered?.made ?? resource.id;
       made.push(exists);
       const pin = async () => records?.pin(reference, source, httpFactoryOf(release) !== undefined) ?? reference;
-      // The digest is known once the installer exists. A preview only waits for that if its plan is saved.
-      const pinned = records ? (records.isOffline() && !savesPlan() ? resource.urn : exists).apply(pin) : pin();
+      // The digest is known once the installer exists. A preview needs the configurations of an upgrade before that, and
+      // the SDK calls no function of a provider whose arguments depend on a new resource.
+      const isDeployed = records?.exists(registered?.name ?? `${child}-build`);
+      const isEarly = !records || (records.isOffline() && !isDeployed && !savesPlan());
+      const pinned = isEarly ? pin() : (isDeployed && records.isOffline() ? resource.urn : exists).apply(pin);
       for (const machine of machines) references[machine] = pinned;
     }
     for (const { name: machine, installer } of [...metal, ...vms]) if (installer) references[machine] = installer;
@@ -139,9 +142,10 @@ export class TalosImage extends pulumi.ComponentResource {
   /** Registers the schematic with the factory, and compares the returned ID with the one that all names contain. */
   private register(name: string, schematic: Schematic, id: string) {
     const { host, provider } = this.factory ?? {};
+    // Another factory needs another resource, because the provider only registers a schematic when it is created.
+    const resourceName = host ? `${name}-schematic-${host}` : `${name}-schematic`;
     const resource = new SchematicResource(
-      // Another factory needs another resource, because the provider only registers a schematic when it is created.
-      host ? `${name}-schematic-${host}` : `${name}-schematic`,
+      resourceName,
       { schematic: schematicYaml(schematic) },
       { parent: this, provider },
     );
@@ -149,7 +153,7 @@ export class TalosImage extends pulumi.ComponentResource {
       if (answer === id) return answer;
       throw new pulumi.RunError(`the Image Factory returned the ID ${answer} for the schematic instead of ${id}`);
     });
-    return { resource, made };
+    return { resource, made, name: resourceName };
   }
 
   private download(

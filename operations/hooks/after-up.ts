@@ -9,3 +9,11 @@ export function afterUp<T>(value: T): T | string {
 export function savesPlan(): boolean {
   return pulumi.runtime.isDryRun() && Boolean(process.env.ORRERY_SAVE_PLAN);
 }
+
+/** Returns the value of an output. @throws Error with this message if a preview does not know it */
+export async function requireKnown(output: pulumi.Output<string>, message: string): Promise<string> {
+  const known: string[] = [];
+  // This resolves for an unknown value too, after `apply` has been called or skipped.
+  await pulumi.isSecret(output.apply((value) => known.push(value)));
+  return known[0] ?? Promise.reject(new Error(message));
+}

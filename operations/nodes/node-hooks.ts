@@ -21,6 +21,7 @@ import type { PublicValues } from "../configuration/public-values.ts";
 import type { DeployedStack } from "../guards/deployed-stack.ts";
 import { replacedMachine } from "../guards/replacement-hooks.ts";
 import { vipHolder } from "../health/vip.ts";
+import { requireKnown, savesPlan } from "../hooks/after-up.ts";
 import { endsWithEngine } from "../hooks/ends-with-engine.ts";
 import {
   deletionLog,
@@ -110,13 +111,17 @@ export class NodeHooks {
     this.upgradeTimes = deployed?.upgradeTimes;
     const reportUpgrade = upgradeLog(component);
     const values = { publicOf: args.publicValues, report: valuesLog(args.resourceOf) };
+    const isSavedPlan = savesPlan();
     this.operations = once(
       AsyncResource.bind(
         async () =>
           new NodeOperations({
             ...{ ...args, log, report, progress, lock: this.lock, proxmox: this.proxmox, deployed: await args.state },
             cluster: await locateNodes(cluster, await args.state),
-            machineConfiguration: (node) => whenKnown(configurations.get(node) ?? pulumi.output("")),
+            machineConfiguration: (node) => {
+              const text = configurations.get(node) ?? pulumi.output("");
+              return isSavedPlan ? requireKnown(text, `the installer of ${node} does not exist yet`) : whenKnown(text);
+            },
             values,
             reportUpgrade,
             snapshot: {
@@ -322,7 +327,7 @@ export class NodeHooks {
     if (isMissing(node)) return undefined;
     // If the cluster's secrets are recreated, their values are unknown before the update.
     const known = Promise.all([options.machineConfiguration(node), options.cluster.talosconfig()]);
-    const given = await Promise.race([known, sleep(knownWithinMs, undefined, { ref: false })]);
+    const given = await Promise.race([known.catch(() => undefined), sleep(knownWithinMs, undefined, { ref: false })]);
     return given ? configurationPreview.describe(node) : unknownChange("its configuration depends on results of `up`");
   }
 

@@ -51,10 +51,13 @@ describe("`pulumi preview --save-plan`, followed by `pulumi up --plan`", () => {
   it("adds and upgrades a bare-metal node, whose installers get digests", async () => {
     process.env.ORRERY_SAVE_PLAN = "1";
     const node = { role: "worker", suffix: 31, maintenanceAddress: "10.102.0.131", installDisk: "/dev/nvme0n1" };
-    for (const extensions of [[], ["siderolabs/iscsi-tools"]]) {
-      set({ metal: [{ ...node, extensions }] });
-      await deploy("luna");
-    }
+    set({ metal: [node] });
+    await deploy("luna");
+    site.edit("shared", ({ releases }) => {
+      for (const release of Object.values(releases)) release.extensions.push("siderolabs/iscsi-tools");
+    });
+    await deploy("shared");
+    await deploy("luna");
     delete process.env.ORRERY_SAVE_PLAN;
     await deploy("luna");
   });
