@@ -1,6 +1,6 @@
 /**
  * How to find and recognize an object whose creation has lost its response. The fleet program adopts such an object
- * (`fleet/resume`), and the program alone deletes it (`machines/proxmox/leftovers.ts`). Both leave all others unchanged.
+ * (`fleet/state-repair`), and the program alone deletes it (`machines/proxmox/leftovers.ts`). Both leave all others unchanged.
  */
 import { isObject } from "../config/is-object.ts";
 import { settingsIn } from "./api-settings.ts";
@@ -89,6 +89,7 @@ export function marksOf(type: string): string[] | undefined {
 
 export function identityOf(resource: Resource, resources: Resource[]): string | undefined {
   const inputs = resource.inputs ?? {};
+  if (resource.type === types.vm && inputs.template === true) return text(resource.id) ?? text(inputs.vmId);
   const known = objectTypes[resource.type];
   if (known) return known.id(inputs, resources);
   if (!isOfFamily(resource.type, "kubernetes")) return undefined;

@@ -2,12 +2,15 @@ import { rmSync } from "node:fs";
 import type { ProxmoxServer } from "../../config/host-groups.ts";
 import { marksOf } from "../../facts/lost-objects.ts";
 import { isOfFamily } from "../../facts/resource-types.ts";
+import { readInventory } from "../../machines/proxmox/vm-inventory.ts";
+import { proxmoxOf } from "../access/proxmox.ts";
 import type { EngineStack, OperationOptions } from "../engine/engine.ts";
 import { type DeploymentResource, type ExportedState, resourcesOf, withResources } from "../state/format.ts";
 import { requireRightEndpoints, withEndpoints, withoutMisreadVms } from "./endpoints.ts";
 import { breakStaleLocks } from "./locks.ts";
 import { readNotes, withNotes, writeNotes } from "./pending-creations.ts";
 import { type Repair, removeForeignObjects, repair, withUnfinishedInstall } from "./repair.ts";
+import { withTemplateIds } from "./templates.ts";
 import { withoutLostDisks } from "./vm-disks.ts";
 
 /** Resolved operations of an interrupted run, by URN. */
@@ -41,7 +44,10 @@ export async function settle(
   // Another run may have finished in the meantime, so the state is read again.
   const exported = await stack.state.read();
   const moved = corrected(exported);
-  const before = withNotes(moved ?? exported, notes);
+  const before = await withTemplateIds(withNotes(moved ?? exported, notes), async () => {
+    const api = await proxmoxOf(stack.engine, stack.name, server);
+    return (await readInventory(api)).guests;
+  });
   // An import removes interrupted operations. Those are resolved with the new endpoint.
   if (moved && isSettled(repair(before))) await stack.state.replace(exported, moved);
   return settleState(stack, exported, before, options);

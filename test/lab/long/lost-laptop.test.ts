@@ -27,7 +27,7 @@ const key = await generateIdentity();
 const publicKey = await identityToRecipient(key);
 
 describe("a site whose laptop is lost", function () {
-  this.bail(true).timeout(600_000);
+  this.timeout(600_000);
   const [site, outside] = [new TestSite(), new TestSite([])];
   const home = join(outside.folder, "home");
   const backend = join(home, ".orrery/sites/orrery-0a1b2c3d");

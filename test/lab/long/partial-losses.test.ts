@@ -27,7 +27,7 @@ async function recoverIn({ folder }: TestSite, key: string): Promise<Recovery["c
 }
 
 describe("recover, for a cluster of VMs", function () {
-  this.bail(true).timeout(600_000);
+  this.timeout(600_000);
   const site = new TestSite();
   const place = { lab: true, folder: site.folder };
   const outcome = async () => JSON.stringify(await recoverIn(site, key));

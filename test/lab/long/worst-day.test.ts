@@ -23,7 +23,7 @@ const claim = (name: string) => ({
 });
 
 describe("sol after the loss of its hosts and of the laptop", function () {
-  this.bail(true).timeout(900_000);
+  this.timeout(900_000);
   const site = new TestSite(["shared", "sol"]);
   const lab = join(site.folder, ".orrery/lab");
   const backups = () => new LabBucket(lab, "backups").list().map((each) => each.key);
@@ -36,7 +36,9 @@ describe("sol after the loss of its hosts and of the laptop", function () {
   /** Runs `recover`, and kills it with its engine as soon as it has reached a step. */
   async function killAt(isReached: (output: string) => boolean): Promise<void> {
     const args = [join(projectFolder, "fleet/main.ts"), "recover", "--key", key, "--lab", "--folder", site.folder];
-    const child = spawn(process.execPath, args, { detached: true });
+    // Other tests save time without checkpoints, but users have them.
+    const env = { ...process.env, PULUMI_SKIP_CHECKPOINTS: "false" };
+    const child = spawn(process.execPath, args, { detached: true, env });
     let output = "";
     for (const stream of [child.stdout, child.stderr]) stream.on("data", (text) => (output += text));
     const watch = setInterval(() => {

@@ -171,7 +171,7 @@ describe("fleet/work-copy", () => {
   });
 });
 
-describe("fleet/resume: sidecars", () => {
+describe("fleet/state-repair: sidecars", () => {
   const folder = mkdtempSync(join(tmpdir(), "orrery-sidecars-"));
   after(() => rmSync(folder, { recursive: true }));
 

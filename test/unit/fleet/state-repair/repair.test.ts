@@ -16,7 +16,7 @@ function resource(type: string, name: string, inputs: Record<string, unknown>, i
 const vnet = resource("proxmoxve:sdn/vnet:Vnet", "luna-vnet", { resourceId: "vnet102", zone: "evpnz1" }, "vnet102");
 const secret = { "4dabf18193072939515e22adb298388d": "1b47061264138c4ac30d75fd1eb44270", ciphertext: "v1:x" };
 
-describe("fleet/resume: identities", () => {
+describe("fleet/state-repair: identities", () => {
   const table: [string, Record<string, unknown>, string | undefined][] = [
     ["proxmoxve:index/vmLegacy:VmLegacy", { vmId: 102011, nodeName: "pve01" }, "102011"],
     ["proxmoxve:sdn/vnet:Vnet", { resourceId: "vnet102", zone: "evpnz1" }, "vnet102"],
@@ -63,7 +63,7 @@ describe("fleet/resume: identities", () => {
   }
 });
 
-describe("fleet/resume: repair", () => {
+describe("fleet/state-repair: repair", () => {
   const vm = resource("proxmoxve:index/vmLegacy:VmLegacy", "lunacp01", { vmId: 102011, password: secret });
   const applier = resource("proxmoxve:sdn/applier:Applier", "luna-apply", {});
 

@@ -33,7 +33,7 @@ const vnet = resource(
   { id: "vnet102", outputs: {} },
 );
 
-describe("fleet/resume: ownership", () => {
+describe("fleet/state-repair: ownership", () => {
   const cases: [string, string, Bag, Bag, string | undefined][] = [
     ["a VM with the cluster's tags", types.vm, vm, { ...vm, tags: ["talos", "luna"], started: false }, undefined],
     ["a VM with another name", types.vm, vm, { ...vm, name: "web" }, 'its name is "web", not "lunacp03"'],
@@ -90,7 +90,7 @@ describe("fleet/progress: failed creations", () => {
   });
 });
 
-describe("fleet/resume: creations with a lost response", () => {
+describe("fleet/state-repair: creations with a lost response", () => {
   const folder = mkdtempSync(join(tmpdir(), "orrery-takeover-"));
   after(() => rmSync(folder, { recursive: true }));
   const options = { onEvent: () => {}, signal: new AbortController().signal };
