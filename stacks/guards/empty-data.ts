@@ -5,7 +5,7 @@ import { storeSecretName } from "../../catalogue/addons/talos-backup/backup-stor
 import { valueAt } from "../../config/schema-tree.ts";
 import type { KubernetesObject } from "../../facts/facts.ts";
 import { isOfFamily } from "../../facts/resource-types.ts";
-import { apiVersion, type Place, hasDatabase } from "../../operations/backup/data/postgres/cluster.ts";
+import { apiVersion, hasDatabase, type Place } from "../../operations/backup/data/postgres/cluster.ts";
 import { generationsOf } from "../../operations/backup/data/postgres/generations.ts";
 import { hookLog, refusalHook, valueForHook } from "../../operations/hooks/hooks.ts";
 import { observe } from "../../operations/picture/observation.ts";
