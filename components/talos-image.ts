@@ -126,9 +126,9 @@ export class TalosImage extends pulumi.ComponentResource {
       const pin = async () => records?.pin(reference, source, httpFactoryOf(release) !== undefined) ?? reference;
       // The digest is known once the installer exists. A preview needs the configurations of an upgrade before that, and
       // the SDK calls no function of a provider whose arguments depend on a new resource.
-      const isDeployed = records?.exists(registered?.name ?? `${child}-build`);
-      const isEarly = !records || (records.isOffline() && !isDeployed && !savesPlan());
-      const pinned = isEarly ? pin() : (isDeployed && records.isOffline() ? resource.urn : exists).apply(pin);
+      const isStored = records?.isOffline() && records.exists(registered?.name ?? `${child}-build`);
+      const isEarly = !records || (records.isOffline() && !isStored && !savesPlan());
+      const pinned = isEarly ? pin() : (isStored ? resource.urn : exists).apply(pin);
       for (const machine of machines) references[machine] = pinned;
     }
     for (const { name: machine, installer } of [...metal, ...vms]) if (installer) references[machine] = installer;
