@@ -18,6 +18,7 @@ import { parseDuration } from "../../talos/duration.ts";
 import type { KubernetesObject, Yaml } from "../../talos/interface.ts";
 import { policyRefusal } from "../admission-policies.ts";
 import type { ClusterApi } from "../api.ts";
+import { ApiError } from "../errors.ts";
 import { condition, pathOf } from "../fields.ts";
 import { groupVersionOf } from "../kinds.ts";
 import type { GitState, Problem } from "../state.ts";
@@ -154,7 +155,12 @@ function applyTree(
       const fields = api.takeFromKubectl(each);
       const earlier = before.get(pathOf(each));
       const owned = fields ? (mergeValues(earlier ?? {}, fields) as KubernetesObject) : earlier;
-      put(api, state, each, owned);
+      try {
+        put(api, state, each, owned);
+      } catch (error) {
+        if (!(error instanceof ApiError)) throw error;
+        return { reason: "ReconciliationFailed", message: `${pathOf(each)} apply failed: ${error.message}` };
+      }
     }
   }
   const gone = stale(state, desired);
