@@ -88,7 +88,7 @@ describe("standalone hosts in the lab", () => {
     for (const line of ["up x --only --refresh", "up shared --refresh", "preview shared --refresh"]) {
       const text = await failure(line);
       assert.match(text, /cannot refresh until the endpoint of pve2 answers/);
-      assert.match(text, /then: [^"]* --refresh"/);
+      assert.match(text, /then: [^"]* --refresh\b/);
     }
     const { x } = await site.succeed("up", silent, true);
     assert.equal(x?.result, "unchanged");
