@@ -257,6 +257,8 @@ export const controlPlanes = nodeSettings.extend({
   count: z.number().int().min(0).max(10).optional(),
   /** Suffixes of the nodes, from 11 to 20, instead of `count`. @default from 11 */
   suffixes: z.array(z.number().int()).optional(),
+  /** Accepts an even number of control planes, including bare metal, with a warning. `import` sets it if needed. @default false */
+  allowEvenCount: z.boolean().optional(),
   /** Hosts of the control planes. @default all */
   hosts: z.array(z.string()).min(1).optional(),
 });

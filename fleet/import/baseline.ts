@@ -13,9 +13,9 @@ import { olderFormats } from "./planned-configuration.ts";
 
 /** @param patches of the user's files @throws Error if `talosctl` is not installed, or rejects a patch */
 export function baseline(description: Description, node: FoundNode, format: string, patches: Plain[] = []): Plain[] {
-  const { name: cluster, endpoint, settings } = description;
-  const { role, talos, kubernetes } = node;
-  const own = requestedPatches(settings.machine, settings.network, role, `ghcr.io/siderolabs/installer:${talos}`);
+  const { name: cluster, endpoint, talos, settings } = description;
+  const { role, kubernetes } = node;
+  const own = requestedPatches(settings.machine, settings.network, role, `ghcr.io/siderolabs/installer:${node.talos}`);
   const generation = { cluster, endpoint, role, talos, format, kubernetes };
   const written = withOlderKeys(patches.map((content) => ({ content }))).map(({ content }) => content);
   const { text, error } = generate(generation, [...(own as Plain[]), ...written]);

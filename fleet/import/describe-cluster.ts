@@ -8,8 +8,9 @@ import { type Plain, settingAt } from "../../machines/config/stack-patches.ts";
 import { rangeOf } from "../../machines/nodes/node-members.ts";
 import { isSame } from "../../operations/import/differences.ts";
 import { describeImage, imageProblems, imageWarnings, releaseProblem } from "./describe-images.ts";
-import { describeNetwork, type FoundNode, type Network, needsOwnLinks, requireSame } from "./describe-network.ts";
+import { describeNetwork, type FoundNode, type Network, needsOwnLinks } from "./describe-network.ts";
 import { describeNode, nodeWarnings } from "./describe-nodes.ts";
+import { newestVersions } from "./mixed-versions.ts";
 
 export interface Request {
   stack: string;
@@ -26,6 +27,8 @@ export interface Request {
 export interface Description {
   name: string;
   endpoint: string;
+  /** Of the release. */
+  talos: string;
   /** Value of `orrery:cluster`. */
   settings: Plain & {
     release: string;
@@ -51,8 +54,6 @@ export function describeKeys(
   inFiles: Plain[],
 ) {
   const [first] = nodes;
-  requireSame(nodes, "Talos version", ({ talos }) => talos);
-  requireSame(nodes, "Kubernetes version", ({ kubernetes }) => kubernetes);
   const [releaseName, release] = releaseFor(nodes, files, wanted);
   const running = String(settingAt(first.main, "cluster.clusterName"));
   const name = clusterName.safeParse(running).success ? running : stack;
@@ -81,7 +82,7 @@ export function describeKeys(
     release: releaseName,
     name: name === stack ? undefined : name,
     network,
-    controlPlanes: { count: counts.controlplane },
+    controlPlanes: { count: counts.controlplane, ...(numbers.controlplane % 2 === 0 && { allowEvenCount: true }) },
     workers: counts.worker > 0 ? { wk: { count: counts.worker } } : {},
     overrides: counts.controlplane + counts.worker > 0 ? overrides : undefined,
     metal: metal.length > 0 ? metal : undefined,
@@ -96,7 +97,7 @@ export function describeKeys(
     );
   }
   const endpoint = String(settingAt(first.main, "cluster.controlPlane.endpoint"));
-  return { name, endpoint, settings, entries, warnings, problems } as Description;
+  return { name, endpoint, talos: release.talos, settings, entries, warnings, problems } as Description;
 }
 
 /** A key only gets a value that all nodes have in their configuration, and that no file sets. Servers from DHCP stay with DHCP. */
@@ -122,7 +123,7 @@ function describeMachine(nodes: [FoundNode, ...FoundNode[]], inFiles: Plain[]): 
 
 /** @throws Error if no release has the versions and the platform of the nodes */
 function releaseFor(nodes: [FoundNode, ...FoundNode[]], { shared }: StackFiles, wanted?: string) {
-  const { talos, kubernetes } = nodes[0];
+  const { talos, kubernetes } = newestVersions(nodes);
   const candidates = Object.entries(shared.releases).filter(
     ([name, release]) => (wanted ?? name) === name && release.talos === talos && release.kubernetes === kubernetes,
   );
@@ -131,7 +132,8 @@ function releaseFor(nodes: [FoundNode, ...FoundNode[]], { shared }: StackFiles, 
   if (found) return found;
   const file = stackFileName("shared");
   if (candidates[0]) throw new Error(`release "${candidates[0][0]}" in ${file} does not fit: ${problems[0]}`);
+  const isMixed = nodes.some((node) => node.talos !== talos || node.kubernetes !== kubernetes);
   throw new Error(
-    `${file} has no release${wanted ? ` "${wanted}"` : ""} with the versions that the cluster runs; add one with \`talos: ${talos}\` and \`kubernetes: ${kubernetes}\`, and deploy it`,
+    `${file} has no release${wanted ? ` "${wanted}"` : ""} with the ${isMixed ? "newest " : ""}versions that the cluster runs; add one with \`talos: ${talos}\` and \`kubernetes: ${kubernetes}\`, and deploy it`,
   );
 }

@@ -140,12 +140,7 @@ function deviceOf(vm: ExistingVm | undefined, { macAddress, portAddress }: NodeL
 }
 
 /** @throws Error if two nodes have different values */
-export function requireSame(
-  nodes: FoundNode[],
-  what: string,
-  pick: (node: FoundNode) => unknown,
-  otherwise = "",
-): void {
+function requireSame(nodes: FoundNode[], what: string, pick: (node: FoundNode) => unknown, otherwise = ""): void {
   const [first] = nodes;
   const other = first && nodes.find((node) => pick(node) !== pick(first));
   if (!other) return;

@@ -6,6 +6,7 @@ import { orrery } from "../../config/command-name.ts";
 import { readStackFiles, type StackFiles, stackFileName } from "../../config/index.ts";
 import type { NodePlan } from "../../facts/facts.ts";
 import { messageOf } from "../../facts/message.ts";
+import { evenCountWarnings } from "../../machines/nodes/control-plane-count.ts";
 import { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { downstreamSecrets } from "../../operations/import/downstream-secrets.ts";
 import { requireSecrets } from "../../operations/import/secrets-bundle.ts";
@@ -33,6 +34,7 @@ import { hostsOfVms, listedGuests } from "./existing-vms.ts";
 import { firstChanges } from "./first-changes.ts";
 import { requireBootableImages } from "./first-state.ts";
 import { foreignAddons } from "./foreign-addons.ts";
+import { mixedVersionWarnings } from "./mixed-versions.ts";
 import { describeNewStack, type ImportRequest, readPatchFiles, saveNewStack } from "./new-stack.ts";
 import { readTalosconfig } from "./talos-access.ts";
 import { requireAllEndpoints, requireVmAccess } from "./vm-access.ts";
@@ -121,7 +123,12 @@ async function importStacks(run: ImportRun): Promise<ImportResult> {
   const survey = await surveyCluster({ ...access, talos: plan.facts.release.talos }, planned, stackFileName(name));
   requireSecrets(survey.nodes);
   requireBootableImages(name, plan, survey);
-  if (!isNew) warn(...firstChanges(plan, survey.nodes));
+  if (!isNew)
+    warn(
+      ...evenCountWarnings(planned),
+      ...mixedVersionWarnings(name, survey.nodes),
+      ...firstChanges(plan, survey.nodes),
+    );
   const running = { ...access, talos: plan.facts.release.talos, nodes: survey.nodes };
   const foreign = survey.releases && (await foreignAddons(inventoryOf(running, 300), plan));
   warn(...(foreign?.warnings ?? []));

@@ -5,6 +5,7 @@ import { checkCluster as checkValue } from "../../config/check-value.ts";
 import { ConfigError, clusterKey, type Problem, stackFileName } from "../../config/index.ts";
 import type { PatchReader } from "../../config/patch-sources.ts";
 import { locate } from "../../config/problems.ts";
+import { evenCountWarnings } from "../../machines/nodes/control-plane-count.ts";
 import { installerFor } from "../../operations/import/installed-image.ts";
 import { type ClusterPlan, checkCluster } from "../../stacks/plan/plan.ts";
 import { type Description, describeKeys, type Request } from "./describe-cluster.ts";
@@ -12,6 +13,7 @@ import type { FoundNode } from "./describe-network.ts";
 import { firstChanges } from "./first-changes.ts";
 import { readGivenFile } from "./given-files.ts";
 import { extractLargePatches } from "./large-patches.ts";
+import { mixedVersionWarnings } from "./mixed-versions.ts";
 import { addPatches } from "./node-patches.ts";
 import { stackText } from "./stack-text.ts";
 
@@ -57,6 +59,8 @@ export async function describeCluster(request: Request, found: FoundNode[]): Pro
   if (first.plan) addInstallers(description, nodes, first.plan);
   const text = stackText(settings);
   const { plan, problems } = check(request, text, read);
+  if (plan) warnings.push(...evenCountWarnings(plan.facts.nodes));
+  warnings.push(...mixedVersionWarnings(request.stack, nodes));
   if (plan && problems.length === 0) warnings.push(...firstChanges(plan, nodes));
   if (JSON.stringify([settings, ...secrets.values()]).length > largestConfiguration) {
     warnings.push(
@@ -79,7 +83,7 @@ function addInstallers({ settings: { kept } }: Description, nodes: readonly Foun
   for (const planned of facts.nodes) {
     const node = nodes.find(({ name }) => name === planned.name);
     const insteadOf = installerOf(facts.release, planned);
-    const image = node ? installerFor(node, insteadOf) : insteadOf;
+    const image = node?.talos === facts.release.talos ? installerFor(node, insteadOf) : insteadOf;
     if (kept && image !== insteadOf)
       kept.nodes[planned.name] = { installer: { image, insteadOf }, ...kept.nodes[planned.name] };
   }

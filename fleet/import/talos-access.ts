@@ -1,9 +1,11 @@
 /** Finds the credentials and the first addresses for an import. */
+import { X509Certificate } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
 import { isIP } from "node:net";
 import { homedir } from "node:os";
 import { join } from "node:path";
 import { parse, stringify } from "yaml";
+import { cliWithoutStack } from "../../config/command-name.ts";
 import { UsageError } from "../command-line/arguments.ts";
 
 interface TalosContext {
@@ -28,12 +30,33 @@ export function readTalosconfig(cluster: string, given: string | undefined, save
   const name = contexts?.[cluster] ? cluster : (context ?? "");
   const { endpoints, nodes, ca, crt, key } = contexts?.[name] ?? {};
   if (!ca || !crt || !key) throw new UsageError(`${path} is not a talosconfig with a client certificate; ${remedy}`);
+  const problem = certificateProblem(crt, cluster);
+  if (problem) throw new Error(`the client certificate in ${path} ${problem}`);
   const withoutPort = (address: string) =>
     isIP(address) ? address : address.replace(/:\d+$/, "").replace(/^\[|\]$/g, "");
   return {
     text: stringify({ context: name, contexts: { [name]: { ca, crt, key } } }),
     addresses: [...new Set([...(endpoints ?? []), ...(nodes ?? [])].map(String).map(withoutPort))],
   };
+}
+
+/** Nodes refuse such a certificate during the TLS handshake, like one of another cluster. */
+function certificateProblem(crt: string, cluster: string): string | undefined {
+  let end: Date;
+  try {
+    end = new X509Certificate(Buffer.from(crt, "base64")).validToDate;
+  } catch {
+    return "cannot be read; if the file is encrypted, decrypt it first";
+  }
+  if (end.getTime() > Date.now()) return undefined;
+  const generate = `gen config ${cluster} https://localhost:6443 --with-secrets secrets.yaml --output-types talosconfig --output talosconfig.new`;
+  return [
+    `expired on ${end.toISOString().slice(0, 10)}; issue a new one from the cluster's secrets, and import again with --talosconfig and --node:`,
+    `talosctl: ${cliWithoutStack("talosctl")} ${generate}`,
+    "talhelper: talhelper genconfig",
+    "topf: topf talosconfig > talosconfig.new",
+    "Terraform, or only a machine configuration: docs/migrate.md#an-expired-talosconfig",
+  ].join("\n  ");
 }
 
 function contentOf(path: string): { context?: string; contexts?: Record<string, TalosContext | undefined> } {

@@ -6,6 +6,7 @@ import type { ClusterConfig, MetalNode } from "../../config/index.ts";
 import { type Problem, problemIf, uniqueByPath } from "../../config/problems.ts";
 import type { Deployed, NodePlan } from "../../facts/facts.ts";
 import { shortName } from "../../facts/node-names.ts";
+import { quorumProblems } from "./control-plane-count.ts";
 import { etcdNameProblems, withKubernetesName } from "./node-names.ts";
 
 export interface Member extends Pick<NodePlan, "name" | "hostName" | "derivedName" | "role" | "suffix"> {
@@ -35,7 +36,11 @@ export function planMembers(
   ]
     .map((member) => withKubernetesName(withOwnName(member, config), config, deployed))
     .sort((a, b) => a.suffix - b.suffix || a.name.localeCompare(b.name));
-  problems.push(...rangeProblems(members), ...duplicateProblems(members.filter(inRange)), ...quorumProblems(members));
+  problems.push(
+    ...rangeProblems(members),
+    ...duplicateProblems(members.filter(inRange)),
+    ...quorumProblems(members, config),
+  );
   problems.push(...lengthProblems(members), ...etcdNameProblems(members, deployed));
   return { members, problems };
 }
@@ -194,18 +199,5 @@ function duplicateProblems(members: Member[]): Problem[] {
     const pathOfName = (each: Member) => (each.derivedName ? `overrides.${each.derivedName}.name` : each.path);
     const message = `two nodes are called ${name}: the other one is at ${pathOfName(rest)}`;
     return { path: pathOfName(named), value: name, message, allowed: "each name once" };
-  });
-}
-
-function quorumProblems(members: Member[]): Problem[] {
-  const controlPlanes = members.filter(({ role }) => role === "controlplane");
-  return problemIf(controlPlanes.length % 2 === 0, {
-    path: "controlPlanes",
-    value: controlPlanes.length,
-    message:
-      controlPlanes.length === 0
-        ? "the cluster has no control plane"
-        : `${controlPlanes.length} control planes tolerate no more failures than ${controlPlanes.length - 1}, and lose quorum more easily`,
-    allowed: "an odd number: 1, 3, 5, 7 or 9",
   });
 }

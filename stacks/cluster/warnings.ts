@@ -1,6 +1,7 @@
 import { describe } from "../../config/problems.ts";
 import type { Warning } from "../../facts/effects.ts";
 import type { Deployed, SharedFacts } from "../../facts/facts.ts";
+import { evenCountWarnings } from "../../machines/nodes/control-plane-count.ts";
 import { ignoredDomainWarnings } from "../../machines/nodes/node-names.ts";
 import type { UnfinishedVm } from "../../machines/proxmox/leftovers.ts";
 import { addressChangeWarnings } from "../checks/address-changes.ts";
@@ -30,6 +31,7 @@ export function clusterWarnings(stack: string, plan: ClusterPlan, found: Found):
   return [
     ...(plan.tolerated ?? []).map(describe),
     ...(heldBecause ? [heldBecause] : releaseWarnings(config, shared, published)),
+    ...evenCountWarnings(facts.nodes),
     ...networkWarnings(config, facts.nodes),
     ...ignoredDomainWarnings(config, facts.nodes),
     ...(plan.patchWarnings ?? []),

@@ -4,6 +4,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { stringify } from "yaml";
+import { compareVersions } from "../../../config/compatibility.ts";
 import { readStackFiles } from "../../../config/load.ts";
 import { openLab, siteOf } from "../../../lab/lab.ts";
 import { sha256 } from "../../../machines/tools/checksums.ts";
@@ -20,6 +21,10 @@ export interface ForeignMachine {
   secureBoot?: boolean;
   /** Another installer, without its tag. */
   installer?: string;
+  /** Its own version. The configurations have the format of the oldest one. @default that of the release */
+  talos?: string;
+  /** @default that of the release */
+  kubernetes?: string;
   patches: object[];
 }
 
@@ -32,16 +37,19 @@ export async function startForeignMetal(site: TestSite, machines: ForeignMachine
   const run = (program: string, line: string, env = {}) =>
     promisify(execFile)(program, line.split(" "), { cwd, env: { ...process.env, ...env } });
   const first = machines[0]?.address;
-  const generate = `gen config home https://${first}:6443 --with-secrets secrets.yaml --talos-version ${talos} --kubernetes-version ${kubernetes}`;
+  const [format] = machines.map((each) => each.talos ?? talos).sort(compareVersions);
+  const generate = `gen config home https://${first}:6443 --with-secrets secrets.yaml --talos-version ${format} --kubernetes-version ${kubernetes}`;
   // Later versions have an RSA key, which takes seconds.
   await run(talosctlPath(talos), "gen secrets --talos-version v1.6");
   await run(talosctlPath(talos), `${generate} -t talosconfig -o talosconfig`);
   const schematics: Record<string, string> = { [emptySchematic]: "customization: {}\n" };
-  for (const { role, address, schematic, secureBoot, installer, patches } of machines) {
+  for (const { role, address, schematic, secureBoot, installer, patches, ...own } of machines) {
     const flags = patches.map((patch, index) => {
       writeFileSync(join(cwd, `${address}-${index}.yaml`), stringify(patch));
       return `--config-patch @${address}-${index}.yaml`;
     });
+    if (own.kubernetes) flags.push(`--kubernetes-version ${own.kubernetes}`);
+    if (own.talos) flags.push(`--install-image ghcr.io/siderolabs/installer:${own.talos}`);
     if (installer) flags.push(`--install-image ${installer}:${talos}`);
     if (schematic) {
       schematics[sha256(stringify(schematic))] = stringify(schematic);
@@ -53,10 +61,10 @@ export async function startForeignMetal(site: TestSite, machines: ForeignMachine
   }
   site.changeWorld(({ parts }) => Object.assign(parts.talos?.schematics ?? {}, schematics));
 
-  const metal = machines.map(({ address }, index) => ({
+  const metal = machines.map(({ address, talos: talosVersion = talos }, index) => ({
     ...{ key: `metal/1c:69:7a:00:00:0${index + 1}`, cores: 4, memoryMiB: 16_384, addresses: [address] },
     disks: [{ name: "sda", sizeGiB: 500 }],
-    bootImage: { talosVersion: talos, schematic: "0", platform: "metal" } as const,
+    bootImage: { talosVersion, schematic: "0", platform: "metal" } as const,
   }));
   const lab = await openLab({ folder: join(site.folder, ".orrery/lab"), site: { ...siteOf(files), metal } });
   try {

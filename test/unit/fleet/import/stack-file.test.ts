@@ -200,8 +200,8 @@ describe("the stack file of an import", function () {
     const refused = (nodes: NodeDetails[], message: RegExp, peers?: Map<string, string>) =>
       assert.rejects(stackFileOf(nodes, [], peers), message);
     await refused(
-      [first, { ...worker, talos: "v1.12.0" }],
-      /Talos version of node-21 \(v1.12.0\) differs from that of node-11/,
+      [first, { ...worker, talos: "v1.14.99" }],
+      /no release with the newest versions .* `talos: v1.14.99`/,
     );
     await refused([{ ...first, kubernetes: "1.31.1" }], /has no release with the versions .* `kubernetes: 1.31.1`/);
     await refused([first], /etcd on node-11 uses 10.0.0.1/, new Map([["node-11", "10.0.0.1"]]));

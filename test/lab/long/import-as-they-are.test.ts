@@ -1,0 +1,88 @@
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { parse, stringify } from "yaml";
+import { readStackFiles } from "../../../config/load.ts";
+import { talosctlPath } from "../../../machines/tools/required-tools.ts";
+import { issueCertificate } from "../../../operations/access/client-certificate.ts";
+import { startForeignMetal } from "../support/foreign-metal.ts";
+import { changesOf, events, importOf } from "../support/import.ts";
+import { previewedUp } from "../support/previewed-up.ts";
+import { TestSite } from "../support/site.ts";
+
+const machine = (role, suffix, more = {}) => ({ role, address: `192.168.1.${suffix}`, patches: [], ...more });
+const nodes = ["192.168.1.50"];
+
+describe("import of four control planes and a worker with older versions", function () {
+  this.timeout(600_000);
+  const site = new TestSite(["shared"]);
+  after(() => site.remove());
+  const cwd = join(site.folder, "talos");
+  const rebooted = (mark) => [...new Set(events(site, mark).filter((event) => event.startsWith("node.running")))];
+
+  before(async () => {
+    await site.succeed("up shared");
+    await startForeignMetal(site, [
+      ...[50, 51, 52, 53].map((suffix) => machine("controlplane", suffix)),
+      machine("worker", 60, { talos: "v1.13.9", kubernetes: "1.34.3" }),
+    ]);
+  });
+
+  it("says when the talosconfig has expired, and how to issue a new one", async () => {
+    const file = parse(site.read("talos/talosconfig"));
+    const client = { user: "admin", group: "os:admin", fromMs: Date.UTC(2024, 1, 3), untilMs: Date.UTC(2025, 1, 3) };
+    Object.assign(file.contexts.home, issueCertificate(parse(site.read("talos/secrets.yaml")).certs.os, client));
+    const talosconfig = join(cwd, "talosconfig");
+    writeFileSync(talosconfig, stringify(file));
+    const { message } = await importOf(site, "home", { talosconfig, nodes }).catch((error) => error);
+    assert.match(message, /expired on 2025-02-03/);
+    const { talos } = readStackFiles(site.folder).shared.releases.stable;
+    execFileSync(talosctlPath(talos), message.match(/gen config .*/)[0].split(" "), { cwd, stdio: "pipe" });
+  });
+
+  it("changes nothing, and warns of both", async () => {
+    const mark = site.mark();
+    const { warnings } = await importOf(site, "home", { talosconfig: join(cwd, "talosconfig.new"), nodes });
+    assert.match(warnings.join("\n"), /4 control planes tolerate no more failures than 3.*; add or remove one/);
+    assert.match(warnings.join("\n"), /Talos v1\.13\.9 runs on \S+, and v1\.14\.\d+ on other nodes; `.*up home/);
+    assert.match(warnings.join("\n"), /Kubernetes 1\.34\.3 runs on/);
+    assert.deepEqual(events(site, mark), []);
+  });
+
+  it("only reboots the worker in the first up", async () => {
+    const mark = site.mark();
+    await previewedUp(site, "home");
+    const { metal } = readStackFiles(site.folder).clusters.home;
+    assert.deepEqual(rebooted(mark), [`node.running ${metal.at(-1).name}`]);
+  });
+
+  it("is an ordinary cluster without its fourth control plane", async () => {
+    site.edit("home", ({ metal, kept, controlPlanes }) => {
+      delete kept.nodes[metal.splice(3, 1)[0].name];
+      delete controlPlanes.allowEvenCount;
+    });
+    await site.succeed("up home --only");
+    const { home } = await site.succeed("preview home --only --refresh");
+    assert.deepEqual([changesOf(home), home.warnings], [[], []]);
+  });
+});
+
+describe("import of two control planes", () => {
+  const site = new TestSite(["shared"]);
+  after(() => site.remove());
+
+  it("can be deployed, and reduced to one", async function () {
+    this.timeout(600_000);
+    await site.succeed("up shared");
+    const talosconfig = await startForeignMetal(site, [machine("controlplane", 50), machine("controlplane", 51)]);
+    await importOf(site, "home", { talosconfig, nodes });
+    const { home } = await site.succeed("up home --only");
+    assert.match(home.warnings.join("\n"), /2 control planes .* reboots and upgrades neither/);
+    site.edit("home", ({ metal, kept }) => {
+      const index = metal.findIndex((each) => JSON.stringify(each).includes("192.168.1.51"));
+      delete kept.nodes[metal.splice(index, 1)[0].name];
+    });
+    assert.equal((await site.succeed("up home --only")).home.summary.nodes.length, 1);
+  });
+});
