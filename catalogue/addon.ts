@@ -77,10 +77,12 @@ export interface Addon<Settings extends z.ZodType = z.ZodType> {
   /** References for the facts in the entry, with versions. */
   sources: readonly string[];
   /**
-   * The version is pinned. It can depend on the release, see `chartVersionFor`.
+   * The version is exact, and stack files can name another one. It can depend on the release, see `chartVersionFor`.
    * @default no chart: the entry only has objects and machine requirements
    */
   chart?: Omit<Chart, "version"> & { version: string | ((facts: ClusterFacts) => string) };
+  /** Returns whether the entry is tested with a version of its chart. @default only with the one in `chart` */
+  isTested?: (version: string) => boolean;
   /** Top-level values of the chart; other values are refused. @default the list that `npm run charts -- --write` has written */
   valueKeys?: readonly string[];
   /** Omit `podSecurity` for namespaces that Kubernetes or another add-on creates. */

@@ -10,7 +10,7 @@ import { types } from "../facts/resource-types.ts";
 import { type GroupProvider, providerOn } from "../machines/proxmox/group-providers.ts";
 import { type MachineTemplate, vmTemplateArguments } from "../machines/proxmox/vm-template.ts";
 import { replaceProgram } from "../operations/downstream/replace-request.ts";
-import { type AutoscalerPlan, autoscalerChart } from "./downstream-clusters/autoscaler.ts";
+import { type AutoscalerPlan, chartOfAutoscaler } from "./downstream-clusters/autoscaler.ts";
 import type { DownstreamObjects, DownstreamPlan } from "./downstream-clusters/cluster-plan.ts";
 import type { RemovalHooks } from "./downstream-clusters/deletion-hooks.ts";
 import { KubernetesResource } from "./downstream-clusters/kubernetes-object.ts";
@@ -195,14 +195,16 @@ export class DownstreamClusters extends pulumi.ComponentResource {
     );
   }
 
-  private createAutoscaler({ name, namespace, values }: AutoscalerPlan, dependsOn: pulumi.Resource[]): void {
+  private createAutoscaler(plan: AutoscalerPlan, dependsOn: pulumi.Resource[]): void {
+    const { name, namespace, values } = plan;
+    const chart = chartOfAutoscaler(plan);
     new Release(
       `${this.name}-${name}`,
       {
         name,
         namespace,
-        chart: archivePath(autoscalerChart),
-        version: autoscalerChart.version,
+        chart: archivePath(chart),
+        version: chart.version,
         values,
         maxHistory: 3,
         // The autoscaler starts as soon as the cluster's API is available.

@@ -2,7 +2,7 @@ import { z } from "zod";
 import { dnsLabel } from "./values.ts";
 
 /** Settings of one add-on, for every delivery. */
-export const addonSettings = z.strictObject({
+const addonSettings = z.strictObject({
   /** Settings of the catalogue entry; [add-ons.md](add-ons.md) lists them. */
   settings: z.record(z.string(), z.unknown()).optional(),
   /** Chart values; they override those of the catalogue. */
@@ -30,6 +30,24 @@ export const chartName = z.string().regex(/^[A-Za-z0-9][\w.-]*$/, "letters, digi
 
 export const chartVersion = z.string().regex(/^v?\d+\.\d+\.\d+([-+][\w.+-]+)?$/, 'an exact version such as "1.2.3"');
 
+/** Removes a leading v from a version: some projects are inconsistent. */
+export function plainVersion(version: string): string {
+  return version.replace(/^v/, "");
+}
+
+const chartOverride = z.strictObject({
+  /** Exact version of the chart. It does not wait for the cluster in `after`. @default that of the release, or of the catalogue */
+  version: chartVersion.optional(),
+  /** Deployed version from which the chart can skip a minor version or go back: [upgrade.md](upgrade.md#upgrade-paths). */
+  allowFrom: chartVersion.optional(),
+});
+
+/** An add-on of a downstream cluster. */
+export const downstreamAddon = addonSettings.extend({
+  /** Another version of the add-on's chart. */
+  chart: chartOverride.optional(),
+});
+
 export const manifest = z.looseObject({
   /** API group and version, such as `apps/v1`. */
   apiVersion: z.string().regex(/^([a-z0-9.-]+\/)?v\d\w*$/, 'an API version such as "apps/v1"'),
@@ -48,9 +66,9 @@ export const manifest = z.looseObject({
 export const clusterAddon = addonSettings.extend({
   /** Delivery of this add-on. @default the cluster's `delivery` */
   delivery: delivery.optional(),
-  /** Helm chart of your own add-on. */
-  chart: z
-    .strictObject({
+  /** Helm chart of your own add-on, or [another version](upgrade.md#versions-of-charts) of a chart of the catalogue. */
+  chart: chartOverride
+    .extend({
       /** Chart repository, or folder in a registry. It must be readable without a login. @default none: `path` is set */
       repository: z
         .string()
@@ -58,8 +76,6 @@ export const clusterAddon = addonSettings.extend({
         .optional(),
       /** Name of the chart in the repository. @default the add-on's */
       name: chartName.optional(),
-      /** Exact version of the chart. `repository` requires it. */
-      version: chartVersion.optional(),
       /** Folder with the chart, relative to the stack file, such as `charts/shop`. Pulumi installs it, whatever the cluster's `delivery` is. */
       path: z.string().optional(),
     })

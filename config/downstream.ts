@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { addonSettings, providedElsewhere } from "./addons.ts";
+import { downstreamAddon, providedElsewhere } from "./addons.ts";
 import {
   apiUrl,
   bridgeName,
@@ -122,7 +122,7 @@ export type Infrastructure = (typeof infrastructures)[number];
 
 const writeAs = z.enum(["cluster-api", "tenant-cluster"]);
 
-const downstreamAddons = z.record(z.string(), z.union([z.boolean(), addonSettings])).default({});
+const downstreamAddons = z.record(z.string(), z.union([z.boolean(), downstreamAddon])).default({});
 
 const downstreamCluster = z.strictObject({
   /** Number of the cluster. Its addresses are derived from it. */

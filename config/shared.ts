@@ -1,4 +1,5 @@
 import { z } from "zod";
+import { chartVersion } from "./addons.ts";
 import { siteBackup } from "./backup.ts";
 import { defaultTimeServers } from "./default-time-servers.ts";
 import { officialExtensionName } from "./node.ts";
@@ -82,13 +83,15 @@ export const releaseSchema = z.strictObject({
   /** Cilium version. */
   cilium: z.string().regex(/^1\.(1[6-9]|[2-9]\d)\.\d+$/, 'a Cilium version from 1.16 such as "1.18.4", without v'),
   /**
-   * Gateway API version, from Cilium 1.20 on. It also selects Envoy Gateway 1.9.
+   * Gateway API version. From 1.6 on, it needs Cilium 1.20, and selects Envoy Gateway 1.9.
    * @default 1.3.0 with Cilium 1.18, 1.4.1 with 1.19, 1.5.1 with 1.20
    */
   gatewayApi: z
     .string()
-    .regex(/^1\.6\.[1-9]\d*$/, "version 1.6.1 or a later patch, without v")
+    .regex(/^[1-9]\d*\.\d+\.\d+(-rc\.?\d+)?$/, 'a Gateway API version such as "1.6.1"')
     .optional(),
+  /** Versions of charts, by the names of their add-ons: [upgrade.md](upgrade.md#versions-of-charts). @default those of the catalogue */
+  charts: z.record(z.string(), chartVersion).optional(),
   /** Source of boot image and installer. */
   image: z.discriminatedUnion("source", [factoryImage, imagerImage]),
   /** Talos platform of VMs. Bare-metal machines always use `metal`. @default nocloud */

@@ -159,6 +159,12 @@ export interface SharedFacts {
 
 export const defaultDnsDomain = "cluster.local";
 
+/** A release with the Cilium that one cluster gets. */
+export interface ClusterRelease extends Release {
+  /** Version in the release itself. @default `cilium` */
+  ciliumOfRelease?: string;
+}
+
 /** Facts about a cluster for its add-ons. */
 export interface ClusterFacts {
   name: string;
@@ -170,7 +176,11 @@ export interface ClusterFacts {
   contacts: string[];
   labels: Record<string, string>;
   releaseName: string;
-  release: Release;
+  release: ClusterRelease;
+  /** Versions of charts in the cluster's stack file, by add-on. @default none */
+  charts?: Readonly<Record<string, string>>;
+  /** Deployed versions that stay while new ones wait, by add-on, or by `<downstream cluster>/<add-on>`. @default none */
+  heldCharts?: Readonly<Record<string, string>>;
   /**
    * Talos version whose form the machine configurations have: the first one of the cluster. Talos accepts older forms,
    * and another form would reboot each node a second time after an upgrade. @default the release's
@@ -277,7 +287,7 @@ export interface DeployedNode {
 }
 
 /** A release as a cluster stack has recorded it. Stacks of interrupted first runs have only the versions. */
-interface DeployedRelease extends Partial<Release> {
+interface DeployedRelease extends Partial<ClusterRelease> {
   name: string;
   talos: string;
   kubernetes: string;

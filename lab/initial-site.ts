@@ -1,6 +1,7 @@
 import type { Addon } from "../catalogue/addon.ts";
 import { catalogue } from "../catalogue/addons/index.ts";
 import { ownAddons } from "../catalogue/plan/own-addons.ts";
+import { withOwnVersions } from "../catalogue/versions/chart-version.ts";
 import { schematicId, schematicOf } from "../components/talos-image/schematic.ts";
 import { bridgeOn, type HostGroup, hostGroups } from "../config/host-groups.ts";
 import type { ClusterConfig, Release, SharedConfig } from "../config/index.ts";
@@ -10,6 +11,7 @@ import { ownExtensions } from "../machines/nodes/node-extensions.ts";
 import { planNodes } from "../machines/nodes/node-plan.ts";
 import { loadedModules } from "../machines/nodes/node-provisions.ts";
 import { planAddresses } from "../stacks/plan/network/addresses.ts";
+import { type NamedVersions, namedVersions } from "./charts/other-versions.ts";
 import type { HostState, ProxmoxState } from "./proxmox/state.ts";
 import { diskFor } from "./talos/disks.ts";
 import type { MachineHardware } from "./talos/interface.ts";
@@ -29,6 +31,8 @@ export interface Site extends Pick<ProxmoxState, "hosts" | "storages" | "bridges
   repositoryContent?: string;
   /** Releases of all clusters, which determine the available chart versions. */
   releases: Release[];
+  /** Versions of charts that the stack files name. @default none */
+  chartVersions?: NamedVersions;
   /** Add-ons that the stack files define. @default none */
   ownAddons?: Addon[];
   /** VyOS routers by their address. */
@@ -72,7 +76,11 @@ export function siteOf(files: { shared: SharedConfig; clusters: Record<string, C
     ...(clonePools.includes(false) ? { clonesAnywhere: true } : {}),
     repositories: [...new Set(clusters.flatMap(repositoriesOf))].sort(),
     releases: Object.values(files.shared.releases),
-    ownAddons: clusters.flatMap((config) => ownAddons(config, catalogue())),
+    chartVersions: namedVersions(files),
+    ownAddons: clusters.flatMap((config) => {
+      const release = files.shared.releases[config.release];
+      return ownAddons(release ? withOwnVersions(config, { release }) : config, catalogue());
+    }),
     routers: Object.fromEntries(
       Object.values(files.shared.routers).map(({ host, port, user, hostKey, version, asn }) => [
         host,

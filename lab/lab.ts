@@ -3,6 +3,7 @@ import { fileURLToPath } from "node:url";
 import { pauses } from "../machines/wait.ts";
 import { openChartRepositories } from "./charts/chart-repositories.ts";
 import { keepSchematics } from "./charts/image-factory.ts";
+import { publishNamedVersions } from "./charts/other-versions.ts";
 import { openCommand } from "./command/index.ts";
 import type { Site } from "./initial-site.ts";
 import { publishOwnCharts } from "./kubernetes/charts.ts";
@@ -85,6 +86,7 @@ export async function openLab(options: LabOptions): Promise<Lab> {
 
 async function openParts(world: World, { folder, site, kubeconfig }: LabOptions, store: Store): Promise<Lab> {
   publishOwnCharts(site.ownAddons ?? []);
+  publishNamedVersions(folder, site.releases, site.chartVersions);
   recordVersions(
     folder,
     site.releases.map(({ talos }) => talos),

@@ -10,6 +10,7 @@ import { sharedStack } from "./names.ts";
 import type { Outputs, ProgramOptions } from "./options.ts";
 import { credentialProblems } from "./plan/credentials.ts";
 import { checkCluster, problemsOfOthers, readSite } from "./plan/plan.ts";
+import { namedChartProblems } from "./plan/release-charts.ts";
 import { expectedSecrets, inheritedKeys } from "./plan/secrets.ts";
 import { vnetRangeProblems } from "./plan/vnet-collisions.ts";
 import { readExistingImages } from "./read/existing-images.ts";
@@ -34,7 +35,10 @@ async function runStack(stack: string, options: ProgramOptions): Promise<Outputs
       (given === undefined && options.files) || readSite(stack, options.source ?? options.folder, settings, given);
     files = site;
     const missing = options.files && settings ? credentialProblems(settings, site.shared) : [];
-    const problems = [...missing, ...(stack === sharedStack ? vnetRangeProblems(site) : [])];
+    const problems = [
+      ...missing,
+      ...(stack === sharedStack ? [...vnetRangeProblems(site), ...namedChartProblems(site)] : []),
+    ];
     if (problems.length > 0) throw new ConfigError(problems);
     return await registerAllResources(async () =>
       guardedStack(stack, await readExistingImages(stack, site, options.folder), options),

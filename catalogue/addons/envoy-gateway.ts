@@ -6,6 +6,7 @@ import { acmeProblems } from "../acme.ts";
 import { type ClusterFacts, chartVersionFor, defineAddon, type KubernetesObject } from "../addon.ts";
 import { addressNeed, issuerNeed } from "../common-needs.ts";
 import { canMoveReplicas, replicaSettings, replicasOf, spreadOverNodes } from "../placement.ts";
+import { namedVersion } from "../versions/chart-version.ts";
 import { trafficPolicy } from "./cilium/announcements.ts";
 import { hasGatewayApi, newestGatewayApiHint } from "./gateway-api/version.ts";
 
@@ -70,7 +71,7 @@ export default defineAddon({
     version: (facts) => (hasGatewayApi(facts, "1.6") ? "v1.9.0" : byCilium(facts)),
   },
   warnings: (facts) =>
-    hasGatewayApi(facts, "1.6")
+    hasGatewayApi(facts, "1.6") || namedVersion("envoy-gateway", facts)
       ? []
       : [
           `Envoy Gateway ${byCilium(facts)} is past its end of life and gets no security fixes; ${newestGatewayApiHint(facts)}, see docs/traffic.md`,

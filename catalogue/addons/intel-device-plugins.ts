@@ -2,6 +2,7 @@ import { z } from "zod";
 import { defineAddon } from "../addon.ts";
 import { gpuNodes, missingExtensions } from "../extensions.ts";
 import { tolerationsOf } from "../placement.ts";
+import { namedVersion, spelledLike } from "../versions/chart-version.ts";
 
 const settings = z.strictObject({
   /**
@@ -41,7 +42,7 @@ export default defineAddon({
       kind: "GpuDevicePlugin",
       metadata: { name: "gpu" },
       spec: {
-        image: `intel/intel-gpu-plugin:${version}`,
+        image: `intel/intel-gpu-plugin:${spelledLike(version, namedVersion("intel-device-plugins", facts)?.version)}`,
         sharedDevNum: sharedBy,
         logLevel: 2,
         enableMonitoring: true,

@@ -1,5 +1,6 @@
 /** Downloads charts. Source: helm.sh/docs/topics/chart_repository, helm.sh/docs/topics/registries. */
 import { parse } from "yaml";
+import { plainVersion } from "../../config/addons.ts";
 import { download, Unavailable } from "../../machines/tools/download.ts";
 import { getFromRegistry, manifestType } from "../../machines/tools/registry.ts";
 import { type Chart, packChart } from "./archive.ts";
@@ -28,11 +29,11 @@ export async function downloadFromRepository({ repository, name, version }: Char
  */
 export function archiveUrl(index: string, name: string, version: string): string | undefined {
   const versions = itemsOf(index, name);
-  const line = new RegExp(`^ {4}version: ["']?v?${plain(version).replace(/[.+]/g, "\\$&")}["']?$`, "m");
+  const line = new RegExp(`^ {4}version: ["']?v?${plainVersion(version).replace(/[.+]/g, "\\$&")}["']?$`, "m");
   const entries = versions
     ? versions.filter((item) => line.test(item)).map((item) => parse(item) as Entry)
     : (parse(index) as { entries?: Record<string, Entry[]> } | null)?.entries?.[name];
-  return entries?.find((entry) => plain(entry.version) === plain(version))?.urls?.[0];
+  return entries?.find((entry) => plainVersion(entry.version) === plainVersion(version))?.urls?.[0];
 }
 
 /** Returns the text of each version of a chart; undefined if the index has another format. */
@@ -45,11 +46,6 @@ function itemsOf(index: string, name: string): string[] | undefined {
   const end = rest.search(/^( {2})?[^\s-]/m);
   const [, ...items] = rest.slice(0, end < 0 ? undefined : end).split(/^ {2}- /m);
   return items.map((item) => `    ${item}`);
-}
-
-/** Removes a leading v from a version: some projects are inconsistent. */
-function plain(version: string): string {
-  return version.replace(/^v/, "");
 }
 
 const chartType = "application/vnd.cncf.helm.chart.content.v1.tar+gzip";

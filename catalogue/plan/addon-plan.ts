@@ -6,6 +6,8 @@ import { selectorOf } from "../delivery/sveltos.ts";
 import { templateFacts } from "../delivery/sveltos-templates.ts";
 import { mergeValues, withoutUndefined } from "../merge.ts";
 import { ownershipProblems } from "../ownership/stack-keys.ts";
+import { effectiveChart, isOtherVersion, withOverrides, withOwnVersions } from "../versions/chart-version.ts";
+import { overrideProblems } from "../versions/version-problems.ts";
 import { withNamespaces } from "./addon-namespaces.ts";
 import { type Selected, selectAddons } from "./addon-selection.ts";
 import { dependenciesOf } from "./capabilities.ts";
@@ -28,14 +30,18 @@ export type { AddonPlan, Delivery, ExpectedSecret } from "../addon.ts";
  */
 export function planAddons(
   config: ClusterConfig,
-  facts: ClusterFacts,
+  cluster: ClusterFacts,
   known: readonly Addon[] = catalogue(),
   target: "cluster" | "repository" = "cluster",
 ): { addons: AddonPlan[]; problems: Problem[] } {
-  const placed = withNamespaces(config, known, Boolean(facts.clusterApi));
-  const { entries, problems: ofOwn } = withOwnAddons(config, placed.entries);
+  const facts = withOverrides(cluster, config);
+  const isDownstream = Boolean(facts.clusterApi);
+  // The values of another version are compared with the chart itself, after its download.
+  const versioned = known.map((addon) => (isOtherVersion(addon, facts) ? { ...addon, valueKeys: undefined } : addon));
+  const placed = withNamespaces(config, versioned, isDownstream);
+  const { entries, problems: ofOwn } = withOwnAddons(withOwnVersions(config, facts), placed.entries);
   const { selected, invalid, hasUnknown, problems } = selectAddons(config, entries);
-  problems.push(...placed.problems, ...ofOwn);
+  problems.push(...placed.problems, ...ofOwn, ...overrideProblems(config, known, isDownstream));
   const chosen = [...selected.map(({ addon }) => addon), ...invalid];
   problems.push(...allowDataLossProblems(config, chosen, entries));
   problems.push(...ownershipProblems(config, chosen));
@@ -232,11 +238,7 @@ function planAddon(
   platform: Platform,
 ): AddonPlan {
   const ofDatabases = databaseSecrets([...content.objectsBefore, ...content.objects], platform.settings);
-  const { version } = addon.chart ?? {};
-  const chart = addon.chart && {
-    ...addon.chart,
-    version: typeof version === "function" ? version(facts) : String(version),
-  };
+  const chart = effectiveChart(addon, facts);
   const warnings = [...(addon.retired ? [addon.retired] : []), ...(addon.warnings?.(facts, settings) ?? [])];
   const hazards = inSettings(addon, addon.hazards?.(facts, settings));
   return {

@@ -138,7 +138,7 @@ function definitionsOf(objects: KubernetesObject[], catalogue: readonly Addon[])
 
 function unusedKeys(name: string, settings: ClusterAddon, catalogue: readonly Addon[]): Problem[] {
   if (!catalogue.some((addon) => addon.name === name)) return [];
-  const keys = ["chart", "manifests", "podSecurity", "after", "provides"] as const;
+  const keys = ["manifests", "podSecurity", "after", "provides"] as const;
   const message = `is only for your own add-ons, and ${name} is in the catalogue`;
   const hint = `remove it, or move it to an add-on with another name, such as my-${name}`;
   return keys.filter((key) => settings[key] !== undefined).map((path) => ({ path, message, hint }));

@@ -7,7 +7,10 @@
  * the Secret `<cluster>-kubeconfig` with the key `value`. cluster-autoscaler/README.md: the version must match the
  * scaled cluster, because the autoscaler simulates its scheduler.
  */
+
+import type { Chart } from "../../catalogue/addon.ts";
 import { cascade } from "../../catalogue/delivery/argocd.ts";
+import { plainVersion } from "../../config/addons.ts";
 import { minorNumber } from "../../config/compatibility.ts";
 import type { DownstreamCluster } from "../../facts/downstream-cluster.ts";
 import type { KubernetesObject } from "../../facts/facts.ts";
@@ -32,6 +35,8 @@ const releases: Record<string, string> = {
 export interface AutoscalerPlan {
   name: string;
   namespace: string;
+  /** Version of the chart. @default that of `autoscalerChart` */
+  version?: string;
   values: Record<string, unknown>;
 }
 
@@ -39,9 +44,11 @@ export interface AutoscalerPlan {
 export function autoscaler({ name, config, release }: DownstreamCluster): AutoscalerPlan | undefined {
   if (typeof config.workers === "number") return undefined;
   const tag = releases[release.kubernetes.split(".").slice(0, 2).join(".")];
+  const version = release.charts?.[autoscalerChart.name];
   return {
     name: `${name}-autoscaler`,
     namespace: name,
+    ...(version ? { version: plainVersion(version) } : {}),
     values: {
       fullnameOverride: `${name}-autoscaler`,
       // If the cluster's version is unknown, the chart's default is used.
@@ -87,9 +94,14 @@ export function autoscaler({ name, config, release }: DownstreamCluster): Autosc
   };
 }
 
+export function chartOfAutoscaler({ version = autoscalerChart.version }: AutoscalerPlan): Chart {
+  return { ...autoscalerChart, version };
+}
+
 /** Returns the autoscaler for Argo CD. */
-export function autoscalerApplication({ name, namespace, values }: AutoscalerPlan): KubernetesObject {
-  const { repository: repoURL, name: chart, version: targetRevision } = autoscalerChart;
+export function autoscalerApplication(plan: AutoscalerPlan): KubernetesObject {
+  const { name, namespace, values } = plan;
+  const { repository: repoURL, name: chart, version: targetRevision } = chartOfAutoscaler(plan);
   const metadata = { name, namespace: "argocd", finalizers: [cascade] };
   return {
     apiVersion: "argoproj.io/v1alpha1",

@@ -5,6 +5,7 @@ import { ConfigError, type Problem } from "../../config/problems.ts";
 import { suggestion } from "../../config/suggest.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { type ClusterPlan, checkCluster, problemsOfOthers } from "../../stacks/plan/plan.ts";
+import { namedChartProblems } from "../../stacks/plan/release-charts.ts";
 import { sidesOf } from "../../stacks/plan/site.ts";
 import { type FleetRequest, UsageError } from "../command-line/arguments.ts";
 import { foldersOf } from "../project/folders.ts";
@@ -55,6 +56,8 @@ export function select(project: string, request: SelectionRequest): Selection {
   const needsSecrets = !request.lab && request.verb !== "status";
   if (checked.shared) {
     const files = { shared: checked.shared, clusters: checked.clusters, created: checked.created };
+    // An invalid stack file can be the one that defines an add-on.
+    if (problems.length === 0) problems.push(...namedChartProblems(files));
     const folders = foldersOf(project, request.lab);
     // After a change of its ID, the file of a stack no longer describes the deployed cluster.
     const deployedStacks = sidesOf(files).flatMap(({ stack, plan }) => {

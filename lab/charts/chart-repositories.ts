@@ -3,9 +3,8 @@ import type { IncomingMessage } from "node:http";
 import { stringify } from "yaml";
 import { packChart } from "../../catalogue/charts/archive.ts";
 import type { Release } from "../../config/index.ts";
-import type { ClusterFacts } from "../../facts/facts.ts";
 import { sha256 } from "../../machines/tools/checksums.ts";
-import { chartSources } from "../kubernetes/charts.ts";
+import { chartSources, defaultVersions, versionsOf } from "../kubernetes/charts.ts";
 import { type LoopbackServer, serveHttp } from "../loopback.ts";
 import type { World } from "../world/world.ts";
 import { contentOf, isImager, isRegistered, schematicOfUrl } from "./image-factory.ts";
@@ -49,24 +48,32 @@ async function respond(world: World, releases: readonly Release[], request: Inco
   const file = url.slice(url.lastIndexOf("/") + 1);
   if (file === "index.yaml" && inRepository.length > 0) return { status: 200, body: index(inRepository) };
   const chart = inRepository.find((each) => file === fileOf(each));
-  return chart ? { status: 200, body: packChart(chart.name, chart.version) } : { status: 404 };
+  return chart ? { status: 200, body: packChart(chart.name, chart.version, chart.files) } : { status: 404 };
 }
 
 interface PublishedChart {
   repository: string;
   name: string;
   version: string;
+  files?: Record<string, string>;
 }
 
 function publishedCharts(releases: readonly Release[]): PublishedChart[] {
-  return chartSources().flatMap(({ chart }) => {
+  return chartSources().flatMap((source) => {
+    const { chart, valueKeys } = source;
     if (!chart) return [];
-    const { repository, name, version } = chart;
-    const versions =
-      typeof version === "string" ? [version] : releases.map((release) => version({ release } as ClusterFacts));
+    const { repository, name } = chart;
+    const { isTested = (version: string) => defaultVersions(source, releases).includes(version) } = source;
+    // The program only reads the values of other versions. In the lab, they have the top-level keys of the tested one.
+    const files = valueKeys && { "values.yaml": valueKeys.map((key) => `${key}: {}\n`).join("") };
     // A request to the mirror does not contain the scheme.
     const url = repository.replace(/^http:/, "https:").replace(/\/$/, "");
-    return [...new Set(versions)].map((each) => ({ repository: url, name, version: each }));
+    return versionsOf(source, releases).map((version) => ({
+      repository: url,
+      name,
+      version,
+      ...(isTested(version) ? {} : { files }),
+    }));
   });
 }
 
@@ -96,8 +103,8 @@ function registry(url: string, charts: readonly PublishedChart[], authorization:
   const reference = `oci://${host.replace(/^registry-1\./, "")}/${path}`;
   const found = charts
     .filter(({ repository, name }) => `${repository}/${name}` === reference)
-    .map(({ name, version }) => {
-      const archive = packChart(name, version);
+    .map(({ name, version, files }) => {
+      const archive = packChart(name, version, files);
       return { version, archive, digest: `sha256:${sha256(archive)}` };
     })
     .find(({ version, digest }) => tag === (kind === "blobs" ? digest : version.replace("+", "_")));

@@ -1,17 +1,27 @@
 import { existsSync, readFileSync } from "node:fs";
-import type { Addon, Values, Workload } from "../../catalogue/addon.ts";
+import type { Addon, ClusterFacts, Values, Workload } from "../../catalogue/addon.ts";
 import { catalogue } from "../../catalogue/addons/index.ts";
 import { readArchive } from "../../catalogue/charts/archive.ts";
 import { valueKeysOf } from "../../catalogue/charts/value-keys.ts";
+import { defaultVersion } from "../../catalogue/versions/chart-version.ts";
 import { autoscalerChart } from "../../components/downstream-clusters/autoscaler.ts";
 import { minorNumber } from "../../config/compatibility.ts";
+import type { Release } from "../../config/index.ts";
 import { suggestion } from "../../config/suggest.ts";
 import { isRecord } from "../protocol/properties.ts";
 
 /** Data that the lab's Helm needs of a chart. */
 type ChartSource = Pick<
   Addon,
-  "chart" | "namespace" | "workloads" | "definitions" | "definitionsFrom" | "valueKeys" | "beforeNetwork"
+  | "name"
+  | "chart"
+  | "isTested"
+  | "namespace"
+  | "workloads"
+  | "definitions"
+  | "definitionsFrom"
+  | "valueKeys"
+  | "beforeNetwork"
 >;
 
 /** A chart of the lab's Helm, derived from the catalogue. */
@@ -28,6 +38,7 @@ export interface LabChart {
 }
 
 const autoscaler: ChartSource = {
+  name: autoscalerChart.name,
   chart: autoscalerChart,
   namespace: { name: "" },
   valueKeys: valueKeysOf(autoscalerChart.name),
@@ -44,6 +55,24 @@ export function publishOwnCharts(charts: readonly ChartSource[]): void {
   ownCharts = charts.map((source) => (source.beforeNetwork ? { ...source, workloads } : source));
 }
 
+let otherVersions: ReadonlyMap<string, readonly string[]> = new Map();
+
+/** @param versions by add-on */
+export function publishVersions(versions: typeof otherVersions): void {
+  otherVersions = versions;
+}
+
+/** Returns the versions that the catalogue selects for these releases. */
+export function defaultVersions({ chart }: ChartSource, releases: readonly Release[]): string[] {
+  if (typeof chart?.version !== "function") return chart ? [chart.version] : [];
+  return releases.map((release) => defaultVersion({ chart }, { release } as ClusterFacts));
+}
+
+/** Returns all versions of a chart in its repository. */
+export function versionsOf(source: ChartSource, releases: readonly Release[] = []): string[] {
+  return [...new Set([...defaultVersions(source, releases), ...(otherVersions.get(source.name) ?? [])])];
+}
+
 /** All charts of the lab: the catalogue's, the autoscaler of downstream clusters, and those of the stack files. */
 export function chartSources(): ChartSource[] {
   return [...catalogue(), autoscaler, ...ownCharts];
@@ -54,11 +83,11 @@ export function findChart(name: string, version = "", repository = ""): LabChart
   const published = chartSources().filter(
     ({ chart }) => chart?.name === name && withoutSlash(chart.repository) === withoutSlash(repository),
   );
-  const addon = published.find(({ chart }) => chart?.version === version) ?? published[0];
+  const addon = published.find((source) => versionsOf(source).includes(version)) ?? published[0];
   const known = addon?.chart?.version;
   // The release decides the version, so the lab accepts every valid version number.
-  const exists = typeof known === "string" ? version === known : /^v?\d+\.\d+\.\d+$/.test(version);
-  if (addon && exists) return labChart(addon, name, version);
+  const isSelected = typeof known !== "string" && /^v?\d+\.\d+\.\d+$/.test(version);
+  if (addon && (isSelected || versionsOf(addon).includes(version))) return labChart(addon, name, version);
   const [, registry] = repository.split("oci://");
   throw new Error(
     registry
@@ -76,7 +105,9 @@ export function readChart({ chart: path, version }: { chart: string; version?: s
   const about = readArchive(readFileSync(path));
   if (!about) throw new Error(`file "${path}" does not appear to be a gzipped archive of a chart`);
   const source = chartSources().find(
-    ({ chart }) => chart?.name === about.name && (typeof chart.version !== "string" || chart.version === about.version),
+    (each) =>
+      each.chart?.name === about.name &&
+      (typeof each.chart.version !== "string" || versionsOf(each).includes(about.version)),
   );
   if (!source) throw new Error(`the lab has no chart "${about.name}" version "${about.version}"`);
   return labChart(source, about.name, about.version);

@@ -1,4 +1,6 @@
+import { readFileSync } from "node:fs";
 import { z } from "zod";
+import { filesIn } from "../../catalogue/charts/archive.ts";
 import { changedKeys, containsUnknown, isRecord, type Properties, unknown } from "../protocol/properties.ts";
 import { type CallContext, PartialFailure, type ResourceState, type ResourceType } from "../protocol/provider.ts";
 import { checkInputs, failuresOf, unsupported } from "../schema/check-inputs.ts";
@@ -42,7 +44,9 @@ export function releaseType(connect: Connect): ResourceType {
       if (failures.length > 0 || containsUnknown(news)) return { inputs, failures };
       try {
         const chart = readChart(inputs as ReleaseInputs);
-        const unknown = unknownValues(chart.name, isRecord(inputs.values) ? inputs.values : {});
+        // Helm ignores unknown values. The lab refuses them to find mistakes in the catalogue, so only for its versions.
+        const isOtherVersion = filesIn(readFileSync(String(inputs.chart)), /^[^/]+\/values\.yaml$/).length > 0;
+        const unknown = !isOtherVersion && isRecord(inputs.values) ? unknownValues(chart.name, inputs.values) : [];
         return {
           // The version in the chart itself.
           inputs: { ...inputs, version: chart.version },

@@ -2,6 +2,7 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { RunError } from "@pulumi/pulumi";
+import { plainVersion } from "../../config/addons.ts";
 import { settingsPlace } from "../../config/command-name.ts";
 import { minorOf } from "../../config/compatibility.ts";
 import { type ClusterConfig, type Release, releaseSchema } from "../../config/index.ts";
@@ -115,10 +116,15 @@ function waitOf(
 }
 
 export function isSameRelease(record: Deployed["release"], release: Release): boolean {
-  const plain = (value: unknown) => JSON.parse(JSON.stringify(value));
-  return record !== undefined && isDeepStrictEqual(plain(releaseOf(record)), plain(release));
+  const plain = ({ charts = {}, ...rest }: Partial<Release>) => [
+    JSON.parse(JSON.stringify(rest)),
+    new Map(Object.entries(charts).map(([addon, version]) => [addon, plainVersion(version)])),
+  ];
+  return record !== undefined && isDeepStrictEqual(plain(releaseOf(record)), plain(releaseOf(release)));
 }
 
-function releaseOf({ name: _, since: _since, published: _published, ...release }: NonNullable<Deployed["release"]>) {
-  return release;
+/** Returns the release without the additions of one cluster. */
+function releaseOf(record: Partial<NonNullable<Deployed["release"]>>): Partial<Release> {
+  const { name: _, since: _since, published: _published, ciliumOfRelease, ...release } = record;
+  return { ...release, cilium: ciliumOfRelease ?? release.cilium };
 }

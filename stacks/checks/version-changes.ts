@@ -2,6 +2,7 @@
 
 import { isDeepStrictEqual } from "node:util";
 import type { AddonPlan } from "../../catalogue/addon.ts";
+import { overridesOf, withCilium } from "../../catalogue/versions/chart-version.ts";
 import { deployCommand, stackFileCommand } from "../../config/command-name.ts";
 import { ciliumWarning, minorNumber } from "../../config/compatibility.ts";
 import { hintedStack } from "../../config/hint-context.ts";
@@ -71,7 +72,10 @@ export function versionProblems(
   published?: SharedFacts,
 ): Problem[] {
   if (!before) return [];
-  const releases = [published?.releases[name], shared.releases[name]].filter((release) => release !== undefined);
+  const { cilium } = overridesOf({ addons });
+  const releases = [published?.releases[name], shared.releases[name]].flatMap((release) =>
+    release ? withCilium(release, cilium) : [],
+  );
   const checked = (Object.keys(parts) as (keyof typeof parts)[]).filter((part) => addons[part] !== false);
   const problems = checked.flatMap((part) => {
     const versions = new Set(releases.map((release) => release[part]));
@@ -79,6 +83,7 @@ export function versionProblems(
       const between = `to upgrade through all versions between them, run ${stackFileCommand(`upgrade ${hintedStack("<cluster>")}`)}`;
       const problem = stepProblem(clusterName, part, before[part] ?? version, version, between);
       if (!problem) return [];
+      if (part === "cilium" && cilium) return [{ ...problem, path: "addons.cilium.chart.version", value: cilium }];
       if (before.name !== name)
         return [{ ...problem, path: "release", value: `${name}, with ${parts[part]} ${version}` }];
       const path = `${sharedKey}.releases.${name}.${part}`;

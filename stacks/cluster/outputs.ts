@@ -85,7 +85,8 @@ async function changeNodes(
   planned?: Canaries,
 ): Promise<Outputs> {
   const absentNodes = isLeaving ? [] : await talos.settle();
-  const keepsRelease = !release || (isSameRelease(release, next) && hasCanaries(before, planned));
+  const keepsRelease =
+    !release || (isSameRelease(release, next) && release.cilium === next.cilium && hasCanaries(before, planned));
   const upgradeTimes = keepsRelease && !savesPlan() ? talos.upgradeTimes() : afterUp(talos.upgradeTimes());
   const isCurrent = keepsRelease || pulumi.runtime.isDryRun();
   // `up` would violate a saved plan with these outputs.

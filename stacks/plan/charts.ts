@@ -2,7 +2,7 @@ import { join } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
 import { archivePath, type Chart, chartsFolder, packChart } from "../../catalogue/charts/archive.ts";
 import { ChartStore } from "../../catalogue/charts/chart-store.ts";
-import { autoscalerChart } from "../../components/downstream-clusters/autoscaler.ts";
+import { chartOfAutoscaler } from "../../components/downstream-clusters/autoscaler.ts";
 import { Unavailable } from "../../machines/tools/download.ts";
 import { writeAtomically } from "../../machines/tools/write-atomically.ts";
 import type { ClusterPlan } from "./plan.ts";
@@ -38,11 +38,13 @@ function packLocalChart(chart: Chart, project: string): void {
 
 /** Returns the charts that Pulumi installs itself. Argo CD, Flux and Sveltos download theirs in the cluster. */
 export function releasedCharts({ addons, downstream }: ClusterPlan): { usedBy: string; chart: Chart }[] {
-  const scaled = downstream?.clusters.find(({ autoscaler }) => autoscaler);
+  const scalers = (downstream?.clusters ?? []).flatMap(({ name, autoscaler }) =>
+    autoscaler ? { usedBy: `autoscaler of downstream cluster ${name}`, chart: chartOfAutoscaler(autoscaler) } : [],
+  );
   return [
     ...addons.flatMap(({ name, chart, delivery, fromGit }) =>
       chart && delivery === "direct" && !fromGit ? [{ usedBy: `add-on ${name}`, chart }] : [],
     ),
-    ...(scaled ? [{ usedBy: `autoscaler of downstream cluster ${scaled.name}`, chart: autoscalerChart }] : []),
+    ...scalers.filter((each) => each === scalers.find(({ chart }) => chart.version === each.chart.version)),
   ];
 }

@@ -4,6 +4,7 @@ import { relative } from "node:path";
 import { type AddonPlan, machineRequirements, planAddons } from "../../catalogue/plan/addon-plan.ts";
 import { dataProblems } from "../../catalogue/plan/fixed-settings.ts";
 import { withHostSpread } from "../../catalogue/plan/host-spread.ts";
+import { withOverrides } from "../../catalogue/versions/chart-version.ts";
 import { deployCommand } from "../../config/command-name.ts";
 import { minorOf } from "../../config/compatibility.ts";
 import {
@@ -84,6 +85,7 @@ export interface Existing extends WithGroups {
   published?: SharedFacts;
   /** Whether the published release is the one that the cluster runs, because it waits for another cluster. @default false */
   isHeld?: boolean;
+  heldCharts?: ClusterFacts["heldCharts"];
   /** Installers with digests for downstream clusters. @default those that were published */
   installers?: readonly string[];
   /** VMs and containers on the hosts. Without them, the hosts of nodes are unknown. */
@@ -236,7 +238,7 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
   const { domain, purpose, owner, contacts, labels, machine } = config;
   const { dnsDomain, problems: domainProblems } = planDnsDomain(config, nodes, deployed);
   problems.push(...domainProblems);
-  const facts: ClusterFacts = {
+  const ofRelease: ClusterFacts = {
     name: config.name ?? stack,
     ...(domain === undefined ? {} : { domain }),
     ...(dnsDomain ? { dnsDomain } : {}),
@@ -246,7 +248,9 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
     ...(machine.oidc ? { oidcIssuer: machine.oidc.issuerUrl } : {}),
     ...keptIssuer(deployed, addresses.plan.endpoint),
     ...(minorOf(form) === minorOf(formOf(release.talos)) ? {} : { configurationVersion: form }),
+    ...(existing.heldCharts ? { heldCharts: existing.heldCharts } : {}),
   };
+  const facts = withOverrides(ofRelease, config);
   // Another ID or suffix, or an invalid network, also changes addresses.
   if (deployed && [...fixed, ...addresses.problems].length === 0)
     problems.push(...addressChangeProblems(deployed, config, facts));

@@ -1,5 +1,5 @@
 import { defineAddon, noSettings } from "../../addon.ts";
-import { gatewayApiVersion, gatewayApiWarnings } from "./version.ts";
+import { gatewayApiVersion, gatewayApiWarnings, isTestedGatewayApi } from "./version.ts";
 
 export default defineAddon({
   description: "custom resource definitions of the Gateway API, standard channel",
@@ -15,6 +15,7 @@ export default defineAddon({
     version: gatewayApiVersion,
     manifests: { file: "standard-install.yaml", folder: "config/crd/standard" },
   },
+  isTested: isTestedGatewayApi,
   namespace: { name: "kube-system" },
   settings: noSettings,
   warnings: gatewayApiWarnings,

@@ -1,28 +1,42 @@
-import { minorNumber } from "../../../config/compatibility.ts";
+import { plainVersion } from "../../../config/addons.ts";
+import { compareVersions, minorNumber } from "../../../config/compatibility.ts";
 import { type ClusterFacts, chartVersionFor } from "../../addon.ts";
+import { namedVersion } from "../../versions/chart-version.ts";
 
-const byCilium = chartVersionFor("cilium", { "1.18": "1.3.0", "1.19": "1.4.1", "1.20": "1.5.1" });
+const defaults = { "1.18": "1.3.0", "1.19": "1.4.1", "1.20": "1.5.1" };
+const byCilium = chartVersionFor("cilium", defaults);
 
 /** Returns the version of the Gateway API. Cilium 1.19 needs a version of TLSRoute that 1.6 does not serve. */
 export function gatewayApiVersion(facts: ClusterFacts): string {
-  const { cilium, gatewayApi } = facts.release;
-  return gatewayApi && minorNumber(cilium) >= 20 ? gatewayApi : byCilium(facts);
+  const wanted = wantedVersion(facts);
+  return minorNumber(facts.release.cilium) >= 20 || compareVersions(wanted, "1.6") < 0 ? wanted : byCilium(facts);
+}
+
+function wantedVersion(facts: ClusterFacts): string {
+  return plainVersion(namedVersion("gateway-api", facts)?.version ?? byCilium(facts));
+}
+
+export function isTestedGatewayApi(version: string): boolean {
+  return [...Object.values(defaults), "1.6.1"].includes(version);
 }
 
 export function hasGatewayApi(facts: ClusterFacts, version: string): boolean {
-  return minorNumber(gatewayApiVersion(facts)) >= minorNumber(version);
+  return compareVersions(gatewayApiVersion(facts), version) >= 0;
 }
 
-export function newestGatewayApiHint({ release, releaseName }: ClusterFacts): string {
+export function newestGatewayApiHint({ release, releaseName, charts }: ClusterFacts): string {
   const cilium = minorNumber(release.cilium) < 20 ? "Cilium 1.20 and " : "";
+  if (charts?.["gateway-api"]) return `set ${cilium}addons.gateway-api.chart.version: 1.6.1`;
   return `set ${cilium}gatewayApi: 1.6.1 in the release ${releaseName}`;
 }
 
 export function gatewayApiWarnings(facts: ClusterFacts): string[] {
-  const { cilium, gatewayApi } = facts.release;
+  const { cilium } = facts.release;
+  const [wanted, usual] = [wantedVersion(facts), byCilium(facts)];
+  if (wanted !== gatewayApiVersion(facts)) return [`version ${wanted} needs Cilium 1.20, so the cluster gets ${usual}`];
   if (minorNumber(cilium) < 20) {
-    return gatewayApi ? [`version ${gatewayApi} needs Cilium 1.20, so the cluster gets ${byCilium(facts)}`] : [];
+    return hasGatewayApi(facts, usual) ? [] : [`the gateways of Cilium ${cilium} need version ${usual}`];
   }
-  if (gatewayApi) return [];
+  if (hasGatewayApi(facts, "1.6.1")) return [];
   return [`the gateways of Cilium ${cilium} need version 1.6.1; ${newestGatewayApiHint(facts)}`];
 }

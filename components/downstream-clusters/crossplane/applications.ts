@@ -2,6 +2,7 @@
 import type { Addon, ClusterFacts, Values } from "../../../catalogue/addon.ts";
 import { manifestsUrl } from "../../../catalogue/charts/archive.ts";
 import { templateFacts } from "../../../catalogue/delivery/sveltos-templates.ts";
+import { effectiveChart } from "../../../catalogue/versions/chart-version.ts";
 import { adaptations } from "./adapted-applications.ts";
 
 export interface Application {
@@ -26,9 +27,11 @@ export function applicationsOf(
   facts: ClusterFacts,
   zone: string | undefined,
 ): Record<string, Application> {
-  const { domain: _, ...common } = facts;
+  // Tenants get the versions of the release.
+  const { charts: _charts, ...ofRelease } = facts;
+  const { domain: _, ...common } = ofRelease;
   const tenant = { ...common, name: tenantName, ...(zone ? { domain: `${tenantName}.${zone}` } : {}) };
-  return Object.fromEntries(entries.flatMap((addon) => adapted(addon, entries, tenant) ?? unchanged(addon, facts)));
+  return Object.fromEntries(entries.flatMap((addon) => adapted(addon, entries, tenant) ?? unchanged(addon, ofRelease)));
 }
 
 function unchanged(addon: Addon, facts: ClusterFacts): [string, Application][] {
@@ -61,8 +64,10 @@ function adapted(addon: Addon, entries: readonly Addon[], facts: ClusterFacts): 
   return adaptation.names.map((name) => [name, application]);
 }
 
-function applicationOf({ name, chart, namespace }: Addon, facts: ClusterFacts, values: Values): Application {
+function applicationOf(addon: Addon, facts: ClusterFacts, values: Values): Application {
+  const { name, namespace } = addon;
+  const chart = effectiveChart(addon, facts);
   if (!chart) throw new Error(`the add-on ${name} has no chart`);
-  const version = typeof chart.version === "string" ? chart.version : chart.version(facts);
+  const { version } = chart;
   return { chart: { repository: chart.repository, name: chart.name, version }, namespace: namespace.name, values };
 }

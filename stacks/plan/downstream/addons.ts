@@ -18,7 +18,7 @@ function mergeSettings(below: Settings[string] | undefined, above: Settings[stri
   if (typeof below !== "object" || above === false) return above;
   if (above === true) return below;
   const merged = { ...below, ...above };
-  for (const key of ["settings", "values"] as const) {
+  for (const key of ["settings", "values", "chart"] as const) {
     if (below[key] && above[key]) merged[key] = mergeValues(below[key], above[key]);
   }
   return merged;

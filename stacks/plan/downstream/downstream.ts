@@ -5,6 +5,7 @@
 
 import type { AddonPlan } from "../../../catalogue/addon.ts";
 import { catalogue } from "../../../catalogue/addons/index.ts";
+import { autoscalerChart } from "../../../components/downstream-clusters/autoscaler.ts";
 import {
   type DownstreamObjects,
   objectsFromGit,
@@ -57,7 +58,7 @@ import { serviceProblems, tenantProblems } from "./service-problems.ts";
 import { planServices } from "./services.ts";
 import { ignoresConfiguration, talosPlatformWarnings } from "./talos-platform.ts";
 
-export interface Downstream extends DownstreamObjects, Pick<Platform, "addons" | "files"> {
+export interface Downstream extends DownstreamObjects, Pick<Platform, "addons" | "addonFacts" | "files"> {
   /** VM templates on Proxmox, one for each release in use. Tenants and commits can use all releases. */
   templates: MachineTemplate[];
   /** Commands for a VyOS router that connects them, for the user. */
@@ -159,7 +160,9 @@ export function planDownstream(management: Management): { downstream?: Downstrea
   return {
     downstream: {
       clusters: planned.map((args) => {
-        const plan = planDownstreamCluster(args);
+        const held = management.facts.heldCharts?.[`${args.name}/${autoscalerChart.name}`];
+        const release = held ? { ...args.release, charts: { [autoscalerChart.name]: held } } : args.release;
+        const plan = planDownstreamCluster({ ...args, release });
         return {
           ...plan,
           services: services.byCluster[args.name],
@@ -170,6 +173,7 @@ export function planDownstream(management: Management): { downstream?: Downstrea
       }),
       services: services.shared,
       addons: platform.addons,
+      addonFacts: platform.addonFacts,
       templates: machineTemplates(planned, downstream, management),
       platform: [...platform.objects, ...services.apps],
       files: platform.files,

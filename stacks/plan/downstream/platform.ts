@@ -13,6 +13,7 @@ import {
 } from "../../../catalogue/delivery/sveltos-downstream.ts";
 import { mergeValues } from "../../../catalogue/merge.ts";
 import { machineRequirements, planAddons } from "../../../catalogue/plan/addon-plan.ts";
+import { withOverrides } from "../../../catalogue/versions/chart-version.ts";
 import { type Entry, kubeRoute } from "../../../components/downstream-clusters/kube-route.ts";
 import { kubeconfigReader } from "../../../components/downstream-clusters/registration.ts";
 import {
@@ -38,6 +39,8 @@ export type PlatformPart = Pick<DownstreamCluster, "registered" | "hasAgent" | "
 export interface Platform {
   /** Add-ons of each cluster, with placeholders for values that differ between clusters. */
   addons: Record<string, readonly AddonPlan[]>;
+  /** Facts of each cluster, with the versions of its charts. */
+  addonFacts: Record<string, ClusterFacts>;
   objects: KubernetesObject[];
   /** Files that the repository must contain, as text by path, regardless of who applies their objects. */
   files: Record<string, string>;
@@ -53,12 +56,15 @@ export function planPlatform(targets: readonly PlatformTarget[], config: Cluster
   const { downstream, facts: management } = site;
   const problems: Problem[] = [];
   const parts: Record<string, PlatformPart> = {};
+  const addonFacts: Platform["addonFacts"] = {};
   const platforms: DownstreamPlatform[] = [];
   const places = addonPaths(downstream, entries());
   for (const target of targets) {
     const facts = factsOf(target, downstream, management);
     const platformFacts = downstreamFacts(facts, downstream.crossplane);
-    const { addons, problems: own } = planAddons(configOf(target, site), platformFacts, entries(), "repository");
+    const ownConfig = configOf(target, site);
+    addonFacts[target.name] = withOverrides(facts, ownConfig);
+    const { addons, problems: own } = planAddons(ownConfig, platformFacts, entries(), "repository");
     const { relocate, pathOfAddon, isOwn } = places(target.name);
     problems.push(...own.map(relocate));
     for (const addon of addons.filter(({ secrets }) => secrets.length > 0 && !site.offers["external-secrets"])) {
@@ -95,7 +101,7 @@ export function planPlatform(targets: readonly PlatformTarget[], config: Cluster
     ...routes(platforms, downstream, management),
   ];
   const addons = Object.fromEntries(platforms.map((platform) => [platform.name, platform.addons]));
-  return { addons, objects, files, parts, problems };
+  return { addons, addonFacts, objects, files, parts, problems };
 }
 
 /** Returns a cluster with Crossplane and the settings for all clusters; undefined if there are no tenants. */
@@ -199,9 +205,13 @@ function withBgp(
 function factsOf(target: PlatformTarget, downstream: DownstreamConfig, management: ClusterFacts): ClusterFacts {
   const { name, labels, release, releaseName, addresses } = target;
   const zone = downstream.domain ?? management.domain;
-  const { podsOnControlPlanes: _, ...site } = management;
+  const { podsOnControlPlanes: _, charts: _charts, heldCharts, ...site } = management;
+  const held = Object.entries(heldCharts ?? {}).flatMap(([key, version]) =>
+    key.startsWith(`${name}/`) ? [[key.slice(name.length + 1), version]] : [],
+  );
   return {
     ...site,
+    ...(heldCharts ? { heldCharts: Object.fromEntries(held) } : {}),
     name,
     clusterApi: true,
     ...(zone === undefined ? {} : { domain: `${name}.${zone}` }),

@@ -51,7 +51,7 @@ describe("own add-ons", () => {
     ],
     [{ own: { chart, after: ["cilum"] } }, /^addons.own.after\[0\]: .*cilium/],
     [{ a: { chart, after: ["b"] }, b: { chart, after: ["a"] } }, /dependency cycle: a -> b -> a/],
-    [{ reloader: { chart } }, /^addons.reloader.chart: is only for your own add-ons/],
+    [{ reloader: { chart } }, /^addons.reloader.chart.repository: is only for your own add-ons/],
     [{ "minio-backup": { chart } }, /begins with the name of the add-on minio/],
     [{ My_Chart: { chart, namespace: "a" } }, /is not a valid name/],
     [{ own: { manifests: [], values: {} } }, /values: has no effect without chart/],

@@ -1,0 +1,42 @@
+/** Versions of charts other than the current ones of the catalogue. */
+import { existsSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { overridesOf, spelledLike } from "../../catalogue/versions/chart-version.ts";
+import { versionGroup } from "../../catalogue/versions/upgrade-rules.ts";
+import type { Release, StackFiles } from "../../config/index.ts";
+import { writeAtomically } from "../../machines/tools/write-atomically.ts";
+import { chartSources, defaultVersions, publishVersions } from "../kubernetes/charts.ts";
+
+export type NamedVersions = [addon: string, version: string][];
+
+export function namedVersions({ shared, clusters }: Pick<StackFiles, "shared" | "clusters">): NamedVersions {
+  const places = Object.values(clusters).flatMap(({ addons, downstream }) => [
+    { addons },
+    ...(downstream ? [downstream, ...Object.values(downstream.clusters)] : []),
+  ]);
+  const lists = [...Object.values(shared.releases).map(({ charts = {} }) => charts), ...places.map(overridesOf)];
+  return lists.flatMap((list) => Object.entries(list));
+}
+
+/** Publishes the versions that the stack files name. Like a real repository, the lab keeps each version that it once had. */
+export function publishNamedVersions(folder: string, releases: readonly Release[], named: NamedVersions = []): void {
+  const file = join(folder, "chart-versions.json");
+  const versions = new Map<string, string[]>(existsSync(file) ? JSON.parse(readFileSync(file, "utf8")) : []);
+  // Other charts follow these two, which a cluster can override.
+  const variants = releases.flatMap((release) => [
+    release,
+    ...named.flatMap(([addon, cilium]) => (addon === "cilium" ? { ...release, cilium: spelledLike("", cilium) } : [])),
+  ]);
+  const gateways = named.flatMap(([addon, gatewayApi]) =>
+    addon === "gateway-api" ? variants.map((release) => ({ ...release, gatewayApi })) : [],
+  );
+  for (const source of chartSources()) {
+    const usual = defaultVersions(source, [...variants, ...gateways]);
+    const own = named.flatMap(([addon, version]) =>
+      versionGroup(source.name).includes(addon) ? spelledLike(usual[0] ?? "", version) : [],
+    );
+    versions.set(source.name, [...new Set([...(versions.get(source.name) ?? []), ...usual, ...own])]);
+  }
+  writeAtomically(file, JSON.stringify([...versions]));
+  publishVersions(versions);
+}
