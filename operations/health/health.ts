@@ -67,8 +67,16 @@ export function memberStates(members: EtcdMember[], talosctl: Talosctl, asked: E
   );
 }
 
-/** Returns why etcd would lose its quorum without a node; empty for a single control plane. */
-export async function quorumReasons(etcd: EtcdHealth[], leaving: GateNode, talosctl: Talosctl): Promise<string[]> {
+/**
+ * Returns why etcd would lose its quorum without a node; empty for a single control plane.
+ * @param interrupts whether the node stops. A cluster with two control planes could otherwise never change.
+ */
+export async function quorumReasons(
+  etcd: EtcdHealth[],
+  leaving: GateNode,
+  talosctl: Talosctl,
+  interrupts = true,
+): Promise<string[]> {
   const witnesses = etcd.filter(({ healthy }) => healthy).map(({ node }) => node);
   const witness = witnesses.find(({ name }) => name !== leaving.name) ?? witnesses[0];
   if (!witness) return ["no control plane has a healthy etcd member"];
@@ -89,9 +97,12 @@ export async function quorumReasons(etcd: EtcdHealth[], leaving: GateNode, talos
   // Existing nodes change before new ones join and old ones leave.
   const isPlanned =
     etcd.length === states.length && states.every(({ name }) => etcd.some(({ node }) => node.name === name));
+  const isPair = isPlanned && unhealthy.length === 0;
+  if (isPair && !interrupts) return [];
   return [
     `etcd has ${members.length} members and needs ${needed}; without ${leaving.name} only ${remaining} would be healthy` +
       (unhealthy.length > 0 ? ` (not healthy: ${unhealthy.join(", ")})` : "") +
+      (isPair ? "; revert this change, and first add or remove a control plane" : "") +
       (isPlanned
         ? ""
         : "; to add and remove control planes first, restore the previous settings of all others and run `up`"),

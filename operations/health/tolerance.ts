@@ -51,7 +51,7 @@ export class Tolerance {
     const controlPlanes = controlPlanesOf(cluster.nodes);
     const isOnly = controlPlanes.every(({ name }) => name === node.name);
     const etcd = Promise.resolve(known ?? readEtcdHealth(cluster.nodes, talosctl));
-    const quorum = etcd.then((states) => quorumReasons(states, node, talosctl));
+    const quorum = etcd.then((states) => quorumReasons(states, node, talosctl, interrupts));
     if (!requireReady) {
       const reasons = await quorum;
       // The change can repair the only control plane. Until then, no pod can move.

@@ -38,6 +38,7 @@ export function addressChangeProblems(deployed: Deployed, config: ClusterConfig,
   return [
     ...unfinishedProblems(deployed, nodes),
     ...moves.flatMap((move) => moveProblem(move, deployed, config, addresses) ?? []),
+    ...lostEndpointProblems(deployed, facts),
     ...vipProblems(deployed, config, facts),
     ...nodes.flatMap((node) => bootAddressProblems(node, deployed, config)),
     ...problemIf(isUpgrade && (isNewEndpoint || moves.length > 0), {
@@ -144,6 +145,23 @@ function bootAddressProblems(
     message: `is still the address of ${owner}`,
     hint: `boot the machine of ${name} with a free address, and set that one`,
   });
+}
+
+function lostEndpointProblems(
+  deployed: Deployed,
+  { addresses: { endpoint, hasNoVip }, nodes }: ClusterFacts,
+): Problem[] {
+  const host = hostOfEndpoint(endpoint);
+  const owner = ownerOf(deployed, host);
+  return problemIf(
+    hasNoVip && owner && !nodes.some(({ name, addresses }) => name === owner || addresses.includes(host)),
+    {
+      path: "network.endpoint",
+      value: endpoint,
+      message: `is the address of ${owner}, which would leave the cluster`,
+      hint: `keep ${owner} until you have deployed another endpoint: docs/addresses.md, The endpoint`,
+    },
+  );
 }
 
 function vipProblems(deployed: Deployed, config: ClusterConfig, { addresses, nodes }: ClusterFacts): Problem[] {

@@ -13,6 +13,11 @@ import { TestSite } from "../support/site.ts";
 
 const machine = (role, suffix, more = {}) => ({ role, address: `192.168.1.${suffix}`, patches: [], ...more });
 const nodes = ["192.168.1.50"];
+const remove = (site, address) =>
+  site.edit("home", ({ metal, kept }) => {
+    const index = metal.findIndex(({ addresses }) => addresses.includes(address));
+    delete kept.nodes[metal.splice(index, 1)[0].name];
+  });
 
 describe("import of four control planes and a worker with older versions", function () {
   this.timeout(600_000);
@@ -58,10 +63,15 @@ describe("import of four control planes and a worker with older versions", funct
   });
 
   it("is an ordinary cluster without its fourth control plane", async () => {
-    site.edit("home", ({ metal, kept, controlPlanes }) => {
-      delete kept.nodes[metal.splice(3, 1)[0].name];
-      delete controlPlanes.allowEvenCount;
-    });
+    site.edit("home", ({ controlPlanes }) => delete controlPlanes.allowEvenCount);
+    const text = site.read("Pulumi.home.yaml");
+    remove(site, "192.168.1.50");
+    assert.match(
+      JSON.stringify(await site.run("preview home --only")),
+      /endpoint: is the address of \S+, which would leave/,
+    );
+    writeFileSync(join(site.folder, "Pulumi.home.yaml"), text);
+    remove(site, "192.168.1.53");
     await site.succeed("up home --only");
     const { home } = await site.succeed("preview home --only --refresh");
     assert.deepEqual([changesOf(home), home.warnings], [[], []]);
@@ -79,10 +89,7 @@ describe("import of two control planes", () => {
     await importOf(site, "home", { talosconfig, nodes });
     const { home } = await site.succeed("up home --only");
     assert.match(home.warnings.join("\n"), /2 control planes .* reboots and upgrades neither/);
-    site.edit("home", ({ metal, kept }) => {
-      const index = metal.findIndex((each) => JSON.stringify(each).includes("192.168.1.51"));
-      delete kept.nodes[metal.splice(index, 1)[0].name];
-    });
+    remove(site, "192.168.1.51");
     assert.equal((await site.succeed("up home --only")).home.summary.nodes.length, 1);
   });
 });
