@@ -159,11 +159,16 @@ export class RealCluster {
     return holder;
   }
 
-  /** Creates objects in Kubernetes. */
-  async create(items: object[]): Promise<void> {
-    const file = join(this.site.folder, "objects.json");
+  /** Returns the result of `kubectl get`: `pods --namespace=kube-system`. */
+  async get(line: string): Promise<Open> {
+    return JSON.parse(await this.kubectl("get", ...line.split(" "), "-o", "json"));
+  }
+
+  /** Creates objects in Kubernetes. @param verb is `apply` if they can exist */
+  async create(items: object[], verb: "create" | "apply" = "create"): Promise<void> {
+    const file = join(this.site.folder, `objects-${process.pid}.json`);
     writeFileSync(file, JSON.stringify({ apiVersion: "v1", kind: "List", items }));
-    await this.kubectl("create", "-f", file);
+    await this.kubectl(verb, "-f", file);
   }
 
   async createSecret(name: string): Promise<void> {

@@ -66,6 +66,7 @@ export async function openDataCenter(folder: string, talos: string, extras: read
   });
   env.PULUMI_DEBUG_PROVIDERS = attachments.join(",");
   const power = new Power(lab.world, extras);
+  let isClosed = false;
   /** Runs the fleet program, and returns its JSON. Its progress goes to the terminal. */
   async function runCommand(line: string) {
     const args = [...nodeFlags, fleet, ...line.split(" "), "--json", "--folder", folder];
@@ -113,6 +114,8 @@ export async function openDataCenter(folder: string, talos: string, extras: read
     },
     /** The nodes keep running. */
     async close(): Promise<void> {
+      if (isClosed) return;
+      isClosed = true;
       await power.close();
       for (const part of [command, mirror, ...served]) part?.close();
       await lab.close();
