@@ -1,12 +1,25 @@
 import { z } from "zod";
+import { minorNumber } from "../../config/compatibility.ts";
 import { containerdPatch } from "../../machines/config/containerd.ts";
-import { defineAddon } from "../addon.ts";
+import { type ClusterFacts, defineAddon } from "../addon.ts";
 import { forbiddenPathProblems } from "../url-paths.ts";
 
 const settings = z.strictObject({
   /** Registries whose images nodes share: `https://docker.io`. @default all */
   registries: z.array(z.url({ protocol: /^https?$/ })).default([]),
 });
+
+export function isIpv6First({ addresses }: ClusterFacts): boolean {
+  return addresses.nodeSubnets[0]?.family === "ipv6";
+}
+
+/**
+ * Spegel only puts brackets around the IPv6 address of its first target (main.go, configurationCommand). The chart has a
+ * single target with `trafficDistribution: PreferSameNode`, which Kubernetes accepts from 1.34 on.
+ */
+function hasOneTarget(facts: ClusterFacts): boolean {
+  return isIpv6First(facts) && minorNumber(facts.release.kubernetes) >= 34;
+}
 
 export default defineAddon({
   description: "allows nodes to fetch images from each other instead of a registry",
@@ -23,24 +36,26 @@ export default defineAddon({
   namespace: { name: "spegel", podSecurity: "privileged" },
   movable: true,
   settings,
-  // If a node's first address is IPv6, only the host port works: for the node port, this version omits the brackets
-  // around the address (main.go, configurationCommand). The chart already sets the priority system-node-critical,
-  // requests and tolerations for all nodes.
+  warnings: ({ nodes }) =>
+    nodes.length === 1 ? ["its pod does not become ready without a second node; add one, or disable the add-on"] : [],
   hazards: (_, { registries }) =>
     registries.flatMap((url, index) => forbiddenPathProblems(`registries[${index}]`, url, "Spegel")),
-  values: (_, { registries }) => ({
+  // The chart already sets the priority system-node-critical, requests and tolerations for all nodes.
+  values: (facts, { registries }) => ({
     spegel: {
       // Registry folder that Talos configures for containerd; the chart's default is read-only.
       containerdRegistryConfigPath: "/etc/cri/conf.d/hosts",
       mirroredRegistries: registries,
-      // Keeps mirrors from the machine configuration as a fallback.
+      // Keeps the mirrors of listed registries; plan/spegel-mirrors.ts completes the list.
       prependExisting: true,
     },
     // Cilium ignores host ports in the range of node ports, where the chart's default is.
-    service: { registry: { hostPort: 20_020 } },
+    service: { registry: hasOneTarget(facts) ? { usePreferSameNodeTrafficDistribution: true } : { hostPort: 20_020 } },
     // The chart limits memory to 128 MiB. CPU has no limit, so that layers are transferred at full speed.
     resources: { requests: { cpu: "20m" } },
   }),
+  // By default, Cilium ignores `trafficDistribution`, and layers would pass through a third node.
+  valuesOfOthers: (facts) => ({ cilium: hasOneTarget(facts) ? { loadBalancer: { serviceTopology: true } } : {} }),
   // Other nodes of own clusters always keep packed layers.
   machine: ({ clusterApi, nodes }) =>
     (clusterApi ? ["all" as const] : nodes.flatMap(({ name, isKept }) => (isKept ? { name } : []))).map((target) => ({

@@ -6,7 +6,7 @@ import { factoryMirror } from "../../facts/factory-mirror.ts";
 import type { MachineRequirement, NodePlan } from "../../facts/facts.ts";
 import { machinesOf } from "../infrastructures.ts";
 import { bgpDocument } from "./bgp.ts";
-import { commonPatches } from "./common.ts";
+import { commonPatches, registriesPatch } from "./common.ts";
 import { containerdPatch, mergeContainerdFiles } from "./containerd.ts";
 import { apiServerPatch, certificatesPatch, etcdPatch, managersPatch, schedulingPatch } from "./control-plane.ts";
 import { encryptionPatches, userVolumePatches } from "./disk-volumes.ts";
@@ -109,7 +109,7 @@ export function leastMerged(patches: readonly PlacedPatch[]): readonly PlacedPat
 }
 
 function clusterWidePatches(context: PatchContext, ntpServers: string[] | undefined): Patch[] {
-  const { facts, shared, config } = context;
+  const { facts, config } = context;
   const { machine } = config;
   const { podSubnets, serviceSubnets } = facts.addresses;
   const { base, optional } = commonPatches({
@@ -119,10 +119,23 @@ function clusterWidePatches(context: PatchContext, ntpServers: string[] | undefi
     resolver: resolverOf(context),
     ntpServers,
     kubelet: { extraConfig: { maxParallelImagePulls: 5, serializeImagePulls: false } },
-    registryMirrors: { ...factoryMirror(facts.release), ...shared.registryMirrors, ...machine.registryMirrors },
+    registryMirrors: mirrorsOf(context),
     registryCredentials: machine.registryCredentials,
   });
   return [sysctlsPatch(facts), featuresPatch(), containerdPatch(), ...base, ...optional, ...encryptionPatches(context)];
+}
+
+function mirrorsOf({ facts, shared, config }: PatchContext): Record<string, string[]> {
+  return { ...factoryMirror(facts.release), ...shared.registryMirrors, ...config.machine.registryMirrors };
+}
+
+/** Returns the patches of a node that can set mirrors or TLS settings of registries. */
+export function registryPatches(context: PatchContext, node: NodePlan): Plain[] {
+  return [
+    { ...registriesPatch(node.isKept ? context.config.machine.registryMirrors : mirrorsOf(context)) },
+    ...(requiredPatches(context.requirements, node) as Plain[]),
+    ...stackPatches(context.config, node).map(({ content }) => content),
+  ];
 }
 
 export function controlPlanePatches(context: PatchContext): Patch[] {

@@ -4,6 +4,7 @@ import { relative } from "node:path";
 import { type AddonPlan, machineRequirements, planAddons } from "../../catalogue/plan/addon-plan.ts";
 import { dataProblems } from "../../catalogue/plan/fixed-settings.ts";
 import { withHostSpread } from "../../catalogue/plan/host-spread.ts";
+import { withSpegelMirrors } from "../../catalogue/plan/spegel-mirrors.ts";
 import { withOverrides } from "../../catalogue/versions/chart-version.ts";
 import { deployCommand } from "../../config/command-name.ts";
 import { minorOf } from "../../config/compatibility.ts";
@@ -28,6 +29,7 @@ import { fullTypeOf } from "../../facts/urn.ts";
 import { checkConfigurations } from "../../machines/config/checks/index.ts";
 import { formOf } from "../../machines/config/forms/versions.ts";
 import { withPatchedScheduling } from "../../machines/config/patched-scheduling.ts";
+import { registryPatches } from "../../machines/config/patches.ts";
 import { repeatedSettings } from "../../machines/config/repeated-settings.ts";
 import { keptIssuer } from "../../machines/config/token-issuer.ts";
 import { planNodes } from "../../machines/nodes/node-plan.ts";
@@ -279,7 +281,8 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
   problems.push(...netbootProblems(stack, context, site.clusters));
   const planAlone = (other: string) =>
     checkCluster(other, { shared, clusters: { [other]: site.clusters[other] as ClusterConfig } }).plan;
-  const addons = withNetbootMachines(stack, { ...context, addons: planned }, site.clusters, planAlone);
+  const mirrored = withSpegelMirrors(planned, facts, () => facts.nodes.map((node) => registryPatches(context, node)));
+  const addons = withNetbootMachines(stack, { ...context, addons: mirrored }, site.clusters, planAlone);
   const patched = addresses.problems.length === 0 ? checkConfigurations(context, problems) : undefined;
   problems.push(...(patched?.problems ?? []));
   const others = Object.entries(site.clusters).filter(([name]) => name !== stack);

@@ -10,6 +10,7 @@ import { readManifests } from "./api/manifests.ts";
 import { type Bag, type ChartFiles, isEnabled } from "./chart-files.ts";
 import { schemaProblems } from "./json-schema.ts";
 import { unknownValues } from "./known-values.ts";
+import { nodeUrlProblems } from "./node-urls.ts";
 import type { PlannedChart } from "./planned.ts";
 import { podProblems } from "./pods.ts";
 import { inRange } from "./version-range.ts";
@@ -35,7 +36,7 @@ export function checkChart(planned: PlannedChart, chart: ChartFiles, helm: strin
   const keys = listedKeys(chart, planned);
   const problems = new Map<string, string[]>();
   const rendered: ObjectSet[] = [];
-  for (const { clusters, kubernetes, values, workloads = [] } of planned.uses) {
+  for (const { clusters, kubernetes, values, workloads = [], isIpv6First } of planned.uses) {
     const found = unknownValues(chart, values).map((path) => `the chart has no value ${path}`);
     if (chart.schema) {
       const whole = mergeValues(chart.values, values);
@@ -46,7 +47,7 @@ export function checkChart(planned: PlannedChart, chart: ChartFiles, helm: strin
     }
     if (helm) {
       const { objects, problems: failed } = render(planned, chart, helm, kubernetes, values, missing);
-      found.push(...failed);
+      found.push(...failed, ...(isIpv6First ? nodeUrlProblems(objects) : []));
       // Some of the workloads can be in a subchart that is missing.
       const missingWorkloads = missingCharts.length > 0 || failed.length > 0 ? [] : workloads;
       found.push(...podProblems(objects, { ...planned, workloads: missingWorkloads }));

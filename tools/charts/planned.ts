@@ -2,6 +2,7 @@
 
 import type { Addon, AddonPlan, Chart, Delivery, PodSecurity, Values, Workload } from "../../catalogue/addon.ts";
 import { catalogue } from "../../catalogue/addons/index.ts";
+import { isIpv6First } from "../../catalogue/addons/spegel.ts";
 import { valueKeysOf } from "../../catalogue/charts/value-keys.ts";
 import { planAddons } from "../../catalogue/plan/addon-plan.ts";
 import { autoscalerChart } from "../../components/downstream-clusters/autoscaler.ts";
@@ -23,7 +24,13 @@ export interface PlannedChart {
   /** True if the release decides the version, so that the list has the keys of all versions. @default false */
   followsRelease?: boolean | undefined;
   /** Input for rendering, once for all clusters with the same values, and the workloads that the add-on lists. */
-  uses: { clusters: string[]; kubernetes: string; values: Values; workloads?: Workload[] | undefined }[];
+  uses: {
+    clusters: string[];
+    kubernetes: string;
+    values: Values;
+    workloads?: Workload[] | undefined;
+    isIpv6First?: boolean;
+  }[];
 }
 
 /** A chart in one cluster. */
@@ -116,7 +123,7 @@ export function plannedCharts(cases: readonly Case[], makers: readonly NamedClus
   const charts = new Map<string, PlannedChart>();
   for (const one of cases) {
     const plan = planOf(one);
-    if (plan) add(charts, usedBy(plan), one.cluster.facts.release, one.title);
+    if (plan) add(charts, usedBy(plan), one.cluster.facts.release, one.title, isIpv6First(one.cluster.facts));
   }
   for (const { cluster, title } of makers) {
     const { facts, config, shared, downstream } = cluster;
@@ -146,14 +153,22 @@ function usedBy(plan: AddonPlan): Used[] {
   return [{ entry, chart, namespace, podSecurity, valueKeys, followsRelease, values, workloads }];
 }
 
-function add(charts: Map<string, PlannedChart>, all: readonly Used[], { kubernetes }: Release, title: string): void {
+function add(
+  charts: Map<string, PlannedChart>,
+  all: readonly Used[],
+  { kubernetes }: Release,
+  title: string,
+  isIpv6First = false,
+): void {
   for (const { values, workloads, ...about } of all) {
     const key = `${about.entry} ${about.chart.version}`;
     const planned: PlannedChart = charts.get(key) ?? { ...about, uses: [] };
     charts.set(key, planned);
     const text = JSON.stringify(values);
     const same = planned.uses.find((use) => use.kubernetes === kubernetes && JSON.stringify(use.values) === text);
-    if (same) same.clusters.push(title);
-    else planned.uses.push({ clusters: [title], kubernetes, values, workloads });
+    const use: PlannedChart["uses"][number] = same ?? { clusters: [], kubernetes, values, workloads };
+    if (!same) planned.uses.push(use);
+    use.clusters.push(title);
+    if (isIpv6First) use.isIpv6First = true;
   }
 }

@@ -127,7 +127,8 @@ export function planDownstream(management: Management): { downstream?: Downstrea
       ...downstreamVersionProblems(name, `${path}.release`, releaseName, management.running?.get(name), release),
     );
     if (!addresses) return [];
-    return [{ name, config: cluster, labels: cluster.labels, release, releaseName, addresses }];
+    const registryMirrors = { ...factoryMirror(release), ...shared.registryMirrors };
+    return [{ name, config: cluster, labels: cluster.labels, release, releaseName, addresses, registryMirrors }];
   });
   const site: Site = { ...management, downstream, offers: offersOf(config), ...placeOf(downstream, shared) };
   const platform = planPlatform(targets, config, site);
@@ -280,7 +281,6 @@ function argsOf(
     dnsServers: downstream.network.dnsServers ?? shared.dns.servers.filter((address) => !address.includes(":")),
     // Another patch would replace all machines, and `render` has no state that shows whether a cluster exists.
     ntpServers: shared.ntpServers,
-    registryMirrors: { ...factoryMirror(target.release), ...shared.registryMirrors },
     downstream,
   };
 }

@@ -13,6 +13,7 @@ import {
 } from "../../../catalogue/delivery/sveltos-downstream.ts";
 import { mergeValues } from "../../../catalogue/merge.ts";
 import { machineRequirements, planAddons } from "../../../catalogue/plan/addon-plan.ts";
+import { withSpegelMirrors } from "../../../catalogue/plan/spegel-mirrors.ts";
 import { withOverrides } from "../../../catalogue/versions/chart-version.ts";
 import { type Entry, kubeRoute } from "../../../components/downstream-clusters/kube-route.ts";
 import { kubeconfigReader } from "../../../components/downstream-clusters/registration.ts";
@@ -26,11 +27,12 @@ import {
 import type { DownstreamAddresses, DownstreamCluster } from "../../../facts/downstream-cluster.ts";
 import { clusterLabel } from "../../../facts/downstream-names.ts";
 import type { ClusterFacts, KubernetesObject, NodePlan } from "../../../facts/facts.ts";
+import { registriesPatch } from "../../../machines/config/common.ts";
 import { addonPaths } from "./addons.ts";
 import { addonsOf, appsOf, type Site } from "./implied-addons.ts";
 
 export interface PlatformTarget
-  extends Pick<DownstreamCluster, "name" | "config" | "release" | "releaseName" | "addresses"> {
+  extends Pick<DownstreamCluster, "name" | "config" | "release" | "releaseName" | "addresses" | "registryMirrors"> {
   labels: Record<string, string>;
 }
 
@@ -64,7 +66,10 @@ export function planPlatform(targets: readonly PlatformTarget[], config: Cluster
     const platformFacts = downstreamFacts(facts, downstream.crossplane);
     const ownConfig = configOf(target, site);
     addonFacts[target.name] = withOverrides(facts, ownConfig);
-    const { addons, problems: own } = planAddons(ownConfig, platformFacts, entries(), "repository");
+    const { addons: planned, problems: own } = planAddons(ownConfig, platformFacts, entries(), "repository");
+    const addons = withSpegelMirrors(planned, facts, () => [
+      [{ ...registriesPatch(target.registryMirrors) }, ...target.config.patches.flat()],
+    ]);
     const { relocate, pathOfAddon, isOwn } = places(target.name);
     problems.push(...own.map(relocate));
     for (const addon of addons.filter(({ secrets }) => secrets.length > 0 && !site.offers["external-secrets"])) {

@@ -74,7 +74,6 @@ describe("catalogue: spegel", () => {
       mirroredRegistries: [],
       prependExisting: true,
     });
-    assert.deepEqual(values.service, { registry: { hostPort: 20_020 } }, "outside the range of node ports");
     assert.deepEqual(namespace, { name: "spegel", podSecurity: "privileged" });
   });
 

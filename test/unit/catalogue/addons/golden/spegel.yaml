@@ -13,7 +13,7 @@ sol:
       prependExisting: true
     service:
       registry:
-        hostPort: 20020
+        usePreferSameNodeTrafficDistribution: true
     resources:
       requests:
         cpu: 20m
@@ -22,3 +22,5 @@ terra: {}
 home:
   namespace/name: kube-system
   namespace/podSecurity: null
+  values/service/registry/usePreferSameNodeTrafficDistribution: null
+  values/service/registry/hostPort: 20020
