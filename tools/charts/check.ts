@@ -47,7 +47,9 @@ export function checkChart(planned: PlannedChart, chart: ChartFiles, helm: strin
     }
     if (helm) {
       const { objects, problems: failed } = render(planned, chart, helm, kubernetes, values, missing);
-      found.push(...failed, ...(isIpv6First ? nodeUrlProblems(objects) : []));
+      found.push(...failed);
+      // With older versions, the plan refuses Spegel on such nodes.
+      if (isIpv6First && inRange(kubernetes, ">=1.34.0")) found.push(...nodeUrlProblems(objects));
       // Some of the workloads can be in a subchart that is missing.
       const missingWorkloads = missingCharts.length > 0 || failed.length > 0 ? [] : workloads;
       found.push(...podProblems(objects, { ...planned, workloads: missingWorkloads }));
