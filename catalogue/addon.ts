@@ -95,7 +95,7 @@ export interface Addon<Settings extends z.ZodType = z.ZodType> {
   /** Why the software gets no more fixes, and what to use instead. Previews show it as a warning. @default it is maintained */
   retired?: string;
   /** Returns warnings about settings that are valid, but probably do not work. @default none */
-  warnings?: (facts: ClusterFacts, settings: z.output<Settings>) => string[];
+  warnings?: (facts: ClusterFacts, settings: z.output<Settings>, platform?: Platform) => string[];
   /**
    * Like `check`, for values that a deployed cluster can already have. It then gets a warning instead of a refusal. The
    * `value` of each problem is searched for in its chart values. @default none

@@ -1,5 +1,6 @@
 import { z } from "zod";
-import { defineAddon } from "../addon.ts";
+import { isInZone } from "../../facts/dns-zones.ts";
+import { type ClusterFacts, defineAddon, type Platform } from "../addon.ts";
 import { externalDnsEntry, externalDnsSettings, externalDnsSources, externalDnsValues } from "../external-dns.ts";
 import { extraPathWarnings } from "../url-paths.ts";
 
@@ -28,12 +29,15 @@ export default defineAddon({
   tested: "process",
   sources: [
     ...externalDnsSources,
-    "https://github.com/kubernetes-sigs/external-dns, v0.21.0: docs/tutorials/pdns.md: flags of the provider",
+    "https://github.com/kubernetes-sigs/external-dns, v0.21.0: docs/tutorials/pdns.md: flags of the provider; provider/pdns/pdns.go: partitionZones",
     "https://github.com/kubernetes-sigs/external-dns/issues/3028: names of TXT records",
   ],
   settings,
   example: { url: "https://dns.example.net:8081" },
-  warnings: (_, { url }) => extraPathWarnings("url", url, /\/api(\/v1(\/.*)?|\/)?$/),
+  warnings: (facts, chosen, platform) => [
+    ...extraPathWarnings("url", chosen.url, /\/api(\/v1(\/.*)?|\/)?$/),
+    ...ignoredZoneWarnings(facts, chosen, platform),
+  ],
   values: (facts, chosen) => ({
     ...externalDnsValues(name, provider, facts, chosen),
     extraArgs: {
@@ -45,3 +49,15 @@ export default defineAddon({
     },
   }),
 });
+
+/** external-dns also applies its domains to the names of zones, and skips the records of other zones without an error. */
+function ignoredZoneWarnings(facts: ClusterFacts, chosen: z.output<typeof settings>, platform?: Platform): string[] {
+  const server = platform?.settings.powerdns as { zones: string[] } | undefined;
+  if (!server || !new URL(chosen.url).hostname.startsWith("powerdns-api.")) return [];
+  const domains = chosen.domains ?? (facts.domain ? [facts.domain] : []);
+  return domains.flatMap((domain) => {
+    const [zone] = server.zones.filter((each) => isInZone(domain, each)).sort((a, b) => b.length - a.length);
+    if (!zone || domains.some((each) => isInZone(zone, each))) return [];
+    return `external-dns creates no records for ${domain}, because it ignores the zone ${zone} of PowerDNS; add ${zone} to addons.${name}.settings.domains`;
+  });
+}

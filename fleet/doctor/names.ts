@@ -1,7 +1,8 @@
 /** Asks the name servers of the nodes, from this machine. They can give the nodes other answers, so findings are warnings. */
 import { cli, orrery } from "../../config/command-name.ts";
+import { isInZone } from "../../facts/dns-zones.ts";
 import { forwardingOf } from "../../stacks/plan/dns/forwarding.ts";
-import { isInZone, isPrivateRange, serviceNamesOf } from "../../stacks/plan/dns/local-names.ts";
+import { isPrivateRange, serviceNamesOf } from "../../stacks/plan/dns/local-names.ts";
 import { type Lookup, nodesUser } from "../../stacks/plan/dns/lookups.ts";
 import { checkedLookups, circularLookups } from "../../stacks/plan/dns/name-problems.ts";
 import { offersOf } from "../../stacks/plan/downstream/management.ts";

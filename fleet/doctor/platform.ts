@@ -2,9 +2,10 @@
 import { orrery } from "../../config/command-name.ts";
 import { leavesOf } from "../../config/leaves.ts";
 import { pathOf } from "../../config/problems.ts";
+import { isInZone } from "../../facts/dns-zones.ts";
 import { messageOf } from "../../facts/message.ts";
 import type { Guest } from "../../stacks/checks/vm-id-conflicts.ts";
-import { isInZone, serviceNamesOf } from "../../stacks/plan/dns/local-names.ts";
+import { serviceNamesOf } from "../../stacks/plan/dns/local-names.ts";
 import { appsOf } from "../../stacks/plan/downstream/implied-addons.ts";
 import { offersOf } from "../../stacks/plan/downstream/management.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";

@@ -1,5 +1,6 @@
 /** Names that only a name server of the platform or of the local network has. */
 import type { ClusterConfig } from "../../../config/index.ts";
+import { isInZone } from "../../../facts/dns-zones.ts";
 import type { AddressPlan } from "../../../facts/facts.ts";
 import { contains, parseRange } from "../../../facts/ranges.ts";
 import { type Offers, offersOf } from "../downstream/management.ts";
@@ -9,10 +10,6 @@ export const privateRanges = ["10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "
 
 /** Top-level domains of local networks, which public DNS does not have. */
 const privateZones = ["internal", "lan", "local", "localdomain", "home.arpa"];
-
-export function isInZone(name: string, zone: string): boolean {
-  return `.${name}`.endsWith(`.${zone}`);
-}
 
 export function isPrivateRange(range: string): boolean {
   return privateRanges.some((outer) => contains(parseRange(outer), parseRange(range)));

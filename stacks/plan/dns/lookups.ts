@@ -5,12 +5,13 @@ import type { AddonPlan } from "../../../catalogue/addon.ts";
 import type { ClusterConfig, SharedConfig } from "../../../config/index.ts";
 import { leavesOf } from "../../../config/leaves.ts";
 import { pathOf } from "../../../config/problems.ts";
+import { isInZone } from "../../../facts/dns-zones.ts";
 import type { ClusterFacts } from "../../../facts/facts.ts";
 import { resolverOf } from "../../../machines/config/node-network.ts";
 import type { Downstream } from "../downstream/downstream.ts";
 import { addonsOf } from "../downstream/implied-addons.ts";
 import { offersOf } from "../downstream/management.ts";
-import { isInZone, serviceNamesOf } from "./local-names.ts";
+import { serviceNamesOf } from "./local-names.ts";
 
 export interface PlannedCluster {
   facts: ClusterFacts;

@@ -1,10 +1,11 @@
 /** Finds host names that their users cannot resolve. Paths of problems are relative to `orrery:cluster`. */
 import type { StackFiles } from "../../../config/index.ts";
 import type { Problem } from "../../../config/problems.ts";
+import { isInZone } from "../../../facts/dns-zones.ts";
 import { canonicalAddress } from "../../../facts/ranges.ts";
 import { offersOf } from "../downstream/management.ts";
 import { addressesOf } from "../site.ts";
-import { isInZone, isPrivateName, localNamesOf } from "./local-names.ts";
+import { isPrivateName, localNamesOf } from "./local-names.ts";
 import { type Lookup, lookupsOf, nodesUser, type PlannedCluster } from "./lookups.ts";
 
 /** Cloudflare, Google, Quad9 and OpenDNS. Any other address can be a name server with local names. */

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { secretPlaceholder } from "../../../../catalogue/addon.ts";
 import { planAddons } from "../../../../catalogue/plan/addon-plan.ts";
 import { configOf, factsOf } from "../facts.ts";
-import { at, planned, refused } from "./planned.ts";
+import { at, planned, refused, storage } from "./planned.ts";
 
 const pihole = { settings: { url: "http://pihole.example.net" } };
 const powerdns = { settings: { url: "https://dns.example.net:8081", domains: ["inside.example.net"] } };
@@ -90,6 +90,21 @@ describe("catalogue: external-dns", () => {
     ]);
     const domains = ["apps.example.net"];
     assert.deepEqual(refused("sol", { "external-dns-pihole": { settings: { url, policy: "sync", domains } } }), []);
+  });
+
+  it("warns if its domains exclude their zone in the cluster's PowerDNS", () => {
+    function warnings(zones: string[], more: object = {}) {
+      const settings = { url: "http://powerdns-api.powerdns.svc:8081", ...more };
+      const others = { ...storage, "cloudnative-pg": true, powerdns: { settings: { zones } } };
+      return planned("sol", "external-dns-powerdns", { settings }, others).warnings;
+    }
+    assert.deepEqual(warnings(["example.net"]), [
+      "external-dns creates no records for sol.example.net, because it ignores the zone example.net of PowerDNS; add example.net to addons.external-dns-powerdns.settings.domains",
+    ]);
+    assert.equal(warnings(["example.net"], { domains: ["sol.example.net", "example.net"] }), undefined);
+    assert.equal(warnings(["example.net", "sol.example.net"]), undefined);
+    assert.equal(warnings(["ample.net"]), undefined);
+    assert.equal(warnings(["example.net"], { url: "https://dns.example.net:8081" }), undefined);
   });
 
   it("only watches routes if they are a source", () => {
