@@ -8,6 +8,7 @@ import { unfinished } from "../facts/canaries.ts";
 import { withEndpoint } from "../facts/endpoint.ts";
 import type { Deployed, NodePlan, UpgradeTimes } from "../facts/facts.ts";
 import { messageOf } from "../facts/message.ts";
+import { frozenIfOffline, hasResource, onlineNodes, splitOffline } from "../facts/offline.ts";
 import { types } from "../facts/resource-types.ts";
 import { formOfNew } from "../machines/config/forms/versions.ts";
 import { machinesOf } from "../machines/infrastructures.ts";
@@ -119,13 +120,19 @@ export class TalosCluster extends pulumi.ComponentResource {
       isMachineReplaced: (node) => this.machines.has(node) && !guard.registered.has(node),
     });
     withShortTraces(() => this.createMachines(args, secrets, hooks.machine, guard));
-    const haRules = protectVms(args, this.machines, this);
+    const haRules = protectVms(
+      { ...args, facts: { ...args.facts, nodes: nodesWith(types.haResource, args) } },
+      this.machines,
+      this,
+    );
     withShortTraces(() => this.configureNodes(args, secrets, configurations, hooks));
     const bootstrap = this.bootstrap(args, hooks);
 
     this.kubeconfig = this.createKubeconfig(args, secrets, bootstrap);
     this.endpoint = args.facts.addresses.endpoint;
-    this.nodes = args.facts.nodes.map((node) => summaryOf(node, this.configured.get(node.name)));
+    this.nodes = nodesWith(types.configurationApply, args).map((node) =>
+      summaryOf(node, this.configured.get(node.name)),
+    );
     this.ready = bootstrap;
     this.isUpgraded = () => hooks.isUpgraded();
     this.upgradeTimes = () => hooks.upgradeTimes;
@@ -205,9 +212,8 @@ export class TalosCluster extends pulumi.ComponentResource {
     updateHooks: pulumi.ResourceHookBinding,
     guard: ReturnType<typeof machineGuard>,
   ): void {
-    const { facts } = args;
     const hooks = { ...updateHooks, beforeDelete: [guard.hook] };
-    for (const node of facts.nodes) {
+    for (const node of nodesWith(types.vm, args)) {
       const machine = machinesOf(node).create?.(node, args, {
         parent: this,
         // As a result, a state without secrets never contains machines. Machines on the hosts belong to another state.
@@ -224,13 +230,14 @@ export class TalosCluster extends pulumi.ComponentResource {
   }
 
   private configureNodes(
-    { facts, config, cilium, network }: TalosClusterArgs,
+    { facts, config, cilium, network, deployed }: TalosClusterArgs,
     secrets: Secrets,
     configurations: Map<string, pulumi.Output<string>>,
     hooks: NodeHooks,
   ): void {
     const { machines, configured, state } = this;
-    const waves = rolloutWaves(facts.nodes, config.rollout.workersAtOnce);
+    const { nodes, offline = [] } = splitOffline(nodesWith(types.configurationApply, { facts, deployed }));
+    const waves = rolloutWaves(nodes, config.rollout.workersAtOnce);
     const predecessors = state.then((deployed) => rolloutPredecessors(waves, deployed));
     // All machines are created and changed before the first node is configured, so that a node only leaves the cluster
     // for one reason at a time. `dependsOn` requires a resource, and every node already depends on the secrets.
@@ -239,7 +246,7 @@ export class TalosCluster extends pulumi.ComponentResource {
     // The order of the control planes follows the VIP, so the state must not record it: it could contain a cycle.
     const turns = afterMachines
       .then(() => Promise.all([state, hooks.vipHolder()]))
-      .then(([deployed, holder]) => controlPlanePredecessors(facts.nodes, deployed, holder));
+      .then(([deployed, holder]) => controlPlanePredecessors(nodes, deployed, holder));
     const afterTurn = async ({ name }: NodePlan) => {
       if (this.isNetbooted(name)) await this.netboot?.tinkerbell.then(whenRegistered);
       return whenRegistered(resourcesOf((await turns).get(name))).then(() => secrets);
@@ -255,7 +262,7 @@ export class TalosCluster extends pulumi.ComponentResource {
       const own = vm ? [vm, ...(machineParts.get(vm) ?? [])] : network;
       return [await afterTurn(node), ...own, ...after, ...((await cilium) ?? [])];
     };
-    for (const node of waves.flat()) {
+    for (const node of [...waves.flat(), ...offline]) {
       const vm = machines.get(node.name);
       const apply = new ConfigurationApply(
         node.name,
@@ -275,6 +282,7 @@ export class TalosCluster extends pulumi.ComponentResource {
           dependsOn: dependenciesOf(node),
           hooks: hooks.configuration,
           ...(vm ? { deletedWith: vm } : {}),
+          ...frozenIfOffline(node),
         },
       );
       configured.set(node.name, apply);
@@ -284,7 +292,7 @@ export class TalosCluster extends pulumi.ComponentResource {
   /** The provider's bootstrap cannot be repeated after an interruption, but this program can. */
   private bootstrap({ facts, config, cilium, deployed }: TalosClusterArgs, hooks: NodeHooks): Command {
     const { revert, beforeBootstrap } = hooks;
-    const members = controlPlanesOf(facts.nodes);
+    const members = controlPlanesOf(nodesWith(types.configurationApply, { facts, deployed }));
     const request: BootstrapRequest = {
       cluster: facts.name,
       talos: facts.release.talos,
@@ -316,7 +324,7 @@ export class TalosCluster extends pulumi.ComponentResource {
   }
 
   private createKubeconfig({ facts, deployed }: TalosClusterArgs, secrets: Secrets, bootstrap: Command) {
-    const [first] = controlPlanesOf(facts.nodes);
+    const [first] = controlPlanesOf(onlineNodes(facts.nodes));
     const kubeconfig = new Kubeconfig(
       `${this.name}-kubeconfig`,
       { clientConfiguration: pulumi.secret(secrets.clientConfiguration), node: first ? addressOf(first) : "" },
@@ -346,6 +354,10 @@ function knownCredentials(
 /** The provider and `additionalSecretOutputs` both mark the value as secret, and the SDK only removes one mark. */
 function snapshotPassword(machineSecrets: IdentitySecrets): string {
   return passwordOf(pulumi.runtime.unwrapRpcSecret(machineSecrets));
+}
+
+function nodesWith(type: string, { facts, deployed }: Pick<TalosClusterArgs, "facts" | "deployed">): NodePlan[] {
+  return facts.nodes.filter((node) => hasResource(node, type, deployed));
 }
 
 function addressOf(node: NodePlan): string {

@@ -1,4 +1,5 @@
 /** The effects of `up` that a reviewer must know. Each view of a preview is built from these values. */
+import { offlineHint } from "./offline.ts";
 
 /**
  * `drain` includes drains that `up` only makes if it must. `wipe` resets a machine that is not deleted. `unknown` means that
@@ -76,6 +77,7 @@ export function upgradeLines({ steps, duration, blockers }: PlannedUpgrade): str
     ...steps,
     ...(duration ? [`Duration     ${duration}`] : []),
     ...blockers.map((problem) => `Blocked by   ${problem}`),
+    ...(blockers.length > 0 ? [`Hint         ${offlineHint}`] : []),
   ];
 }
 

@@ -77,6 +77,8 @@ export interface NodePlan {
   derivedName?: string;
   /** True if it is in `kept`, and so has none of Orrery's own settings. @default false */
   isKept?: true;
+  /** True while its machine waits for repair. @default false */
+  isOffline?: true;
   /** Addresses without prefix length, primary family first. */
   addresses: string[];
   /** The same with prefix length: `fd00:101::11/64`. */
@@ -228,6 +230,10 @@ export interface DeployedNode {
   };
   /** Name of the VM, if it is not that of the node yet. */
   vmName?: string;
+  /** Whether it is offline since the last `up` that has started. @default false */
+  isOffline?: true;
+  /** Whether it was offline at the last successful `up`. @default false */
+  wasOffline?: true;
   /** Whether the VM is off. */
   isOff?: boolean;
   /** Whether the node has left the cluster, and its VM gets an empty system disk before it starts. */

@@ -1,17 +1,26 @@
 import type { ClusterFacts, Deployed, DeployedNode, NodePlan } from "../../facts/facts.ts";
+import { splitOffline } from "../../facts/offline.ts";
 import { keepsTimeServer } from "../../machines/config/time-servers.ts";
 
 type NodeRecord = Pick<
   DeployedNode,
-  "image" | "number" | "netbootMac" | "hostName" | "dnsDomain" | "allowsDefaultTime" | "publicValues" | "nextAddress"
+  | "image"
+  | "number"
+  | "netbootMac"
+  | "hostName"
+  | "dnsDomain"
+  | "allowsDefaultTime"
+  | "publicValues"
+  | "nextAddress"
+  | "isOffline"
 >;
 
 /**
  * Returns facts about each node that no resource contains, for the outputs of the component. A node that was removed from
- * the stack file keeps its record until it has left the state.
+ * the stack file keeps its record until it has left the state. An offline node keeps it until it returns.
  */
 export function nodeRecords(
-  { nodes, addresses, dnsDomain }: ClusterFacts,
+  { nodes: all, addresses, dnsDomain }: ClusterFacts,
   deployed?: Deployed,
   publicValuesOf?: (node: NodePlan) => string | undefined,
 ): Record<string, NodeRecord> {
@@ -21,6 +30,11 @@ export function nodeRecords(
     name,
     { image, number, ...(hostName ? { hostName } : {}), ...(dnsDomain ? { dnsDomain } : {}), ...timeOf(name) },
   ]);
+  const { nodes, offline = [] } = splitOffline(all);
+  const kept = offline.map(({ name }) => {
+    const { publicValues, netbootMac, nextAddress } = deployed?.nodes.get(name) ?? {};
+    return [name, { ...Object.fromEntries(before)[name], publicValues, netbootMac, nextAddress, isOffline: true }];
+  });
   const { clusterId } = addresses;
   const values = nodes.map((node) => publicValuesOf?.(node));
   const planned = nodes.map(({ name, image, suffix, metal, macAddress, hostName, addresses: [address] }, index) => [
@@ -36,5 +50,5 @@ export function nodeRecords(
       ...timeOf(name),
     },
   ]);
-  return Object.fromEntries([...before, ...planned]);
+  return Object.fromEntries([...before, ...kept, ...planned]);
 }

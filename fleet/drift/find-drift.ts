@@ -97,7 +97,9 @@ async function checkNodes(run: StackRun, found: Drift): Promise<void> {
     found.conditions = [...(found.conditions ?? []), ...named([describeCanaries(canaries, sorted([...nodes.keys()]))])];
   }
   found.certificates.push(...named(expiring(Date.now())));
-  const stopped = run.outcome.conditions?.flatMap(({ stopped = [] }) => stopped);
+  const offline = sorted([...nodes].flatMap(([name, { isOffline }]) => (isOffline ? name : [])));
+  for (const name of offline) found.conditions = [...(found.conditions ?? []), ...named([`${name} is offline`])];
+  const stopped = [...offline, ...(run.outcome.conditions ?? []).flatMap(({ stopped = [] }) => stopped)];
   const manual = await machineDrift(state, talos, files.talosconfig, stopped);
   found.drift.push(...named([...manual, ...expiring(Date.now() - untilRenewalMs)]));
 }

@@ -12,6 +12,7 @@ import { stackFileName } from "../../config/load.ts";
 import { ConfigError, describe } from "../../config/problems.ts";
 import { suggestion } from "../../config/suggest.ts";
 import { messageOf } from "../../facts/message.ts";
+import { splitOffline } from "../../facts/offline.ts";
 import { podsOnControlPlanes } from "../../facts/scheduling.ts";
 import { withPatchedScheduling } from "../../machines/config/patched-scheduling.ts";
 import { ProxmoxApi } from "../../machines/proxmox/api.ts";
@@ -178,7 +179,8 @@ function clusterOf(
   const config = files.configOf(name);
   const planned = plan?.facts.nodes ?? [];
   const listed: StoredNode[] =
-    state?.nodes ?? planned.map(({ name, vm }) => ({ name, vmId: vm?.vmId, addresses: [], isUnfinished: false }));
+    state?.nodes ??
+    planned.map(({ name, vm, isOffline }) => ({ name, isOffline, vmId: vm?.vmId, addresses: [], isUnfinished: false }));
   const nodes = listed.map((node): HostedNode => {
     const wanted = planned.find((each) => each.name === node.name);
     const role = node.role ?? wanted?.role ?? "worker";
@@ -189,7 +191,8 @@ function clusterOf(
     const address = node.address ?? (node.isUnfinished ? undefined : node.addresses[0]) ?? wanted?.addresses[0] ?? "";
     // A program that only uses the components never has the outputs that tell a finished `up`.
     const isUnfinished = node.isUnfinished && (config !== undefined || state?.hasOutputs);
-    return { name: node.name, vmId: node.vmId, host: node.host, role, hosts, address, isUnfinished };
+    const { name, vmId, host, isOffline } = node;
+    return { name, vmId, host, role, hosts, address, isUnfinished, isOffline };
   });
   const talos = state?.release?.talos ?? plan?.facts.release.talos ?? "";
   const talosconfig = async () => readTalosconfig(clusterFiles(folders, name).talosconfig, name);
@@ -199,7 +202,7 @@ function clusterOf(
     ...(config?.rollout ?? clusterSchema.shape.rollout.parse(undefined)),
     ...{ picture, vms, log, progress: (message: string) => log(`  ${message}`) },
     ...(isManagement ? { management: { id, hosts: config?.downstream?.proxmox?.hosts ?? all } } : {}),
-    cluster: { name, talos, nodes, talosconfig },
+    cluster: { name, talos, ...splitOffline(nodes), talosconfig },
     tag: state?.name ?? config?.name ?? name,
     podsOnControlPlanes: podsOnControlPlanes(
       config && withPatchedScheduling(config, name).machine.scheduleOnControlPlanes,

@@ -44,7 +44,7 @@ async function readLives(stack: EngineStack, names: readonly string[]): Promise<
     talosconfig: () => readFile(files.talosconfig, "utf8"),
     storedKubeconfig: () => readFile(files.kubeconfig, "utf8"),
   };
-  const lost = cluster.nodes.filter(({ name }) => names.includes(name));
+  const lost = [...cluster.nodes, ...(cluster.offline ?? [])].filter(({ name }) => names.includes(name));
   if (lost.length === 0) return [];
   await (await ClusterPicture.read(stack)).saveCredentials();
   return livesOnHost(lost, cluster);

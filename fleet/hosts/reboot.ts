@@ -2,6 +2,7 @@
 import { orrery } from "../../config/command-name.ts";
 import { aboutStack } from "../../config/hint-context.ts";
 import { messageOf } from "../../facts/message.ts";
+import { offlineNames, onlineNodes } from "../../facts/offline.ts";
 import type { VmControl } from "../../machines/proxmox/vm-control.ts";
 import { type Inventory, vmOfNode } from "../../machines/proxmox/vm-inventory.ts";
 import { nodesOf } from "../../operations/hosts/hosted-cluster.ts";
@@ -99,13 +100,16 @@ function locateVms(vms: VmControl, { powerCycle }: RebootRequest, log: (line: st
 
 /** A node that a failed `up` has created runs once it has a configuration, and its cluster is bootstrapped. */
 function runningNodes({ picture }: FoundCluster): StoredNode[] {
-  const nodes = picture?.stored?.nodes ?? [];
+  const nodes = onlineNodes(picture?.stored?.nodes ?? []);
   return nodes.filter(({ isUnfinished, address }) => !isUnfinished || (address && picture?.deployed.isBootstrapped));
 }
 
 function namesIn(hosted: FoundCluster, { host, nodes }: RebootRequest, inventory?: Inventory): string[] {
   const deployed = runningNodes(hosted);
   const known = deployed.map(({ name }) => name);
+  const offline = offlineNames(hosted.cluster).find((name) => nodes.includes(name));
+  if (offline)
+    throw new UsageError(`cannot reboot ${offline}: it is offline; remove its \`offline\` and run \`up\` first`);
   for (const node of nodes) requireKnown(`node of cluster ${hosted.cluster.name}`, node, known);
   if (host === undefined) return known.filter((name) => nodes.includes(name));
   const hostOf = (node: (typeof deployed)[number]) =>

@@ -60,9 +60,21 @@ export class ClusterPicture {
       kubeconfig: last.kubeconfig ?? deployed.kubeconfig?.(),
     };
     if (!stored || !this.isDeployed) return { ...last, ...credentials };
-    const nodes = stored.nodes.map(({ name, role = "unknown", addresses, vmId, host, plannedHost, formerVm }) => {
-      return { name, role, ...(vmId === undefined ? formerVm : { host: plannedHost ?? host, vmId }), addresses };
-    });
+    const nodes = stored.nodes.map(
+      ({ name, role = "unknown", addresses, vmId, host, plannedHost, formerVm, isOffline }) => {
+        return {
+          name,
+          role,
+          ...(vmId === undefined ? formerVm : { host: plannedHost ?? host, vmId }),
+          addresses,
+          ...(isOffline && { offline: true }),
+        };
+      },
+    );
+    // A node that has always been offline has no resources.
+    nodes.push(
+      ...((last.nodes ?? []) as typeof nodes).filter(({ name, offline }) => offline && !deployed.nodes.has(name)),
+    );
     return { endpoint: deployed.endpoint ?? "", release: stored.release, ...last, nodes, ...credentials };
   }
 

@@ -3,6 +3,7 @@
 import type { ClusterConfig } from "../../config/cluster.ts";
 import { orrery } from "../../config/command-name.ts";
 import { messageOf } from "../../facts/message.ts";
+import { offlineNames } from "../../facts/offline.ts";
 import { createAuthority } from "../../operations/access/client-certificate.ts";
 import type { Action } from "../../operations/conditions/table.ts";
 import { ClusterLock } from "../../operations/guards/cluster-lock.ts";
@@ -32,8 +33,8 @@ export interface RotateRequest extends ProjectRequest {
 
 type Options = Omit<StepOptions, "change">;
 
-export async function rotate(cluster: string, request: RotateRequest, terminal: Terminal) {
-  const { apis, without } = request;
+export async function rotate(cluster: string, given: RotateRequest, terminal: Terminal) {
+  const { apis } = given;
   const action = ({ opened }: EngineStack): Action => {
     const record = recordIn(resourcesOf(opened));
     if (record && record.apis.join() !== apis.join()) {
@@ -42,9 +43,13 @@ export async function rotate(cluster: string, request: RotateRequest, terminal: 
     }
     return record ? "rotate, to continue" : "rotate";
   };
-  const result = await withCluster(cluster, { ...request, action }, terminal, async (found) => {
+  const result = await withCluster(cluster, { ...given, action }, terminal, async (found) => {
     // The outputs hold the credentials between the steps.
     if (!found.picture.stored?.hasOutputs) throw unfinishedUp(cluster);
+    const offline = offlineNames(found.cluster);
+    for (const node of offline) found.log(`warning: ${node} is offline, and must be installed again when it returns`);
+    const without = [...new Set([...given.without, ...offline])];
+    const request = { ...given, without };
     const stored = await StoredRotation.open(found.picture.stack);
     try {
       const options = await prepare(cluster, stored, request, found);
@@ -116,7 +121,10 @@ async function prepare(
   const leftOut = all.filter((node) => without.includes(node.name));
   await requireLost(
     options.cluster,
-    leftOut.map((node) => ({ ...node, role: deployed.nodes.get(node.name)?.role ?? "controlplane" })),
+    leftOut.map((node) => {
+      const { role = "controlplane", isOffline } = deployed.nodes.get(node.name) ?? {};
+      return { ...node, role, isOffline };
+    }),
   );
   return options;
 }

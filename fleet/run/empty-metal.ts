@@ -1,5 +1,6 @@
 import { readFile } from "node:fs/promises";
 import type { NodePlan } from "../../facts/facts.ts";
+import { splitOffline } from "../../facts/offline.ts";
 import { stoppedBy } from "../../machines/tools/run-tool.ts";
 import { MetalReplacement } from "../../operations/nodes/metal-replacement.ts";
 import { gateNodesOf } from "../../operations/nodes/node-operations.ts";
@@ -40,7 +41,7 @@ export async function emptyMetal(run: StackRun, stack: EngineStack, node: NodePl
     cluster: {
       name: facts.name,
       talos: facts.release.talos,
-      nodes: gateNodesOf(facts),
+      ...splitOffline(gateNodesOf(facts)),
       isNew,
       talosconfig,
       storedKubeconfig: () => picture.kubeconfig(),

@@ -14,6 +14,7 @@ import { requireReadableHosts } from "../state-repair/endpoints.ts";
 import { managedByGitIn } from "../state-repair/git-managed.ts";
 import { isUpToDate } from "./last-up.ts";
 import { reported } from "./outcome.ts";
+import { unrefreshedUrns } from "./refresh.ts";
 import type { StackRun } from "./stack-run.ts";
 import { excludeUnreadableImages } from "./unreadable-images.ts";
 
@@ -77,7 +78,7 @@ export async function previewStack(
 ): Promise<void> {
   const plan = () =>
     stack.preview(
-      { ...run.begin("planning"), exclude: refresh ? run.unreadable?.urns : undefined },
+      { ...run.begin("planning"), exclude: refresh ? unrefreshedUrns(run, stack) : undefined },
       afterShared,
       refresh,
     );

@@ -3,6 +3,7 @@
  * it, and its guards would refuse to create a lost object again.
  */
 import { orrery } from "../../config/command-name.ts";
+import { urnsOfNodes } from "../../facts/offline.ts";
 import { isOfFamily, types } from "../../facts/resource-types.ts";
 import { fullTypeOf } from "../../facts/urn.ts";
 import type { EngineStack } from "../engine/engine.ts";
@@ -51,8 +52,10 @@ export async function refreshResources(
   urns: string[],
   phase: string,
 ): Promise<void> {
+  const skipped = unrefreshedUrns(run, stack);
+  const targets = urns.filter((urn) => !skipped?.includes(urn));
   try {
-    await stack.refresh(urns, { ...run.begin(phase), exclude: urns.length > 0 ? undefined : run.unreadable?.urns });
+    await stack.refresh(targets, { ...run.begin(phase), exclude: targets.length > 0 ? undefined : skipped });
   } catch (error) {
     const failures = run.tracker.errors.filter(({ urn }) => urn && fullTypeOf(urn) !== types.stack);
     const isOnlyOptions = failures.every(
@@ -61,6 +64,13 @@ export async function refreshResources(
     if (failures.length === 0 || !isOnlyOptions || run.stopped.aborted) throw error;
     run.tracker.clearFailures();
   }
+}
+
+/** Returns the resources that a refresh leaves out: unreadable images, and those of offline nodes. */
+export function unrefreshedUrns({ unreadable, plan }: StackRun, { deployed }: EngineStack): string[] | undefined {
+  const offline = plan?.facts.nodes.flatMap(({ name, isOffline }) => (isOffline ? name : [])) ?? [];
+  const urns = [...(unreadable?.urns ?? []), ...urnsOfNodes(deployed, offline)];
+  return urns.length > 0 ? urns : undefined;
 }
 
 /** Returns false if Kubernetes is down. */

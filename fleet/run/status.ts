@@ -38,7 +38,8 @@ export async function status(run: StackRun): Promise<void> {
     summary.canaries = { talos: canaries.release.talos, nodes: canaries.nodes, remaining: nodesToCome(canaries, all) };
     warnings.push(describeCanaries(canaries, all));
   }
-  const isReady = summary?.kind !== "cluster" || summary.nodes.every(({ state }) => state === "ready");
+  const isReady =
+    summary?.kind !== "cluster" || summary.nodes.every(({ state, offline }) => offline || state === "ready");
   const conditions = await run.readConditions(stack, (text) => void (isReady || warnings.push(text)));
   warnings.push(...conditions.map(describeCondition));
   const marks = stack && (await run.fleet.conditions.oldMarksWarning(stack));
@@ -51,7 +52,10 @@ export async function status(run: StackRun): Promise<void> {
     if (run.outcome.summary.backup.problem) run.outcome.warnings.push(run.outcome.summary.backup.problem);
   }
   if (summary?.kind === "cluster") {
-    const isAvailable = summary.nodes.some(({ state }) => state !== "unknown");
+    for (const { name } of summary.nodes.filter(({ state }) => state === "offline, but running")) {
+      warnings.push(`${name} runs, but is offline; to use it again, remove its \`offline\` and run \`up\``);
+    }
+    const isAvailable = summary.nodes.some(({ state, offline }) => !offline && state !== "unknown");
     const listed = store && picture && listedItems(run.stack, picture, store);
     // The lab's objects have the times of its own clock.
     const nowMs = Date.parse(process.env.ORRERY_LAB_TIME ?? "") || Date.now();

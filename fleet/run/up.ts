@@ -2,6 +2,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { ConfigError } from "../../config/problems.ts";
 import type { Warning } from "../../facts/effects.ts";
+import { onlineNodes } from "../../facts/offline.ts";
 import { isOfFamily, types } from "../../facts/resource-types.ts";
 import { fullTypeOf, isPartOf, nameOf } from "../../facts/urn.ts";
 import { abandonRestore, restoreRecordIn } from "../../operations/backup/restore-record.ts";
@@ -100,6 +101,7 @@ async function emptyNode(run: StackRun, stack: EngineStack, node: string, plan: 
       `cannot replace ${node}: it is not a node of cluster ${facts.name}; available: ${names.join(", ")}`,
     );
   }
+  if (planned.isOffline) throw new Error(`cannot replace ${node}: it is offline; remove its \`offline\` first`);
   if (planned.metal) return (await import("./empty-metal.ts")).emptyMetal(run, stack, planned, plan);
   const machine = machinesIn(stack).find((urn) => fullTypeOf(urn) === types.vm && nameOf(urn) === node);
   if (!machine) return;
@@ -118,7 +120,11 @@ async function skip(run: StackRun, stack: EngineStack): Promise<boolean> {
   writeClusterFiles(folders, run.stack, outputs);
   run.begin("reading the result");
   const summary = await summaryOf(folders, run.stack, outputs);
-  if (summary?.kind === "cluster" && summary.nodes.some(({ state }) => !factsOfState(state).isReady)) return false;
+  if (
+    summary?.kind === "cluster" &&
+    summary.nodes.some(({ state, offline }) => !offline && !factsOfState(state).isReady)
+  )
+    return false;
   if (await run.fleet.conditions.oldMarksWarning(stack)) return false;
   Object.assign(run.outcome, { upToDate: true, summary });
   return true;
@@ -228,7 +234,9 @@ async function reportUnreadyNodes(run: StackRun, { facts, config }: ClusterPlan,
   if (!existsSync(kubeconfig)) return;
   run.begin("waiting for nodes");
   const held = postponed.flatMap(({ nodes = [] }) => nodes);
-  const names = facts.nodes.map(({ name }) => name).filter((name) => !held.includes(name));
+  const names = onlineNodes(facts.nodes)
+    .map(({ name }) => name)
+    .filter((name) => !held.includes(name));
   if (names.length === 0) return;
   const problems = await waitForNodes(kubeconfig, names, config.rollout.healthTimeoutSeconds, run.stopped);
   if (problems.length > 0) {

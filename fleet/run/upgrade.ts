@@ -110,7 +110,9 @@ export function predecessorProblem(
   summary: StackOutcome["summary"],
 ): string | undefined {
   const { release, nodes = [] } = summary?.kind === "cluster" ? summary : {};
-  const unready = nodes.filter(({ state }) => state !== "ready").map(({ name, state }) => `${name} (${state})`);
+  const unready = nodes
+    .filter(({ state, offline }) => !offline && state !== "ready")
+    .map(({ name, state }) => `${name} (${state})`);
   const reason =
     waitingFor(after, soak, target, release, Date.now()) ??
     (unready.length > 0 ? `nodes of cluster ${after} are not ready: ${unready.join(", ")}` : undefined);

@@ -30,7 +30,8 @@ export async function requireRightEndpoints(
   if (!hostGroups(server).some(({ endpoint, hosts }) => endpoint || (hadOwn && hosts.length > 0))) return;
   const { problems, silent } = await checkEndpoints(await proxmoxOf(stack.engine, stack.name, server));
   if (problems.length > 0) throw new Error(problems.map(describeEndpointProblem).join("\n"));
-  const down = [...silent].find(([host]) => resourcesOf(stack.opened).some((each) => hostOf(each) === host));
+  const refreshed = resourcesOf(stack.opened).filter(({ urn }) => !stack.deployed.nodes.get(nameOf(urn))?.isOffline);
+  const down = [...silent].find(([host]) => refreshed.some((each) => hostOf(each) === host));
   if (isRefresh && down) throw new Error(`cannot refresh until the endpoint of ${down[0]} answers: ${down[1]}`);
 }
 

@@ -31,5 +31,6 @@ export function withoutLostDisks(resource: DeploymentResource, isImported = keep
 }
 
 function keepsDisks({ ignoreChanges }: DeploymentResource): boolean {
-  return Array.isArray(ignoreChanges) && ignoreChanges.includes("disks");
+  // The VM of an offline node ignores everything, but only until it returns.
+  return Array.isArray(ignoreChanges) && ignoreChanges.includes("disks") && !ignoreChanges.includes("*");
 }

@@ -39,12 +39,13 @@ export async function readDifferences(
 export function differences(
   json: string,
   { releaseName, release }: ClusterFacts,
-  stored: readonly Pick<StoredNode, "name" | "size">[],
+  stored: readonly Pick<StoredNode, "name" | "size" | "isOffline">[],
 ): string[] {
   const wanted = `Talos ${release.talos}, Kubernetes ${release.kubernetes}`;
   const outdated = new Map<string, string[]>();
   const pending: string[] = [];
   for (const { metadata, status } of nodeList.parse(JSON.parse(json)).items) {
+    if (stored.some(({ name, isOffline }) => isOffline && name === metadata.name)) continue;
     const { talos, kubernetes } = reportedVersions(status.nodeInfo);
     const running = `Talos ${talos}, Kubernetes ${kubernetes}`;
     if (running !== wanted) outdated.set(running, [...(outdated.get(running) ?? []), metadata.name]);

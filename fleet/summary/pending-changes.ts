@@ -1,4 +1,5 @@
 import type { Deployed } from "../../facts/facts.ts";
+import { onlineNodes } from "../../facts/offline.ts";
 import type { StoredCluster } from "../../operations/picture/stored.ts";
 import { addedAndRemoved, changed, sizeChanges } from "../../operations/picture/wanted.ts";
 import { isSameRelease } from "../../stacks/checks/staging.ts";
@@ -27,7 +28,12 @@ export function pendingChanges(plan: ClusterPlan, summary: ClusterSummary, basel
     ...(summary.upgradingTo ? ["finish the interrupted upgrade"] : []),
     ...(isHeld ? [] : releaseChanges(plan, summary, baseline)),
     ...addedAndRemoved("node", summary.nodes, nodes),
-    ...sizeChanges(stored?.nodes ?? [], nodes),
+    ...addedAndRemoved(
+      "the offline mark of",
+      summary.nodes.filter(({ offline }) => offline),
+      nodes.filter(({ isOffline }) => isOffline),
+    ),
+    ...sizeChanges(stored?.nodes ?? [], onlineNodes(nodes)),
     ...addedAndRemoved("add-on", summary.addons, plan.addons),
     ...addons,
     ...addedAndRemoved("downstream cluster", summary.downstream, plan.downstream?.clusters ?? []),

@@ -3,7 +3,7 @@ import { z } from "zod";
 import type { Versions } from "../../facts/facts.ts";
 import type { Progress } from "../../operations/addons/sveltos-wait.ts";
 import type { Machine } from "../../operations/downstream/machines.ts";
-import { type NodeState, readNodeStates } from "../../operations/health/node-states.ts";
+import { factsOfState, type NodeState, readNodeStates } from "../../operations/health/node-states.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import type { BackupStatus } from "../backup/backup-status.ts";
 import type { DataStatus } from "../backup/data-status.ts";
@@ -18,6 +18,7 @@ const node = z.object({
   host: z.string().optional(),
   vmId: z.number().optional(),
   addresses: z.array(z.string()).default([]),
+  offline: z.boolean().optional(),
 });
 
 const clusterOutputs = z.object({
@@ -86,10 +87,11 @@ export function clusterSummary(
 ): ClusterSummary | undefined {
   const read = clusterOutputs.safeParse(outputs);
   if (!read.success) return undefined;
-  const nodes = read.data.nodes.map((entry) => ({
-    ...entry,
-    state: states ? (states.get(entry.name) ?? "not joined") : "unknown",
-  }));
+  const nodes = read.data.nodes.map((entry): ClusterSummary["nodes"][number] => {
+    const state = states ? (states.get(entry.name) ?? "not joined") : "unknown";
+    if (!entry.offline) return { ...entry, state };
+    return { ...entry, state: factsOfState(state).isReady ? "offline, but running" : "offline" };
+  });
   const downstream = read.data.downstream.clusters.map((name) => {
     const machines = downstreamMachines?.get(name);
     if (!machines) return { name, state: "unknown" };

@@ -151,6 +151,12 @@ export class Clusters {
     const api = this.api(clusterId);
     if (isElection(object)) takeLease(api, object);
     else api.apply(object);
+    const { name, annotations = {} } = object.metadata;
+    // Talos only removes a cordon that has its annotation.
+    if (object.kind === "Node" && api.state.cordonedByTalos?.[name] && !annotations["talos.dev/cordoned"]) {
+      delete api.state.cordonedByTalos[name];
+      this.setUnschedulable(clusterId, name, true);
+    }
     api.note(object, change);
     // Controllers must process the object before it is deleted.
     this.refresh(clusterId);

@@ -28,6 +28,8 @@ export function nodesOf(api: ClusterApi, running: RunningNode[], networkRuns: bo
     const shown = node
       ? { ...stored, ...registered(node), metadata: { ...stored.metadata, ...registered(node).metadata } }
       : stored;
+    // A kubelet restores its addresses, which stay when it stops.
+    if (node) stored.status = { ...stored.status, addresses: shown.status.addresses };
     const cordonedMs = state.cordonedByTalos?.[stored.metadata.name];
     const isBack =
       node && node.runningSinceMs > (cordonedMs ?? 0) && api.world.clock.nowMs >= node.runningSinceMs + uncordonMs;

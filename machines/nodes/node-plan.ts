@@ -35,6 +35,7 @@ import {
   sizeProblems,
   sizesOf,
 } from "./node-settings.ts";
+import { offlineProblems } from "./offline-problems.ts";
 import { volumeSizeProblems } from "./volume-sizes.ts";
 
 /**
@@ -82,6 +83,7 @@ export function planNodes(
     ...vmOptionProblems(config, shared, nodes),
     ...identifierProblems(config, members.filter(inRange)),
     ...capacityProblems(nodes, addresses),
+    ...offlineProblems(config, nodes),
   );
   return { nodes, problems };
 }
@@ -112,6 +114,7 @@ function planNode(member: Member, config: ClusterConfig, shared: SharedConfig, p
   if (member.derivedName) node.derivedName = member.derivedName;
   if (member.hostName) node.hostName = member.hostName;
   if (keptEntryOf(config, name)) node.isKept = true;
+  if ((metal ?? override).offline) node.isOffline = true;
   if (plan.bgp) node.asn = nodeAsn(plan.clusterId, suffix);
   if (metal) {
     if (metal.macAddress) node.macAddress = metal.macAddress;

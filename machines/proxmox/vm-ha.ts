@@ -8,6 +8,7 @@ import { Harule } from "@muhlba91/pulumi-proxmoxve/harule.js";
 import * as pulumi from "@pulumi/pulumi";
 import { aboutThisStack } from "../../config/hint-context.ts";
 import type { NodePlan } from "../../facts/facts.ts";
+import { frozenIfOffline } from "../../facts/offline.ts";
 import type { MachineContext } from "../infrastructure.ts";
 import { waitUntil } from "../wait.ts";
 import { ProxmoxApi } from "./api.ts";
@@ -81,6 +82,7 @@ export function createHighAvailability(
         ...providerOn(context, node.vm?.host),
         // Another state alone causes no update. An update needs the current one instead of the stored one.
         ignoreChanges: changed.has(node.name) ? [] : ["state"],
+        ...frozenIfOffline(node),
       },
     );
     resources.set(node, resource);

@@ -1,6 +1,7 @@
 /** Decides which VMs `up` leaves as they are, because of their hosts or of other commands. Pure functions. */
 import { cliWithoutStack } from "../../config/command-name.ts";
 import type { Deployed, DeployedNode } from "../../facts/facts.ts";
+import { offlineHint } from "../../facts/offline.ts";
 
 /**
  * Returns the inputs that `maintain` and `shutdown` change, if `up` must keep them. After `resume` has moved a VM back, the
@@ -33,7 +34,7 @@ export function reachableHost(node: string, planned: string, deployed?: Deployed
 
 /** Returns why the provider cannot update a VM now; undefined if it can. */
 export function obstacleOf({ live, host }: DeployedNode = {}, stack: string): string | undefined {
-  if (live?.isOffline) return `its host ${live.host} is offline; start the host first`;
+  if (live?.isOffline) return `its host ${live.host} is offline; start the host first; ${offlineHint}`;
   if (live && live.host !== host)
     return `it was moved to ${live.host}; run \`${cliWithoutStack("pulumi")} refresh -s ${stack}\` first`;
   return undefined;

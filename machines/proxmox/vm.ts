@@ -5,6 +5,8 @@ import type * as pulumi from "@pulumi/pulumi";
 import { RunError } from "@pulumi/pulumi";
 import { removalSteps } from "../../facts/adding-again.ts";
 import type { NodePlan } from "../../facts/facts.ts";
+import { frozenIfOffline, hasResource } from "../../facts/offline.ts";
+import { types } from "../../facts/resource-types.ts";
 import type { MachineContext } from "../infrastructure.ts";
 import { machineParts } from "../nodes/machine-parts.ts";
 import { providerOn } from "./group-providers.ts";
@@ -37,7 +39,11 @@ export function createVm(node: NodePlan, context: MachineContext, common: pulumi
   if (plan.isImported) {
     const imported = importedArguments(args, before);
     const ignoreChanges = [...new Set([...imported.ignoreChanges, ...held])];
-    return new VmLegacy(node.name, imported.args, { ...opts, ignoreChanges });
+    return new VmLegacy(node.name, imported.args, {
+      ...opts,
+      ignoreChanges,
+      ...frozenIfOffline(node, [...Object.keys(args), ...ignoreChanges]),
+    });
   }
   const vm = new VmLegacy(node.name, isEmptied ? { ...args, ...emptied } : args, {
     ...opts,
@@ -54,9 +60,10 @@ export function createVm(node: NodePlan, context: MachineContext, common: pulumi
       ...(isUnfinished ? [] : ["cdrom"]),
       ...held,
     ],
+    ...frozenIfOffline(node, Object.keys(args)),
   });
   const { securityGroup } = context;
-  if (!securityGroup) return vm;
+  if (!securityGroup || !hasResource(node, types.firewallOptions, context.deployed)) return vm;
   const target = { nodeName: host, vmId: plan.vmId };
   const { parent, provider } = opts;
   // The rules come first, because the options drop all other traffic. Both are deleted before the VM: if its deletion
@@ -64,13 +71,13 @@ export function createVm(node: NodePlan, context: MachineContext, common: pulumi
   const rules = new RulesLegacy(
     node.name,
     { ...target, rules: [{ securityGroup, comment: "what may reach the nodes" }] },
-    { parent, provider, dependsOn: vm },
+    { parent, provider, dependsOn: vm, ...frozenIfOffline(node) },
   );
   // Does not filter addresses, because Proxmox does not know loopbacks, the virtual IP and pods.
   const options = new OptionsLegacy(
     node.name,
     { ...target, enabled: true, inputPolicy: "DROP", outputPolicy: "ACCEPT", ipfilter: false, ndp: true, radv: false },
-    { parent, provider, dependsOn: [vm, rules] },
+    { parent, provider, dependsOn: [vm, rules], ...frozenIfOffline(node) },
   );
   machineParts.set(vm, [rules, options]);
   return vm;

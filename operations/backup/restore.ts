@@ -18,6 +18,7 @@ import { controlPlanesOf } from "../health/health.ts";
 import { reporting } from "../health/progress.ts";
 import { waitForKubernetes, waitForVoters } from "../nodes/bootstrap.ts";
 import { renewLonghornDisks } from "../nodes/longhorn-disks.ts";
+import { SetAside } from "../offline/set-aside.ts";
 import { observe } from "../picture/observation.ts";
 import { readStorageFolders } from "../picture/volume-folders.ts";
 import { keepSnapshot } from "../upgrade/snapshot.ts";
@@ -95,6 +96,8 @@ export class Restore extends Operation<RestoreOptions> {
         // Until now, there was no API to hold the lock.
         await new ClusterLock({ cluster, command: "restore", progress: log }).use(async () => {
           if (hasJob && !areKept) await renewJobAccount((await tools.kubectl()).kubectl);
+          // The snapshot can be older than the cordon.
+          await new SetAside(this.options).run();
           await renewLonghornDisks(
             cluster.nodes.map(({ name }) => name),
             tools,

@@ -1,7 +1,7 @@
 import type { WarningLog } from "../../facts/effects.ts";
 import { type PrivateFolder, withPrivateFolder } from "../../machines/tools/private-folder.ts";
 import { requireTools } from "../../machines/tools/required-tools.ts";
-import { controlPlanesOf, type GateNode, queryControlPlanes } from "../health/health.ts";
+import { controlPlanesOf, type EtcdHealth, type GateNode, queryControlPlanes } from "../health/health.ts";
 import type { RecoveryOptions } from "../health/recovery.ts";
 import { bootstrapState } from "../nodes/bootstrap.ts";
 import { ApiEndpoints } from "./api-endpoints.ts";
@@ -9,11 +9,16 @@ import { kubectlFor } from "./kubectl.ts";
 import { KubernetesNodes } from "./kubernetes-nodes.ts";
 import { Talosctl } from "./talosctl.ts";
 
+/** A node before its cluster is split into `nodes` and `offline`. */
+export type AnyNode = GateNode & { isOffline?: true };
+
 /** A running cluster with access to it. Credentials are read when they are needed, never in a preview. */
 export interface RunningCluster {
   name: string;
   talos: string;
   nodes: GateNode[];
+  /** Further nodes, whose machines wait for repair. @default none */
+  offline?: GateNode[];
   /** True until the first bootstrap has succeeded, so there is nothing to protect. @default false */
   isNew?: boolean;
   /** Whether its network plugin and kube-proxy can change. @default false */
@@ -55,6 +60,11 @@ export class Operation<Options extends { cluster: RunningCluster }> {
     this.options = options;
     this.tools = tools;
   }
+}
+
+/** Offline control planes are still members of etcd, and count as unhealthy even if they answer. */
+export function offlineMembers({ offline = [] }: RunningCluster): EtcdHealth[] {
+  return controlPlanesOf(offline).map((node) => ({ node, healthy: false }));
 }
 
 export function nodeOf(cluster: RunningCluster, name: string): GateNode {

@@ -17,6 +17,10 @@ export interface KubernetesNode {
   cordonedByTalos?: boolean;
   /** True if a run has begun to upgrade only this node, and has not applied its configuration. @default false */
   isCatchingUp?: boolean;
+  /** Its state before it was cordoned as an offline node. That cordon counts as a user's. @default it has none */
+  beforeOffline?: "cordoned" | "schedulable";
+  /** Set if its kubelet has stopped reporting. */
+  silence?: { hasAddresses: boolean };
   /** Versions that its kubelet last reported. @default unknown */
   versions?: Versions;
   /** Boot in which its kubelet last reported. @default unknown */
@@ -43,6 +47,8 @@ export interface MirrorPod {
 
 /** Annotation of nodes that this program has cordoned. */
 const cordonMark = "orrery/maintenance";
+const offlineMark = "orrery/offline";
+const talosMark = "talos.dev/cordoned";
 const catchUpMark = "orrery/catching-up";
 const pendingMark = (what: Pending) => `orrery/pending-${what}`;
 
@@ -74,6 +80,7 @@ export class KubernetesNodes {
     return nodes.map(({ metadata, spec, status }) => {
       const condition = status?.conditions?.find(({ type }) => type === "Ready");
       const isMarked = metadata.annotations?.[cordonMark] !== undefined;
+      const beforeOffline = metadata.annotations?.[offlineMark] as KubernetesNode["beforeOffline"];
       const bootId = status?.nodeInfo?.bootID;
       const pending = (["system", "configuration"] as const).flatMap((what) => {
         const [boot, value = ""] = metadata.annotations?.[pendingMark(what)]?.split(" ") ?? [];
@@ -83,12 +90,14 @@ export class KubernetesNodes {
         ...(bootId ? { bootId, pending: Object.fromEntries(pending) } : {}),
         ...(status?.nodeInfo?.osImage ? { versions: reportedVersions(status.nodeInfo) } : {}),
         ...(metadata.annotations?.[catchUpMark] ? { isCatchingUp: true } : {}),
+        ...(beforeOffline ? { beforeOffline } : {}),
+        ...(condition?.status === "Unknown" ? { silence: { hasAddresses: Boolean(status?.addresses?.length) } } : {}),
         name: metadata.name,
         ready: condition?.status === "True",
         message: condition?.message ?? "",
         cordoned: spec?.unschedulable === true && !isMarked,
         cordonedByRun: isMarked,
-        ...(spec?.unschedulable && metadata.annotations?.["talos.dev/cordoned"] ? { cordonedByTalos: true } : {}),
+        ...(spec?.unschedulable && metadata.annotations?.[talosMark] ? { cordonedByTalos: true } : {}),
       };
     });
   }
@@ -134,6 +143,26 @@ export class KubernetesNodes {
     const marks = [cordonMark, ...(hasRebooted ? [pendingMark("system"), pendingMark("configuration")] : [])];
     await this.run("uncordon", node);
     await this.run("annotate", "node", node, ...marks.map((mark) => `${mark}-`));
+  }
+
+  /** Cordons an offline node. It takes over the cordon of a run or of Talos, which would end with its next boot. */
+  async markOffline({ name, beforeOffline, cordoned, cordonedByTalos }: KubernetesNode): Promise<void> {
+    const before = beforeOffline ?? (cordoned && !cordonedByTalos ? "cordoned" : "schedulable");
+    await this.run(
+      "annotate",
+      "node",
+      name,
+      `${offlineMark}=${before}`,
+      `${cordonMark}-`,
+      `${talosMark}-`,
+      "--overwrite",
+    );
+    await this.run("cordon", name);
+  }
+
+  async unmarkOffline({ name, beforeOffline }: KubernetesNode): Promise<void> {
+    if (beforeOffline === "schedulable") await this.run("uncordon", name);
+    await this.run("annotate", "node", name, `${offlineMark}-`);
   }
 
   /** Drains a node, and respects all disruption budgets. Operations use `evictPods`. */
@@ -198,7 +227,7 @@ export class KubernetesNodes {
 interface NodeObject {
   metadata: { name: string; annotations?: Record<string, string> };
   spec?: { unschedulable?: boolean };
-  status?: { conditions?: Condition[]; nodeInfo?: NodeInfo & { bootID?: string } };
+  status?: { addresses?: object[]; conditions?: Condition[]; nodeInfo?: NodeInfo & { bootID?: string } };
 }
 
 interface Condition {

@@ -40,7 +40,9 @@ type LiveNode = NonNullable<DeployedNode["live"]> & { name: string };
 /** Returns the conditions in the order in which they must be ended. */
 export function conditionsOf(stack: string, records: Records): Condition[] {
   const { resources, deployed, restore } = records;
-  const nodes = [...deployed.nodes].flatMap(([name, { live }]) => (live ? [{ name, ...live }] : []));
+  const nodes = [...deployed.nodes].flatMap(([name, { live, isOffline }]) =>
+    live && !isOffline ? [{ name, ...live }] : [],
+  );
   nodes.sort((a, b) => a.name.localeCompare(b.name));
   const [shutdown, maintenances] = [shutdownOf(stack, nodes), maintenancesOf(nodes, deployed)];
   const controlPlanes = nodes.filter(({ name }) => deployed.nodes.get(name)?.role !== "worker");

@@ -6,7 +6,7 @@ type MarkedVm = VmAddress & { node: string };
 
 /** Returns none while a node is shut down: the `shutdown` can be in progress, and `power-on` removes all marks. */
 export function vmsWithOldMarks(nodes: Deployed["nodes"] = new Map()): MarkedVm[] {
-  if ([...nodes.values()].some(({ live }) => live?.isShutDown && !live.isOffline)) return [];
+  if ([...nodes.values()].some(({ live, isOffline }) => !isOffline && live?.isShutDown && !live.isOffline)) return [];
   return [...nodes]
     .flatMap(([node, { vmId, live }]) => (vmId && live?.hasOldMark ? { node, vmId, host: live.host } : []))
     .sort((a, b) => a.node.localeCompare(b.node));

@@ -31,7 +31,7 @@ export async function ownershipOf(cluster: Access, nodes: readonly NodeAddress[]
 }
 
 /** In maintenance mode, a machine also has an unknown certificate, but it requires none from its clients. */
-async function ownershipOfNode(node: NodeAddress, talosctl: Talosctl): Promise<Ownership> {
+export async function ownershipOfNode(node: NodeAddress, talosctl: Talosctl): Promise<Ownership> {
   const refusal = await talosctl.machineStatus(node).then(() => undefined, messageOf);
   if (refusal === undefined) return "own";
   if (!refusal.includes("certificate signed by unknown authority")) return "unknown";

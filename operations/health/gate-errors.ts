@@ -1,5 +1,6 @@
 import { cli, settingsPlace } from "../../config/command-name.ts";
 import { messageOf } from "../../facts/message.ts";
+import { offlineHint } from "../../facts/offline.ts";
 import { LockedError } from "../guards/cluster-lock.ts";
 import type { GateNode } from "./health.ts";
 import type { GateOptions, Passage } from "./passages.ts";
@@ -14,7 +15,7 @@ export function refusal(
   if (error instanceof LockedError) return new Error(`${name} ${result}: ${error.message}`);
   return new Error(
     `${name} ${result}, because cluster ${cluster.name} cannot lose it now: ${messageOf(error)}; ` +
-      `fix the cause, then run \`${retry}\` again; if this change fixes the other nodes, set \`rollout.requireReady: false\``,
+      `fix the cause, then run \`${retry}\` again; if this change fixes the other nodes, set \`rollout.requireReady: false\`; ${offlineHint}`,
   );
 }
 

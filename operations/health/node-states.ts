@@ -9,6 +9,8 @@ const nodeStates = {
   "not ready": { isDown: true },
   "not ready, cordoned": { isDown: true, isCordoned: true },
   "not joined": { isDown: true },
+  offline: { isDown: true },
+  "offline, but running": { isDown: true },
   unknown: {},
 };
 

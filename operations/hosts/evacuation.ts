@@ -3,6 +3,7 @@ import { orrery } from "../../config/command-name.ts";
 import { messageOf } from "../../facts/message.ts";
 import { shutdownSeconds } from "../../machines/proxmox/vm-control.ts";
 import type { Inventory } from "../../machines/proxmox/vm-inventory.ts";
+import { offlineMembers } from "../clients/cluster-tools.ts";
 import { controlPlanesOf, readEtcdHealth, waitsForNetwork } from "../health/health.ts";
 import { blockingBudgets, isOverridden } from "../nodes/blocking-budgets.ts";
 import { WaveDrain } from "../nodes/wave-drain.ts";
@@ -124,7 +125,7 @@ export class Evacuation extends HostOperation {
     const remedy = `to accept an outage, run \`${orrery(`shutdown ${cluster.name}`)}\` first`;
     return this.tools.use(async ({ talosctl, kubectl }) => {
       if (controlPlanesOf(stopping).length > 0) {
-        const etcd = await readEtcdHealth(cluster.nodes, talosctl);
+        const etcd = [...(await readEtcdHealth(cluster.nodes, talosctl)), ...offlineMembers(cluster)];
         const left = etcd.filter(({ node, healthy }) => healthy && !away.includes(node.name)).length;
         if (2 * left <= etcd.length) {
           return `cluster ${cluster.name} would lose the quorum of etcd: ${without}, ${left} of ${etcd.length} members would be healthy; ${remedy}`;

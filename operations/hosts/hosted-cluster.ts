@@ -2,14 +2,14 @@
 import type { VmControl } from "../../machines/proxmox/vm-control.ts";
 import { gapIn, type Inventory, type ListedGuest, vmOfNode } from "../../machines/proxmox/vm-inventory.ts";
 import { describeUnmet, requireWithin } from "../../machines/wait.ts";
-import { Operation, type OperationOptions, type RunningCluster } from "../clients/cluster-tools.ts";
+import { type AnyNode, Operation, type OperationOptions, type RunningCluster } from "../clients/cluster-tools.ts";
 import { ClusterLock } from "../guards/cluster-lock.ts";
 import type { GateNode } from "../health/health.ts";
 import { nodeReasons } from "../health/node-health.ts";
 import { reporting } from "../health/progress.ts";
 import { Tolerance } from "../health/tolerance.ts";
 
-export interface HostedNode extends GateNode {
+export interface HostedNode extends AnyNode {
   /** Absent for bare metal. */
   vmId?: number;
   /** Host in the state, which tells the endpoint of its VM. @default unknown */
@@ -22,7 +22,7 @@ export interface HostedNode extends GateNode {
 
 export interface HostedCluster extends Omit<OperationOptions, "machineConfiguration" | "lock"> {
   /** Its name is that of the stack. */
-  cluster: RunningCluster & { nodes: HostedNode[] };
+  cluster: RunningCluster & { nodes: HostedNode[]; offline?: HostedNode[] };
   /** Tag of its VMs. */
   tag: string;
   podsOnControlPlanes: boolean;

@@ -1,7 +1,7 @@
 /** VMs of Orrery that no state lists: after a killed `up`, without a readable state, or of a stack that is unknown here. */
 import { isNodeDescription } from "../../machines/proxmox/vm-arguments.ts";
 import type { VmControl } from "../../machines/proxmox/vm-control.ts";
-import { type Inventory, isHostOffline, type ListedGuest } from "../../machines/proxmox/vm-inventory.ts";
+import { type Inventory, isHostOffline, type ListedGuest, vmOfNode } from "../../machines/proxmox/vm-inventory.ts";
 import { downstreamMachines, downstreamRoleOf } from "./downstream-machines.ts";
 import { type HostedCluster, type HostedNode, nodesOf, type PlacedNode, placedNodes } from "./hosted-cluster.ts";
 
@@ -24,7 +24,10 @@ export async function findStrayVms(
   inventory: Inventory,
   vms: VmControl,
 ): Promise<StrayVm[]> {
-  const accounted = new Set(accountedVms(clusters, inventory).map(({ vm }) => vm));
+  const offline = clusters.flatMap(({ cluster, tag }) =>
+    cluster.offline?.map((node) => vmOfNode(inventory, tag, node)),
+  );
+  const accounted = new Set([...accountedVms(clusters, inventory).map(({ vm }) => vm), ...offline]);
   const candidates = inventory.guests.filter(
     (vm) => vm.isVm && !accounted.has(vm) && !isHostOffline(inventory, vm.host),
   );

@@ -1,6 +1,7 @@
 /** Queries the nodes in the state of a stack, before the program registers resources. */
 import type { Deployed, NodePlan } from "../../facts/facts.ts";
 import { messageOf } from "../../facts/message.ts";
+import { splitOffline } from "../../facts/offline.ts";
 import { ToolError } from "../../machines/tools/run-tool.ts";
 import { waitUntil } from "../../machines/wait.ts";
 import { ClusterTools, type RunningCluster } from "../clients/cluster-tools.ts";
@@ -15,10 +16,15 @@ const healthTimeoutMs = 15_000;
 /** Returns the cluster in a state, with its configured nodes. One whose role is unknown counts as a control plane. */
 export function clusterInState(deployed: Deployed, name = ""): RunningCluster {
   const { release, talosconfig } = deployed;
-  const configured = storedNodes(deployed).flatMap(({ name: node, address, role = "controlplane" }) =>
-    address ? { name: node, address, role } : [],
+  const configured = storedNodes(deployed).flatMap(({ name: node, address, role = "controlplane", isOffline }) =>
+    address ? { name: node, address, role, ...(isOffline && { isOffline }) } : [],
   );
-  return { name, talos: release?.talos ?? "", nodes: configured, talosconfig: async () => talosconfig?.() ?? "" };
+  return {
+    name,
+    talos: release?.talos ?? "",
+    ...splitOffline(configured),
+    talosconfig: async () => talosconfig?.() ?? "",
+  };
 }
 
 /** @param otherwise result of a preview without talosctl */
@@ -72,7 +78,9 @@ export async function healthProblem(name: string, deployed: Deployed): Promise<s
   try {
     const tools = new ClusterTools(clusterInState(deployed, name), AbortSignal.timeout(healthTimeoutMs));
     const unready = await tools.use(async ({ kubectl }) =>
-      (await (await kubectl()).nodes()).filter(({ ready }) => !ready).map((node) => node.name),
+      (await (await kubectl()).nodes())
+        .filter((node) => !node.ready && !deployed.nodes.get(node.name)?.isOffline)
+        .map((node) => node.name),
     );
     return unready.length === 0 ? undefined : `nodes of cluster ${name} are not ready: ${unready.join(", ")}`;
   } catch (error) {

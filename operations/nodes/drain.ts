@@ -15,9 +15,9 @@ export async function cordonFor(
   work: () => Promise<void>,
 ): Promise<boolean> {
   const { name, cordoned } = node;
-  if (cordoned)
+  if (!cordoned) await kubectl.cordon(name);
+  else if (!node.beforeOffline)
     log(`${name} was already cordoned and stays cordoned; to change that, run \`${cli("kubectl")} uncordon ${name}\``);
-  else await kubectl.cordon(name);
   try {
     await work();
   } catch (error) {

@@ -3,6 +3,7 @@
  * decides when the cluster can afford it. docs/design.md draws the path.
  */
 import { messageOf } from "../../facts/message.ts";
+import { offlineHint } from "../../facts/offline.ts";
 import { waitUntil } from "../../machines/wait.ts";
 import { nodeOf, Operation, type OperationOptions, type Tools } from "../clients/cluster-tools.ts";
 import { changesBootSettings, changesOnlyInstaller } from "../configuration/boot-settings.ts";
@@ -145,7 +146,9 @@ export class NodeChanges extends Operation<NodeChangesOptions> {
   private runningConfiguration(node: GateNode, tools: Tools): Promise<string> {
     return tools.talosctl.machineConfiguration(node).catch(async (error: unknown) => {
       if (node.macAddresses && !(await findMachine(node, tools)))
-        throw new Error(`${await describeMissing(node, tools)}, then run \`up\` again (${messageOf(error)})`);
+        throw new Error(
+          `${await describeMissing(node, tools)}, then run \`up\` again (${messageOf(error)}); ${offlineHint}`,
+        );
       throw refusal(this.options, node.name, error);
     });
   }

@@ -7,6 +7,7 @@ import type { Canaries } from "../../facts/canaries.ts";
 import type { PlannedChange } from "../../facts/effects.ts";
 import type { Deployed, UpgradeTimes, Versions } from "../../facts/facts.ts";
 import { messageOf } from "../../facts/message.ts";
+import { types } from "../../facts/resource-types.ts";
 import type { MachineContext } from "../../machines/infrastructure.ts";
 import { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { ApartRule, haHost } from "../../machines/proxmox/ha-apart-rule.ts";
@@ -146,6 +147,7 @@ export class NodeHooks {
     );
     this.revertedUpgrade = revertedUpgrade(deployed ?? {}, facts.release, args.image.schematic);
     this.revert = this.revertedUpgrade && this.revertHook();
+    if (cluster.offline) this.setAsideBeforeCharts();
   }
 
   /** Must be called when all configurations have changed. */
@@ -288,6 +290,17 @@ export class NodeHooks {
           : resourceHook(`${name}-leave`, (args) => this.lock.step(() => this.leave(args))),
       ],
     };
+  }
+
+  /** Helm waits for DaemonSets, and can run before any node changes. */
+  private setAsideBeforeCharts(): void {
+    const hook = resourceHook(`${this.name}-set-aside`, async () => (await this.operations()).setAside.run());
+    pulumi.runtime.registerStackTransformation(({ type, props, opts }) => {
+      if (type !== types.helmRelease) return undefined;
+      const { beforeCreate = [], beforeUpdate = [] } = opts.hooks ?? {};
+      const hooks = { ...opts.hooks, beforeCreate: [...beforeCreate, hook], beforeUpdate: [...beforeUpdate, hook] };
+      return { props, opts: { ...opts, hooks } };
+    });
   }
 
   private revertHook(): pulumi.ResourceHook {

@@ -4,15 +4,18 @@ import * as pulumi from "@pulumi/pulumi";
 import type { Canaries } from "../../facts/canaries.ts";
 import type { PlannedUpgrade } from "../../facts/effects.ts";
 import type { Deployed, DeployedNode, NodePlan, UpgradeTimes } from "../../facts/facts.ts";
+import { onlineNodes, splitOffline } from "../../facts/offline.ts";
 import type { MachineContext } from "../../machines/infrastructure.ts";
 import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
-import type { OperationOptions, RunningCluster } from "../clients/cluster-tools.ts";
+import type { AnyNode, OperationOptions, RunningCluster } from "../clients/cluster-tools.ts";
 import { ConfigurationPreview, type ConfigurationPreviewOptions } from "../configuration/configuration-preview.ts";
 import type { Created } from "../health/absence.ts";
 import { DiskGate } from "../health/disk-gate.ts";
 import type { Gate } from "../health/gate.ts";
 import type { GateNode } from "../health/health.ts";
 import { whenKnown } from "../hooks/hooks.ts";
+import { Readmission } from "../offline/readmission.ts";
+import { SetAside } from "../offline/set-aside.ts";
 import { CatchUp, type PlannedSystems } from "../upgrade/catch-up.ts";
 import type { SnapshotOptions } from "../upgrade/snapshot.ts";
 import { talosOf } from "../upgrade/survey.ts";
@@ -64,6 +67,8 @@ export class NodeOperations {
   readonly arrival: Arrival;
   readonly rejoin: Rejoin;
   readonly removal: Removal;
+  readonly setAside: SetAside;
+  readonly readmission: Readmission;
   readonly bootImages: BootImages;
   readonly configurationPreview: ConfigurationPreview;
   /** Undefined if the endpoint stays. */
@@ -88,8 +93,11 @@ export class NodeOperations {
     const { options, created, isUpgrade, describeUpgrade, describeDrains } = this;
     const { proxmox: api, image, canaries, values, beforeRepair } = args;
     const { endpoint, vip } = facts.addresses;
-    const rejoin = (change: "machines" | "configurations") => this.rejoin.runBefore(change);
+    const rejoin = (change: "machines" | "configurations") =>
+      this.setAside.run().then(() => this.rejoin.runBefore(change));
     const upgrade = () => this.upgrade.run();
+    this.setAside = new SetAside(options);
+    this.readmission = new Readmission({ ...options, systems: args.systems });
     this.diskGate = new DiskGate({ ...options, rejoin });
     this.changes = new NodeChanges({ ...options, rejoin, upgrade, isUpgrade, talosOf: (node) => talosOf(node, args) });
     this.gate = this.changes.gate;
@@ -97,9 +105,9 @@ export class NodeOperations {
     this.catchUp = this.createCatchUp();
     this.moves = new AddressMoves({ ...options, deployed, gate: this.gate, changes: this.changes, rejoin });
     this.arrival = new Arrival({ ...options, created, beforeRepair });
-    this.bootImages = new BootImages({ ...options, api, nodes: facts.nodes, fileIds: image.fileIds });
+    this.bootImages = new BootImages({ ...options, api, nodes: onlineNodes(facts.nodes), fileIds: image.fileIds });
     this.rejoin = new Rejoin({ ...options, created, beforeRepair, bootImages: this.bootImages });
-    const leaving = [...deployed.nodes.keys()].filter((name) => !cluster.nodes.some((node) => node.name === name));
+    const leaving = [...deployed.nodes.keys()].filter((name) => !facts.nodes.some((node) => node.name === name));
     this.removal = new Removal({ ...options, leaving });
     this.configurationPreview = new ConfigurationPreview({
       ...options,
@@ -148,7 +156,9 @@ export class NodeOperations {
   renaming(name: string): Renaming | undefined {
     const { nodes, isNew } = this.options.cluster;
     const node = nodes.find((each) => each.name === name);
-    const leaving = [...this.args.deployed.nodes].filter(([old]) => !nodes.some((each) => each.name === old));
+    const leaving = [...this.args.deployed.nodes].filter(
+      ([old]) => !this.args.facts.nodes.some((each) => each.name === old),
+    );
     const [former] = leaving.find(([, { address, vmId }]) => vmId === undefined && address === node?.address) ?? [];
     if (!node || former === undefined || isNew) return undefined;
     return new Renaming({ ...this.options, node, former, gate: this.gate, removal: this.removal });
@@ -180,7 +190,9 @@ export class NodeOperations {
       isNew: (node) => this.created.configurations.has(node) || this.isMissing(node),
       gate: this.gate,
       describeDrains: this.describeDrains,
-      waves: rolloutWaves(facts.nodes, config.rollout.workersAtOnce).map((wave) => wave.map((node) => node.name)),
+      waves: rolloutWaves(onlineNodes(facts.nodes), config.rollout.workersAtOnce).map((wave) =>
+        wave.map((node) => node.name),
+      ),
       times: deployed.upgradeTimes,
       // A continued upgrade takes less time.
       measured: deployed.upgradingTo ? () => {} : measured,
@@ -203,9 +215,13 @@ export class NodeOperations {
 }
 
 /** Returns nodes whose machine or configuration is not in the state yet, and those with an emptied or another machine. */
-function createdIn({ facts, deployed }: NodeOperationsArgs): Created {
+export function createdIn({ facts, deployed }: Pick<NodeOperationsArgs, "facts" | "deployed">): Created {
   const nodesWith = (isCreated: (node: NodePlan, state: DeployedNode | undefined) => unknown) =>
-    new Set(facts.nodes.filter((node) => isCreated(node, deployed.nodes.get(node.name))).map(({ name }) => name));
+    new Set(
+      onlineNodes(facts.nodes)
+        .filter((node) => isCreated(node, deployed.nodes.get(node.name)))
+        .map(({ name }) => name),
+    );
   return {
     machines: nodesWith(({ vm, macAddress }, state) =>
       vm ? !state?.disks || state.isEmptied : state?.netbootMac && macAddress && state.netbootMac !== macAddress,
@@ -215,21 +231,29 @@ function createdIn({ facts, deployed }: NodeOperationsArgs): Created {
 }
 
 export function runningCluster(facts: MachineContext["facts"], talosconfig: pulumi.Output<string>): RunningCluster {
-  const nodes = gateNodesOf(facts);
-  return { name: facts.name, talos: facts.release.talos, nodes, talosconfig: () => whenKnown(talosconfig) };
+  const lists = splitOffline(gateNodesOf(facts));
+  return { name: facts.name, talos: facts.release.talos, ...lists, talosconfig: () => whenKnown(talosconfig) };
 }
 
-export function gateNodesOf(facts: MachineContext["facts"]): GateNode[] {
-  return facts.nodes.map(({ name, role, addresses: [address = "", second], metal, settings, macAddress, isKept }) => {
-    const node = { name, role, address, ...(settings.sysctls && { sysctlNames: Object.keys(settings.sysctls) }) };
-    if (!metal) return node;
-    const { maintenanceAddress } = metal;
-    const macAddresses = [macAddress ?? [], metal.bond?.links ?? []].flat().filter((link) => link.includes(":"));
-    const installDisk = typeof metal.installDisk === "string" ? metal.installDisk : undefined;
-    const machine = { ...node, macAddresses, installDisk, isKept, bondLinks: metal.bond?.links };
-    if (maintenanceAddress === second) return { ...machine, leasedAddress: second };
-    return { ...machine, ...(maintenanceAddress === address ? {} : { maintenanceAddress }) };
-  });
+export function gateNodesOf(facts: MachineContext["facts"]): AnyNode[] {
+  return facts.nodes.map(
+    ({ name, role, addresses: [address = "", second], metal, settings, macAddress, isKept, isOffline }) => {
+      const node = {
+        name,
+        role,
+        address,
+        ...(isOffline && { isOffline }),
+        ...(settings.sysctls && { sysctlNames: Object.keys(settings.sysctls) }),
+      };
+      if (!metal) return node;
+      const { maintenanceAddress } = metal;
+      const macAddresses = [macAddress ?? [], metal.bond?.links ?? []].flat().filter((link) => link.includes(":"));
+      const installDisk = typeof metal.installDisk === "string" ? metal.installDisk : undefined;
+      const machine = { ...node, macAddresses, installDisk, isKept, bondLinks: metal.bond?.links };
+      if (maintenanceAddress === second) return { ...machine, leasedAddress: second };
+      return { ...machine, ...(maintenanceAddress === address ? {} : { maintenanceAddress }) };
+    },
+  );
 }
 
 /** Returns a function that only calls `make` the first time. */

@@ -13,7 +13,13 @@ import { shortName } from "../../facts/node-names.ts";
 import { failureMessage } from "../../facts/reports.ts";
 import { requireTools } from "../../machines/tools/required-tools.ts";
 import { describeUnmet, requireWithin, tryUntil, waitUntil } from "../../machines/wait.ts";
-import { ClusterTools, Operation, type OperationOptions, type Tools } from "../clients/cluster-tools.ts";
+import {
+  ClusterTools,
+  Operation,
+  type OperationOptions,
+  offlineMembers,
+  type Tools,
+} from "../clients/cluster-tools.ts";
 import { linkProblem } from "../configuration/configuration-problem.ts";
 import {
   type Absence,
@@ -167,7 +173,7 @@ export class Rejoin extends Operation<RejoinOptions> {
         if (remedy === "reboot") await this.reboot(node, membership, tools);
         // A node that a user has cordoned stays cordoned after its machine was replaced.
         const seen = membership.nodes.find(({ name }) => name === node.name);
-        if (remedy !== "configure" || seen?.cordonedByRun) await this.uncordon(node, tools);
+        if (!seen?.beforeOffline && (remedy !== "configure" || seen?.cordonedByRun)) await this.uncordon(node, tools);
       } catch (error) {
         throw new RunError(
           `cannot restore ${node.name} in cluster ${cluster.name}: ${messageOf(error)}; ` +
@@ -239,7 +245,7 @@ export class Rejoin extends Operation<RejoinOptions> {
       log(`cannot check the nodes of cluster ${cluster.name}: ${reasons.join("; ")}`);
       return undefined;
     }
-    if (2 * lost.length < controlPlanesOf(cluster.nodes).length) {
+    if (2 * lost.length + offlineMembers(cluster).length < controlPlanesOf(cluster.nodes).length) {
       throw new RunError(
         `cannot restore ${lost.map(({ node }) => node.name).join(", ")} in cluster ${cluster.name}: ${reasons.join("; ")}; ` +
           "ensure that the other control planes run, then run `up` again",
@@ -352,7 +358,11 @@ export class Rejoin extends Operation<RejoinOptions> {
     const { cluster, healthTimeoutSeconds } = this.options;
     if (members.some(({ hostname }) => hostname === shortName(node.name))) {
       await requireWithin(healthTimeoutSeconds, async () =>
-        quorumReasons(await readEtcdHealth(cluster.nodes, tools.talosctl), node, tools.talosctl),
+        quorumReasons(
+          [...(await readEtcdHealth(cluster.nodes, tools.talosctl)), ...offlineMembers(cluster)],
+          node,
+          tools.talosctl,
+        ),
       );
     }
     const before = await tools.talosctl.machineStatus(node);

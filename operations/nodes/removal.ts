@@ -8,8 +8,16 @@
 import { cli, settingsPlace } from "../../config/command-name.ts";
 import { messageOf } from "../../facts/message.ts";
 import { shortName } from "../../facts/node-names.ts";
+import { offlineNames } from "../../facts/offline.ts";
 import { requireWithin, tryUntil } from "../../machines/wait.ts";
-import { ClusterTools, Operation, type OperationOptions, type Tools } from "../clients/cluster-tools.ts";
+import {
+  ClusterTools,
+  Operation,
+  type OperationOptions,
+  offlineMembers,
+  type RunningCluster,
+  type Tools,
+} from "../clients/cluster-tools.ts";
 import type { KubernetesNodes } from "../clients/kubernetes-nodes.ts";
 import type { EtcdMember, NodeAddress, Talosctl } from "../clients/talosctl.ts";
 import { type DiskPlan, type Erasure, volumeLoss } from "../guards/volume-loss.ts";
@@ -71,7 +79,8 @@ export class Removal extends Operation<RemovalOptions> {
   }
 
   private isPlanned(name: string): boolean {
-    return this.options.cluster.nodes.some((node) => node.name === name);
+    const { nodes, offline = [] } = this.options.cluster;
+    return [...nodes, ...offline].some((node) => node.name === name);
   }
 
   private async remove(node: LeavingNode, tools: Tools): Promise<void> {
@@ -161,7 +170,7 @@ export class Removal extends Operation<RemovalOptions> {
       );
       const member = isTakenOver ? undefined : members.find(({ hostname }) => hostname === shortName(node.name));
       found = { witness, member };
-      return member ? quorumProblems(member, members, talosctl) : [];
+      return member ? quorumProblems(member, members, talosctl, cluster) : [];
     });
     return bootstrapped ? found : undefined;
   }
@@ -184,7 +193,7 @@ export class Removal extends Operation<RemovalOptions> {
   /** @throws Error if the node cannot lose its disks. Changes nothing. */
   async refuseLoss(node: LeavingNode, tools: Tools): Promise<void> {
     const { name, keepsDataDisks: plan } = node;
-    const seen = await observe(() => copiesIn(tools));
+    const seen = await observe(() => copiesIn(this.options, tools));
     const hasData = seen.isKnown && seen.value.holdings.some(({ copies }) => copies.some((copy) => copy.node === name));
     const keepsDataDisks = plan && hasData ? { ...plan, ...(await disksOf(node, tools)) } : plan;
     const loss = this.lossOf({ node: name, keepsDataDisks }, seen);
@@ -205,7 +214,9 @@ export class Removal extends Operation<RemovalOptions> {
    */
   async preview(name: string): Promise<string | undefined> {
     if (this.isPlanned(name)) return undefined;
-    this.previewed ??= observe(() => new ClusterTools(this.options.cluster).use(copiesIn));
+    this.previewed ??= observe(() =>
+      new ClusterTools(this.options.cluster).use((tools) => copiesIn(this.options, tools)),
+    );
     const seen = await this.previewed;
     this.previewed = undefined;
     const loss = this.lossOf({ node: name }, seen);
@@ -278,16 +289,23 @@ async function disksOf(node: LeavingNode, { talosctl }: Tools): Promise<Pick<Dis
   };
 }
 
-async function copiesIn({ kubectl }: Tools): Promise<VolumeCopies> {
-  return readVolumeCopies((await kubectl()).kubectl);
+async function copiesIn({ cluster }: RemovalOptions, { kubectl }: Tools): Promise<VolumeCopies> {
+  return readVolumeCopies((await kubectl()).kubectl, offlineNames(cluster));
 }
 
 /** Returns why etcd would lose its quorum without a member. Other nodes that will be removed still count as members. */
-async function quorumProblems(leaving: EtcdMember, members: EtcdMember[], talosctl: Talosctl): Promise<string[]> {
+async function quorumProblems(
+  leaving: EtcdMember,
+  members: EtcdMember[],
+  talosctl: Talosctl,
+  cluster: RunningCluster,
+): Promise<string[]> {
   if (leaving.learner) return [];
   const staying = members.filter(({ id, learner }) => !learner && id !== leaving.id);
   if (staying.length === 0) return [`${leaving.hostname} is the only member of etcd`];
-  const unhealthy = (await memberStates(staying, talosctl)).flatMap(({ name, healthy }) => (healthy ? [] : name));
+  const unhealthy = (await memberStates(staying, talosctl, offlineMembers(cluster))).flatMap(({ name, healthy }) =>
+    healthy ? [] : name,
+  );
   const needed = Math.floor(staying.length / 2) + 1;
   if (staying.length - unhealthy.length >= needed) return [];
   return [

@@ -1,5 +1,6 @@
 import type * as pulumi from "@pulumi/pulumi";
 import { messageOf } from "../../facts/message.ts";
+import { onlineNodes } from "../../facts/offline.ts";
 import type { MachineContext } from "../../machines/infrastructure.ts";
 import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { ApartRule, haHost, keptApart } from "../../machines/proxmox/ha-apart-rule.ts";
@@ -7,6 +8,7 @@ import { VmControl } from "../../machines/proxmox/vm-control.ts";
 import { whileAnswering } from "../../machines/tools/patience.ts";
 import { describeOldMarks, vmsWithOldMarks } from "../conditions/old-marks.ts";
 import { type Absence, describeAbsence, meaningOfAbsence } from "../health/absence.ts";
+import { dueNodes } from "../offline/set-aside.ts";
 import type { NodeOperations } from "./node-operations.ts";
 import { describePending, findPendingVms, restartVm } from "./pending-vms.ts";
 import type { Repairs } from "./repairs.ts";
@@ -30,7 +32,7 @@ interface RolloutEndArgs extends Pick<MachineContext, "facts" | "deployed"> {
 export interface PlannedRepairs {
   /** They must join again or restart. @default none */
   absent?: string[];
-  /** They keep running, and only their settings in Proxmox VE change. @default none */
+  /** They keep running, and only their settings in Proxmox VE or Kubernetes change. @default none */
   pending?: string[];
 }
 
@@ -45,7 +47,7 @@ export class RolloutEnd {
   /** A preview changes nothing, and returns the nodes that `up` would repair. */
   async run(operations: NodeOperations): Promise<PlannedRepairs> {
     // New nodes cannot be absent.
-    if (this.args.facts.nodes.every((node) => operations.created.configurations.has(node.name))) {
+    if (operations.options.cluster.nodes.every((node) => operations.created.configurations.has(node.name))) {
       if (!this.args.isBootstrapping) return {};
       const isNew = this.newlyConfigured(operations);
       await operations.arrival.afterBootstrap(operations.options.cluster.nodes, isNew);
@@ -58,15 +60,17 @@ export class RolloutEnd {
         nodesOf(this.describeNodes(operations), this.finishVms(operations)),
         nodesOf(this.describeDrives(operations), this.finishMoves(operations), this.removeOldMarks(operations)),
       ]);
-      return { absent, pending };
+      return { absent, pending: [...pending, ...this.describeOffline(operations)] };
     }
     await this.args.lock.step(async () => {
       await this.removeOldMarks(operations);
       await this.finishMoves(operations);
+      await operations.setAside.run(() => this.args.repairs.requireUpdate());
       await this.repair(operations);
       await operations.newEndpoint?.after();
       await this.catchUp(operations);
       await this.finishVms(operations);
+      await this.readmit(operations);
       await this.emptyDrives(operations);
       await this.args.lock.end();
     });
@@ -95,6 +99,24 @@ export class RolloutEnd {
     await catchUp.run(behind);
   }
 
+  private async readmit({ readmission, rejoin }: NodeOperations): Promise<void> {
+    for (const node of readmission.find(rejoin.seen)) {
+      await this.args.repairs.requireUpdate();
+      await readmission.run(node);
+    }
+  }
+
+  /** Reports and returns the nodes that become offline in Kubernetes, or return. */
+  private describeOffline({ readmission, rejoin, options: { cluster, log } }: NodeOperations): string[] {
+    const [leaving, returning] = [dueNodes(cluster, rejoin.seen), readmission.find(rejoin.seen)];
+    for (const { name } of leaving) log(`${name} is offline: \`up\` cordons it, and leaves its machine unchanged`);
+    for (const { name, beforeOffline } of returning) {
+      const end = beforeOffline === "schedulable" ? "then uncordons it" : "keeps your own cordon";
+      log(`${name} returns: \`up\` gives it the cluster's versions and its configuration, and ${end}`);
+    }
+    return [...leaving, ...returning].map(({ name }) => name);
+  }
+
   /** Reports and returns the nodes that are absent, or behind the release. */
   private async describeNodes(operations: NodeOperations): Promise<string[]> {
     const { catchUp, rejoin, describeDrains } = operations;
@@ -108,7 +130,7 @@ export class RolloutEnd {
   private async finishVms({ gate, options, describeDrains }: NodeOperations): Promise<string[]> {
     const vms = new VmControl(this.args.proxmox);
     const { facts, deployed } = this.args;
-    const existing = facts.nodes.filter(({ name }) => deployed?.nodes.get(name)?.live);
+    const existing = onlineNodes(facts.nodes).filter(({ name }) => deployed?.nodes.get(name)?.live);
     const pending = await findPendingVms(vms, facts.name, existing);
     for (const vm of pending) {
       const isDue = vm.isRestarted && !this.args.isPreview;

@@ -1,3 +1,4 @@
+import { splitOffline } from "../../facts/offline.ts";
 import type { RunningCluster } from "../clients/cluster-tools.ts";
 import { runsAt } from "../nodes/address-moves.ts";
 import type { StoredCluster } from "./stored.ts";
@@ -13,9 +14,12 @@ export async function locatedCluster(
 ): Promise<RunningCluster> {
   const talos = stored?.release?.talos ?? "";
   const configured = stored?.nodes.filter(({ address, isUnfinished }) => address || !isUnfinished) ?? [];
-  const nodes = configured.map(async ({ name, role = "controlplane", addresses: [old = ""], nextAddress = old }) => {
-    const isBehind = nextAddress !== old && (await runsAt(old, talos, await talosconfig()));
-    return { name, role, address: isBehind ? old : nextAddress };
-  });
-  return { name, talos, nodes: await Promise.all(nodes), talosconfig };
+  const nodes = configured.map(
+    async ({ name, role = "controlplane", addresses: [old = ""], nextAddress = old, isOffline }) => {
+      if (isOffline) return { name, role, address: old, isOffline };
+      const isBehind = nextAddress !== old && (await runsAt(old, talos, await talosconfig()));
+      return { name, role, address: isBehind ? old : nextAddress };
+    },
+  );
+  return { name, talos, ...splitOffline(await Promise.all(nodes)), talosconfig };
 }

@@ -26,9 +26,12 @@ interface NodeObject {
   status?: Conditions;
 }
 
-/** @throws Error if Kubernetes does not answer one of the requests */
-export async function readVolumeCopies(kubectl: Kubectl): Promise<VolumeCopies> {
-  const [{ volumes, claims }, nodes] = await Promise.all([listVolumes(kubectl), readNodes(kubectl)]);
+/**
+ * @param offline nodes that count as not ready. @default none
+ * @throws Error if Kubernetes does not answer one of the requests
+ */
+export async function readVolumeCopies(kubectl: Kubectl, offline?: readonly string[]): Promise<VolumeCopies> {
+  const [{ volumes, claims }, nodes] = await Promise.all([listVolumes(kubectl), readNodes(kubectl, offline)]);
   const used = usedVolumes(volumes, claims);
   const ofLonghorn = used.filter(({ driver }) => driver === longhornDriver);
   const ofCeph = used.filter(({ driver }) => isCephDriver(driver));
@@ -56,9 +59,13 @@ export async function claimsBoundTo(kubectl: Kubectl, names: readonly string[]):
   );
 }
 
-async function readNodes(kubectl: Kubectl): Promise<StorageNode[]> {
+async function readNodes(kubectl: Kubectl, offline: readonly string[] = []): Promise<StorageNode[]> {
   const nodes = await listObjects<NodeObject>(kubectl, "nodes");
-  return nodes.map(({ metadata: { name, labels = {} }, status }) => ({ name, labels, isReady: isReady(status) }));
+  return nodes.map(({ metadata: { name, labels = {} }, status }) => ({
+    name,
+    labels,
+    isReady: isReady(status) && !offline.includes(name),
+  }));
 }
 
 type SpecifiedVolume = UsedVolume & Pick<VolumeObject, "spec">;

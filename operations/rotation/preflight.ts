@@ -3,7 +3,7 @@
 import { cli } from "../../config/command-name.ts";
 import { messageOf } from "../../facts/message.ts";
 import { tryUntil, waitUntil } from "../../machines/wait.ts";
-import { ClusterTools, type OperationOptions, type RunningCluster } from "../clients/cluster-tools.ts";
+import { type AnyNode, ClusterTools, type OperationOptions, type RunningCluster } from "../clients/cluster-tools.ts";
 import type { NodeAddress } from "../clients/talosctl.ts";
 import { controlPlanesOf, type GateNode } from "../health/health.ts";
 import { nodeReasons } from "../health/node-health.ts";
@@ -52,7 +52,7 @@ export async function readNodes(
  * Checks the nodes that a rotation leaves out. They keep the old authority, so that no command can reach them again.
  * @throws Error if one of them still runs, or if the others cannot replace them
  */
-export async function requireLost(cluster: RunningCluster, leftOut: GateNode[]): Promise<void> {
+export async function requireLost(cluster: RunningCluster, leftOut: AnyNode[]): Promise<void> {
   if (leftOut.length === 0) return;
   const [staying, lost] = [cluster.nodes, leftOut].map((nodes) => controlPlanesOf(nodes).length) as [number, number];
   if (staying <= lost) {
@@ -65,6 +65,11 @@ export async function requireLost(cluster: RunningCluster, leftOut: GateNode[]):
   // A stopped rotation can have made Kubernetes unavailable, and only its end repairs that. The node keeps its data.
   const signs = signsOfLife(lives.filter(({ state }) => state === "alive"));
   if (!signs) return;
+  if (leftOut.some(({ isOffline }) => isOffline)) {
+    throw new Error(
+      `a rotation locks out offline nodes, but ${signs}; power it off, or remove its \`offline\` and run \`up\``,
+    );
+  }
   throw new Error(`--without is only for lost nodes, but ${signs}; include such a node, or power it off`);
 }
 
@@ -92,7 +97,9 @@ export async function requireStartable(
       );
     }
     if (!needsHealth) return;
-    const busy = seen.find(({ cordonedByRun, pending }) => cordonedByRun || pending?.system);
+    const busy = seen.find(
+      ({ cordonedByRun, pending, beforeOffline }) => cordonedByRun || (pending?.system && !beforeOffline),
+    );
     if (busy) throw new Error(`another run is changing ${busy.name}; wait for it, or repeat it if it was interrupted`);
     const api = await kubectl();
     const checked = requireReady ? cluster.nodes : controlPlanesOf(cluster.nodes);

@@ -5,7 +5,7 @@
 
 import { RunError } from "@pulumi/pulumi";
 import { stackFileCommand } from "../../config/command-name.ts";
-import { compareVersions, minorNumber } from "../../config/compatibility.ts";
+import { compareVersions } from "../../config/compatibility.ts";
 import { messageOf } from "../../facts/message.ts";
 import { Operation, type OperationOptions } from "../clients/cluster-tools.ts";
 import type { KubernetesNode } from "../clients/kubernetes-nodes.ts";
@@ -13,7 +13,7 @@ import { controlPlanesOf, type GateNode, readEtcdHealth } from "../health/health
 import { observeRunning, type RunningSystem } from "../picture/running.ts";
 import { type ExpectedSystem, installerDifference, systemDifference } from "../picture/running-differences.ts";
 import { applyThroughGate } from "./apply-through-gate.ts";
-import { upgradeOrder } from "./upgrade-order.ts";
+import { isOneUpgrade } from "./upgrade-order.ts";
 
 export interface PlannedSystems {
   /** By node name. `isDeployed` means that the state has the same system, so that no resource starts an upgrade. */
@@ -64,7 +64,9 @@ export class CatchUp extends Operation<CatchUpOptions> {
         (isMarked ? unfinished : installerDifference(answer.value, expected));
       if (!difference) return [];
       const lacksEtcd = etcd.some((each) => each.node === node && !each.healthy);
-      const problem = difference.isBehind ? this.problemOf(node, answer.value, expected, lacksEtcd) : keptUntilUpgrade;
+      const problem = difference.isBehind
+        ? this.problemOf(node, answer.value, expected, lacksEtcd, seen)
+        : keptUntilUpgrade;
       return [
         { node, text: difference.text, problem, skew: compareVersions(answer.value.kubernetes, expected.kubernetes) },
       ];
@@ -128,15 +130,14 @@ export class CatchUp extends Operation<CatchUpOptions> {
     running: RunningSystem,
     expected: ExpectedSystem,
     lacksEtcd: boolean,
+    seen: readonly KubernetesNode[],
   ): string | undefined {
     const { systems, stack } = this.options;
     const replace = `run ${stackFileCommand(`replace ${stack} ${node.name}`)}`;
     // A rollback also takes back the member's log, and no upgrade repairs that.
     if (lacksEtcd) return `its etcd is not healthy; if it stays so, ${replace}`;
-    const skips = (["talos", "kubernetes"] as const).some(
-      (part) => minorNumber(expected[part]) - minorNumber(running[part]) > 1,
-    );
-    if (!skips && upgradeOrder(running, expected)?.[0] === "talos") return systems?.obstacle;
+    const wasOffline = seen.some(({ name, beforeOffline }) => beforeOffline && name === node.name);
+    if (isOneUpgrade(running, expected, wasOffline && node.role === "worker")) return systems?.obstacle;
     return `one upgrade cannot get there; upgrade it with talosctl, one minor version at a time, or ${replace}`;
   }
 }

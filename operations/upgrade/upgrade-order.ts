@@ -1,4 +1,4 @@
-import { isCiliumTestedWith, kubernetesRange } from "../../config/compatibility.ts";
+import { isCiliumTestedWith, kubernetesRange, minorNumber } from "../../config/compatibility.ts";
 import type { Deployed, Versions } from "../../facts/facts.ts";
 
 /** @default `cilium` is unknown */
@@ -14,6 +14,18 @@ export function upgradeOrder(from: ClusterVersions, to: ClusterVersions): Upgrad
   const supports = (talos: string, kubernetes: string) => kubernetesRange(talos)?.holds(kubernetes) ?? false;
   if (supports(to.talos, from.kubernetes)) return ["talos", "kubernetes"];
   return supports(from.talos, to.kubernetes) ? ["kubernetes", "talos"] : undefined;
+}
+
+/**
+ * Returns whether a single node can catch up with its cluster in one upgrade.
+ * @param isIdleWorker whether it is a worker without pods, whose kubelet can skip minor versions
+ */
+export function isOneUpgrade(from: Versions, to: Versions, isIdleWorker: boolean): boolean {
+  const steps = (part: keyof Versions) => minorNumber(to[part]) - minorNumber(from[part]);
+  // Kubernetes supports a kubelet that is three minor versions older than the API server.
+  return (
+    steps("talos") <= 1 && steps("kubernetes") <= (isIdleWorker ? 3 : 1) && upgradeOrder(from, to)?.[0] === "talos"
+  );
 }
 
 /**

@@ -7,6 +7,7 @@ import { settingsPlace } from "../../config/command-name.ts";
 import type { PlannedUpgrade } from "../../facts/effects.ts";
 import type { UpgradeTimes } from "../../facts/facts.ts";
 import { messageOf } from "../../facts/message.ts";
+import { offlineHint } from "../../facts/offline.ts";
 import { tryUntil } from "../../machines/wait.ts";
 import { Operation, type OperationOptions, type Tools } from "../clients/cluster-tools.ts";
 import { controlPlanesOf } from "../health/health.ts";
@@ -192,5 +193,5 @@ async function refuseUnsignedSystems({ waves }: Survey, { talosctl }: Tools): Pr
 function requireAllNodes({ problems }: Survey): void {
   if (problems.length === 0) return;
   const them = problems.length > 1 ? "them" : "it";
-  throw new Error(`${problems.join("; ")}; start ${them}, or remove ${them} from ${settingsPlace()}`);
+  throw new Error(`${problems.join("; ")}; start ${them}, or remove ${them} from ${settingsPlace()}; ${offlineHint}`);
 }

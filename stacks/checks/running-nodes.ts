@@ -2,6 +2,7 @@
 
 import { ConfigError, clusterKey, locate, problemIf, stackFileName } from "../../config/index.ts";
 import type { Deployed, NodePlan } from "../../facts/facts.ts";
+import { onlineNodes } from "../../facts/offline.ts";
 import { overrideKey } from "../../machines/nodes/node-settings.ts";
 import type { GroupProvider } from "../../machines/proxmox/group-providers.ts";
 import type { UnfinishedVm } from "../../machines/proxmox/leftovers.ts";
@@ -24,7 +25,7 @@ export async function checkRunningNodes(
   start?: (vm: UnfinishedVm) => Promise<void>,
   groups: readonly GroupProvider[] = [],
 ): Promise<UnfinishedVm[]> {
-  const unknown = unknownVms(nodes, guests, deployed);
+  const unknown = unknownVms(onlineNodes(nodes), guests, deployed);
   if (unknown.length === 0) return [];
   const vms = guests.filter(({ name, vmId }) => unknown.some((node) => node.name === name && node.vm?.vmId === vmId));
   const off = vms.filter(({ isOff }) => isOff);

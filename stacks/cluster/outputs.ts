@@ -38,11 +38,12 @@ export function clusterOutputs(
     contacts: facts.contacts,
     endpoint: facts.addresses.endpoint,
     ...(facts.tokenIssuer ? { tokenIssuer: facts.tokenIssuer } : {}),
-    nodes: facts.nodes.map(({ name, role, vm, addresses }) => ({
+    nodes: facts.nodes.map(({ name, role, vm, addresses, isOffline }) => ({
       name,
       role,
-      ...(vm ? { host: vm.host, vmId: vm.vmId } : {}),
+      ...(vm ? { host: (isOffline && deployed.nodes.get(name)?.host) || vm.host, vmId: vm.vmId } : {}),
       addresses,
+      ...(isOffline && { offline: true }),
     })),
     release: {
       ...facts.release,

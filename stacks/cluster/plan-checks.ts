@@ -2,6 +2,7 @@
 import { join } from "node:path";
 import type { Warning, WarningLog } from "../../facts/effects.ts";
 import type { Deployed, SharedFacts } from "../../facts/facts.ts";
+import { onlineNodes } from "../../facts/offline.ts";
 import type { UnfinishedVm } from "../../machines/proxmox/leftovers.ts";
 import { exposedWarnings } from "../../operations/backup/exposed-snapshots.compat.ts";
 import { rejectUnlessDestroyed } from "../../operations/guards/rejection.ts";
@@ -11,6 +12,7 @@ import { refuseTakeovers } from "../checks/foreign-objects.ts";
 import { checkJoiningControlPlanes } from "../checks/joining-control-planes.ts";
 import { checkLiveHazards } from "../checks/live-hazards.ts";
 import { droppedVmWarnings, unseenVmProblem } from "../checks/misread-vms.ts";
+import { offlineProblem } from "../checks/offline-nodes.ts";
 import { refuseOutdatedState } from "../checks/outdated-state.ts";
 import { checkRunningNodes } from "../checks/running-nodes.ts";
 import { refuseUnsignedUpgrade } from "../checks/secure-boot.ts";
@@ -71,7 +73,7 @@ const checks: readonly PlanCheck[] = [
     name: "unfit-hosts",
     runs: ["up"],
     check: ({ run, plan, deployed, guests }) =>
-      unfitHostProblem(run.apiContext.api, plan.shared, plan.facts.nodes, deployed, guests),
+      unfitHostProblem(run.apiContext.api, plan.shared, onlineNodes(plan.facts.nodes), deployed, guests),
   },
   {
     name: "unpaused-upgrade",
@@ -79,6 +81,7 @@ const checks: readonly PlanCheck[] = [
     check: ({ stack, plan, deployed, published }) =>
       refuseUnpausedUpgrade(stack, plan, deployed, published.images[plan.facts.releaseName]?.schematic),
   },
+  { name: "offline-nodes", runs: ["up"], check: offlineProblem },
   { name: "secure-boot", runs: ["up"], check: checkSecureBoot },
   { name: "takeovers", runs: ["up"], check: ({ stack, plan, deployed }) => refuseTakeovers(stack, plan, deployed) },
   {
@@ -103,7 +106,8 @@ export async function checkPlan(kind: RunKind, context: CheckContext): Promise<v
 
 function placementProblem({ run, plan, deployed }: CheckContext): string | undefined {
   const silent = run.groups.flatMap(({ hosts, silence }) => (silence ? hosts : []));
-  return unseenVmProblem(plan.facts.nodes, deployed, silent) ?? newVmProblem(plan.facts.nodes, deployed);
+  const nodes = onlineNodes(plan.facts.nodes);
+  return unseenVmProblem(nodes, deployed, silent) ?? newVmProblem(nodes, deployed);
 }
 
 async function checkSecureBoot({ stack, plan, confirmed, canaries }: CheckContext): Promise<void> {

@@ -1,6 +1,7 @@
 import { describe } from "../../config/problems.ts";
 import type { Warning } from "../../facts/effects.ts";
 import type { Deployed, SharedFacts } from "../../facts/facts.ts";
+import { onlineNodes } from "../../facts/offline.ts";
 import { evenCountWarnings } from "../../machines/nodes/control-plane-count.ts";
 import { ignoredDomainWarnings } from "../../machines/nodes/node-names.ts";
 import type { UnfinishedVm } from "../../machines/proxmox/leftovers.ts";
@@ -28,6 +29,7 @@ interface Found {
 export function clusterWarnings(stack: string, plan: ClusterPlan, found: Found): (string | Warning)[] {
   const { facts, addons, downstream, config, shared } = plan;
   const { published, guests, deployed, unfinished, heldBecause } = found;
+  const online = onlineNodes(facts.nodes);
   return [
     ...(plan.tolerated ?? []).map(describe),
     ...(heldBecause ? [heldBecause] : releaseWarnings(config, shared, published)),
@@ -39,9 +41,9 @@ export function clusterWarnings(stack: string, plan: ClusterPlan, found: Found):
     ...(plan.imageWarnings ?? []),
     ...(plan.nameWarnings ?? []),
     ...addonWarnings(addons, facts.release.kubernetes),
-    ...lostVmWarnings(facts.nodes, guests, deployed, stack).map((text): Warning => ({ text, reason: "lost-vm" })),
-    ...movedVmWarnings(facts.nodes, guests, deployed, stack),
-    ...postponedWarnings(facts.nodes, deployed, stack),
+    ...lostVmWarnings(online, guests, deployed, stack).map((text): Warning => ({ text, reason: "lost-vm" })),
+    ...movedVmWarnings(online, guests, deployed, stack),
+    ...postponedWarnings(online, deployed, stack),
     ...addressChangeWarnings(deployed, facts),
     ...schedulingWarnings(deployed, config, facts.nodes),
     ...networkPluginWarnings(deployed, config),

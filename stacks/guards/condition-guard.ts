@@ -4,6 +4,7 @@ import { isDeepStrictEqual } from "node:util";
 import * as pulumi from "@pulumi/pulumi";
 import { type Canaries, hasCanaries } from "../../facts/canaries.ts";
 import type { Deployed } from "../../facts/facts.ts";
+import { onlineNodes } from "../../facts/offline.ts";
 import { failureMessage } from "../../facts/reports.ts";
 import { isOfFamily, types } from "../../facts/resource-types.ts";
 import type { VmControl } from "../../machines/proxmox/vm-control.ts";
@@ -103,7 +104,7 @@ export class ConditionGuard {
     const isUpgrade =
       upgradingTo !== undefined || systemKeys.some(differs) || !hasCanaries(deployed.canaries, canaries);
     const removed = [...nodes.keys()].filter((name) => !facts.nodes.some((node) => node.name === name));
-    const added = facts.nodes.filter(({ name }) => !nodes.has(name));
+    const added = onlineNodes(facts.nodes).filter(({ name }) => !nodes.has(name));
     const before = (clusterOutputsIn(this.state).addons ?? []) as { name: string }[];
     const losesAddon = before.some(({ name }) => !addons.some((addon) => addon.name === name));
     const intents: Intent[] = [];

@@ -40,12 +40,24 @@ export function deployedIn(state: State): Deployed {
   const access = lastOutputs(types.kubeconfig);
 
   const nodes = nodesIn(own);
-  const planned = (stack.nodes ?? []) as (Pick<NodePlan, "name" | "role"> & { vmId?: number; host?: string })[];
-  for (const { name, role, vmId, host } of planned) {
+  const planned = (stack.nodes ?? []) as (Pick<NodePlan, "name" | "role"> & {
+    vmId?: number;
+    host?: string;
+    offline?: true;
+  })[];
+  for (const { name, role, vmId, host, offline } of planned) {
     const node = nodes.get(name);
     const moved = host && node?.host && host !== node.host ? { plannedHost: host } : {};
     const dropped = vmId && host && node?.vmId === undefined ? { formerVm: { vmId, host } } : {};
-    if (node) nodes.set(name, { ...node, role, isMetal: vmId === undefined, ...moved, ...dropped });
+    if (node)
+      nodes.set(name, {
+        ...node,
+        role,
+        isMetal: vmId === undefined,
+        ...moved,
+        ...dropped,
+        ...(offline && { wasOffline: offline }),
+      });
   }
 
   for (const [name, record] of Object.entries((cluster?.nodes ?? {}) as Record<string, DeployedNode>)) {

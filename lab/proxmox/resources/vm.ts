@@ -126,7 +126,8 @@ function endlessDifferences(news: Properties, { ignoreChanges = [] }: CallContex
       fileFormat !== (outputs.disks?.[index]?.fileFormat ?? fileFormat),
   );
   const plan = planOf(news, outputs, ignoreChanges);
-  return [...(hasSpeeds || hasFormats ? ["disks"] : []), ...hardware.filter((name) => isOutdated(name, outputs, plan))];
+  const outdated = hardware.filter((name) => isOutdated(name, outputs, plan));
+  return [...(hasSpeeds || hasFormats ? ["disks"] : []), ...outdated].filter((name) => !ignoreChanges.includes(name));
 }
 
 /**

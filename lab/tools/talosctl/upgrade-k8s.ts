@@ -45,10 +45,11 @@ export async function upgradeKubernetes(
   if (!nodes || !talos.clusters.hasApi(clusterId)) {
     throw new ToolFailure("error building kubernetes client: context deadline exceeded");
   }
+  // talosctl takes the nodes from Kubernetes, and skips those without an address.
+  const listed = nodes.flatMap(({ metadata, status }) => (status?.addresses?.length ? metadata.name : []));
   const members = api.machines
     .all()
-    .filter(({ active }) => active?.clusterId === clusterId)
-    .filter(({ active }) => nodes.some(({ metadata }) => metadata.name === active?.nodeName));
+    .filter(({ persisted, active = persisted }) => active?.clusterId === clusterId && listed.includes(active.nodeName));
   const controlPlanes = members.filter(({ active }) => active?.role === "controlplane");
   const workers = members.filter(({ active }) => active?.role === "worker");
   // Kubelets do not count.

@@ -12,8 +12,8 @@ export function withRevertedImages(deployed: Deployed, { nodes, release }: Clust
   const { published } = deployed.release ?? {};
   if (!published || deployed.upgradingTo) return deployed;
   const isReverted = (node: NodePlan) => {
-    const { image: started, address } = deployed.nodes.get(node.name) ?? {};
-    if (!started || address === undefined) return false;
+    const { image: started, address, isOffline } = deployed.nodes.get(node.name) ?? {};
+    if (!started || address === undefined || isOffline || node.isOffline) return false;
     if (isDeepStrictEqual(contentOf(started), contentOf(node.image ?? started))) return false;
     const last = published.metalInstallers?.[node.name] ?? published.vmInstallers?.[node.name] ?? published.installer;
     return [last, withoutDigest(last)].includes(installerOf(release, node));

@@ -236,7 +236,7 @@ describe("an upgrade that fails", () => {
     lab.talos.power.powerOff(hardware.key);
     assert.match(
       await next.preview().then(describeUpgrade),
-      /\n {2}Talos .*\n {2}Kubernetes {3}1\.32\.10 -> 1\.33\.4 {3}the API server of node12 does not report which APIs are in use\n.*\n {2}Blocked by {3}node12 does not answer: .*$/,
+      /\n {2}Talos .*\n {2}Kubernetes {3}1\.32\.10 -> 1\.33\.4 {3}the API server of node12 does not report which APIs are in use\n.*\n {2}Blocked by {3}node12 does not answer: .*\n {2}Hint .*`offline: true`$/,
     );
     lab.talos.power.powerOn(hardware);
     await lab.world.clock.sleep(120_000);

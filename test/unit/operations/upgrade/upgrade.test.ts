@@ -76,7 +76,8 @@ describe("an upgrade that has no changed resource", () => {
     await assert.rejects(upgrade().run(), {
       message:
         "the upgrade of cluster sol to release stable has stopped: solwk01 does not answer: talosctl version on solwk01 " +
-        "(10.0.0.21) failed: no route to host; start it, or remove it from the stack file; the next `up` continues it",
+        "(10.0.0.21) failed: no route to host; start it, or remove it from the stack file; " +
+        "to continue without a machine that waits for repair, set its `offline: true`; the next `up` continues it",
     });
   });
 

@@ -1,0 +1,38 @@
+/** The rule for a machine that waits for repair: its node stays in the plan and the state, and nothing acts on it. */
+import type { Deployed, NodePlan } from "./facts.ts";
+import { types } from "./resource-types.ts";
+import { chainOf, fullTypeOf, nameOf } from "./urn.ts";
+
+export const offlineHint = "to continue without a machine that waits for repair, set its `offline: true`";
+
+export function onlineNodes<N extends { isOffline?: true }>(nodes: readonly N[]): N[] {
+  return nodes.filter(({ isOffline }) => !isOffline);
+}
+
+/** Returns the lists of a running cluster. Operations only use `nodes`, so they leave offline nodes out by default. */
+export function splitOffline<N extends { isOffline?: true }>(all: readonly N[]): { nodes: N[]; offline?: N[] } {
+  const offline = all.filter(({ isOffline }) => isOffline);
+  return { nodes: onlineNodes(all), ...(offline.length > 0 ? { offline } : {}) };
+}
+
+export function offlineNames({ offline = [] }: { offline?: { name: string }[] }): string[] {
+  return offline.map(({ name }) => name);
+}
+
+/** Returns the URNs of the resources of these nodes. */
+export function urnsOfNodes({ urns }: Deployed, names: readonly string[]): string[] {
+  return urns.filter((urn) => names.includes(nameOf(urn)) && chainOf(urn).includes(types.talosCluster));
+}
+
+/** Returns whether a resource of a node is registered. An offline node keeps those in the state, and gets no others. */
+export function hasResource({ name, isOffline }: NodePlan, type: string, deployed: Deployed | undefined): boolean {
+  return !isOffline || !deployed || urnsOfNodes(deployed, [name]).some((urn) => fullTypeOf(urn) === type);
+}
+
+/**
+ * Returns the option with which a resource of an offline node keeps its inputs.
+ * @param inputs to name as well, for a provider that compares them with its own state. @default none
+ */
+export function frozenIfOffline({ isOffline }: NodePlan, inputs: string[] = []): { ignoreChanges?: string[] } {
+  return isOffline ? { ignoreChanges: ["*", ...new Set(inputs)] } : {};
+}
