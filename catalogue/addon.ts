@@ -4,6 +4,7 @@ import type { Problem } from "../config/problems.ts";
 import type { ClusterFacts, ExpectedSecret, KubernetesObject, MachineRequirement } from "../facts/facts.ts";
 import type { Chart } from "./charts/archive.ts";
 import { type DeprecatedFields, withCurrentFields } from "./plan/addon-fields.compat.ts";
+import type { PodRequests } from "./requests.ts";
 
 export type { Problem } from "../config/problems.ts";
 export type { ClusterFacts, ExpectedSecret, KubernetesObject, MachineRequirement, NodePlan } from "../facts/facts.ts";
@@ -175,6 +176,8 @@ export interface Addon<Settings extends z.ZodType = z.ZodType> {
   dataTypes?: readonly string[];
   /** Workloads that the chart creates with these values. @default a Deployment with the name of the add-on */
   workloads?: (values: Values) => Workload[];
+  /** Requests of its pods with these values, for the warning that add-ons do not fit. @default the `resources` in the values */
+  requests?: (facts: ClusterFacts, values: Values) => PodRequests[];
   /** Secrets that the add-on reads and its chart does not create. @default none */
   secrets?: (facts: ClusterFacts, settings: z.output<Settings>) => ExpectedSecret[];
   /** @default none */

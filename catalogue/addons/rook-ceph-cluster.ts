@@ -3,6 +3,7 @@ import { unknownName } from "../../config/index.ts";
 import { objectName } from "../../config/values.ts";
 import { nodesForPods } from "../../facts/scheduling.ts";
 import { type ClusterFacts, defineAddon, type NodePlan, type Problem, type Values } from "../addon.ts";
+import { daemonRequests } from "../ceph-requests.ts";
 import { classProblems, storageClass } from "../common-needs.ts";
 import { tolerationsOf } from "../placement.ts";
 import { expressionProblems } from "../regular-expressions.ts";
@@ -99,6 +100,7 @@ export default defineAddon({
   poolPerClass: true,
   // The operator starts the daemons after the Helm release is ready.
   workloads: () => [],
+  requests: daemonRequests,
   selectedBy: [{ "rook-ceph": "true" }],
 });
 

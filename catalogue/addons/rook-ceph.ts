@@ -1,4 +1,5 @@
 import { defineAddon, noSettings } from "../addon.ts";
+import { operatorRequests } from "../ceph-requests.ts";
 import { replicasOf, tolerationsOf } from "../placement.ts";
 
 export default defineAddon({
@@ -35,5 +36,6 @@ export default defineAddon({
     },
     "objectbucket.io/v1alpha1": { namespaced: ["ObjectBucketClaim"], clusterWide: ["ObjectBucket"] },
   },
+  requests: operatorRequests,
   workloads: () => [{ kind: "Deployment", name: "rook-ceph-operator" }],
 });

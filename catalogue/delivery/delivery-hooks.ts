@@ -7,6 +7,7 @@ import { join } from "node:path";
 import type * as pulumi from "@pulumi/pulumi";
 import { groupOf } from "../../facts/facts.ts";
 import { waitForApplication } from "../../operations/addons/argocd-wait.ts";
+import { waitForCeph } from "../../operations/addons/ceph-start.ts";
 import { restartUsers } from "../../operations/addons/changed-secrets.ts";
 import { definedGroups } from "../../operations/addons/definitions.ts";
 import {
@@ -215,6 +216,13 @@ export function deliveryHooks(name: string, args: DeliveryHooksArgs): DeliveryHo
     await resumeArgo(metadata.name, config);
   });
 
+  const awaitCeph = hook("await-ceph", async ({ newInputs }, config) => {
+    const addon = byName.get(releaseIn(newInputs).name);
+    if (addon?.name !== "rook-ceph-cluster") return;
+    report("waiting for the OSDs of Ceph");
+    await waitForCeph(addon.namespace.name, config);
+  });
+
   const defined = hook("defined", ({ newInputs }, config) =>
     waitForDefinition(newInputs as KubernetesObject, addons, config),
   );
@@ -239,13 +247,14 @@ export function deliveryHooks(name: string, args: DeliveryHooksArgs): DeliveryHo
   return {
     direct: {
       beforeCreate: [git.bring, live.inside, pauseArgo, takeOver],
+      afterCreate: [awaitCeph],
       beforeUpdate: [...keepsData, recover, newClasses],
       beforeDelete: [keep, handOver],
       afterDelete: [handedOver],
     },
     argocd: {
       beforeCreate: [whole, git.bring, live.inside],
-      afterCreate: [awaitArgo],
+      afterCreate: [awaitArgo, awaitCeph],
       beforeUpdate: keepsData,
       // Argo CD would immediately create a deleted class again, with the content that it knows.
       afterUpdate: [newClasses, awaitArgo],
@@ -253,6 +262,7 @@ export function deliveryHooks(name: string, args: DeliveryHooksArgs): DeliveryHo
     },
     flux: {
       beforeCreate: [whole, git.bring, live.inside, pauseArgo],
+      afterCreate: [awaitCeph],
       beforeUpdate: [...keepsData, newClasses],
       beforeDelete: [keep, git.remove, leaveFlux],
     },
@@ -269,7 +279,7 @@ export function deliveryHooks(name: string, args: DeliveryHooksArgs): DeliveryHo
     },
     sveltos: {
       beforeCreate: [whole, git.bring, live.inside, pauseArgo],
-      afterCreate: [awaitSveltos],
+      afterCreate: [awaitSveltos, awaitCeph],
       afterUpdate: [awaitSveltos],
       beforeDelete: [keep, git.remove, leaveSveltos],
     },

@@ -6,6 +6,7 @@ import { type Problem, problemIf } from "../../config/problems.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import type { Deployed } from "../../facts/facts.ts";
 import type { AddonPlan } from "../addon.ts";
+import { quantityOf } from "../requests.ts";
 
 /** Returns the databases of add-ons that would become smaller than they are in the state. */
 export function shrunkDatabases({ resources = () => [] }: Deployed, addons: readonly AddonPlan[]): Problem[] {
@@ -37,6 +38,5 @@ function sizesOf(objects: readonly object[]): Map<string, string> {
 
 /** Converts a size such as `10Gi` or `500M`. Other forms are NaN, which is neither smaller nor larger than any size. */
 export function bytesOf(size: string): number {
-  const [, number, prefix = "", binary] = /^([\d.]+)([MGT])(i)?$/.exec(size) ?? [];
-  return Number(number) * (binary ? 1024 : 1000) ** (2 + "MGT".indexOf(prefix));
+  return quantityOf(size) ?? Number.NaN;
 }

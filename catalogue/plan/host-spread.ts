@@ -11,6 +11,7 @@ import type { Deployed } from "../../facts/facts.ts";
 import { acceptsPods } from "../../facts/scheduling.ts";
 import type { AddonPlan, ClusterFacts, KubernetesObject, NodePlan, Values } from "../addon.ts";
 import { catalogue } from "../addons/index.ts";
+import { osdNodes } from "../ceph-requests.ts";
 import { mergeValues } from "../merge.ts";
 
 const zoneLabel = "topology.kubernetes.io/zone";
@@ -33,7 +34,7 @@ interface Pool {
 }
 
 interface CephValues {
-  cephClusterSpec?: { storage?: { nodes?: { name: string }[] }; placement?: { mon?: unknown } };
+  cephClusterSpec?: { placement?: { mon?: unknown } };
   cephBlockPools?: { name: string; spec: Pool }[];
   cephFileSystems?: { name: string; spec: { metadataPool: Pool; dataPools: Pool[] } }[];
 }
@@ -76,10 +77,7 @@ function spreadCeph(planned: Values, context: Context): Values {
   // If its values are unknown, no pool of a deployed chart counts as new.
   const stored: CephValues | undefined = chart && (chart.values ?? planned);
   const own = (valueAt(config.addons, [ceph, "values"]) ?? {}) as CephValues;
-  const named = values.cephClusterSpec?.storage?.nodes?.map(({ name }) => name);
-  const nodes = facts.nodes.filter((node) =>
-    named ? named.includes(node.name) : acceptsPods(facts, node) && node.vm?.disks.length !== 1,
-  );
+  const nodes = [...new Set(osdNodes(facts, values))];
   // A pool that is spread over zones does not use the OSDs of a node without one.
   const hasZones = nodes.every(zoneOf);
   const zones = new Set(nodes.flatMap((node) => zoneOf(node) ?? [])).size;

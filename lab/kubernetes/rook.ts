@@ -36,7 +36,8 @@ function reconcile(api: ClusterApi, cluster: KubernetesObject, running: RunningN
 
   const named = running.filter((node) => storage.nodes?.some(({ name }: Yaml) => name === node.name));
   const nodes = [...new Set([...named, ...storageNodes(running)])];
-  for (const node of without("rook-ceph-osd", storage.useAllNodes ? nodes : named)) start("rook-ceph-osd", node);
+  for (const node of without("rook-ceph-osd", storage.useAllNodes || storage.storageClassDeviceSets ? nodes : named))
+    start("rook-ceph-osd", node);
   for (const node of without("rook-ceph-mon", nodes)) {
     const monitors = daemons("rook-ceph-mon");
     if (monitors.length > 0 && 2 * monitors.filter(runs).length <= monitors.length) break;

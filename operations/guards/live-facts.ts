@@ -2,6 +2,7 @@
 import type { Deployed, KubernetesObject } from "../../facts/facts.ts";
 import { messageOf } from "../../facts/message.ts";
 import { listAt } from "../../machines/config/stack-patches.ts";
+import { cephShortage } from "../addons/ceph-start.ts";
 import { ClusterTools, type Tools } from "../clients/cluster-tools.ts";
 import { listObjects, listType } from "../clients/kubectl.ts";
 import { mainDocumentOf } from "../configuration/configuration-diff.ts";
@@ -20,6 +21,8 @@ export interface LiveFacts {
   workloads: () => Promise<KubernetesObject[] | Error>;
   /** Claims whose volumes only exist on a control plane. */
   claimsOnControlPlanes: () => Promise<string[] | Error>;
+  /** Why the Ceph cluster in a namespace accepts no writes. */
+  cephShortage: (namespace: string) => Promise<string[] | Error>;
   /** Downstream control planes that Cluster API knows by another name than etcd does. */
   misnamedMachines: () => Promise<string[] | Error>;
 }
@@ -65,6 +68,7 @@ export function liveFacts(name: string, deployed: Deployed, timeoutSeconds: numb
         nodes.map((node) => node.name),
       );
     }),
+    cephShortage: (namespace) => reader(async ({ kubectl }) => cephShortage((await kubectl()).kubectl, namespace))(),
     misnamedMachines: reader(async ({ kubectl }) => {
       const machines = await listType<MachineObject>((await kubectl()).kubectl, resourceTypes.machine);
       return machines.filter(isMisnamedMachine).map(({ metadata }) => metadata.name);

@@ -19,6 +19,7 @@ import { refuseUnsignedUpgrade } from "../checks/secure-boot.ts";
 import { newVmProblem } from "../checks/unavailable-hosts.ts";
 import { unfitHostProblem } from "../checks/unfit-hosts.ts";
 import { refuseUnpausedUpgrade } from "../checks/unpaused-canaries.ts";
+import { unstartedCephWarnings } from "../checks/unstarted-ceph.ts";
 import { provideCharts } from "../plan/charts.ts";
 import type { ClusterPlan } from "../plan/plan.ts";
 import type { ClusterRun } from "./run.ts";
@@ -90,6 +91,7 @@ const checks: readonly PlanCheck[] = [
     check: ({ stack, plan, deployed, run }) => checkJoiningControlPlanes(stack, plan, deployed, run.emptiedNode),
   },
   { name: "hazards", runs: ["up"], check: checkHazards },
+  { name: "ceph", runs: ["up"], check: warnOfCeph },
   { name: "disks", runs: ["up", "import"], check: diskProblem },
   { name: "running-nodes", runs: ["up", "import"], check: findUnfinishedVms },
   { name: "warnings", runs: ["up", "import"], check: warnOfSettings },
@@ -117,6 +119,10 @@ async function checkSecureBoot({ stack, plan, confirmed, canaries }: CheckContex
 
 async function checkHazards({ stack, plan, deployed, isPreview, warn }: CheckContext): Promise<void> {
   for (const warning of await checkLiveHazards(stack, plan, deployed, isPreview)) warn(warning);
+}
+
+async function warnOfCeph({ plan, deployed, isPreview, warn }: CheckContext): Promise<void> {
+  if (!isPreview) for (const warning of await unstartedCephWarnings(plan, deployed)) warn(warning);
 }
 
 async function diskProblem({ run, plan, deployed, warn }: CheckContext): Promise<string> {

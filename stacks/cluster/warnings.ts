@@ -5,6 +5,7 @@ import { onlineNodes } from "../../facts/offline.ts";
 import { evenCountWarnings } from "../../machines/nodes/control-plane-count.ts";
 import { ignoredDomainWarnings } from "../../machines/nodes/node-names.ts";
 import type { UnfinishedVm } from "../../machines/proxmox/leftovers.ts";
+import { fitWarnings } from "../checks/addon-fit.ts";
 import { addressChangeWarnings } from "../checks/address-changes.ts";
 import { schedulingWarnings } from "../checks/fixed-settings.ts";
 import { onlyKeptWarnings } from "../checks/joining-control-planes.ts";
@@ -41,6 +42,7 @@ export function clusterWarnings(stack: string, plan: ClusterPlan, found: Found):
     ...(plan.imageWarnings ?? []),
     ...(plan.nameWarnings ?? []),
     ...addonWarnings(addons, facts.release.kubernetes),
+    ...fitWarnings(addons, facts),
     ...lostVmWarnings(online, guests, deployed, stack).map((text): Warning => ({ text, reason: "lost-vm" })),
     ...movedVmWarnings(online, guests, deployed, stack),
     ...postponedWarnings(online, deployed, stack),

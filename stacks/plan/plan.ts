@@ -2,6 +2,7 @@
 
 import { relative } from "node:path";
 import { type AddonPlan, machineRequirements, planAddons } from "../../catalogue/plan/addon-plan.ts";
+import { withCephSizes } from "../../catalogue/plan/ceph-sizes.ts";
 import { dataProblems } from "../../catalogue/plan/fixed-settings.ts";
 import { withHostSpread } from "../../catalogue/plan/host-spread.ts";
 import { withSpegelMirrors } from "../../catalogue/plan/spegel-mirrors.ts";
@@ -259,7 +260,7 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
   const { addons: chosen, problems: addonProblems } = planAddons(config, facts, undefined, target);
   const { backups, addons: ordered, problems: backupProblems } = planBackups(facts.name, config, shared, chosen);
   if (addonProblems.length === 0) problems.push(...backupProblems);
-  const planned = withHostSpread(ordered, config, facts, deployed);
+  const planned = withHostSpread(withCephSizes(ordered, config, facts, deployed), config, facts, deployed);
   problems.push(...addonProblems, ...referenceProblems(config, planned));
   problems.push(
     ...oneGroupProblems(

@@ -1,0 +1,63 @@
+/**
+ * Lets a new Rook fit on small VMs. One that runs keeps the defaults of its charts: a change restarts its daemons, and it
+ * can have file systems that the stack file does not name.
+ */
+import type { ClusterConfig } from "../../config/index.ts";
+import { leavesOf } from "../../config/leaves.ts";
+import { valueAt } from "../../config/schema-tree.ts";
+import type { Deployed } from "../../facts/facts.ts";
+import { listAt } from "../../machines/config/stack-patches.ts";
+import type { AddonPlan, ClusterFacts, Values } from "../addon.ts";
+import { osdNodes } from "../ceph-requests.ts";
+import { mergeValues } from "../merge.ts";
+
+/** Below this, the defaults leave a VM with an OSD and a monitor almost nothing for applications. */
+const roomyMiB = 12_288;
+
+/**
+ * The request of an OSD is also its `osd_memory_target`, and 2 GiB is the least that Rook recommends.
+ * Source: github.com/ceph/ceph: src/common/config.cc (`POD_MEMORY_REQUEST`); github.com/rook/rook, v1.19.10:
+ * pkg/operator/ceph/cluster/osd/osd.go.
+ */
+const smallDaemons: Values = {
+  osd: { requests: { cpu: "500m", memory: "2Gi" } },
+  mon: { requests: { cpu: "250m" } },
+  mgr: { requests: { cpu: "250m" } },
+};
+
+export function withCephSizes(
+  addons: readonly AddonPlan[],
+  config: ClusterConfig,
+  facts: ClusterFacts,
+  deployed?: Deployed,
+): readonly AddonPlan[] {
+  const ceph = addons.find(({ name }) => name === "rook-ceph-cluster");
+  if (!ceph || valueAt(ceph.values, ["cephClusterSpec", "external", "enable"])) return addons;
+  const withDefault = (addon: AddonPlan, section: string, key: string, value: unknown): AddonPlan => {
+    const stored = deployed?.chartOf?.(addon.name);
+    const applies = stored
+      ? isPartOf(value, valueAt(stored.values, [section, key]))
+      : !config.adopt?.includes(addon.name);
+    // `render` reads no state.
+    if (!applies || addon.fromGit) return addon;
+    const add = <T extends { values: Values }>(content: T): T => ({
+      ...content,
+      values: mergeValues({ [section]: { [key]: value } }, content.values),
+    });
+    return { ...add(addon), ...(addon.template && { template: add(addon.template) }) };
+  };
+  const isSmall = osdNodes(facts, ceph.values).some(({ vm }) => vm && vm.memoryMiB < roomyMiB);
+  const hasFileSystem = listAt(ceph.values, "cephFileSystems").length > 0;
+  return addons.map((addon) => {
+    if (addon === ceph && isSmall) return withDefault(addon, "cephClusterSpec", "resources", smallDaemons);
+    return addon.name === "rook-ceph" && !hasFileSystem
+      ? withDefault(addon, "csi", "enableCephfsDriver", false)
+      : addon;
+  });
+}
+
+/** Returns whether stored values have all keys of a default, which the stack file can have overridden. */
+function isPartOf(value: unknown, stored: unknown): boolean {
+  if (typeof value !== "object") return value === stored;
+  return leavesOf(value).every(({ path }) => valueAt(stored, path) !== undefined);
+}

@@ -1,0 +1,46 @@
+/**
+ * Rook's chart only contains custom resources, so its release is ready long before Ceph can store anything. Rook also
+ * reports the phase `Ready` for a cluster without any OSD.
+ * Source: github.com/rook/rook, v1.19.10: pkg/operator/ceph/cluster (cluster.go, cephstatus.go, osd/labels.go).
+ */
+import { cli } from "../../config/command-name.ts";
+import { tryUntil } from "../../machines/wait.ts";
+import { type Kubectl, listObjects, withKubectl } from "../clients/kubectl.ts";
+
+interface CephCluster {
+  spec?: { external?: { enable?: boolean }; cleanupPolicy?: { confirmation?: string } };
+  status?: { message?: string };
+}
+
+/** Each node pulls Ceph's image, and the monitors start one after the other. */
+const timeoutSeconds = 1200;
+
+/** @throws Error with the reason after the timeout */
+export async function waitForCeph(namespace: string, kubeconfig: string): Promise<void> {
+  await withKubectl(kubeconfig, `Ceph has not started after ${timeoutSeconds} seconds`, async (kubectl) => {
+    const [reason] = await tryUntil(() => cephShortage(kubectl, namespace), timeoutSeconds);
+    if (reason) throw new Error(reason);
+  });
+}
+
+/** Returns why Ceph has too few OSDs to accept a write; empty if it has enough. */
+export async function cephShortage(kubectl: Kubectl, namespace: string): Promise<string[]> {
+  const list = <T>(...words: [string, ...string[]]): Promise<T[]> =>
+    listObjects<T>(kubectl, ...words, `--namespace=${namespace}`);
+  const [cluster] = await list<CephCluster>("cephclusters.ceph.rook.io");
+  if (!cluster) return [`the namespace ${namespace} has no CephCluster`];
+  // Rook does not reconcile a cluster that is about to be deleted.
+  if (cluster.spec?.external?.enable || cluster.spec?.cleanupPolicy?.confirmation) return [];
+  const [osds, pools] = await Promise.all([
+    list<{ status?: { readyReplicas?: number } }>("deployments", "--selector", "app=rook-ceph-osd"),
+    list<{ spec?: { replicated?: { size?: number } } }>("cephblockpools.ceph.rook.io"),
+  ]);
+  const ready = osds.filter(({ status }) => status?.readyReplicas).length;
+  // Ceph's default for the `min_size` of a pool.
+  const needed = Math.max(1, ...pools.map(({ spec }) => Math.ceil((spec?.replicated?.size ?? 1) / 2)));
+  if (ready >= needed) return [];
+  const report = cluster.status?.message ? ` (Rook reports "${cluster.status.message}")` : "";
+  return [
+    `${ready} of its OSDs run, and its pools need ${needed}${report}; check that \`disks\` selects empty disks, and that no pod is Pending: ${cli("kubectl")} get pods --namespace ${namespace}`,
+  ];
+}
