@@ -50,7 +50,7 @@ export async function backUp(cluster: string, request: ProjectRequest, terminal:
 
 export async function restore(
   cluster: string,
-  request: ProjectRequest & Source & { wipe: string[] },
+  request: ProjectRequest & Source & { wipe: string[]; discardsCorrupt?: boolean },
   terminal: Terminal,
 ) {
   // The lab changes the working directory.
@@ -66,6 +66,7 @@ export async function restore(
         snapshot,
         identities: () => readIdentities(request.key && resolve(cwd, request.key)),
         wipe: request.wipe,
+        discardsCorrupt: request.discardsCorrupt,
         record: restoreRecordIn(found.files),
         healthTimeoutSeconds: found.config.rollout.healthTimeoutSeconds,
         workersAtOnce: found.config.rollout.workersAtOnce,

@@ -44,6 +44,7 @@ const groups: Record<string, Record<string, Line>> = {
   },
   "Maintain nodes and hosts": {
     reboot: ["drain, reboot and uncordon nodes, one at a time", () => import("../commands/reboot.ts")],
+    defragment: ["free unused space in etcd, and disarm its alarm NOSPACE", () => import("../commands/defragment.ts")],
     maintain: ["take the nodes of all clusters off a host", () => import("../commands/maintain.ts")],
     resume: ["return the nodes to a host after maintain", () => import("../commands/resume.ts")],
     "update-hosts": ["update and reboot all hosts, one at a time", () => import("../commands/update-hosts.ts")],

@@ -23,6 +23,10 @@ export default defineCommand({
       multiple: true,
       description: "allow deleting the old data of etcd and the volumes on this control plane's system disk",
     },
+    "discard-corrupt": {
+      type: "boolean",
+      description: "replace an etcd that has a quorum, if it has the alarm CORRUPT",
+    },
     volume: { type: "string", value: "namespace/name", description: "restore this PVC of backup.volumes" },
     database: { type: "string", value: "namespace/name", description: "restore this database of CloudNativePG" },
     openbao: { type: "boolean", description: "restore OpenBAO" },
@@ -34,13 +38,14 @@ export default defineCommand({
     yes: { type: "boolean", short: "y", description: "do not ask before data is replaced" },
     ...commonOptions,
   },
-  check({ options: { from, volume, database, openbao, at, key, wipe } }) {
+  check({ options: { from, volume, database, openbao, at, key, wipe, "discard-corrupt": discards } }) {
     if ([from, volume, database, openbao || undefined].filter((each) => each !== undefined).length !== 1) {
       throw new UsageError(
         "restore requires --from <snapshot> for etcd, or else one of --volume, --database and --openbao",
       );
     }
     if (from !== undefined && at !== undefined) throw new UsageError("--at requires --volume, --database or --openbao");
+    if (from === undefined && discards) throw new UsageError("--discard-corrupt requires --from");
     if (from === undefined && (key !== undefined || wipe.length > 0))
       throw new UsageError("--key and --wipe require --from");
   },
@@ -57,7 +62,7 @@ export default defineCommand({
       return report(options.json, restoreData(cluster, options, terminal), restoredText);
     }
     const next = orrery(`up ${cluster} --refresh`, { isRunning: true });
-    const work = restore(cluster, { ...options, from }, terminal);
+    const work = restore(cluster, { ...options, from, discardsCorrupt: options["discard-corrupt"] }, terminal);
     return report(options.json, work, ({ snapshot, continued }) => {
       if (continued) {
         return (

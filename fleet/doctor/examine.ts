@@ -10,12 +10,13 @@ import { credentialProblems } from "../../stacks/plan/credentials.ts";
 import type { FleetRequest } from "../command-line/arguments.ts";
 import { withEngine } from "../engine/with-engine.ts";
 import { configKeys } from "../engine/work-copy.ts";
-import { projectFolder } from "../project/folders.ts";
+import { type Folders, foldersOf, projectFolder } from "../project/folders.ts";
 import { hasProxmoxKeys, secretProblems, usesEsc } from "../project/stack-secrets.ts";
 import { type Selection, select } from "../run/stack-selection.ts";
 import { checkAddresses, probeInLab } from "./addresses.ts";
 import { type Access, checkClusters } from "./clusters.ts";
 import { withoutApi } from "./data-center.ts";
+import { checkEtcd } from "./etcd.ts";
 import { type CheckResult, error, findingOf, type Get, resultOf, skipped } from "./findings.ts";
 import { checkGroups } from "./groups.ts";
 import { type Probes, realProbes } from "./probes.ts";
@@ -31,14 +32,19 @@ export async function examine(
   const stacks = request.stacks.length > 0 ? [...new Set([sharedStack, ...request.stacks])] : [];
   // Like `status`, it accepts missing secrets and credentials. They are findings.
   const selection = select(project, { ...request, stacks, verb: "status" });
-  if (!request.lab) return runChecks(selection, project, probes);
+  if (!request.lab) return runChecks(selection, project, foldersOf(project, false), probes);
   return withEngine(request, { files: selection.files }, ({ folders }) =>
-    runChecks(selection, folders.work, undefined),
+    runChecks(selection, folders.work, folders, undefined),
   );
 }
 
 /** @param probes undefined in the lab */
-async function runChecks(selection: Selection, folder: string, probes: Probes | undefined): Promise<CheckResult[]> {
+async function runChecks(
+  selection: Selection,
+  folder: string,
+  folders: Folders,
+  probes: Probes | undefined,
+): Promise<CheckResult[]> {
   const { plans, texts } = selection;
   const lab = probes === undefined;
   const hasKeyService = lab || Object.values(texts).every((text) => /^secretsprovider: *(?!passphrase)\S/m.test(text));
@@ -59,6 +65,7 @@ async function runChecks(selection: Selection, folder: string, probes: Probes | 
     ...results,
     isUnknown ? skipped("addresses", "needs the API") : resultOf("addresses", found),
     ...(await checkClusters(selection, { probes, api, secretOf: secretReader(texts, folder) })),
+    ...(await checkEtcd(plans, folders)),
   ];
   return Object.values(plans).some(({ downstream }) => downstream) ? withSteps(checks) : withoutSteps(checks);
 }

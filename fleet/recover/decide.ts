@@ -41,7 +41,8 @@ export interface Circumstances {
   hasDownstreamVms?: boolean;
 }
 
-export function clusterStep({ hasQuorum, nodes }: Remains, given: Circumstances): ClusterStep {
+export function clusterStep({ hasQuorum, nodes, alarm }: Remains, given: Circumstances): ClusterStep {
+  if (alarm) return blocked(alarm);
   const { journal, isRestoring } = given;
   const those = (state: NodeRemains["state"], role?: NodeRemains["role"]) =>
     nodes.filter((node) => node.state === state && node.role === (role ?? node.role));

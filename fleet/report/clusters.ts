@@ -1,6 +1,7 @@
 import { factsOfState } from "../../operations/health/node-states.ts";
 import { backupText } from "../backup/backup-status.ts";
 import { type ItemStatus, itemText } from "../backup/data-status.ts";
+import { etcdText } from "../summary/etcd-text.ts";
 import { type ClusterView, expiryOf, type FleetView, isControlPlane, levelOf, type NodeView } from "./fleet-view.ts";
 import { badge, type Content, count, gib, type Html, html, idOf, lines, message, span, table } from "./html.ts";
 
@@ -60,6 +61,7 @@ function inside(cluster: ClusterView, view: FleetView): Html {
     ["Release", releaseLines(cluster)],
     ["Pending changes", pending],
     ["Certificates", expiries],
+    ["etcd", summary?.etcd ? [etcdText(summary.etcd)] : []],
     ["Backup of etcd", summary?.backup ? [backupText(summary.backup)] : []],
     ["Backups of data", summary?.data?.problem ? [summary.data.problem] : []],
     ["Endpoint", summary ? [html`<code>${summary.endpoint}</code>`] : []],

@@ -138,8 +138,10 @@ export function expectedNodes(nodes: NodeView[]): NodeView[] {
   return nodes.filter((node) => isDeployed(node) && !node.absence);
 }
 
-function healthOf({ result, conditions: [condition] = [] }: StackOutcome, all: NodeView[]): Note {
+function healthOf({ result, summary, conditions: [condition] = [] }: StackOutcome, all: NodeView[]): Note {
   if (result === "failed" || result === "skipped") return { level: "bad", text: "Not read" };
+  const [alarm] = (summary?.kind === "cluster" && summary.etcd?.alarms) || [];
+  if (alarm) return { level: "bad", text: `etcd: ${alarm}` };
   const known: Note | undefined = condition && {
     level: condition.stopped ? "info" : "warn",
     text: conditionTitles[condition.kind],

@@ -1,4 +1,5 @@
 import { cli, cliWithoutStack, orrery } from "../../config/command-name.ts";
+import { hintedStack } from "../../config/hint-context.ts";
 import { decodeProgress, type FailureReason, failureReasonOf } from "../../facts/reports.ts";
 import { types } from "../../facts/resource-types.ts";
 import { fullTypeOf, nameOf, resourceOf } from "../../facts/urn.ts";
@@ -58,6 +59,14 @@ const remedies = () => [
   {
     pattern: /unknown stack "[^"]*\/shared"/,
     remedy: `restore the state of shared (${orrery("recover --key <file>")}), or without a recovery file deploy it (${orrery("up shared")})`,
+  },
+  {
+    pattern: /etcdserver: mvcc: database space exceeded/,
+    remedy: `end the alarm NOSPACE of etcd (${orrery(`defragment ${hintedStack()}`)})`,
+  },
+  {
+    pattern: /etcdserver: corrupt cluster/,
+    remedy: `end the alarm CORRUPT of etcd (${orrery(`status ${hintedStack()}`)} names the steps)`,
   },
   {
     pattern: /A region must be set when sending requests to S3/,

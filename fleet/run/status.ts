@@ -2,6 +2,8 @@ import { orrery } from "../../config/command-name.ts";
 import { describeCanaries, nodesToCome } from "../../facts/canaries.ts";
 import { coverageAt } from "../../operations/backup/data/coverage.ts";
 import { describeCondition } from "../../operations/conditions/conditions.ts";
+import { adviceText } from "../../operations/etcd/advice.ts";
+import { readEtcdSummary } from "../../operations/etcd/summary.ts";
 import { factsOfState } from "../../operations/health/node-states.ts";
 import { otherImages } from "../../operations/picture/running-release.ts";
 import { sharedStack } from "../../stacks/names.ts";
@@ -46,6 +48,10 @@ export async function status(run: StackRun): Promise<void> {
   if (marks) warnings.push(marks);
   // A condition names its own way out, and can forbid an `up`.
   if (picture && conditions.length === 0) warnings.push(...(await undeployedWarnings(run, picture)));
+  if (picture && summary?.kind === "cluster" && !conditions.some(({ kind }) => kind === "shutdown")) {
+    summary.etcd = await readEtcdSummary(await picture.running());
+    if (summary.etcd?.advice) warnings.push(adviceText(summary.etcd.advice));
+  }
   const store = storeOf(folders, run.stack);
   if (store && run.outcome.summary?.kind === "cluster") {
     run.outcome.summary.backup = await backupStatus(store);

@@ -8,6 +8,7 @@ import { duration } from "../progress/format.ts";
 import { labelOf } from "../progress/labels.ts";
 import { renderFailure } from "../run/failure.ts";
 import { countChanges, describeChanges, type FleetOutcome, type StackOutcome } from "../run/outcome.ts";
+import { etcdText } from "./etcd-text.ts";
 import { renderMoves } from "./moves.ts";
 import { nextSteps, shortPath } from "./next-steps.ts";
 import type { ClusterSummary, SharedSummary } from "./stack-summary.ts";
@@ -109,6 +110,7 @@ function renderCluster(cluster: ClusterSummary, conditions: Condition[], folder:
     ["owner", [cluster.owner, ...cluster.contacts].filter((text) => text !== "").join(", ")],
     ["add-ons", cluster.addons.map(renderAddon).join(", ")],
     ["downstream", cluster.downstream.flatMap(downstreamLines).join("\n")],
+    ["etcd", etcdText(cluster.etcd)],
     ["backup", backupText(cluster.backup)],
     ["data", cluster.data?.problem ?? ""],
     ["kubeconfig", shortPath(cluster.kubeconfig, folder)],

@@ -3,6 +3,7 @@ import { z } from "zod";
 import type { Versions } from "../../facts/facts.ts";
 import type { Progress } from "../../operations/addons/sveltos-wait.ts";
 import type { Machine } from "../../operations/downstream/machines.ts";
+import type { EtcdSummary } from "../../operations/etcd/summary.ts";
 import { factsOfState, type NodeState, readNodeStates } from "../../operations/health/node-states.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import type { BackupStatus } from "../backup/backup-status.ts";
@@ -48,6 +49,8 @@ export interface ClusterSummary extends Omit<z.output<typeof clusterOutputs>, "n
   backup?: BackupStatus;
   /** Only from `status`. */
   data?: DataStatus;
+  /** Only from `status`, if a member answers. */
+  etcd?: EtcdSummary;
   downstream: {
     name: string;
     /** State of the machines: `3 of 3 machines ready`. */

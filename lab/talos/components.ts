@@ -30,8 +30,9 @@ export function componentsOf(text: string): Record<StaticPod | "kubelet" | "etcd
     version: sha256(JSON.stringify(section) + authorities).slice(0, 16),
     crashes: isInvalid || Object.keys(section.extraArgs ?? {}).some(isUnknownFlag),
   });
+  const quotaBytes = Number(cluster?.etcd?.extraArgs?.["quota-backend-bytes"]);
   return {
-    etcd: factsOf({ extraArgs: cluster?.etcd?.extraArgs }),
+    etcd: { ...factsOf({ extraArgs: cluster?.etcd?.extraArgs }), ...(quotaBytes ? { quotaBytes } : {}) },
     kubelet: factsOf(machine?.kubelet, lacksGracePeriod),
     "kube-apiserver": factsOf(accepted ? { ...cluster?.apiServer, accepted } : cluster?.apiServer, hasPlainIssuer),
     "kube-controller-manager": {

@@ -25,6 +25,7 @@ export function openEtcd(world: World, part: TalosPart) {
   function readFlags(machine: Machine): void {
     if (machine.active?.components?.etcd?.crashes) machine.etcdExits = true;
     else delete machine.etcdExits;
+    machine.etcdQuota = machine.active?.components?.etcd?.quotaBytes;
   }
 
   /** Returns the etcd cluster that a machine takes part in. */

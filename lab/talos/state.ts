@@ -58,6 +58,8 @@ export interface ConfigurationFacts
 }
 
 export interface ComponentFacts {
+  /** Only for etcd. @default not set */
+  quotaBytes?: number;
   /** Digest of its configuration. */
   version: string;
   /** Whether it does not start with its configuration. */
@@ -126,6 +128,8 @@ export interface Machine {
   etcdStopped?: boolean;
   /** Whether etcd exits because of its flags, which Talos only reads at a boot and a bootstrap. @default false */
   etcdExits?: boolean;
+  /** Quota with which etcd has started, in bytes. @default 2 GiB */
+  etcdQuota?: number;
   /** Whether its guest agent is stopped until the next boot. @default false */
   agentStopped?: boolean;
   /** Logs of its services, which only tests write. @default empty */
@@ -157,6 +161,8 @@ export interface EtcdMember {
   machine: string;
   /** A new member does not vote until it is promoted. @default false */
   isLearner?: boolean;
+  /** Size of its database file. @default 25 MB */
+  sizeBytes?: number;
 }
 
 /** An etcd cluster. A Talos cluster that was bootstrapped twice has two. */
@@ -166,6 +172,10 @@ export interface EtcdCluster {
   clusterId: string;
   clusterName: string;
   members: EtcdMember[];
+  /** Size of the data. @default 9.5 MB */
+  usedBytes?: number;
+  /** Without `member`, etcd cannot tell which one is affected. @default none */
+  alarms?: { type: "NOSPACE" | "CORRUPT"; member?: string }[];
   leader?: string;
   /** Key of the machine that holds the VIP. @default none */
   vip?: string;

@@ -1,6 +1,9 @@
 /** Saves a snapshot of etcd on request. */
 import { messageOf } from "../../facts/message.ts";
 import { Operation, type RunningCluster } from "../clients/cluster-tools.ts";
+import type { NodeAddress } from "../clients/talosctl.ts";
+import { alarmIn } from "../etcd/alarms.ts";
+import { corruptIds, readEtcd } from "../etcd/members.ts";
 import { controlPlanesOf, queryControlPlanes } from "../health/health.ts";
 import { keepSnapshot, uploadSnapshot } from "../upgrade/snapshot.ts";
 import { identityOf } from "./identity.ts";
@@ -47,10 +50,19 @@ export class Backup extends Operation<BackupOptions> {
     const controlPlanes = controlPlanesOf(cluster.nodes);
     return this.tools.use(async (tools) => {
       const { talosctl, write } = tools;
-      const working = await withQuorum(controlPlanes, talosctl);
+      const [working, etcd] = await Promise.all([
+        withQuorum(controlPlanes, talosctl),
+        readEtcd(controlPlanes, talosctl),
+      ]);
+      const [alarm, corrupt] = [alarmIn(etcd, cluster.name), corruptIds(etcd.members)];
+      const isCorrupt = ({ name }: NodeAddress) =>
+        etcd.members.some(({ id, node }) => node.name === name && corrupt.includes(id));
       const healthy = working.length > 0;
       if (!healthy) log(`etcd of cluster ${cluster.name} has no quorum; copying the database of a control plane`);
-      const { node, file } = await queryControlPlanes(healthy ? working : controlPlanes, async (node) => {
+      const sources = (healthy ? working : controlPlanes).toSorted(
+        (a, b) => Number(isCorrupt(a)) - Number(isCorrupt(b)),
+      );
+      const { node, file } = await queryControlPlanes(sources, async (node) => {
         if (!healthy) return { node, file: await copyDatabase(node, tools) };
         const file = await write("snapshot.db", "");
         await talosctl.saveSnapshot(node, file);
@@ -58,12 +70,19 @@ export class Backup extends Operation<BackupOptions> {
       });
       await requireIntact(`the snapshot from ${node.name}`, file);
       const password = () => this.password();
-      const keep = () => keepSnapshot(file, `${cluster.name}-${fileTime()}`, { folder, password });
-      if (!store) return { location: await keep(), healthy };
+      const keep = (mark = "") => keepSnapshot(file, `${cluster.name}-${fileTime()}${mark}`, { folder, password });
+      // In the store, it would become `latest`.
+      if (alarm && corrupt.length > 0) {
+        throw new Error(
+          `the snapshot from ${node.name} can be damaged, and is only saved as ${await keep("-corrupt")}: ${alarm.message}`,
+        );
+      }
+      if (alarm) log(`warning: ${alarm.message}`);
+      if (!store) return { location: await keep(), healthy: healthy && !alarm };
       const location = await uploadSnapshot(file, cluster.name, store).catch(async (error: unknown) => {
         throw new Error(`${messageOf(error)}; the snapshot is saved as ${await keep()} instead`);
       });
-      return { location, healthy };
+      return { location, healthy: healthy && !alarm };
     });
   }
 

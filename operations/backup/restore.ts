@@ -13,6 +13,8 @@ import { requireWithin, waitUntil } from "../../machines/wait.ts";
 import { Operation, type Tools } from "../clients/cluster-tools.ts";
 import type { NodeAddress } from "../clients/talosctl.ts";
 import { documentsOf } from "../configuration/configuration-diff.ts";
+import { readAlarm } from "../etcd/alarms.ts";
+import { corruptIds, readEtcd } from "../etcd/members.ts";
 import { ClusterLock } from "../guards/cluster-lock.ts";
 import { controlPlanesOf } from "../health/health.ts";
 import { reporting } from "../health/progress.ts";
@@ -36,6 +38,8 @@ export interface RestoreOptions extends BackupOptions {
   identities: SnapshotKeys["identities"];
   /** Control planes whose partition with the data of etcd may be wiped. */
   wipe: readonly string[];
+  /** Whether an etcd with the alarm CORRUPT is replaced although it has a quorum. @default false */
+  discardsCorrupt?: boolean;
   /** File that holds the {@link Progress} from the bootstrap until the restore is complete. */
   record: string;
   healthTimeoutSeconds: number;
@@ -57,12 +61,11 @@ export class Restore extends Operation<RestoreOptions> {
   run(): Promise<string | undefined> {
     return this.tools.use(async (tools) => {
       const { cluster, record, store, hasJob, log } = this.options;
-      const readQuorum = () => withQuorum(controlPlanesOf(cluster.nodes), tools.talosctl);
-      let working = await readQuorum();
+      let working = await this.working(tools);
       const found = readProgress(record);
       if (found?.isOutdated) for (const warning of abandonRestore(record)) log(`warning: ${warning}`);
       let begun: Progress | undefined = found?.isOutdated ? undefined : found;
-      if (working.length > 0 && begun === undefined) throw this.quorumError(working);
+      if (working.length > 0 && begun === undefined) throw await this.quorumError(working, tools);
       const all = await this.controlPlanes(tools);
       const configured = all.filter(({ state }) => state !== "unconfigured");
       const [first] = configured;
@@ -74,8 +77,8 @@ export class Restore extends Operation<RestoreOptions> {
       }
       const { file, checksum, password } = await this.open(first, tools);
       // Control planes that have started in the meantime can have formed a quorum.
-      working = await readQuorum();
-      if (working.length > 0 && begun?.checksum !== checksum) throw this.quorumError(working);
+      working = await this.working(tools);
+      if (working.length > 0 && begun?.checksum !== checksum) throw await this.quorumError(working, tools);
       const used = working.length > 0 ? [] : configured.filter(({ state }) => state === "has-data");
       await this.requireConsent(used, tools);
       try {
@@ -110,16 +113,28 @@ export class Restore extends Operation<RestoreOptions> {
       } catch (error) {
         const reason = withoutAdvice(error);
         throw new Error(`the restore of cluster ${cluster.name} has stopped: ${reason}; the same command continues it`);
+      } finally {
+        // A snapshot contains the alarms of its time.
+        const alarm = await readAlarm(cluster, tools.talosctl);
+        if (alarm) log(`warning: ${alarm.message}`);
       }
       rmSync(record, { force: true });
       return working.length > 0 ? found?.startedAt : undefined;
     });
   }
 
-  private quorumError(working: NodeAddress[]): Error {
+  /** Returns the control planes whose quorum forbids a restore. */
+  private async working({ talosctl }: Tools): Promise<NodeAddress[]> {
+    const { cluster, discardsCorrupt } = this.options;
+    if (discardsCorrupt && corruptIds((await readEtcd(cluster.nodes, talosctl)).members).length > 0) return [];
+    return withQuorum(controlPlanesOf(cluster.nodes), talosctl);
+  }
+
+  private async quorumError(working: NodeAddress[], { talosctl }: Tools): Promise<Error> {
+    const alarm = await readAlarm(this.options.cluster, talosctl);
     return new Error(
       `cannot restore cluster ${this.options.cluster.name}: etcd has a quorum on ${namesOf(working)}, ` +
-        "and a restore would discard its data; `up` replaces single control planes",
+        `and a restore would discard its data; ${alarm?.message ?? "`up` replaces single control planes"}`,
     );
   }
 
@@ -200,7 +215,7 @@ export class Restore extends Operation<RestoreOptions> {
       log(`saved the old data of ${node.name} as ${path}`);
     }
     // Saving can take minutes, in which the cluster can have recovered, or another run can have restored it.
-    const working = await withQuorum(controlPlanesOf(cluster.nodes), talosctl);
+    const working = await this.working(tools);
     if (working.length > 0) throw new Error(`etcd now has a quorum on ${namesOf(working)}, and nothing was deleted`);
     for (const node of nodes) {
       log(`deleting the old data of ${node.name}`);

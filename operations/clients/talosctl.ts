@@ -16,6 +16,7 @@ import {
 } from "../../machines/tools/run-tool.ts";
 import { commandOf } from "../../machines/tools/tool-errors.ts";
 import { documentsOf } from "../configuration/configuration-diff.ts";
+import { type EtcdStatus, etcdStatusIn, isHealthyMember } from "./etcd-status.ts";
 
 export interface NodeAddress {
   name: string;
@@ -139,11 +140,21 @@ export class Talosctl {
     return objectsIn(stdout).map(({ spec }) => String(spec?.address).replace(/\/\d+$/, ""));
   }
 
-  /** Returns whether a node runs a voting member of etcd that has a leader. A learner does not count for the quorum. */
+  /** Returns whether a node runs a voting member of etcd that has a leader and no alarm. */
   async etcdHealthy(node: NodeAddress): Promise<boolean> {
+    return isHealthyMember(await this.etcdStatus(node));
+  }
+
+  /** Returns undefined if the request fails. @throws ToolTimeout where etcd does not run */
+  async etcdStatus(node: NodeAddress): Promise<EtcdStatus | undefined> {
     const answer = await this.tryCall(node, ["etcd", "status"], quick);
     const row = answer.code === 0 ? parseTable(answer.stdout)[0] : undefined;
-    return row !== undefined && /[1-9a-f]/.test(row.LEADER ?? "") && row.LEARNER !== "true" && !row.ERRORS;
+    return row && etcdStatusIn(row);
+  }
+
+  /** Disarms all alarms of all members. */
+  async disarmEtcd(node: NodeAddress): Promise<void> {
+    await this.call(node, ["etcd", "alarm", "disarm"]);
   }
 
   async leaveEtcd(node: NodeAddress): Promise<void> {

@@ -5,6 +5,7 @@ import { documentId, listAt, settingAt } from "../../machines/config/stack-patch
 import { movableVolumes, ownPartitions } from "../../machines/nodes/system-partitions.ts";
 import type { RunningCluster } from "../clients/cluster-tools.ts";
 import type { Talosctl } from "../clients/talosctl.ts";
+import { smallerQuotaProblem } from "../etcd/smaller-quota.ts";
 import { controlPlanesOf, type GateNode } from "../health/health.ts";
 import { advertisementProblem } from "./advertisement-problem.ts";
 import { documentsOf, mainDocumentOf } from "./configuration-diff.ts";
@@ -31,6 +32,7 @@ export async function configurationProblem(
     (node.role === "worker" || isNew || allowsPluginChange ? undefined : networkPluginProblem(running, next)) ??
     (await endpointNameProblem(node, running, next)) ??
     (await linkProblem(node, running, next, talosctl)) ??
+    (await smallerQuotaProblem(node, running, next, talosctl)) ??
     (await advertisementProblem(node, running, next, talosctl));
   const ranges = rangeProblem(running, next);
   if (own || !ranges) return own;

@@ -1,6 +1,7 @@
 import { cli, settingsPlace } from "../../config/command-name.ts";
 import { messageOf } from "../../facts/message.ts";
 import { offlineHint } from "../../facts/offline.ts";
+import { AlarmError } from "../etcd/alarms.ts";
 import { LockedError } from "../guards/cluster-lock.ts";
 import type { GateNode } from "./health.ts";
 import type { GateOptions, Passage } from "./passages.ts";
@@ -12,7 +13,8 @@ export function refusal(
   error: unknown,
   result = "was not changed",
 ): Error {
-  if (error instanceof LockedError) return new Error(`${name} ${result}: ${error.message}`);
+  if (error instanceof LockedError || error instanceof AlarmError)
+    return new Error(`${name} ${result}: ${error.message}`);
   return new Error(
     `${name} ${result}, because cluster ${cluster.name} cannot lose it now: ${messageOf(error)}; ` +
       `fix the cause, then run \`${retry}\` again; if this change fixes the other nodes, set \`rollout.requireReady: false\`; ${offlineHint}`,

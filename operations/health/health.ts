@@ -3,6 +3,7 @@
  * means yes.
  */
 import { shortName } from "../../facts/node-names.ts";
+import { alarmReason, type EtcdAlarm, isHealthyMember } from "../clients/etcd-status.ts";
 import type { KubernetesNode } from "../clients/kubernetes-nodes.ts";
 import type { EtcdMember, NodeAddress, Talosctl } from "../clients/talosctl.ts";
 
@@ -28,6 +29,8 @@ export interface EtcdHealth {
   node: GateNode;
   /** False if it is not available. */
   healthy: boolean;
+  /** @default none are known */
+  alarms?: EtcdAlarm[];
 }
 
 export function controlPlanesOf<N extends { role: GateNode["role"] }>(nodes: N[]): N[] {
@@ -49,10 +52,10 @@ export async function queryControlPlanes<N, T>(controlPlanes: N[], ask: (node: N
 
 export function readEtcdHealth(nodes: GateNode[], talosctl: Talosctl): Promise<EtcdHealth[]> {
   return Promise.all(
-    controlPlanesOf(nodes).map(async (node) => ({
-      node,
-      healthy: await talosctl.etcdHealthy(node).catch(() => false),
-    })),
+    controlPlanesOf(nodes).map(async (node) => {
+      const status = await talosctl.etcdStatus(node).catch(() => undefined);
+      return { node, healthy: isHealthyMember(status), alarms: status?.alarms };
+    }),
   );
 }
 
@@ -79,7 +82,7 @@ export async function quorumReasons(
 ): Promise<string[]> {
   const witnesses = etcd.filter(({ healthy }) => healthy).map(({ node }) => node);
   const witness = witnesses.find(({ name }) => name !== leaving.name) ?? witnesses[0];
-  if (!witness) return ["no control plane has a healthy etcd member"];
+  if (!witness) return [alarmReason(etcd) ?? "no control plane has a healthy etcd member"];
   const all = await talosctl.etcdMembers(witness);
   const members = all.filter(({ learner }) => !learner);
   // Once the learners vote, the cluster survives the absence of its first member.

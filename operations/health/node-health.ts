@@ -5,6 +5,7 @@
  */
 import { cli } from "../../config/command-name.ts";
 import { pause, type Unmet } from "../../machines/wait.ts";
+import { alarmReason } from "../clients/etcd-status.ts";
 import type { KubernetesNodes, MirrorPod } from "../clients/kubernetes-nodes.ts";
 import type { NodeAddress, ServiceStatus, Talosctl } from "../clients/talosctl.ts";
 import { type GateNode, waitsForNetwork } from "./health.ts";
@@ -72,7 +73,7 @@ async function observe(
     status: talosctl.machineStatus(node),
     kubelet: talosctl.service(node, "kubelet"),
     nodes: kubectl.nodes(),
-    etcd: isControlPlane && talosctl.etcdHealthy(node).catch(() => false),
+    etcd: isControlPlane ? talosctl.etcdStatus(node).catch(() => undefined) : undefined,
     wanted: isControlPlane ? talosctl.staticPods(node) : undefined,
     pods: isControlPlane ? kubectl.mirrorPods() : [],
     serves: isControlPlane && kubectl.ready(node.address),
@@ -83,7 +84,10 @@ async function observe(
     const status = await asked.status;
     const hasRebooted = before !== undefined && status.bootedAt !== before.bootedAt;
     if (rebooting && before && !hasRebooted) return because(`${name} has not rebooted yet`);
-    if (status.stage === "booting" && isControlPlane && !(await asked.etcd)) {
+    const etcd = await asked.etcd;
+    const alarm = alarmReason([etcd]);
+    if (alarm) return because(alarm);
+    if (status.stage === "booting" && isControlPlane && !etcd?.votes) {
       return because(
         `${name} is booting, and its etcd is not healthy, see \`${cli("talosctl")} -n ${node.address} logs etcd\``,
       );
@@ -91,7 +95,7 @@ async function observe(
     if (status.stage !== "running") return because(`${name} is ${status.stage}`);
     const kubelet = await asked.kubelet;
     if (!kubelet.isHealthy) return because(kubeletReason(node, kubelet));
-    if (isControlPlane && !(await asked.etcd))
+    if (isControlPlane && !etcd?.votes)
       return because({ text: `etcd on ${name} is not a healthy voting member`, phase: `etcd on ${name} is starting` });
     const stale = hasRebooted ? before : undefined;
     const processes: Record<string, string> = { kubelet: kubelet.pid };

@@ -64,10 +64,12 @@ export class Passages {
       etcd = undefined;
       await this.options.lock?.hold();
       verdict = await this.tolerance.check(change, tools);
+      if (verdict.alarm) return [];
       return [...verdict.reasons, ...(requireReady ? await this.unhealthyReasons(tools) : [])];
     });
     // A node that has not recovered from its own change by now will not do so during another timeout.
     await requireWithin(this.hasFailed() ? 0 : healthTimeoutSeconds, check);
+    if (verdict.alarm) throw verdict.alarm;
     return verdict;
   }
 

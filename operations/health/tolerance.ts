@@ -1,7 +1,9 @@
 import type { Unmet } from "../../machines/wait.ts";
 import type { OperationOptions, Tools } from "../clients/cluster-tools.ts";
+import { alarmTypes } from "../clients/etcd-status.ts";
 import type { KubernetesNode, MirrorPod } from "../clients/kubernetes-nodes.ts";
 import type { Talosctl } from "../clients/talosctl.ts";
+import { type AlarmError, readAlarm } from "../etcd/alarms.ts";
 import {
   controlPlanesOf,
   type EtcdHealth,
@@ -21,6 +23,8 @@ export interface Verdict {
   nodes?: KubernetesNode[];
   /** @default not read */
   pods?: MirrorPod[];
+  /** The only reason, if etcd has an alarm. @default it has none */
+  alarm?: AlarmError;
 }
 
 export interface Change {
@@ -46,11 +50,22 @@ export class Tolerance {
   }
 
   /** @throws Error if etcd or Kubernetes does not answer */
-  async check({ node, interrupts, changing, etcd: known }: Change, { talosctl, kubectl }: Tools): Promise<Verdict> {
+  async check(change: Change, tools: Tools): Promise<Verdict> {
+    const { cluster } = this.options;
+    const etcd = Promise.resolve(change.etcd ?? readEtcdHealth(cluster.nodes, tools.talosctl));
+    const verdict = await this.checkNodes(change, etcd, tools);
+    const alarm = alarmTypes(await etcd).length > 0 && (await readAlarm(cluster, tools.talosctl));
+    return alarm ? { reasons: [alarm.message], alarm } : verdict;
+  }
+
+  private async checkNodes(
+    { node, interrupts, changing }: Change,
+    etcd: Promise<EtcdHealth[]>,
+    { talosctl, kubectl }: Tools,
+  ): Promise<Verdict> {
     const { cluster, requireReady } = this.options;
     const controlPlanes = controlPlanesOf(cluster.nodes);
     const isOnly = controlPlanes.every(({ name }) => name === node.name);
-    const etcd = Promise.resolve(known ?? readEtcdHealth(cluster.nodes, talosctl));
     const quorum = etcd.then((states) => quorumReasons(states, node, talosctl, interrupts));
     if (!requireReady) {
       const reasons = await quorum;

@@ -4,6 +4,8 @@ import { messageOf } from "../../facts/message.ts";
 import { shutdownSeconds } from "../../machines/proxmox/vm-control.ts";
 import type { Inventory } from "../../machines/proxmox/vm-inventory.ts";
 import { offlineMembers } from "../clients/cluster-tools.ts";
+import { alarmTypes } from "../clients/etcd-status.ts";
+import { readAlarm } from "../etcd/alarms.ts";
 import { controlPlanesOf, readEtcdHealth, waitsForNetwork } from "../health/health.ts";
 import { blockingBudgets, isOverridden } from "../nodes/blocking-budgets.ts";
 import { WaveDrain } from "../nodes/wave-drain.ts";
@@ -126,6 +128,8 @@ export class Evacuation extends HostOperation {
     return this.tools.use(async ({ talosctl, kubectl }) => {
       if (controlPlanesOf(stopping).length > 0) {
         const etcd = [...(await readEtcdHealth(cluster.nodes, talosctl)), ...offlineMembers(cluster)];
+        const alarm = alarmTypes(etcd).length > 0 && (await readAlarm(cluster, talosctl));
+        if (alarm) return `cluster ${cluster.name} cannot drain a node: ${alarm.message}`;
         const left = etcd.filter(({ node, healthy }) => healthy && !away.includes(node.name)).length;
         if (2 * left <= etcd.length) {
           return `cluster ${cluster.name} would lose the quorum of etcd: ${without}, ${left} of ${etcd.length} members would be healthy; ${remedy}`;

@@ -6,7 +6,9 @@ import { messageOf } from "../../facts/message.ts";
 import { offlineHint } from "../../facts/offline.ts";
 import { waitUntil } from "../../machines/wait.ts";
 import { nodeOf, Operation, type OperationOptions, type Tools } from "../clients/cluster-tools.ts";
+import { alarmTypes } from "../clients/etcd-status.ts";
 import { changesBootSettings, changesOnlyInstaller } from "../configuration/boot-settings.ts";
+import { changedPathsOf } from "../configuration/configuration-diff.ts";
 import { configurationProblem, linkProblem } from "../configuration/configuration-problem.ts";
 import { Gate } from "../health/gate.ts";
 import { refusal } from "../health/gate-errors.ts";
@@ -28,6 +30,8 @@ import {
 export interface NodeChangesOptions extends OperationOptions, GateOptions {
   /** Restores absent nodes first, because the cluster may not tolerate another one. @default they stay absent */
   rejoin?: (change: "machines" | "configurations") => Promise<void>;
+  /** Ends an alarm of etcd, or rejects the change. @default the gate rejects it */
+  endAlarm?: () => Promise<void>;
   /** Upgrades the cluster to the versions of its new configurations, once in a run. @default no upgrade */
   upgrade?: () => Promise<void>;
   /** True if the last successful `up` had another Kubernetes version. @default false */
@@ -61,6 +65,9 @@ export class NodeChanges extends Operation<NodeChangesOptions> {
       const etcd = await readEtcdHealth(cluster.nodes, tools.talosctl);
       const isDown = !etcd.some(({ healthy }) => healthy);
       if (isDown && (await repairEtcd(node, this.options, tools))) return;
+      const hadAlarm = alarmTypes(etcd).length > 0;
+      if (hadAlarm)
+        await this.options.endAlarm?.().catch((error) => Promise.reject(refusal(this.options, name, error)));
       if (await this.isEmpty(etcd, tools)) {
         // The cluster has lost its data. `rejoin` installs all empty machines together, and names the way out.
         const stage = cluster.isNew ? undefined : (await findMachine(node, tools))?.status.stage;
@@ -79,7 +86,7 @@ export class NodeChanges extends Operation<NodeChangesOptions> {
       // nodes can have the new one, but not the manifests.
       const isUpgrade = this.options.isUpgrade || !sameVersions(versionsIn(running), versionsIn(next));
       if (isUpgrade) await upgrade?.();
-      if (changesOnlyInstaller(running, next)) return;
+      if (changesOnlyInstaller(running, next) || (hadAlarm && changedPathsOf(running, next).length === 0)) return;
 
       const passage = await this.passageOf(node, running, next, tools);
       await this.gate.enter(node, tools, passage, isUpgrade || isDown ? undefined : etcd);
@@ -175,16 +182,18 @@ export class NodeChanges extends Operation<NodeChangesOptions> {
    */
   private async hasCluster({ talosctl }: Tools): Promise<boolean> {
     const { isNew = false } = this.options.cluster;
-    let empty = false;
+    let [empty, hasAlarm] = [false, false];
     const reasons = await waitUntil(
       reporting("waiting for the cluster", this.options.progress, async () => {
         const etcd = await readEtcdHealth(this.options.cluster.nodes, talosctl);
-        if (etcd.some(({ healthy }) => healthy)) return [];
+        hasAlarm = alarmTypes(etcd).length > 0;
+        if (hasAlarm || etcd.some(({ healthy }) => healthy)) return [];
         empty = await this.tools.notBootstrapped(talosctl);
         return empty ? [] : ["no control plane has a healthy etcd member"];
       }),
       isNew ? 0 : this.options.healthTimeoutSeconds,
     );
+    if (hasAlarm) await this.options.endAlarm?.();
     return !empty && !(isNew && reasons.length > 0);
   }
 }

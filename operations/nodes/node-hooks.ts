@@ -336,12 +336,15 @@ export class NodeHooks {
   }
 
   private async describeChange(node: string): Promise<PlannedChange | undefined> {
-    const { options, isMissing, configurationPreview } = await this.operations();
+    const { options, isMissing, configurationPreview, quota } = await this.operations();
     if (isMissing(node)) return undefined;
     // If the cluster's secrets are recreated, their values are unknown before the update.
     const known = Promise.all([options.machineConfiguration(node), options.cluster.talosconfig()]);
     const given = await Promise.race([known.catch(() => undefined), sleep(knownWithinMs, undefined, { ref: false })]);
-    return given ? configurationPreview.describe(node) : unknownChange("its configuration depends on results of `up`");
+    if (!given) return unknownChange("its configuration depends on results of `up`");
+    const change = await configurationPreview.describe(node);
+    if (change?.impact !== "unknown") await quota.preview();
+    return change;
   }
 
   private async describeLoss({ name: node, urn, oldInputs }: pulumi.ResourceHookArgs): Promise<string | undefined> {

@@ -9,6 +9,7 @@ import type { MachineContext } from "../../machines/infrastructure.ts";
 import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import type { AnyNode, OperationOptions, RunningCluster } from "../clients/cluster-tools.ts";
 import { ConfigurationPreview, type ConfigurationPreviewOptions } from "../configuration/configuration-preview.ts";
+import { LargerQuota } from "../etcd/larger-quota.ts";
 import type { Created } from "../health/absence.ts";
 import { DiskGate } from "../health/disk-gate.ts";
 import type { Gate } from "../health/gate.ts";
@@ -66,6 +67,7 @@ export class NodeOperations {
   readonly moves: AddressMoves;
   readonly arrival: Arrival;
   readonly rejoin: Rejoin;
+  readonly quota: LargerQuota;
   readonly removal: Removal;
   readonly setAside: SetAside;
   readonly readmission: Readmission;
@@ -99,7 +101,14 @@ export class NodeOperations {
     this.setAside = new SetAside(options);
     this.readmission = new Readmission({ ...options, systems: args.systems });
     this.diskGate = new DiskGate({ ...options, rejoin });
-    this.changes = new NodeChanges({ ...options, rejoin, upgrade, isUpgrade, talosOf: (node) => talosOf(node, args) });
+    this.changes = new NodeChanges({
+      ...options,
+      endAlarm: () => this.quota.run(),
+      rejoin,
+      upgrade,
+      isUpgrade,
+      talosOf: (node) => talosOf(node, args),
+    });
     this.gate = this.changes.gate;
     this.upgrade = new Upgrade(this.upgradeOptions());
     this.catchUp = this.createCatchUp();
@@ -109,6 +118,7 @@ export class NodeOperations {
     this.rejoin = new Rejoin({ ...options, created, beforeRepair, bootImages: this.bootImages });
     const leaving = [...deployed.nodes.keys()].filter((name) => !facts.nodes.some((node) => node.name === name));
     this.removal = new Removal({ ...options, leaving });
+    this.quota = new LargerQuota({ ...options, leaving: leaving.concat(args.emptiedNode ?? []) });
     this.configurationPreview = new ConfigurationPreview({
       ...options,
       isUpgrade,
@@ -132,8 +142,10 @@ export class NodeOperations {
     if (upgrade) this.args.reportUpgrade(upgrade);
   });
 
-  /** Reports in a preview the disruption budgets that would block the drains of these nodes. */
-  readonly describeDrains = (nodes: string[]): Promise<void> => this.budgetPreview.warn(nodes);
+  /** Reports in a preview the disruption budgets and the alarm of etcd that would block the drains of these nodes. */
+  readonly describeDrains = async (nodes: string[]): Promise<void> => {
+    await Promise.all([this.budgetPreview.warn(nodes), nodes.length > 0 && this.quota.preview()]);
+  };
 
   /**
    * Removes a node from the cluster and stops it, before its VM loses its system disk.

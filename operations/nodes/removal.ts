@@ -18,8 +18,11 @@ import {
   type RunningCluster,
   type Tools,
 } from "../clients/cluster-tools.ts";
+import { alarmReason } from "../clients/etcd-status.ts";
 import type { KubernetesNodes } from "../clients/kubernetes-nodes.ts";
 import type { EtcdMember, NodeAddress, Talosctl } from "../clients/talosctl.ts";
+import { AlarmError } from "../etcd/alarms.ts";
+import { removeCorruptMember } from "../etcd/corrupt-member.ts";
 import { type DiskPlan, type Erasure, volumeLoss } from "../guards/volume-loss.ts";
 import { type GateNode, memberStates, readEtcdHealth } from "../health/health.ts";
 import { waitForLeaders } from "../health/leaders.ts";
@@ -123,6 +126,7 @@ export class Removal extends Operation<RemovalOptions> {
       if (member) this.unfinished = undefined;
     } catch (error) {
       if (error instanceof NotReplacedError) throw error;
+      if (error instanceof AlarmError) throw new Error(`${node.name} was not removed: ${error.message}`);
       throw new Error(
         `${node.name} was not removed, because cluster ${this.options.cluster.name} cannot lose it now: ${messageOf(error)}; ` +
           `fix the cause, then run ${node.isReplaced ? "`replace` again" : `\`up\` again, or add the node to ${settingsPlace()} again`}`,
@@ -148,12 +152,16 @@ export class Removal extends Operation<RemovalOptions> {
   }
 
   /** Waits until etcd tolerates the removal; undefined if there is no cluster yet. */
-  private async waitForQuorum(node: NodeAddress, { talosctl }: Tools): Promise<Membership | undefined> {
+  private async waitForQuorum(node: NodeAddress, tools: Tools, mayRepair = true): Promise<Membership | undefined> {
+    const { talosctl } = tools;
     const { cluster, healthTimeoutSeconds } = this.options;
     let found: Membership | undefined;
     let bootstrapped = true;
+    let alarm: string | undefined;
     await requireWithin(healthTimeoutSeconds, async () => {
       const etcd = await readEtcdHealth(cluster.nodes, talosctl);
+      alarm = alarmReason(etcd);
+      if (alarm) return mayRepair ? [] : [alarm];
       const witness = etcd.find(({ healthy }) => healthy)?.node;
       if (!witness) {
         const state = await bootstrapState([node], talosctl);
@@ -172,7 +180,9 @@ export class Removal extends Operation<RemovalOptions> {
       found = { witness, member };
       return member ? quorumProblems(member, members, talosctl, cluster) : [];
     });
-    return bootstrapped ? found : undefined;
+    if (!alarm) return bootstrapped ? found : undefined;
+    await removeCorruptMember(node, this.options, talosctl);
+    return this.waitForQuorum(node, tools, false);
   }
 
   /** Waits like a reboot before a node is replaced, and returns what has not recovered. */

@@ -11,6 +11,7 @@ import {
 import { readWorkers } from "../backup/stale-workers.ts";
 import { withQuorum } from "../backup/take.ts";
 import { ClusterTools, type RunningCluster, type Tools } from "../clients/cluster-tools.ts";
+import { readAlarm } from "../etcd/alarms.ts";
 import { ownershipOf } from "../guards/state-owner.ts";
 import { controlPlanesOf, type GateNode } from "../health/health.ts";
 import { etcdState } from "../nodes/bootstrap.ts";
@@ -31,6 +32,8 @@ export interface NodeRemains extends Pick<GateNode, "name" | "role"> {
 
 export interface Remains {
   hasQuorum: boolean;
+  /** An alarm of etcd, with its repair. @default none */
+  alarm?: string;
   nodes: NodeRemains[];
 }
 
@@ -58,7 +61,8 @@ export function remainsOf(cluster: RunningCluster, known: KnownVms): Promise<Rem
       const isEmpty = !hasQuorum && found.state === "alive" && (await isIdle(node, tools));
       return { name: node.name, role: node.role, ...(isEmpty ? { state: "idle" } : found) };
     });
-    return { hasQuorum, nodes: await Promise.all(nodes) };
+    const alarm = hasQuorum && (await readAlarm(cluster, tools.talosctl));
+    return { hasQuorum, nodes: await Promise.all(nodes), ...(alarm ? { alarm: alarm.message } : {}) };
   });
 }
 

@@ -8,7 +8,9 @@ import { fileStream } from "../../machines/tools/file-stream.js";
 import { encrypt, keyOf } from "../backup/snapshot-file.ts";
 import { openStore, type Store, type StoreAccess, snapshotName } from "../backup/store.ts";
 import type { Tools } from "../clients/cluster-tools.ts";
+import { alarmReason } from "../clients/etcd-status.ts";
 import type { NodeAddress } from "../clients/talosctl.ts";
+import { statusOf } from "../etcd/members.ts";
 
 export interface SnapshotOptions {
   folder: string;
@@ -25,6 +27,8 @@ export async function saveSnapshot(
   { talosctl, write }: Tools,
   options: SnapshotOptions,
 ): Promise<string> {
+  const alarm = alarmReason([await statusOf(node, talosctl)]);
+  if (alarm) throw new Error(alarm);
   const plain = await write(`${name}.db`, "");
   await talosctl.saveSnapshot(node, plain);
   const path = await keepSnapshot(plain, name, options);

@@ -28,6 +28,7 @@ const titles: Record<Action, string> = {
   rotate: "`rotate`",
   "rotate, to continue": "`rotate` that continues a rotation",
   backup: "`backup`",
+  defragment: "`defragment`",
   restore: "`restore`",
   credentials: "`credentials`",
   always: "`shutdown`, `power-on`, `resume` and all others",

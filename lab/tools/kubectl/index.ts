@@ -12,6 +12,7 @@ import { conditionOf } from "../../kubernetes/wait-for.ts";
 import { isRecord } from "../../protocol/properties.ts";
 import { decode } from "../../talos/client-credentials.ts";
 import { parseDuration } from "../../talos/duration.ts";
+import { writeError } from "../../talos/etcd-space.ts";
 import type { KubernetesObject } from "../../talos/interface.ts";
 import { partsOf } from "../../talos/kubeconfig.ts";
 import type { TalosLab } from "../../talos/open.ts";
@@ -71,6 +72,10 @@ export function kubectlTool(world: World, talos: TalosLab): Tool {
         `error: the lab does not support "kubectl ${name}"; use "kubectl get <type> <name> -o yaml"`,
       );
     }
+    const { etcd, part } = talos.api;
+    const cluster = etcd.of(command.clusterId).find((each) => etcd.health(each).quorum);
+    const refusal = cluster && !["get", "wait", "exec"].includes(name) && writeError(part, cluster, name === "delete");
+    if (refusal) throw new ToolFailure(`Error from server: ${refusal}`);
     try {
       return await verb(command, words);
     } catch (error) {

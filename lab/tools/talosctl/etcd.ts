@@ -1,4 +1,6 @@
+import { sizeText } from "../../../operations/clients/etcd-status.ts";
 import type { TalosApi } from "../../talos/api.ts";
+import { alarmsOf, sizesOf } from "../../talos/etcd-space.ts";
 import { table } from "../table.ts";
 import { ToolFailure } from "../tool.ts";
 import { explain, type Session } from "./client.ts";
@@ -11,6 +13,10 @@ export function etcdCommand(api: TalosApi, session: Session, [verb, argument = "
       return members(api, session);
     case "status":
       return status(api, session);
+    case "defrag":
+      return defragment(api, session);
+    case "alarm":
+      return alarm(api, session, argument);
     case "leave":
       return leave(api, session);
     case "forfeit-leadership": {
@@ -40,6 +46,27 @@ function leave(api: TalosApi, { machine }: Session): string {
   return "";
 }
 
+function defragment(api: TalosApi, { machine }: Session): string {
+  const cluster = api.etcdOf(machine, false);
+  // An alarm that is due must outlast the defragmentation.
+  alarmsOf(api.part, cluster);
+  for (const member of cluster.members.filter(({ id }) => id === machine.etcd?.memberId)) {
+    member.sizeBytes = sizesOf(cluster).usedBytes;
+    api.world.record("etcd.defragment", member.name, { isLeader: cluster.leader === member.id });
+  }
+  return "";
+}
+
+function alarm(api: TalosApi, { node, machine }: Session, verb: string): string {
+  const cluster = api.etcdOf(machine);
+  const rows = alarmsOf(api.part, cluster).map(({ type, member = "0".repeat(16) }) => [node, member, type]);
+  if (verb === "disarm") {
+    delete cluster.alarms;
+    api.world.record("etcd.disarm", cluster.clusterName);
+  } else if (verb !== "list") throw new ToolFailure(`the lab does not support "talosctl etcd alarm ${verb}"`);
+  return rows.length > 0 ? table([["NODE", "MEMBER", "ALARM"], ...rows]) : "";
+}
+
 function members(api: TalosApi, { node, machine }: Session): string {
   const cluster = explain("error getting members", () => api.etcdOf(machine));
   if (!api.etcd.votes(machine)) {
@@ -56,13 +83,16 @@ function members(api: TalosApi, { node, machine }: Session): string {
 
 function status(api: TalosApi, { node, machine }: Session): string {
   // A member reports its own status even if the cluster has no quorum.
-  const { leader, term } = explain("error getting status", () => api.etcdOf(machine, false));
+  const cluster = explain("error getting status", () => api.etcdOf(machine, false));
+  const { leader, term } = cluster;
+  const member = cluster.members.find(({ id }) => id === machine.etcd?.memberId);
+  const { sizeBytes, usedBytes } = sizesOf(cluster, member);
   const index = 1000 * term;
   const row = {
     NODE: node,
     MEMBER: machine.etcd?.memberId ?? "",
-    "DB SIZE": "25 MB",
-    "IN USE": "9.5 MB (38.00%)",
+    "DB SIZE": sizeText(sizeBytes),
+    "IN USE": `${sizeText(usedBytes)} (${((100 * usedBytes) / sizeBytes).toFixed(2)}%)`,
     LEADER: leader ?? "0000000000000000",
     "RAFT INDEX": index,
     "RAFT TERM": term,
@@ -72,5 +102,9 @@ function status(api: TalosApi, { node, machine }: Session): string {
     STORAGE: "3.6.0",
     ERRORS: leader ? "" : "etcdserver: no leader",
   };
+  const alarms = alarmsOf(api.part, cluster).map(
+    ({ type, member }) => `${member ? `memberID:${BigInt(`0x${member}`)} ` : ""}alarm:${type}`,
+  );
+  row.ERRORS = [row.ERRORS, ...alarms].filter(Boolean).join(", ");
   return table([Object.keys(row), Object.values(row)]);
 }

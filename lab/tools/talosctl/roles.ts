@@ -3,11 +3,12 @@ import { X509Certificate } from "node:crypto";
 import { decode } from "../../talos/client-credentials.ts";
 import { TalosError } from "../../talos/errors.ts";
 
-const reads = /^(version|get (?!machineconfig|mc\b)|service \S+$|etcd (members|status)|list|dmesg|logs|containers)/;
+const reads =
+  /^(version|get (?!machineconfig|mc\b)|service \S+$|etcd (members|status|alarm list)|list|dmesg|logs|containers)/;
 
 const allowed: Record<string, RegExp[]> = {
   "os:admin": [/^/],
-  "os:operator": [reads, /^(reboot|shutdown|service|etcd snapshot|image pull)/],
+  "os:operator": [reads, /^(reboot|shutdown|service|etcd (snapshot|defrag|alarm)|image pull)/],
   "os:reader": [reads],
 };
 

@@ -8,7 +8,7 @@ describe("the checks tell normal phases from faults:", () => {
   const healthy = {
     machineStatus: { stage: "running", ready: true },
     service: { isHealthy: true },
-    etcdHealthy: true,
+    etcdStatus: { votes: true },
     staticPods: new Map([["kube-apiserver", {}]]),
     mirrorPods: [pod],
     ready: true,
@@ -17,7 +17,8 @@ describe("the checks tell normal phases from faults:", () => {
   const cases: [answers: object, phase: string | undefined][] = [
     [{ service: { state: "Preparing", event: "Running pre state" } }, "the kubelet on a is starting"],
     [{ service: { state: "Waiting", event: "Error running Containerd(kubelet)" } }, undefined],
-    [{ etcdHealthy: false }, "etcd on a is starting"],
+    [{ etcdStatus: { votes: true, alarms: [{ type: "NOSPACE" }] } }, undefined],
+    [{ etcdStatus: undefined }, "etcd on a is starting"],
     [{ mirrorPods: [] }, "the API server on a is starting"],
     [{ mirrorPods: [{ ...pod, ready: false, problem: "ContainerCreating" }] }, "the API server on a is starting"],
     [{ mirrorPods: [{ ...pod, ready: false, problem: "CrashLoopBackOff" }] }, undefined],

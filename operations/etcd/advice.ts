@@ -1,0 +1,89 @@
+/** Describes a full or corrupt etcd and its repair, in the same words for all commands. Pure functions. */
+import { cli, orrery, stackFileCommand } from "../../config/command-name.ts";
+import { hintedStack } from "../../config/hint-context.ts";
+import { alarmTypes, sizeText } from "../clients/etcd-status.ts";
+import { corruptIds, type EtcdState, fits, type Member, quotaSetting } from "./members.ts";
+
+/** Share of the quota from which Orrery warns. */
+const warningShare = 0.6;
+
+export interface Advice {
+  problem: string;
+  remedy: string;
+}
+
+export function adviceText({ problem, remedy }: Advice): string {
+  return `${problem}; ${remedy}`;
+}
+
+/** Returns undefined if etcd has no alarm, and is far from its quota. */
+export function adviceFor(state: EtcdState, cluster: string): Advice | undefined {
+  const stack = hintedStack(cluster);
+  const types = alarmTypes(state.members);
+  const member = fullest(state.members);
+  if (!member) return undefined;
+  if (types.includes("CORRUPT")) return corruptAdvice(state, member, stack);
+  const { usedBytes, sizeBytes, quotaBytes, node } = member;
+  const size = `its database on ${node.name} has ${usageText(member)}`;
+  const defragment = `run \`${orrery(`defragment ${stack}`)}\``;
+  if (types.length > 0) {
+    return {
+      problem: `etcd has the alarm NOSPACE and refuses writes: ${size}`,
+      remedy: fits(usedBytes, quotaBytes)
+        ? `${defragment}, which defragments each member and disarms the alarm`
+        : `defragmenting would not free enough, so ${largerQuotaHint(state.members, stack)}, which also disarms the alarm`,
+    };
+  }
+  if (sizeBytes < warningShare * quotaBytes) return undefined;
+  return {
+    problem: `etcd refuses writes once it reaches its quota: ${size}`,
+    remedy:
+      usedBytes < warningShare * quotaBytes
+        ? defragment
+        : `delete objects that you do not need and ${defragment} ten minutes later, or ${largerQuotaHint(state.members, stack)}`,
+  };
+}
+
+type Usage = Pick<Member, "sizeBytes" | "usedBytes"> & { quotaBytes?: number };
+
+export function fullest<M extends Usage>(members: M[]): M | undefined {
+  const share = ({ sizeBytes, quotaBytes }: Usage): number => (quotaBytes ? sizeBytes / quotaBytes : 0);
+  return members.toSorted((a, b) => share(b) - share(a))[0];
+}
+
+/** Returns `25 MB of 2.1 GB (9.5 MB in use)`. */
+export function usageText({ sizeBytes, usedBytes, quotaBytes }: Usage): string {
+  const quota = quotaBytes && Number.isFinite(quotaBytes) ? ` of ${sizeText(quotaBytes)}` : "";
+  return `${sizeText(sizeBytes)}${quota} (${sizeText(usedBytes)} in use)`;
+}
+
+export function largerQuotaHint(members: Member[], stack: string): string {
+  const sizes = members.flatMap(({ quotaBytes, sizeBytes }) => [quotaBytes, sizeBytes]).filter(Number.isFinite);
+  const bytes = 2 ** Math.round(Math.log2(2 * Math.max(...sizes)));
+  return `set ${quotaSetting} to "${bytes}" in a patch in machine.controlPlanePatches and run \`${orrery(`up ${stack}`)}\``;
+}
+
+function restoreHint({ members, silent }: EtcdState, stack: string): string {
+  const wipes = [...members.map(({ node }) => node), ...silent].map(({ name }) => `--wipe ${name}`);
+  const command = orrery(`restore ${stack} --from <snapshot> --discard-corrupt ${wipes.join(" ")}`);
+  return `restore a snapshot from before the damage with \`${command}\`, which can delete the volumes on the system disks of these nodes`;
+}
+
+function corruptAdvice(state: EtcdState, witness: Member, stack: string): Advice {
+  const { members, silent } = state;
+  const ids = corruptIds(members);
+  const nameOf = (id?: string): string | undefined => members.find((member) => member.id === id)?.node.name;
+  const names = ids.map((id) => nameOf(id) ?? (id ? `member ${id}` : "an unknown member"));
+  const problem = `etcd has the alarm CORRUPT for ${names.join(", ")} and refuses writes`;
+  const id = ids.length === 1 ? ids[0] : undefined;
+  // An interrupted `replace` has removed the member, which no longer reports its ID.
+  const node = id && (nameOf(id) ?? (silent.length === 1 ? silent[0]?.name : undefined));
+  const restore = restoreHint(state, stack);
+  if (node && members.length + silent.length > 2) {
+    const replace = stackFileCommand(`replace ${stack} ${node}`);
+    return { problem, remedy: `run ${replace}, which keeps the data of the other members; otherwise, ${restore}` };
+  }
+  const { address } = witness.node;
+  const disarm = `; only if you have already removed that member, run \`${cli("talosctl")} -n ${address} -e ${address} etcd alarm disarm\` instead`;
+  return { problem, remedy: `${restore}${id && !node ? disarm : ""}` };
+}

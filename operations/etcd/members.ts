@@ -1,0 +1,60 @@
+/** Reads the size, the quota and the alarms of each member of etcd. */
+import { settingAt } from "../../machines/config/stack-patches.ts";
+import type { EtcdStatus } from "../clients/etcd-status.ts";
+import type { NodeAddress, Talosctl } from "../clients/talosctl.ts";
+import { mainDocumentOf } from "../configuration/configuration-diff.ts";
+import { controlPlanesOf, type GateNode } from "../health/health.ts";
+
+export const quotaSetting = "cluster.etcd.extraArgs.quota-backend-bytes";
+
+/** Source: github.com/etcd-io/etcd, v3.7.1: server/storage/quota.go. */
+export const defaultQuota: number = 2 * 2 ** 30;
+
+export interface Member extends EtcdStatus {
+  node: GateNode;
+  quotaBytes: number;
+}
+
+export interface EtcdState {
+  members: Member[];
+  /** Control planes that did not answer. */
+  silent: GateNode[];
+}
+
+/** Returns undefined if a member does not answer. */
+export function statusOf(node: NodeAddress, talosctl: Talosctl): Promise<EtcdStatus | undefined> {
+  return talosctl.etcdStatus(node).catch(() => undefined);
+}
+
+export async function readEtcd(nodes: GateNode[], talosctl: Talosctl): Promise<EtcdState> {
+  const controlPlanes = controlPlanesOf(nodes);
+  const reading = controlPlanes.map(async (node): Promise<Member[]> => {
+    const status = await statusOf(node, talosctl);
+    const running = status && (await talosctl.machineConfiguration(node, { timeoutSeconds: 10 }).catch(() => ""));
+    return status && running ? [{ ...status, node, quotaBytes: quotaIn(running) }] : [];
+  });
+  const members = (await Promise.all(reading)).flat();
+  return { members, silent: controlPlanes.filter((node) => !members.some((member) => member.node === node)) };
+}
+
+/** Returns the quota in a machine configuration, in bytes. A negative value disables it. */
+export function quotaIn(configuration: string): number {
+  const text = String(settingAt(mainDocumentOf(configuration), quotaSetting));
+  if (!/^-?[1-9]\d*$/.test(text)) return defaultQuota;
+  return Number(text) < 0 ? Number.POSITIVE_INFINITY : Number(text);
+}
+
+/** Returns whether a database of this size accepts writes. The margin covers the rounding of `talosctl`. */
+export function fits(bytes: number, quotaBytes: number): boolean {
+  return bytes < 0.95 * quotaBytes;
+}
+
+export function leaderLast<M extends Member>(members: M[]): M[] {
+  return members.toSorted((a, b) => Number(a.isLeader) - Number(b.isLeader));
+}
+
+/** Returns the IDs of the members that the alarm CORRUPT names. Undefined stands for any member. */
+export function corruptIds(members: EtcdStatus[]): (string | undefined)[] {
+  const alarms = members.flatMap((member) => member.alarms).filter(({ type }) => type === "CORRUPT");
+  return [...new Set(alarms.map(({ member }) => member))];
+}

@@ -1,0 +1,24 @@
+import { orrery } from "../../config/command-name.ts";
+import { hintedStack } from "../../config/hint-context.ts";
+import { sizeText } from "../clients/etcd-status.ts";
+import type { Talosctl } from "../clients/talosctl.ts";
+import type { GateNode } from "../health/health.ts";
+import { fits, quotaIn, quotaSetting, statusOf } from "./members.ts";
+
+/** Returns why a control plane must not get a smaller quota: one full member stops the writes of all. */
+export async function smallerQuotaProblem(
+  node: GateNode,
+  running: string,
+  next: string,
+  talosctl: Talosctl,
+): Promise<string | undefined> {
+  if (node.role === "worker") return undefined;
+  const quotaBytes = quotaIn(next);
+  const status = quotaBytes < quotaIn(running) ? await statusOf(node, talosctl) : undefined;
+  if (!status || fits(status.sizeBytes, quotaBytes)) return undefined;
+  const defragment = `, or first run \`${orrery(`defragment ${hintedStack()}`)}\``;
+  return (
+    `its database of etcd has ${sizeText(status.sizeBytes)}, so a quota of ${sizeText(quotaBytes)} would raise the alarm NOSPACE; ` +
+    `set ${quotaSetting} to more bytes${fits(status.usedBytes, quotaBytes) ? defragment : ""}`
+  );
+}

@@ -1,0 +1,157 @@
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { Backup } from "../../../../operations/backup/backup.ts";
+import { Restore } from "../../../../operations/backup/restore.ts";
+import { Defragment } from "../../../../operations/etcd/defragment.ts";
+import { LargerQuota } from "../../../../operations/etcd/larger-quota.ts";
+import { readEtcdSummary } from "../../../../operations/etcd/summary.ts";
+import { Gate } from "../../../../operations/health/gate.ts";
+import { Removal } from "../../../../operations/nodes/removal.ts";
+import { openRig, type Rig } from "./operations-rig.ts";
+
+describe("the space and the alarms of etcd", () => {
+  const names = ["node11", "node12", "node13"];
+  let rig: Rig;
+  beforeEach(async () => {
+    rig = await openRig("v1.13.9", [11, 12, 13]);
+  });
+  afterEach(() => rig.close());
+
+  const etcd = () => rig.lab.talos.api.etcdOf(rig.machineOf("node12"));
+  const idOf = (name: string) => rig.machineOf(name).etcd?.memberId ?? assert.fail();
+  const subjects = (...kinds: string[]) => rig.lab.records(...kinds).map(({ subject }) => subject);
+  const summary = async () => (await readEtcdSummary(rig.options.cluster)) ?? assert.fail();
+  const remedy = async () => (await summary()).advice?.remedy ?? "";
+  const defragment = (progress?: (message: string) => void) => new Defragment({ ...rig.options, progress }).run();
+  const powerOff = (name: string) => rig.lab.talos.api.machines.powerOff(rig.machineOf(name).hardware.key);
+  const withQuota = (bytes: number, more = {}) => ({
+    cluster: { etcd: { extraArgs: { "quota-backend-bytes": String(bytes), ...more } } },
+  });
+  const stopAt = (text: string) => (message: string) => assert.ok(!message.includes(text), "interrupted");
+  const folder = () => join(rig.lab.folder, "snapshots");
+
+  function fill(sizeBytes: number, usedBytes: number): void {
+    etcd().usedBytes = usedBytes;
+    for (const member of etcd().members) member.sizeBytes = sizeBytes;
+  }
+
+  function corrupt(name?: string): void {
+    etcd().alarms = [...(etcd().alarms ?? []), { type: "CORRUPT", member: name && idOf(name) }];
+  }
+
+  function remove(name: string): Promise<void> {
+    const { cluster } = rig.options;
+    const node = cluster.nodes.find((each) => each.name === name) ?? assert.fail();
+    const others = { ...cluster, nodes: cluster.nodes.filter((each) => each !== node) };
+    return new Removal({ ...rig.options, cluster: others }).leave({ ...node, keepsRunning: false, isReplaced: true });
+  }
+
+  it("warns before the quota, and defragments the leader last", async () => {
+    fill(1.2e9, 3e8);
+    assert.equal(await remedy(), "");
+    fill(1.4e9, 1.4e9);
+    assert.match(await remedy(), /^delete objects .* "4294967296"/);
+    fill(1.4e9, 3e8);
+    assert.match(await remedy(), /^run `.* defragment luna`$/);
+    etcd().leader = idOf("node12");
+    await defragment();
+    assert.deepEqual(subjects("etcd.defragment", "etcd.disarm"), ["node11", "node13", "node12"]);
+    assert.ok(rig.lab.records("etcd.defragment").every(({ details }) => details?.isLeader === false));
+    assert.equal(await remedy(), "");
+  });
+
+  it("only defragments without a third member if etcd already refuses writes", async () => {
+    powerOff("node13");
+    await assert.rejects(defragment(), /node12 was not defragmented.*only 1 would be healthy/);
+    assert.deepEqual(subjects("etcd.defragment"), []);
+    fill(2 ** 31, 3e8);
+    const { skipped, disarmed } = await defragment();
+    assert.deepEqual([skipped, disarmed, (await summary()).alarms], [["node13"], true, []]);
+  });
+
+  it("names NOSPACE in refusals, and finishes an interrupted defragmentation", async () => {
+    fill(2 ** 31, 3e8);
+    const hint =
+      /: etcd has the alarm NOSPACE .* 2.1 GB of 2.1 GB \(300 MB in use\); run `.* defragment luna`.* alarm$/;
+    await assert.rejects(new Gate(rig.options).reboot("node11"), hint);
+    await assert.rejects(remove("node13"), hint);
+    await assert.rejects(new LargerQuota(rig.options).run(), hint);
+    await assert.rejects(defragment(stopAt("etcd on node11")), /interrupted/);
+    assert.deepEqual(subjects("etcd.disarm", "node.reboot", "etcd.leave"), []);
+    await defragment();
+    await new Gate(rig.options).reboot("node11");
+  });
+
+  it("gives live data a larger quota and no other change, with one reboot each despite an interruption", async () => {
+    fill(2 ** 31, 2.1e9);
+    await assert.rejects(defragment(), /was defragmented, but .*NOSPACE.* to "4294967296"/);
+    etcd().leader = idOf("node11");
+    const options = { ...rig.optionsWith(withQuota(2 ** 32, { "election-timout": "1" })), healthTimeoutSeconds: 600 };
+    await assert.rejects(new LargerQuota({ ...options, log: stopAt("reboots node13") }).run(), /interrupted/);
+    const earlier = rig.lab.records("etcd.quorum").length;
+    await new LargerQuota(options).run();
+    assert.deepEqual(subjects("node.reboot", "etcd.disarm"), ["node12", "node13", "node11", "luna"]);
+    assert.ok(
+      rig.lab
+        .records("etcd.quorum")
+        .slice(earlier)
+        .every(({ details }) => details?.quorum),
+    );
+    assert.equal(await remedy(), "");
+    await assert.rejects(rig.change("node12"), /a quota of 2.1 GB would raise the alarm NOSPACE/);
+  });
+
+  it("does not give up the quorum for a larger quota", async () => {
+    fill(2 ** 31, 2.1e9);
+    powerOff("node13");
+    await assert.rejects(new LargerQuota(rig.optionsWith(withQuota(2 ** 32))).run(), /only 1 would be healthy/);
+    assert.deepEqual(subjects("node.reboot"), []);
+  });
+
+  it("never disarms CORRUPT together with NOSPACE", async () => {
+    fill(2 ** 31, 3e8);
+    await assert.rejects(
+      defragment((text) => text.includes("etcd on node11") && corrupt("node13")),
+      /CORRUPT for node13/,
+    );
+    await assert.rejects(new LargerQuota(rig.optionsWith(withQuota(2 ** 32))).run(), /CORRUPT/);
+    assert.deepEqual((await summary()).alarms, ["CORRUPT", "NOSPACE"]);
+  });
+
+  it("removes only the corrupt member, and continues after its removal", async () => {
+    corrupt("node13");
+    await assert.rejects(remove("node11"), /CORRUPT for node13 .* replace luna node13/);
+    rig.lab.talos.api.etcd.remove(etcd(), idOf("node13"));
+    await assert.rejects(remove("node11"), /CORRUPT .* replace luna node13/);
+    assert.deepEqual(subjects("etcd.disarm"), []);
+    await remove("node13");
+    assert.deepEqual((await summary()).alarms, []);
+  });
+
+  it("keeps snapshots of a corrupt etcd out of the store", async () => {
+    corrupt("node11");
+    const store = { upload: () => assert.fail("uploaded") } as never;
+    await assert.rejects(
+      new Backup({ ...rig.options, folder: folder(), store }).run(),
+      /from node12 can be damaged, and is only saved as \S+-corrupt.db.enc/,
+    );
+    await assert.rejects(rig.upgrade({ kubernetes: "1.32.1" }).run(), /the alarm CORRUPT/);
+    assert.equal(subjects("etcd.snapshot").length, 1);
+  });
+
+  it("only restores over a quorum with the alarm CORRUPT and consent", async () => {
+    const base = { ...rig.options, folder: folder(), healthTimeoutSeconds: 3000, identities: () => [] };
+    const snapshot = { name: "first", file: await new Backup(base).run() };
+    const restore = (discardsCorrupt: boolean, wipe = names) =>
+      new Restore({ ...base, snapshot, wipe, discardsCorrupt, record: join(rig.lab.folder, "restoring") }).run();
+    fill(2 ** 31, 3e8);
+    await assert.rejects(restore(true), /has a quorum .*NOSPACE/);
+    corrupt();
+    await assert.rejects(remove("node13"), /CORRUPT for an unknown member .*--wipe node13/);
+    await assert.rejects(restore(false), /--discard-corrupt --wipe node11 --wipe node12 --wipe node13/);
+    await assert.rejects(restore(true, ["node11"]), /to allow this, add --wipe/);
+    assert.deepEqual(subjects("node.reset", "etcd.leave"), []);
+    await restore(true);
+    assert.deepEqual([(await summary()).alarms, etcd().members.length], [[], 3]);
+  });
+});
