@@ -23,11 +23,19 @@ const kubernetesByCilium: Record<string, { lowest: number; highest: number }> = 
 };
 
 /**
+ * Kubernetes minor versions that each Cluster API minor version supports. Source: kubernetes-sigs/cluster-api,
+ * docs/book/src/reference/versions.md of the main branch. The release notes of v1.12.10 end at 1.35, but its tests use 1.36.
+ */
+const kubernetesByClusterApi: Record<string, { management: number; workload: number; highest: number }> = {
+  "1.12": { management: 31, workload: 29, highest: 36 },
+};
+
+/**
  * Latest patch of each minor version, for upgrades through several of them. Sources: releases of siderolabs/talos,
  * kubernetes/kubernetes and cilium/cilium.
  */
 const latestPatches = {
-  talos: { "1.11": "v1.11.6", "1.12": "v1.12.11", "1.13": "v1.13.9", "1.14": "v1.14.1" } as Record<string, string>,
+  talos: { "1.11": "v1.11.6", "1.12": "v1.12.12", "1.13": "v1.13.12", "1.14": "v1.14.5" } as Record<string, string>,
   kubernetes: {
     "1.30": "1.30.14",
     "1.31": "1.31.14",
@@ -37,6 +45,7 @@ const latestPatches = {
     "1.35": "1.35.12",
     "1.36": "1.36.8",
     "1.37": "1.37.4",
+    "1.38": "1.38.0",
   } as Record<string, string>,
   cilium: { "1.17": "1.17.18", "1.18": "1.18.17", "1.19": "1.19.11", "1.20": "1.20.5" } as Record<string, string>,
 };
@@ -44,6 +53,10 @@ const latestPatches = {
 /** Returns the latest patch of a minor version such as `1.12`; undefined for an unknown one. */
 export function latestPatch(part: keyof typeof latestPatches, minor: string): string | undefined {
   return latestPatches[part][minor];
+}
+
+export function knownPatches(part: keyof typeof latestPatches): string[] {
+  return Object.values(latestPatches[part]);
 }
 
 export const supportedTalos: readonly string[] = Object.keys(kubernetesByTalos);
@@ -79,6 +92,17 @@ export function kubernetesRange(talos: string): { text: string; holds(kubernetes
   const range = { lowest: known.lowest + ahead, highest: known.highest + ahead };
   return {
     text: `Kubernetes 1.${range.lowest} to 1.${range.highest} on Talos ${minorOf(talos)}`,
+    holds: (kubernetes) => isWithin(kubernetes, range),
+  };
+}
+
+/** Returns the Kubernetes versions that a Cluster API version supports; undefined for an unknown one. */
+export function clusterApiRange(version: string, role: "management" | "workload"): ReturnType<typeof kubernetesRange> {
+  const known = kubernetesByClusterApi[minorOf(version)];
+  if (!known) return undefined;
+  const range = { lowest: known[role], highest: known.highest };
+  return {
+    text: `Kubernetes 1.${range.lowest} to 1.${range.highest}`,
     holds: (kubernetes) => isWithin(kubernetes, range),
   };
 }

@@ -17,6 +17,7 @@ import { repeatedExtensions } from "../../machines/nodes/node-extensions.ts";
 import { usesSiteBucket } from "../plan/backups/settings.ts";
 import { addonPaths } from "../plan/downstream/addons.ts";
 import { isNewValue } from "./addon-hazards.ts";
+import { clusterApiProblems } from "./cluster-api-range.ts";
 import { volumeOwnerHazards } from "./volume-owner.ts";
 
 interface Planned {
@@ -47,6 +48,7 @@ export function hazardsOf(plan: Planned, deployed: Deployed | undefined, ofNewCl
   return [
     ...[
       ...ofNewCluster,
+      ...clusterApiProblems(plan, plan.config, plan.shared),
       ...conditionProblems(plan),
       ...issuerProblems(plan),
       ...repeatedExtensions(plan.config),

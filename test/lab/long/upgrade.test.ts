@@ -244,12 +244,12 @@ describe("an upgrade through several minor versions in the lab", () => {
     publish("v1.13.9", "1.35.2", "1.19.5");
     const mark = site.mark();
     assert.deepEqual(await site.upgrade("luna"), [
-      "step 1 of 2: Talos v1.12.11, Kubernetes 1.34.13, Cilium 1.19.5",
+      "step 1 of 2: Talos v1.12.12, Kubernetes 1.34.13, Cilium 1.19.5",
       "step 2 of 2: Talos v1.13.9, Kubernetes 1.35.2, Cilium 1.19.5",
     ]);
     assert.deepEqual(
       site.recordsSince(mark, "node.upgrade").map(({ subject, details }) => [subject, details?.to]),
-      ["v1.12.11", "v1.13.9"].flatMap((talos) => ["lunacp01", "lunawk01", "lunabm01"].map((name) => [name, talos])),
+      ["v1.12.12", "v1.13.9"].flatMap((talos) => ["lunacp01", "lunawk01", "lunabm01"].map((name) => [name, talos])),
     );
     assert.deepEqual(schematics(), before);
     assert.equal(new Set(before.map(([, installer]) => installer)).size, 2, "the bare-metal machine has its own");
