@@ -11,7 +11,6 @@ import { withDialog } from "../init/dialog.ts";
 import { missingIgnores, moduleManifest, requireLocalState, requireNodeProject } from "../init/existing-project.ts";
 import { nextSteps } from "../init/next-steps.ts";
 import { missingNpmSettings, withPinnedSdk } from "../init/npm-settings.ts";
-import { renovateFiles } from "../init/renovate.ts";
 import { entryText, projectText } from "../init/templates.ts";
 import { githubWorkflows, withHostTokens } from "../init/workflows.ts";
 import { authoritiesFile, saveToken, tokensFile } from "../project/saved-access.ts";
@@ -33,7 +32,7 @@ opens one connection to port 50000 of each candidate. The defaults below apply w
 At a terminal, it asks for the login and for the values that you do not give as options. Otherwise, it logs in with
 PROXMOX_VE_API_TOKEN_<HOST>, PROXMOX_VE_API_TOKEN, or PROXMOX_VE_USERNAME and PROXMOX_VE_PASSWORD.
 
-It never overwrites a file: in a folder with stack files, it only adds what is missing.`,
+It never overwrites a file: in a folder with stack files, it only adds what is missing, also to its renovate.json.`,
   tools: "none",
   options: {
     name: { type: "string", value: "name", description: "name of the Pulumi project (default: that of the folder)" },
@@ -68,6 +67,7 @@ It never overwrites a file: in a folder with stack files, it only adds what is m
     const { endpoint, fingerprint, insecure, "create-token": createsToken, ...given } = others;
     const { interview } = await import("../init/interview.ts");
     const { projectName } = await import("../init/new-site.ts");
+    const { completedRenovateFile, renovateFiles } = await import("../init/renovate.ts");
     const folder = resolve(place ?? ".");
     if (existsSync(folder) && !statSync(folder).isDirectory())
       throw new UsageError(`--folder ${place} is not a folder`);
@@ -109,7 +109,9 @@ It never overwrites a file: in a folder with stack files, it only adds what is m
       ...workflows,
     };
 
-    const lines = Object.entries(files).map(([file, text]) => {
+    const rules = completedRenovateFile(folder);
+    const lines = Object.entries(files).flatMap(([file, text]) => {
+      if (file === "renovate.json" && rules) return amend(folder, file, rules, "w");
       if (existsSync(join(folder, file))) return `kept     ${file}`;
       writeAtomically(join(folder, file), text);
       return `created  ${file}`;

@@ -1,12 +1,40 @@
-/** Rules with which Renovate proposes new versions of Talos, Kubernetes and Orrery in a site. */
-import { existsSync } from "node:fs";
+/** Rules with which Renovate proposes new versions in a site. */
+import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { isDeepStrictEqual } from "node:util";
+import { valueAt } from "../../config/schema-tree.ts";
 import { manifestOf } from "./existing-project.ts";
 import type { Files } from "./new-site.ts";
+import { earlierPatterns } from "./renovate.compat.ts";
+import { chartRule, chartRuleDescription } from "./renovate-charts.ts";
 
 const sharedFile = ["/(^|/)Pulumi\\.shared\\.yaml$/"];
 
-export const renovateRules = {
+/** Matches the value of a key, after an anchor and without a leading v. */
+function versionOf(key: string): string[] {
+  return [`[\\s{,]["']?${key}["']? *:\\s+(?:&\\S+\\s+)?["']?[vV]?(?<currentValue>\\d+\\.\\d+\\.[\\w.-]+)`];
+}
+
+const withoutV = "^v(?<version>.+)$";
+
+/** Matches a chart in an add-on file, whose fields can have any order. */
+function addonFileRule(scheme: string, description: string) {
+  const field = (key: string, value: string): string => `[^{}]*\\b${key}:\\s*["']${value}["'][^{}]*`;
+  return {
+    customType: "regex",
+    description,
+    managerFilePatterns: ["/(^|/)addons/.+\\.m?[jt]s$/"],
+    matchStringsStrategy: "recursive",
+    matchStrings: [
+      field("repository", `(?<url>${scheme}://(?<registry>[^"']+?))/?`),
+      field("name", `(?<depName>[^"']+)`),
+      `\\bversion:\\s*["'](?<currentValue>[^"']+)`,
+    ],
+    versioningTemplate: "semver",
+  };
+}
+
+const rules = {
   $schema: "https://docs.renovatebot.com/renovate-schema.json",
   extends: ["config:recommended"],
   customManagers: [
@@ -14,7 +42,8 @@ export const renovateRules = {
       customType: "regex",
       description: "Talos in the releases",
       managerFilePatterns: sharedFile,
-      matchStrings: ["[\\s{,]talos: +[\"']?(?<currentValue>v\\d[\\w.-]+)"],
+      matchStrings: versionOf("talos"),
+      extractVersionTemplate: withoutV,
       depNameTemplate: "siderolabs/talos",
       datasourceTemplate: "github-releases",
     },
@@ -22,7 +51,7 @@ export const renovateRules = {
       customType: "regex",
       description: "Kubernetes in the releases. Talos needs a kubelet image of the same version.",
       managerFilePatterns: sharedFile,
-      matchStrings: ["[\\s{,]kubernetes: +[\"']?(?<currentValue>\\d[\\d.]+)"],
+      matchStrings: versionOf("kubernetes"),
       depNameTemplate: "kubernetes",
       packageNameTemplate: "ghcr.io/siderolabs/kubelet",
       extractVersionTemplate: "^v(?<version>\\d+\\.\\d+\\.\\d+)$",
@@ -39,6 +68,45 @@ export const renovateRules = {
       depNameTemplate: "orrery",
       datasourceTemplate: "github-releases",
     },
+    {
+      customType: "regex",
+      description: "Cilium in the releases",
+      managerFilePatterns: sharedFile,
+      matchStrings: versionOf("cilium"),
+      depNameTemplate: "cilium",
+      registryUrlTemplate: "https://helm.cilium.io",
+      datasourceTemplate: "helm",
+    },
+    {
+      customType: "regex",
+      description: "Gateway API in the releases",
+      managerFilePatterns: sharedFile,
+      matchStrings: versionOf("gatewayApi"),
+      depNameTemplate: "gateway-api",
+      packageNameTemplate: "kubernetes-sigs/gateway-api",
+      extractVersionTemplate: withoutV,
+      datasourceTemplate: "github-releases",
+    },
+    {
+      customType: "jsonata",
+      description: "Custom extensions in the releases. The official ones follow Talos.",
+      fileFormat: "yaml",
+      managerFilePatterns: sharedFile,
+      matchStrings: [
+        "config.`orrery:shared`.releases.*.customExtensions.$match(image, /^([^@]+):([\\w.-]+)@?(sha256:\\w+|)$/).{ 'depName': groups[0], 'currentValue': groups[1], 'currentDigest': groups[2] }",
+      ],
+      datasourceTemplate: "docker",
+    },
+    {
+      ...addonFileRule("https?", "Charts in add-on files"),
+      registryUrlTemplate: "{{{url}}}",
+      datasourceTemplate: "helm",
+    },
+    {
+      ...addonFileRule("oci", "Charts from registries in add-on files"),
+      packageNameTemplate: "{{{registry}}}/{{{depName}}}",
+      datasourceTemplate: "docker",
+    },
   ],
   packageRules: [
     {
@@ -48,6 +116,15 @@ export const renovateRules = {
       separateMultipleMinor: true,
       automerge: false,
     },
+    {
+      description: "These charts cannot skip a minor version",
+      matchDepNames: ["cilium", "crossplane", "istio*", "longhorn", "rook-ceph*"],
+      separateMinorPatch: true,
+      separateMultipleMinor: true,
+      automerge: false,
+    },
+    { description: "The charts of Istio have one version", matchDepNames: ["istio*"], groupName: "istio" },
+    { description: "The charts of Rook have one version", matchDepNames: ["rook-ceph*"], groupName: "rook" },
     {
       description: "Renovate does not update the lock file for a tarball",
       matchManagers: ["custom.regex"],
@@ -71,5 +148,43 @@ const otherFiles = ["renovate", ".github/renovate", ".gitlab/renovate", ".renova
 export function renovateFiles(folder: string): Files {
   const hasOther = otherFiles.some((name) => name !== "renovate.json" && existsSync(join(folder, name)));
   if (hasOther || "renovate" in manifestOf(folder)) return {};
-  return { "renovate.json": `${JSON.stringify(renovateRules, undefined, 2)}\n` };
+  return { "renovate.json": `${JSON.stringify(rulesFor(folder), undefined, 2)}\n` };
+}
+
+function rulesFor(folder: string) {
+  return { ...rules, customManagers: [...rules.customManagers, chartRule(folder)] };
+}
+
+/**
+ * Returns `renovate.json` with the rules that it lacks; undefined if it is complete, or if `init` has not created it. Rules
+ * are identified by their descriptions, and the user's changes stay.
+ */
+export function completedRenovateFile(folder: string): string | undefined {
+  const found = readRules(folder);
+  const isSame = (a: unknown) => (b: unknown) => valueAt(a, ["description"]) === valueAt(b, ["description"]);
+  const listOf = (key: string): object[] => [valueAt(found, [key]) ?? []].flat() as object[];
+  if (!listOf("customManagers").some((rule) => rules.customManagers.some(isSame(rule)))) return undefined;
+  const wanted = rulesFor(folder);
+  const complete = (key: "customManagers" | "packageRules"): object[] => [
+    // A later rule overrides an earlier one, so the user's come last.
+    ...wanted[key].filter((rule) => !listOf(key).some(isSame(rule))),
+    ...listOf(key).map((rule) => {
+      const isStale =
+        valueAt(rule, ["description"]) === chartRuleDescription ||
+        earlierPatterns.includes(String(valueAt(rule, ["matchStrings"])));
+      const current = wanted.customManagers.find(isSame(rule));
+      return isStale && current ? { ...current, ...rule, matchStrings: current.matchStrings } : rule;
+    }),
+  ];
+  const next = { ...found, customManagers: complete("customManagers"), packageRules: complete("packageRules") };
+  return isDeepStrictEqual(found, next) ? undefined : `${JSON.stringify(next, undefined, 2)}\n`;
+}
+
+/** Returns undefined for a file with comments, which an edit would lose. */
+function readRules(folder: string): object | undefined {
+  try {
+    return JSON.parse(readFileSync(join(folder, "renovate.json"), "utf8").trim());
+  } catch {
+    return undefined;
+  }
 }

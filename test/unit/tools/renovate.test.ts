@@ -2,57 +2,53 @@ import assert from "node:assert/strict";
 import { globSync, readdirSync, readFileSync } from "node:fs";
 import path from "node:path";
 import { describe, it } from "mocha";
-import { exampleFolder, frrFolder, projectFolder } from "../../../tools/setup/places.js";
+import type { ClusterFacts } from "../../../catalogue/addon.ts";
+import { catalogue } from "../../../catalogue/addons/index.ts";
+import { effectiveChart } from "../../../catalogue/versions/chart-version.ts";
+import { knownPatches } from "../../../config/compatibility.ts";
+import { firstRelease } from "../../../fleet/init/templates.ts";
+import { exampleFolder, projectFolder } from "../../../tools/setup/places.js";
+import { looksAt, type Manager, regexDependencies, sourceOf } from "../../support/renovate.ts";
 
-interface Manager {
-  matchStrings: string[];
-  managerFilePatterns: string[];
-  depNameTemplate?: string;
-}
-
-const { customManagers, ignorePaths, packageRules } = JSON.parse(
-  readFileSync(path.join(projectFolder, "renovate.json"), "utf8"),
-) as {
+const read = (file: string): string => readFileSync(path.join(projectFolder, file), "utf8");
+const { customManagers, ignorePaths, packageRules } = JSON.parse(read("renovate.json")) as {
   customManagers: Manager[];
   ignorePaths: string[];
-  packageRules: { groupName?: string; matchFileNames?: string[]; matchPackageNames?: string[]; versioning?: string }[];
+  packageRules: { groupName?: string; matchFileNames?: string[] }[];
 };
 const examples = path.relative(projectFolder, exampleFolder);
-const files = [
-  ...readdirSync(projectFolder).filter((name) => !name.startsWith("Pulumi.")),
-  ...readdirSync(exampleFolder).map((name) => `${examples}/${name}`),
-  ...readdirSync(frrFolder).map((name) => path.relative(projectFolder, path.join(frrFolder, name))),
-  ...globSync(["catalogue/*.ts", "catalogue/addons/**/*.ts"], { cwd: projectFolder }),
+const files = globSync(
+  [
+    "{catalogue,components,examples,machines,operations,stacks}/**/*.ts",
+    "examples/*/Pulumi.*.yaml",
+    "config/compatibility.ts",
+    "fleet/init/templates.ts",
+  ],
+  { cwd: projectFolder },
+);
+
+function foundIn(file: string, managers = customManagers) {
+  return managers.filter((each) => looksAt(each, file)).flatMap((each) => regexDependencies(each, read(file)));
+}
+
+/** Limits, examples and placeholders. */
+const notPinned = [
+  "catalogue/addons/gateway-api/version.ts 1.6.1",
+  "catalogue/delivery/argocd-downstream.ts 1.0.0",
+  "catalogue/plan/own-sources.ts 1.2.3",
+  "components/downstream-clusters/crossplane/placeholders.ts 0.990801.0",
+  "components/downstream-clusters/crossplane/placeholders.ts v0.990802.0",
+  "config/compatibility.ts 0.0.0",
+  "operations/sdk-patches/supported-sdk.ts 3.279.0",
 ];
 
-/** Returns whether a manager reads a file. */
-function looksAt({ managerFilePatterns }: Manager, file: string): boolean {
-  return managerFilePatterns.some((pattern) => new RegExp(pattern.slice(1, -1)).test(file));
-}
-
-/** Returns the versions that Renovate finds with a manager. */
-function found(manager: Manager) {
-  return files
-    .filter((file) => looksAt(manager, file))
-    .flatMap((file) => {
-      const text = readFileSync(path.join(projectFolder, file), "utf8");
-      return manager.matchStrings.flatMap((match) => [...text.matchAll(new RegExp(match, "g"))]);
-    })
-    .map(({ groups = {} }) => groups);
-}
-
 describe("renovate.json", () => {
-  for (const manager of customManagers) {
-    it(`finds versions with ${manager.matchStrings[0]}`, () => {
-      const matches = found(manager);
-      assert.ok(matches.length > 0);
-      for (const { currentValue, depName, registry } of matches) {
-        const rule = packageRules.find((each) => each.versioning && each.matchPackageNames?.includes(depName ?? ""));
-        assert.match(currentValue ?? "", new RegExp(rule?.versioning?.replace("regex:", "") ?? /^v?\d+\.\d+/));
-        assert.ok(depName ?? registry ?? manager.depNameTemplate);
-      }
-    });
-  }
+  it("has no rule that finds nothing", () => {
+    assert.deepEqual(
+      customManagers.filter((manager) => files.every((file) => foundIn(file, [manager]).length === 0)),
+      [],
+    );
+  });
 
   it("reads the stack files of the project and of the examples, which are identical", () => {
     for (const manager of customManagers) {
@@ -76,19 +72,48 @@ describe("renovate.json", () => {
     }
   });
 
-  it("finds every chart of the catalogue with a fixed version", () => {
-    const written = files
-      .filter((file) => file.startsWith("catalogue/"))
-      .flatMap((file) => [
-        ...readFileSync(path.join(projectFolder, file), "utf8").matchAll(
-          /(\bversion: |", |Version = )"v?\d+\.\d+\.\d+"/g,
-        ),
-      ]);
-    const seen = customManagers
-      .filter(({ managerFilePatterns }) => managerFilePatterns.some((pattern) => pattern.includes("^catalogue/")))
-      .flatMap(found)
-      .filter(({ currentValue }) => /^v?\d+\.\d+\.\d+$/.test(currentValue ?? ""))
-      .filter(({ depName }) => !depName?.startsWith("docker.io/"));
-    assert.equal(seen.length, written.length);
+  it("finds each version that the catalogue can select, in the repository of its chart", () => {
+    const found = files.flatMap((file) => foundIn(file)).map(({ source, version }) => `${source} ${version}`);
+    const releases = [
+      ...knownPatches("kubernetes").map((kubernetes) => ({ ...firstRelease, kubernetes })),
+      ...knownPatches("cilium").map((cilium) => ({ ...firstRelease, cilium, gatewayApi: undefined })),
+    ];
+    const charts = catalogue().flatMap((addon) =>
+      (addon.name === "cilium" ? [firstRelease] : releases).flatMap(
+        (release) => effectiveChart(addon, { release } as ClusterFacts) ?? [],
+      ),
+    );
+    // The charts of Istio share one constant.
+    const wanted = charts.map(
+      (chart) => `${sourceOf(chart).replace(/(istio-release\/charts) .*/, "$1 istiod")} ${chart.version}`,
+    );
+    assert.deepEqual(
+      [...new Set(wanted)].filter((each) => !found.includes(each)),
+      [],
+    );
+  });
+
+  it("finds each version and image tag in the sources and the examples", () => {
+    const inCode = /(?<=")v?\d+\.\d+\.\d+(?=")|(?<="[\w.-]+\/[\w./-]+:|\btag: ")[\w.-]*\d[\w.-]*(?=["@])/g;
+    const inYaml = /(?<=: "?)v?\d+\.\d+\.\d+(?![.\d])/g;
+    const missed = files.flatMap((file) => {
+      const offsets = foundIn(file).map(({ offset }) => offset);
+      const written = [...read(file).matchAll(file.endsWith(".ts") ? inCode : inYaml)];
+      return written.filter(({ index }) => !offsets.includes(index)).map(([version]) => `${file} ${version}`);
+    });
+    assert.deepEqual(
+      missed.filter((each) => !notPinned.includes(each)),
+      [],
+      "add a rule to renovate.json, or the version to notPinned",
+    );
+  });
+
+  it("keeps the chart for an older Kubernetes in its minor version", () => {
+    assert.deepEqual(
+      foundIn("catalogue/addons/cert-manager.ts")
+        .map(({ type }) => type)
+        .slice(-2),
+      ["patches", "chart"],
+    );
   });
 });

@@ -18,7 +18,7 @@ import { completeAnswers } from "../../../../fleet/init/answers.ts";
 import { missingIgnores, moduleManifest, requireNodeProject } from "../../../../fleet/init/existing-project.ts";
 import { projectName, stackFilesFor } from "../../../../fleet/init/new-site.ts";
 import { missingNpmSettings, withPinnedSdk } from "../../../../fleet/init/npm-settings.ts";
-import { renovateFiles, renovateRules } from "../../../../fleet/init/renovate.ts";
+import { renovateFiles } from "../../../../fleet/init/renovate.ts";
 import { firstRelease } from "../../../../fleet/init/templates.ts";
 import { exampleFolder, projectFolder } from "../../../../tools/setup/places.js";
 
@@ -159,15 +159,7 @@ describe("fleet/init", function () {
     assert.equal(missingIgnores(folder), "");
   });
 
-  it("writes rules for Renovate that find the versions, unless they would hide other rules", async () => {
-    const tarball = "https://github.com/example/orrery/releases/download/v1.0.0/orrery.tgz";
-    const files = { ...(await filesFor({})), "package.json": JSON.stringify({ dependencies: { orrery: tarball } }) };
-    const found = renovateRules.customManagers.flatMap(({ managerFilePatterns: [pattern], matchStrings: [match] }) =>
-      Object.entries(files)
-        .filter(([name]) => new RegExp(pattern.slice(1, -1)).test(name))
-        .flatMap(([, text]) => [...text.matchAll(new RegExp(match, "g"))].map(({ groups }) => groups.currentValue)),
-    );
-    assert.deepEqual(found, [firstRelease.talos, firstRelease.kubernetes, "v1.0.0"]);
+  it("writes rules for Renovate, unless they would hide other rules", () => {
     assert.deepEqual(Object.keys(renovateFiles(folder)), ["renovate.json"]);
     write(".github/renovate.json5");
     assert.deepEqual(renovateFiles(folder), {});

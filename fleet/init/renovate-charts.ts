@@ -1,0 +1,67 @@
+/** The rule with which Renovate finds charts in stack files. A regular expression cannot tell which add-on a key is in. */
+import { existsSync } from "node:fs";
+import type { Addon } from "../../catalogue/addon.ts";
+import { builtInFiles, loadEntry } from "../../catalogue/addons/index.ts";
+import { addonFiles, useAddonsOf } from "../../catalogue/plan/addon-folder.ts";
+import { autoscalerChart } from "../../components/downstream-clusters/autoscaler.ts";
+import { checkStackFiles } from "../../config/load.ts";
+
+/** JSONata. `$sources` has the repository and the chart of each add-on. Renovate does not resolve merge keys. */
+const query = `
+  $cluster := config.\`orrery:cluster\`;
+  $charts := [
+    config.\`orrery:shared\`.releases.*.charts.$each($, function($v, $k) { { 'addon': $k, 'version': $v } }),
+    [$cluster, $cluster.downstream, $cluster.downstream.clusters.*].addons.$each($, function($v, $k) {
+      $merge([$v.chart.\`<<\`, $v.chart, { 'addon': $k }])
+    })
+  ];
+  $charts[$type(version) = 'string'].(
+    $source := repository ? [$replace(repository, /\\/+$/, ''), name ? name : addon] : $lookup($sources, addon);
+    $url := $source[0];
+    $url ? $merge([
+      { 'depName': addon, 'currentValue': version },
+      $contains($url, 'oci://') ? { 'datasource': 'docker', 'packageName': $substringAfter($url, '//') & '/' & $source[1] }
+      : $source[1] ? { 'datasource': 'helm', 'registryUrl': $url, 'packageName': $source[1] }
+      : { 'datasource': 'github-releases', 'packageName': $substringAfter($url, 'github.com/') }
+    ])
+  )`.replace(/\s+/g, " ");
+
+export const chartRuleDescription = "Charts in releases and clusters. Each run of init writes this rule again.";
+
+export function chartRule(folder: string) {
+  const sources = chartSources(folder).map(([addon, ...source]) => [addon, source]);
+  return {
+    customType: "jsonata",
+    description: chartRuleDescription,
+    fileFormat: "yaml",
+    managerFilePatterns: ["/(^|/)Pulumi\\.[^/]+\\.yaml$/"],
+    matchStrings: [`($sources := ${JSON.stringify(Object.fromEntries(sources))};${query})`],
+    versioningTemplate: "semver",
+  };
+}
+
+/** Renovate reads one file at a time, so the rule needs the repositories of own add-ons whose version is in a release. */
+function chartSources(folder: string): string[][] {
+  useAddonsOf(folder);
+  const clusters = existsSync(folder) ? Object.values(checkStackFiles(folder).clusters) : [];
+  const own = clusters
+    .flatMap(({ addons }) => Object.entries(addons))
+    .flatMap(([addon, entry]) => {
+      const { repository, name = addon } = (typeof entry === "object" && entry.chart) || {};
+      return repository ? [[addon, repository.replace(/\/+$/, ""), name]] : [];
+    });
+  const addons = [...[...builtInFiles().values()].sort().map(loadEntry), ...addonFiles().flatMap(loadIfValid)];
+  const known = addons.flatMap(({ name, chart }) =>
+    chart ? [[name, chart.repository, chart.manifests ? "" : chart.name]] : [],
+  );
+  return [...known, [autoscalerChart.name, autoscalerChart.repository, autoscalerChart.name], ...own];
+}
+
+/** `init` can run before the dependencies of an add-on file are installed. The other commands report its errors. */
+function loadIfValid(file: string): Addon[] {
+  try {
+    return [loadEntry(file)];
+  } catch {
+    return [];
+  }
+}
