@@ -1,13 +1,14 @@
 /** Downloads charts. Source: helm.sh/docs/topics/chart_repository, helm.sh/docs/topics/registries. */
 import { parse } from "yaml";
 import { plainVersion } from "../../config/addons.ts";
-import { download, Unavailable } from "../../machines/tools/download.ts";
+import { download, type Route, Unavailable } from "../../machines/tools/download.ts";
 import { getFromRegistry, manifestType } from "../../machines/tools/registry.ts";
 import { type Chart, packChart } from "./archive.ts";
 
 interface Entry {
   version: string;
   urls?: string[];
+  kubeVersion?: string;
 }
 
 /** @throws Unavailable with the URL and the reason */
@@ -23,17 +24,32 @@ export async function downloadFromRepository({ repository, name, version }: Char
   return download(new URL(url, folder).href);
 }
 
-/**
- * Returns the URL of a chart from an index. The YAML parser needs up to a minute for the largest indexes. If the index
- * has Helm's format, only the entry of the requested version is parsed.
- */
+/** Returns the URL of a chart from an index. */
 export function archiveUrl(index: string, name: string, version: string): string | undefined {
-  const versions = itemsOf(index, name);
-  const line = new RegExp(`^ {4}version: ["']?v?${plainVersion(version).replace(/[.+]/g, "\\$&")}["']?$`, "m");
-  const entries = versions
-    ? versions.filter((item) => line.test(item)).map((item) => parse(item) as Entry)
-    : (parse(index) as { entries?: Record<string, Entry[]> } | null)?.entries?.[name];
-  return entries?.find((entry) => plainVersion(entry.version) === plainVersion(version))?.urls?.[0];
+  return listedVersion(versionsIn(index, name), version)?.urls?.[0];
+}
+
+export interface Listed {
+  version: string;
+  read: () => Entry;
+}
+
+/**
+ * Returns the versions of a chart in an index. The YAML parser needs up to a minute for the largest indexes. If the index
+ * has Helm's format, an entry is only parsed when it is read.
+ */
+export function versionsIn(index: string, name: string): Listed[] {
+  const listed = itemsOf(index, name)?.map((item) => ({
+    version: /^ {4}version: ["']?([^\s"']+)/m.exec(item)?.[1] ?? "",
+    read: () => parse(item) as Entry,
+  }));
+  if (listed) return listed;
+  const entries = (parse(index) as { entries?: Record<string, Entry[]> } | null)?.entries?.[name] ?? [];
+  return entries.map((entry) => ({ version: String(entry.version), read: () => entry }));
+}
+
+export function listedVersion(listed: readonly Listed[], version: string): Entry | undefined {
+  return listed.find((each) => plainVersion(each.version) === plainVersion(version))?.read();
 }
 
 /** Returns the text of each version of a chart; undefined if the index has another format. */
@@ -51,22 +67,29 @@ function itemsOf(index: string, name: string): string[] | undefined {
 const chartType = "application/vnd.cncf.helm.chart.content.v1.tar+gzip";
 
 /** @throws Unavailable with the URL and the reason */
-export function downloadFromRegistry({ repository, name, version }: Chart): Promise<Buffer> {
-  return pull(`${repository}/${name}`, version);
+export function downloadFromRegistry({ repository, name, version }: Chart, route?: Route): Promise<Buffer> {
+  return pull(`${repository}/${name}`, version, route);
+}
+
+/** Returns the URL of the API for a reference with `oci://`. */
+export function registryUrl(reference: string): string {
+  const [host = "", ...path] = reference.slice("oci://".length).split("/");
+  return `https://${host === "docker.io" ? "registry-1.docker.io" : host}/v2/${path.join("/")}`;
 }
 
 /** @param version or a digest */
-async function pull(url: string, version: string): Promise<Buffer> {
-  const [host = "", ...path] = url.slice("oci://".length).split("/");
-  const registry = `https://${host === "docker.io" ? "registry-1.docker.io" : host}/v2/${path.join("/")}`;
+async function pull(url: string, version: string, route?: Route): Promise<Buffer> {
+  const registry = registryUrl(url);
   // A tag cannot contain a plus sign.
-  const manifest = await getFromRegistry(`${registry}/manifests/${version.replace("+", "_")}`, {
-    accept: manifestType,
-  });
+  const manifest = await getFromRegistry(
+    `${registry}/manifests/${version.replace("+", "_")}`,
+    { accept: manifestType },
+    route,
+  );
   const { layers = [] } = JSON.parse(manifest.toString("utf8")) as { layers?: { mediaType: string; digest: string }[] };
   const layer = layers.find(({ mediaType }) => mediaType === chartType);
   if (!layer) throw new Unavailable(`${registry} has no chart`);
-  return getFromRegistry(`${registry}/blobs/${layer.digest}`);
+  return getFromRegistry(`${registry}/blobs/${layer.digest}`, {}, route);
 }
 
 /**

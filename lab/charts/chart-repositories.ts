@@ -9,6 +9,7 @@ import { type LoopbackServer, serveHttp } from "../loopback.ts";
 import type { World } from "../world/world.ts";
 import { contentOf, isImager, isRegistered, schematicOfUrl } from "./image-factory.ts";
 import { releasedManifests } from "./manifests.ts";
+import { systemVersions, versionList } from "./version-lists.ts";
 
 const token = "lab";
 
@@ -40,10 +41,19 @@ async function respond(world: World, releases: readonly Release[], request: Inco
   }
   if (schematic) return isRegistered(world, schematic) ? { status: 200, body: contentOf(url) } : { status: 404 };
   if (isImager(url)) return { status: 200, body: contentOf(url) };
+  const list = versionList(url, releases);
+  if (list) return { status: 200, body: JSON.stringify(list) };
   const manifests = releasedManifests(url);
   if (manifests) return { status: 200, body: manifests };
   const charts = publishedCharts(releases);
-  if (/^https:\/\/[^/]+\/(token|v2)\b/.test(url)) return registry(url, charts, request.headers.authorization);
+  if (/^https:\/\/[^/]+\/(token|v2)\b/.test(url)) {
+    const kubelets = systemVersions("kubernetes", releases).map((version) => ({
+      repository: "oci://ghcr.io/siderolabs",
+      name: "kubelet",
+      version: `v${version}`,
+    }));
+    return registry(url, [...charts, ...kubelets], request.headers.authorization);
+  }
   const inRepository = charts.filter(({ repository }) => url.startsWith(`${repository}/`));
   const file = url.slice(url.lastIndexOf("/") + 1);
   if (file === "index.yaml" && inRepository.length > 0) return { status: 200, body: index(inRepository) };
@@ -98,11 +108,13 @@ function registry(url: string, charts: readonly PublishedChart[], authorization:
     const challenge = `Bearer realm="https://${host}/token",service="${host}",scope="repository:charts:pull"`;
     return { status: 401, headers: { "www-authenticate": challenge } };
   }
-  const [, path, kind, tag] = /^\/v2\/(.+)\/(manifests|blobs)\/(.+)$/.exec(pathname) ?? [];
+  const [, path, kind, tag] = /^\/v2\/(.+)\/(manifests|blobs|tags)\/(.+)$/.exec(pathname) ?? [];
   // Docker Hub serves docker.io images at registry-1.docker.io.
   const reference = `oci://${host.replace(/^registry-1\./, "")}/${path}`;
-  const found = charts
-    .filter(({ repository, name }) => `${repository}/${name}` === reference)
+  const versions = charts.filter(({ repository, name }) => `${repository}/${name}` === reference);
+  const tags = versions.map(({ version }) => version.replace("+", "_"));
+  if (kind === "tags" && tags.length > 0) return { status: 200, body: JSON.stringify({ name: path, tags }) };
+  const found = versions
     .map(({ name, version, files }) => {
       const archive = packChart(name, version, files);
       return { version, archive, digest: `sha256:${sha256(archive)}` };

@@ -17,6 +17,8 @@ export interface Route {
   /** Environment variable with the URL of a mirror: `https://host/path` becomes `<mirror>/host/path`. */
   mirror: string;
   timeoutMs: number;
+  /** Whether status 429 is final. GitHub can ban clients that continue after it. @default false */
+  stopsAtLimit?: boolean;
 }
 
 const charts: Route = { mirror: "ORRERY_CHART_MIRROR", timeoutMs: 60_000 };
@@ -53,14 +55,14 @@ export function hashOf(url: string, route: Route): Promise<string> {
 async function receive<T>(
   url: string,
   headers: Record<string, string>,
-  { mirror, timeoutMs }: Route,
+  { mirror, timeoutMs, stopsAtLimit }: Route,
   read: (response: Response) => Promise<T>,
 ): Promise<T> {
   try {
     const signal = AbortSignal.timeout(timeoutMs);
     return await withRetries(async ({ isLast }) => {
       const response = await fetch(routed(url, mirror), { headers, signal });
-      if (!isLast) await rejectTransient(response);
+      if (!isLast && !(stopsAtLimit && response.status === 429)) await rejectTransient(response);
       return read(response);
     }, signal);
   } catch (error) {
@@ -73,9 +75,22 @@ async function receive<T>(
  * @throws Unavailable with the URL and the reason
  */
 export async function download(url: string, headers: Record<string, string> = {}, route = charts): Promise<Buffer> {
-  const { status, body } = await request(url, headers, route);
-  if (status !== 200) throw new Unavailable(`${url}: HTTP status ${status}`);
-  return body;
+  return bodyOf(url, await request(url, headers, route));
+}
+
+/** @throws Unavailable unless the request has succeeded */
+export function bodyOf(url: string, { status, headers, body }: Answer): Buffer {
+  if (status === 200) return body;
+  throw new Unavailable(`${url}: HTTP status ${status}${[403, 429].includes(status) ? limitText(headers) : ""}`);
+}
+
+/** Source: docs.github.com/rest/using-the-rest-api/rate-limits-for-the-rest-api. */
+function limitText(headers: Headers): string {
+  const wait = headers.get("retry-after") ?? "";
+  if (/^\d+$/.test(wait)) return `; the rate limit ends in ${wait} seconds`;
+  const reset = headers.get("x-ratelimit-reset") ?? "";
+  if (headers.get("x-ratelimit-remaining") !== "0" || !/^\d{10}$/.test(reset)) return "";
+  return `; the rate limit ends at ${new Date(Number(reset) * 1000).toISOString().slice(11, 19)} UTC`;
 }
 
 function routed(url: string, variable: string): string {

@@ -1,6 +1,8 @@
 /** Requests to container registries. Source: opencontainers/distribution-spec, spec.md. */
+import { z } from "zod";
 import { sha256 } from "./checksums.ts";
-import { download, type Route, request, Unavailable } from "./download.ts";
+import { type Answer, bodyOf, download, type Route, request } from "./download.ts";
+import { allPages, readJson } from "./pages.ts";
 
 export const manifestType = "application/vnd.oci.image.manifest.v1+json";
 const imageTypes = [
@@ -26,21 +28,51 @@ export function getManifest(url: string, route?: Route): Promise<Buffer> {
   return getFromRegistry(url, { accept: imageTypes.join(", ") }, route);
 }
 
-/** Most registries require a token even for public content, and name the server that issues it. */
 export async function getFromRegistry(
   url: string,
   headers: Record<string, string> = {},
   route?: Route,
 ): Promise<Buffer> {
-  const first = await request(url, headers, route);
-  const challenge = first.headers.get("www-authenticate") ?? "";
-  if (first.status === 200) return first.body;
-  if (first.status !== 401 || !challenge.startsWith("Bearer ")) {
-    throw new Unavailable(`${url}: HTTP status ${first.status}`);
-  }
-  const fields = Object.fromEntries([...challenge.matchAll(/(\w+)="([^"]*)"/g)].map(([, key, value]) => [key, value]));
-  const { realm = "", ...query } = fields as Record<string, string>;
-  const answer = await download(`${realm}?${new URLSearchParams(query)}`, {}, route);
-  const { token } = JSON.parse(answer.toString("utf8")) as { token?: string };
-  return download(url, { ...headers, authorization: `Bearer ${token}` }, route);
+  return bodyOf(url, await registryClient(headers, route)(url));
+}
+
+/** Amazon ECR refuses larger pages. Other registries return fewer tags and a link. */
+const pageSize = 1000;
+
+/**
+ * Returns all tags of a repository.
+ * @param repository such as `https://ghcr.io/v2/siderolabs/kubelet`
+ * @throws Unavailable with the URL and the reason
+ */
+export function listTags(repository: string, route: Route): Promise<string[]> {
+  const first = `${repository}/tags/list?n=${pageSize}`;
+  let previous: string | undefined;
+  return allPages(first, registryClient({}, route), (json) => {
+    const items = z.object({ tags: z.array(z.string()).nullable() }).parse(json).tags ?? [];
+    // The link after a full page is optional. Distribution 2 ignores both parameters, and repeats its list.
+    const hasMore = items.length === pageSize && items.at(-1) !== previous;
+    previous = items.at(-1);
+    return { items, next: hasMore ? `${first}&last=${previous}` : undefined };
+  });
+}
+
+/**
+ * Most registries require a token even for public content, and name the server that issues it. The client keeps its token
+ * until the registry rejects it. Source: distribution.github.io/distribution/spec/auth/token.
+ */
+function registryClient(headers: Record<string, string>, route?: Route): (url: string) => Promise<Answer> {
+  let sent = headers;
+  return async (url) => {
+    const first = await request(url, sent, route);
+    const challenge = first.headers.get("www-authenticate") ?? "";
+    if (first.status !== 401 || !challenge.startsWith("Bearer ")) return first;
+    const fields = Object.fromEntries(
+      [...challenge.matchAll(/(\w+)="([^"]*)"/g)].map(([, key, value]) => [key, value]),
+    );
+    const { realm = "", error: _, ...query } = fields as Record<string, string>;
+    const answer = await download(`${realm}?${new URLSearchParams(query)}`, {}, route);
+    const { token, access_token } = readJson(realm, answer, (json) => z.looseObject({}).parse(json));
+    sent = { ...headers, authorization: `Bearer ${token ?? access_token}` };
+    return request(url, sent, route);
+  };
 }

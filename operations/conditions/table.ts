@@ -65,6 +65,7 @@ export const rowsOf: Record<string, readonly Action[]> = {
   import: ["always"],
   status: ["always"],
   report: ["always"],
+  outdated: ["always"],
   kubeconfig: ["always"],
   support: ["always"],
   drill: ["always"],

@@ -4,6 +4,7 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:f
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse, stringify } from "yaml";
+import { inRange } from "../../catalogue/charts/version-range.ts";
 import { mergeValues } from "../../catalogue/merge.ts";
 import type { ObjectSet } from "./api/check-objects.ts";
 import { readManifests } from "./api/manifests.ts";
@@ -13,7 +14,6 @@ import { unknownValues } from "./known-values.ts";
 import { nodeUrlProblems } from "./node-urls.ts";
 import type { PlannedChart } from "./planned.ts";
 import { podProblems } from "./pods.ts";
-import { inRange } from "./version-range.ts";
 
 export interface Checked {
   problems: string[];

@@ -88,20 +88,20 @@ describe("fleet/review", () => {
   it("finds the newest patch and the newest version, without pre-releases", async () => {
     const files = {
       "/factory.talos.dev/versions": '["v1.13.9","v1.13.10","v1.14.1","v1.15.0-alpha.1"]',
-      "/dl.k8s.io/release/stable.txt": "v1.35.12\n",
-      "/dl.k8s.io/release/stable-1.35.txt": "v1.35.12\n",
+      "/ghcr.io/v2/siderolabs/kubelet/tags/list?n=1000": '{"tags":["v1.35.12"]}',
     };
     const server = createServer(({ url }, response) => response.writeHead(url in files ? 200 : 404).end(files[url]));
     await once(server.listen(0, "127.0.0.1"), "listening");
     const mirror = `http://127.0.0.1:${server.address().port}`;
     Object.assign(process.env, { ORRERY_CHART_MIRROR: mirror, ORRERY_IMAGE_MIRROR: mirror });
     try {
-      const releases = { stable: { talos: "v1.13.9", kubernetes: "1.35.12", cilium: "1.19.11" } };
+      const releases = { stable: { talos: "v1.13.9", kubernetes: "1.35.12", cilium: "1.19.11", image: {} } };
       assert.deepEqual(await newerVersions(releases), [
         "release stable: Talos v1.13.9 -> v1.13.10 or v1.14.1",
         "the newest version of Cilium is not known: https://helm.cilium.io/index.yaml: HTTP status 404",
       ]);
-      files["/helm.cilium.io/index.yaml"] = "urls: [cilium-1.19.12.tgz, cilium-1.20.0-rc.1.tgz, tetragon-2.0.0.tgz]";
+      files["/helm.cilium.io/index.yaml"] =
+        "entries: { cilium: [version: 1.19.12, version: 1.20.0-rc.1], tetragon: [version: 2.0.0] }";
       assert.equal((await newerVersions(releases))[1], "release stable: Cilium 1.19.11 -> 1.19.12");
     } finally {
       server.close();

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "mocha";
-import { inRange } from "../../../../tools/charts/version-range.ts";
+import { inRange } from "../../../../catalogue/charts/version-range.ts";
 
 describe("Kubernetes versions of charts", () => {
   const table: [string, string, boolean][] = [

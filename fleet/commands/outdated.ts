@@ -1,0 +1,30 @@
+import { commonOptions, defineCommand, exitCodes } from "../command-line/command.ts";
+
+export default defineCommand({
+  names: "[clusters...]",
+  details: `Shows for Talos, Kubernetes, Cilium and each chart the deployed version, the newest patch, and the newest version that
+fits the others. Reads the states, and does not connect to the clusters.
+
+--update only edits the stack files. A release changes for all clusters that use it, even those that you do not name.
+
+Exit codes
+  0  all sources have answered
+  1  a version is unknown, or a stack file cannot be edited
+  2  the command line or a stack file is invalid`,
+  options: {
+    update: {
+      type: "string",
+      choices: ["patches", "newest"],
+      description: "write the newest patches, or the newest versions that fit",
+    },
+    ...commonOptions,
+  },
+  async run({ names, options }) {
+    const { report } = await import("../command-line/result.ts");
+    const { findOutdated } = await import("../outdated/outdated.ts");
+    const { outdatedText } = await import("../outdated/text.ts");
+    const found = findOutdated({ ...options, stacks: names });
+    const code = await report(options.json, found, outdatedText);
+    return code === exitCodes.ok && (await found).ok ? exitCodes.ok : exitCodes.failed;
+  },
+});

@@ -1,0 +1,159 @@
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { compareVersions, minorOf } from "../../config/compatibility.ts";
+import { clusterKey, sharedKey, stackFileName } from "../../config/load.ts";
+import { pathOf } from "../../config/problems.ts";
+import type { Deployed } from "../../facts/facts.ts";
+import { messageOf } from "../../facts/message.ts";
+import { sharedStack } from "../../stacks/names.ts";
+import type { ProjectRequest } from "../command-line/arguments.ts";
+import { withEngine } from "../engine/with-engine.ts";
+import { projectFolder } from "../project/folders.ts";
+import { select } from "../run/stack-selection.ts";
+import { addStoredClusters } from "../run/stored-selection.ts";
+import { editedYaml } from "./edit-yaml.ts";
+import type { Part } from "./parts.ts";
+import { type Choice, newerOf, Proposal, type Reach, type Survey } from "./proposal.ts";
+import { runningVersion } from "./running.ts";
+import { VersionSources } from "./sources.ts";
+
+export interface VersionRow {
+  /** The stack, or `<stack>/<downstream cluster>`. */
+  cluster: string;
+  release: string;
+  name: string;
+  /** `held` means that newer versions exist, and none of them fits. */
+  status: "current" | "outdated" | "held" | "unknown";
+  /** Null if the state has no version, and `unknown` if it cannot be read. */
+  running: string | null;
+  /** What the stack files select. */
+  wanted: string;
+  /** This and the next two are `unknown` without an answer. */
+  patch: string;
+  fits: string;
+  latest: string;
+  /** Why something is unknown, or why a newer version does not fit. */
+  reason?: string;
+}
+
+export interface Change {
+  file: string;
+  path: string;
+  from: string;
+  to: string;
+  /** All clusters that get it, including those that the command does not name. */
+  clusters: string[];
+}
+
+/** Result of `outdated`; `--json` prints it. */
+export interface Outdated {
+  /** False if anything is unknown. */
+  ok: boolean;
+  versions: VersionRow[];
+  /** Only with `--update`. */
+  changes?: Change[];
+  /** Stacks that have no rows, with the reason. */
+  skipped: string[];
+}
+
+const unknown = "unknown";
+
+/** @throws UsageError or ConfigError before any request */
+export async function findOutdated(request: ProjectRequest & { stacks: string[]; update?: Reach }): Promise<Outdated> {
+  const project = projectFolder(request);
+  const reading = { verb: "status", lab: request.lab, readsStates: true } as const;
+  // Every cluster limits the release that it uses.
+  const selection = select(project, { ...reading, stacks: [] });
+  const named =
+    request.stacks.length > 0 ? select(project, { ...reading, stacks: request.stacks }).stacks : [sharedStack];
+  const { files, texts } = selection;
+  return withEngine(request, { files }, async (engine) => {
+    await addStoredClusters(engine, selection, request.stacks);
+    const clusters = selection.stacks.filter((stack) => stack !== sharedStack);
+    const [deployed, unreadable] = [new Map<string, Deployed>(), new Map<string, string>()];
+    for (const stack of clusters) {
+      try {
+        const opened = await engine.open(stack);
+        if (!(stack in files.clusters)) throw new Error("it has no readable settings");
+        if (opened) deployed.set(stack, opened.deployed);
+      } catch (error) {
+        unreadable.set(stack, `cannot read the state of ${stack}: ${messageOf(error)}`);
+      }
+    }
+    const stacks = named.includes(sharedStack) ? clusters : named;
+    const programs = [...selection.withoutCluster.keys()];
+    const survey = { project, files, stacks, deployed, unreadable, programs, sources: new VersionSources() };
+    const result = await compare(survey, texts, request.update);
+    return { ...result, skipped: [...selection.skipped, ...result.skipped] };
+  });
+}
+
+/** @param texts of the stack files from which the survey was read, by stack */
+export async function compare(survey: Survey, texts: Record<string, string>, update?: Reach): Promise<Outdated> {
+  const proposal = await Proposal.find(survey, update ?? "newest");
+  const rows = survey.stacks.flatMap((stack) =>
+    proposal.choices.flatMap((choice) =>
+      choice.parts
+        .filter((part) => part.stack === stack)
+        .map((part) => rowOf(part, proposal.now(part).version, choice, survey)),
+    ),
+  );
+  const versions = await Promise.all(rows);
+  const skipped = survey.stacks.flatMap((stack) =>
+    stack in survey.files.clusters ? [] : (survey.unreadable.get(stack) ?? []),
+  );
+  const ok = skipped.length === 0 && versions.every(({ status }) => status !== unknown);
+  return { ok, versions, skipped, ...(update ? { changes: write(survey.project, texts, proposal.choices) } : {}) };
+}
+
+async function rowOf(part: Part, fits: string, { error, refused }: Choice, survey: Survey): Promise<VersionRow> {
+  const { name, stack, version: wanted } = part;
+  const newer = await newerOf(part, survey.sources).catch(() => undefined);
+  const unreadable = survey.unreadable.get(stack);
+  const isHeld = refused !== undefined && compareVersions(fits, wanted) <= 0;
+  return {
+    cluster: clusterOf(part),
+    release: part.facts.releaseName,
+    name,
+    status: (error ?? unreadable) ? unknown : isHeld ? "held" : newer?.length ? "outdated" : "current",
+    running: unreadable ? unknown : (runningVersion(part, survey.deployed.get(stack)) ?? null),
+    wanted,
+    patch: newer ? (newer.find((version) => minorOf(version) === minorOf(wanted)) ?? wanted) : unknown,
+    fits: error ? unknown : fits,
+    latest: newer ? (newer[0] ?? wanted) : unknown,
+    reason: error ?? unreadable ?? (refused && `${refused.version} does not fit: ${refused.reason}`),
+  };
+}
+
+/** Writes no file unless it can edit all. */
+function write(project: string, texts: Record<string, string>, choices: Choice[]): Change[] {
+  const edits = choices.flatMap(({ place: { stack, paths }, parts, version }) => {
+    if (!version) return [];
+    const common = { from: parts[0]?.version ?? "", to: version, clusters: [...new Set(parts.map(clusterOf))] };
+    return paths.map((path) => ({
+      stack,
+      path: ["config", stack === sharedStack ? sharedKey : clusterKey, ...path],
+      value: version,
+      change: { file: stackFileName(stack), path: pathOf(path), ...common },
+    }));
+  });
+  const edited = [...Map.groupBy(edits, ({ stack }) => stack)].map(([stack, own]) => {
+    const file = stackFileName(stack);
+    const before = readFileSync(join(project, file), "utf8");
+    if (before !== texts[stack])
+      throw new Error(`${file} has changed meanwhile; nothing was written, so run the command again`);
+    const text = editedYaml(before, own);
+    if (text !== undefined) return { file, text };
+    const values = own.map(({ change }) => `${change.path}: ${change.to}`).join(", ");
+    throw new Error(
+      `cannot edit ${file}, because a merge key (<<) would also change other values; nothing was written; replace the merge key with its values, or set these by hand: ${values}`,
+    );
+  });
+  // Writing into a file keeps its mode and its links.
+  for (const { file, text } of edited) writeFileSync(join(project, file), text);
+  return edits.map(({ change }) => change);
+}
+
+function clusterOf({ stack, downstream }: Part): string {
+  return downstream ? `${stack}/${downstream}` : stack;
+}
