@@ -1,4 +1,4 @@
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { archiveFile, chartsFolder } from "../../../catalogue/charts/archive.ts";
 import { packManifests } from "../../../catalogue/charts/repository.ts";
@@ -12,6 +12,8 @@ export async function vendorLocalCharts({ site, plan }: RealCluster): Promise<vo
   const folder = join(site.folder, chartsFolder);
   mkdirSync(folder, { recursive: true });
   for (const { chart } of releasedCharts(plan)) {
+    // The site has recorded its checksum, and Helm packs different bytes each time.
+    if (existsSync(join(folder, archiveFile(chart)))) continue;
     const file = chart.manifests?.file;
     const source = localSource(file ?? chart.name);
     if (source && file) {
