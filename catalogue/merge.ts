@@ -11,6 +11,14 @@ export function mergeValues(below: Values, above: Values): Values {
   return merged;
 }
 
+/** Removes the values at paths such as `csi.replicas`. A key can contain dots itself. */
+export function withoutPaths(values: Values, paths: readonly string[], prefix = ""): Values {
+  const kept = Object.entries(values).filter(([key]) => !paths.includes(prefix + key));
+  return Object.fromEntries(
+    kept.map(([key, value]) => [key, isObject(value) ? withoutPaths(value, paths, `${prefix}${key}.`) : value]),
+  );
+}
+
 /** Removes undefined values at all levels, because they appear as differences between plan and state. */
 export function withoutUndefined<T>(value: T): T {
   if (Array.isArray(value)) return value.map(withoutUndefined) as T;

@@ -35,6 +35,8 @@ export interface PlatformAddonsArgs extends Omit<DeliveryHooksArgs, "allowDataLo
   nodes?: (pulumi.Resource | NodeSummary)[];
   /** Objects of the deployed Cilium, which stay in the cluster if it is disabled. @default none */
   ciliumObjects?: readonly KubernetesObject[];
+  /** New versions of charts, by add-on, which the state records before they are installed. @default none */
+  startedCharts?: Readonly<Record<string, string>>;
   /** Data that is restored before its add-ons, and backed up after them. @default none */
   backups?: BackupStepsArgs;
 }
@@ -79,7 +81,7 @@ export class PlatformAddons extends pulumi.ComponentResource {
     this.backups?.finish();
     if (!this.applied.has("cilium")) this.retainCiliumObjects();
 
-    this.registerOutputs({});
+    this.registerOutputs(args.startedCharts ? { startedCharts: args.startedCharts } : {});
   }
 
   private createProvider(dependsOn: pulumi.ComponentResourceOptions["dependsOn"]): Provider {

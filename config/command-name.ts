@@ -19,7 +19,7 @@ interface HintOptions {
   isRunning?: boolean;
 }
 
-const withoutLab = ["init", "start", "render", "secrets", "stages", "completion"];
+const withoutLab = ["init", "start", "secrets", "stages", "completion"];
 const withoutFolder = ["completion"];
 
 /** Commands that run the program. For a `Cluster` with arguments, only Pulumi can do that. */

@@ -4,7 +4,7 @@ import type { Addon, AddonPlan, AddonTemplate, KubernetesObject, Platform, Probl
 import { catalogue } from "../addons/index.ts";
 import { selectorOf } from "../delivery/sveltos.ts";
 import { templateFacts } from "../delivery/sveltos-templates.ts";
-import { mergeValues, withoutUndefined } from "../merge.ts";
+import { mergeValues, withoutPaths, withoutUndefined } from "../merge.ts";
 import { ownershipProblems } from "../ownership/stack-keys.ts";
 import { effectiveChart, isOtherVersion, withOverrides, withOwnVersions } from "../versions/chart-version.ts";
 import { overrideProblems } from "../versions/version-problems.ts";
@@ -204,13 +204,14 @@ function contentFor(
   const wanted = valuesOfOthers(selected, facts);
   const withBackups = (objects: KubernetesObject[] = []) =>
     withoutUndefined(withDatabaseBackups(objects, facts, platform.settings));
-  return ({ addon, settings, values }) => {
+  return ({ addon, settings, values, omitValues }) => {
     const own = [
       addon.values?.(facts, settings) ?? {},
       ...dnsDomainValues(facts, addon),
       ...(wanted.get(addon.name) ?? []),
     ];
-    const catalogueValues = own.map(withoutUndefined).reduce(mergeValues);
+    const all = own.map(withoutUndefined).reduce(mergeValues);
+    const catalogueValues = omitValues ? withoutPaths(all, omitValues) : all;
     const content = {
       values: mergeValues(catalogueValues, values),
       objectsBefore: withBackups(addon.objectsBefore?.(facts, settings)),

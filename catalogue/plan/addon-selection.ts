@@ -13,6 +13,8 @@ export interface Selected {
   /** Settings with defaults, parsed by the schema. */
   settings: unknown;
   values: Values;
+  /** Paths of the catalogue's values that the chart does not get. @default none */
+  omitValues?: readonly string[];
   /** True if another tool creates the add-on's Secrets. @default false */
   existingSecrets?: true;
 }
@@ -70,6 +72,7 @@ export function selectAddons(config: ClusterConfig, catalogue: readonly Addon[])
         delivery: addon.directOnly ? "direct" : (configured.delivery ?? config.delivery),
         settings: settings.data,
         values: configured.values ?? {},
+        omitValues: configured.chart?.omitValues,
         ...(configured.existingSecrets ? { existingSecrets: true as const } : {}),
       },
     ];

@@ -1,6 +1,6 @@
 /** Add-ons that a stack file defines with a chart or manifests. */
 import type { ClusterAddon } from "../../config/addons.ts";
-import { type Problem, pathOf, problemIf, unknownName } from "../../config/index.ts";
+import { type Problem, pathOf, problemIf, suggestion, unknownName } from "../../config/index.ts";
 import { groupOf } from "../../facts/facts.ts";
 import { type Addon, type KubernetesObject, noSettings } from "../addon.ts";
 import { beforeNetwork, earlyAddon, networkAddonOf, type OwnConfig, withoutFlannel } from "./own-network.ts";
@@ -169,7 +169,13 @@ function definitionProblems(
       message: `begins with the name of the add-on ${prefix?.name}`,
       hint: `use another name, such as my-${name}`,
     }),
-    ...chartProblems(definition),
+    ...chartProblems(
+      definition,
+      suggestion(
+        name,
+        catalogue.map((addon) => addon.name),
+      ),
+    ),
     ...problemIf(values && !chart, { path: "values", message: "has no effect without chart" }),
     ...problemIf(podSecurity && fixedNamespace(namespace, catalogue), {
       path: "podSecurity",

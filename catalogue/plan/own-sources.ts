@@ -21,7 +21,8 @@ export function chartOf(addon: string, { chart, localChart }: ClusterAddon): Cha
   return repository && version ? { name, repository: repository.replace(/\/+$/, ""), version } : undefined;
 }
 
-export function chartProblems({ chart }: ClusterAddon): Problem[] {
+/** @param hint for a chart without a source, whose add-on can be a misspelt one of the catalogue */
+export function chartProblems({ chart }: ClusterAddon, hint?: string): Problem[] {
   if (!chart) return [];
   if (chart.path !== undefined) {
     const message = "has no effect, because the folder in path is the chart";
@@ -30,7 +31,7 @@ export function chartProblems({ chart }: ClusterAddon): Problem[] {
     );
   }
   return [
-    ...problemIf(!chart.repository, { path: "chart", message: "has no source", allowed: "repository or path" }),
+    ...problemIf(!chart.repository, { path: "chart", message: "has no source", allowed: "repository or path", hint }),
     ...problemIf(chart.repository && !chart.version, {
       path: "chart.version",
       message: "is missing",

@@ -12,7 +12,7 @@ export function overrideProblems(config: ClusterConfig, catalogue: readonly Addo
   const at = (name: string, ...keys: string[]): string => pathOf(["addons", name, "chart", ...keys]);
   const problems = Object.entries(config.addons).flatMap(([name, entry]): Problem[] => {
     if (typeof entry !== "object" || !entry.chart) return [];
-    const { version, allowFrom, ...source } = entry.chart;
+    const { version, allowFrom, omitValues = [], ...source } = entry.chart;
     const unguarded = problemIf(allowFrom && (!hasUpgradeRule(name) || (name === "cilium" && !isDownstream)), {
       path: at(name, "allowFrom"),
       message: `has no effect for ${name}`,
@@ -24,8 +24,15 @@ export function overrideProblems(config: ClusterConfig, catalogue: readonly Addo
     const key = releaseKeys.get(name);
     const allowed =
       key && version && releaseSchema.shape[key].safeParse(plainVersion(version)).error?.issues[0]?.message;
+    const fixed = omitValues.find((path) => addon.fixedValues?.some((each) => `${each}.`.startsWith(`${path}.`)));
     return [
       ...unguarded,
+      ...problemIf(fixed, {
+        path: at(name, "omitValues"),
+        value: fixed,
+        message: "would stop the network of the cluster",
+        hint: "remove it",
+      }),
       ...Object.keys(source).map((each) => ({
         path: at(name, each),
         message: `is only for your own add-ons, and ${name} is in the catalogue`,

@@ -27,6 +27,8 @@ export interface FleetRequest extends EngineRequest {
 
 export interface RenderRequest extends Pick<EngineRequest, "json" | "folder"> {
   verb: "render";
+  /** Whether the states of the lab decide which charts wait. @default false */
+  lab?: boolean;
   stack: string;
   to: string;
   /**

@@ -10,13 +10,14 @@ export default defineCommand({
       type: "boolean",
       description: "after up has taken over downstream clusters from Git: delete their files",
     },
+    lab: { type: "boolean", description: "for a cluster with after: read the states of the lab" },
     json: commonOptions.json,
     folder: commonOptions.folder,
   },
   tools: "lab",
   async run({ names: [stack = ""], options: { "taken-back": takenBack, ...options } }) {
-    const { renderedText, renderStack } = await import("../render/render-stack.ts");
-    const rendered = renderStack({ ...options, verb: "render", stack, takenBack }, projectFolder(options));
+    const { renderedText, renderStaged } = await import("../render/render-stack.ts");
+    const rendered = await renderStaged({ ...options, verb: "render", stack, takenBack }, projectFolder(options));
     process.stdout.write(`${options.json ? JSON.stringify(rendered, undefined, 2) : renderedText(rendered)}\n`);
     return exitCodes.ok;
   },

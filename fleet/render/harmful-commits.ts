@@ -1,8 +1,11 @@
 import { backupAddon, exampleKey, exampleKeyProblem } from "../../catalogue/addons/talos-backup/backup-store.ts";
+import { deployedDownstream } from "../../components/downstream-clusters/deployed.ts";
 import { misnamedProblems } from "../../components/downstream-clusters/misnamed-control-planes.ts";
 import { schematicId, schematicOf } from "../../components/talos-image/schematic.ts";
 import { ConfigError, clusterKey, locate, problemIf, stackFileName } from "../../config/index.ts";
 import { hasOtherCni } from "../../config/network-plugin.ts";
+import { chartStepProblems } from "../../stacks/charts/chart-steps.ts";
+import { type VersionOf, versionsIn } from "../../stacks/charts/stored-charts.ts";
 import { uninstalledChartProblems } from "../../stacks/checks/network-plugin.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import { objectsIn } from "./removed-files.ts";
@@ -38,7 +41,16 @@ export function rejectHarmfulCommit(
       ...exampleKeyProblem,
     }),
   ];
-  if (problems.length > 0) throw new ConfigError(locate(problems, stackFileName(stack), clusterKey));
+  const [rendered, running] = [renderedCharts(before), deployedDownstream(clusters)];
+  const steps = chartStepProblems(stack, { facts, config, addons, downstream }, (chart) =>
+    chart.cluster === undefined || running.has(chart.cluster) ? [rendered(chart)] : [],
+  );
+  const all = [...locate(problems, stackFileName(stack), clusterKey), ...steps];
+  if (all.length > 0) throw new ConfigError(all);
+}
+
+export function renderedCharts(files: Files): VersionOf {
+  return versionsIn(Object.values(files).flatMap(objectsIn));
 }
 
 /** Returns whether an existing file of downstream clusters gets the versions of the release, or refers to it by name. */

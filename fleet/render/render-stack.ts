@@ -7,8 +7,11 @@ import { ConfigError } from "../../config/problems.ts";
 import { shellWord } from "../../facts/shell-word.ts";
 import { renderedAccess } from "../../machines/proxmox/cluster-api-access.compat.ts";
 import { imagesFolder, pinnedImages } from "../../machines/tools/checksums.ts";
-import { repositoryPart } from "../../stacks/plan/git-repository.ts";
-import { planCluster } from "../../stacks/plan/plan.ts";
+import { untestedWarnings } from "../../stacks/charts/chart-warnings.ts";
+import { plannedCharts } from "../../stacks/charts/planned-charts.ts";
+import { type RepositoryPart, repositoryPart } from "../../stacks/plan/git-repository.ts";
+import { type ClusterPlan, planCluster } from "../../stacks/plan/plan.ts";
+import { namedChartProblems } from "../../stacks/plan/release-charts.ts";
 import type { RenderRequest } from "../command-line/arguments.ts";
 import { withoutPlan } from "../project/program-clusters.ts";
 import { rejectHarmfulCommit } from "./harmful-commits.ts";
@@ -33,21 +36,37 @@ export interface Rendered extends Written {
   kept: string[];
   /** Secrets of rendered add-ons, which Pulumi applies: `namespace/name`. */
   secrets: string[];
+  /** Untested versions of charts, and those that wait. @default none */
+  warnings?: string[];
 }
 
-/**
- * Writes the add-ons of a cluster that Argo CD, Flux or Sveltos delivers to a Git repository.
- * @throws ConfigError with all problems of the stack files
- */
-export function renderStack({ stack, to, takenBack = false }: RenderRequest, project: string): Rendered {
+interface RenderPlan extends ClusterPlan {
+  part: RepositoryPart;
+  /** Manifests of the last rendering, by path. */
+  earlier: Record<string, string>;
+}
+
+/** Like `renderStack`, but charts wait for the cluster in `after`. */
+export async function renderStaged(request: RenderRequest, project: string): Promise<Rendered> {
+  const plan = planRender(request, project);
+  if (plan.config.after === undefined) return renderStack(request, project, plan);
+  // Imported on demand, because it loads the engine.
+  const { stageRender } = await import("./staged-render.ts");
+  const { heldCharts, warnings } = await stageRender(request, project, plan);
+  const texts = warnings.map(({ text }) => text);
+  return renderStack(request, project, heldCharts ? planRender(request, project, heldCharts) : plan, texts);
+}
+
+function planRender({ stack, to }: RenderRequest, project: string, heldCharts?: Record<string, string>): RenderPlan {
   const { shared, clusters, problems, missingClusters } = checkStackFiles(project);
+  if (shared && problems.length === 0) problems.push(...namedChartProblems({ shared, clusters }));
   if (!shared || problems.length > 0) throw new ConfigError(problems);
   const missing = missingClusters.get(stack);
   if (missing) throw new ConfigError([withoutPlan(missing)]);
   const images = join(project, imagesFolder);
   const folder = resolve(to);
   const planWith = (releases: SharedConfig, downstreamAccess = {}) => {
-    const existing = { installers: pinnedImages(images), downstreamAccess, target: "repository" } as const;
+    const existing = { installers: pinnedImages(images), downstreamAccess, heldCharts, target: "repository" } as const;
     const plan = planCluster(stack, { shared: releases, clusters }, existing);
     return { ...plan, part: repositoryPart(plan.facts, plan.addons, plan.downstream, plan.config.provided) };
   };
@@ -55,10 +74,24 @@ export function renderStack({ stack, to, takenBack = false }: RenderRequest, pro
   const earlier = texts.join();
   // References of installers end with version and schematic.
   const isInUse = (image: string) => earlier.includes(image.replace(/(-[0-9a-f]{12})-.*/, "$1"));
-  const { facts, addons, downstream, config, part } = planWith(
-    withExistingImages(shared, images, isInUse),
-    renderedAccess(texts),
-  );
+  const plan = planWith(withExistingImages(shared, images, isInUse), renderedAccess(texts));
+  const files = { ...noLongerRendered(folder, plan.part), ...renderedAgain(folder, plan.part) };
+  return { ...plan, earlier: manifestsOf(files, plan.part) };
+}
+
+/**
+ * Writes the add-ons of a cluster that Argo CD, Flux or Sveltos delivers to a Git repository.
+ * @throws ConfigError with all problems of the stack files
+ */
+export function renderStack(
+  request: RenderRequest,
+  project: string,
+  plan: RenderPlan = planRender(request, project),
+  waiting: readonly string[] = [],
+): Rendered {
+  const { stack, to, takenBack = false } = request;
+  const { facts, addons, downstream, config, part } = plan;
+  const folder = resolve(to);
   const before = manifestsOf(noLongerRendered(folder, part), part);
   rejectLosses(before, addons);
   rejectRemovedData(before, config, facts);
@@ -68,15 +101,11 @@ export function renderStack({ stack, to, takenBack = false }: RenderRequest, pro
   rejectMovedAddons(again, addons);
   rejectVersions(again, part.files);
   rejectLostDigests(again, part.files);
-  rejectHarmfulCommit(
-    stack,
-    { facts, config, addons, downstream },
-    { ...before, ...manifestsOf(again, part) },
-    part.files,
-  );
+  rejectHarmfulCommit(stack, plan, plan.earlier, part.files);
   const kept = filesToKeep(before, downstream, takenBack);
   const written = writePart(folder, { ...part, files: { ...part.files, ...kept } });
   const rendered = addons.filter(({ delivery }) => delivery !== "direct");
+  const warnings = [...waiting, ...untestedWarnings(plannedCharts(plan))];
   return {
     stack,
     to: folder,
@@ -84,10 +113,11 @@ export function renderStack({ stack, to, takenBack = false }: RenderRequest, pro
     kept: Object.keys(kept),
     direct: addons.filter(({ delivery }) => delivery === "direct").map(({ name }) => name),
     secrets: rendered.flatMap(({ secrets }) => secrets.map(({ namespace, name }) => `${namespace}/${name}`)).sort(),
+    ...(warnings.length > 0 ? { warnings } : {}),
   };
 }
 
-export function renderedText({ stack, to, direct, secrets, kept, ...written }: Rendered): string {
+export function renderedText({ stack, to, direct, secrets, kept, warnings = [], ...written }: Rendered): string {
   const { added, changed, removed, unchanged } = written;
   const lines = [
     ...added.map((path) => `  + ${path}`),
@@ -101,6 +131,7 @@ export function renderedText({ stack, to, direct, secrets, kept, ...written }: R
       ? `${stack}: nothing to write, because Pulumi applies all add-ons; set delivery to argocd, flux or sveltos`
       : `${stack}: ${count}${lines.length === 0 ? ", nothing changed" : ""}`,
     ...lines,
+    ...warnings.map((text) => `  warning: ${text}`),
     ...(files > 0 ? [`  applied by Pulumi: ${direct.join(", ")}`] : []),
     ...(kept.length > 0
       ? [

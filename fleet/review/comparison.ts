@@ -8,6 +8,10 @@ const view = z.object({
   releases: z.record(z.string(), versions).catch({}),
   nodes: z.array(z.object({ name: z.string(), role: z.string(), host: z.string().optional() })).catch([]),
   addons: z.array(z.object({ name: z.string(), version: z.string(), delivery: z.string() })).catch([]),
+  chartChanges: z
+    .record(z.string(), z.object({ from: z.string().optional(), version: z.string() }))
+    .optional()
+    .catch(undefined),
   downstream: z.object({ clusters: z.array(z.string()) }).catch({ clusters: [] }),
 });
 
@@ -20,6 +24,16 @@ export interface Comparison {
   cluster?: string;
   before: StackView;
   after: StackView;
+}
+
+/** Returns the charts that get another version, by add-on or by `<downstream cluster>/<add-on>`. */
+export function newChartVersions({ before, after }: Comparison): { key: string; text: string }[] {
+  return Object.entries(after.chartChanges ?? {}).flatMap(([key, { from, version }]) => {
+    const last = before.chartChanges?.[key];
+    return from && (last?.from !== from || last.version !== version)
+      ? { key, text: `${key}: ${from} -> ${version}` }
+      : [];
+  });
 }
 
 export function viewOf(outputs: unknown): StackView {

@@ -5,7 +5,7 @@ import { types } from "../../facts/resource-types.ts";
 import { isPartOf, nameOf } from "../../facts/urn.ts";
 import { labeled } from "../progress/labels.ts";
 import { reported, type StackOutcome } from "../run/outcome.ts";
-import { type Comparison, type StackView, type Versions, viewOf } from "./comparison.ts";
+import { type Comparison, newChartVersions, type StackView, type Versions, viewOf } from "./comparison.ts";
 
 export interface StackReview {
   /** Reasons why the preview has failed, or why `up` will. */
@@ -44,7 +44,10 @@ export function reviewOf(outcome: StackOutcome): StackReview {
     unknown: sorted(nodesOf("unknown")),
     nodeChanges: nodeChangesOf(outcome, after),
     deletions: sorted([...leavingMetal(comparison, nodesOf("wipe")), ...textsOf("data-loss")]),
-    addons: addonsOf(outcome, comparison),
+    addons: [
+      ...addonsOf(outcome, comparison),
+      ...newChartVersions(comparison).flatMap(({ key, text }) => (key.includes("/") ? text : [])),
+    ],
     downstream: newClusters.map((name) => `${name}: new`),
     warnings: warningsOf(outcome),
   };

@@ -1,15 +1,20 @@
 import { orrery } from "../../config/command-name.ts";
 import { compareVersions, minorNumber, minorOf } from "../../config/compatibility.ts";
+import { isObject } from "../../config/is-object.ts";
 import { clusterKey, sharedKey, stackFileName } from "../../config/load.ts";
+import { valueAt } from "../../config/schema-tree.ts";
 import type { Release } from "../../config/shared.ts";
-import type { Deployed, Versions } from "../../facts/facts.ts";
+import type { ClusterRelease, Deployed, Versions } from "../../facts/facts.ts";
 import { refusalOf } from "../../operations/conditions/table.ts";
+import { stagedChanges } from "../../stacks/charts/staged-charts.ts";
+import type { ChangedChart } from "../../stacks/charts/stored-charts.ts";
 import { waitingFor } from "../../stacks/checks/staging.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { type FleetRequest, type UpgradeRequest, UsageError } from "../command-line/arguments.ts";
 import { withChangedStackFiles } from "../engine/work-copy.ts";
 import { Tracker } from "../progress/tracker.ts";
 import { foldersOf, projectFolder } from "../project/folders.ts";
+import { deployedOf } from "../state/deployed.ts";
 import { failureOf } from "./failure.ts";
 import type { FleetOutcome, StackOutcome } from "./outcome.ts";
 import { runFleet } from "./run.ts";
@@ -32,15 +37,20 @@ export async function runUpgrade(
 ): Promise<FleetOutcome | undefined> {
   const project = projectFolder(request);
   const fleet: FleetRequest = { ...request, verb: "up", stacks: [request.stack] };
-  const { shared, clusters } = select(project, fleet).files;
-  const { release: name = "", after, soak = "0m", rollout } = clusters[request.stack] ?? {};
-  const target = shared.releases[name];
-  if (!target)
+  const { files, plans } = select(project, fleet);
+  const { shared, clusters } = files;
+  const plan = plans[request.stack];
+  const { after, soak = "0m", rollout } = clusters[request.stack] ?? {};
+  const target = plan?.facts.release;
+  if (!plan || !target)
     throw new UsageError(`unknown cluster "${request.stack}"; available: ${Object.keys(clusters).join(", ")}`);
   const stacks = after === undefined ? [request.stack] : [request.stack, after];
   let running: Deployed["release"];
+  let deployed = deployedOf({});
   const status = await runFleet({ ...fleet, verb: "status", stacks }, options, async ({ stack, fleet: { engine } }) => {
-    if (stack === request.stack) running = await runningRelease(engine, stack, target);
+    if (stack !== request.stack) return;
+    running = await runningRelease(engine, stack, target);
+    deployed = deployedOf((await engine.readState(stack)) ?? {});
   });
   const [summary, predecessor] = stacks.map((stack) => status?.stacks.find((each) => each.stack === stack)?.summary);
   if (!status?.ok) return status;
@@ -66,6 +76,8 @@ export async function runUpgrade(
       `\`rollout.canaries\` would pause the first of ${path.length} steps; remove it, or change the release by one minor version and run \`up\``,
     );
   }
+  // Only the last step obeys `after`, so the others change no chart that Kubernetes does not select.
+  const kept = after === undefined ? [] : stagedChanges(plan, deployed).filter(({ followsRelease }) => !followsRelease);
   const run = (stackFiles?: string) => runFleet(fleet, { ...options, command, stackFiles });
   for (const [index, step] of path.entries()) {
     // An interrupted step continues, so that all nodes run the same versions.
@@ -77,7 +89,7 @@ export async function runUpgrade(
       `step ${index + 1} of ${path.length}: Talos ${release.talos}, Kubernetes ${release.kubernetes}, Cilium ${release.cilium}`,
     );
     if (isLast) return run();
-    const changes = changesFor(request.stack, release);
+    const changes = changesFor(request.stack, { ...release, charts: target.charts }, kept);
     const outcome = await withChangedStackFiles(foldersOf(project, request.lab), changes, run);
     if (!outcome?.ok) return outcome;
   }
@@ -133,12 +145,17 @@ function releaseFor(step: ReleaseVersions, target: Release, releases: Release[])
   );
 }
 
-function changesFor(stack: string, release: Release): Parameters<typeof withChangedStackFiles>[1] {
+function changesFor(
+  stack: string,
+  { ciliumOfRelease: _, charts, ...release }: ClusterRelease,
+  kept: readonly ChangedChart[],
+): Parameters<typeof withChangedStackFiles>[1] {
   const name = `upgrade-of-${stack}`;
   return {
     [sharedStack]: (config) => {
       const shared = config[sharedKey] as { releases: Record<string, unknown> };
-      shared.releases[name] = release;
+      const versions = { ...Object.fromEntries(kept.map(({ addon, from }) => [addon, from])), ...charts };
+      shared.releases[name] = Object.keys(versions).length > 0 ? { ...release, charts: versions } : release;
     },
     [stack]: (config) => {
       const cluster = config[clusterKey] as { release: string; after?: string; soak?: string };
@@ -146,6 +163,8 @@ function changesFor(stack: string, release: Release): Parameters<typeof withChan
       // No other cluster runs the releases in between.
       delete cluster.after;
       delete cluster.soak;
+      const cilium = valueAt(cluster, ["addons", "cilium", "chart"]);
+      if (isObject(cilium)) cilium.version = release.cilium;
     },
   };
 }

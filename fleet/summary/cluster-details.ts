@@ -4,6 +4,7 @@ import { parse } from "yaml";
 import type { AddressPlan, Deployed } from "../../facts/facts.ts";
 import { vmIdRange } from "../../machines/proxmox/cluster-api.ts";
 import type { StoredCluster } from "../../operations/picture/stored.ts";
+import { waitingCharts } from "../../stacks/charts/staged-charts.ts";
 import { isSameRelease, waitingFor } from "../../stacks/checks/staging.ts";
 import { planDownstreamAddresses } from "../../stacks/plan/network/downstream.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
@@ -37,7 +38,7 @@ export interface ClusterDetails {
   };
   /** Differences from the stack file in the release, nodes and their sizes, add-ons and downstream clusters. */
   pending: string[];
-  /** Only with `after`. `waiting` is the reason why a new release is not due yet. */
+  /** Only with `after`. `waiting` is the reason why a new release or chart is not due yet. */
   soak?: { after: string; duration: string; waiting?: string };
   certificates: { name: string; expires: string }[];
 }
@@ -48,6 +49,9 @@ export interface Running {
   release?: Deployed["release"];
   /** Release of the cluster in `after`. */
   predecessor?: Deployed["release"];
+  deployed?: Deployed;
+  /** State of the cluster in `after`. */
+  earlier?: Deployed;
   kubeconfig?: unknown;
   talosconfig?: unknown;
 }
@@ -57,8 +61,13 @@ export function clusterDetails(plan: ClusterPlan, running: Running, nowMs: numbe
   const { talos, kubernetes } = facts.release;
   const hasNewRelease = running.release !== undefined && !isSameRelease(running.release, facts.release);
   const { after, soak: duration } = config;
-  const waiting =
+  const charts =
+    running.deployed && running.earlier ? waitingCharts(plan, running.deployed, running.earlier, nowMs) : [];
+  const ofRelease =
     after && hasNewRelease ? waitingFor(after, duration, facts.release, running.predecessor, nowMs) : undefined;
+  const [waiting] = ofRelease
+    ? [ofRelease]
+    : charts.flatMap(({ change, reason }) => (reason ? `${change}: ${reason}` : []));
   return {
     planned: {
       purpose: facts.purpose,

@@ -6,6 +6,7 @@ import { backupText } from "../backup/backup-status.ts";
 import { type DataStatus, itemText } from "../backup/data-status.ts";
 import { duration } from "../progress/format.ts";
 import { labelOf } from "../progress/labels.ts";
+import { newChartVersions } from "../review/comparison.ts";
 import { renderFailure } from "../run/failure.ts";
 import { countChanges, describeChanges, type FleetOutcome, type StackOutcome } from "../run/outcome.ts";
 import { etcdText } from "./etcd-text.ts";
@@ -32,6 +33,7 @@ function renderStack(outcome: FleetOutcome, stack: StackOutcome, folder: string)
   lines.push(...renderMoves(stack.moves, stack.result === "planned"));
   for (const warning of stack.warnings) lines.push(`  warning: ${warning.replaceAll("\n", "\n    ")}`);
   if (stack.upgrade) lines.push(`  ${stack.upgrade.replaceAll("\n", "\n  ")}`);
+  for (const { text } of stack.comparison ? newChartVersions(stack.comparison) : []) lines.push(`  chart ${text}`);
   if (stack.result === "planned") lines.push(...changeLines(stack));
   if (stack.summary?.kind === "cluster") lines.push(renderCluster(stack.summary, stack.conditions ?? [], folder));
   if (stack.summary?.kind === "shared") lines.push(renderShared(stack.summary));

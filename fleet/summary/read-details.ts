@@ -19,9 +19,10 @@ export async function addDetails(run: StackRun, picture: ClusterPicture | undefi
   const predecessor = after && summary ? await fleet.engine.open(after).catch(() => undefined) : undefined;
   const { kubeconfig, talosconfig } = picture?.outputs ?? {};
   const releases = { release: picture?.deployed.release, predecessor: predecessor?.deployed.release };
+  const states = { deployed: picture?.deployed, earlier: predecessor?.deployed };
   outcome.details = clusterDetails(
     plan,
-    { summary, stored: picture?.stored, ...releases, kubeconfig, talosconfig },
+    { summary, stored: picture?.stored, ...releases, ...states, kubeconfig, talosconfig },
     Date.now(),
   );
 }

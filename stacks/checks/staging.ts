@@ -24,7 +24,7 @@ export async function holdRelease(
   published: SharedFacts,
   deployed: Deployed,
   readCluster: (stack: string) => Promise<Deployed>,
-): Promise<{ published: SharedFacts; reason: Warning } | undefined> {
+): Promise<{ published: SharedFacts; reason: Warning; wait: Wait } | undefined> {
   const { after, soak, release: name } = config;
   const next = published.releases[name];
   const { release: before, upgradingTo } = deployed;
@@ -48,10 +48,12 @@ export async function holdRelease(
       `the new release waits because ${reason}, but the stack has no record of the cluster's current release; to upgrade it now, remove \`after\``,
     );
   }
+  const charts = namedChartChanges(before, next);
+  const without = charts.length > 0 ? `, and does not get ${charts.join(", ")}` : "";
   const because = (cause: string) =>
-    `the cluster keeps Talos ${before.talos} and Kubernetes ${before.kubernetes}, because ${cause}; ` +
+    `the cluster keeps Talos ${before.talos} and Kubernetes ${before.kubernetes}${without}, because ${cause}; ` +
     `all other changes are applied; to upgrade it now, remove \`after\` from ${settingsPlace()}`;
-  return { published: current, reason: { text: because(reason), stableText: because(wait.cause) } };
+  return { published: current, reason: { text: because(reason), stableText: because(wait.cause) }, wait };
 }
 
 /** Returns the facts with a cluster's current release under a name; undefined if its stack has no record of it. */
@@ -69,6 +71,13 @@ export function withCurrentRelease(
   };
 }
 
+/** Returns the versions of charts that only the next release names: `cert-manager v1.21.2`. */
+function namedChartChanges(before: Partial<Release>, { charts = {} }: Release): string[] {
+  return Object.entries(charts).flatMap(([addon, version]) =>
+    before.charts?.[addon] === version ? [] : `${addon} ${version}`,
+  );
+}
+
 function minorsOf({ talos, kubernetes }: Versions): string {
   return `${minorOf(talos)} ${minorOf(kubernetes)}`;
 }
@@ -80,14 +89,14 @@ function atLocationsOf(image: PublishedImage, next: PublishedImage = image): Pub
   return { ...image, fileIds: Object.fromEntries(fileIds) };
 }
 
-interface Wait {
+export interface Wait {
   /** Absent if the cluster does not wait. */
   cause?: string;
   /** Rest of the soak time: `3 hours`. */
   left?: string;
 }
 
-function describeWait({ cause = "", left }: Wait): string {
+export function describeWait({ cause = "", left }: Wait): string {
   return left ? `${cause}; ${left} remaining` : cause;
 }
 
@@ -106,13 +115,18 @@ function waitOf(
 ): Wait | undefined {
   if (!release) return { cause: `cluster ${after} is not deployed` };
   if (!isSameRelease(release, next)) return { cause: `cluster ${after} does not run the new release yet` };
-  const since = Date.parse(release.since ?? "");
+  return soakWait(`cluster ${after} must run the new release for ${soak}`, release.since, soak, nowMs);
+}
+
+/** Returns undefined if the soak time has passed since its start. */
+export function soakWait(cause: string, start: string | undefined, soak: string, nowMs: number): Wait | undefined {
+  const since = Date.parse(start ?? "");
   const leftMs =
     (Number.isNaN(since) ? nowMs : since) + Number.parseInt(soak, 10) * (unitsMs[soak.slice(-1)] ?? 0) - nowMs;
   if (leftMs <= 0) return undefined;
   const minutes = Math.ceil(leftMs / 60_000);
   const left = minutes < 120 ? `${minutes} minutes` : `${Math.ceil(minutes / 60)} hours`;
-  return { cause: `cluster ${after} must run the new release for ${soak}`, left };
+  return { cause, left };
 }
 
 export function isSameRelease(record: Deployed["release"], release: Release): boolean {

@@ -7,6 +7,7 @@ import type { Deployed, SharedFacts } from "../../facts/facts.ts";
 import { rejectUnlessDestroyed } from "../../operations/guards/rejection.ts";
 import { hookLog } from "../../operations/hooks/hooks.ts";
 import { withRunningVersions } from "../../operations/picture/running-release.ts";
+import { holdCharts, stagedChanges } from "../charts/staged-charts.ts";
 import { type PlannedCanaries, pauseAtCanaries } from "../checks/canaries.ts";
 import { withConfirmedSecureBoot } from "../checks/secure-boot.ts";
 import { holdRelease } from "../checks/staging.ts";
@@ -55,7 +56,13 @@ export async function checkedPlan(
   const existing = { published, isHeld: held !== undefined, guests, groups: args.groups };
   const destroying = kind === "destroy";
   // A destroy does not compare the stack file with the deployed resources, which can differ from it.
-  const plan = planCluster(stack, files, { ...existing, ...(destroying ? { destroying } : { deployed: confirmed }) });
+  const compared = { ...existing, ...(destroying ? { destroying } : { deployed: confirmed }) };
+  const wanted = planCluster(stack, files, compared);
+  const changes = kind === "up" ? stagedChanges(wanted, deployed) : [];
+  const releaseWait = held && { cause: "the cluster keeps its release" };
+  const { heldCharts, warnings } = await holdCharts(wanted.config, changes, readCluster, releaseWait);
+  for (const warning of warnings) hookLog("warn")(warning.text, warning);
+  const plan = heldCharts ? planCluster(stack, files, { ...compared, heldCharts }) : wanted;
   const found = { deployed, confirmed, guests, published, canaries, heldBecause: held?.reason };
   await checkPlan(kind, { ...found, stack, plan, run: args, isPreview, warn: hookLog("warn") });
   const inherited = await readSharedSecrets(reference, inheritedKeys(plan), args.afterShared);
@@ -69,6 +76,10 @@ export async function checkedPlan(
     isReleasePaused: pause?.isIdle,
     secrets: readSecrets(expectedSecrets(plan), stack, inherited),
   };
+}
+
+async function readCluster(stack: string): Promise<Deployed> {
+  return deployedIn(await readStateOf(stack));
 }
 
 /** The kind of a run, and the versions that it starts from and stops at. */
@@ -87,7 +98,6 @@ async function targetOf(
   isPreview: boolean,
 ): Promise<Target> {
   const own = files.clusters[stack];
-  const readCluster = async (name: string) => deployedIn(await readStateOf(name));
   const staged = own && (await holdRelease(own, available, deployed, readCluster));
   const pause = await pauseAtCanaries(stack, files, available, deployed, staged);
   const refuse = async (name: string, problems: Problem[]): Promise<Target> => {

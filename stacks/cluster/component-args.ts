@@ -12,6 +12,7 @@ import { ImageRecords } from "../../components/talos-image/image-checksums.ts";
 import { installedMachine, type MetalMachine } from "../../components/talos-image/image-plan.ts";
 import type { TalosImage, TalosImageArgs } from "../../components/talos-image.ts";
 import type { ClusterFacts } from "../../facts/facts.ts";
+import { startedCharts } from "../charts/chart-steps.ts";
 import { withRevertedImages } from "../plan/images/reverted.ts";
 import { downstreamRouterOf, routerKey, routerOf } from "../plan/network/router-access.ts";
 import { backupArgs } from "./backup-args.ts";
@@ -112,6 +113,7 @@ export function platformArgs(plan: CheckedPlan, talos: TalosCluster): PlatformAd
     provided: config.provided,
     deployed: deployedStack,
     namespaceOf: plan.deployed.namespaceOf,
+    startedCharts: startedCharts(plan, plan.deployed),
     ciliumObjects: plan.deployed.ciliumObjects,
     backups: backupArgs(plan, talos),
     folder,

@@ -8,6 +8,8 @@ import { type Canaries, hasCanaries, unfinished } from "../../facts/canaries.ts"
 import type { Deployed } from "../../facts/facts.ts";
 import { dataPassword } from "../../operations/backup/data/record.ts";
 import { afterUp, savesPlan } from "../../operations/hooks/after-up.ts";
+import { plannedCharts } from "../charts/planned-charts.ts";
+import { chartChanges } from "../charts/stored-charts.ts";
 import { isSameRelease } from "../checks/staging.ts";
 import type { Outputs } from "../options.ts";
 import { backupStoreOf } from "./backup-store.ts";
@@ -24,6 +26,7 @@ export function clusterOutputs(
   const keepsNodes = destroying || emptiedNode !== undefined || plan.importing !== undefined;
   const plugin = ownNetworkPlugin(plan.config);
   const backupStore = backupStoreOf(plan);
+  const changes = chartChanges(plannedCharts(plan), deployed, afterUp(new Date().toISOString()));
   const requests = (downstream?.clusters ?? []).flatMap(({ name, isByTenant, tenant }) =>
     isByTenant && tenant ? [[name, manifestText([tenant])]] : [],
   );
@@ -63,6 +66,7 @@ export function clusterOutputs(
       delivery,
       ...(name === plugin ? { isCni: true } : {}),
     })),
+    ...(changes ? { chartChanges: changes } : {}),
     ...(plan.isReleasePaused ? { releasePaused: true } : {}),
     routerConfiguration: network.routerConfiguration,
     nodeChanges: changeNodes(talos, platform, facts.release, deployed, keepsNodes, canaries),

@@ -6,6 +6,10 @@ import { onlineNodes } from "../../facts/offline.ts";
 import type { UnfinishedVm } from "../../machines/proxmox/leftovers.ts";
 import { exposedWarnings } from "../../operations/backup/exposed-snapshots.compat.ts";
 import { rejectUnlessDestroyed } from "../../operations/guards/rejection.ts";
+import { chartStepRefusal } from "../charts/chart-steps.ts";
+import { lostValueWarnings, olderGatewayWarnings, untestedWarnings } from "../charts/chart-warnings.ts";
+import { plannedCharts } from "../charts/planned-charts.ts";
+import { storedCharts } from "../charts/stored-charts.ts";
 import { type PlannedCanaries, returnProblem } from "../checks/canaries.ts";
 import { deletedDisks } from "../checks/deleted-disks.ts";
 import { refuseTakeovers } from "../checks/foreign-objects.ts";
@@ -90,12 +94,18 @@ const checks: readonly PlanCheck[] = [
     runs: ["up"],
     check: ({ stack, plan, deployed, run }) => checkJoiningControlPlanes(stack, plan, deployed, run.emptiedNode),
   },
+  {
+    name: "chart-versions",
+    runs: ["up"],
+    check: ({ stack, plan, deployed }) => chartStepRefusal(stack, plan, deployed),
+  },
   { name: "hazards", runs: ["up"], check: checkHazards },
   { name: "ceph", runs: ["up"], check: warnOfCeph },
   { name: "disks", runs: ["up", "import"], check: diskProblem },
   { name: "running-nodes", runs: ["up", "import"], check: findUnfinishedVms },
   { name: "warnings", runs: ["up", "import"], check: warnOfSettings },
   { name: "charts", runs: ["up", "import"], check: ({ plan, run }) => provideCharts(plan, run.folder) },
+  { name: "untested-charts", runs: ["up", "import"], check: warnOfCharts },
   { name: "dropped-vms", runs: ["up", "import", "destroy"], check: warnOfDroppedVms },
 ];
 
@@ -146,6 +156,12 @@ async function warnOfSettings(context: CheckContext): Promise<void> {
     if (typeof warning === "string") warn(warning);
     else warn(warning.text, warning);
   }
+}
+
+async function warnOfCharts({ plan, run, deployed, warn }: CheckContext): Promise<void> {
+  const charts = plannedCharts(plan);
+  const ofVersions = [...untestedWarnings(charts), ...olderGatewayWarnings(charts, storedCharts(deployed))];
+  for (const warning of [...ofVersions, ...(await lostValueWarnings(charts, run.folder))]) warn(warning);
 }
 
 function warnOfDroppedVms({ run, guests, deployed, warn }: CheckContext): undefined {

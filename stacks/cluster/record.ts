@@ -6,6 +6,7 @@ const plain = [
   "release",
   "endpoint",
   "addons",
+  "chartChanges",
   "upgradeTimes",
   "canaries",
   "releasePaused",

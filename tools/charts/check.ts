@@ -4,13 +4,13 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:f
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse, stringify } from "yaml";
+import { type Bag, type ChartFiles, isEnabled } from "../../catalogue/charts/chart-files.ts";
+import { unknownValues } from "../../catalogue/charts/known-values.ts";
 import { inRange } from "../../catalogue/charts/version-range.ts";
 import { mergeValues } from "../../catalogue/merge.ts";
 import type { ObjectSet } from "./api/check-objects.ts";
 import { readManifests } from "./api/manifests.ts";
-import { type Bag, type ChartFiles, isEnabled } from "./chart-files.ts";
 import { schemaProblems } from "./json-schema.ts";
-import { unknownValues } from "./known-values.ts";
 import { nodeUrlProblems } from "./node-urls.ts";
 import type { PlannedChart } from "./planned.ts";
 import { podProblems } from "./pods.ts";

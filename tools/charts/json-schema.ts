@@ -1,7 +1,7 @@
 /** Validates JSON Schemas of charts and Kubernetes objects. */
 import type { ErrorObject, Options } from "ajv/dist/2019.js";
 import { Ajv2019 } from "ajv/dist/2019.js";
-import { type Bag, isBag } from "./chart-files.ts";
+import { type Bag, isBag } from "../../catalogue/charts/chart-files.ts";
 import { formats, goPattern } from "./formats.ts";
 import { sentences } from "./schema-sentences.ts";
 
@@ -46,20 +46,6 @@ export function schemaProblems(values: unknown, schema: Bag): string[] {
   return new Schemas().compile(readable(schema) as Bag)(values);
 }
 
-/** Returns the schema of an object's key; undefined if there is none. */
-export function propertySchema(schema: Bag | undefined, root: Bag | undefined, key: string): Bag | undefined {
-  const at = schema && resolved(schema, root);
-  if (!at) return undefined;
-  if (isBag(at.properties) && isBag(at.properties[key])) return at.properties[key];
-  for (const parts of [at.allOf, at.anyOf, at.oneOf]) {
-    for (const part of Array.isArray(parts) ? parts.filter(isBag) : []) {
-      const found = propertySchema(part, root, key);
-      if (found) return found;
-    }
-  }
-  return isBag(at.additionalProperties) ? at.additionalProperties : undefined;
-}
-
 /** Keywords that contain data instead of schemas. */
 const data = new Set(["default", "enum", "const", "example", "examples"]);
 /** Keywords that contain schemas by name. A name can also be a keyword. */
@@ -89,16 +75,4 @@ export function readable(schema: unknown): unknown {
 function bound(key: string, exclusive: unknown, inclusive: unknown): Bag {
   if (exclusive === true) return { [key]: inclusive };
   return exclusive === undefined || exclusive === false ? {} : { [key]: exclusive };
-}
-
-/** Resolves references inside the schema; references to other documents are ignored. */
-function resolved(schema: Bag, root: Bag | undefined): Bag {
-  const reference = schema.$ref;
-  if (typeof reference !== "string" || !root) return schema;
-  if (!reference.startsWith("#")) return {};
-  const target = reference
-    .split("/")
-    .slice(1)
-    .reduce<unknown>((at, key) => (isBag(at) ? at[decodeURIComponent(key).replaceAll("~1", "/")] : undefined), root);
-  return isBag(target) ? resolved(target, root) : {};
 }

@@ -3,7 +3,7 @@
  * budgets. Source: https://kubernetes.io/docs/concepts/security/pod-security-standards/: rules of each level.
  */
 import type { PodSecurity, Workload } from "../../catalogue/addon.ts";
-import type { Bag } from "./chart-files.ts";
+import type { Bag } from "../../catalogue/charts/chart-files.ts";
 
 /** Data of a catalogue entry about the pods of its chart. */
 export interface PodFacts {

@@ -4,10 +4,11 @@
  * Source: github.com/kubernetes-sigs/cluster-api-operator, v0.28.0: internal/controller/phase_fetch.go,
  * component_customizer.go, internal/patch.
  */
+
+import { type Bag, isBag } from "../../catalogue/charts/chart-files.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import type { ObjectSet } from "./api/check-objects.ts";
 import { providerManifests } from "./api/definition-sources.ts";
-import { type Bag, isBag } from "./chart-files.ts";
 import type { PlannedChart } from "./planned.ts";
 import { podProblems } from "./pods.ts";
 

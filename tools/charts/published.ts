@@ -2,11 +2,11 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { isBag } from "../../catalogue/charts/chart-files.ts";
 import { download, Unavailable } from "../../machines/tools/download.ts";
 import { getManifest } from "../../machines/tools/registry.ts";
 import { providerManifests } from "./api/definition-sources.ts";
 import { readManifests } from "./api/manifests.ts";
-import { isBag } from "./chart-files.ts";
 import { render } from "./check.ts";
 import { imagesIn, manifestUrl } from "./images.ts";
 import type { PlannedChart } from "./planned.ts";

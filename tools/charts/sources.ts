@@ -9,10 +9,10 @@
 import { existsSync, readdirSync, renameSync } from "node:fs";
 import { basename, join } from "node:path";
 import { type Chart, chartsFolder } from "../../catalogue/charts/archive.ts";
+import { type ChartFiles, readChart } from "../../catalogue/charts/chart-files.ts";
 import { ChartStore } from "../../catalogue/charts/chart-store.ts";
+import { withUnpacked } from "../../catalogue/charts/unpack.ts";
 import { Unavailable } from "../../machines/tools/download.ts";
-import { withUnpacked } from "./archive.ts";
-import { type ChartFiles, readChart } from "./chart-files.ts";
 
 /**
  * Finds charts below a folder, unpacked or as archives. The folder name `<chart>-<version>` takes precedence over the

@@ -1,6 +1,7 @@
 import { mkdirSync, symlinkSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { chartsFolder } from "../../../catalogue/charts/archive.ts";
+import type { Bag } from "../../../catalogue/charts/chart-files.ts";
 import { readStackFiles } from "../../../config/load.ts";
 import type { Display } from "../../../fleet/progress/display.ts";
 import type { FleetOutcome } from "../../../fleet/run/outcome.ts";
@@ -8,7 +9,6 @@ import { staticPods } from "../../../lab/talos/components.ts";
 import { type ClusterPlan, planCluster } from "../../../stacks/plan/plan.ts";
 import { fetchDefinitions } from "../../../tools/charts/api/api-sources.ts";
 import { definitionUrls } from "../../../tools/charts/api/definition-sources.ts";
-import type { Bag } from "../../../tools/charts/chart-files.ts";
 import { silent, TestSite } from "../../lab/support/site.ts";
 import type { Api } from "./api.ts";
 

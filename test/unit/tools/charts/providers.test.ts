@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { Bag } from "../../../../tools/charts/chart-files.ts";
+import type { Bag } from "../../../../catalogue/charts/chart-files.ts";
 import { checkProviders } from "../../../../tools/charts/providers.ts";
 import { planned } from "../../catalogue/addons/planned.ts";
 

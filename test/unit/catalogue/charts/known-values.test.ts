@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { describe, it } from "mocha";
 import { parse } from "yaml";
-import type { Bag, ChartFiles } from "../../../../tools/charts/chart-files.ts";
-import { unknownValues } from "../../../../tools/charts/known-values.ts";
+import type { Bag, ChartFiles } from "../../../../catalogue/charts/chart-files.ts";
+import { unknownValues } from "../../../../catalogue/charts/known-values.ts";
 
 const valuesText = `replicas: 1
 image: { repository: app, tag: "" }

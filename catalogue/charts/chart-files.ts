@@ -2,7 +2,7 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
-import { withUnpacked } from "./archive.ts";
+import { withUnpacked } from "./unpack.ts";
 
 /** A parsed object from YAML or JSON. */
 export type Bag = Record<string, unknown>;

@@ -1,6 +1,5 @@
 /** Checks whether a chart uses the values that it receives; Helm ignores unknown ones. */
 import { type Bag, type ChartFiles, isBag } from "./chart-files.ts";
-import { propertySchema } from "./json-schema.ts";
 
 /** Returns the paths of values that the chart does not use, in the order of the values. */
 export function unknownValues(chart: ChartFiles, values: Bag): string[] {
@@ -74,4 +73,30 @@ function reference(path: string[], end: string): RegExp {
 
 function literally(text: string): string {
   return text.replaceAll(/[.*+?^${}()|[\]\\]/g, "\\$&");
+}
+
+/** Returns the schema of an object's key; undefined if there is none. */
+function propertySchema(schema: Bag | undefined, root: Bag | undefined, key: string): Bag | undefined {
+  const at = schema && resolved(schema, root);
+  if (!at) return undefined;
+  if (isBag(at.properties) && isBag(at.properties[key])) return at.properties[key];
+  for (const parts of [at.allOf, at.anyOf, at.oneOf]) {
+    for (const part of Array.isArray(parts) ? parts.filter(isBag) : []) {
+      const found = propertySchema(part, root, key);
+      if (found) return found;
+    }
+  }
+  return isBag(at.additionalProperties) ? at.additionalProperties : undefined;
+}
+
+/** Resolves references inside the schema; references to other documents are ignored. */
+function resolved(schema: Bag, root: Bag | undefined): Bag {
+  const reference = schema.$ref;
+  if (typeof reference !== "string" || !root) return schema;
+  if (!reference.startsWith("#")) return {};
+  const target = reference
+    .split("/")
+    .slice(1)
+    .reduce<unknown>((at, key) => (isBag(at) ? at[decodeURIComponent(key).replaceAll("~1", "/")] : undefined), root);
+  return isBag(target) ? resolved(target, root) : {};
 }

@@ -1,0 +1,107 @@
+/** Lists the charts of a cluster and of its downstream clusters, with the origin of each version. Pure functions. */
+import type { Addon, AddonPlan, Chart, ClusterFacts, Values } from "../../catalogue/addon.ts";
+import { catalogue } from "../../catalogue/addons/index.ts";
+import {
+  defaultVersion,
+  isOtherVersion,
+  type NamedVersion,
+  namedVersion,
+  releaseKeys,
+} from "../../catalogue/versions/chart-version.ts";
+import { versionGroup } from "../../catalogue/versions/upgrade-rules.ts";
+import { autoscalerChart, chartOfAutoscaler } from "../../components/downstream-clusters/autoscaler.ts";
+import { type ClusterConfig, pathOf } from "../../config/index.ts";
+import { valueAt } from "../../config/schema-tree.ts";
+import { mergeAddons } from "../plan/downstream/addons.ts";
+import type { ClusterPlan } from "../plan/plan.ts";
+
+export interface ChartId {
+  addon: string;
+  /** Name of the downstream cluster. @default the stack's own cluster */
+  cluster?: string;
+}
+
+export interface PlannedChart extends ChartId {
+  chart: Chart;
+  values: Values;
+  releaseName: string;
+  source: NamedVersion["source"] | "catalogue";
+  /** Whether another release can select another version. */
+  followsRelease: boolean;
+  /** Whether Orrery or the add-on's file has not been tested with the version. */
+  isUntested: boolean;
+  /** The version without a named one. */
+  usual: string;
+  /** Path of its `chart` below `orrery:cluster`. Absent for the autoscaler, which only a release can change. */
+  clusterPath?: string;
+  /** Path of its version below `orrery:shared`. */
+  releasePath: string;
+  allowFrom: string[];
+}
+
+export type ChartsPlan = Pick<ClusterPlan, "facts" | "config" | "addons" | "downstream">;
+
+/** Returns `cert-manager`, or `media/cert-manager` in a downstream cluster. */
+export function chartKey({ addon, cluster }: ChartId): string {
+  return cluster === undefined ? addon : `${cluster}/${addon}`;
+}
+
+/** Omits charts from the site's folders, which only have one version. */
+export function plannedCharts({ facts, config, addons, downstream }: ChartsPlan): PlannedChart[] {
+  const ofDownstream = (downstream?.clusters ?? []).flatMap(({ name: cluster, autoscaler }) => {
+    const own = config.downstream?.clusters[cluster]?.addons ?? {};
+    const common = config.downstream?.addons ?? {};
+    const hasVersion = (list: object, addon: string): unknown => valueAt(list, [addon, "chart", "version"]);
+    const place: Place = {
+      facts: downstream?.addonFacts[cluster] ?? facts,
+      configured: mergeAddons(common, own),
+      keysOf: (addon) =>
+        hasVersion(common, addon) && !hasVersion(own, addon) ? ["downstream"] : ["downstream", "clusters", cluster],
+    };
+    const scalers = autoscaler
+      ? [{ ...autoscaler, name: autoscalerChart.name, chart: chartOfAutoscaler(autoscaler) }]
+      : [];
+    return [
+      ...chartsAt(place, downstream?.addons[cluster] ?? [], catalogue()),
+      ...chartsAt({ ...place, keysOf: undefined }, scalers, [{ name: autoscalerChart.name, chart: autoscalerChart }]),
+    ].map((chart) => ({ ...chart, cluster }));
+  });
+  return [...chartsAt({ facts, configured: config.addons, keysOf: () => [] }, addons, catalogue()), ...ofDownstream];
+}
+
+interface Place {
+  facts: ClusterFacts;
+  configured: ClusterConfig["addons"];
+  /** Returns the keys above `addons`. */
+  keysOf?: (addon: string) => string[];
+}
+
+function chartsAt(
+  { facts, configured, keysOf }: Place,
+  addons: readonly Pick<AddonPlan, "name" | "chart" | "values">[],
+  entries: readonly Pick<Addon, "name" | "chart" | "isTested">[],
+): PlannedChart[] {
+  return addons.flatMap(({ name, chart, values }): PlannedChart | [] => {
+    if (!chart || chart.local) return [];
+    const entry = entries.find((each) => each.name === name);
+    const { source, addon: written } = namedVersion(name, facts) ?? { source: "catalogue" as const, addon: name };
+    const key = releaseKeys.get(name);
+    return {
+      ...{ addon: name, chart, values, source, releaseName: facts.releaseName },
+      followsRelease: source === "release" || typeof entry?.chart?.version === "function",
+      isUntested: entry !== undefined && isOtherVersion(entry, facts),
+      usual: entry ? defaultVersion(entry, facts) : chart.version,
+      clusterPath: keysOf && pathOf([...keysOf(written), "addons", written, "chart"]),
+      releasePath: pathOf(["releases", facts.releaseName, ...(key ? [key] : ["charts", written])]),
+      allowFrom: versionGroup(name)
+        .map((addon) => valueAt(configured, [addon, "chart", "allowFrom"]))
+        .filter((version) => typeof version === "string"),
+    };
+  });
+}
+
+/** Returns the first of the charts that have one version, in each cluster. */
+export function oneOfEachGroup<T extends ChartId>(charts: readonly T[]): T[] {
+  const groups = Map.groupBy(charts, ({ addon, cluster }) => `${cluster} ${versionGroup(addon)}`);
+  return [...groups.values()].flatMap((group) => group.slice(0, 1));
+}

@@ -1,0 +1,99 @@
+/** Reads the versions of charts from a state or from rendered files, and records when they change. */
+
+import { autoscalerChart } from "../../components/downstream-clusters/autoscaler.ts";
+import { plainVersion } from "../../config/addons.ts";
+import { valueAt } from "../../config/schema-tree.ts";
+import type { Deployed, KubernetesObject } from "../../facts/facts.ts";
+import { types } from "../../facts/resource-types.ts";
+import { isPartOf } from "../../facts/urn.ts";
+import { type ChartId, chartKey, type PlannedChart } from "./planned-charts.ts";
+
+/** Returns undefined for a chart that is not deployed. */
+export type VersionOf = (chart: ChartId) => string | undefined;
+
+const versionPaths = new Map<string, PropertyKey[]>([
+  ["Application", ["source", "targetRevision"]],
+  ["ApplicationSet", ["template", "spec", "source", "targetRevision"]],
+  ["ClusterProfile", ["helmCharts", 0, "chartVersion"]],
+  ["HelmRelease", ["chart", "spec", "version"]],
+  ["OCIRepository", ["ref", "tag"]],
+]);
+
+/** @param objects of Kubernetes, and outputs of Helm releases */
+export function versionsIn(objects: readonly Partial<KubernetesObject>[]): VersionOf {
+  const versions = new Map<unknown, string>();
+  for (const { kind, metadata, spec, name, version } of objects) {
+    const path = versionPaths.get(kind ?? "");
+    const found = kind === undefined ? version : path && valueAt(spec, path);
+    // The revision of an Application can also be a branch.
+    if (typeof found === "string" && /^v?\d+\.\d+\.\d/.test(found)) versions.set(metadata?.name ?? name, found);
+  }
+  return ({ addon, cluster }) => {
+    if (cluster === undefined) return versions.get(addon);
+    if (addon === autoscalerChart.name) return versions.get(`${cluster}-autoscaler`);
+    return versions.get(`${cluster}-${addon}`) ?? versions.get(`downstream-${addon}`);
+  };
+}
+
+/** Returns the versions of the last successful `up`, for the cluster's own add-ons. */
+export function finishedCharts({ outputs }: Deployed): VersionOf {
+  const addons = (outputs?.().addons ?? []) as { name: string; version: string }[];
+  return (chart) => addons.find(({ name }) => name === chartKey(chart))?.version || undefined;
+}
+
+/** Returns the versions in the resources. Add-ons that only Git manages have none, so the outputs count for them. */
+export function storedCharts(deployed: Deployed): VersionOf {
+  const [own, downstream] = [types.platformAddons, types.downstreamClusters].map((component) =>
+    versionsIn(
+      (deployed.resources?.() ?? []).flatMap(({ urn, outputs }) => (isPartOf(urn, component) ? [outputs] : [])),
+    ),
+  );
+  const finished = finishedCharts(deployed);
+  return (chart) => (chart.cluster === undefined ? own : downstream)?.(chart) ?? finished(chart);
+}
+
+export interface ChartChange {
+  /** Absent for an add-on that was added. */
+  from?: string;
+  version: string;
+  since: string;
+}
+
+/** Returns the last change of each chart, by its key. Those without one have run at least as long as the release. */
+export function recordedChanges({ outputs }: Deployed): Map<string, ChartChange> {
+  return new Map(Object.entries((outputs?.().chartChanges ?? {}) as Record<string, ChartChange>));
+}
+
+/** Returns the output `chartChanges`; undefined if no chart has changed since the first `up`. */
+export function chartChanges(
+  charts: readonly PlannedChart[],
+  deployed: Deployed,
+  now: string,
+): Record<string, ChartChange> | undefined {
+  if (!deployed.outputs) return undefined;
+  const [stored, finished, recorded] = [storedCharts(deployed), finishedCharts(deployed), recordedChanges(deployed)];
+  const entries = charts.flatMap((each): [string, ChartChange][] => {
+    const [key, { version }] = [chartKey(each), each.chart];
+    const last = recorded.get(key);
+    // A failed `up` only changes the resource, and one with a target can only change the outputs.
+    const from = [stored(each), finished(each), last?.version].find((other) => other && !isSameVersion(other, version));
+    const isNew = each.cluster === undefined && finished(each) === undefined;
+    if (from || isNew) return [[key, { ...(from ? { from } : {}), version, since: now }]];
+    return last ? [[key, last]] : [];
+  });
+  return entries.length > 0 ? Object.fromEntries(entries) : undefined;
+}
+
+export function isSameVersion(one: string | undefined, other: string): boolean {
+  return one !== undefined && plainVersion(one) === plainVersion(other);
+}
+
+/** A chart whose deployed version differs from the planned one. */
+export type ChangedChart = PlannedChart & { from: string };
+
+export function changedCharts(charts: readonly PlannedChart[], versionOf: VersionOf): ChangedChart[] {
+  return charts.flatMap((each) => {
+    const from = versionOf(each);
+    return from === undefined || isSameVersion(from, each.chart.version) ? [] : { ...each, from };
+  });
+}

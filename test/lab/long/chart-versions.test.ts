@@ -1,0 +1,125 @@
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { catalogue } from "../../../catalogue/addons/index.ts";
+import type { SharedConfig } from "../../../config/index.ts";
+import { renderStaged } from "../../../fleet/render/render-stack.ts";
+import type { StackOutcome } from "../../../fleet/run/outcome.ts";
+import { renderOutcome } from "../../../fleet/summary/outcome-text.ts";
+import { setClock } from "../support/set-clock.ts";
+import { silent, TestSite } from "../support/site.ts";
+
+describe("versions of charts", () => {
+  const site = new TestSite(["shared", "luna", "sol"]).withoutBackups();
+  const reloader = catalogue().find(({ name }) => name === "reloader")?.chart ?? assert.fail();
+  const tested = String(reloader.version);
+  const clocks: (() => void)[] = [];
+  const passHours = (hours: number): unknown => clocks.unshift(setClock(Date.now() + hours * 3_600_000));
+  const setAddons = (stack: string, addons: object): void =>
+    site.edit(stack, (config) => Object.assign(config.addons as object, addons));
+  const setRelease = (changes: object): void =>
+    site.edit("shared", (config) => Object.assign((config as SharedConfig).releases.stable, changes));
+  /** With the preview that decides whether there is anything to deploy. */
+  const up = async (stack: string, flags = " --only"): Promise<StackOutcome> =>
+    (await site.succeed(`up ${stack}${flags}`, silent, true))[stack];
+  const changesOf = ({ changes }: StackOutcome): string[] => changes.map(({ urn }) => urn.replace(/.*::/, "")).sort();
+  const about = (addon: string, { warnings = [] }: { warnings?: string[] }): string[] =>
+    warnings.filter((text) => text.includes(addon));
+  const render = () =>
+    renderStaged(
+      { verb: "render", stack: "sol", to: join(site.folder, "git"), json: false, lab: true, folder: site.folder },
+      site.folder,
+    );
+
+  before(async () => {
+    for (const stack of ["luna", "sol"]) {
+      site.edit(stack, (config) => {
+        for (const key of Object.keys(config)) if (!["id", "release", "network"].includes(key)) delete config[key];
+        const addons = { "cert-manager": true, "trust-manager": true, reloader: true };
+        Object.assign(config, { controlPlanes: { count: 1 }, workers: {}, addons });
+      });
+    }
+    setAddons("luna", { "rook-ceph": { chart: { version: "1.18.0" } } });
+    setAddons("sol", { flux: true, reloader: { delivery: "flux" } });
+    site.edit("sol", (config) => Object.assign(config, { after: "luna", soak: "24h" }));
+    await site.succeed("up");
+    await render();
+  });
+  after(() => {
+    reloader.version = tested;
+    for (const restore of clocks) restore();
+    site.remove();
+  });
+
+  it("a version in the release reaches luna, and sol only after its soak", async () => {
+    passHours(48);
+    setRelease({ charts: { "cert-manager": "1.21.92" }, gatewayApi: "v1.7.0" });
+    const luna = await up("luna", "");
+    assert.deepEqual(changesOf(luna), ["luna-cert-manager", "luna-gateway-api"]);
+    assert.match(
+      about("add-on cert-manager", luna).join("\n"),
+      /^add-on cert-manager: Orrery has not tested version v1.21.92, .*$/,
+    );
+    assert.match(site.read(".orrery/lab/work/vendor/charts/SHA256SUMS"), /gateway-api-1\.7\.0\.tgz/);
+    const waiting = await up("sol");
+    assert.deepEqual(changesOf(waiting), []);
+    assert.match(about("cert-manager", waiting).join(), /does not get cert-manager 1.21.92, .* 24 hours remaining/);
+    passHours(25);
+    assert.deepEqual(changesOf(await up("sol")), ["sol-cert-manager", "sol-gateway-api"]);
+  });
+
+  it("a version that an update of Orrery brings does so too, also in rendered files", async () => {
+    reloader.version = "9.0.0";
+    assert.deepEqual(changesOf(await up("luna")), ["luna-reloader"]);
+    const cause = "cluster luna must run 9.0.0 for 24h; 24 hours remaining";
+    const setting = "addons.reloader.chart.version";
+    const warning = `add-on reloader keeps ${tested} instead of 9.0.0, because ${cause}; to get it now, set ${setting} to 9.0.0; to hold it back, set ${setting} to ${tested}`;
+    const [waiting, files] = [await up("sol"), await render()];
+    assert.deepEqual([changesOf(waiting), about("add-on reloader", waiting)], [[], [warning]]);
+    assert.deepEqual([files.changed, about("reloader", files)], [[], [warning]]);
+    assert.deepEqual(about("reloader", (await site.succeed("status sol")).sol), [
+      `chart reloader ${tested} -> 9.0.0 waits, because ${cause}`,
+    ]);
+    passHours(25);
+    assert.match((await render()).changed.join(), /reloader/);
+    assert.deepEqual(changesOf(await up("sol")), ["sol-reloader-helmrelease"]);
+  });
+
+  it("the preview shows a cluster's own versions, which do not wait, and the values that a chart lacks", async () => {
+    setAddons("sol", {
+      "cert-manager": { chart: { version: "v1.21.93" } },
+      cilium: { chart: { version: "v1.20.99" } },
+      reloader: { delivery: "flux", chart: { version: "9.1.0" }, values: { removed: true } },
+    });
+    const outcome = await site.run("preview sol --only");
+    const text = renderOutcome(outcome, site.folder);
+    assert.deepEqual(
+      changesOf(outcome.stacks[0]),
+      ["sol-cert-manager", "sol-cilium", "sol-reloader-helmrelease"],
+      text,
+    );
+    assert.match(text, /^ {2}chart cert-manager: v1.21.92 -> v1.21.93$/m);
+    assert.match(text, /add-on reloader: chart 9.1.0 does not have these values: removed;/);
+  });
+
+  it("a failed upgrade can be reverted until the cluster has the new version", async () => {
+    const setRook = (version: string): void => setAddons("luna", { "rook-ceph": { chart: { version } } });
+    const failAndRevert = async (kind: "error" | "lost"): Promise<string> => {
+      setRook("1.19.0");
+      const faults = [{ provider: "kubernetes", operation: "update", subject: "rook-ceph", kind }];
+      assert.equal((await site.run("up luna --only", silent, { faults })).ok, false);
+      setRook("1.18.0");
+      return JSON.stringify((await site.run("preview luna --only")).stacks[0].failure ?? "accepted");
+    };
+    assert.equal(await failAndRevert("error"), '"accepted"');
+    assert.match(await failAndRevert("lost"), /cluster luna has rook-ceph v1.19.0, which cannot be downgraded/);
+    setRook("v1.19.0");
+    assert.deepEqual(changesOf(await up("luna")), ["luna-rook-ceph"]);
+    assert.equal((await up("luna")).result, "unchanged");
+  });
+
+  it("the soak of a release begins even if luna does not have its new chart", async () => {
+    setRelease({ charts: { "cert-manager": "1.21.92", flux: "2.99.0" } });
+    await up("luna", "");
+    assert.match(about("chart flux", (await site.succeed("status sol")).sol).join(), /waits, .* 24 hours remaining/);
+  });
+});

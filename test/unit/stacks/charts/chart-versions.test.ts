@@ -1,0 +1,272 @@
+import assert from "node:assert/strict";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { stringify } from "yaml";
+import { archivePath, packChart } from "../../../../catalogue/charts/archive.ts";
+import { refusedStep } from "../../../../catalogue/versions/upgrade-rules.ts";
+import type { StackFiles } from "../../../../config/index.ts";
+import { describe as describeProblem } from "../../../../config/problems.ts";
+import type { Deployed } from "../../../../facts/facts.ts";
+import { rejectHarmfulCommit, renderedCharts } from "../../../../fleet/render/harmful-commits.ts";
+import { writeAtomically } from "../../../../machines/tools/write-atomically.ts";
+import { chartStepProblems, chartStepRefusal } from "../../../../stacks/charts/chart-steps.ts";
+import { lostValueWarnings, olderGatewayWarnings, untestedWarnings } from "../../../../stacks/charts/chart-warnings.ts";
+import { chartKey, plannedCharts } from "../../../../stacks/charts/planned-charts.ts";
+import { holdCharts, stagedChanges, waitingCharts } from "../../../../stacks/charts/staged-charts.ts";
+import { chartChanges, versionsIn } from "../../../../stacks/charts/stored-charts.ts";
+import { isSameRelease } from "../../../../stacks/checks/staging.ts";
+import { versionProblems } from "../../../../stacks/checks/version-changes.ts";
+import { repositoryPart } from "../../../../stacks/plan/git-repository.ts";
+import { type ClusterPlan, planCluster } from "../../../../stacks/plan/plan.ts";
+import { namedChartProblems } from "../../../../stacks/plan/release-charts.ts";
+import { deployedIn } from "../../../../stacks/read/deployed.ts";
+import { platformConfig } from "../../../support/platform.ts";
+import { problemLines } from "../../../support/problem-lines.ts";
+import { testCluster, testShared } from "../../../support/site.ts";
+
+const stable = {
+  talos: "v1.14.1",
+  kubernetes: "1.35.12",
+  cilium: "1.20.5",
+  gatewayApi: "1.6.1",
+  image: { source: "factory" },
+};
+const at = (version: unknown, more = {}): object => ({ chart: { version, ...more } });
+
+function siteOf(cluster: object, release = {}): StackFiles {
+  return {
+    shared: testShared({ releases: { stable: { ...stable, ...release } } }),
+    clusters: { sol: testCluster({ ...cluster }) },
+  };
+}
+
+function planOf(cluster: object, release = {}, heldCharts?: Record<string, string>): ClusterPlan {
+  return planCluster("sol", siteOf(cluster, release), { heldCharts, target: "repository" });
+}
+
+function versionsOf(plan: ClusterPlan, ...keys: string[]): unknown[] {
+  return keys.map((key) => plannedCharts(plan).find((each) => chartKey(each) === key)?.chart.version);
+}
+
+function filesOf({ facts, addons, downstream }: ClusterPlan): Record<string, string> {
+  const { files } = repositoryPart(facts, addons, downstream, []);
+  return Object.fromEntries(Object.entries(files).filter(([path]) => !path.includes("/templates/")));
+}
+
+/** Returns a state without `chartChanges`, as Orrery 1.1 has stored it. */
+function stateOf({ facts, addons }: ClusterPlan): Deployed {
+  return {
+    ...deployedIn({}),
+    release: { ...facts.release, name: "stable", since: "2026-01-01T00:00:00Z" },
+    outputs: () => ({ addons }),
+  };
+}
+
+describe("named versions of charts", () => {
+  it("change nothing but the version of cert-manager, with one warning", () => {
+    const [usual, named] = [true, at("v1.21.92")].map((entry) =>
+      planOf({ addons: { "cert-manager": entry, "trust-manager": true } }),
+    );
+    const [tested] = versionsOf(usual, "cert-manager");
+    assert.equal(JSON.stringify(named.addons), JSON.stringify(usual.addons).replaceAll(`"${tested}"`, '"v1.21.92"'));
+    assert.deepEqual(untestedWarnings(plannedCharts(usual)), []);
+    assert.deepEqual(untestedWarnings(plannedCharts(named)), [
+      `add-on cert-manager: Orrery has not tested version v1.21.92, only ${tested}; read its release notes`,
+    ]);
+  });
+
+  it("prefer the cluster to the release, and are spelled as the project does", () => {
+    const shop = { chart: { repository: "https://charts.example.net" } };
+    const charts = { "cert-manager": "1.30.0", reloader: "3.0.0", shop: "v4.0.0" };
+    const cluster = { addons: { "cert-manager": true, reloader: at("v3.1.0"), "gateway-api": at("v1.8.0"), shop } };
+    assert.deepEqual(
+      versionsOf(planOf(cluster, { charts, gatewayApi: "1.7.0" }), ...Object.keys(charts), "gateway-api"),
+      ["v1.30.0", "3.1.0", "v4.0.0", "1.8.0"],
+    );
+    assert.deepEqual(namedChartProblems(siteOf(cluster, { charts })), []);
+  });
+
+  it("apply to all charts of Istio, with one warning that shows the way to the newer default", () => {
+    const plan = planOf({ labels: { istio: "ambient" } }, { charts: { istiod: "1.28.0" } });
+    assert.deepEqual(versionsOf(plan, "istio-base", "istio-cni", "istio-ztunnel"), Array(3).fill("1.28.0"));
+    assert.match(
+      untestedWarnings(plannedCharts(plan)).join("\n"),
+      /^add-ons istio-base, .* remove releases.stable.charts.istiod from Pulumi.shared.yaml$/,
+    );
+  });
+
+  it("give one cluster another Cilium, which is guarded and keeps it in its release", () => {
+    const plan = planOf({ addons: { cilium: at("v1.18.4") } });
+    assert.deepEqual(versionsOf(plan, "cilium", "gateway-api"), ["1.18.4", "1.3.0"]);
+    assert.ok(isSameRelease(stateOf(plan).release, plan.shared.releases.stable));
+    assert.deepEqual(
+      versionProblems(stateOf(planOf({})), plan.config, "sol", plan.shared).map(({ path }) => path),
+      ["addons.cilium.chart.version"],
+    );
+    assert.match(olderGatewayWarnings(plannedCharts(plan), () => "1.6.1").join(), /policy of 1.6.1 can reject 1.3.0/);
+  });
+
+  for (const delivery of ["argocd", "flux", "sveltos"]) {
+    it(`are rendered for ${delivery}, unless they skip a minor version`, () => {
+      const withRook = (version: string): ClusterPlan =>
+        planOf({ delivery, addons: { "rook-ceph": at(version), spegel: at("v0.9.0") } });
+      const files = filesOf(withRook("1.17.0"));
+      assert.equal(renderedCharts(files)({ addon: "spegel" }), "0.9.0");
+      assert.throws(
+        () => rejectHarmfulCommit("sol", withRook("1.19.0"), files, {}),
+        /has rook-ceph v1.17.0, which is upgraded one/,
+      );
+      rejectHarmfulCommit("sol", withRook("1.18.0"), files, {});
+    });
+  }
+
+  for (const platform of ["sveltos", "argocd"]) {
+    it(`reach downstream clusters through ${platform}, and can be held there`, () => {
+      const clusters = {
+        one: { id: 1, workers: { min: 1, max: 2 } },
+        two: { id: 2, addons: { reloader: at("3.2.0") } },
+      };
+      const config = platformConfig(
+        { platform, delivery: "git", clusters, addons: { reloader: true } },
+        { reloader: at("3.1.0") },
+      );
+      const plan = planOf(config, { charts: { reloader: "3.0.0", "cluster-autoscaler": "10.0.0" } });
+      const keys = ["reloader", "one/reloader", "two/reloader", "one/cluster-autoscaler"];
+      assert.deepEqual(versionsOf(plan, ...keys), ["3.1.0", "3.0.0", "3.2.0", "10.0.0"]);
+      // Pulumi installs the autoscaler.
+      const [rendered, installed] = [
+        renderedCharts(filesOf(plan)),
+        versionsIn([{ name: "one-autoscaler", version: "10.0.0" }]),
+      ];
+      const changes = stagedChanges(planOf(config), deployedIn({}), (chart) => rendered(chart) ?? installed(chart));
+      const held = Object.fromEntries(changes.map((each) => [chartKey(each), each.from]));
+      assert.deepEqual(held, { "one/reloader": "3.0.0", "one/cluster-autoscaler": "10.0.0" });
+      const waiting = planOf(config, {}, held);
+      assert.deepEqual([filesOf(waiting), versionsOf(waiting, ...keys)], [filesOf(plan), versionsOf(plan, ...keys)]);
+    });
+  }
+
+  const mistakes: [addons: object, release: object, RegExp][] = [
+    [{}, { charts: { certmanager: "1.0.0" } }, /charts.certmanager: no such add-on.*cert-manager/],
+    [{}, { charts: { "argo-cd": "1.0.0" } }, /use the name of the add-on, argocd/],
+    [{}, { charts: { "gateway-api": "v1.7.0" } }, /set gatewayApi: 1.7.0 in the release/],
+    [{}, { charts: { seaweedfs: "1.0.0" } }, /has no chart/],
+    [{}, { charts: { "rook-ceph": "1.19.1", "rook-ceph-cluster": "1.19.2" } }, /must be the version of rook-ceph/],
+    [{}, { charts: { longhorn: 1.2 } }, /charts.longhorn: .*1\.2\.3/],
+    [{}, { gatewayApi: 1.7 }, /gatewayApi: .*1\.6\.1/],
+    [{ reloader: at("latest") }, {}, /chart.version: .*an exact version/],
+    [{ certmanager: at("1.21.2") }, {}, /addons.certmanager.*cert-manager/],
+    [{ reloader: at("1.0.0", { allowFrom: "2.0.0" }) }, {}, /allowFrom: has no effect/],
+    [{ cilium: { chart: { omitValues: ["ipam"] } } }, {}, /would stop the network/],
+    [{ cilium: at("1.20.0-rc.1") }, {}, /addons.cilium.chart.version: is not supported/],
+  ];
+  for (const [addons, release, expected] of mistakes) {
+    it(`get one error for ${JSON.stringify({ ...addons, ...release })}`, () => {
+      const lines = problemLines(() => planOf({ addons }, release));
+      if (lines.length === 0) lines.push(...namedChartProblems(siteOf({ addons }, release)).map(describeProblem));
+      assert.equal(lines.length, 1, lines.join("\n"));
+      assert.match(lines[0], expected);
+    });
+  }
+
+  it("get one warning for the values that their chart lacks, until those are omitted", async () => {
+    const project = mkdtempSync(join(tmpdir(), "orrery-charts-"));
+    const chartsWith = (values: object, omitValues: string[] = []) =>
+      plannedCharts(planOf({ addons: { "rook-ceph": { ...at("1.30.0", { omitValues }), values } } }));
+    const { chart, values } = chartsWith({}).find(({ isUntested }) => isUntested) ?? assert.fail();
+    const defaults = stringify({ ...values, csi: { replicas: 1 }, added: { known: 1 } });
+    try {
+      writeAtomically(
+        join(project, archivePath(chart)),
+        packChart(chart.name, chart.version, { "values.yaml": defaults }),
+      );
+      const warnings = await lostValueWarnings(chartsWith({ added: { known: 2, unknown: 2 } }), project);
+      assert.match(
+        warnings.join("\n"),
+        /^add-on rook-ceph: .* these values: csi.provisionerReplicas, added.unknown; .*$/,
+      );
+      assert.deepEqual(await lostValueWarnings(chartsWith({}, ["csi.provisionerReplicas"]), project), []);
+    } finally {
+      rmSync(project, { recursive: true });
+    }
+  });
+});
+
+describe("upgrade paths of charts", () => {
+  const paths = [
+    ["longhorn", "1.12.1", "1.12.2 v1.13.5 2.0.0", "1.12.0 1.11.9 1.14.0 1.14.0-rc1 2.1.0"],
+    ["rook-ceph-cluster", "v1.19.10", "v1.19.9 v1.20.0", "v1.18.9 v1.21.0"],
+    ["istiod", "1.29.6", "1.28.0 1.30.9", "1.27.9 1.31.0"],
+    ["openbao", "0.29.2", "0.29.0 0.40.0", "0.28.9"],
+  ];
+  for (const [addon, from, accepted, refused] of paths) {
+    it(`${addon} ${from} cannot change to ${refused}`, () => {
+      assert.equal(
+        `${accepted} ${refused}`
+          .split(" ")
+          .filter((to) => refusedStep(addon, from, to))
+          .join(" "),
+        refused,
+      );
+    });
+  }
+
+  it("each way in the hint is accepted", () => {
+    const problemsWith = (entry: unknown): string[] =>
+      chartStepProblems(
+        "sol",
+        planOf({ addons: { "rook-ceph": entry } }, { charts: { "rook-ceph": "1.19.0" } }),
+        () => ["v1.17.0"],
+      ).map(describeProblem);
+    assert.match(
+      problemsWith(true).join(),
+      /^Pulumi.shared.yaml.*releases.stable.charts.rook-ceph: .*newest patch of 1.18, or keep v1.17.0/,
+    );
+    assert.deepEqual([at("1.18.9"), at("v1.17.0"), { chart: { allowFrom: "1.17.0" } }].flatMap(problemsWith), []);
+  });
+
+  it("the state decides if the cluster does not answer", async () => {
+    const [before, next] = [at("1.10.0"), true].map((entry) => planOf({ addons: { "rook-ceph": entry } }));
+    assert.match(
+      (await chartStepRefusal("sol", next, stateOf(before))) ?? "",
+      /has rook-ceph v1.10.0.*\n.*does not answer/,
+    );
+  });
+});
+
+describe("staging of charts", () => {
+  const withReloader = (reloader: unknown): ClusterPlan => planOf({ after: "luna", soak: "24h", addons: { reloader } });
+  const old = (): Deployed => stateOf(withReloader(at("1.0.0")));
+  const hold = (plan: ClusterPlan, luna: () => Deployed) =>
+    holdCharts(plan.config, stagedChanges(plan, old()), async () => luna());
+
+  it("adds nothing to an earlier state, whose charts are as old as its release", () => {
+    const plan = withReloader(true);
+    assert.equal(chartChanges(plannedCharts(plan), stateOf(plan), "now"), undefined);
+    const reasonAt = (time: string) => waitingCharts(plan, old(), stateOf(plan), Date.parse(time))[0].reason;
+    assert.match(reasonAt("2026-01-01T21:00:00Z") ?? "", /3 hours remaining/);
+    assert.equal(reasonAt("2026-01-02T00:00:00Z"), undefined);
+  });
+
+  const reasons: [string, () => Deployed][] = [
+    ["does not run", old],
+    ["is not deployed", () => deployedIn({})],
+    ["cannot be read", () => assert.fail("wrong passphrase")],
+    ["is not available", () => stateOf(withReloader(true))],
+  ];
+  for (const [reason, luna] of reasons) {
+    it(`holds a chart with the reason "${reason}"`, async () => {
+      const { heldCharts, warnings } = await hold(withReloader(true), luna);
+      assert.deepEqual(heldCharts, { reloader: "1.0.0" });
+      assert.match(warnings[0].text, new RegExp(`cluster luna ${reason}`));
+    });
+  }
+
+  it("only warns about a chart that the other cluster lacks, with a hint that holds it", async () => {
+    const { heldCharts, warnings } = await hold(withReloader(true), () => stateOf(withReloader(false)));
+    assert.equal(heldCharts, undefined);
+    assert.match(warnings[0].text, /luna does not have the add-on; .* set addons.reloader.chart.version to 1.0.0$/);
+    assert.deepEqual(await hold(withReloader(at("1.0.0")), assert.fail), { warnings: [] });
+  });
+});
