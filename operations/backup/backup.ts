@@ -1,9 +1,10 @@
 /** Saves a snapshot of etcd on request. */
 import { messageOf } from "../../facts/message.ts";
 import { Operation, type RunningCluster } from "../clients/cluster-tools.ts";
+import { alarmReason, alarmTypes } from "../clients/etcd-status.ts";
 import type { NodeAddress } from "../clients/talosctl.ts";
 import { alarmIn } from "../etcd/alarms.ts";
-import { corruptIds, readEtcd } from "../etcd/members.ts";
+import { corruptIds, readEtcd, statusOf } from "../etcd/members.ts";
 import { controlPlanesOf, queryControlPlanes } from "../health/health.ts";
 import { keepSnapshot, uploadSnapshot } from "../upgrade/snapshot.ts";
 import { identityOf } from "./identity.ts";
@@ -71,10 +72,11 @@ export class Backup extends Operation<BackupOptions> {
       await requireIntact(`the snapshot from ${node.name}`, file);
       const password = () => this.password();
       const keep = (mark = "") => keepSnapshot(file, `${cluster.name}-${fileTime()}${mark}`, { folder, password });
-      // In the store, it would become `latest`.
-      if (alarm && corrupt.length > 0) {
+      // In the store, it would become `latest`. The alarm can also begin during the transfer.
+      const reports = [...etcd.members, healthy ? await statusOf(node, talosctl) : undefined];
+      if (alarmTypes(reports).includes("CORRUPT")) {
         throw new Error(
-          `the snapshot from ${node.name} can be damaged, and is only saved as ${await keep("-corrupt")}: ${alarm.message}`,
+          `the snapshot from ${node.name} can be damaged, and is only saved as ${await keep("-corrupt")}: ${alarm?.message ?? alarmReason(reports)}`,
         );
       }
       if (alarm) log(`warning: ${alarm.message}`);

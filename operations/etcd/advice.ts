@@ -81,7 +81,13 @@ function corruptAdvice(state: EtcdState, witness: Member, stack: string): Advice
   const restore = restoreHint(state, stack);
   if (node && members.length + silent.length > 2) {
     const replace = stackFileCommand(`replace ${stack} ${node}`);
-    return { problem, remedy: `run ${replace}, which keeps the data of the other members; otherwise, ${restore}` };
+    const others = members.filter((member) => member.node.name !== node).length;
+    const down = silent.flatMap(({ name }) => (name === node ? [] : name));
+    const start = 2 * others > members.length + silent.length ? "" : `start ${down.join(", ")} and `;
+    return {
+      problem,
+      remedy: `${start}run ${replace}, which keeps the data of the other members; otherwise, ${restore}`,
+    };
   }
   const { address } = witness.node;
   const disarm = `; only if you have already removed that member, run \`${cli("talosctl")} -n ${address} -e ${address} etcd alarm disarm\` instead`;

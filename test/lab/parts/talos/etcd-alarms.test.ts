@@ -128,6 +128,13 @@ describe("the space and the alarms of etcd", () => {
     assert.deepEqual((await summary()).alarms, []);
   });
 
+  it("keeps a corrupt member that the quorum needs", async () => {
+    corrupt("node13");
+    powerOff("node11");
+    await assert.rejects(remove("node13"), /start node11 and run .* replace luna node13/);
+    assert.deepEqual(subjects("etcd.leave", "etcd.disarm"), []);
+  });
+
   it("keeps snapshots of a corrupt etcd out of the store", async () => {
     corrupt("node11");
     const store = { upload: () => assert.fail("uploaded") } as never;

@@ -91,3 +91,12 @@ describe("a silent node whose VM is not listed", () => {
     });
   }
 });
+
+describe("the recovery of a cluster whose etcd has an alarm", () => {
+  it("is blocked although etcd has a quorum", () => {
+    assert.deepEqual(clusterStep({ hasQuorum: true, nodes: [], alarm: "full" }, {}), {
+      action: "blocked",
+      reason: "full",
+    });
+  });
+});
